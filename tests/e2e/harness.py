@@ -22,10 +22,11 @@ import threading
 import time
 import unittest
 
+import outcomes
+
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 BUILD = pathlib.Path(os.environ.get("PREDASTORE_BUILD", ROOT / "build" / "release"))
 BINARY = BUILD / "predastore"
-LOST_DATA = BUILD / "lost_data.log"
 KIB, MIB, GIB = 1 << 10, 1 << 20, 1 << 30
 LOCALES = BUILD / "locale"
 CLUSTER_BELOW, ADMIN_BELOW = 1300, 1200  # of the S3 port, as docs/configuration.md says
@@ -90,7 +91,7 @@ def free_s3_port(count):
         if all(_is_free(socket.SOCK_STREAM, port + i) and _is_free(socket.SOCK_STREAM, port - ADMIN_BELOW + i) and
                _is_free(socket.SOCK_DGRAM, port - CLUSTER_BELOW + i) for i in range(count)):
             return port
-    raise RuntimeError("no free ports")
+    raise outcomes.SetupFailure("no free ports")
 
 
 # ---- bytes that can be made again and need no memory ----
@@ -355,19 +356,12 @@ class Ledger:
                 answer = client.get_object(Bucket=bucket, Key=key)
                 found, length = sha256_of_stream(answer["Body"])
             except client.exceptions.NoSuchKey:
-                raise lost(f"{bucket}/{key} is not there {where}") from None
+                raise outcomes.DataLoss(f"{bucket}/{key} is not there {where}") from None
             except Exception as error:
-                raise AssertionError(f"{bucket}/{key} cannot be read {where}: {error!r}") from error
+                raise outcomes.DataLoss(f"{bucket}/{key} cannot be read {where}: {error!r}") from error
             if (found, length) != (sha256, size):
-                raise lost(f"{bucket}/{key} reads back other bytes {where}: {length} bytes {found}, put were {size} bytes {sha256}")
+                raise outcomes.DataLoss(f"{bucket}/{key} reads back other bytes {where}: {length} bytes {found}, put were {size} bytes {sha256}")
         return len(self.objects)
-
-
-def lost(what):
-    """The error of a test that found acknowledged data missing or changed. scripts/test gives it no second chance."""
-    with open(LOST_DATA, "a", encoding="utf-8") as out:
-        out.write(f"{sys.argv[0]}: {what}\n")
-    return AssertionError(what)
 
 
 # ---- tests ----
@@ -403,4 +397,4 @@ def main():
     if not BINARY.exists():
         sys.exit(f"{BINARY} is not there: build first (scripts/build)")
     enter_ethernet()
-    unittest.main(verbosity=2, failfast=False)
+    outcomes.main()

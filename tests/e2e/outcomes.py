@@ -1,0 +1,87 @@
+"""Classifies test failures, and reports the results of one test file to the test runner.
+
+A failure is final unless the test raises SetupFailure or TimingFailure. The runner repeats a file
+once, on an idle machine, if every failure in it is of one of these two classes.
+"""
+import contextlib
+import json
+import os
+import pathlib
+import sys
+import unittest
+
+
+class SetupFailure(AssertionError):
+    """The test environment failed, for example a package download. Never a fault of the server."""
+
+
+class TimingFailure(AssertionError):
+    """A result was correct but missed a latency or throughput bound."""
+
+
+class DataLoss(AssertionError):
+    """Acknowledged data is missing, unreadable or changed. Never reclassified."""
+
+
+@contextlib.contextmanager
+def timing():
+    """Classifies the enclosed assertions as bounds that a busy machine can miss."""
+    try:
+        yield
+    except DataLoss:
+        raise
+    except AssertionError as error:
+        raise TimingFailure(str(error)) from error
+
+
+@contextlib.contextmanager
+def setup(what):
+    """Classifies any failure of the enclosed block as a failure of the test environment."""
+    try:
+        yield
+    except (DataLoss, unittest.SkipTest):
+        raise
+    except Exception as error:
+        raise SetupFailure(f"failed to {what}: {error}") from error
+
+
+def is_retryable(error):
+    """A classified failure is final too if it was raised while data loss was being reported."""
+    cause = error
+    while cause is not None:
+        if isinstance(cause, DataLoss):
+            return False
+        cause = cause.__context__
+    return isinstance(error, (SetupFailure, TimingFailure))
+
+
+class ClassifyingResult(unittest.TextTestResult):
+    retryable_failures = 0
+
+    def addFailure(self, test, err):
+        super().addFailure(test, err)
+        self.retryable_failures += is_retryable(err[1])
+
+    def addError(self, test, err):
+        super().addError(test, err)
+        self.retryable_failures += is_retryable(err[1])
+
+    def addSubTest(self, test, subtest, err):
+        super().addSubTest(test, subtest, err)
+        self.retryable_failures += err is not None and is_retryable(err[1])
+
+
+def main():
+    """Runs the tests of __main__ and writes a report to $PREDASTORE_TEST_REPORT, if that is set."""
+    report = os.environ.pop("PREDASTORE_TEST_REPORT", None)
+    runner = unittest.TextTestRunner(verbosity=2, resultclass=ClassifyingResult)
+    result = unittest.main(testRunner=runner, exit=False).result
+    failures = len(result.failures) + len(result.errors) + len(result.unexpectedSuccesses)
+    skipped_tests = sum(isinstance(test, unittest.TestCase) for test, _ in result.skipped)
+    if report:
+        pathlib.Path(report).write_text(json.dumps({
+            "executed": max(result.testsRun - skipped_tests, 0),
+            "retryable": 0 < failures == result.retryable_failures,
+            "skipped": {test.id().replace("__main__.", ""): why for test, why in result.skipped},
+        }))
+    sys.exit(0 if result.wasSuccessful() else 1)
