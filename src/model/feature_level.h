@@ -15,8 +15,9 @@ enum class FeatureLevel : std::uint32_t {
   third = 3,
   fourth = 4,
   fifth = 5,
+  sixth = 6,
 };
 
-inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::fifth;  // the highest known here
+inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::sixth;  // the highest known here
 
 }  // namespace predastore
