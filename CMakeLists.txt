@@ -51,10 +51,16 @@ find_library(PROMETHEUS_LIBRARY prometheus-cpp-core REQUIRED)
 find_library(JEMALLOC_LIBRARY NAMES libjemalloc.a jemalloc REQUIRED)
 
 add_library(predastore_options INTERFACE)
-target_compile_options(predastore_options INTERFACE
-  -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Werror
-  # gcc 12 warns of uninitialised and dangling memory inside coroutine frames and std::variant where there is none.
-  -Wno-maybe-uninitialized -Wno-mismatched-new-delete -fno-omit-frame-pointer)
+target_compile_options(predastore_options INTERFACE -fno-omit-frame-pointer)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  target_compile_options(predastore_options INTERFACE
+    -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Werror
+    # gcc 12 warns of uninitialised and dangling memory inside coroutine frames and std::variant where there is none.
+    -Wno-maybe-uninitialized -Wno-mismatched-new-delete)
+else()
+  # tools/lint.py reports clang's warnings, and knows which files are exempt.
+  target_compile_options(predastore_options INTERFACE -w)
+endif()
 target_compile_definitions(predastore_options INTERFACE
   BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_SEPARATE_COMPILATION
   BOOST_ASIO_DISABLE_AWAITABLE_FRAME_RECYCLING)  # keeps two frames and takes aligned memory for others: malloc is faster
@@ -67,7 +73,14 @@ if(PREDASTORE_UNITY)
 endif()
 if(PREDASTORE_SANITIZE)
   # Checks of each access to a member make a build take a third longer; what is null or out of an object ASan finds too.
-  target_compile_options(predastore_options INTERFACE -fsanitize=address,undefined -fno-sanitize-recover=undefined -O1)
+  target_compile_options(predastore_options INTERFACE -fsanitize=address,undefined -fno-sanitize-recover=undefined)
+  target_compile_definitions(predastore_options INTERFACE PREDASTORE_SANITIZED)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    target_compile_options(predastore_options INTERFACE -O1)
+  else()
+    # clang compiles twice as fast without optimization; gcc does not.
+    target_compile_options(predastore_options INTERFACE $<IF:$<BOOL:$<TARGET_PROPERTY:PREDASTORE_OPTIMIZE>>,-O1,-O0>)
+  endif()
   if(NOT PREDASTORE_SANITIZE_ALL)
     target_compile_options(predastore_options INTERFACE -fno-sanitize=null,alignment,vptr,object-size)
   endif()

@@ -26,23 +26,11 @@ function(predastore_unity result target)
       list(APPEND together ${source})
     endif()
   endforeach()
-  execute_process(COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/tools/unity_groups.py ${CMAKE_CURRENT_SOURCE_DIR} ${together}
-                  OUTPUT_VARIABLE groups OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
-  string(REPLACE ";" "," groups "${groups}")
-  string(REPLACE "\n" ";" groups "${groups}")
-  set(number 0)
-  foreach(group ${groups})
-    math(EXPR number "${number} + 1")
-    string(REPLACE "," ";" group "${group}")
-    set(text)
-    foreach(source ${group})
-      file(RELATIVE_PATH name ${CMAKE_CURRENT_SOURCE_DIR} ${source})
-      string(APPEND text "#include \"${name}\"\n")
-    endforeach()
-    file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/unity/${target}_${number}.cc CONTENT "${text}")
-    list(APPEND alone ${CMAKE_BINARY_DIR}/unity/${target}_${number}.cc)
-  endforeach()
-  set(${result} ${alone} PARENT_SCOPE)
+  execute_process(COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_SOURCE_DIR}/tools/unity_groups.py ${CMAKE_CURRENT_SOURCE_DIR}
+                          ${CMAKE_BINARY_DIR}/unity/${target} ${together}
+                  OUTPUT_VARIABLE units OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
+  string(REPLACE "\n" ";" units "${units}")
+  set(${result} ${units} ${alone} PARENT_SCOPE)
 endfunction()
 
 # What every fuzzer starts from where libFuzzer is not there.
@@ -54,8 +42,18 @@ if(PREDASTORE_TESTS)
   target_link_libraries(predastore_unit_main PRIVATE predastore_options GTest::gtest)
 endif()
 
+# Builds all unit test programs and fuzzers.
+add_custom_target(unit_tests)
+
+# The report lists skipped tests for tools/ci/suite.py. The timeout ends a deadlock well within the time limit of CI.
+function(predastore_unit_test name program zone)
+  add_test(NAME ${name} COMMAND ${test_launcher} $<TARGET_FILE:${program}> --gtest_output=json:${CMAKE_BINARY_DIR}/reports/${name}.json)
+  set_tests_properties(${name} PROPERTIES ENVIRONMENT "${test_surroundings};${zone}" TIMEOUT 900)
+endfunction()
+
 function(predastore_fuzzer target source corpus)
   add_executable(${target} ${source})
+  add_dependencies(unit_tests ${target})
   if(PREDASTORE_LIBFUZZER)
     target_compile_options(${target} PRIVATE -fsanitize=fuzzer)
     target_link_options(${target} PRIVATE -fsanitize=fuzzer)
@@ -117,13 +115,10 @@ function(predastore_folder name)
     add_executable(test_${name} ${tests})
     target_link_libraries(test_${name} PRIVATE predastore_${name} ${test_uses} GTest::gtest GTest::gmock)
     target_sources(test_${name} PRIVATE $<TARGET_OBJECTS:predastore_unit_main>)
-    add_test(NAME unit_${name} COMMAND test_${name})
-    # The longest takes some minutes at the lowest priority and under the sanitizers. One that hangs ends long before CI does, which
-    # then shows its output.
-    set_tests_properties(unit_${name} PROPERTIES ENVIRONMENT "${test_surroundings};${test_zone_east}" TIMEOUT 1800)
+    add_dependencies(unit_tests test_${name})
+    predastore_unit_test(unit_${name} test_${name} ${test_zone_east})
     if(ARG_READS_TIMES)
-      add_test(NAME unit_${name}_west COMMAND test_${name})
-      set_tests_properties(unit_${name}_west PROPERTIES ENVIRONMENT "${test_surroundings};${test_zone_west}" TIMEOUT 1800)
+      predastore_unit_test(unit_${name}_west test_${name} ${test_zone_west})
     endif()
   endif()
 endfunction()
@@ -191,6 +186,12 @@ predastore_folder(s3 READS_TIMES USES object access http model env telemetry dig
                   TEST_USES meta kv)
 predastore_folder(admin USES object repair access meta shard http crypto model env telemetry LINKS Boost::json
                   ${PROMETHEUS_LIBRARY})
+if(PREDASTORE_SANITIZE)
+  # These folders process every byte of a test's data, and are cheap to optimize.
+  foreach(folder base digest erasure segment)
+    set_target_properties(predastore_${folder} PROPERTIES PREDASTORE_OPTIMIZE ON)
+  endforeach()
+endif()
 # assembly and tools
 set_source_files_properties(node/golden_replica_test.cc node/message_golden_test.cc PROPERTIES COMPILE_DEFINITIONS
                             PREDASTORE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")

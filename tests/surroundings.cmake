@@ -16,5 +16,14 @@ endif()
 set(test_surroundings "LC_ALL=${test_locale}" "LOCPATH=${test_locales}" "LANGUAGE=en"
     "LSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/tests/leaks.supp:print_suppressions=0")
 
+if(PREDASTORE_SANITIZE_THREADS)
+  list(APPEND test_surroundings "TSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/tests/threads.supp")
+  # ThreadSanitizer cannot start where the kernel randomizes many address bits. Containers may deny setarch.
+  execute_process(COMMAND setarch -R true RESULT_VARIABLE result OUTPUT_QUIET ERROR_QUIET)
+  if(result EQUAL 0)
+    set(test_launcher setarch -R)
+  endif()
+endif()
+
 add_test(NAME surroundings_locale COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/tests/unit/check_locale.py)
 set_tests_properties(surroundings_locale PROPERTIES ENVIRONMENT "${test_surroundings}" SKIP_RETURN_CODE 77)

@@ -1,113 +1,155 @@
 #!/usr/bin/env python3
-"""Groups source files that can be compiled as one translation unit (CMake's unity builds, PREDASTORE_UNITY).
+"""Combines source files into larger translation units (PREDASTORE_UNITY).
 
-Most of the time of a build goes into the headers that every file reads again. Files compiled as one read them once, but then
-they share what each keeps to itself: two files with a helper of the same name cannot go together, nor a file with a helper and
-one that includes a header with such a name. This reads what each file defines at the start of a line, and puts files together
-whose names differ. What it does not see is a compile error, not a wrong program.
+Most compile time goes into the headers and templates that every file uses. Files in one unit share
+that work, but also their anonymous namespaces. A file-local name that collides with another name
+is therefore suffixed by a macro while its file is compiled. Files whose collisions cannot be
+resolved this way go into different units.
 
-  unity_groups.py SRC FILE...     prints one group a line, its files separated by semicolons; includes are looked up in SRC
+Definitions are recognized by their position at the start of a line, which clang-format ensures.
+
+  unity_groups.py SRC PREFIX FILE...     writes PREFIX_N.cc and prints the files to compile
 """
+import dataclasses
 import functools
 import pathlib
 import re
 import sys
+from collections.abc import Iterable
 
-LINES_MAX = 2400  # of a group: what keeps both cores busy to the end and a compiler under a GiB
-FILES_MAX = 10
+# Larger units save little more, and make a change to one file slow to recompile.
+LINES_MAX = 5000
 
-TYPE = re.compile(r"(?:template <[^>]*> )?(?:struct|class|enum class|enum|union)\s+(?:\[\[\w+\]\] )?(\w+)")
+TYPE = re.compile(
+    r"(?:template <[^>]*> )?(?:struct|class|enum class|enum|union)\s+(?:\[\[\w+\]\] )?([\w:]+)")
 ALIAS = re.compile(r"using (?:(\w+) =|.*\b(\w+);)")
-TEST = re.compile(r"(?:TEST|TEST_F|TEST_P|TYPED_TEST|RC_GTEST_PROP|RC_GTEST_FIXTURE_PROP|INSTANTIATE_\w+)\(\s*(\w+),\s*(\w+)")
-MACRO = re.compile(r"#\s*define\s+(\w+)")
-FUNCTION = re.compile(r"(?<![:\w])(\w+)\(")
-VARIABLE = re.compile(r"\b(\w+)(?:\{|\[| =|;|$)")
-EVERY_NAME = re.compile(r"^using enum ", re.M)  # what that brings in is not seen here: such a file stays alone
-INCLUDE = re.compile(r'^#include "([^"]+)"', re.M)
+TEST = re.compile(r"(?:TEST\w*|TYPED_TEST\w*|RC_GTEST\w+|INSTANTIATE_\w+)\(")
+DECLARATOR = re.compile(r"([\w:~]+)(?:\(|\{|\[| =|;|$)")
+TEMPLATE_ARGUMENTS = re.compile(r"<[^<>]*>")
+ANONYMOUS_NAMESPACE = re.compile(r"^namespace \{$.*?^\}  // namespace$", re.M | re.S)
+INCLUDE = re.compile(r'^#include (["<][^">]+[">])', re.M)
+# These affect the files that follow in ways that cannot be seen here.
+NEEDS_OWN_UNIT = re.compile(r"^(using enum |#define )", re.M)
+NOT_A_DEFINITION = ("namespace", "using namespace", "extern ", "template class", "template struct",
+                    "static_assert", " ", "}", "/", "#", ")")
+
+# Maps a name to its line if the definition may be repeated (an alias), and to None otherwise.
+Names = dict[str, str | None]
 
 
-def names_of(text):
-    """What the file defines, each name with the line where that line may be said twice (an alias), else with None."""
-    found = {}
+def defined_names(text: str) -> Names:
+    names: Names = {}
     for line in text.split("\n"):
-        macro = MACRO.match(line)
-        if macro:
-            found[macro.group(1)] = None
+        if not line or line.startswith(NOT_A_DEFINITION) or TEST.match(line):
             continue
-        if not line or line[0] in " \t}/#)":
+        if alias := ALIAS.match(line):
+            names[alias[1] or alias[2]] = line
             continue
-        if line.startswith(("namespace", "extern ", "friend ", "template class", "template struct", "static_assert")):
-            continue
-        test, alias, kind = TEST.match(line), ALIAS.match(line), TYPE.match(line)
-        if test:
-            found[f"{test.group(1)}_{test.group(2)}"] = None
-        elif alias:
-            found[alias.group(1) or alias.group(2)] = line
-        elif kind:
-            found[kind.group(1)] = None
-        else:
-            name = FUNCTION.search(line) or VARIABLE.search(line)
-            if name:
-                found[name.group(1)] = None
-    return found
-
-
-@functools.lru_cache(maxsize=None)
-def header(path):
-    text = path.read_text(encoding="utf-8")
-    return names_of(text), INCLUDE.findall(text)
-
-
-def included_names(text, src):
-    """The names of all headers of SRC that the file sees, directly or not."""
-    names, wanted, seen = {}, INCLUDE.findall(text), set()
-    while wanted:
-        name = wanted.pop()
-        path = src / name
-        if name not in seen and path.is_file():
-            seen.add(name)
-            defined, further = header(path)
-            names.update(defined)
-            wanted += further
+        plain = line
+        while TEMPLATE_ARGUMENTS.search(plain):
+            plain = TEMPLATE_ARGUMENTS.sub("", plain)
+        name = TYPE.match(line) or DECLARATOR.search(plain)
+        if name and name[1].isidentifier() and "operator" not in plain.split("(")[0].split():
+            names[name[1]] = None
     return names
 
 
-class Group:
-    def __init__(self):
-        self.files, self.lines, self.own, self.seen = [], 0, {}, {}
-
-    def takes(self, lines, own, seen):
-        if len(self.files) == FILES_MAX or self.lines + lines > LINES_MAX:
-            return False
-        new = {name: line for name, line in seen.items() if name not in self.seen}
-        return (differ(own, self.own) and differ({n: v for n, v in own.items() if n not in seen}, self.seen)
-                and differ(new, self.own))
-
-    def add(self, path, lines, own, seen):
-        self.files.append(path)
-        self.lines += lines
-        self.own.update(own)
-        self.seen.update(seen)
+@functools.cache
+def read_header(path: pathlib.Path) -> tuple[Names, list[str]]:
+    text = path.read_text(encoding="utf-8")
+    return defined_names(text), INCLUDE.findall(text)
 
 
-def differ(names, others):
-    return all(name not in others or (line is not None and others[name] == line) for name, line in names.items())
+def project_headers(src: pathlib.Path, includes: Iterable[str]) -> list[pathlib.Path]:
+    """The headers below `src` that `includes` reach, directly or not."""
+    pending, found = list(includes), set()
+    while pending:
+        path = src / pending.pop()[1:-1]
+        if path not in found and path.is_file():
+            found.add(path)
+            pending += read_header(path)[1]
+    return sorted(found)
 
 
-def groups_of(src, files):
-    groups = []
+class Source:
+    def __init__(self, src: pathlib.Path, path: pathlib.Path) -> None:
+        text = path.read_text(encoding="utf-8")
+        self.path = path
+        self.lines = LINES_MAX if NEEDS_OWN_UNIT.search(text) else text.count("\n")
+        self.includes: list[str] = INCLUDE.findall(text)
+        self.defined = defined_names(text)
+        self.included: Names = {}
+        for header in project_headers(src, self.includes):
+            self.included.update(read_header(header)[0])
+        local = defined_names("\n".join(ANONYMOUS_NAMESPACE.findall(text)))
+        # A macro would also replace members, qualified names and the names of test fixtures.
+        fixed = set(re.findall(r"(?:\.|->|::|TEST_[FP]\()(\w+)", text))
+        self.renamable = local.keys() - fixed - self.included.keys()
+
+    def collisions(self, other: "Source") -> set[str]:
+        """The names of this file that `other` also defines or brings into scope."""
+        visible = {name: line for name, line in other.included.items() if name not in self.included}
+        visible.update(other.defined)
+        return {name for name, line in self.defined.items()
+                if name in visible and (line is None or visible[name] != line)}
+
+    def can_join(self, other: "Source") -> bool:
+        collisions = self.collisions(other) | other.collisions(self)
+        return collisions <= self.renamable | other.renamable
+
+
+@dataclasses.dataclass
+class Unit:
+    src: pathlib.Path
+    sources: list[Source]
+
+    def accepts(self, source: Source) -> bool:
+        return (sum(each.lines for each in self.sources) + source.lines <= LINES_MAX
+                and all(source.can_join(each) for each in self.sources))
+
+    def includes(self) -> list[str]:
+        return list(dict.fromkeys(name for source in self.sources for name in source.includes))
+
+    def text(self) -> str:
+        """Uses relative paths only, so that a compiler cache serves other checkouts too."""
+        # Headers come first, so that no macro applies to them.
+        lines = [f"#include {name}" for name in self.includes()]
+        for number, source in enumerate(self.sources):
+            renamed = sorted({name for other in self.sources if other is not source
+                              for name in source.collisions(other) & source.renamable})
+            lines += [f"#define {name} {name}_unity{number}" for name in renamed]
+            lines.append(f'#include "{source.path.relative_to(self.src)}"')
+            lines += [f"#undef {name}" for name in renamed]
+        return "\n".join(lines) + "\n"
+
+    def write(self, path: pathlib.Path) -> pathlib.Path:
+        """Returns the file to compile. An unchanged unit keeps its modification time."""
+        if len(self.sources) == 1:
+            return self.sources[0].path
+        text = self.text()
+        if not path.exists() or path.read_text() != text:
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_text(text)
+        return path
+
+
+def units_of(src: pathlib.Path, files: Iterable[pathlib.Path]) -> list[Unit]:
+    units: list[Unit] = []
     for path in files:
-        text = pathlib.Path(path).read_text(encoding="utf-8")
-        own, seen, lines = names_of(text), included_names(text, src), text.count("\n")
-        if EVERY_NAME.search(text):
-            lines = LINES_MAX
-        group = next((group for group in groups if group.takes(lines, own, seen)), None)
-        if group is None:
-            groups.append(group := Group())
-        group.add(path, lines, own, seen)
-    return [group.files for group in groups]
+        source = Source(src, path)
+        unit = next((unit for unit in units if unit.accepts(source)), None)
+        if unit:
+            unit.sources.append(source)
+        else:
+            units.append(Unit(src, [source]))
+    return units
+
+
+def main() -> None:
+    src, prefix, *files = map(pathlib.Path, sys.argv[1:])
+    for number, unit in enumerate(units_of(src, files), 1):
+        print(unit.write(pathlib.Path(f"{prefix}_{number}.cc")))
 
 
 if __name__ == "__main__":
-    for together in groups_of(pathlib.Path(sys.argv[1]), sys.argv[2:]):
-        print(";".join(together))
+    main()

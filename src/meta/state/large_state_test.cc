@@ -173,7 +173,7 @@ TEST_F(LargeState, moves_while_the_cluster_serves_and_is_never_in_memory) {
               static_cast<unsigned long long>(count),
               static_cast<unsigned long long>(state_bytes >> 20),
               static_cast<unsigned long long>(growth_bytes >> 20));
-#if !defined(__SANITIZE_ADDRESS__)  // which keeps what was freed
+#if !defined(PREDASTORE_SANITIZED)  // which keeps what was freed
   EXPECT_LT(growth_bytes, kGrowthMaxBytes);
 #endif
   for (std::uint64_t number = 0; number < count + served; number += 1 + count / 1000)

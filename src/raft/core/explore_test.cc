@@ -33,7 +33,7 @@ ExploreResult run(const char* name, ExploreOptions options) {
 
 // Under the sanitizers a state takes many times as long: there it is a sample, and whole in the
 // release build.
-#if defined(__SANITIZE_ADDRESS__)
+#if defined(PREDASTORE_SANITIZED)
 constexpr std::uint64_t kSampleStates = 20'000;
 #else
 constexpr std::uint64_t kSampleStates = 0;  // all of them
