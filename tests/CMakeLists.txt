@@ -15,25 +15,23 @@ if(NOT PREDASTORE_PYTHON)
   message(STATUS "No Python with boto3: the end-to-end tests are left out (scripts/install_dependencies --test)")
   return()
 endif()
+
+# Each file runs in its own network namespace, so files can run concurrently. The timeout ends a cluster that hangs.
+function(predastore_e2e_test name python file)
+  add_test(NAME ${name} COMMAND ${python} -B ${file})
+  set(environment PREDASTORE_BUILD=${CMAKE_BINARY_DIR} PREDASTORE_TEST_REPORT=${CMAKE_BINARY_DIR}/reports/${name}.json
+                  PYTHONUNBUFFERED=1)
+  set_tests_properties(${name} PROPERTIES LABELS e2e TIMEOUT 1200 SKIP_RETURN_CODE 77 ENVIRONMENT "${environment}")
+endfunction()
+
 file(GLOB e2e_tests CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/e2e/test_*.py)
 foreach(file ${e2e_tests})
   get_filename_component(name ${file} NAME_WE)
-  string(REGEX REPLACE "^test_" "" name ${name})
-  add_test(NAME e2e_${name} COMMAND ${PREDASTORE_PYTHON} -B ${file})
-  # The time limit is for a cluster that hangs. They use many ports, disks and cores: one after the other.
-  set_tests_properties(e2e_${name} PROPERTIES LABELS e2e TIMEOUT 1800 RUN_SERIAL TRUE
-                       ENVIRONMENT "PREDASTORE_BUILD=${CMAKE_BINARY_DIR};PYTHONUNBUFFERED=1")
+  string(REGEX REPLACE "^test_" "e2e_" name ${name})
+  predastore_e2e_test(${name} ${PREDASTORE_PYTHON} ${file})
 endforeach()
 
-# boto3 of 2022 (Debian's) and one of today differ in their defaults (checksums): where both are here, both are driven.
-execute_process(COMMAND python3 -c "import boto3, sys; print(boto3.__version__, sys.executable)" OUTPUT_VARIABLE current
-                ERROR_QUIET OUTPUT_STRIP_TRAILING_WHITESPACE)
-execute_process(COMMAND ${PREDASTORE_PYTHON} -c "import boto3, sys; print(boto3.__version__, sys.executable)"
-                OUTPUT_VARIABLE own ERROR_QUIET OUTPUT_STRIP_TRAILING_WHITESPACE)
-if(current AND NOT current STREQUAL own)
-  foreach(name boto3 operations each_operation)
-    add_test(NAME e2e_${name}_current COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/e2e/test_${name}.py)
-    set_tests_properties(e2e_${name}_current PROPERTIES LABELS e2e TIMEOUT 1800 RUN_SERIAL TRUE
-                         ENVIRONMENT "PREDASTORE_BUILD=${CMAKE_BINARY_DIR};PYTHONUNBUFFERED=1")
-  endforeach()
-endif()
+# Debian's boto3 and the recent one of tests/requirements.txt differ in their defaults (checksums), so both are tested.
+foreach(name boto3 operations each_operation)
+  predastore_e2e_test(e2e_${name}_current ${CMAKE_SOURCE_DIR}/build/venv/bin/python ${CMAKE_CURRENT_SOURCE_DIR}/e2e/test_${name}.py)
+endforeach()

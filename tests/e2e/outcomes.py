@@ -10,6 +10,8 @@ import pathlib
 import sys
 import unittest
 
+EXIT_SKIPPED = 77  # SKIP_RETURN_CODE in tests/CMakeLists.txt
+
 
 class SetupFailure(AssertionError):
     """The test environment failed, for example a package download. Never a fault of the server."""
@@ -71,17 +73,24 @@ class ClassifyingResult(unittest.TextTestResult):
         self.retryable_failures += err is not None and is_retryable(err[1])
 
 
-def main():
-    """Runs the tests of __main__ and writes a report to $PREDASTORE_TEST_REPORT, if that is set."""
-    report = os.environ.pop("PREDASTORE_TEST_REPORT", None)
-    runner = unittest.TextTestRunner(verbosity=2, resultclass=ClassifyingResult)
-    result = unittest.main(testRunner=runner, exit=False).result
+def runner():
+    return unittest.TextTestRunner(verbosity=2, resultclass=ClassifyingResult)
+
+
+def report(result):
+    """Writes the result to $PREDASTORE_TEST_REPORT, if that is set, and returns the exit code."""
     failures = len(result.failures) + len(result.errors) + len(result.unexpectedSuccesses)
     skipped_tests = sum(isinstance(test, unittest.TestCase) for test, _ in result.skipped)
-    if report:
-        pathlib.Path(report).write_text(json.dumps({
-            "executed": max(result.testsRun - skipped_tests, 0),
+    executed = max(result.testsRun - skipped_tests, 0)
+    if path := os.environ.get("PREDASTORE_TEST_REPORT"):
+        pathlib.Path(path).parent.mkdir(exist_ok=True)
+        pathlib.Path(path).write_text(json.dumps({
+            "executed": executed,
             "retryable": 0 < failures == result.retryable_failures,
             "skipped": {test.id().replace("__main__.", ""): why for test, why in result.skipped},
         }))
-    sys.exit(0 if result.wasSuccessful() else 1)
+    return 1 if failures else 0 if executed else EXIT_SKIPPED
+
+
+def main():
+    sys.exit(report(unittest.main(testRunner=runner(), exit=False).result))

@@ -11,6 +11,7 @@ import tempfile
 import unittest
 
 import harness
+import outcomes
 
 TOOLS = ("buildah", "debootstrap", "dh")
 BASE, IMAGE = "docker.io/library/debian:bookworm-slim", "localhost/predastore-test"
@@ -95,4 +96,4 @@ class Container(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    outcomes.main()

@@ -8,7 +8,7 @@ import unittest
 
 import harness
 
-PACKAGES = ["deltalake==1.7.0", "pyarrow"]
+PACKAGES = ["deltalake==1.7.0", "pyarrow==27.0.0"]
 WRITERS, EACH = 8, 4
 # Its arguments are the table's address and the endpoint; keys come from the environment.
 PROGRAM = """

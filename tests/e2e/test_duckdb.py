@@ -8,7 +8,7 @@ import unittest
 
 import harness
 
-PACKAGES = ["duckdb==2.0.1", "s3fs"]
+PACKAGES = ["duckdb==2.0.1", "s3fs==2026.9.0"]
 ROWS, GROUPS = 2_000_000, 5
 # Its arguments are the bucket and the endpoint; keys come from the environment.
 PROGRAM = """

@@ -8,6 +8,7 @@ import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent / "operations"))
 import harness
+import outcomes
 import support
 
 DIRECTORY = pathlib.Path(__file__).resolve().parent / "operations"
@@ -27,7 +28,7 @@ def main():
     loader = unittest.defaultTestLoader
     suite = unittest.TestSuite([loader.loadTestsFromTestCase(Table), loader.discover(str(DIRECTORY), top_level_dir=str(DIRECTORY))])
     try:
-        result = unittest.TextTestRunner(verbosity=2).run(suite)
+        result = outcomes.runner().run(suite)
     finally:
         support.Shared.stop()
     known = set(support.Shared.names)
@@ -35,7 +36,7 @@ def main():
             if state not in ("no", "unset") and name in known and (support.file_of(name), name) not in support.Shared.succeeded]
     if idle:
         print(f"operations whose own file never got one done: {', '.join(idle)}", file=sys.stderr)
-    sys.exit(bool(idle) or not result.wasSuccessful())
+    sys.exit(bool(idle) or outcomes.report(result))
 
 
 if __name__ == "__main__":

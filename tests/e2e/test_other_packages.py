@@ -10,6 +10,7 @@ import tempfile
 import unittest
 
 import harness
+import outcomes
 
 RELEASE = "trixie"
 EMULATOR = pathlib.Path("/usr/lib/binfmt.d/qemu-aarch64.conf")  # of Debian's qemu-user-static or qemu-user-binfmt
@@ -98,4 +99,4 @@ class OtherPackages(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    outcomes.main()

@@ -1,0 +1,1 @@
+"""The test pipeline that scripts/test runs."""
