@@ -6,6 +6,7 @@
 #include "env/host.h"
 #include "env/run_task.h"
 #include "node/config/config.h"
+#include "node/copies/metadata_copies.h"
 #include "shard/checks/fsck.h"
 
 namespace predastore::cli {
@@ -27,7 +28,7 @@ void print(const std::string& drive, const shard::FsckReport& report) {
 
 // Where the drives are and how the node calls them.
 struct NodeDrives {
-  std::string list_path;
+  node::Config config;  // with --data, only the data directory and the drives below it
   std::vector<shard::DrivePlace> places;
 };
 
@@ -38,7 +39,7 @@ Task<Result<NodeDrives>> find_drives(Environment env, FsckCommand options) {
     const node::ConfigCheck check = node::check_config(text, options.config_file);
     if (!check.config)
       co_return make_error(ErrorCode::InvalidArgument, check.report(options.config_file));
-    found.list_path = node::drive_list_of(*check.config);
+    found.config = *check.config;
     for (const node::DriveEntry& entry : node::drives_of(*check.config))
       found.places.push_back({entry.directory, entry.place});
     co_return found;
@@ -46,10 +47,26 @@ Task<Result<NodeDrives>> find_drives(Environment env, FsckCommand options) {
   const std::string drives = options.data_directory + "/drives";
   PREDA_CO_TRY(const auto names, co_await env.files.list(drives));
   if (names.empty()) co_return make_error(ErrorCode::NotFound, "no drive in " + drives);
-  found.list_path = options.data_directory + "/drives.list";
-  for (const std::string& name : names)
+  found.config.data_dir = options.data_directory;
+  for (const std::string& name : names) {
     found.places.push_back({drives + "/" + name, "drives/" + name});
+    found.config.drives.emplace_back().directory = drives + "/" + name;
+  }
   co_return found;
+}
+
+// Returns the number of problems. Without a configuration, the node may have more drives elsewhere.
+std::size_t print_copies(const raft::CopiesReport& report, bool knows_all_drives) {
+  for (const std::string& note : report.notes) fmt::print("metadata: {}\n", note);
+  for (const std::string& problem : report.problems) fmt::print("metadata: {}\n", problem);
+  if (!knows_all_drives) {
+    if (!report.missing.empty())
+      fmt::print(
+          "metadata: note: some drives or copies were not found; use --config to check all\n");
+    return report.problems.size();
+  }
+  for (const std::string& missing : report.missing) fmt::print("metadata: {}\n", missing);
+  return report.problems.size() + report.missing.size();
 }
 
 Task<Result<std::size_t>> check_drives(Environment env, FsckCommand options) {
@@ -73,8 +90,13 @@ Task<Result<std::size_t>> check_drives(Environment env, FsckCommand options) {
     print("drive " + place.place, *report);
     problems += report->problems.size();
   }
-  PREDA_CO_TRY(const auto identities,
-               co_await shard::check_identities(env, drives.list_path, std::move(reports)));
+  PREDA_CO_TRY(const raft::CopiesReport copies,
+               co_await node::verify_metadata_copies(env, drives.config));
+  problems += print_copies(copies, !options.config_file.empty());
+  node::Config active = drives.config;
+  if (!copies.active_directory.empty()) active.data_dir = copies.active_directory;
+  PREDA_CO_TRY(const auto identities, co_await shard::check_identities(
+                                          env, node::drive_list_of(active), std::move(reports)));
   for (const std::string& problem : identities) fmt::print("{}\n", problem);
   co_return problems + identities.size();
 }

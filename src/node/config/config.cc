@@ -455,7 +455,7 @@ class Checker {
     constexpr std::uint64_t kMebi = 1 << 20;
     const toml::table& metadata = section(root, "metadata", {"log_bytes", "copies"});
     config_.metadata.copies = static_cast<std::uint32_t>(
-        number(metadata, "metadata", "copies", 1, 1, kParityShardsMax + 1));
+        number(metadata, "metadata", "copies", 0, 1, kParityShardsMax + 1));
     config_.metadata.log_bytes =
         number(metadata, "metadata", "log_bytes", 256 * kMebi, 32 * kMebi, 64 * 1024 * kMebi);
   }

@@ -8,6 +8,7 @@
 #include "env/environment.h"
 #include "node/config/config.h"
 #include "raft/copies/copies.h"
+#include "raft/copies/copy_survey.h"
 
 namespace predastore::node {
 
@@ -17,7 +18,7 @@ using MakeDrive = std::function<std::shared_ptr<DriveAccess>(const std::string& 
 // copies on other drives.
 struct MetadataPlace {
   Config config;
-  std::shared_ptr<raft::Copies> copies;  // none: there are none, and nothing was written
+  std::shared_ptr<raft::Copies> copies;  // null: disabled by the configuration
 };
 
 // At a start, before anything else of the data directory is used (docs/metadata.md, "Copies on
@@ -28,6 +29,10 @@ Task<Result<MetadataPlace>> find_metadata(Environment env, Config config, MakeDr
 // The same for an operator who goes on with what is left, also when most drives of the node are
 // gone: the newest copy that the others know of.
 Task<Result<MetadataPlace>> find_what_is_left(Environment env, Config config);
+
+// Verifies the copies of a node that is not running, and writes nothing. A configuration without a
+// node id accepts the drives of any node.
+Task<Result<raft::CopiesReport>> verify_metadata_copies(Environment env, Config config);
 
 // For a command that makes the metadata of a node that does not run anew. Of a node without copies
 // nothing is written.

@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "raft/copies/copies.h"
 #include "telemetry/log.h"
 
 namespace predastore::node {
@@ -30,6 +31,7 @@ MetadataCare::MetadataCare(ProductionHost& host, const std::string& data_dir, Le
 
 void MetadataCare::equip(NodeOptions& options) {
   const std::shared_ptr<IoMonitor> monitor = host_.metadata.monitor();
+  copies_ = options.copies.get();
   options.make_drive = [this](const std::string& directory) { return host_.make_drive(directory); };
   options.open_kv = [monitor](kv::RocksOptions rocks) {
     if (rocks.monitor == nullptr) rocks.monitor = monitor;
@@ -40,7 +42,9 @@ void MetadataCare::equip(NodeOptions& options) {
 
 void MetadataCare::look() {
   const auto late = host_.metadata.monitor()->late();
-  if (late && leave_ && late_looks_ < kLooksToLeave) {
+  const raft::Copies* const copies = copies_;
+  const bool can_fail_over = leave_ && copies != nullptr && copies->has_standby();
+  if (late && can_fail_over && late_looks_ < kLooksToLeave) {
     if (late_looks_++ == 0) leave_("the drive of the metadata does not answer");
     return;
   }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <string>
 
@@ -29,6 +30,7 @@ class MetadataCare {
 
   ProductionHost& host_;
   Leave leave_;
+  std::atomic<const raft::Copies*> copies_ = nullptr;  // outlives this
   int looks_ = 0;
   int late_looks_ = 0;
   bool lacked_means_ = false;  // descriptors or memory, at the last look

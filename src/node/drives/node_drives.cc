@@ -85,10 +85,8 @@ Task<Result<void>> Node::change_drives(std::string replaced) {
   std::vector<shard::DrivePart> parts = parts_of(*check.config);
   PREDA_CO_CHECK(check_metadata(config(), parts));
   PREDA_CO_CHECK(co_await check_leavers(parts));
-  std::vector<std::string> places;
-  for (const shard::DrivePart& part : parts) places.push_back(part.at.directory);
   auto changed = co_await parts_->drives->change_to(std::move(parts), std::move(directory));
-  if (changed && options_.copies) changed = co_await options_.copies->keep_to(std::move(places));
+  if (changed && options_.copies) changed = co_await options_.copies->apply_drive_changes();
   parts_->balance->look_now();
   co_return changed;
 }

@@ -10,16 +10,11 @@
 namespace predastore::raft {
 namespace {
 
-constexpr Duration kOpensWithin = 20s;
 constexpr std::uint64_t kCloseEntries = 100'000;  // that a new copy may lack in the writer's turn
-constexpr std::size_t kSmallFileMaxBytes = 1u << 20;
 
 // Tasks of one copy, which hold it.
 Task<Result<void>> write_vote(std::shared_ptr<LogCopy> copy, HardState state) {
   co_return co_await copy->vote->write(state);
-}
-Task<Result<void>> append(std::shared_ptr<LogCopy> copy, std::vector<Entry> entries) {
-  co_return co_await copy->log->append(std::move(entries));
 }
 Task<Result<void>> settle(std::shared_ptr<LogCopy> copy) { co_return co_await copy->log->settle(); }
 Task<Result<void>> trim(std::shared_ptr<LogCopy> copy, std::uint64_t index) {
@@ -30,23 +25,11 @@ Task<Result<void>> prepare_spare(std::shared_ptr<LogCopy> copy) {
   co_return Result<void>{};
 }
 
-// A file that is being written stays open while its drive owes an answer.
-Task<Result<void>> write_piece(std::shared_ptr<File> file, std::uint64_t offset, Buffer bytes) {
-  co_return co_await file->write(offset, std::move(bytes));
-}
-Task<Result<void>> sync_file(std::shared_ptr<File> file) { co_return co_await file->sync(); }
-
-// What a crash left of a state that was not whole yet, or not needed any more.
-Task<Result<void>> remove_leftovers(std::shared_ptr<LogCopy> copy) {
-  FileSystem& files = copy->drive->files();
-  const std::string kept = checkpoint_directory_in(copy->directory, copy->checkpoint);
-  PREDA_CO_TRY(const std::vector<std::string> names, co_await files.list(copy->directory));
-  for (const std::string& name : names) {
-    const std::string path = copy->directory + "/" + name;
-    const bool is_state = path.starts_with(copy->directory + kCheckpointFile + ".");
-    if (!is_state || path.starts_with(kept)) continue;
-    PREDA_CO_CHECK(co_await files.remove_tree(path.substr(0, kept.size())));
-  }
+// The next spare file is prepared only afterwards. The append may be turning the current spare into
+// a log file, and a new spare of the same name would overwrite that file with zeros.
+Task<Result<void>> append(std::shared_ptr<LogCopy> copy, std::vector<Entry> entries) {
+  PREDA_CO_CHECK(co_await copy->log->append(std::move(entries)));
+  if (copy->log->wants_spare()) (void)copy->drive->begin(prepare_spare(copy));
   co_return Result<void>{};
 }
 
@@ -60,7 +43,14 @@ Copies::Copies(Environment env, CopiesOptions options, std::unique_ptr<CopyRecor
       own_(std::move(own)),
       others_(std::move(others)),
       is_wanted_(!records_->agreed().has_other_nodes()),
-      changed_(env.clock) {}
+      has_standby_(!others_.empty()),
+      changed_(env.clock),
+      watch_wanted_(env.clock),
+      update_turn_(env.clock, 1),
+      log_reads_(env.clock, 1),
+      tasks_(env.executor, env.clock) {
+  plan_.wanted = 1 + others_.size();
+}
 
 Copies::~Copies() = default;
 
@@ -72,6 +62,7 @@ std::vector<CopyName> Copies::names() const {
 }
 
 Task<Result<void>> Copies::agree(std::vector<CopyName> whole) {
+  if (has_left_) co_return make_error(ErrorCode::Unavailable, "the metadata is left to a copy");
   is_agreed_ = false;
   PREDA_CO_CHECK(co_await records_->agree(std::move(whole)));
   note_agreed();
@@ -79,7 +70,8 @@ Task<Result<void>> Copies::agree(std::vector<CopyName> whole) {
 }
 
 void Copies::note_agreed() {
-  is_agreed_ = records_->agreed().whole == names() && records_->is_current();
+  is_agreed_ = records_->agreed().whole == names();
+  has_standby_ = !others_.empty();
   changed_.notify_all();
 }
 
@@ -87,11 +79,21 @@ bool Copies::is_in_order(const std::shared_ptr<LogCopy>& copy) const {
   return std::ranges::find(others_, copy) != others_.end();
 }
 
+bool Copies::has_copies_to_drop() const {
+  return std::ranges::any_of(others_, &LogCopy::is_to_drop);
+}
+
+void Copies::mark_faulty(LogCopy& copy, std::string reason) {
+  copy.fault = std::move(reason);
+  if (source_) source_->wake_writer();
+}
+
 // ---- the writer's turn
 
 // What a voter before this one has begun ends first; its tasks keep the logs that they use.
 Task<Result<void>> Copies::join(std::string log_directory, EntryLog* log, HardState state) {
   PREDA_ASSERT(log_directory.starts_with(options_.data_dir));
+  PREDA_CO_TRY(replica_, co_await load_replica_digest(&env_.files, options_.data_dir));
   const std::string place = log_directory.substr(options_.data_dir.size());
   const bool is_another = !log_directory_.empty() && log_directory_ != place;
   log_directory_ = place;
@@ -110,9 +112,15 @@ Task<Result<void>> Copies::join(std::string log_directory, EntryLog* log, HardSt
     fresh->drive = copy->drive;
     fresh->directory = copy->directory;
     fresh->checkpoint = copy->checkpoint;
+    fresh->verified_at = copy->verified_at;
+    fresh->fault = copy->fault;
     copy = fresh;
     Result<void> joined = make_error(ErrorCode::Conflict, "it is of another replica");
-    if (!is_another) joined = co_await rejoin(fresh, state);
+    if (!fresh->fault.empty()) {
+      joined = make_error(ErrorCode::Io, fresh->fault);
+    } else if (!is_another) {
+      joined = co_await rejoin(fresh, state);
+    }
     if (!joined) failures.push_back({fresh, joined.error().to_string()});
   }
   if (failures.empty() && is_agreed_) co_return Result<void>{};
@@ -120,30 +128,19 @@ Task<Result<void>> Copies::join(std::string log_directory, EntryLog* log, HardSt
 }
 
 Task<Result<void>> Copies::rejoin(std::shared_ptr<LogCopy> copy, HardState state) {
+  // An operator's recovery makes another replica of the same log.
+  PREDA_CO_TRY(const std::uint64_t replica,
+               co_await copy->drive->in_time(
+                   load_replica_digest(&copy->drive->files(), copy->directory), kDriveTimeout));
+  if (replica != replica_) co_return make_error(ErrorCode::Conflict, "it is of another replica");
   PREDA_CO_CHECK(co_await copy->drive->in_time(
-      open_log(copy, log_directory_, options_.log_file_bytes), kOpensWithin));
+      open_log(copy, log_directory_, options_.log_file_bytes), kDriveTimeout));
   if (!copy->is_continued())
     co_return make_error(ErrorCode::Corruption, "its log does not fit its state");
-  PREDA_CO_CHECK(co_await check_identity(copy));
-  PREDA_CO_CHECK(co_await copy->drive->in_time(remove_leftovers(copy), kOpensWithin));
-  PREDA_CO_CHECK(co_await catch_up(copy, log_, kOpensWithin));
-  co_return co_await copy->drive->in_time(write_vote(copy, state), kOpensWithin);
-}
-
-// An operator's recovery makes another replica of the same log.
-Task<Result<void>> Copies::check_identity(std::shared_ptr<LogCopy> copy) {
-  if (options_.identity_file.empty()) co_return Result<void>{};
-  PREDA_CO_TRY(const Buffer here,
-               co_await read_file(env_.files, options_.data_dir + options_.identity_file,
-                                  kSmallFileMaxBytes));
-  PREDA_CO_TRY(const Buffer there,
-               co_await copy->drive->in_time(
-                   read_file(copy->drive->files(), copy->directory + options_.identity_file,
-                             kSmallFileMaxBytes),
-                   kOpensWithin));
-  if (here.text() != there.text())
-    co_return make_error(ErrorCode::Conflict, "it is of another replica");
-  co_return Result<void>{};
+  PREDA_CO_CHECK(co_await copy->drive->in_time(remove_leftovers(copy), kDriveTimeout));
+  // Order of writes: the term, then its entries.
+  PREDA_CO_CHECK(co_await copy->drive->in_time(write_vote(copy, state), kDriveTimeout));
+  co_return co_await catch_up(copy, log_, kDriveTimeout);
 }
 
 void Copies::begin_vote(HardState state) {
@@ -152,10 +149,8 @@ void Copies::begin_vote(HardState state) {
 }
 
 void Copies::begin_append(const std::vector<Entry>& entries) {
-  for (const auto& copy : others_) {
+  for (const auto& copy : others_)
     writes_.push_back({copy, copy->drive->begin(append(copy, entries))});
-    if (copy->log->wants_spare()) (void)copy->drive->begin(prepare_spare(copy));
-  }
 }
 
 void Copies::begin_settle() {
@@ -175,9 +170,10 @@ Task<Result<void>> Copies::finish() {
   }
   if (has_left_) co_return make_error(ErrorCode::Unavailable, "the metadata is left to a copy");
   for (const auto& copy : others_) {
-    if (!is_agreed_ && records_->is_released(*copy->drive))
-      failures.push_back({copy, "the node does not have this drive any more"});
+    if (!copy->fault.empty()) failures.push_back({copy, copy->fault});
   }
+  if (std::erase_if(others_, [](const auto& copy) { return copy->is_retired; }) > 0)
+    is_agreed_ = false;
   if (failures.empty() && is_agreed_) co_return Result<void>{};
   co_return co_await drop(std::move(failures));
 }
@@ -189,7 +185,7 @@ Task<Result<void>> Copies::drop(std::vector<Failure> failures) {
     telemetry::log_error("go on without a copy of the metadata",
                          {{"drive", failure.copy->name.place}, {"error", failure.reason}});
     problem_ = fmt::format("{}: {}", failure.copy->name.place, failure.reason);
-    not_before_[failure.copy->drive.get()] = env_.clock.now() + options_.retry_after;
+    not_before_[failure.copy->drive->place()] = env_.clock.now() + options_.retry_after;
     std::erase(others_, failure.copy);
   }
   co_return co_await agree(names());
@@ -220,7 +216,7 @@ Task<Result<void>> Copies::tidy(HardState state) {
 // may have agreed on it and it is not taken in, they agree on something later at once: else a start
 // could find it, and it would lack what was acknowledged meanwhile.
 Task<Result<void>> Copies::take_in(HardState state) {
-  const auto copy = std::exchange(candidate_, nullptr);
+  const auto copy = candidate_;
   const bool is_close = log_->terms().last_index() < copy->last_index() + kCloseEntries;
   Result<void> done;
   if (is_close) done = co_await complete(copy, state);
@@ -233,12 +229,14 @@ Task<Result<void>> Copies::take_in(HardState state) {
       note_agreed();
       problem_.clear();
     } else {
+      candidate_.reset();
       changed_.notify_all();
       candidate_error_ = done.error();
       co_return co_await agree(names());
     }
   }
   if (!done) candidate_error_ = done.error();
+  candidate_.reset();
   changed_.notify_all();
   co_return Result<void>{};
 }
@@ -254,33 +252,13 @@ Task<Result<void>> Copies::complete(std::shared_ptr<LogCopy> copy, HardState sta
       within);
 }
 
-Task<Result<void>> Copies::keep_to(std::vector<std::string> places) {
-  if (!records_->keep_to(places)) co_return Result<void>{};
-  is_agreed_ = false;
-  if (log_ == nullptr) {  // nothing is written here
-    std::erase_if(others_,
-                  [this](const auto& copy) { return records_->is_released(*copy->drive); });
-    PREDA_CO_CHECK(co_await agree(names()));
-  }
-  const Instant until = env_.clock.now() + kOpensWithin;
-  while (!is_agreed_ && env_.clock.now() < until) {
-    if (source_) source_->wake_writer();
-    (void)co_await changed_.wait_until(until);
-  }
-  if (!is_agreed_)
-    co_return make_error(ErrorCode::Unavailable,
-                         "the other drives of the node cannot be told that this one is gone: keep "
-                         "it until the next start");
-  co_await records_->close_released();
-  co_return Result<void>{};
-}
-
 Task<bool> Copies::leave(std::string reason) {
-  if (others_.empty() || has_left_) co_return false;
+  if (std::ranges::all_of(others_, &LogCopy::is_to_drop) || has_left_) co_return false;
   has_left_ = true;
   std::vector<CopyName> without = names();
   without.erase(without.begin());
-  const auto agreed = co_await agree(std::move(without));
+  is_agreed_ = false;
+  const auto agreed = co_await records_->agree(std::move(without));
   if (!agreed) {
     has_left_ = false;
     telemetry::log_error("cannot leave the metadata to a copy",
@@ -300,210 +278,35 @@ void Copies::halt() {
 
 Task<void> Copies::close() {
   halt();
-  for (const auto& drive : records_->drives()) co_await drive->close();
+  is_closed_ = true;
+  watch_wanted_.notify_all();
+  for (const CopyRecords::Slot& slot : records_->slots()) {
+    if (!slot.drive->is_idle()) slot.drive->give_up();
+  }
+  (void)co_await tasks_.join();
+  (void)co_await update_turn_.acquire(1, kNever);
+  const SemaphoreHold turn{update_turn_, 1};
+  co_await records_->detach_all();
   others_.clear();
 }
 
 CopiesStatus Copies::status() const {
   CopiesStatus status;
-  status.wanted = is_wanted_ ? options_.wanted : 1;
-  status.whole = 1 + others_.size();
-  status.drives_to_spare = records_->drives_to_spare();
-  if (status.whole < status.wanted) status.problem = problem_;
+  status.wanted = is_wanted_ ? plan_.wanted : 1;
+  const auto standbys = static_cast<std::size_t>(std::ranges::count_if(others_, &LogCopy::counts));
+  status.whole = std::max<std::size_t>(1, standbys + (is_own_readable_ && !has_left_ ? 1 : 0));
+  status.drives_to_spare = std::min(records_->drives_to_spare(), status.whole - 1);
+  if (status.whole < status.wanted) status.problem = describe_shortfall();
   return status;
 }
 
-// ---- making copies, beside the writer
-
-Task<void> Copies::run(Source source) {
-  source_.emplace(std::move(source));
-  while (!is_halted_) {
-    const bool was_wanted = std::exchange(is_wanted_, source_->is_wanted());
-    if (is_wanted_ != was_wanted) is_agreed_ = false;
-    if (is_wanted_) co_await look();
-    if (is_halted_) break;
-    (void)co_await changed_.wait_until(env_.clock.now() + 1s);
+std::string Copies::describe_shortfall() const {
+  for (const auto& copy : others_) {
+    if (!copy->fault.empty()) return fmt::format("{}: {}", copy->directory, copy->fault);
+    if (!copy->verified_at) return copy->directory + " has not been verified yet";
   }
-  source_.reset();
-}
-
-Task<void> Copies::look() {
-  const std::vector<std::shared_ptr<LogCopy>> others = others_;
-  for (const auto& copy : others) {
-    std::uint64_t state_bytes = 0;
-    for (const SnapshotFile& file : copy->checkpoint.files) state_bytes += file.size_bytes;
-    const auto again = not_before_.find(copy->drive.get());
-    const bool may_be = again == not_before_.end() || env_.clock.now() >= again->second;
-    if (!may_be || copy->log->size_bytes() < options_.log_bytes + state_bytes / 2) continue;
-    const auto copied = co_await copy_state(copy);
-    (void)co_await env_.files.remove_tree(checkpoint_here());
-    if (copied) continue;
-    not_before_[copy->drive.get()] = env_.clock.now() + options_.retry_after;
-    telemetry::log_warn("cannot renew the state of a copy of the metadata",
-                        {{"drive", copy->name.place}, {"error", copied.error().to_string()}});
-  }
-  if (is_halted_ || others_.size() + 1 >= options_.wanted || source_->state.applied_index() == 0)
-    co_return;
-  const auto drive = free_drive();
-  if (drive == nullptr) {
-    if (problem_.empty()) problem_ = "no other drive takes one";
-    co_return;
-  }
-  const auto made = co_await make(drive);
-  needed_log_.reset();
-  (void)co_await env_.files.remove_tree(checkpoint_here());
-  if (made || is_halted_) co_return;
-  const bool is_early = made.error().code == ErrorCode::Unavailable && !drive->is_given_up();
-  not_before_[drive.get()] = env_.clock.now() + (is_early ? Duration{1s} : options_.retry_after);
-  if (is_early) co_return;
-  problem_ = fmt::format("{}: {}", drive->place(), made.error().to_string());
-  telemetry::log_warn("cannot make a copy of the metadata",
-                      {{"drive", drive->place()}, {"error", made.error().to_string()}});
-}
-
-std::shared_ptr<CopyDrive> Copies::free_drive() const {
-  for (const std::size_t i : options_.order) {
-    const auto& drive = records_->drives()[i];
-    const bool is_used =
-        std::ranges::any_of(others_, [&drive](const auto& copy) { return copy->drive == drive; });
-    const auto again = not_before_.find(drive.get());
-    const bool may_be = again == not_before_.end() || env_.clock.now() >= again->second;
-    if (!is_used && may_be && !drive->is_given_up() && !records_->is_released(*drive)) return drive;
-  }
-  return nullptr;
-}
-
-std::string Copies::checkpoint_here() const {
-  return options_.data_dir + log_directory_ + ".copying";
-}
-
-// The log is kept from before the state is taken until the copy has it all.
-Task<Result<void>> Copies::make(std::shared_ptr<CopyDrive> drive) {
-  const auto copy = std::make_shared<LogCopy>();
-  while (copy->name.id == 0) copy->name.id = env_.random.next_u64();
-  copy->name.place = drive->place();
-  copy->drive = drive;
-  copy->directory = drive->directory() + "/copy";
-  needed_log_ = log_->terms().base_index();
-  PREDA_CO_CHECK(
-      co_await drive->in_time(drive->files().remove_tree(copy->directory), kOpensWithin));
-  PREDA_CO_CHECK(co_await drive->in_time(
-      drive->files().create_directories(copy->directory + "/meta"), kOpensWithin));
-  PREDA_CO_CHECK(co_await copy_state(copy));
-  PREDA_CO_CHECK(co_await copy_small_files(copy));
-  PREDA_CO_CHECK(co_await drive->in_time(begin_log(copy), kOpensWithin));
-  while (!is_halted_) {
-    PREDA_CO_CHECK(co_await catch_up(copy, log_, kOpensWithin));
-    candidate_error_.reset();
-    candidate_ = copy;
-    source_->wake_writer();
-    while (candidate_ == copy && !is_halted_) co_await changed_.wait();
-    if (is_in_order(copy)) {
-      telemetry::log_info("a copy of the metadata is in order", {{"drive", drive->place()}});
-      co_return Result<void>{};
-    }
-    if (candidate_error_) co_return *candidate_error_;
-  }
-  co_return make_error(ErrorCode::Cancelled);
-}
-
-Task<Result<void>> Copies::begin_log(std::shared_ptr<LogCopy> copy) {
-  PREDA_CO_CHECK(co_await open_log(copy, log_directory_, options_.log_file_bytes));
-  const Snapshot& snapshot = copy->checkpoint.snapshot;
-  co_return co_await copy->log->reset_to(snapshot.index, snapshot.term, snapshot.configuration);
-}
-
-// Order of writes: the files of the new state, all durable; the file that names it; then the old
-// one goes.
-Task<Result<void>> Copies::copy_state(std::shared_ptr<LogCopy> copy) {
-  const std::string from = checkpoint_here();
-  CopyDrive& drive = *copy->drive;
-  PREDA_CO_CHECK(co_await drive.in_time(remove_leftovers(copy), kOpensWithin));
-  PREDA_CO_CHECK(co_await env_.files.remove_tree(from));
-  PREDA_CO_CHECK(co_await source_->state.prepare_checkpoint());
-  PREDA_CO_TRY(const StatePoint point, co_await source_->state.checkpoint(from));
-  const auto described = source_->describe(point);
-  if (!described) co_return make_error(ErrorCode::Unavailable, "nothing was applied yet");
-  SnapshotManifest manifest;
-  manifest.snapshot = *described;
-  while (manifest.id == 0) manifest.id = env_.random.next_u64();
-  PREDA_CO_TRY(const std::vector<std::string> names, co_await env_.files.list(from));
-  std::uint64_t state_bytes = 0;
-  for (const std::string& name : names) {
-    PREDA_CO_TRY(const auto file, co_await env_.files.open(from + "/" + name, FileMode{}));
-    PREDA_CO_TRY(const std::uint64_t size_bytes, co_await file->size_bytes());
-    manifest.files.push_back({name, size_bytes});
-    state_bytes += size_bytes;
-  }
-  PREDA_CO_TRY(const SpaceInfo space,
-               co_await drive.in_time(drive.files().space(copy->directory), kOpensWithin));
-  if (space.free_bytes < 2 * state_bytes + 2 * options_.log_bytes)
-    co_return make_error(ErrorCode::NoSpace, "there is no room for a copy of the metadata");
-  const std::string to = checkpoint_directory_in(copy->directory, manifest);
-  PREDA_CO_CHECK(co_await drive.in_time(drive.files().create_directories(to), kOpensWithin));
-  for (const std::string& name : names) {
-    PREDA_CO_CHECK(co_await copy_file(copy->drive, from + "/" + name, to + "/" + name));
-  }
-  PREDA_CO_CHECK(co_await drive.in_time(drive.files().sync_directory(to), kOpensWithin));
-  PREDA_CO_CHECK(
-      co_await drive.in_time(drive.files().sync_directory(copy->directory), kOpensWithin));
-  Buffer bytes = Buffer::take(encode_manifest(manifest));
-  PREDA_CO_CHECK(co_await drive.in_time(
-      write_file_durably(drive.files(), copy->directory + kCheckpointFile, std::move(bytes)),
-      kOpensWithin));
-  const SnapshotManifest old = std::exchange(copy->checkpoint, std::move(manifest));
-  if (old.id == 0) co_return Result<void>{};
-  co_return co_await drive.in_time(
-      drive.files().remove_tree(checkpoint_directory_in(copy->directory, old)), kOpensWithin);
-}
-
-// In pieces, no faster than it may.
-Task<Result<void>> Copies::copy_file(std::shared_ptr<CopyDrive> drive, std::string from,
-                                     std::string to) {
-  constexpr std::size_t kPieceBytes = 1u << 20;
-  constexpr std::uint64_t kSyncEvery = 16u << 20;
-  const FileMode mode{.write = true, .create = true};
-  PREDA_CO_TRY(const auto source, co_await env_.files.open(std::move(from), FileMode{}));
-  PREDA_CO_TRY(const auto target,
-               co_await drive->in_time(drive->files().open(std::move(to), mode), kOpensWithin));
-  std::uint64_t offset = 0;
-  std::uint64_t unsynced_bytes = 0;
-  const Duration per_piece{static_cast<Duration::rep>(
-      static_cast<double>(kPieceBytes) * 1e9 / static_cast<double>(options_.bytes_per_second))};
-  for (;;) {
-    if (is_halted_) co_return make_error(ErrorCode::Cancelled);
-    const Instant next_at = env_.clock.now() + per_piece;
-    PREDA_CO_TRY(Buffer bytes, co_await source->read(offset, kPieceBytes));
-    const std::size_t size_bytes = bytes.size();
-    if (size_bytes > 0) {
-      PREDA_CO_CHECK(
-          co_await drive->in_time(write_piece(target, offset, std::move(bytes)), kOpensWithin));
-    }
-    offset += size_bytes;
-    unsynced_bytes += size_bytes;
-    const bool is_end = size_bytes < kPieceBytes;
-    if (is_end || unsynced_bytes >= kSyncEvery) {
-      PREDA_CO_CHECK(co_await drive->in_time(sync_file(target), kOpensWithin));
-      unsynced_bytes = 0;
-    }
-    if (is_end) co_return Result<void>{};
-    while (!is_halted_ && env_.clock.now() < next_at) (void)co_await changed_.wait_until(next_at);
-  }
-}
-
-Task<Result<void>> Copies::copy_small_files(std::shared_ptr<LogCopy> copy) {
-  std::vector<std::string> names = options_.files;
-  if (!options_.identity_file.empty()) names.push_back(options_.identity_file);
-  CopyDrive& drive = *copy->drive;
-  for (const std::string& name : names) {
-    auto bytes = co_await read_file(env_.files, options_.data_dir + name, kSmallFileMaxBytes);
-    if (!bytes && bytes.error().code == ErrorCode::NotFound) continue;
-    if (!bytes) co_return bytes.error();
-    PREDA_CO_CHECK(co_await drive.in_time(
-        write_file_durably(drive.files(), copy->directory + name, *std::move(bytes)),
-        kOpensWithin));
-  }
-  co_return Result<void>{};
+  if (needed_log_) return "a standby copy is being created";
+  return quorum_problem_.empty() ? problem_ : quorum_problem_;
 }
 
 }  // namespace predastore::raft

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -10,18 +11,35 @@
 
 #include "env/environment.h"
 #include "env/sync.h"
+#include "raft/copies/copy_inspection.h"
 #include "raft/copies/copy_records.h"
 #include "raft/copies/log_copy.h"
 #include "raft/replica.h"
 
 namespace predastore::raft {
 
+struct PlannedDrive {
+  std::string place;
+  DriveId id;  // changes when the drive is replaced
+  bool is_working = true;
+  bool is_leaving = false;
+  bool holds_active_copy = false;  // or fails together with the drive that does
+};
+
+// The drives that the node has now, and the redundancy that it needs.
+struct CopyPlan {
+  std::size_t wanted = 1;            // copies, including the active one
+  std::vector<PlannedDrive> drives;  // at least one
+};
+
 struct CopiesOptions {
   std::string data_dir;            // in which the metadata is in use
-  std::string identity_file;       // in it; who the replica is, which a copy has to be as well
   std::vector<std::string> files;  // more that a copy gets as they are; need not be there
-  std::size_t wanted = 1;          // copies, with the one in use
-  std::vector<std::size_t> order;  // of the drives, in which they get copies; others get none
+  LogLocator locate_log;
+  std::function<std::shared_ptr<CopyDrive>(const std::string& place)> open_drive;
+  // Nothing is created on a drive that lacks this file: it may be an empty mount point.
+  std::string drive_marker_file;
+  Duration scrub_period = 24h;  // zero: standby copies are verified only after a start
   std::uint64_t log_file_bytes = 8u << 20;
   // The state is copied again when the log after it has so much, and half of what the state has.
   std::uint64_t log_bytes = 64u << 20;
@@ -31,11 +49,13 @@ struct CopiesOptions {
   // The replica here has failed, and another copy has everything: the process is to end, since the
   // next one goes on with that copy.
   std::function<void(const std::string& reason)> on_left;
+  // A drive has appeared that knows newer metadata. No write is acknowledged any more.
+  std::function<void(const std::string& reason)> on_diverged;
 };
 
 struct CopiesStatus {
   std::size_t wanted = 1;
-  std::size_t whole = 1;            // with the one in use
+  std::size_t whole = 1;            // in sync and verified, including the active one
   std::size_t drives_to_spare = 0;  // that may be lost, and a start still finds the newest
   std::string problem;              // why there are fewer than wanted
 };
@@ -57,7 +77,8 @@ class Copies {
     std::function<void()> wake_writer;  // tidy() is wanted soon
   };
 
-  // `others` have everything that `own` has, as the records say.
+  // `others` have everything that `own` has, as the records say. If the id of `own` is zero,
+  // the node has no copies yet, and nothing is written until a plan wants some.
   Copies(Environment env, CopiesOptions options, std::unique_ptr<CopyRecords> records, CopyName own,
          std::vector<std::shared_ptr<LogCopy>> others);
   ~Copies();  // after close()
@@ -79,14 +100,16 @@ class Copies {
   // Makes copies and renews their states, until halt().
   Task<void> run(Source source);
   void halt();
-  // The node has drives at these places only from now on. Nothing depends on the others when this
-  // returns, and they may be taken away.
-  Task<Result<void>> keep_to(std::vector<std::string> places);
+  // Polls `planner` until close(), and adapts the copies and their quorum to the plan.
+  void follow(std::function<CopyPlan()> planner);
+  // Applies the current plan immediately. On success nothing depends on a removed drive any more.
+  Task<Result<void>> apply_drive_changes();
   // The replica here has failed for good. True: another copy is in order and takes its place.
   Task<bool> leave(std::string reason);
   Task<void> close();
 
   CopiesStatus status() const;
+  bool has_standby() const { return has_standby_; }  // any thread
 
  private:
   struct Write {
@@ -104,12 +127,38 @@ class Copies {
   Task<Result<void>> rejoin(std::shared_ptr<LogCopy> copy, HardState state);
   Task<Result<void>> take_in(HardState state);
   Task<Result<void>> complete(std::shared_ptr<LogCopy> copy, HardState state);
-  Task<Result<void>> check_identity(std::shared_ptr<LogCopy> copy);
+  bool is_active() const { return own_.id != 0; }
+  bool has_copies_to_drop() const;
+  void mark_faulty(LogCopy& copy, std::string reason);
+  std::string describe_shortfall() const;
+
+  // copies_watch.cc
+  Task<void> watch();
+  Task<Result<void>> update();
+  const PlannedDrive* planned(const CopyDrive& drive) const;
+  std::vector<std::string> removed_places() const;
+  Task<void> open_drive(PlannedDrive drive, bool is_replaced);
+  Task<void> check_drive(PlannedDrive planned_drive);
+  Task<Result<bool>> knows_newer_metadata(CopyRecords::Contents found);
+  Task<Result<void>> activate();
+  Task<void> check_copies_exist();
+  Task<Result<void>> drop_unplanned();
+  Task<void> store_mark();
+
+  // copies_upkeep.cc
   Task<void> look();
+  Task<void> maintain(std::shared_ptr<LogCopy> copy);
+  Task<Result<bool>> scrub(std::shared_ptr<LogCopy> copy);
+  Task<Result<void>> scrub_log(std::shared_ptr<LogCopy> copy);
+  Task<Result<void>> throttle(std::size_t bytes);
+  bool is_eligible(const CopyDrive& drive) const;
+  bool may_retry(const CopyDrive& drive) const;
   std::shared_ptr<CopyDrive> free_drive() const;
   Task<Result<void>> make(std::shared_ptr<CopyDrive> drive);
   Task<Result<void>> copy_state(std::shared_ptr<LogCopy> copy);
-  Task<Result<void>> copy_file(std::shared_ptr<CopyDrive> drive, std::string from, std::string to);
+  Task<Result<void>> switch_state(std::shared_ptr<LogCopy> copy, SnapshotManifest manifest);
+  Task<Result<std::uint64_t>> copy_file(std::shared_ptr<CopyDrive> drive, std::string from,
+                                        std::string to);
   Task<Result<void>> copy_small_files(std::shared_ptr<LogCopy> copy);
   Task<Result<void>> begin_log(std::shared_ptr<LogCopy> copy);
   std::string checkpoint_here() const;
@@ -128,12 +177,25 @@ class Copies {
   std::shared_ptr<LogCopy> candidate_;  // has nearly all, and waits for the writer's turn
   std::optional<Error> candidate_error_;
   std::optional<std::uint64_t> needed_log_;
-  std::map<const CopyDrive*, Instant> not_before_;  // when a drive is tried again
+  std::map<std::string, Instant> not_before_;  // when a drive is tried again
   std::string problem_;
   bool is_wanted_;         // else enough other nodes have the metadata, which names() says as well
   bool has_left_ = false;  // nothing is acknowledged any more
   bool is_halted_ = true;
+  bool is_closed_ = false;
+  bool is_own_readable_ = true;
+  std::atomic<bool> has_standby_;
+  std::uint64_t replica_ = 0;  // see load_replica_digest()
+  std::function<CopyPlan()> planner_;
+  CopyPlan plan_;
+  std::string quorum_problem_;
+  Instant mark_at_{};
+  Instant throttled_until_{};
   Signal changed_;
+  Signal watch_wanted_;
+  Semaphore update_turn_;
+  Semaphore log_reads_;  // run() does not return while the watcher reads `log_`
+  TaskGroup tasks_;
 };
 
 }  // namespace predastore::raft

@@ -89,7 +89,7 @@ TEST(Copies, an_empty_drive_in_the_place_of_the_first_is_no_empty_cluster) {
 // The second copy fell behind when its drive failed. What it has must never be taken for all.
 TEST(Copies, an_old_copy_that_comes_back_alone_is_refused) {
   OneNode node;
-  node.order = {2};
+  node.draining = "b";
   ASSERT_NO_FATAL_FAILURE(begin_with_copy(node));
   node.drives.at('c').is_gone = true;
   node.propose_some(20);
@@ -185,7 +185,7 @@ TEST(Copies, the_state_of_a_copy_is_renewed_so_that_its_log_stays_short) {
   std::size_t states = 0;
   for (const auto& [path, inode] : node.drives.at('c').disk.live_names) {
     if (path.ends_with(".log")) log_bytes += inode->live.size();
-    if (path.find("/checkpoint.") != std::string::npos) ++states;
+    if (path.find("/checkpoint.") != std::string::npos && !path.ends_with(".crc")) ++states;
   }
   EXPECT_EQ(states, 1u);
   EXPECT_LT(log_bytes, 1'100'000u);  // 1.2 MB were written
@@ -283,11 +283,13 @@ TEST(Copies, an_operator_goes_on_with_what_is_left) {
 TEST(Copies, drives_that_were_removed_are_not_asked_for) {
   OneNode node;
   ASSERT_NO_FATAL_FAILURE(begin_with_copy(node));
-  ASSERT_TRUE(node.world.run(node.copies->keep_to({"/a/drive", "/b/drive"})));
+  ASSERT_TRUE(node.change_drives("abcd"));
+  ASSERT_TRUE(node.change_drives("abd"));
   node.drives.at('c').is_gone = true;
   node.propose_some(5);
-  ASSERT_TRUE(node.await_copies(2));  // on the second drive
-  ASSERT_TRUE(node.world.run(node.copies->keep_to({"/a/drive"})));
+  ASSERT_TRUE(node.await_spare(1));
+  ASSERT_TRUE(node.change_drives("a"));
+  node.drives.at('d').is_gone = true;
   EXPECT_EQ(node.copies->status().whole, 1u);
   node.drives.at('b').is_gone = true;
   node.propose_some(5);
@@ -298,6 +300,8 @@ TEST(Copies, drives_that_were_removed_are_not_asked_for) {
 // Three nodes vote, so that copies have ended here. What one of them loses it gets from the others.
 TEST(Copies, where_other_nodes_have_the_metadata_a_node_begins_without) {
   OneNode node;
+  ASSERT_NO_FATAL_FAILURE(begin_with_copy(node));
+  node.stop();
   node.voters = {NodeId{1}, NodeId{2}, NodeId{3}};
   ASSERT_TRUE(node.start());
   const auto has_ended = [&node] { return node.copies->status().wanted == 1; };
@@ -319,6 +323,11 @@ TEST(Copies, where_other_nodes_have_the_metadata_a_node_begins_without) {
   disk.live_names = before;
   ASSERT_TRUE(node.start());
   EXPECT_TRUE(disk.live_names.contains("/a/data/meta.old/copy"));
+  node.stop();
+  // Like a node that never had copies, it needs no majority of its drives.
+  node.drives.replace('b');
+  node.drives.replace('c');
+  EXPECT_TRUE(node.start());
 }
 
 // Copies are made, renewed and written to until the power fails.

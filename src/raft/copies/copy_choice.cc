@@ -6,37 +6,11 @@
 #include <optional>
 #include <utility>
 
+#include "raft/copies/copy_survey.h"
 #include "telemetry/log.h"
 
 namespace predastore::raft {
 namespace {
-
-constexpr Duration kReadWithin = 20s;
-constexpr std::size_t kIdMaxBytes = 4096;
-
-// A directory that has, or had, the metadata.
-struct Place {
-  std::shared_ptr<CopyDrive> drive;
-  std::string directory;
-  std::uint64_t id = 0;
-  std::optional<SnapshotManifest> checkpoint;  // it was not in use yet
-  std::string problem;
-};
-
-// 0: there is none.
-Task<Result<std::uint64_t>> read_id(std::shared_ptr<CopyDrive> drive, std::string directory) {
-  const auto bytes = co_await read_file(drive->files(), directory + kCopyIdFile, kIdMaxBytes);
-  if (!bytes && bytes.error().code == ErrorCode::NotFound) co_return std::uint64_t{0};
-  if (!bytes) co_return bytes.error();
-  co_return decode_copy_id(*bytes);
-}
-
-Task<Result<void>> write_id(std::shared_ptr<CopyDrive> drive, std::string directory,
-                            std::uint64_t id) {
-  PREDA_CO_CHECK(co_await drive->files().create_directories(directory + "/meta"));
-  Buffer bytes = Buffer::take(encode_copy_id(id));
-  co_return co_await write_file_durably(drive->files(), directory + kCopyIdFile, std::move(bytes));
-}
 
 Task<Result<void>> put_aside(std::shared_ptr<CopyDrive> drive, std::string directory) {
   FileSystem& files = drive->files();
@@ -49,33 +23,48 @@ Task<Result<void>> put_aside(std::shared_ptr<CopyDrive> drive, std::string direc
   co_return co_await files.sync_directory(directory);
 }
 
-// Whether a state of a copy is in its own place, or in that of a state in use: a crash came
-// between.
-Task<Result<SnapshotManifest>> whole_checkpoint(std::shared_ptr<CopyDrive> drive,
-                                                std::string directory, std::string state) {
-  PREDA_CO_TRY(SnapshotManifest manifest, co_await load_checkpoint(drive, directory));
-  const Result<void> checked = co_await check_checkpoint(drive, directory, manifest);
-  if (checked) co_return manifest;
-  const auto moved = co_await drive->files().list(directory + state);
-  if (!moved || moved->size() < manifest.files.size())
-    co_return make_error(ErrorCode::Corruption, checked.error().to_string());
-  co_return manifest;
-}
-
 // Order of writes: the state gets the name by which a replica takes it over; then it is no copy any
 // more.
 Task<Result<void>> put_in_use(std::shared_ptr<CopyDrive> drive, std::string directory,
-                              std::string state, SnapshotManifest manifest) {
+                              SnapshotManifest manifest) {
+  const std::string state = kReadyStateDirectory;
   FileSystem& files = drive->files();
   const std::string from = checkpoint_directory_in(directory, manifest);
   const auto there = co_await files.list(from);
+  if (!there && there.error().code != ErrorCode::NotFound) co_return there.error();
   if (there && !there->empty()) {
     PREDA_CO_CHECK(co_await files.remove_tree(directory + state));
     PREDA_CO_CHECK(co_await files.rename(from, directory + state));
     PREDA_CO_CHECK(co_await files.sync_directory(directory + "/meta"));
   }
   PREDA_CO_CHECK(co_await files.remove(directory + kCheckpointFile));
-  co_return co_await files.sync_directory(directory);
+  PREDA_CO_CHECK(co_await files.sync_directory(directory));
+  (void)co_await files.remove(from + kChecksumsSuffix);
+  co_return Result<void>{};
+}
+
+std::shared_ptr<LogCopy> writable(const InspectedCopy& inspected) {
+  auto copy = std::make_shared<LogCopy>();
+  copy->name = {inspected.id, inspected.directory};
+  copy->drive = inspected.drive;
+  copy->directory = inspected.directory;
+  if (inspected.checkpoint) copy->checkpoint = *inspected.checkpoint;
+  return copy;
+}
+
+// Order of writes: the term, then its entries.
+Task<Result<void>> roll_forward(std::shared_ptr<InspectedCopy> behind,
+                                std::shared_ptr<InspectedCopy> newest, HardState vote,
+                                std::uint64_t log_file_bytes) {
+  const auto copy = writable(*behind);
+  PREDA_CO_CHECK(co_await open_log(copy, behind->log_directory, log_file_bytes));
+  PREDA_CO_CHECK(co_await copy->vote->write(vote));
+  if (!is_behind(*behind, *newest)) co_return Result<void>{};
+  telemetry::log_warn("found a metadata copy that is behind; appending the missing log entries",
+                      {{"directory", behind->directory},
+                       {"source", newest->directory},
+                       {"entries", newest->log->terms().last_index() - copy->last_index()}});
+  co_return co_await catch_up(copy, newest->log.get(), kDriveTimeout);
 }
 
 class Choice {
@@ -88,153 +77,202 @@ class Choice {
 
   Task<Result<ChosenCopy>> run() {
     PREDA_CO_CHECK(co_await records_->load());
-    const bool is_wanted = search_.copies.wanted > 1 && search_.drives.size() >= kCopyDrivesMin;
-    ChosenCopy as_it_is;
-    as_it_is.data_dir = search_.home->place();
-    if (!records_->is_any() && !is_wanted) co_return std::move(as_it_is);
-    PREDA_CO_CHECK(co_await records_->claim(search_.is_decided));
-    if (!is_wanted) search_.copies.wanted = 1;
-    has_other_nodes_ = records_->agreed().has_other_nodes();
-    if (records_->agreed().whole.empty()) {
-      PREDA_CO_CHECK(co_await begin());
-    } else {
-      co_await find_places();
-      PREDA_CO_CHECK(co_await choose());
+    if (records_->agreed().whole.empty()) co_return co_await start_without_copies();
+    if (!search_.is_decided) {
+      PREDA_CO_CHECK(records_->check_quorum());
     }
-    if (!is_wanted && used_.drive == search_.home) {
-      PREDA_CO_TRY(const bool is_ended, co_await records_->end(used_.directory + kCopyIdFile));
-      if (is_ended) co_return std::move(as_it_is);
+    has_other_nodes_ = records_->agreed().has_other_nodes();
+    PREDA_CO_CHECK(co_await survey());
+    PREDA_CO_CHECK(co_await select());
+    PREDA_CO_CHECK(co_await record_selection());
+    if (search_.is_disabled && used_->drive == search_.home) {
+      PREDA_CO_TRY(const bool is_ended, co_await records_->end(used_->directory + kCopyIdFile));
+      if (is_ended) records_.reset();
     }
     co_return finish();
   }
 
  private:
-  // The first start with copies: what is in the data directory is all there is.
-  Task<Result<void>> begin() {
-    PREDA_CO_TRY(std::uint64_t id, co_await search_.home->in_time(
-                                       read_id(search_.home, search_.home->place()), kReadWithin));
-    while (id == 0) id = env_.random.next_u64();
-    used_.drive = search_.home;
-    used_.directory = search_.home->place();
-    used_.id = id;
-    PREDA_CO_CHECK(
-        co_await search_.home->in_time(write_id(used_.drive, used_.directory, id), kReadWithin));
-    std::vector<CopyName> whole = names_of(others_);
-    co_return co_await records_->agree(std::move(whole));
+  void use_home() {
+    used_ = std::make_shared<InspectedCopy>();
+    used_->drive = search_.home;
+    used_->directory = search_.home->place();
+  }
+
+  // If the data directory is empty or has had copies, the unreadable drives may hold newer
+  // metadata.
+  Task<Result<ChosenCopy>> start_without_copies() {
+    use_home();
+    const Result<void> quorum = records_->check_quorum();
+    if (!quorum && !search_.is_decided && search_.drives.size() >= kCopyDrivesMin) {
+      CopyDrive& home = *search_.home;
+      const auto names =
+          co_await home.in_time(home.files().list(home.place() + "/meta"), kDriveTimeout);
+      if (!names || names->empty() || std::ranges::find(*names, "copy") != names->end())
+        co_return quorum.error();
+    }
+    co_await records_->detach_all();
+    if (search_.is_disabled) records_.reset();
+    co_return finish();
+  }
+
+  void reject(const std::string& directory, const Error& error) {
+    problems_ += fmt::format("{}{} ({})", problems_.empty() ? "" : ", ", directory, error.detail);
+    telemetry::log_error("cannot use a copy of the metadata",
+                         {{"place", directory}, {"error", error.to_string()}});
+  }
+
+  // Reads the in-sync copies and compares them with each other and with the commit marks.
+  Task<Result<void>> survey() {
+    InspectedCopies found = co_await find_copies(search_.home, records_.get());
+    const std::vector<CopyName>& whole = records_->agreed().whole;
+    for (const CopyName& name : whole) {
+      if (name.id == kOtherNodes) continue;
+      const auto copy = copy_named(found, name);
+      std::erase(found, copy);
+      Result<void> read = make_error(ErrorCode::NotFound, "missing or unreadable");
+      if (copy != nullptr) read = co_await inspect_copy(copy, search_.copies.locate_log);
+      if (read && !copy->checkpoint && name != whole.front())
+        read = make_error(ErrorCode::Corruption, "the manifest of its state is missing");
+      if (read) {
+        intact_.push_back(copy);
+        continue;
+      }
+      if (read.error().code == ErrorCode::Unsupported) co_return read;
+      reject(name.place, read.error());
+    }
+    if (search_.is_decided && !has_other_nodes_) {
+      PREDA_CO_CHECK(co_await survey_dropped(std::move(found)));
+    }
+    if (intact_.empty()) co_return Result<void>{};
+    PREDA_CO_CHECK(co_await check_same_history(intact_));
+    // Raft itself detects and replaces a rolled-back replica among three voters.
+    if (search_.is_decided || has_other_nodes_) co_return Result<void>{};
+    co_return co_await check_commit_marks(newest_of(intact_), records_.get());
+  }
+
+  // A recovery accepts lost writes, but never discards a copy that still has them. If no in-sync
+  // copy is left, it uses the newest of the others, unless every drive knows it to be outdated.
+  Task<Result<void>> survey_dropped(InspectedCopies dropped) {
+    InspectedCopies all = intact_;
+    for (const auto& copy : dropped) {
+      const Result<void> read = co_await inspect_copy(copy, search_.copies.locate_log);
+      if (!read) continue;
+      const bool is_recent = co_await reaches_any_mark(copy, records_.get());
+      if (is_recent) all.push_back(copy);
+    }
+    if (intact_.empty() && !all.empty()) {
+      intact_.push_back(newest_of(all));
+      telemetry::log_warn("selected a metadata copy that was not in sync; later writes are lost",
+                          {{"directory", intact_.front()->directory}});
+    }
+    for (const auto& copy : all) {
+      PREDA_CO_CHECK(co_await check_not_ahead(newest_of(intact_), copy, records_.get()));
+    }
+    co_return Result<void>{};
+  }
+
+  Task<Result<void>> select() {
+    for (const auto& copy : intact_) {
+      if (used_ != nullptr) {
+        const bool is_kept = !search_.is_disabled && !search_.is_decided;
+        if (is_kept) standbys_.push_back(writable(*copy));
+        continue;
+      }
+      Result<void> usable = co_await check_usable(copy);
+      if (usable) usable = co_await prepare(copy);
+      if (usable) {
+        used_ = copy;
+      } else {
+        reject(copy->directory, usable.error());
+      }
+    }
+    if (used_ != nullptr) co_return Result<void>{};
+    if (has_other_nodes_ && !search_.is_decided) co_return co_await begin_anew();
+    co_return make_error(
+        ErrorCode::Unavailable,
+        fmt::format("no copy of the metadata that has everything can be used: {}. Put one of "
+                    "these drives back, or restore a backup (`predastore meta restore`)",
+                    problems_));
+  }
+
+  Task<Result<void>> check_usable(std::shared_ptr<InspectedCopy> copy) {
+    const auto newest = newest_of(intact_);
+    const TermLog& own = copy->log->terms();
+    const bool is_prefix = copy->replica == newest->replica &&
+                           newest->log->terms().term_at(own.last_index()) == own.last_term();
+    if (is_behind(*copy, *newest) && !is_prefix)
+      co_return make_error(ErrorCode::Conflict, "older than the copy in " + newest->directory);
+    if (!copy->checkpoint) co_return Result<void>{};
+    const Throttle unlimited;
+    const auto verified =
+        co_await verify_state(copy->drive, copy->directory, *copy->checkpoint, unlimited);
+    if (!verified) co_return verified.error();
+    co_return Result<void>{};
+  }
+
+  // Gives the copy the newest log and vote. Rewriting its id shows that the drive is writable.
+  Task<Result<void>> prepare(std::shared_ptr<InspectedCopy> copy) {
+    CopyDrive& drive = *copy->drive;
+    PREDA_CO_CHECK(co_await drive.in_time(store_copy_id(&drive.files(), copy->directory, copy->id),
+                                          kDriveTimeout));
+    HardState vote = copy->vote;
+    for (const auto& other : intact_) {
+      const bool is_later =
+          other->vote.term > vote.term || (other->vote.term == vote.term && !vote.vote);
+      if (other->replica == copy->replica && is_later) vote = other->vote;
+    }
+    const auto newest = newest_of(intact_);
+    if (vote == copy->vote && !is_behind(*copy, *newest)) co_return Result<void>{};
+    co_return co_await drive.in_time(
+        roll_forward(copy, newest, vote, search_.copies.log_file_bytes), kLogScanTimeout);
   }
 
   // The other nodes have the metadata, and this one gets it from them. An old replica must not
   // vote: it may have promised something since. Order of writes: it goes; then the directory gets
   // its name.
   Task<Result<void>> begin_anew() {
-    const std::string directory = search_.home->place();
+    use_home();
+    CopyDrive& home = *search_.home;
     telemetry::log_warn("begin without metadata: the other nodes have it",
-                        {{"directory", directory}});
-    PREDA_CO_CHECK(co_await search_.home->in_time(put_aside(search_.home, directory), kReadWithin));
-    co_return co_await begin();
+                        {{"directory", home.place()}});
+    PREDA_CO_CHECK(co_await home.in_time(put_aside(search_.home, home.place()), kDriveTimeout));
+    while (used_->id == 0) used_->id = env_.random.next_u64();
+    co_return co_await home.in_time(store_copy_id(&home.files(), home.place(), used_->id),
+                                    kDriveTimeout);
   }
 
-  Task<void> find_places() {
-    places_.push_back({search_.home, search_.home->place(), 0, {}, {}});
-    for (const auto& drive : search_.drives)
-      places_.push_back({drive, drive->directory() + "/copy", 0, {}, {}});
-    for (Place& place : places_) {
-      const auto id =
-          co_await place.drive->in_time(read_id(place.drive, place.directory), kReadWithin);
-      if (id) {
-        place.id = *id;
-      } else {
-        place.problem = id.error().to_string();
-      }
-    }
-  }
-
-  // Those that have everything, in their order.
-  Task<Result<void>> choose() {
-    std::string problems;
-    std::vector<Place> usable;
-    for (const CopyName& name : records_->agreed().whole) {
-      if (name.id == kOtherNodes) continue;
-      const auto place = std::ranges::find(places_, name.id, &Place::id);
-      Result<void> tried = make_error(ErrorCode::NotFound, "it is not there");
-      if (place != places_.end()) tried = co_await try_place(&*place);
-      if (tried) {
-        usable.push_back(*place);
-        continue;
-      }
-      problems +=
-          fmt::format("{}{} ({})", problems.empty() ? "" : ", ", name.place, tried.error().detail);
-      telemetry::log_error("cannot use a copy of the metadata",
-                           {{"place", name.place}, {"error", tried.error().to_string()}});
-    }
-    if (usable.empty() && has_other_nodes_) co_return co_await begin_anew();
-    if (usable.empty())
-      co_return make_error(
-          ErrorCode::Unavailable,
-          fmt::format("no copy of the metadata that has everything can be used: {}. Put one of "
-                      "these drives back, or restore a backup (`predastore meta restore`)",
-                      problems));
-    used_ = usable.front();
-    // One that is in use has no state that a log could go on from, and is made anew.
-    for (std::size_t i = 1; i < usable.size(); ++i) {
-      if (usable[i].checkpoint && search_.copies.wanted > 1) others_.push_back(usable[i]);
-    }
-    PREDA_CO_CHECK(co_await records_->agree(names_of(others_)));
-    if (!used_.checkpoint) co_return Result<void>{};
-    telemetry::log_warn("go on with a copy of the metadata", {{"directory", used_.directory}});
-    co_return co_await used_.drive->in_time(
-        put_in_use(used_.drive, used_.directory, search_.state_directory, *used_.checkpoint),
-        kReadWithin);
-  }
-
-  // A write shows whether it can be used at all.
-  Task<Result<void>> try_place(Place* place) {
-    PREDA_CO_CHECK(co_await place->drive->in_time(
-        write_id(place->drive, place->directory, place->id), kReadWithin));
-    const auto checkpoint = co_await place->drive->in_time(
-        whole_checkpoint(place->drive, place->directory, search_.state_directory), kReadWithin);
-    if (checkpoint) place->checkpoint = *checkpoint;
-    if (!checkpoint && checkpoint.error().code != ErrorCode::NotFound) co_return checkpoint.error();
-    co_return Result<void>{};
-  }
-
-  std::vector<CopyName> names_of(const std::vector<Place>& others) const {
-    std::vector<CopyName> names{{used_.id, used_.directory}};
-    for (const Place& place : others) names.push_back({place.id, place.directory});
+  // Order of writes: the records name the active copy; only then does a standby copy become it.
+  Task<Result<void>> record_selection() {
+    std::vector<CopyName> names{{used_->id, used_->directory}};
+    for (const auto& copy : standbys_) names.push_back(copy->name);
     if (has_other_nodes_) names.push_back({kOtherNodes, "other nodes"});
-    return names;
+    PREDA_CO_CHECK(co_await records_->claim(search_.is_decided));
+    PREDA_CO_CHECK(co_await records_->agree(std::move(names)));
+    if (!used_->checkpoint) co_return Result<void>{};
+    telemetry::log_warn("go on with a copy of the metadata", {{"directory", used_->directory}});
+    co_return co_await used_->drive->in_time(
+        put_in_use(used_->drive, used_->directory, *used_->checkpoint), kDriveTimeout);
   }
 
   ChosenCopy finish() {
     ChosenCopy chosen;
-    chosen.data_dir = used_.directory;
-    std::vector<std::shared_ptr<LogCopy>> others;
-    for (Place& place : others_) {
-      auto copy = std::make_shared<LogCopy>();
-      copy->name = {place.id, place.directory};
-      copy->drive = place.drive;
-      copy->directory = place.directory;
-      copy->checkpoint = *place.checkpoint;
-      others.push_back(std::move(copy));
-    }
-    // Never beside the one in use.
-    const bool is_home = used_.drive == search_.home;
-    std::erase_if(search_.copies.order, [this, is_home](std::size_t i) {
-      return is_home ? search_.beside_home.contains(i) : search_.drives[i] == used_.drive;
-    });
-    search_.copies.data_dir = used_.directory;
-    CopyName own{used_.id, used_.directory};
+    chosen.data_dir = used_->directory;
+    if (records_ == nullptr) return chosen;
+    search_.copies.data_dir = used_->directory;
+    CopyName own{used_->id, used_->directory};
     chosen.copies = std::make_unique<Copies>(env_, std::move(search_.copies), std::move(records_),
-                                             std::move(own), std::move(others));
+                                             std::move(own), std::move(standbys_));
     return chosen;
   }
 
   Environment env_;
   CopySearch search_;
   std::unique_ptr<CopyRecords> records_;
-  std::vector<Place> places_;
-  Place used_;
-  std::vector<Place> others_;
+  InspectedCopies intact_;  // in the order of the agreement
+  std::shared_ptr<InspectedCopy> used_;
+  std::vector<std::shared_ptr<LogCopy>> standbys_;
+  std::string problems_;
   bool has_other_nodes_ = false;
 };
 
@@ -245,24 +283,10 @@ Task<Result<ChosenCopy>> choose_copy(Environment env, CopySearch search) {
   co_return co_await choice.run();
 }
 
-Task<std::vector<std::string>> places_of_newest(Environment env, const CopyRecords* records) {
-  std::vector<std::string> places;
-  for (const CopyName& name : records->agreed().whole) {
-    if (name.id == kOtherNodes) continue;
-    const auto drive = std::make_shared<CopyDrive>(env, name.place, nullptr);
-    const auto id = co_await drive->in_time(read_id(drive, name.place), kReadWithin);
-    if (id && *id == name.id) places.push_back(name.place);
-    co_await drive->close();
-  }
-  co_return places;
-}
-
 Task<Result<void>> take_as_newest(Environment env, std::string data_dir, CopyRecords* records) {
   std::uint64_t id = 0;
   while (id == 0) id = env.random.next_u64();
-  PREDA_CO_CHECK(co_await env.files.create_directories(data_dir + "/meta"));
-  Buffer bytes = Buffer::take(encode_copy_id(id));
-  PREDA_CO_CHECK(co_await write_file_durably(env.files, data_dir + kCopyIdFile, std::move(bytes)));
+  PREDA_CO_CHECK(co_await store_copy_id(&env.files, data_dir, id));
   std::vector<CopyName> whole{{id, data_dir}};
   co_return co_await records->agree(std::move(whole));
 }

@@ -23,6 +23,10 @@ void CopyDrive::give_up() {
   if (access_ != nullptr) access_->give_up();
 }
 
+bool CopyDrive::is_idle() const {
+  return tasks_.running() == 0 && (access_ == nullptr || access_->waiting() == Duration::zero());
+}
+
 Task<Result<void>> CopyDrive::lock() {
   if (lock_ != nullptr) co_return Result<void>{};
   const Instant until = env_.clock.now() + kLockedFor;
@@ -44,6 +48,7 @@ Task<Result<void>> CopyDrive::lock() {
 
 Task<void> CopyDrive::close() {
   if (tasks_.running() > 0) give_up();
+  is_given_up_ = true;
   (void)co_await tasks_.join();
   lock_.reset();
 }

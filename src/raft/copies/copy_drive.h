@@ -22,8 +22,8 @@ class CopyDrive {
 
   const std::string& place() const { return place_; }
   std::string directory() const { return place_ + "/metadata"; }
+  std::string copy_directory() const { return directory() + "/copy"; }
   FileSystem& files() { return access_ != nullptr ? access_->files() : env_.files; }
-  Blocking& threads() { return access_ != nullptr ? access_->threads() : env_.blocking; }
 
   // Begins work on it; what the task needs belongs to the task.
   template <class T>
@@ -49,11 +49,13 @@ class CopyDrive {
   }
   void give_up();
   bool is_given_up() const { return is_given_up_; }
+  bool is_idle() const;  // no call is in flight, not even one that timed out
 
   // Keeps other processes out of directory(), if it is there. Conflict: one has it, also after a
   // while.
   Task<Result<void>> lock();
-  // Ends what is still under way.
+  void unlock() { lock_.reset(); }
+  // Ends what is still under way. Later work fails.
   Task<void> close();
 
  private:

@@ -11,6 +11,8 @@ namespace {
 
 constexpr std::string_view kRecordMagic = "PSC1";
 constexpr std::string_view kIdMagic = "PSD1";
+constexpr std::string_view kCommitMarkMagic = "PSK1";
+constexpr std::string_view kChecksumsMagic = "PSU1";
 constexpr std::size_t kNamesMax = 64;
 
 Error damaged(const char* what) {
@@ -88,6 +90,37 @@ Result<std::uint64_t> decode_copy_id(ByteSpan bytes) {
   const auto id = in.le<std::uint64_t>();
   if (!in.finished() || id == 0) return damaged("no id");
   return id;
+}
+
+std::string encode_commit_mark(const CommitMark& mark) {
+  Encoder body;
+  body.le(mark.replica).le(mark.index).le(mark.term).le(mark.checksum);
+  return sealed(kCommitMarkMagic, body.str());
+}
+
+Result<CommitMark> decode_commit_mark(ByteSpan bytes) {
+  PREDA_TRY(Decoder in, open_record(kCommitMarkMagic, bytes));
+  CommitMark mark;
+  mark.replica = in.le<std::uint64_t>();
+  mark.index = in.le<std::uint64_t>();
+  mark.term = in.le<std::uint64_t>();
+  mark.checksum = in.le<std::uint64_t>();
+  if (!in.finished()) return damaged("a wrong length");
+  return mark;
+}
+
+std::string encode_state_checksums(const std::vector<std::uint64_t>& checksums) {
+  Encoder body;
+  for (const std::uint64_t checksum : checksums) body.le(checksum);
+  return sealed(kChecksumsMagic, body.str());
+}
+
+Result<std::vector<std::uint64_t>> decode_state_checksums(ByteSpan bytes) {
+  PREDA_TRY(Decoder in, open_record(kChecksumsMagic, bytes));
+  std::vector<std::uint64_t> checksums;
+  while (in.ok() && !in.finished()) checksums.push_back(in.le<std::uint64_t>());
+  if (!in.ok()) return damaged("a wrong length");
+  return checksums;
 }
 
 }  // namespace predastore::raft

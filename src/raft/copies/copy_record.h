@@ -52,4 +52,19 @@ Result<CopyRecord> decode_copy_record(ByteSpan bytes);
 std::string encode_copy_id(std::uint64_t id);
 Result<std::uint64_t> decode_copy_id(ByteSpan bytes);
 
+// A log entry that was committed. Every drive stores a recent mark, so that a copy that was rolled
+// back or has diverged is detected even when no other copy is available to compare it with.
+struct CommitMark {
+  std::uint64_t replica = 0;  // the mark applies to this replica only; see load_replica_digest()
+  std::uint64_t index = 0;
+  std::uint64_t term = 0;
+  std::uint64_t checksum = 0;  // of index, term and command
+};
+std::string encode_commit_mark(const CommitMark& mark);
+Result<CommitMark> decode_commit_mark(ByteSpan bytes);
+
+// The CRC-64 of each file of a standby copy's state, in the order of its manifest.
+std::string encode_state_checksums(const std::vector<std::uint64_t>& checksums);
+Result<std::vector<std::uint64_t>> decode_state_checksums(ByteSpan bytes);
+
 }  // namespace predastore::raft

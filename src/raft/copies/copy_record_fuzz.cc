@@ -9,5 +9,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     PREDA_ASSERT(raft::encode_copy_record(*record) == as_text(bytes));
   }
   (void)raft::decode_copy_id(bytes);
+  if (const auto mark = raft::decode_commit_mark(bytes)) {
+    PREDA_ASSERT(raft::encode_commit_mark(*mark) == as_text(bytes));
+  }
+  if (const auto checksums = raft::decode_state_checksums(bytes)) {
+    PREDA_ASSERT(raft::encode_state_checksums(*checksums) == as_text(bytes));
+  }
   return 0;
 }

@@ -17,8 +17,9 @@ constexpr Duration kStoreWithin = 10s;
 constexpr std::uint64_t kRunsOfDecision = std::uint64_t{1} << 32;
 
 std::string path_of(const CopyDrive& drive) { return drive.directory() + "/record"; }
+std::string mark_path_of(const CopyDrive& drive) { return drive.directory() + "/committed"; }
 
-// None: it answers and has none.
+// None: it answers and has none. A damaged record says nothing, and is replaced like a missing one.
 Task<Result<std::optional<CopyRecord>>> read_record(std::shared_ptr<CopyDrive> drive) {
   PREDA_CO_CHECK(co_await drive->lock());
   const auto bytes = co_await read_file(drive->files(), path_of(*drive), kRecordMaxBytes);
@@ -26,155 +27,179 @@ Task<Result<std::optional<CopyRecord>>> read_record(std::shared_ptr<CopyDrive> d
     if (bytes.error().code == ErrorCode::NotFound) co_return std::optional<CopyRecord>{};
     co_return bytes.error();
   }
-  PREDA_CO_TRY(CopyRecord record, decode_copy_record(*bytes));
-  co_return std::optional<CopyRecord>{std::move(record)};
+  auto record = decode_copy_record(*bytes);
+  if (record) co_return std::optional<CopyRecord>{*std::move(record)};
+  if (record.error().code != ErrorCode::Corruption) co_return record.error();
+  telemetry::log_warn("found a damaged metadata quorum record", {{"file", path_of(*drive)}});
+  co_return std::optional<CopyRecord>{};
 }
 
-// A record of a later run must stay: the process that wrote it relies on it.
-Task<Result<void>> write_record(std::shared_ptr<CopyDrive> drive, CopyRecord record) {
-  PREDA_CO_CHECK(co_await drive->files().create_directories(drive->directory()));
+Task<Result<CopyRecords::Contents>> read_contents(std::shared_ptr<CopyDrive> drive) {
+  CopyRecords::Contents contents;
+  PREDA_CO_TRY(contents.record, co_await read_record(drive));
+  const auto bytes = co_await read_file(drive->files(), mark_path_of(*drive), kRecordMaxBytes);
+  if (!bytes && bytes.error().code != ErrorCode::NotFound) co_return bytes.error();
+  if (!bytes) co_return contents;
+  if (const auto mark = decode_commit_mark(*bytes)) contents.mark = *mark;
+  co_return contents;
+}
+
+// Another drive, or none, may be mounted there by now. A record of a later run must stay: the
+// process that wrote it relies on it.
+Task<Result<void>> check_record(std::shared_ptr<CopyDrive> drive, CopyRecord record) {
   PREDA_CO_TRY(const auto there, co_await read_record(drive));
-  if (there && there->promised > record.promised)
+  if (!there || there->id != record.id)
+    co_return make_error(ErrorCode::NotFound, path_of(*drive) + " was removed or replaced");
+  if (there->promised > record.promised)
     co_return make_error(ErrorCode::Conflict, drive->directory() + ": another process uses it");
+  co_return Result<void>{};
+}
+
+Task<Result<void>> write_record(std::shared_ptr<CopyDrive> drive, CopyRecord record, bool is_new) {
+  if (is_new) {
+    PREDA_CO_CHECK(co_await drive->files().create_directories(drive->directory()));
+    PREDA_CO_CHECK(co_await drive->lock());
+  } else {
+    PREDA_CO_CHECK(co_await check_record(drive, record));
+  }
   Buffer bytes = Buffer::take(encode_copy_record(record));
   co_return co_await write_file_durably(drive->files(), path_of(*drive), std::move(bytes));
+}
+
+Task<Result<void>> write_commit_mark(std::shared_ptr<CopyDrive> drive, CopyRecord record,
+                                     CommitMark mark) {
+  PREDA_CO_CHECK(co_await check_record(drive, std::move(record)));
+  Buffer bytes = Buffer::take(encode_commit_mark(mark));
+  co_return co_await write_file_durably(drive->files(), mark_path_of(*drive), std::move(bytes));
+}
+
+bool has_witness(const std::vector<CopyName>& witnesses, std::uint64_t id) {
+  return std::ranges::find(witnesses, id, &CopyName::id) != witnesses.end();
 }
 
 }  // namespace
 
 CopyRecords::CopyRecords(Environment env, ClusterId cluster, NodeId node,
                          std::vector<std::shared_ptr<CopyDrive>> drives)
-    : env_(env),
-      cluster_(cluster),
-      node_(node),
-      drives_(std::move(drives)),
-      seen_(drives_.size()),
-      has_stored_(drives_.size(), false),
-      turn_(env.clock, 1) {}
+    : env_(env), cluster_(cluster), node_(node), turn_(env.clock, 1) {
+  for (auto& drive : drives) slots_.emplace_back().drive = std::move(drive);
+}
 
 Task<Result<void>> CopyRecords::load() {
-  std::vector<std::shared_ptr<Pending<std::optional<CopyRecord>>>> reads;
-  for (const auto& drive : drives_) reads.push_back(drive->begin(read_record(drive)));
+  std::vector<std::shared_ptr<Pending<Contents>>> reads;
+  for (const Slot& slot : slots_) reads.push_back(slot.drive->begin(read_contents(slot.drive)));
   const Instant until = env_.clock.now() + kReadWithin;
-  for (std::size_t i = 0; i < drives_.size(); ++i) {
+  for (std::size_t i = 0; i < slots_.size(); ++i) {
+    Slot& slot = slots_[i];
     const bool is_in_time = co_await reads[i]->wait_until(until);
     if (!is_in_time) {
-      drives_[i]->give_up();
-      seen_[i].problem = "it does not answer";
+      slot.drive->give_up();
+      slot.problem = "it does not answer";
       continue;
     }
-    Result<std::optional<CopyRecord>>& read = *reads[i]->result;
-    // A damaged one says nothing. The drive gets another, which counts as new.
-    if (!read && read.error().code == ErrorCode::Corruption) {
-      telemetry::log_error("find a damaged record of the metadata's copies",
-                           {{"drive", drives_[i]->place()}, {"error", read.error().to_string()}});
-      read = std::optional<CopyRecord>{};
-    }
-    if (!read) {
-      if (read.error().code == ErrorCode::Conflict || read.error().code == ErrorCode::Unsupported)
-        co_return read.error();
-      seen_[i].problem = read.error().to_string();
+    const Result<Contents>& read = *reads[i]->result;
+    const Result<void> own = read ? check_owner(*slot.drive, *read) : Result<void>{read.error()};
+    if (!own) {
+      if (own.error().code == ErrorCode::Conflict || own.error().code == ErrorCode::Unsupported)
+        co_return own.error();
+      slot.problem = own.error().detail;
       continue;
     }
-    if (*read && ((*read)->cluster != cluster_ || (*read)->node != node_)) {
-      seen_[i].problem = fmt::format("its record is of another node; remove {} if that one is gone",
-                                     drives_[i]->directory());
-      continue;
-    }
-    seen_[i].is_there = true;
-    seen_[i].record = *std::move(read);
-    if (seen_[i].record && seen_[i].record->agreed.is_later_than(agreed_))
-      agreed_ = seen_[i].record->agreed;
+    slot.is_readable = true;
+    slot.contents = *read;
+    if (read->record && read->record->agreed.is_later_than(agreed_)) agreed_ = read->record->agreed;
   }
+  if (agreed_.whole.empty()) agreed_.witnesses.clear();
   co_return Result<void>{};
 }
 
-bool CopyRecords::is_any() const {
-  return std::ranges::any_of(seen_, [](const Seen& seen) { return seen.record.has_value(); });
+Result<void> CopyRecords::check_owner(const CopyDrive& drive, const Contents& contents) const {
+  const auto& record = contents.record;
+  if (!record || node_ == NodeId{} || (record->cluster == cluster_ && record->node == node_))
+    return {};
+  return make_error(ErrorCode::InvalidArgument,
+                    fmt::format("its record is of another node; remove {} if that one is gone",
+                                drive.directory()));
 }
 
-// Those of the drives that are here. Of one that is not, what was known: it counts as lost until
-// there is another one in its place.
-std::vector<CopyName> CopyRecords::witnesses() const {
+std::shared_ptr<CopyDrive> CopyRecords::drive_at(const std::string& place) const {
+  for (const Slot& slot : slots_) {
+    if (slot.drive->place() == place) return slot.drive;
+  }
+  return nullptr;
+}
+
+CopyRecords::Slot& CopyRecords::slot_at(const std::string& place) {
+  const auto slot = std::ranges::find(slots_, drive_at(place), &Slot::drive);
+  PREDA_ASSERT(slot != slots_.end());
+  return *slot;
+}
+
+const CopyRecords::Slot* CopyRecords::slot_of(const CopyName& witness) const {
+  for (const Slot& slot : slots_) {
+    if (slot.contents.record && slot.contents.record->id == witness.id) return &slot;
+  }
+  return nullptr;
+}
+
+std::vector<CopyName> CopyRecords::stored_names() const {
   std::vector<CopyName> names;
-  for (std::size_t i = 0; i < drives_.size(); ++i) {
-    const std::string& place = drives_[i]->place();
-    if (seen_[i].is_released) continue;
-    if (seen_[i].record) {
-      names.push_back({seen_[i].record->id, place});
-      continue;
-    }
-    const auto known = std::ranges::find(agreed_.witnesses, place, &CopyName::place);
-    if (known != agreed_.witnesses.end()) names.push_back(*known);
+  for (const Slot& slot : slots_) {
+    if (!slot.has_stored || slot.drive->is_given_up()) continue;
+    const std::uint64_t id = slot.contents.record->id;
+    if (!has_witness(names, id)) names.push_back({id, slot.drive->place()});
   }
   return names;
 }
 
+std::size_t CopyRecords::count_stored(const std::vector<CopyName>& witnesses) const {
+  const auto is_witness = [&](const CopyName& name) { return has_witness(witnesses, name.id); };
+  return static_cast<std::size_t>(std::ranges::count_if(stored_names(), is_witness));
+}
+
 bool CopyRecords::is_majority(const std::vector<CopyName>& of) const {
-  const auto has_it = [this](const CopyName& name) {
-    for (std::size_t i = 0; i < drives_.size(); ++i) {
-      if (has_stored_[i] && seen_[i].record->id == name.id) return true;
-    }
-    return false;
-  };
-  return 2 * static_cast<std::size_t>(std::ranges::count_if(of, has_it)) > of.size();
+  return 2 * count_stored(of) > of.size();
 }
 
 std::size_t CopyRecords::drives_to_spare() const {
-  const auto answers = static_cast<std::size_t>(
-      std::ranges::count_if(agreed_.witnesses, [this](const CopyName& name) {
-        for (std::size_t i = 0; i < drives_.size(); ++i) {
-          if (has_stored_[i] && seen_[i].record->id == name.id) return !drives_[i]->is_given_up();
-        }
-        return false;
-      }));
-  const std::size_t needed = agreed_.witnesses.size() / 2 + 1;
-  return answers > needed ? answers - needed : 0;
+  const auto spare = [this](const CopyAgreement& agreement) {
+    const std::size_t stored = count_stored(agreement.witnesses);
+    return stored - std::min(stored, agreement.witnesses.size() / 2 + 1);
+  };
+  return std::min(spare(agreed_), spare(proposed_ ? *proposed_ : agreed_));
 }
 
-bool CopyRecords::keep_to(const std::vector<std::string>& places) {
-  bool is_any = false;
-  for (std::size_t i = 0; i < drives_.size(); ++i) {
-    if (std::ranges::find(places, drives_[i]->place()) != places.end()) continue;
-    is_any = is_any || !seen_[i].is_released;
-    seen_[i].is_released = true;
-  }
-  return is_any;
+// A node whose standby copies have ended, because other nodes vote or because it has too few
+// drives, must tolerate the same drive failures as a node that never had any.
+bool CopyRecords::needs_quorum() const {
+  const bool has_shrunk =
+      slots_.size() < kCopyDrivesMin && agreed_.witnesses.size() == 1 && agreed_.whole.size() == 1;
+  return !has_shrunk && !agreed_.has_other_nodes();
 }
 
-bool CopyRecords::is_released(const CopyDrive& drive) const {
-  for (std::size_t i = 0; i < drives_.size(); ++i) {
-    if (drives_[i].get() == &drive) return seen_[i].is_released;
+Result<void> CopyRecords::check_quorum() const {
+  // Where nothing is agreed most of the drives have to answer: the others may know of something.
+  auto found = std::ranges::count_if(slots_, &Slot::is_readable);
+  std::size_t total = slots_.size();
+  if (!agreed_.whole.empty()) {
+    found = std::ranges::count_if(
+        agreed_.witnesses, [this](const CopyName& name) { return slot_of(name) != nullptr; });
+    total = agreed_.witnesses.size();
   }
-  return false;
-}
-
-Task<void> CopyRecords::close_released() {
-  (void)co_await turn_.acquire(1, kNever);
-  const SemaphoreHold turn{turn_, 1};
-  for (std::size_t i = 0; i < drives_.size(); ++i) {
-    if (!seen_[i].is_released || !seen_[i].record) continue;
-    seen_[i].record.reset();
-    has_stored_[i] = false;
-    co_await drives_[i]->close();
-  }
+  if (2 * static_cast<std::size_t>(found) > total || !needs_quorum()) return {};
+  return too_few("the node does not start");
 }
 
 Error CopyRecords::too_few(const char* what) const {
   std::string problems;
-  for (std::size_t i = 0; i < drives_.size(); ++i) {
-    const bool is_known =
-        seen_[i].record && std::ranges::find(agreed_.witnesses, seen_[i].record->id,
-                                             &CopyName::id) != agreed_.witnesses.end();
-    if (is_known && has_stored_[i]) continue;
-    std::string problem = seen_[i].problem;
-    if (problem.empty()) problem = is_known ? "it cannot be written" : "it is a new one";
-    problems +=
-        fmt::format("{}{} ({})", problems.empty() ? "" : ", ", drives_[i]->place(), problem);
+  for (const Slot& slot : slots_) {
+    const auto& record = slot.contents.record;
+    if (record && has_witness(agreed_.witnesses, record->id) && slot.problem.empty()) continue;
+    problems += fmt::format("{}{} ({})", problems.empty() ? "" : ", ", slot.drive->place(),
+                            slot.problem.empty() ? "it is a new one" : slot.problem);
   }
   for (const CopyName& witness : agreed_.witnesses) {
-    const auto is_at = [&witness](const auto& drive) { return drive->place() == witness.place; };
-    if (std::ranges::any_of(drives_, is_at)) continue;
+    if (slot_of(witness) != nullptr || drive_at(witness.place) != nullptr) continue;
     problems += fmt::format("{}{} (the configuration does not name it)",
                             problems.empty() ? "" : ", ", witness.place);
   }
@@ -187,42 +212,33 @@ Error CopyRecords::too_few(const char* what) const {
 }
 
 Task<Result<void>> CopyRecords::claim(bool is_decided) {
-  std::uint64_t highest = agreed_.run;
-  for (const Seen& seen : seen_) {
-    if (seen.record) highest = std::max({highest, seen.record->promised, seen.record->agreed.run});
+  run_ = std::max(run_, agreed_.run);
+  for (const Slot& slot : slots_) {
+    const auto& record = slot.contents.record;
+    if (record) run_ = std::max({run_, record->promised, record->agreed.run});
   }
-  run_ = highest + 1;
+  ++run_;
   step_ = 0;
-  for (Seen& seen : seen_) {
-    if (!seen.is_there || seen.record) continue;
-    seen.record.emplace();
-    seen.record->cluster = cluster_;
-    seen.record->node = node_;
-    while (seen.record->id == 0) seen.record->id = env_.random.next_u64();
+  const CopyAgreement none;
+  co_await store(none);
+  if (agreed_.whole.empty()) {
+    agreed_.witnesses = stored_names();
+    const std::size_t needed = std::max(kCopyDrivesMin, slots_.size() / 2 + 1);
+    if (agreed_.witnesses.size() >= needed) co_return Result<void>{};
+    co_return make_error(ErrorCode::Unavailable, fmt::format("{} drives must be writable", needed));
   }
-  // Where nothing is agreed most of the drives have to answer: the others may know of something.
-  const bool is_first = agreed_.whole.empty();
-  if (is_first) agreed_ = {};
-  const std::vector<CopyName> needed = is_first ? witnesses() : agreed_.witnesses;
-  const bool is_enough = !is_first || 2 * needed.size() > drives_.size();
-  CopyAgreement none;
-  (void)co_await store(none);
-  if (is_enough && is_majority(needed)) co_return Result<void>{};
+  if (is_majority(agreed_.witnesses) || !needs_quorum()) co_return Result<void>{};
   if (!is_decided) co_return too_few("the node does not start");
   run_ += kRunsOfDecision;
-  agreed_.witnesses.clear();
-  (void)co_await store(std::move(none));
-  if (!is_majority(witnesses())) co_return too_few("no drive can be written");
+  co_await store(none);
+  agreed_.witnesses = stored_names();
+  if (agreed_.witnesses.empty()) co_return too_few("no drive can be written");
   co_return Result<void>{};
 }
 
 bool CopyRecords::is_on_all() const {
-  return std::ranges::all_of(has_stored_, [](bool has) { return has; }) &&
-         std::ranges::all_of(agreed_.witnesses, [this](const CopyName& name) {
-           return std::ranges::any_of(seen_, [&name](const Seen& seen) {
-             return seen.record && seen.record->id == name.id;
-           });
-         });
+  return std::ranges::all_of(slots_, &Slot::has_stored) &&
+         count_stored(agreed_.witnesses) == agreed_.witnesses.size();
 }
 
 Task<Result<bool>> CopyRecords::end(std::string id_file) {
@@ -236,60 +252,181 @@ Task<Result<bool>> CopyRecords::end(std::string id_file) {
   }
   PREDA_CO_CHECK(co_await env_.files.remove(id_file));
   PREDA_CO_CHECK(co_await env_.files.sync_directory(id_file.substr(0, id_file.rfind('/'))));
-  for (const auto& drive : drives_) {
+  for (const Slot& slot : slots_) {
+    const auto drive = slot.drive;
     FileSystem& files = drive->files();
+    (void)co_await drive->in_time(files.remove(mark_path_of(*drive)), kStoreWithin);
     PREDA_CO_CHECK(co_await drive->in_time(files.remove(path_of(*drive)), kStoreWithin));
     PREDA_CO_CHECK(co_await drive->in_time(files.sync_directory(drive->directory()), kStoreWithin));
-    (void)co_await drive->in_time(files.remove_tree(drive->directory() + "/copy"), kReadWithin);
+    (void)co_await drive->in_time(files.remove_tree(drive->copy_directory()), kReadWithin);
   }
   co_return true;
 }
 
 // Without an agreement each keeps what it has, and only promises.
-Task<Result<void>> CopyRecords::store(CopyAgreement agreement) {
-  std::vector<std::shared_ptr<Pending<void>>> writes(drives_.size());
-  for (std::size_t i = 0; i < drives_.size(); ++i) {
-    has_stored_[i] = false;
-    if (!seen_[i].record) continue;
-    CopyRecord record = *seen_[i].record;
-    record.promised = run_;
-    if (agreement.run > 0) record.agreed = agreement;
-    writes[i] = drives_[i]->begin(write_record(drives_[i], std::move(record)));
+Task<void> CopyRecords::store(CopyAgreement agreement) {
+  std::vector<std::shared_ptr<Pending<void>>> writes(slots_.size());
+  for (std::size_t i = 0; i < slots_.size(); ++i) {
+    auto& record = slots_[i].contents.record;
+    if (!record) continue;
+    record->promised = std::max(record->promised, run_);
+    if (agreement.run > 0) record->agreed = agreement;
+    writes[i] = slots_[i].drive->begin(write_record(slots_[i].drive, *record, false));
   }
   const Instant until = env_.clock.now() + kStoreWithin;
-  Result<void> first_error;
-  for (std::size_t i = 0; i < drives_.size(); ++i) {
+  for (std::size_t i = 0; i < slots_.size(); ++i) {
     if (writes[i] == nullptr) continue;
+    Slot& slot = slots_[i];
     const bool is_in_time = co_await writes[i]->wait_until(until);
-    if (!is_in_time) drives_[i]->give_up();
-    has_stored_[i] = is_in_time && writes[i]->result->has_value();
-    if (has_stored_[i]) {
-      seen_[i].record->promised = run_;
-      if (agreement.run > 0) seen_[i].record->agreed = agreement;
-      seen_[i].problem.clear();
-      continue;
-    }
-    seen_[i].problem = is_in_time ? writes[i]->result->error().to_string() : "it does not answer";
-    if (first_error) first_error = make_error(ErrorCode::Io, seen_[i].problem);
+    if (!is_in_time) slot.drive->give_up();
+    slot.has_stored = is_in_time && writes[i]->result->has_value();
+    slot.problem.clear();
+    if (slot.has_stored) continue;
+    slot.problem = is_in_time ? writes[i]->result->error().to_string() : "it does not answer";
   }
-  co_return first_error;
+}
+
+// The caller holds the turn.
+Task<Result<void>> CopyRecords::commit(CopyAgreement next) {
+  PREDA_ASSERT(run_ > 0);
+  if (!needs_quorum() && !is_majority(agreed_.witnesses) && !stored_names().empty())
+    next.witnesses = agreed_.witnesses = {stored_names().front()};
+  for (CopyName& witness : next.witnesses) {
+    if (const Slot* const slot = slot_of(witness)) witness.place = slot->drive->place();
+  }
+  next.run = run_;
+  next.step = ++step_;
+  proposed_ = next;
+  co_await store(next);
+  if (!is_majority(next.witnesses) || !is_majority(agreed_.witnesses))
+    co_return too_few("which copies of the metadata are whole cannot be written");
+  agreed_ = std::move(next);
+  proposed_.reset();
+  co_return Result<void>{};
 }
 
 Task<Result<void>> CopyRecords::agree(std::vector<CopyName> whole) {
-  PREDA_ASSERT(run_ > 0);
   PREDA_CO_CHECK(co_await turn_.acquire(1, kNever));
   const SemaphoreHold turn{turn_, 1};
-  CopyAgreement next;
-  next.run = run_;
-  next.step = ++step_;
-  next.witnesses = witnesses();
+  CopyAgreement next = agreed_;
   next.whole = std::move(whole);
-  const std::vector<CopyName> before = agreed_.witnesses;
-  (void)co_await store(next);
-  const bool is_agreed = is_majority(next.witnesses) && (before.empty() || is_majority(before));
-  if (!is_agreed) co_return too_few("which copies of the metadata are whole cannot be written");
-  agreed_ = std::move(next);
-  co_return Result<void>{};
+  co_return co_await commit(std::move(next));
+}
+
+// Additions come first, then removals of witnesses that are down: neither can cost the majority.
+std::vector<CopyName> CopyRecords::next_witnesses(const std::vector<std::string>& places) const {
+  const auto is_wanted = [&places](const std::string& place) {
+    return std::ranges::find(places, place) != places.end();
+  };
+  std::vector<CopyName> next = agreed_.witnesses;
+  for (const CopyName& name : stored_names()) {
+    if (!is_wanted(name.place) || has_witness(next, name.id)) continue;
+    next.push_back(name);
+    return next;
+  }
+  if (next.size() <= places.size()) return next;
+  const auto value = [&](const CopyName& witness) {
+    const Slot* const slot = slot_of(witness);
+    return std::pair{is_wanted(slot != nullptr ? slot->drive->place() : witness.place),
+                     slot != nullptr && slot->has_stored};
+  };
+  next.erase(std::ranges::min_element(next, {}, value));
+  return next;
+}
+
+Task<Result<void>> CopyRecords::change_witnesses(std::vector<std::string> places) {
+  PREDA_CO_CHECK(co_await turn_.acquire(1, kNever));
+  const SemaphoreHold turn{turn_, 1};
+  for (;;) {
+    // A proposal with an unknown outcome is superseded before the next change.
+    CopyAgreement next = agreed_;
+    if (!proposed_) next.witnesses = next_witnesses(places);
+    if (!proposed_ && next.witnesses == agreed_.witnesses) co_return Result<void>{};
+    const bool is_possible =
+        is_majority(agreed_.witnesses) ? is_majority(next.witnesses) : !needs_quorum();
+    if (!is_possible) co_return too_few("failed to update the metadata quorum");
+    PREDA_CO_CHECK(co_await commit(std::move(next)));
+  }
+}
+
+Task<void> CopyRecords::attach(std::shared_ptr<CopyDrive> drive) {
+  (void)co_await turn_.acquire(1, kNever);
+  const SemaphoreHold turn{turn_, 1};
+  slots_.emplace_back().drive = std::move(drive);
+}
+
+Task<void> CopyRecords::detach(std::string place) {
+  const auto drive = drive_at(place);
+  {
+    (void)co_await turn_.acquire(1, kNever);
+    const SemaphoreHold turn{turn_, 1};
+    std::erase_if(slots_, [&drive](const Slot& slot) { return slot.drive == drive; });
+  }
+  co_await drive->close();
+}
+
+Task<void> CopyRecords::detach_all() {
+  while (!slots_.empty()) co_await detach(slots_.back().drive->place());
+}
+
+// The read runs outside the turn, so that a hanging drive does not delay agree().
+Task<std::optional<CopyRecords::Contents>> CopyRecords::probe(std::string place) {
+  const auto drive = drive_at(place);
+  const std::uint64_t step = agreed_.step;
+  const auto read = co_await drive->in_time(read_contents(drive), kReadWithin);
+  (void)co_await turn_.acquire(1, kNever);
+  const SemaphoreHold turn{turn_, 1};
+  if (step != agreed_.step) co_return std::nullopt;
+  Slot& slot = slot_at(place);
+  const Result<void> own = read ? check_owner(*drive, *read) : Result<void>{read.error()};
+  if (!own) {
+    slot.has_stored = false;
+    slot.problem = own.error().detail;
+    co_return std::nullopt;
+  }
+  slot.contents.mark = read->mark;
+  const auto& known = slot.contents.record;
+  if (known && read->record && known->id == read->record->id) {
+    if (slot.has_stored && !agreed_.is_later_than(read->record->agreed)) co_return std::nullopt;
+  } else {
+    slot.contents.record.reset();
+    slot.problem = "the drive has no metadata quorum record";
+    drive->unlock();  // the locked directory may belong to the previous drive
+  }
+  slot.has_stored = false;
+  co_return *read;
+}
+
+Task<void> CopyRecords::admit(std::string place, Contents found) {
+  (void)co_await turn_.acquire(1, kNever);
+  const SemaphoreHold turn{turn_, 1};
+  Slot& slot = slot_at(place);
+  CopyRecord record = found.record.value_or(CopyRecord{});
+  record.cluster = cluster_;
+  record.node = node_;
+  while (record.id == 0) record.id = env_.random.next_u64();
+  record.promised = std::max(record.promised, run_);
+  if (!record.agreed.is_later_than(agreed_)) record.agreed = agreed_;
+  const auto written =
+      co_await slot.drive->in_time(write_record(slot.drive, record, !found.record), kStoreWithin);
+  slot.has_stored = written.has_value();
+  slot.problem = written ? "" : written.error().to_string();
+  if (written) slot.contents.record = std::move(record);
+}
+
+Task<void> CopyRecords::store_mark(CommitMark mark, Instant deadline) {
+  std::vector<std::shared_ptr<Pending<void>>> writes;
+  for (Slot& slot : slots_) {
+    const bool is_busy = slot.mark_write != nullptr && !slot.mark_write->result;
+    const auto& old = slot.contents.mark;
+    const bool is_current = old && old->replica == mark.replica && old->index >= mark.index;
+    if (!slot.has_stored || is_current) continue;
+    if (!is_busy)
+      slot.mark_write =
+          slot.drive->begin(write_commit_mark(slot.drive, *slot.contents.record, mark));
+    writes.push_back(slot.mark_write);
+  }
+  for (const auto& write : writes) (void)co_await write->wait_until(deadline);
 }
 
 }  // namespace predastore::raft

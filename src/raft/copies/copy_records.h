@@ -12,20 +12,41 @@
 
 namespace predastore::raft {
 
-// What the drives of a node agree on about the copies of its metadata. A majority of them has to
-// have an agreement, and a majority is asked at a start, so that one of those asked knows the last
-// one. (Paxos, with drives that only store: a start promises a number above all that it has seen,
-// and records of smaller ones are not written any more.) On one loop; but for agree(), one call at
-// a time.
+// With fewer drives no majority would be left without one of them.
+inline constexpr std::size_t kCopyDrivesMin = 3;
+
+// What the drives of a node agree on about the copies of its metadata. A majority of the witnesses
+// stores each agreement, and a start reads a majority, so it finds the latest agreement. (Paxos,
+// with drives that only store: a start promises a number above all that it has seen, and records of
+// smaller ones are not written any more.) The witnesses change one at a time, so that the
+// majorities of consecutive agreements overlap. On one loop; but for agree(), one call at a time.
 class CopyRecords {
  public:
+  struct Contents {
+    std::optional<CopyRecord> record;
+    std::optional<CommitMark> mark;
+  };
+  struct Slot {
+    std::shared_ptr<CopyDrive> drive;
+    Contents contents;
+    bool is_readable = false;
+    bool has_stored = false;  // the latest agreement
+    std::string problem;
+    std::shared_ptr<Pending<void>> mark_write;
+  };
+
+  // A zero `node` accepts the records of any node, for read-only use.
   CopyRecords(Environment env, ClusterId cluster, NodeId node,
               std::vector<std::shared_ptr<CopyDrive>> drives);
 
   // Reads the records. Conflict: another process uses them. Unsupported: of a newer build.
   Task<Result<void>> load();
-  bool is_any() const;
   const CopyAgreement& agreed() const { return agreed_; }
+  std::uint64_t run() const { return run_; }  // 0 before claim()
+  const std::vector<Slot>& slots() const { return slots_; }
+  std::shared_ptr<CopyDrive> drive_at(const std::string& place) const;
+  // Unavailable: load() read too few drives to know the latest agreement.
+  Result<void> check_quorum() const;
   // Before what was agreed is relied on, and before agree(). Unavailable: too few drives can be
   // read or written, with what to do about it. `is_decided`: an operator has decided that what the
   // drives here know counts, also when most of them are gone. Those are old when they come back.
@@ -40,37 +61,44 @@ class CopyRecords {
   // what it lies beside is a copy, goes; then the records.
   Task<Result<bool>> end(std::string id_file);
 
-  const std::vector<std::shared_ptr<CopyDrive>>& drives() const { return drives_; }
-  // The node keeps the drives at these places only. The others do not count from the next agree()
-  // on; then close_released() lets go of them. False: it has no others.
-  bool keep_to(const std::vector<std::string>& places);
-  bool is_released(const CopyDrive& drive) const;
-  Task<void> close_released();
-  // The drives that count are those that agreed last.
-  bool is_current() const { return agreed_.witnesses == witnesses(); }
+  // Adds a drive. It is not written to before admit().
+  Task<void> attach(std::shared_ptr<CopyDrive> drive);
+  // Closes a drive and forgets it. Its record stays a witness until change_witnesses().
+  Task<void> detach(std::string place);
+  Task<void> detach_all();
+  // Rereads a drive. Returns its contents if it needs admit(): its record is missing or outdated.
+  Task<std::optional<Contents>> probe(std::string place);
+  // Stores the latest agreement on a drive, which keeps the id of the record that probe() `found`.
+  Task<void> admit(std::string place, Contents found);
+  // Makes the admitted drives at `places` the witnesses. A witness that cannot be read is kept
+  // while one of these places has no record, because the drive may return there.
+  Task<Result<void>> change_witnesses(std::vector<std::string> places);
+  // Writes the mark to every admitted drive. A slow drive continues after the deadline.
+  Task<void> store_mark(CommitMark mark, Instant deadline);
+
   // So many more drives may be lost, and a start still knows what was agreed.
   std::size_t drives_to_spare() const;
 
  private:
-  struct Seen {
-    std::optional<CopyRecord> record;
-    bool is_there = false;  // the drive answers, whether or not it has a record
-    bool is_released = false;
-    std::string problem;
-  };
-  std::vector<CopyName> witnesses() const;
-  Task<Result<void>> store(CopyAgreement agreement);
-  Error too_few(const char* what) const;
+  Slot& slot_at(const std::string& place);
+  const Slot* slot_of(const CopyName& witness) const;
+  Result<void> check_owner(const CopyDrive& drive, const Contents& contents) const;
+  std::vector<CopyName> stored_names() const;
+  std::size_t count_stored(const std::vector<CopyName>& witnesses) const;
   bool is_majority(const std::vector<CopyName>& of) const;
   bool is_on_all() const;
+  bool needs_quorum() const;
+  std::vector<CopyName> next_witnesses(const std::vector<std::string>& places) const;
+  Task<Result<void>> commit(CopyAgreement next);
+  Task<void> store(CopyAgreement agreement);
+  Error too_few(const char* what) const;
 
   Environment env_;
   ClusterId cluster_;
   NodeId node_;
-  std::vector<std::shared_ptr<CopyDrive>> drives_;
-  std::vector<Seen> seen_;        // of each drive
-  std::vector<bool> has_stored_;  // the last store(), of each drive
+  std::vector<Slot> slots_;
   CopyAgreement agreed_;
+  std::optional<CopyAgreement> proposed_;  // in flight or failed: some drives may have it
   std::uint64_t run_ = 0;
   std::uint64_t step_ = 0;
   Semaphore turn_;

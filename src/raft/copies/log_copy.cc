@@ -22,24 +22,16 @@ std::string checkpoint_directory_in(const std::string& directory,
   return fmt::format("{}{}.{:016x}", directory, kCheckpointFile, manifest.id);
 }
 
-Task<Result<SnapshotManifest>> load_checkpoint(std::shared_ptr<CopyDrive> drive,
-                                               std::string directory) {
+Task<Result<SnapshotManifest>> load_checkpoint(FileSystem* files, std::string directory) {
   PREDA_CO_TRY(const Buffer bytes,
-               co_await read_file(drive->files(), directory + kCheckpointFile, kManifestMaxBytes));
+               co_await read_file(*files, directory + kCheckpointFile, kManifestMaxBytes));
   co_return decode_manifest(bytes);
 }
 
-Task<Result<void>> check_checkpoint(std::shared_ptr<CopyDrive> drive, std::string directory,
-                                    SnapshotManifest manifest) {
-  const std::string files = checkpoint_directory_in(directory, manifest);
-  for (const SnapshotFile& wanted : manifest.files) {
-    const std::string path = files + "/" + wanted.name;
-    PREDA_CO_TRY(const auto file, co_await drive->files().open(path, FileMode{}));
-    PREDA_CO_TRY(const std::uint64_t size_bytes, co_await file->size_bytes());
-    if (size_bytes != wanted.size_bytes)
-      co_return make_error(ErrorCode::Corruption, path + " is not as long as it was");
-  }
-  co_return Result<void>{};
+Task<Result<void>> store_copy_id(FileSystem* files, std::string directory, std::uint64_t id) {
+  PREDA_CO_CHECK(co_await files->create_directories(directory + "/meta"));
+  Buffer bytes = Buffer::take(encode_copy_id(id));
+  co_return co_await write_file_durably(*files, directory + kCopyIdFile, std::move(bytes));
 }
 
 Task<Result<void>> open_log(std::shared_ptr<LogCopy> copy, std::string log_directory,
@@ -65,6 +57,22 @@ Task<Result<void>> catch_up(std::shared_ptr<LogCopy> copy, EntryLog* log, Durati
                  co_await log->read(same + 1, log->terms().last_index(), kPieceBytes));
     same = entries.back().index;
     PREDA_CO_CHECK(co_await copy->drive->in_time(append(copy, std::move(entries)), within));
+  }
+  co_return Result<void>{};
+}
+
+Task<Result<void>> remove_leftovers(std::shared_ptr<LogCopy> copy) {
+  FileSystem& files = copy->drive->files();
+  const std::string kept = checkpoint_directory_in(copy->directory, copy->checkpoint);
+  PREDA_CO_TRY(const std::vector<std::string> names, co_await files.list(copy->directory));
+  for (const std::string& name : names) {
+    const std::string path = copy->directory + "/" + name;
+    const bool is_state = path.starts_with(copy->directory + kCheckpointFile + ".");
+    if (!is_state || path.starts_with(kept)) continue;
+    if (path.ends_with(kChecksumsSuffix)) {
+      PREDA_CO_CHECK(co_await files.remove(path));
+    }
+    PREDA_CO_CHECK(co_await files.remove_tree(path.substr(0, kept.size())));
   }
   co_return Result<void>{};
 }

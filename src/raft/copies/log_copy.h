@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "raft/copies/copy_drive.h"
@@ -14,17 +15,16 @@ namespace predastore::raft {
 // In the directory of a copy, which is laid out as the data directory of a node:
 //   checkpoint            SnapshotManifest: the state from which the log goes on
 //   checkpoint.<id>/      its files
+//   checkpoint.<id>.crc   their checksums
 //   meta/copy             which copy it is; the last thing that is written
 inline constexpr const char* kCopyIdFile = "/meta/copy";
 inline constexpr const char* kCheckpointFile = "/checkpoint";
+inline constexpr const char* kChecksumsSuffix = ".crc";
 std::string checkpoint_directory_in(const std::string& directory, const SnapshotManifest& manifest);
 
-// None: there is none that could be read.
-Task<Result<SnapshotManifest>> load_checkpoint(std::shared_ptr<CopyDrive> drive,
-                                               std::string directory);
-// Whether all its files are there, each with its full length.
-Task<Result<void>> check_checkpoint(std::shared_ptr<CopyDrive> drive, std::string directory,
-                                    SnapshotManifest manifest);
+// The caller waits for these, and keeps `files` alive. NotFound: there is no manifest.
+Task<Result<SnapshotManifest>> load_checkpoint(FileSystem* files, std::string directory);
+Task<Result<void>> store_copy_id(FileSystem* files, std::string directory, std::uint64_t id);
 
 // Log, vote and state of a replica on another drive than its own. Tasks of it hold it, so that it
 // stays while a drive that was given up still owes an answer. On one loop; store and trim as of
@@ -36,7 +36,12 @@ struct LogCopy {
   SnapshotManifest checkpoint;
   std::unique_ptr<EntryLog> log;
   std::unique_ptr<VoteFile> vote;
+  std::optional<Instant> verified_at;  // when this process last read the copy back
+  std::string fault;                   // not empty: the writer drops the copy for this reason
+  bool is_retired = false;             // the writer drops the copy, which is no longer needed
 
+  bool is_to_drop() const { return is_retired || !fault.empty(); }
+  bool counts() const { return verified_at && !is_to_drop() && !drive->is_given_up(); }
   std::uint64_t last_index() const { return log->terms().last_index(); }
   // Between its state and its log nothing is missing.
   bool is_continued() const {
@@ -51,5 +56,8 @@ Task<Result<void>> open_log(std::shared_ptr<LogCopy> copy, std::string log_direc
 // Adds what `log` has and the copy lacks, and replaces what differs: same index and term are the
 // same entry. `log` is the caller's, which waits for this. NotFound: it does not reach back so far.
 Task<Result<void>> catch_up(std::shared_ptr<LogCopy> copy, EntryLog* log, Duration within);
+
+// What a crash left of a state that was not whole yet, or not needed any more.
+Task<Result<void>> remove_leftovers(std::shared_ptr<LogCopy> copy);
 
 }  // namespace predastore::raft

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -19,7 +21,7 @@
 
 namespace predastore::raft::testing {
 
-// /a/…, /b/… and /c/… are drives of their own. All of them stop at one operation when the machine
+// /a/… to /f/… are drives of their own. All of them stop at one operation when the machine
 // loses its power; each may be taken away.
 class TestDrives final : public FileSystem {
  public:
@@ -27,13 +29,17 @@ class TestDrives final : public FileSystem {
     fakes::TestDisk disk;
     fakes::TestFiles files{disk};
     bool is_gone = false;
+    std::function<bool()> fails;  // decides for each operation; may be empty
   };
 
   TestDrives() {
-    for (const auto& drive : drives_) {
+    for (auto& drive : drives_) {
+      drive = std::make_unique<Drive>();
       drive->disk.fault = [this, raw = drive.get()](std::string_view operation,
                                                     const std::string&) -> Result<void> {
         if (operation != "read") ++operation_count;
+        if (operation_count > crash_at && on_crash) std::exchange(on_crash, nullptr)();
+        if (raw->fails && raw->fails()) return make_error(ErrorCode::Io, "injected error");
         if (raw->is_gone || operation_count > crash_at) return make_error(ErrorCode::Io, "gone");
         return {};
       };
@@ -51,6 +57,39 @@ class TestDrives final : public FileSystem {
     at(name).disk.live_names.clear();
     at(name).disk.durable_names.clear();
     at(name).is_gone = false;
+  }
+  // The files of a drive, by their path below its mount point.
+  using Image = std::map<std::string, std::string>;
+  Image image_of(char name) {
+    Image image;
+    for (const auto& [path, inode] : at(name).disk.live_names) image[path.substr(2)] = inode->live;
+    return image;
+  }
+  std::vector<Image> images() {
+    std::vector<Image> all;
+    for (char name = 'a'; name <= 'f'; ++name) all.push_back(image_of(name));
+    return all;
+  }
+  void restore(char name, const Image& image) {
+    replace(name);
+    fakes::TestDisk& disk = at(name).disk;
+    for (const auto& [path, bytes] : image) {
+      const auto inode = std::make_shared<fakes::TestDisk::Inode>();
+      inode->live = inode->durable = bytes;
+      disk.live_names[std::string{'/', name} + path] = inode;
+    }
+    disk.durable_names = disk.live_names;
+  }
+  // Changes a byte in every file whose path ends with `suffix`. Returns the number of files.
+  int damage(char name, const std::string& suffix, std::size_t offset = 10) {
+    int count = 0;
+    for (const auto& [path, inode] : at(name).disk.live_names) {
+      if (!path.ends_with(suffix) || inode->live.size() <= offset) continue;
+      ++inode->live[offset];
+      inode->durable = inode->live;
+      ++count;
+    }
+    return count;
   }
 
   Task<Result<std::shared_ptr<File>>> open(std::string path, FileMode mode) override {
@@ -94,6 +133,7 @@ class TestDrives final : public FileSystem {
 
   std::uint64_t operation_count = 0;
   std::uint64_t crash_at = ~std::uint64_t{0};
+  std::function<void()> on_crash;  // called once, before the first operation fails
 
  private:
   Result<void> check(const std::string& path) {
@@ -110,8 +150,7 @@ class TestDrives final : public FileSystem {
     co_return co_await (files.*call)(std::move(path), std::move(more)...);
   }
 
-  std::array<std::unique_ptr<Drive>, 3> drives_{
-      std::make_unique<Drive>(), std::make_unique<Drive>(), std::make_unique<Drive>()};
+  std::array<std::unique_ptr<Drive>, 6> drives_;
 };
 
 // Remembers what it was given. After a restart it has what was flushed last.
@@ -182,7 +221,7 @@ class StateOnDisk final : public StateMachine {
   std::uint64_t durable_ = 0;
 };
 
-// A node that alone has the metadata, with its data directory on the first of three drives.
+// A node that alone has the metadata, with its data directory on the first of its drives.
 class OneNode {
  public:
   explicit OneNode(std::uint64_t seed = 1) : world(seed) {
@@ -195,16 +234,19 @@ class OneNode {
 
   Result<void> start() {
     const Environment env = world.env(drives);
-    const auto drive = [&](const char* place) {
+    const auto drive = [env](const std::string& place) {
       return std::make_shared<CopyDrive>(env, place, nullptr);
     };
     CopySearch search;
     search.node = NodeId{1};
     search.home = drive("/a/data");
-    search.drives = {drive("/a/drive"), drive("/b/drive"), drive("/c/drive")};
-    search.beside_home = {0};
-    search.copies.wanted = wanted;
-    search.copies.order = order;
+    for (const char name : configured) search.drives.push_back(drive(place_of(name)));
+    search.is_disabled = wanted == 1;
+    search.copies.open_drive = drive;
+    search.copies.drive_marker_file = drive_marker_file;
+    search.copies.scrub_period = 60s;
+    search.copies.retry_after = retry_after;
+    search.copies.on_diverged = [this](const std::string&) { has_diverged = true; };
     search.copies.log_file_bytes = 16384;
     search.copies.log_bytes = log_bytes;
     search.copies.on_left = [this](const std::string&) { has_left = true; };
@@ -216,7 +258,24 @@ class OneNode {
     copies = std::move(chosen->copies);
     const Result<void> opened = open(env);
     if (!opened) stop();
+    if (copies != nullptr) copies->follow([this] { return plan(); });
     return opened;
+  }
+  static std::string place_of(char name) { return std::string{'/', name} + "/drive"; }
+  CopyPlan plan() const {
+    CopyPlan made;
+    made.wanted = configured.size() < kCopyDrivesMin ? 1 : wanted;
+    for (const char name : configured) {
+      PlannedDrive& drive = made.drives.emplace_back();
+      drive.place = place_of(name);
+      drive.is_leaving = draining.find(name) != std::string::npos;
+      drive.holds_active_copy = data_dir[1] == name;
+    }
+    return made;
+  }
+  Result<void> change_drives(std::string names) {
+    configured = std::move(names);
+    return world.run(copies->apply_drive_changes());
   }
   // One that knows nothing of copies.
   Result<void> start_older_build() {
@@ -270,6 +329,9 @@ class OneNode {
   bool await_copies(std::size_t count) {
     return world.run_until([&] { return copies->status().whole == count; }, 300s);
   }
+  bool await_spare(std::size_t count) {
+    return world.run_until([&] { return copies->status().drives_to_spare >= count; }, 300s);
+  }
   void expect_all() const {
     for (const std::string& command : acknowledged)
       ASSERT_TRUE(machine->has(command)) << command.substr(0, 10) << " is missing in " << data_dir;
@@ -287,7 +349,10 @@ class OneNode {
   TestDrives drives;
   std::unique_ptr<net::MemoryNetwork> network;
   std::size_t wanted = 2;
-  std::vector<std::size_t> order{2, 1, 0};
+  std::string configured = "abc";  // the names of the node's drives
+  std::string draining;
+  std::string drive_marker_file;
+  Duration retry_after = 60s;
   std::uint64_t log_bytes = 64u << 10;
   bool is_decided = false;
   std::vector<NodeId> voters{NodeId{1}};
@@ -295,6 +360,7 @@ class OneNode {
   std::vector<std::string> acknowledged;
   int last_command = 0;
   bool has_left = false;
+  bool has_diverged = false;
   std::unique_ptr<Copies> copies;
   std::unique_ptr<StateOnDisk> machine;
   std::unique_ptr<net::Transport> transport;

@@ -1,0 +1,52 @@
+#include "node/copies/copy_plan.h"
+
+#include <algorithm>
+
+#include "node/config/config.h"
+
+namespace predastore::node {
+namespace {
+
+std::size_t wanted_copies(const CopyFacts& facts) {
+  if (facts.configured == 1 || facts.drives.size() < raft::kCopyDrivesMin) return 1;
+  // Below this level the node can be downgraded to release 0.1.0, which would ignore the copies.
+  // Release 0.2.0 reads their records and ends them safely.
+  const bool is_automatic = facts.is_voter && facts.level >= FeatureLevel::fifth;
+  const std::uint32_t derived = is_automatic ? copies_for(facts.rs, facts.drives.size()) : 1;
+  return std::min<std::size_t>(std::max(derived, facts.configured), facts.drives.size());
+}
+
+// If all drives share one file system, as in a demo, each directory stands for a drive, and the
+// data directory belongs to the first drive below it.
+bool fails_with_active_copy(const CopyFacts& facts, const shard::DriveInfo& drive) {
+  if (facts.data_dir.starts_with(drive.directory + "/")) return true;
+  const auto is_elsewhere = [&facts](const shard::DriveInfo& other) {
+    return other.status.file_system != 0 && other.status.file_system != facts.file_system;
+  };
+  if (facts.file_system != 0 && std::ranges::any_of(facts.drives, is_elsewhere))
+    return drive.status.file_system == facts.file_system;
+  const auto first_below = std::ranges::find_if(facts.drives, [&facts](const auto& other) {
+    return other.directory.starts_with(facts.data_dir + "/");
+  });
+  return first_below != facts.drives.end() && first_below->directory == drive.directory;
+}
+
+}  // namespace
+
+raft::CopyPlan plan_copies(const CopyFacts& facts) {
+  raft::CopyPlan plan;
+  plan.wanted = wanted_copies(facts);
+  for (const shard::DriveInfo& drive : facts.drives) {
+    raft::PlannedDrive& planned = plan.drives.emplace_back();
+    planned.place = drive.directory;
+    planned.id = drive.id;
+    // The file system of a drive is unknown until the drive has opened.
+    planned.is_working =
+        drive.state != shard::DriveState::failed && drive.state != shard::DriveState::rebuilding;
+    planned.is_leaving = drive.is_leaving;
+    planned.holds_active_copy = fails_with_active_copy(facts, drive);
+  }
+  return plan;
+}
+
+}  // namespace predastore::node

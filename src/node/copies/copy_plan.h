@@ -1,0 +1,28 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "model/feature_level.h"
+#include "model/layout.h"
+#include "raft/copies/copies.h"
+#include "shard/drives/drive_set.h"
+
+namespace predastore::node {
+
+struct CopyFacts {
+  std::uint32_t configured = 0;  // metadata.copies. 0: not set; 1: disabled; more: a minimum
+  RsConfig rs;
+  FeatureLevel level = FeatureLevel::first;
+  bool is_voter = false;
+  std::string data_dir;           // of the active copy
+  std::uint64_t file_system = 0;  // of `data_dir`; 0: unknown
+  std::vector<shard::DriveInfo> drives;
+};
+
+// Derives the number of metadata copies, so that the metadata survives as many drive failures as
+// the objects, and determines which drives fail together with the active copy.
+raft::CopyPlan plan_copies(const CopyFacts& facts);
+
+}  // namespace predastore::node

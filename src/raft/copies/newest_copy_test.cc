@@ -1,0 +1,225 @@
+// Rollbacks, divergence, damage and online drive changes.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "raft/testing/one_node.h"
+
+namespace predastore::raft {
+namespace {
+
+// The active copy is on drive a, the standby copy on drive c.
+class NewestCopy : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    for (const char name : {'a', 'b', 'c', 'd'}) {
+      drives.at(name).disk.clock = &node.world.clock;
+      drives.at(name).disk.sync_time = 1ms;
+    }
+    ASSERT_TRUE(node.start());
+    node.propose_some(5);
+    ASSERT_TRUE(node.await_spare(1));
+    node.propose_some(5);
+  }
+  void expect_complete_start() {
+    const auto started = node.start();
+    ASSERT_TRUE(started) << started.error().to_string();
+    node.propose_some(1);
+    node.expect_all();
+  }
+  void expect_survives_loss_of(char name) {
+    ASSERT_NE(node.copies, nullptr);
+    ASSERT_TRUE(node.await_spare(1));
+    node.crash();
+    drives.replace(name);
+    expect_complete_start();
+  }
+  void expect_rejected_start(const std::string& text) {
+    const auto before = drives.images();
+    const auto started = node.start();
+    ASSERT_FALSE(started);
+    EXPECT_THAT(started.error().detail, ::testing::HasSubstr(text));
+    EXPECT_TRUE(before == drives.images());
+  }
+  // Drives a and b are rolled back and used without drive c. Returns the writes that c holds.
+  std::vector<std::string> diverge() {
+    const auto old = drives.images();
+    node.propose_some(5);
+    node.stop();
+    std::vector<std::string> on_c = node.acknowledged;
+    drives.restore('a', old[0]);
+    drives.restore('b', old[1]);
+    drives.at('c').is_gone = true;
+    EXPECT_TRUE(node.start());
+    node.propose_some(20);
+    return on_c;
+  }
+  void remove_files(char name, const std::string& part) {
+    auto image = drives.image_of(name);
+    const auto matches = [&part](const auto& file) {
+      return file.first.find(part) != std::string::npos;
+    };
+    ASSERT_GT(std::erase_if(image, matches), 0u);
+    drives.restore(name, image);
+  }
+
+  raft::testing::OneNode node;
+  raft::testing::TestDrives& drives = node.drives;
+};
+
+TEST_F(NewestCopy, a_rolled_back_active_copy_is_rolled_forward) {
+  const auto old = drives.image_of('a');
+  node.propose_some(10);
+  node.crash();
+  drives.restore('a', old);
+  expect_complete_start();
+  EXPECT_EQ(node.data_dir, "/a/data");
+  expect_survives_loss_of('c');
+}
+
+TEST_F(NewestCopy, the_standby_takes_over_if_its_log_does_not_reach_back) {
+  const auto old = drives.image_of('a');
+  node.propose_some(40, 3000);
+  node.world.run_for(10s);
+  node.crash();
+  drives.restore('a', old);
+  expect_complete_start();
+  EXPECT_EQ(node.data_dir, "/c/drive/metadata/copy");
+}
+
+TEST_F(NewestCopy, a_rollback_is_detected_without_the_newer_copy) {
+  const auto old = drives.image_of('a');
+  node.propose_some(5);
+  node.stop();
+  drives.restore('a', old);
+  drives.at('c').is_gone = true;
+  expect_rejected_start("rolled back");
+  drives.at('c').is_gone = false;
+  expect_complete_start();
+}
+
+TEST_F(NewestCopy, diverged_copies_prevent_a_start_until_the_operator_discards_one) {
+  const auto on_c = diverge();
+  node.stop();
+  drives.at('c').is_gone = false;
+  expect_rejected_start("diverged");
+  node.is_decided = true;
+  expect_rejected_start("/c/drive/metadata/copy");
+  remove_files('a', "/meta/");
+  drives.replace('b');
+  node.acknowledged = on_c;
+  expect_complete_start();
+}
+
+TEST_F(NewestCopy, a_recovery_does_not_fall_back_to_a_retired_copy) {
+  ASSERT_TRUE(node.change_drives("ac"));
+  node.propose_some(5);
+  node.stop();
+  drives.replace('a');
+  node.is_decided = true;
+  expect_rejected_start("meta restore");
+}
+
+TEST_F(NewestCopy, a_diverged_drive_that_returns_stops_the_node_and_is_not_changed) {
+  diverge();
+  const auto before = drives.image_of('c');
+  drives.at('c').is_gone = false;
+  ASSERT_TRUE(node.world.run_until([this] { return node.has_diverged; }, 60s));
+  EXPECT_FALSE(node.propose("late"));
+  node.stop();
+  EXPECT_TRUE(before == drives.image_of('c'));
+}
+
+TEST_F(NewestCopy, divergence_within_one_term_is_detected_without_commit_marks) {
+  node.stop();
+  const auto old = drives.images();
+  ASSERT_TRUE(node.start());
+  node.propose_some(2);
+  node.stop();
+  const auto first_history = drives.image_of('c');
+  for (const char name : {'a', 'b', 'c'})
+    drives.restore(name, old[static_cast<std::size_t>(name - 'a')]);
+  ASSERT_TRUE(node.start());
+  node.propose_some(3);
+  node.stop();
+  drives.restore('c', first_history);
+  for (const char name : {'a', 'b', 'c'}) remove_files(name, "/committed");
+  expect_rejected_start("have diverged");
+}
+
+TEST_F(NewestCopy, a_damaged_standby_is_neither_promoted_nor_counted) {
+  node.stop();
+  ASSERT_EQ(drives.damage('c', "/entries"), 1);
+  drives.at('a').is_gone = true;
+  expect_rejected_start("checksum mismatch");
+  drives.at('a').is_gone = false;
+  ASSERT_TRUE(node.start());
+  expect_survives_loss_of('a');
+}
+
+TEST_F(NewestCopy, scrub_replaces_a_standby_that_is_damaged_while_the_node_runs) {
+  node.world.run_for(10s);  // a pending refresh of the state would repair it
+  for (const char* file : {"/entries", ".log", "/checkpoint", ".crc", "/meta/copy"}) {
+    ASSERT_GT(drives.damage('b', file) + drives.damage('c', file), 0) << file;
+    ASSERT_TRUE(node.await_copies(1)) << file;
+    ASSERT_TRUE(node.await_copies(2)) << file;
+  }
+  expect_survives_loss_of('a');
+}
+
+TEST_F(NewestCopy, a_standby_stays_intact_when_its_log_starts_new_files) {
+  for (int i = 0; i < 10; ++i) {
+    node.propose_some(1);
+    node.world.run_for(20ms);
+  }
+  expect_survives_loss_of('a');
+}
+
+TEST_F(NewestCopy, a_state_without_checksums_is_replaced_before_it_counts) {
+  node.stop();
+  remove_files('c', ".crc");
+  ASSERT_EQ(drives.damage('c', "/entries", 22), 1);
+  ASSERT_TRUE(node.start());
+  expect_survives_loss_of('a');
+}
+
+TEST_F(NewestCopy, a_state_without_checksums_can_still_take_over) {
+  node.stop();
+  remove_files('c', ".crc");
+  drives.replace('a');
+  expect_complete_start();
+}
+
+TEST_F(NewestCopy, a_drive_that_is_replaced_online_joins_the_quorum) {
+  drives.replace('b');
+  ASSERT_TRUE(node.change_drives("abc"));
+  expect_survives_loss_of('a');
+}
+
+TEST_F(NewestCopy, nothing_is_written_to_an_empty_mount_point) {
+  node.stop();
+  node.drive_marker_file = "/drive.id";
+  drives.replace('c');
+  ASSERT_TRUE(node.start());
+  EXPECT_FALSE(node.await_spare(1));
+  EXPECT_TRUE(drives.image_of('c').empty());
+}
+
+TEST_F(NewestCopy, the_standby_leaves_a_draining_drive_without_a_gap_in_redundancy) {
+  node.draining = "c";
+  ASSERT_TRUE(node.change_drives("abcd"));
+  EXPECT_FALSE(node.await_copies(1));
+  ASSERT_TRUE(node.change_drives("abd"));
+  EXPECT_EQ(node.copies->status().drives_to_spare, 1u);
+  expect_survives_loss_of('a');
+}
+
+TEST_F(NewestCopy, a_node_that_shrank_to_two_drives_starts_without_the_second) {
+  ASSERT_TRUE(node.change_drives("ac"));
+  node.propose_some(5);
+  node.crash();
+  drives.replace('c');
+  expect_complete_start();
+}
+
+}  // namespace
+}  // namespace predastore::raft
