@@ -8,6 +8,7 @@
 #include "meta/queries/own_nodes.h"
 #include "meta/state/keys.h"
 #include "model/node_digest.h"
+#include "node/copies/follow_drives.h"
 #include "node/node_parts.h"
 #include "raft/copies/copies.h"
 #include "telemetry/log.h"
@@ -110,6 +111,7 @@ Task<void> Node::run() {
   parts.duties.spawn(parts.backups->run());
   parts.duties.spawn(store_root_key());
   parts.duties.spawn(watch_room());
+  if (options_.copies) parts.duties.spawn(follow_drives(metadata_env_, this, options_.copies));
   is_running_ = true;
   parts.running.notify_all();
   (void)co_await parts.serving.join();
@@ -150,9 +152,9 @@ Task<void> Node::stop() {
   co_await parts.meta->stop();
   (void)co_await parts.duties.join();
   co_await stop_stores();
+  if (options_.copies) co_await options_.copies->close();
   const Result<void> closed = co_await parts.drives->close();
   if (!closed) telemetry::log_warn("close the drives", {{"error", closed.error().to_string()}});
-  if (options_.copies) co_await options_.copies->close();
 }
 
 // The first key of a new cluster comes from a file that every node has; whichever node is first

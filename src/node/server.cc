@@ -527,7 +527,7 @@ void make_buffers_ready(PosixFiles& files) {
 // Those of the host, of RocksDB and of the allocator, with a few to spare.
 std::size_t threads_needed(const Config& config) {
   const std::size_t drives = drives_of(config).size();
-  const std::size_t for_copies = config.metadata.copies > 1 ? 6 * (drives + 1) : 0;
+  const std::size_t for_copies = config.metadata.copies != 1 && drives > 2 ? 6 * (drives + 1) : 0;
   return 48 + 10 * drives + for_copies + config.threads - 1;
 }
 
