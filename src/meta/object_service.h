@@ -165,6 +165,10 @@ struct OpenUploads {
 class ObjectService : public virtual LayoutReader {
  public:
   virtual Task<Result<WriteContext>> write_context(std::string bucket, Instant deadline) = 0;
+  // Bypasses the cache, which can still describe a bucket that was deleted through another node.
+  virtual Task<Result<WriteContext>> fetch_write_context(std::string bucket, Instant deadline) {
+    return write_context(std::move(bucket), deadline);
+  }
 
   virtual Task<Result<ObjectRecord>> put_object(
       PutObject command,

@@ -4,11 +4,15 @@
 
 #include "base/text.h"
 #include "meta/precondition.h"
+#include "object/buffer_body.h"
 #include "object/download.h"
 #include "object/upload.h"
 
 namespace predastore::object {
 namespace {
+
+// A body that took longer may have been started for the deleted bucket, and is not repeated.
+constexpr Duration kRepeatableBodyTime = 500ms;
 
 MemoryBudget::Patience patience_of(const ObjectOptions& options) {
   return {options.budget_timeout, options.admission_timeout, options.admission_waiting_max};
@@ -106,30 +110,77 @@ void ChunkedObjectStore::discard_refused(const Result<T>& stored,
   for (const ChunkLayout& layout : layouts) chunks_.discard(layout);
 }
 
+bool ChunkedObjectStore::needs_shards(const meta::WriteContext& context,
+                                      const BodySource& body) const {
+  const auto size = body.size_bytes();
+  return !size || *size > context.inline_max_bytes || *size >= options_.inline_hash_bytes;
+}
+
+// A body that exceeds the quota on its own may still replace an object that is at least as large.
+Task<Result<void>> ChunkedObjectStore::check_shrinks(const PutRequest& request) {
+  const auto current = co_await head_without_parts(request.bucket, request.key);
+  if (!current && current.error().code != ErrorCode::NotFound) co_return current.error();
+  if (current && request.body->size_bytes().value_or(0) <= current->size_bytes)
+    co_return Result<void>{};
+  co_return make_error(ErrorCode::NoSpace, meta::kQuotaDetail);
+}
+
+// The cached context can describe a bucket that has since been deleted and created again (rule 8).
+// Shards cannot be written twice from one body, so their upload reads the current context first. An
+// inline object saves that read, and is repeated from memory if the context was stale.
 Task<Result<ObjectRecord>> ChunkedObjectStore::put(PutRequest request) {
   PREDA_CO_TRY(meta::WriteContext context,
                co_await meta_.write_context(request.bucket, meta_deadline()));
-  PREDA_CO_CHECK(check_quota(context.bucket, *request.body));
+  const bool needs_current =
+      needs_shards(context, *request.body) || !check_quota(context.bucket, *request.body);
+  if (needs_current) {
+    PREDA_CO_TRY(context, co_await meta_.fetch_write_context(request.bucket, meta_deadline()));
+  }
+  if (!check_quota(context.bucket, *request.body)) {
+    PREDA_CO_CHECK(co_await check_shrinks(request));
+  }
   PREDA_CO_CHECK(co_await check_condition(request.bucket, request.key, request.precondition));
   const Incarnation incarnation = context.bucket.incarnation;
   const WriteEpoch write_epoch = context.write_epoch;
-  PREDA_CO_TRY(Uploaded uploaded, co_await upload(request.bucket, request.key, PartNumber{0},
-                                                  std::move(context), *request.body));
+  const Instant started = env_.clock.now();
+  PREDA_CO_TRY(const Uploaded uploaded, co_await upload(request.bucket, request.key, PartNumber{0},
+                                                        std::move(context), *request.body));
+  const bool is_repeatable = !needs_current && uploaded.layouts.empty() &&
+                             env_.clock.now() - started <= kRepeatableBodyTime;
+  auto stored = co_await commit(request, uploaded, incarnation, write_epoch);
+  if (stored || stored.error().code != ErrorCode::NotFound || !is_repeatable) co_return stored;
+  co_return co_await put_again(request, uploaded);
+}
+
+Task<Result<ObjectRecord>> ChunkedObjectStore::put_again(const PutRequest& request,
+                                                         const Uploaded& first) {
+  PREDA_CO_TRY(const meta::WriteContext context,
+               co_await meta_.fetch_write_context(request.bucket, meta_deadline()));
+  BufferBody body{first.inline_bytes, first.part.checksum};
+  PREDA_CO_TRY(const Uploaded uploaded,
+               co_await upload(request.bucket, request.key, PartNumber{0}, context, body));
+  co_return co_await commit(request, uploaded, context.bucket.incarnation, context.write_epoch);
+}
+
+Task<Result<ObjectRecord>> ChunkedObjectStore::commit(const PutRequest& request,
+                                                      const Uploaded& uploaded,
+                                                      Incarnation incarnation,
+                                                      WriteEpoch write_epoch) {
   meta::PutObject command;
-  command.bucket = std::move(request.bucket);
-  command.key = std::move(request.key);
+  command.bucket = request.bucket;
+  command.key = request.key;
   command.record.etag = to_hex(as_bytes(uploaded.part.etag_md5));
   command.record.size_bytes = uploaded.part.size_bytes;
   command.record.incarnation = incarnation;
-  command.record.headers = std::move(request.headers);
-  command.record.user_metadata = std::move(request.user_metadata);
+  command.record.headers = request.headers;
+  command.record.user_metadata = request.user_metadata;
   command.record.checksum = uploaded.part.checksum;
-  command.record.parts.push_back(std::move(uploaded.part));
+  command.record.parts.push_back(uploaded.part);
   command.layouts = uploaded.layouts;
   command.inline_bytes = std::string{uploaded.inline_bytes.text()};
   command.write_epoch = write_epoch;
-  command.precondition = std::move(request.precondition);
-  meta::WriteDeadline deadline{meta_deadline(), std::move(request.is_wanted)};
+  command.precondition = request.precondition;
+  meta::WriteDeadline deadline{meta_deadline(), request.is_wanted};
   auto stored = co_await meta_.put_object(std::move(command), std::move(deadline));
   discard_refused(stored, uploaded.layouts);
   co_return stored;
@@ -142,6 +193,9 @@ Task<Result<meta::PartRecord>> ChunkedObjectStore::put_part(PutPartRequest reque
       co_await meta_.get_upload(request.bucket, request.key, request.upload_id, meta_deadline()));
   PREDA_CO_TRY(meta::WriteContext context,
                co_await meta_.write_context(request.bucket, meta_deadline()));
+  if (context.bucket.incarnation != record.incarnation) {
+    PREDA_CO_TRY(context, co_await meta_.fetch_write_context(request.bucket, meta_deadline()));
+  }
   PREDA_CO_CHECK(check_quota(context.bucket, *request.body));
   const WriteEpoch write_epoch = context.write_epoch;
   PREDA_CO_TRY(Uploaded uploaded, co_await upload(request.bucket, request.key, request.part_number,

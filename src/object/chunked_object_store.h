@@ -84,6 +84,12 @@ class ChunkedObjectStore final : public MetaObjectStore {
   Instant meta_deadline() const { return env_.clock.now() + options_.meta_timeout; }
   Task<Result<void>> check_condition(std::string bucket, std::string key,
                                      meta::Precondition condition);
+  bool needs_shards(const meta::WriteContext& context, const BodySource& body) const;
+  Task<Result<void>> check_shrinks(const PutRequest& request);
+  // Copies `request`'s fields, so that the caller can repeat it.
+  Task<Result<ObjectRecord>> commit(const PutRequest& request, const Uploaded& uploaded,
+                                    Incarnation incarnation, WriteEpoch write_epoch);
+  Task<Result<ObjectRecord>> put_again(const PutRequest& request, const Uploaded& first);
   template <class T>
   void discard_refused(const Result<T>& stored, const std::vector<ChunkLayout>& layouts);
   Task<Result<Uploaded>> upload(std::string bucket, std::string key, PartNumber part_number,

@@ -33,6 +33,7 @@ class ObjectMeta : public ::testing::Test {
   static meta::TestMetaOptions options() {
     meta::TestMetaOptions made;
     made.node_count = 4;
+    made.write_context_cache = 500ms;
     return made;
   }
   Result<ObjectRecord> put(const std::string& bytes, bool only_if_new = false) {
@@ -43,6 +44,19 @@ class ObjectMeta : public ::testing::Test {
     request.precondition.if_none_match_any = only_if_new;
     request.body = &body;
     return cluster_.run(store_.put(std::move(request)));
+  }
+  // Through a second service, so that the write context cached by the first becomes stale.
+  void recreate_bucket_elsewhere() {
+    meta::MetaOptions second;
+    second.self = NodeId{1};
+    const auto other = meta::ReplicatedMetaService::make(cluster_.env(), second, meta_.state(),
+                                                         meta_.replica(), nullptr, nullptr);
+    BucketRecord bucket;
+    bucket.name = "bucket";
+    bucket.rs = {2, 1};
+    ASSERT_TRUE(cluster_.run(other->delete_objects("bucket", {"key"}, {}, cluster_.in(10s))));
+    ASSERT_TRUE(cluster_.run(other->delete_bucket("bucket", cluster_.in(10s))));
+    ASSERT_TRUE(cluster_.run(other->create_bucket(bucket, cluster_.in(10s))));
   }
   std::string get() {
     auto reader = cluster_.run(store_.get("bucket", "key"));
@@ -171,6 +185,29 @@ TEST_F(ObjectMeta, a_multipart_object_is_read_as_one) {
   EXPECT_EQ(get_part(2), "no such part");
   cluster_.node(1).faults.is_down = true;
   EXPECT_TRUE(get() == all);
+}
+
+TEST_F(ObjectMeta, a_put_finds_a_bucket_that_was_recreated_through_another_node) {
+  meta::ClusterOptions small_inline;
+  small_inline.inline_max_bytes = 100;
+  ASSERT_TRUE(cluster_.run(meta_.service().set_cluster_options(small_inline, cluster_.in(10s))));
+  for (const std::size_t size : {0UL, 10UL, 100'000UL}) {
+    ASSERT_TRUE(put("old")->parts.front().is_inline());
+    recreate_bucket_elsewhere();
+    const std::string bytes = bytes_of(size, 1);
+    ASSERT_TRUE(put(bytes)) << size;
+    EXPECT_TRUE(get() == bytes) << size;
+  }
+}
+
+TEST_F(ObjectMeta, an_object_above_the_quota_can_be_replaced_by_a_smaller_one) {
+  ASSERT_TRUE(put(bytes_of(400, 1)));
+  meta::BucketOptions quota;
+  quota.bucket = "bucket";
+  quota.quota_bytes = 100;
+  ASSERT_TRUE(cluster_.run(meta_.service().set_bucket_options(quota, cluster_.in(10s))));
+  EXPECT_TRUE(put(bytes_of(200, 2)));
+  EXPECT_EQ(put(bytes_of(201, 3)).error().code, ErrorCode::NoSpace);
 }
 
 }  // namespace

@@ -66,6 +66,9 @@ class MetaProxy final : public virtual BucketService,
   Task<Result<WriteContext>> write_context(std::string bucket, Instant deadline) override {
     return ask(&ObjectService::write_context, std::move(bucket), deadline);
   }
+  Task<Result<WriteContext>> fetch_write_context(std::string bucket, Instant deadline) override {
+    return ask(&ObjectService::fetch_write_context, std::move(bucket), deadline);
+  }
   Task<Result<ObjectRecord>> put_object(PutObject command, WriteDeadline deadline) override {
     return ask(&ObjectService::put_object, std::move(command), std::move(deadline));
   }

@@ -56,8 +56,13 @@ pb::Command complete_upload_command(const CompleteUpload& complete) {
 }  // namespace
 
 Task<Result<WriteContext>> ReplicatedObjects::write_context(std::string bucket, Instant deadline) {
-  const Instant begin = env_.clock.now();
   if (const WriteContext* kept = contexts_.find(bucket)) co_return *kept;
+  co_return co_await fetch_write_context(std::move(bucket), deadline);
+}
+
+Task<Result<WriteContext>> ReplicatedObjects::fetch_write_context(std::string bucket,
+                                                                  Instant deadline) {
+  const Instant begin = env_.clock.now();
   pb::Query query;
   query.mutable_write_context()->set_bucket(bucket);
   PREDA_CO_TRY(const pb::QueryAnswer answer, co_await queries_.query(std::move(query), deadline));

@@ -21,6 +21,7 @@ class ReplicatedObjects : public ObjectReads {
       : ObjectReads(queries), env_(std::move(env)), proposer_(proposer), contexts_(contexts) {}
 
   Task<Result<WriteContext>> write_context(std::string bucket, Instant deadline) override;
+  Task<Result<WriteContext>> fetch_write_context(std::string bucket, Instant deadline) override;
 
   Task<Result<ObjectRecord>> put_object(PutObject put, WriteDeadline deadline) override;
   Task<Result<void>> delete_objects(std::string bucket, std::vector<std::string> keys,
