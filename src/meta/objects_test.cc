@@ -70,9 +70,24 @@ TEST_F(MetaObjects, buckets_come_in_pages_by_name) {
   EXPECT_TRUE(run(service().bucket_page(elsewhere, soon()))->buckets.empty());
 }
 
-TEST_F(MetaObjects, an_overwrite_gets_a_later_second) {
+TEST_F(MetaObjects, last_modified_is_never_in_the_future) {
   WallTime now{1'700'000'000'400ms};
   TestMetaOptions options;
+  options.stamp_time = [&now] { return now; };
+  start(options);
+  for (const auto step : {0ms, 0ms, 1ms, 700ms, 3'600'000ms, -3'600'000ms, 0ms}) {
+    now += step;
+    EXPECT_EQ(put("k")->last_modified_ms, now.time_since_epoch().count());
+  }
+  const std::int64_t latest_ms = now.time_since_epoch().count();
+  now -= 300ms;  // a new leader whose clock is slightly behind
+  EXPECT_EQ(put("k")->last_modified_ms, latest_ms);
+}
+
+TEST_F(MetaObjects, at_the_fifth_level_an_overwrite_gets_a_later_second) {
+  WallTime now{1'700'000'000'400ms};
+  TestMetaOptions options;
+  options.feature_level = FeatureLevel::fifth;
   options.stamp_time = [&now] { return now; };
   start(options);
   const auto second_of = [](const Result<ObjectRecord>& stored) {
@@ -88,8 +103,9 @@ TEST_F(MetaObjects, an_overwrite_gets_a_later_second) {
   EXPECT_EQ(second_of(put("k")), first + 3600);
 }
 
-TEST_F(MetaObjects, a_key_that_is_overwritten_all_the_time_stays_near_the_clock) {
+TEST_F(MetaObjects, at_the_fifth_level_frequent_overwrites_stay_near_the_clock) {
   TestMetaOptions options;
+  options.feature_level = FeatureLevel::fifth;
   options.stamp_time = [] { return WallTime{1'700'000'000'400ms}; };
   start(options);
   std::int64_t last_ms = 0;

@@ -55,7 +55,8 @@ TEST_F(MetaRename, what_had_the_name_is_released_and_the_renamed_is_not) {
   const ObjectRecord replaced = *put("new", 700);
   ASSERT_TRUE(rename(of("old", "new")).has_value());
   const ObjectRecord now = get("new")->record;
-  EXPECT_GT(now.last_modified_ms / 1000, replaced.last_modified_ms / 1000);
+  EXPECT_GE(now.last_modified_ms, replaced.last_modified_ms);
+  EXPECT_LE(now.last_modified_ms, host_.loop.clock().wall_now().time_since_epoch().count());
   moved.last_modified_ms = now.last_modified_ms;
   EXPECT_EQ(now, moved);
   EXPECT_EQ(cluster().object_count, 1U);

@@ -2,6 +2,7 @@
 #include <map>
 #include <random>
 
+#include "meta/state/applier.h"
 #include "meta/testing/meta_fixture.h"
 
 namespace predastore::meta {
@@ -181,6 +182,20 @@ TEST_F(Use, of_what_was_there_before_is_counted_beside_writes) {
   EXPECT_EQ(shown("other"), "0, 0, 0");
   ASSERT_TRUE(put("last", 5));
   EXPECT_EQ(use().object_bytes, bytes + 5);
+}
+
+TEST_F(Use, from_the_sixth_level_parts_may_use_the_quota_of_the_object_they_replace) {
+  for (const FeatureLevel level : {FeatureLevel::fifth, FeatureLevel::sixth}) {
+    TestMetaOptions options;
+    options.feature_level = level;
+    start(options);
+    ASSERT_TRUE(put("a", 800));
+    ASSERT_TRUE(set_quota(1000));
+    const UploadRecord upload = begin("a");
+    EXPECT_EQ(put_part(upload, 1, 700).has_value(), level == FeatureLevel::sixth);
+    EXPECT_EQ(code_of(put_part(upload, 2, 301)), ErrorCode::NoSpace);
+    EXPECT_EQ(code_of(put_part(begin("a"), 1, 301)), ErrorCode::NoSpace);
+  }
 }
 
 }  // namespace

@@ -54,6 +54,7 @@ Task<ProposeOutcome> Packer::submit(pb::Proposal proposal, Instant deadline) {
 Task<void> Packer::join() { (void)co_await tasks_.join(); }
 
 Task<void> Packer::pump() {
+  if (options_.wait_for_time) co_await options_.wait_for_time();
   while (!waiting_.empty()) {
     Waiters waiters = take();
     if (!waiters.empty()) co_await propose(std::move(waiters));

@@ -19,6 +19,7 @@ struct PackerOptions {
   std::size_t entries_in_flight_max = 4;
   std::function<WallTime()> stamp_time;        // for the next entry; none: this node's clock
   std::function<std::uint64_t()> log_time_ms;  // for the next entry; 0 or none: it has no such time
+  std::function<Task<void>()> wait_for_time;   // see MetaOptions
 };
 
 // What became of one attempt to have a command executed.

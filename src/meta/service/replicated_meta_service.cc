@@ -21,6 +21,7 @@ PackerOptions packer_options(const MetaOptions& options, StateMachine& state) {
   PackerOptions packer;
   packer.log_time_ms = [&state] { return state.log_time_ms(); };
   packer.stamp_time = options.stamp_time;
+  packer.wait_for_time = options.wait_for_time;
   packer.waiting_max = options.waiting_max;
   packer.entry_bytes_max = options.entry_bytes_max;
   return packer;

@@ -29,6 +29,8 @@ struct MetaOptions {
   std::function<std::vector<NodeId>()> others;
   // The time that is stored with what is written, when this node leads. Empty: its clock's.
   std::function<WallTime()> stamp_time;
+  // Awaited before `stamp_time` is read; must have its own timeout. May be empty.
+  std::function<Task<void>()> wait_for_time;
   FlushPolicy flush;
   std::size_t waiting_max = 4096;          // proposals at the leader; more are refused
   std::size_t entry_bytes_max = 1u << 20;  // of commands packed into one entry

@@ -63,6 +63,8 @@ class Applier {
   Refusable set_tagging(const pb::SetTagging& command);
   Refusable rename_object(const pb::RenameObject& command);
   Refusable hold_garbage(const pb::HoldGarbage& command);
+  // LastModified for an object that replaces one with the time `replaced_ms`.
+  std::int64_t overwrite_time_ms(std::int64_t replaced_ms) const;
   Result<void> check_inline(const ObjectRecord& record, const std::string& bytes);
   // Replaces what the key names (checked by the precondition), releasing its ids to garbage.
   Refusable store_object(const std::string& key, ObjectRecord record,

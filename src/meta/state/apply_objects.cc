@@ -46,10 +46,8 @@ Result<void> check_rename_condition(const std::optional<ObjectRecord>& current,
   return {};
 }
 
-// The time of what replaces an object of `before_ms`. HTTP's dates have whole seconds, and a client
-// that has the date of the old object must be told of the new one, so that it gets a later second.
-// A key that is overwritten all the time would run away from the clock like this: a few seconds
-// ahead it goes on in milliseconds. What is further ahead was stamped by a clock that was wrong.
+// Feature levels 3 to 5: an overwrite gets the next second, up to 5 s ahead of the clock and then
+// in steps of a millisecond. Log entries of these levels must replay with exactly this result.
 std::int64_t time_after(std::int64_t before_ms, std::int64_t now_ms) {
   constexpr std::int64_t kAheadMax = 5'000;
   constexpr std::int64_t kWrongClock = 60'000;
@@ -60,6 +58,18 @@ std::int64_t time_after(std::int64_t before_ms, std::int64_t now_ms) {
 }
 
 }  // namespace
+
+// A failover between leaders whose clocks differ slightly must not turn the time of a key back. A
+// time further ahead came from a wrong clock, and the new object does not inherit it.
+std::int64_t Applier::overwrite_time_ms(std::int64_t replaced_ms) const {
+  constexpr std::int64_t kClockSkewMaxMs = 2'000;
+  if (has_reached(FeatureLevel::sixth)) {
+    if (replaced_ms - time_ms_ > kClockSkewMaxMs) return time_ms_;
+  } else if (has_reached(FeatureLevel::third)) {
+    return time_after(replaced_ms, time_ms_);
+  }
+  return std::max(time_ms_, replaced_ms);
+}
 
 Applier::Refusable Applier::put_object(pb::PutObject& command) {
   PREDA_TRY(ObjectRecord record, from_message(command.object()));
@@ -110,9 +120,7 @@ Applier::Refusable Applier::store_object(const std::string& key, ObjectRecord re
   PREDA_CHECK(check_precondition(current, precondition));
   record.last_modified_ms = time_ms_;
   if (current) {
-    record.last_modified_ms = has_reached(FeatureLevel::third)
-                                  ? time_after(current->last_modified_ms, time_ms_)
-                                  : std::max(time_ms_, current->last_modified_ms);
+    record.last_modified_ms = overwrite_time_ms(current->last_modified_ms);
     state_.erase_object(key, *current);
     release(current->parts);
   } else {
@@ -165,7 +173,7 @@ Applier::Refusable Applier::rename_object(const pb::RenameObject& command) {
     if (target) {
       if (has_reached(FeatureLevel::third) &&
           moved.last_modified_ms / 1000 <= target->last_modified_ms / 1000)
-        moved.last_modified_ms = time_after(target->last_modified_ms, time_ms_);
+        moved.last_modified_ms = overwrite_time_ms(target->last_modified_ms);
       state_.erase_object(command.key(), *target);
       release(target->parts);
       system_.set_object_count(system_.object_count() - 1);

@@ -54,9 +54,18 @@ Applier::Refusable Applier::put_part(const pb::PutPart& command) {
   record.last_modified_ms = time_ms_;
   const auto current =
       state_.find_part(bucket.incarnation, command.upload_id(), record.part.part_number);
-  PREDA_CHECK(check_quota(bucket, record.part.size_bytes, current ? current->part.size_bytes : 0));
+  BucketRecord allowance = bucket;
+  if (bucket.quota_bytes > 0 && has_reached(FeatureLevel::sixth)) {
+    // Completing the upload frees the object that it replaces, so its parts may use that space.
+    if (const auto replaced = state_.find_object(bucket.incarnation, command.key()))
+      allowance.quota_bytes += std::min(replaced->size_bytes, ~bucket.quota_bytes);  // saturates
+  }
+  PREDA_CHECK(
+      check_quota(allowance, record.part.size_bytes, current ? current->part.size_bytes : 0));
   if (current) {
-    record.last_modified_ms = std::max(time_ms_, current->last_modified_ms);
+    record.last_modified_ms = has_reached(FeatureLevel::sixth)
+                                  ? overwrite_time_ms(current->last_modified_ms)
+                                  : std::max(time_ms_, current->last_modified_ms);
     release({current->part});
   }
   count_part(bucket.incarnation, command.upload_id(), current ? &current->part : nullptr,

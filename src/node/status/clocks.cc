@@ -14,6 +14,9 @@ namespace {
 
 constexpr Duration kCompareInterval = 10s;
 constexpr Duration kAnswerTimeout = 1s;
+constexpr Duration kUnconfirmedInterval = 1s;
+constexpr Duration kConfirmTimeout = 2s;
+constexpr Duration kConfirmInterval = 100ms;  // while writes wait
 
 }  // namespace
 
@@ -25,19 +28,39 @@ Task<void> Clocks::answer(rpc::Call call) {
 }
 
 Task<void> Clocks::run(Nodes others) {
+  others_ = std::move(others);
   while (!is_stopping_) {
-    std::vector<NodeId> nodes = others();
+    std::vector<NodeId> nodes = others_();
     time_.set_others(nodes);
     (void)co_await offsets(std::move(nodes), env_.clock.now() + kAnswerTimeout);
     judge();
-    const Instant until = next_beat(env_.clock.now(), kCompareInterval);
-    while (!is_stopping_ && env_.clock.now() < until) (void)co_await stopped_.wait_until(until);
+    compare_at_ = next_comparison();
+    while (!is_stopping_ && env_.clock.now() < compare_at_)
+      (void)co_await changed_.wait_until(compare_at_);
   }
+}
+
+Instant Clocks::next_comparison() const {
+  const Instant now = env_.clock.now();
+  if (time_.is_confirmed()) return next_beat(now, kCompareInterval);
+  if (confirm_by_ && now < *confirm_by_) return now + kConfirmInterval;
+  return next_beat(now, kUnconfirmedInterval);
+}
+
+Task<void> Clocks::wait_until_confirmed() {
+  if (!confirm_by_) confirm_by_ = env_.clock.now() + kConfirmTimeout;
+  if (!others_ || env_.clock.now() >= *confirm_by_) co_return;
+  time_.set_others(others_());
+  if (time_.is_confirmed()) co_return;
+  compare_at_ = env_.clock.now();
+  changed_.notify_all();
+  while (!is_stopping_ && !time_.is_confirmed() && env_.clock.now() < *confirm_by_)
+    (void)co_await changed_.wait_until(*confirm_by_);
 }
 
 void Clocks::stop() {
   is_stopping_ = true;
-  stopped_.notify_all();
+  changed_.notify_all();
 }
 
 void Clocks::judge() {
@@ -79,6 +102,7 @@ Task<void> Clocks::ask(NodeId node, Instant deadline, std::vector<Duration>* off
   if (!in.ok()) co_return;
   const Instant answered = env_.clock.now();
   time_.hear(node, theirs, asked + (answered - asked) / 2);
+  changed_.notify_all();
   const WallTime between =
       env_.clock.wall_now() -
       std::chrono::duration_cast<std::chrono::milliseconds>((answered - asked) / 2);

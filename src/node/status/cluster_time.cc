@@ -54,6 +54,20 @@ WallTime ClusterTime::now() const {
   return own - std::chrono::duration_cast<std::chrono::milliseconds>(*ahead_by);
 }
 
+bool ClusterTime::is_confirmed() const {
+  if (others_.size() + 1 >= node_count_) return true;
+  const auto agreed = agreed_beginning();
+  if (!agreed) return false;
+  const auto is_close = [&](Beginning each) {
+    return std::chrono::abs(each - *agreed) <= kLeftAlone;
+  };
+  std::size_t close_count = is_close(own_beginning()) ? 1 : 0;
+  for (const auto& [node, beginning] : others_) {
+    if (is_close(beginning)) ++close_count;
+  }
+  return 2 * close_count > node_count_;
+}
+
 std::optional<Duration> ClusterTime::ahead(NodeId node) const {
   const auto found = others_.find(node);
   const auto agreed = agreed_beginning();

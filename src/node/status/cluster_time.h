@@ -27,6 +27,8 @@ class ClusterTime {
 
   // For stamps on what is stored: this node's clock as long as it is right, else the agreed time.
   WallTime now() const;
+  // Whether a majority of the clocks is close to the agreed time, or every node has responded.
+  bool is_confirmed() const;
   // How far a node's clock is ahead of the agreed time; none while that is not known.
   std::optional<Duration> ahead(NodeId node) const;
 

@@ -71,5 +71,16 @@ TEST_F(ClusterTimeTest, of_two_clocks_that_differ_the_earlier_possible_one_count
   EXPECT_EQ(time_.now(), clock_.wall_now());
 }
 
+TEST_F(ClusterTimeTest, is_confirmed_by_a_majority_that_agrees) {
+  EXPECT_FALSE(time_.is_confirmed());
+  hear(2);
+  EXPECT_TRUE(time_.is_confirmed());
+  clock_.wrong_by = -3h;
+  EXPECT_FALSE(time_.is_confirmed());
+  hear(3);
+  EXPECT_TRUE(time_.is_confirmed());
+  EXPECT_EQ(time_.now(), right());
+}
+
 }  // namespace
 }  // namespace predastore::node
