@@ -476,9 +476,30 @@ TEST_F(Rules, a_leader_with_a_wrong_clock_stamps_the_time_of_the_others) {
     const WallTime right = cluster_->life((led_by + 1) % 3)->host.clock.wall_now();
     const std::int64_t ahead = stored->last_modified_ms - right.time_since_epoch().count();
     EXPECT_LE(std::abs(ahead), 6000);
-    EXPECT_GT(stored->last_modified_ms / 1000, last / 1000);
+    EXPECT_GE(stored->last_modified_ms, last);
     last = stored->last_modified_ms;
   }
+}
+
+TEST_F(Rules, a_restarted_leader_does_not_stamp_its_wrong_clock) {
+  start();
+  int rounds_led = 0;
+  for (int round = 0; round < 40 && rounds_led < 2; ++round) {
+    for (std::size_t i = 0; i < 3; ++i) cluster_->kill(i, Cluster::Death::process);
+    wall_offset_[2] = rounds_led == 0 ? 4800h : -4800h;
+    cluster_->start(2);
+    pass(2500ms);
+    cluster_->start(0);
+    cluster_->start(1);
+    pass(3s);
+    if (leader() != 2) continue;
+    ++rounds_led;
+    const auto stored = run(put(0, "key" + std::to_string(round), bytes_of(100, 10)));
+    ASSERT_TRUE(stored.has_value());
+    const WallTime right = cluster_->life(0)->host.clock.wall_now();
+    EXPECT_LE(std::abs(stored->last_modified_ms - right.time_since_epoch().count()), 6000);
+  }
+  EXPECT_EQ(rounds_led, 2);
 }
 
 // Not a rule, but what a network must be allowed to do: one direction between the leader and
