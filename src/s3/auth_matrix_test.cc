@@ -210,7 +210,7 @@ class AuthMatrix : public GatewayTest {
     if (is_streaming(kind)) stream(kind, request, key);
   }
   static void stream(Kind kind, Request& request, const TestKey& key) {
-    const SigV4Claim claim = std::get<SigV4Claim>(parse_claim(request.head));
+    const SigV4Claim claim = std::get<SigV4Claim>(parse_claim(*ParsedRequest::parse(request.head)));
     ChunkSigner signer{signing_key(key.secret, claim), claim};
     const bool is_signed = kind != Kind::unsigned_trailer;
     Encoder crc;
@@ -346,7 +346,8 @@ TEST_F(AuthMatrix, in_version_2_what_is_good_reaches_its_operation_and_what_is_w
        }},
       {"a sub-resource",
        [](http::RequestHead& head) {
-         head.target += head.target.find('?') == std::string::npos ? "?restore" : "&restore";
+         head.target +=
+             head.target.find('?') == std::string::npos ? "?versionId=1" : "&versionId=1";
        }},
       {"a header", [](http::RequestHead& head) { head.headers.add("x-amz-meta-added", "x"); }},
   };

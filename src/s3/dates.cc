@@ -199,4 +199,21 @@ std::optional<std::int64_t> parse_http_date(std::string_view text) {
   return parse_iso8601(text);
 }
 
+std::optional<std::int64_t> parse_zoned_date(std::string_view text) {
+  if (auto time = parse_http_date(text)) return time;
+  const std::size_t space = text.rfind(' ');
+  if (space == std::string_view::npos) return std::nullopt;
+  const std::string_view zone = text.substr(space + 1);
+  const auto local = parse_http_date(std::string(text.substr(0, space)) + " GMT");
+  if (!local || zone == "UTC" || zone == "UT") return local;
+  const bool is_west = zone.starts_with('-');
+  unsigned hours = 0;
+  unsigned minutes = 0;
+  Scanner scanner{zone};
+  scanner.literal(is_west ? "-" : "+").number(2, hours).number(2, minutes);
+  if (!scanner.at_end() || hours > 23 || minutes > 59) return std::nullopt;
+  const std::int64_t offset = std::int64_t{hours} * 3600 + std::int64_t{minutes} * 60;
+  return is_west ? *local + offset : *local - offset;
+}
+
 }  // namespace predastore::s3

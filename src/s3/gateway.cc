@@ -11,6 +11,7 @@
 #include "s3/forms/form_upload.h"
 #include "s3/logging/access_log.h"
 #include "s3/logging/access_record.h"
+#include "s3/logging/redaction.h"
 #include "s3/names.h"
 #include "s3/operations/operations.h"
 #include "s3/range.h"
@@ -84,12 +85,11 @@ std::shared_ptr<SharedCount> documents_of(const GatewayOptions& options) {
 constexpr unsigned kClientGoneStatus = 499;  // in metrics only, as other servers count it
 
 // Of a PostObject; the other POSTs for buckets have a sub-resource.
-std::optional<std::string> boundary_of_form(const http::RequestHead& head) {
+std::optional<std::string> boundary_of_form(const ParsedRequest& request) {
+  const http::RequestHead& head = request.head();
   if (head.method != "POST") return std::nullopt;
-  const S3Result<Query> query = Query::parse(head.query());
-  if (!query) return std::nullopt;
   const S3Result<const OperationInfo*> info =
-      route(head.method, Level::bucket, *query, head.headers);
+      route(head.method, Level::bucket, request.query(), head.headers);
   if (!info || (*info)->operation != Operation::post_object) return std::nullopt;
   return form_boundary(head.headers.get("content-type"));
 }
@@ -177,6 +177,10 @@ Task<void> Gateway::refuse(http::Exchange& exchange, Turns::Start why) {
   head.status = 503;
   head.headers = identifying_headers(request_id, options_.host_id);
   head.headers.add("Retry-After", "1");
+  if (!is_gone && exchange.request().headers.find("origin") != nullptr) {
+    http::Headers cors = co_await overload_cors_headers(exchange.request());
+    head.headers.add(std::move(cors));
+  }
   Buffer body;
   if (exchange.request().method != "HEAD") {
     head.headers.add("Content-Type", "application/xml");
@@ -198,15 +202,16 @@ Task<S3Result<Reply>> Gateway::serve(http::Exchange& exchange, Trace& trace) {
   if (head.method == "OPTIONS") co_return co_await preflight(exchange, trace);
   // Before the signature: a page is to see what is wrong with it.
   if (head.headers.find("origin") != nullptr) trace.cors = co_await find_cors_headers(head);
-  if (std::optional<std::string> boundary = boundary_of_form(head))
+  PREDA_CO_TRY(const ParsedRequest parsed, ParsedRequest::parse(head));
+  if (std::optional<std::string> boundary = boundary_of_form(parsed))
     co_return co_await serve_form(exchange, *std::move(boundary), trace);
   const Instant deadline = services_.env.clock.now() + options_.auth_timeout;
-  AuthOutcome outcome = co_await authenticator_.authenticate(exchange, deadline);
+  AuthOutcome outcome = co_await authenticator_.authenticate(exchange, parsed, deadline);
   if (const AuthError* refused = std::get_if<AuthError>(&outcome))
     co_return from_auth_error(*refused);
   auto& request = *std::get<std::unique_ptr<AuthenticatedRequest>>(outcome);
   trace.access_key_id = request.identity().access_key_id;
-  co_return co_await run(exchange, request, trace);
+  co_return co_await run(exchange, parsed, request, trace);
 }
 
 S3Result<Address> Gateway::address_of(const http::RequestHead& head) const {
@@ -218,7 +223,7 @@ Task<S3Result<Reply>> Gateway::preflight(http::Exchange& exchange, Trace& trace)
   const http::RequestHead& head = exchange.request();
   PREDA_CO_TRY(const Address address, address_of(head));
   trace.bucket = address.bucket;
-  trace.key = address.key;
+  trace.key = redact_credentials(address.key);
   trace.operation = address.level == Level::object ? "PreflightObject" : "PreflightBucket";
   std::shared_ptr<const CorsRules> rules;
   if (!address.bucket.empty()) {
@@ -268,16 +273,22 @@ Task<http::Headers> Gateway::find_cors_headers(const http::RequestHead& head) {
   co_return cors_headers(*rules, head.headers.get("origin"), head.method);
 }
 
-Task<S3Result<Reply>> Gateway::run(http::Exchange& exchange, AuthenticatedRequest& request,
-                                   Trace& trace) {
-  const http::RequestHead& head = exchange.request();
+Task<http::Headers> Gateway::overload_cors_headers(const http::RequestHead& head) {
+  const S3Result<Address> address = address_of(head);
+  if (!address || address->bucket.empty()) co_return http::Headers{};
+  const auto rules = co_await cors_.last_known_rules(address->bucket);
+  if (rules == nullptr) co_return http::Headers{};
+  co_return cors_headers(*rules, head.headers.get("origin"), head.method);
+}
+
+Task<S3Result<Reply>> Gateway::run(http::Exchange& exchange, const ParsedRequest& parsed,
+                                   AuthenticatedRequest& request, Trace& trace) {
+  const http::RequestHead& head = parsed.head();
   PREDA_CO_TRY(Address address, address_of(head));
   trace.level = address.level;
   trace.bucket = address.bucket;
   trace.key = address.key;
-  const bool is_control = address.level == Level::control;
-  PREDA_CO_TRY(Query query,
-               Query::parse(head.query(), is_control ? kTagKeysParameter : std::string_view{}));
+  Query query = parsed.query();
   if (address.level == Level::object && asks_for_bucket(head.method, query)) {
     address.level = Level::bucket;
     address.key.clear();
@@ -448,8 +459,7 @@ void Gateway::report(http::Exchange& exchange, const Trace& trace) {
   options_.on_request(over);
 }
 
-// One line, and one for each thing that the request did besides. A request without a good signature
-// is logged where a log is known to be kept, so that nobody can make the gateway look for one.
+// One line, and one for each thing that the request did besides.
 void Gateway::log_access(http::Exchange& exchange, const Trace& trace, Duration duration) {
   const http::RequestHead& head = exchange.request();
   const S3Result<Address> address = address_of(head);
@@ -469,10 +479,12 @@ void Gateway::log_access(http::Exchange& exchange, const Trace& trace, Duration 
   record.bucket = address->bucket;
   record.received = services_.env.clock.wall_now() -
                     std::chrono::duration_cast<std::chrono::milliseconds>(duration);
-  if (is_known) record.requester = owner_.id;
+  if (is_known)
+    record.requester = "arn:aws:iam::" + options_.account_id + ":user/" + trace.access_key_id;
   record.request_id = trace.request_id;
   record.operation = logged_operation(trace.operation, head.method, address->level);
-  record.key = trace.key.empty() ? address->key : trace.key;
+  // A presigned URL whose '?' was escaped arrives as an anonymous request for a long key.
+  record.key = trace.key.empty() ? redact_credentials(address->key) : trace.key;
   record.status = trace.status;
   record.error_code = trace.code;
   record.bytes_sent = trace.bytes_out;

@@ -86,8 +86,10 @@ class Gateway {
                                 const OperationInfo& operation, Address address, Query query,
                                 Trace& trace);
   Task<http::Headers> find_cors_headers(const http::RequestHead& head);
+  Task<http::Headers> overload_cors_headers(const http::RequestHead& head);
   S3Result<Address> address_of(const http::RequestHead& head) const;
-  Task<S3Result<Reply>> run(http::Exchange& exchange, AuthenticatedRequest& request, Trace& trace);
+  Task<S3Result<Reply>> run(http::Exchange& exchange, const ParsedRequest& parsed,
+                            AuthenticatedRequest& request, Trace& trace);
   Task<void> answer(http::Exchange& exchange, S3Result<Reply> outcome, Trace& trace);
   Task<void> answer_error(http::Exchange& exchange, S3Error error, Trace& trace);
   void report(http::Exchange& exchange, const Trace& trace);

@@ -229,5 +229,36 @@ TEST_F(GatewayTest, holds_the_expected_owner_against_the_real_one) {
   EXPECT_EQ(code("PUT", "/bucket/copy", other_source), "403 AccessDenied");
 }
 
+TEST_F(GatewayTest, slow_down_has_cors_headers) {
+  make_bucket();
+  const std::string rules =
+      "<CORSConfiguration><CORSRule><AllowedOrigin>*</AllowedOrigin>"
+      "<AllowedMethod>GET</AllowedMethod></CORSRule></CORSConfiguration>";
+  const http::Headers md5{{"Content-MD5", to_base64(as_bytes(digest::md5(rules)))}};
+  ASSERT_EQ(code("PUT", "/bucket?cors", md5, rules), "200 ");
+  GatewayOptions options;
+  options.requests_max = 0;
+  restart(std::move(options));
+  for (const char* cache : {"cold", "warm"}) {
+    const Answer answer = send("GET", "/bucket/key", {{"Origin", "https://page"}});
+    EXPECT_EQ(answer.status, 503u);
+    EXPECT_EQ(answer.header("access-control-allow-origin"), "*") << cache;
+  }
+}
+
+TEST_F(GatewayTest, a_completion_succeeds_when_another_attempt_overtakes_it) {
+  make_bucket();
+  const std::string id = send("POST", "/bucket/key?uploads").at("UploadId");
+  const std::string target = "/bucket/key?uploadId=" + id;
+  const std::string document = "<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>" +
+                               send("PUT", target + "&partNumber=1", {}, "x").header("etag") +
+                               "</ETag></Part></CompleteMultipartUpload>";
+  objects_->stale_upload =
+      *run_until_done(host_.loop, objects_->get_upload("bucket", "key", id, deadline()));
+  const Answer first = send("POST", target, {}, document);
+  ASSERT_EQ(first.status, 200u);
+  EXPECT_EQ(send("POST", target, {}, document).body, first.body);
+}
+
 }  // namespace
 }  // namespace predastore::s3

@@ -7,6 +7,7 @@
 #include "meta/object_service.h"
 #include "s3/dates.h"
 #include "s3/encoded_words.h"
+#include "s3/header_syntax.h"
 #include "s3/storage_class.h"
 #include "s3/tagging.h"
 #include "s3/utf8.h"
@@ -28,27 +29,14 @@ constexpr auto kOverrides = std::to_array<std::pair<std::string_view, std::strin
      {"response-content-type", "content-type"},
      {"response-expires", "expires"}});
 
-bool can_be_header_value(std::string_view value) {
-  const auto is_good = [](char c) {
-    const auto byte = static_cast<unsigned char>(c);
-    return byte == '\t' || (byte >= 0x20 && byte != 0x7f);
-  };
-  return std::ranges::all_of(value, is_good);
-}
-
-std::string_view trimmed(std::string_view text) {
-  while (!text.empty() && (text.front() == ' ' || text.front() == '\t')) text.remove_prefix(1);
-  while (!text.empty() && (text.back() == ' ' || text.back() == '\t')) text.remove_suffix(1);
-  return text;
-}
-
 // It tells how the body was sent, not what the object is. All else stays as it was sent.
 std::string without_aws_chunked(std::string_view encodings) {
   std::string kept;
   while (!encodings.empty()) {
     const std::size_t end = std::min(encodings.find(','), encodings.size() - 1) + 1;
     const std::string_view one = encodings.substr(0, end);  // with its comma
-    const std::string_view name = trimmed(one.ends_with(',') ? one.substr(0, end - 1) : one);
+    const std::string_view name =
+        trim_header_value(one.ends_with(',') ? one.substr(0, end - 1) : one);
     if (!http::equal_ignoring_case(name, "aws-chunked")) {
       kept += one;
     } else if (end == encodings.size() && kept.ends_with(',')) {
@@ -56,7 +44,7 @@ std::string without_aws_chunked(std::string_view encodings) {
     }
     encodings.remove_prefix(end);
   }
-  return std::string(trimmed(kept));
+  return std::string(trim_header_value(kept));
 }
 
 // As answers spell them; stored names are in lower case.
@@ -72,7 +60,7 @@ std::string canonical_name(std::string_view name) {
 }
 
 S3Result<void> check_value(std::string_view name, std::string_view value) {
-  if (can_be_header_value(value) && is_utf8(value)) return {};
+  if (is_header_value(value) && is_utf8(value)) return {};
   return invalid_argument("A header value is not UTF-8 text without control characters.", name, "");
 }
 
@@ -123,6 +111,10 @@ S3Result<ObjectHeaders> object_headers(const http::Headers& headers) {
       content_size += value.size();
       if (!value.empty()) found.headers.emplace(name, value);
     } else if (name.starts_with(kMetaPrefix) && name.size() > kMetaPrefix.size()) {
+      if (!is_header_name(name)) {
+        return invalid_argument("A metadata name must be a valid HTTP header name.",
+                                encode_uri(name, false), "");
+      }
       PREDA_CHECK(check_value(name, header.value));
       const std::string text = decode_words(header.value);
       const std::string short_name = name.substr(kMetaPrefix.size());
@@ -167,7 +159,7 @@ S3Result<http::Headers> answer_headers(const ObjectRecord& record, const Query& 
   for (const auto& [parameter, name] : kOverrides) {
     const std::string* value = query.find(parameter);
     if (value == nullptr) continue;
-    if (!can_be_header_value(*value))
+    if (!is_header_value(*value))
       return invalid_argument("Header value cannot be represented.", parameter, "");
     content[name] = *value;
   }
@@ -180,8 +172,15 @@ S3Result<http::Headers> answer_headers(const ObjectRecord& record, const Query& 
   for (const auto& [name, value] : content) headers.add(canonical_name(name), std::string(value));
   if (const std::size_t count = tags_of(record).size(); count > 0)
     headers.add("x-amz-tagging-count", std::to_string(count));
-  for (const auto& [name, value] : record.user_metadata)
-    headers.add(std::string(kMetaPrefix) + name, encode_words(value));
+  // Stored objects can have metadata names that HTTP cannot express. AWS reports their number.
+  std::size_t missing_count = 0;
+  for (const auto& [name, value] : record.user_metadata) {
+    if (is_header_name(name))
+      headers.add(std::string(kMetaPrefix) + name, encode_words(value));
+    else
+      ++missing_count;
+  }
+  if (missing_count > 0) headers.add("x-amz-missing-meta", std::to_string(missing_count));
   return headers;
 }
 

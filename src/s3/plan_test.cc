@@ -80,10 +80,31 @@ TEST(ReadPlan, tells_checksums_only_of_what_it_sends) {
   EXPECT_EQ(checksum(plain_object(10), "", {}), " ");
   EXPECT_EQ(checksum(plain_object(10), "", mode), "AAAAAA== FULL_OBJECT");
   EXPECT_EQ(checksum(multipart_object(), "", mode), "AAAAAA==-3 COMPOSITE");
-  EXPECT_EQ(checksum(multipart_object(), "partNumber=5", mode), "AQEBAQ== FULL_OBJECT");
+  EXPECT_EQ(checksum(multipart_object(), "partNumber=5", mode), "AQEBAQ== COMPOSITE");
   http::Headers ranged = mode;
   ranged.add("Range", "bytes=0-1");
   EXPECT_EQ(checksum(plain_object(10), "", ranged), " ");
+  for (const char* part : {"bytes=0-9", "bytes=10-19", "bytes=-5"}) {
+    ranged.set("Range", part);
+    EXPECT_EQ(checksum(multipart_object(), "", ranged), "AQEBAQ== COMPOSITE") << part;
+  }
+  ranged.set("Range", "bytes=1-10");
+  EXPECT_EQ(checksum(multipart_object(), "", ranged), " ");
+  ObjectRecord partial = multipart_object();
+  partial.parts.erase(partial.parts.begin());
+  ranged.set("Range", "bytes=10-19");
+  EXPECT_EQ(plan_read(partial, Query{}, ranged, 10)->headers.get("x-amz-checksum-crc32"),
+            "AQEBAQ==");
+}
+
+TEST(ReadPlan, counts_stored_metadata_that_http_cannot_express) {
+  ObjectRecord record = plain_object(10);
+  record.user_metadata = {{"dc:title", "1"}, {"file name", "2"}, {"valid", "3"}};
+  http::ResponseHead head;
+  head.headers = plan_read(record, Query{}, {})->headers;
+  EXPECT_TRUE(http::format_response_head(head).has_value());
+  EXPECT_EQ(head.headers.get("x-amz-missing-meta"), "2");
+  EXPECT_EQ(head.headers.get("x-amz-meta-valid"), "3");
 }
 
 TEST(ReadPlan, answers_conditions_before_ranges) {

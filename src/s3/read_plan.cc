@@ -48,26 +48,50 @@ S3Error no_such_part(const ObjectRecord& record, const std::string& number_text)
       .with("ActualPartCount", std::to_string(part_count(record)));
 }
 
+// The value is that of the part, but the type always describes the object.
+void add_part_checksum(const ObjectRecord& record, const ObjectChecksum& checksum, ReadPlan& plan) {
+  if (checksum.algorithm == ChecksumAlgorithm::none) return;
+  add_checksum_headers(plan.headers, checksum, 1);
+  plan.headers.set("x-amz-checksum-type", std::string(checksum_type_name(record.checksum.type)));
+}
+
+struct LocatedPart {
+  const ObjectPart* part = nullptr;
+  std::uint64_t first = 0;
+};
+
+template <class Predicate>
+std::optional<LocatedPart> locate_part(const ObjectRecord& record, std::uint64_t parts_begin,
+                                       Predicate matches) {
+  std::uint64_t first = parts_begin;
+  for (const ObjectPart& part : record.parts) {
+    if (&part == &record.parts.back()) first = record.size_bytes - part.size_bytes;
+    const LocatedPart located{&part, first};
+    if (matches(located)) return located;
+    first += part.size_bytes;
+  }
+  return std::nullopt;
+}
+
 // One part of a multipart object; a plain one is its own first part.
 S3Result<void> plan_part(const ObjectRecord& record, const std::string& number_text,
-                         bool with_checksum, std::optional<std::uint64_t> part_begin,
-                         ReadPlan& plan) {
+                         bool with_checksum, std::uint64_t parts_begin, ReadPlan& plan) {
   PREDA_TRY(const PartNumber number, parse_part_number(number_text));
   ObjectChecksum checksum = record.checksum;
   plan.size_bytes = record.size_bytes;
   if (is_multipart(record)) {
-    const auto part = std::ranges::find(record.parts, number, &ObjectPart::part_number);
-    if (part == record.parts.end()) return no_such_part(record, number_text);
-    for (auto before = record.parts.begin(); before != part; ++before)
-      plan.first += before->size_bytes;
-    plan.first = part_begin.value_or(plan.first);
-    plan.size_bytes = part->size_bytes;
+    const auto found = locate_part(record, parts_begin, [&](const LocatedPart& each) {
+      return each.part->part_number == number;
+    });
+    if (!found) return no_such_part(record, number_text);
+    plan.first = found->first;
+    plan.size_bytes = found->part->size_bytes;
     plan.headers.add("x-amz-mp-parts-count", std::to_string(part_count(record)));
-    checksum = part->checksum;
+    checksum = found->part->checksum;
   } else if (number != PartNumber{1}) {
     return no_such_part(record, number_text);
   }
-  if (with_checksum) add_checksum_headers(plan.headers, checksum, 1);
+  if (with_checksum) add_part_checksum(record, checksum, plan);
   // A range of no bytes cannot be written down.
   if (plan.size_bytes == 0) return {};
   plan.status = 206;
@@ -76,7 +100,7 @@ S3Result<void> plan_part(const ObjectRecord& record, const std::string& number_t
 }
 
 S3Result<void> plan_range(const ObjectRecord& record, const http::Headers& headers,
-                          bool with_checksum, ReadPlan& plan) {
+                          bool with_checksum, std::uint64_t parts_begin, ReadPlan& plan) {
   plan.size_bytes = record.size_bytes;
   if (range_still_applies(headers, record.etag, record.last_modified_ms)) {
     PREDA_TRY(const std::optional<object::ByteRange> range,
@@ -89,9 +113,16 @@ S3Result<void> plan_range(const ObjectRecord& record, const http::Headers& heade
                        content_range(plan.first, plan.size_bytes, record.size_bytes));
     }
   }
-  // A client that verifies would hold the checksum of the whole against a piece of it.
-  if (with_checksum && plan.size_bytes == record.size_bytes)
+  if (!with_checksum) return {};
+  // Clients verify the body against the checksum, so it must cover exactly the bytes sent.
+  if (plan.size_bytes == record.size_bytes) {
     add_checksum_headers(plan.headers, record.checksum, part_count(record));
+    return {};
+  }
+  const auto found = locate_part(record, parts_begin, [&](const LocatedPart& each) {
+    return each.first == plan.first && each.part->size_bytes == plan.size_bytes;
+  });
+  if (found) add_part_checksum(record, found->part->checksum, plan);
   return {};
 }
 
@@ -110,9 +141,13 @@ std::optional<PartNumber> part_wanted(const Query& query) {
   return number ? std::optional{*number} : std::nullopt;
 }
 
+std::uint64_t parts_begin_of(const object::ObjectReader& reader) {
+  const auto& parts = reader.record().parts;
+  return parts.empty() ? 0 : reader.begin_of(parts.front().part_number);
+}
+
 S3Result<ReadPlan> plan_read(const ObjectRecord& record, const Query& query,
-                             const http::Headers& headers,
-                             std::optional<std::uint64_t> part_begin) {
+                             const http::Headers& headers, std::uint64_t parts_begin) {
   PREDA_CHECK(check_version_id(query));
   if (headers.find("x-amz-server-side-encryption-customer-algorithm") != nullptr) {
     return S3Error{S3Code::InvalidRequest,
@@ -128,14 +163,14 @@ S3Result<ReadPlan> plan_read(const ObjectRecord& record, const Query& query,
   }
   const std::string* part_number = query.find("partNumber");
   if (part_number == nullptr) {
-    PREDA_CHECK(plan_range(record, headers, wants_checksums(headers), plan));
+    PREDA_CHECK(plan_range(record, headers, wants_checksums(headers), parts_begin, plan));
     return plan;
   }
   if (headers.find("range") != nullptr) {
     return S3Error{S3Code::InvalidRequest,
                    "Cannot specify both Range header and partNumber query parameter"};
   }
-  PREDA_CHECK(plan_part(record, *part_number, wants_checksums(headers), part_begin, plan));
+  PREDA_CHECK(plan_part(record, *part_number, wants_checksums(headers), parts_begin, plan));
   return plan;
 }
 

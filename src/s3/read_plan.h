@@ -20,11 +20,13 @@ struct ReadPlan {
 };
 
 // From the object as it is and everything the request says about it: version, conditions,
-// partNumber or Range (with If-Range), response-* overrides, checksum mode. `part_begin`: the first
-// byte of the part that is asked for; without it the record has all parts.
+// partNumber or Range (with If-Range), response-* overrides, checksum mode. `parts_begin`: the
+// offset of the first of the record's parts. It may hold only the consecutive parts that the
+// request needs, followed by the last part of the object.
 S3Result<ReadPlan> plan_read(const ObjectRecord& record, const Query& query,
-                             const http::Headers& headers,
-                             std::optional<std::uint64_t> part_begin = {});
+                             const http::Headers& headers, std::uint64_t parts_begin = 0);
+// The `parts_begin` of a reader's record.
+std::uint64_t parts_begin_of(const object::ObjectReader& reader);
 
 // The part that a request asks for, if it does and the number makes sense.
 std::optional<PartNumber> part_wanted(const Query& query);

@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "s3/dates.h"
 #include "s3/listing.h"
+#include "s3/logging/redaction.h"
 #include "s3/query.h"
 #include "s3/range.h"
 #include "s3/router.h"
@@ -24,7 +25,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   (void)parse_address(text.substr(0, text.find('/')), text, {"localhost"});
   (void)read_token(text);
-  (void)parse_http_date(text);
+  (void)parse_zoned_date(text);
+  PREDA_ASSERT(redact_credentials(std::string(text) + "&Signature=secret").ends_with("=XXXX"));
   if (const auto range = parse_range(text, size); range && *range)
     PREDA_ASSERT((*range)->first <= (*range)->last && (*range)->last < size);
   return 0;

@@ -6,6 +6,7 @@
 #include "digest/hash.h"
 #include "s3/auth/aws_chunked.h"
 #include "s3/auth/sigv4.h"
+#include "s3/parsed_request.h"
 
 namespace predastore::s3 {
 namespace {
@@ -30,10 +31,10 @@ http::RequestHead request() {
 // What one request costs, with the key of the day at hand (as the gateway has it) or made anew.
 void sigv4(benchmark::State& state, bool has_key) {
   const http::RequestHead head = request();
-  const SigV4Claim first = std::get<SigV4Claim>(parse_claim(head));
+  const SigV4Claim first = std::get<SigV4Claim>(parse_claim(*ParsedRequest::parse(head)));
   const std::string kept = signing_key("wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY", first);
   for (auto _ : state) {
-    const SigV4Claim claim = std::get<SigV4Claim>(parse_claim(head));
+    const SigV4Claim claim = std::get<SigV4Claim>(parse_claim(*ParsedRequest::parse(head)));
     const std::string key =
         has_key ? kept : signing_key("wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY", claim);
     const auto forms = canonical_requests(claim, head, kPayload);

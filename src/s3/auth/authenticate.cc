@@ -8,7 +8,6 @@
 
 #include "base/text.h"
 #include "digest/hash.h"
-#include "s3/auth/query_headers.h"
 #include "s3/auth/request_body.h"
 #include "s3/auth/sigv2.h"
 #include "s3/auth/sigv4.h"
@@ -83,14 +82,15 @@ std::optional<AuthError> read_decoded_size(const http::Headers& headers, std::ui
   return error;
 }
 
-bool has_query_name(std::string_view query, std::string_view name) {
-  while (!query.empty()) {
-    const auto end = std::min(query.find('&'), query.size());
-    const std::string_view piece = query.substr(0, end);
-    if (piece.substr(0, piece.find('=')) == name) return true;
-    query.remove_prefix(std::min(end + 1, query.size()));
-  }
-  return false;
+std::variant<BodyPromise, AuthError> body_promise_of(const ParsedRequest& request, bool may_trail) {
+  constexpr std::string_view kSdkAlgorithm = "x-amz-sdk-checksum-algorithm";
+  const bool is_completion = request.head().method == "POST" && request.query().has("uploadId");
+  if (!request.is_version_2() || !request.query().has(kSdkAlgorithm))
+    return read_body_promise(request.headers(), may_trail, is_completion);
+  // boto3 names the algorithm in a presigned URL although it has no body to compute a checksum of.
+  http::Headers headers = request.headers();
+  headers.remove(kSdkAlgorithm);
+  return read_body_promise(headers, may_trail, is_completion);
 }
 
 std::string hex_bytes(std::string_view text) {
@@ -122,7 +122,6 @@ AuthError mismatch(const SigV4Claim& claim, const std::string& to_sign,
 struct Signer {
   Identity identity;
   bool is_presigned = false;
-  bool is_version_2 = false;
   std::optional<ChunkSigner> chunks{};  // of a body that is signed piece by piece
 };
 
@@ -134,9 +133,7 @@ class Authenticated final : public AuthenticatedRequest {
         sent_(head.headers),
         announces_body_(announces_body),
         has_integrity_(has_integrity),
-        body_(std::move(body)) {
-    if (signer_.is_presigned) all_ = with_query_headers(head, signer_.is_version_2);
-  }
+        body_(std::move(body)) {}
 
   // Of a form, whose fields they are.
   void set_headers(http::Headers headers) { all_ = std::move(headers); }
@@ -191,12 +188,10 @@ std::optional<AuthError> check_form_fields(const http::Headers& fields, bool tak
   constexpr std::array kVersion2 = {"policy", "awsaccesskeyid", "signature"};
   const auto needed = is_version_4 ? std::span<const char* const>(kVersion4) : kVersion2;
   for (const char* name : needed) {
-    const std::size_t count = fields.count(name);
-    if (count == 1) continue;
+    if (has(name)) continue;
     AuthError error = refuse(AuthErrorKind::InvalidArgument,
                              "Bucket POST must contain a field named '" + std::string(name) +
                                  "'.  If it is specified, please check the order of the fields.");
-    if (count > 1) error.message = "A form may have one field '" + std::string(name) + "' only.";
     error.fields = {{"ArgumentName", name}, {"ArgumentValue", ""}};
     return error;
   }
@@ -235,10 +230,10 @@ struct Authenticator::Impl {
     return mismatch(claim, string_to_sign(claim, forms.back()), forms.back());
   }
 
-  AuthOutcome admit(http::Exchange& exchange, Signer signer, const Payload& payload) {
-    const http::RequestHead& head = exchange.request();
-    const bool is_completion = head.method == "POST" && has_query_name(head.query(), "uploadId");
-    auto promise = read_body_promise(head.headers, payload.has_trailer, is_completion);
+  AuthOutcome admit(http::Exchange& exchange, const ParsedRequest& request, Signer signer,
+                    const Payload& payload) {
+    const http::RequestHead& head = request.head();
+    auto promise = body_promise_of(request, payload.has_trailer);
     if (auto* error = std::get_if<AuthError>(&promise)) return std::move(*error);
     BodyPlan plan;
     plan.promise = std::get<BodyPromise>(std::move(promise));
@@ -317,14 +312,14 @@ struct Authenticator::Impl {
   }
 
   // Version 2 says nothing about the body, but a hash or a checksum that was sent counts.
-  Task<AuthOutcome> authenticate_v2(http::Exchange& exchange, Instant deadline) {
-    const http::RequestHead& head = exchange.request();
-    auto parsed = parse_v2_claim(head);
+  Task<AuthOutcome> authenticate_v2(http::Exchange& exchange, const ParsedRequest& request,
+                                    Instant deadline) {
+    auto parsed = parse_v2_claim(request);
     if (auto* error = std::get_if<AuthError>(&parsed)) co_return std::move(*error);
     const SigV2Claim claim = std::get<SigV2Claim>(std::move(parsed));
     if (auto error = check_v2_time(claim, options.clock_skew_max, env.clock.wall_now()))
       co_return *std::move(error);
-    auto mode = read_payload_mode(head, true);
+    auto mode = read_payload_mode(request.head(), true);
     if (auto* error = std::get_if<AuthError>(&mode)) co_return std::move(*error);
     const Payload payload = std::get<Payload>(std::move(mode));
     if (payload.mode == PayloadMode::aws_chunked && payload.is_signed) {
@@ -333,12 +328,12 @@ struct Authenticator::Impl {
     }
     auto found = co_await find_secret(claim.access_key_id, deadline);
     if (auto* error = std::get_if<AuthError>(&found)) co_return std::move(*error);
-    const std::string to_sign = v2_string_to_sign(claim, head, options.domains);
+    const std::string to_sign = v2_string_to_sign(claim, request, options.domains);
     const auto is_signed_as = [&](std::string_view text) {
       const std::string expected = v2_signature(std::get<crypto::Secret>(found).reveal(), text);
       return digest::constant_time_equal(expected, claim.signature);
     };
-    const auto of_botocore = v2_string_to_sign_of_botocore(claim, head, options.domains);
+    const auto of_botocore = v2_string_to_sign_of_botocore(claim, request, options.domains);
     if (!is_signed_as(to_sign) && !(of_botocore && is_signed_as(*of_botocore))) {
       AuthError error = mismatch();
       error.fields = {{"AWSAccessKeyId", claim.access_key_id},
@@ -347,7 +342,7 @@ struct Authenticator::Impl {
                       {"StringToSignBytes", hex_bytes(to_sign)}};
       co_return error;
     }
-    co_return admit(exchange, Signer{Identity{claim.access_key_id}, claim.is_presigned, true},
+    co_return admit(exchange, request, Signer{Identity{claim.access_key_id}, claim.is_presigned},
                     payload);
   }
 
@@ -368,14 +363,17 @@ Authenticator::Authenticator(Environment env, KeyLookup secret_of, AuthOptions o
     : impl_(new Impl{env, std::move(secret_of), std::move(options), {}}) {}
 Authenticator::~Authenticator() = default;
 
-Task<AuthOutcome> Authenticator::authenticate(http::Exchange& exchange, Instant deadline) {
-  const http::RequestHead& head = exchange.request();
-  if (impl_->options.takes_version_2 && is_version_2(head))
-    co_return co_await impl_->authenticate_v2(exchange, deadline);
-  auto parsed = parse_claim(head);
+Task<AuthOutcome> Authenticator::authenticate(http::Exchange& exchange,
+                                              const ParsedRequest& request, Instant deadline) {
+  const http::RequestHead& head = request.head();
+  if (impl_->options.takes_version_2 && request.is_version_2())
+    co_return co_await impl_->authenticate_v2(exchange, request, deadline);
+  auto parsed = parse_claim(request);
   if (auto* error = std::get_if<AuthError>(&parsed)) co_return std::move(*error);
   const SigV4Claim claim = std::get<SigV4Claim>(std::move(parsed));
-  if (auto error = check_claim(claim, head, impl_->claim_rules(), impl_->env.clock.wall_now()))
+  // Headers from the query are signed with the query; only the others must be in SignedHeaders.
+  if (auto error =
+          check_claim(claim, exchange.request(), impl_->claim_rules(), impl_->env.clock.wall_now()))
     co_return *std::move(error);
   auto mode = read_payload_mode(head, claim.is_presigned);
   if (auto* error = std::get_if<AuthError>(&mode)) co_return std::move(*error);
@@ -389,7 +387,7 @@ Task<AuthOutcome> Authenticator::authenticate(http::Exchange& exchange, Instant 
   Signer signer{Identity{claim.access_key_id}, claim.is_presigned};
   if (payload.mode == PayloadMode::aws_chunked && payload.is_signed)
     signer.chunks.emplace(key, claim);
-  co_return impl_->admit(exchange, std::move(signer), payload);
+  co_return impl_->admit(exchange, request, std::move(signer), payload);
 }
 
 Task<AuthOutcome> Authenticator::authenticate_form(http::Exchange& exchange, FormUpload& form,

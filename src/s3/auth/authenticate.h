@@ -15,6 +15,7 @@
 #include "object/object_store.h"
 #include "s3/auth/auth_error.h"
 #include "s3/forms/form_upload.h"
+#include "s3/parsed_request.h"
 
 namespace predastore::s3 {
 
@@ -76,9 +77,10 @@ class Authenticator {
   Authenticator(Environment env, KeyLookup secret_of, AuthOptions options);
   ~Authenticator();
 
-  // Reads no byte of the body. `exchange` outlives what is returned. `deadline` bounds the look-up
-  // of the key.
-  Task<AuthOutcome> authenticate(http::Exchange& exchange, Instant deadline);
+  // Reads no byte of the body. `exchange` and its parsed `request` outlive what is returned.
+  // `deadline` bounds the look-up of the key.
+  Task<AuthOutcome> authenticate(http::Exchange& exchange, const ParsedRequest& request,
+                                 Instant deadline);
   // A browser's form, whose fields have been read and become the headers of the request. This
   // checks the signature of its policy; the caller then checks the policy. `form` outlives the
   // outcome.

@@ -5,7 +5,7 @@
 #include <charconv>
 
 #include "s3/auth/sigv4.h"
-#include "s3/query.h"
+#include "s3/parsed_request.h"
 
 namespace predastore::s3 {
 namespace {
@@ -143,7 +143,7 @@ ClaimOutcome parse_header_claim(const http::RequestHead& head, std::string_view 
   claim.signature = *signature;
   const char* date = head.headers.find("x-amz-date") != nullptr ? "x-amz-date" : "date";
   const std::string_view timestamp = head.headers.get(date);
-  const auto time = head.headers.count(date) == 1 ? parse_timestamp(timestamp) : std::nullopt;
+  const auto time = parse_timestamp(timestamp);
   if (!time) {
     return make(Kind::AccessDenied,
                 "AWS authentication requires a valid Date or x-amz-date header");
@@ -161,40 +161,30 @@ struct QueryAuth {
   std::optional<std::string> algorithm, credential, date, expires, signed_headers, signature;
   bool has_security_token = false;
   bool has_version_2 = false;
-  bool is_doubled = false;
   bool has_any() const {
     return algorithm || credential || signature || signed_headers || has_version_2;
   }
 };
 
-QueryAuth read_query_auth(std::string_view query) {
+QueryAuth read_query_auth(const Query& query) {
+  const auto value_of = [&query](std::string_view name) -> std::optional<std::string> {
+    if (const std::string* value = query.find(name)) return *value;
+    return std::nullopt;
+  };
   QueryAuth found;
-  while (!query.empty()) {
-    const auto end = std::min(query.find('&'), query.size());
-    const std::string_view piece = query.substr(0, end);
-    query.remove_prefix(std::min(end + 1, query.size()));
-    const auto equal = std::min(piece.find('='), piece.size());
-    const auto name = decode_path(piece.substr(0, equal));
-    if (!name) continue;
-    if (*name == "AWSAccessKeyId" || *name == "Signature") found.has_version_2 = true;
-    if (*name == "X-Amz-Security-Token") found.has_security_token = true;
-    std::optional<std::string>* slot = *name == "X-Amz-Algorithm"       ? &found.algorithm
-                                       : *name == "X-Amz-Credential"    ? &found.credential
-                                       : *name == "X-Amz-Date"          ? &found.date
-                                       : *name == "X-Amz-Expires"       ? &found.expires
-                                       : *name == "X-Amz-SignedHeaders" ? &found.signed_headers
-                                       : *name == "X-Amz-Signature"     ? &found.signature
-                                                                        : nullptr;
-    if (slot == nullptr) continue;
-    if (slot->has_value()) found.is_doubled = true;
-    *slot = decode_path(piece.substr(std::min(equal + 1, piece.size()))).value_or("");
-  }
+  found.algorithm = value_of("X-Amz-Algorithm");
+  found.credential = value_of("X-Amz-Credential");
+  found.date = value_of("X-Amz-Date");
+  found.expires = value_of("X-Amz-Expires");
+  found.signed_headers = value_of("X-Amz-SignedHeaders");
+  found.signature = value_of("X-Amz-Signature");
+  found.has_security_token = query.has("X-Amz-Security-Token");
+  found.has_version_2 = query.has("AWSAccessKeyId") || query.has("Signature");
   return found;
 }
 
 ClaimOutcome parse_query_claim(const QueryAuth& query) {
   if (query.has_version_2 && !query.algorithm) return unsupported_mechanism();
-  if (query.is_doubled) return bad_query("An X-Amz- parameter is there more than once.");
   if (query.algorithm && *query.algorithm == "AWS4-ECDSA-P256-SHA256")
     return unsupported_mechanism();
   if (query.algorithm && *query.algorithm != kAlgorithm)
@@ -318,10 +308,11 @@ std::string iso8601(WallTime time) {
                      clock.hours().count(), clock.minutes().count(), clock.seconds().count());
 }
 
-std::variant<SigV4Claim, AuthError> parse_claim(const http::RequestHead& head) {
+std::variant<SigV4Claim, AuthError> parse_claim(const ParsedRequest& request) {
+  const http::RequestHead& head = request.head();
   const std::size_t authorization_count = head.headers.count("authorization");
-  const QueryAuth query = read_query_auth(head.query());
-  if (authorization_count > 1 || (authorization_count == 1 && query.has_any())) {
+  const QueryAuth query = read_query_auth(request.query());
+  if (authorization_count == 1 && query.has_any()) {
     return make(Kind::InvalidArgument,
                 "Only one auth mechanism allowed; only the X-Amz-Algorithm query parameter, "
                 "Signature query string parameter or the Authorization header should be specified",

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "env/clock.h"
-#include "http/message.h"
 #include "s3/auth/auth_error.h"
+#include "s3/parsed_request.h"
 
 // Signature Version 2, pure. boto3 and version 1 of the AWS command line make presigned links of it
 // in us-east-1 unless they are told otherwise.
@@ -21,18 +21,17 @@ struct SigV2Claim {
   WallTime time;          // of the request, or when the link expires
 };
 
-// The request has a signature, and it is one of Version 2.
-bool is_version_2(const http::RequestHead& head);
-std::variant<SigV2Claim, AuthError> parse_v2_claim(const http::RequestHead& head);
+// Requires `request.is_version_2()`.
+std::variant<SigV2Claim, AuthError> parse_v2_claim(const ParsedRequest& request);
 std::optional<AuthError> check_v2_time(const SigV2Claim& claim, Duration clock_skew_max,
                                        WallTime now);
 
 // `domains` as of parse_address().
-std::string v2_string_to_sign(const SigV2Claim& claim, const http::RequestHead& head,
+std::string v2_string_to_sign(const SigV2Claim& claim, const ParsedRequest& request,
                               const std::vector<std::string>& domains);
 // botocore asks for "/BUCKET" and signs "/BUCKET/", which AWS accepts. None for other requests.
 std::optional<std::string> v2_string_to_sign_of_botocore(const SigV2Claim& claim,
-                                                         http::RequestHead head,
+                                                         const ParsedRequest& request,
                                                          const std::vector<std::string>& domains);
 std::string v2_signature(std::string_view secret, std::string_view string_to_sign);
 

@@ -127,7 +127,7 @@ TEST_F(SigV2, what_is_missing_late_or_unknown_is_refused_as_aws_does) {
   EXPECT_EQ(judge(request("GET", "/b/k?Signature=x&Expires=1369354200", {})).code(),
             "AccessDenied");
   EXPECT_EQ(judge(request("GET", "/b/k?AWSAccessKeyId=x&Expires=1", {})).code(), "AccessDenied");
-  EXPECT_EQ(judge(link(kLinkSignature, "Expires=1&")).code(), "AccessDenied");
+  EXPECT_EQ(judge(link(kLinkSignature, "Expires=1&")).code(), "InvalidArgument");
   auto undated = signed_get(kGetSignature);
   undated.headers.remove("date");
   EXPECT_EQ(judge(undated).code(), "AccessDenied");
@@ -147,6 +147,26 @@ TEST_F(SigV2, what_is_missing_late_or_unknown_is_refused_as_aws_does) {
   options.takes_version_2 = false;
   EXPECT_EQ(judge(signed_get(kGetSignature)).code(), "InvalidRequest");
   EXPECT_EQ(judge(link(kLinkSignature)).code(), "InvalidRequest");
+}
+
+TEST_F(SigV2, a_plus_in_the_query_is_a_space) {
+  const auto head = link("7rs2KpcH6LTpU6ixBi4kUQ71ZIs%3D",
+                         "response-content-disposition=attachment%3B+filename%3D%22a%2Bb.pdf%22&");
+  EXPECT_EQ(judge(head).code(), "");
+}
+
+TEST_F(SigV2, the_date_may_have_any_time_zone) {
+  const auto code_at = [&](const std::string& date) {
+    auto head =
+        signed_get(v2_signature(kSecret, "GET\n\n\n" + date + "\n/bucket/photos/puppy.jpg"));
+    head.headers.set("Date", date);
+    return judge(head).code();
+  };
+  EXPECT_EQ(code_at("Fri, 24 May 2013 00:00:00 UTC"), "");
+  EXPECT_EQ(code_at("Fri, 24 May 2013 05:30:00 +0530"), "");
+  EXPECT_EQ(code_at("Thu, 23 May 2013 16:00:00 -0800"), "");
+  EXPECT_EQ(code_at("Fri, 24 May 2013 00:00:00 +0100"), "RequestTimeTooSkewed");
+  EXPECT_EQ(code_at("Fri, 24 May 2013 00:00:00 +01"), "AccessDenied");
 }
 
 }  // namespace

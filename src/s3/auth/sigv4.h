@@ -15,6 +15,8 @@
 // the signature then is.
 namespace predastore::s3 {
 
+class ParsedRequest;
+
 // What a request says of its own signature, in its Authorization header or its query.
 struct SigV4Claim {
   bool is_presigned = false;
@@ -34,7 +36,7 @@ struct SigV4Claim {
 
 // Refuses whatever is not exactly one claim in Version 4: none (AccessDenied), two, Version 2 and
 // 4a, and any part that is missing, doubled or malformed.
-std::variant<SigV4Claim, AuthError> parse_claim(const http::RequestHead& head);
+std::variant<SigV4Claim, AuthError> parse_claim(const ParsedRequest& request);
 
 struct ClaimRules {
   std::string region;

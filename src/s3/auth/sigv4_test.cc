@@ -115,7 +115,7 @@ TEST_F(AuthTest, presigned_requests_are_bound_to_method_host_path_and_query) {
   EXPECT_EQ(judge(head).code(), "AccessDenied");
   head = good;
   head.target += "&X-Amz-Expires=604800";
-  EXPECT_EQ(judge(head).code(), "AuthorizationQueryParametersError");
+  EXPECT_EQ(judge(head).code(), "InvalidArgument");
 }
 
 TEST_F(AuthTest, every_signed_element_that_is_changed_is_refused) {

@@ -202,7 +202,13 @@ class AuthTest : public ::testing::Test {
   }
   static Task<Verdict> judge_with(Authenticator& authenticator, FakeExchange& exchange) {
     Verdict verdict;
-    AuthOutcome outcome = co_await authenticator.authenticate(exchange, kNever);
+    const auto parsed = ParsedRequest::parse(exchange.head);
+    if (!parsed) {
+      EXPECT_EQ(parsed.error().code, S3Code::InvalidArgument);
+      verdict.refused.emplace().kind = AuthErrorKind::InvalidArgument;
+      co_return verdict;
+    }
+    AuthOutcome outcome = co_await authenticator.authenticate(exchange, *parsed, kNever);
     if (auto* error = std::get_if<AuthError>(&outcome)) {
       EXPECT_EQ(exchange.fake_body.at, 0U) << "a refused request's body was read";
       verdict.refused = *error;

@@ -102,10 +102,11 @@ S3Result<bool> FormDecoder::read_fields(const Buffer& bytes) {
 }
 
 S3Result<FormDecoder::Step> FormDecoder::read_part() {
+  // Skips the preamble before the first part (RFC 2046). Later parts start at their delimiter.
+  const std::size_t start = head_.find(delimiter_, at_);
+  if (start == std::string::npos) return Step::more;
+  at_ = start;
   std::string_view rest = std::string_view(head_).substr(at_);
-  const std::size_t known = std::min(rest.size(), delimiter_.size());
-  if (rest.substr(0, known) != std::string_view(delimiter_).substr(0, known))
-    return S3Code::MalformedPOSTRequest;
   if (rest.size() < delimiter_.size() + 2) return Step::more;
   rest.remove_prefix(delimiter_.size());
   if (rest.starts_with("--")) return S3Code::IncorrectNumberOfFilesInPostRequest;

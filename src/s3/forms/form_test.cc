@@ -68,7 +68,8 @@ TEST(FormDecoder, reads_fields_and_one_file_whatever_the_pieces_are) {
 }
 
 TEST(FormDecoder, refuses_forms_that_are_none) {
-  EXPECT_EQ(decode("--other\r\n", 100).code, "MalformedPOSTRequest");
+  EXPECT_EQ(decode(std::string(kFormFieldsMaxBytes, '-'), 4096).code,
+            "MaxPostPreDataLengthExceededError");
   EXPECT_EQ(decode("--xYz\r\n\r\nno header\r\n--xYz--", 100).code, "MalformedPOSTRequest");
   EXPECT_EQ(decode("--xYz\r\nContent-Type: a\r\n\r\nx\r\n--xYz--", 100).code,
             "MalformedPOSTRequest");
@@ -78,6 +79,13 @@ TEST(FormDecoder, refuses_forms_that_are_none) {
       decode(part("name=a", std::string(kFormFieldsMaxBytes, 'x')) + part("name=file", "f"), 4096)
           .code,
       "MaxPostPreDataLengthExceededError");
+}
+
+TEST(FormDecoder, ignores_a_preamble) {
+  for (const char* preamble : {"\r\n", "text\r\n--other\r\n"}) {
+    for (const std::size_t size : {1UL, 1000UL})
+      EXPECT_EQ(decode(preamble + part("name=file", "data") + "--xYz--", size).file, "data");
+  }
 }
 
 TEST(FormDecoder, finds_the_boundary) {
@@ -121,7 +129,6 @@ TEST_F(PostPolicy, checks_every_condition) {
   EXPECT_EQ(outcome(",{\"acl\": \"private\"}", {}), "AccessDenied");
   EXPECT_EQ(outcome("", {{"key", "a"}}), "AccessDenied");  // has no condition
   EXPECT_EQ(outcome("", {{"x-ignore-this", "a"}, {"x-amz-signature", "s"}}), "good");
-  EXPECT_EQ(outcome(",{\"a\": \"1,2\"}", {{"a", "1"}, {"a", "2"}}), "good");
 }
 
 TEST_F(PostPolicy, bounds_time_and_size) {

@@ -22,6 +22,25 @@ void put_file_name(std::string& value, std::string_view path) {
     value.replace(at, kFileName.size(), name);
 }
 
+S3Error repeated_field(std::string_view name) {
+  return invalid_argument("A form field occurs more than once.", name, "");
+}
+
+// The policy and the upload must read the same value. Repeated metadata is joined, as at AWS.
+S3Result<std::vector<FormField>> unique_fields(std::vector<FormField> sent) {
+  std::vector<FormField> fields;
+  for (FormField& field : sent) {
+    const auto first = std::ranges::find(fields, field.name, &FormField::name);
+    if (first == fields.end())
+      fields.push_back(std::move(field));
+    else if (field.name.starts_with("x-amz-meta-") || field.name.starts_with("x-ignore-"))
+      first->value.append(",").append(field.value);
+    else
+      return repeated_field(field.name);
+  }
+  return fields;
+}
+
 }  // namespace
 
 Task<S3Result<void>> FormUpload::read_fields() {
@@ -36,6 +55,7 @@ Task<S3Result<void>> FormUpload::read_fields() {
     PREDA_CO_TRY(const bool has_file, decoder_.read_fields(*piece));
     if (has_file) break;
   }
+  PREDA_CO_TRY(decoder_.fields(), unique_fields(std::move(decoder_.fields())));
   for (FormField& field : decoder_.fields()) put_file_name(field.value, decoder_.file_name());
   co_return S3Result<void>{};
 }
@@ -51,6 +71,9 @@ S3Result<http::Headers> FormUpload::headers() {
     } else {
       headers.add(field.name, field.value);
     }
+  }
+  for (const char* aliased : {"x-amz-acl", meta::kTaggingHeader}) {
+    if (headers.count(aliased) > 1) return repeated_field(aliased);
   }
   return headers;
 }

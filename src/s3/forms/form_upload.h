@@ -20,7 +20,7 @@ class FormUpload {
   FormUpload(http::Exchange& exchange, std::string_view boundary)
       : exchange_(exchange), decoder_(boundary) {}
 
-  // Up to the file. ${filename} is replaced in what fields() returns then.
+  // Up to the file. In fields() each name then occurs once, and ${filename} is replaced.
   Task<S3Result<void>> read_fields();
   const std::vector<FormField>& fields() { return decoder_.fields(); }
   // The fields as the headers of a PutObject.

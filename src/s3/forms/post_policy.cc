@@ -146,13 +146,9 @@ S3Result<void> check_expiration(const json::value* expiration, WallTime now) {
   return {};
 }
 
-// As conditions see them: what was sent twice is joined.
 Values values_of(const std::vector<FormField>& fields, std::string_view bucket) {
   Values values;
-  for (const FormField& field : fields) {
-    const auto [at, is_new] = values.emplace(field.name, field.value);
-    if (!is_new) at->second += "," + field.value;
-  }
+  for (const FormField& field : fields) values.emplace(field.name, field.value);
   values.insert_or_assign("bucket", std::string(bucket));
   return values;
 }

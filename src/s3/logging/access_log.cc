@@ -6,6 +6,9 @@
 #include <chrono>
 #include <utility>
 
+#include "model/limits.h"
+#include "object/buffer_body.h"
+#include "s3/utf8.h"
 #include "telemetry/log.h"
 
 namespace predastore::s3 {
@@ -15,23 +18,7 @@ constexpr std::size_t kSourcesMax = 4096;
 constexpr Duration kLookInterval = 1s;
 constexpr Duration kAskTimeout = 10s;
 constexpr Duration kRetryDelay = 1min;
-
-class TextBody final : public object::BodySource {
- public:
-  explicit TextBody(Buffer text) : text_(std::move(text)), size_bytes_(text_.size()) {}
-  Task<Result<Buffer>> read(std::size_t max_bytes) override {
-    const std::size_t size = std::min(max_bytes, text_.size());
-    Buffer piece = text_.slice(0, size);
-    text_ = text_.slice(size);
-    co_return piece;
-  }
-  std::optional<std::uint64_t> size_bytes() const override { return size_bytes_; }
-  ObjectChecksum checksum() const override { return {}; }
-
- private:
-  Buffer text_;
-  std::uint64_t size_bytes_;
-};
+constexpr std::size_t kUntrustedLookupsMax = 16;  // per second, and queued
 
 // A target that is gone or full stays so; everything else may pass.
 bool is_final(const Error& error) {
@@ -44,10 +31,13 @@ bool is_final(const Error& error) {
 AccessLog::AccessLog(Services services, AccessLogOptions options)
     : services_(std::move(services)), options_(std::move(options)), changed_(services_.env.clock) {}
 
-bool AccessLog::wants(const std::string& bucket, bool may_ask) {
+bool AccessLog::wants(const std::string& bucket, bool is_trusted) {
   auto found = sources_.find(bucket);
+  const bool is_unknown =
+      found == sources_.end() || (!found->second.is_known && !found->second.is_asking);
+  if (is_unknown && !is_trusted && !admit_untrusted_lookup()) return false;
   if (found == sources_.end()) {
-    if (!may_ask || is_stopping_) return false;
+    if (is_stopping_) return false;
     if (sources_.size() >= kSourcesMax) forget_idle();
     if (sources_.size() >= kSourcesMax) return false;
     found = sources_.emplace(bucket, Source{}).first;
@@ -55,7 +45,7 @@ bool AccessLog::wants(const std::string& bucket, bool may_ask) {
   Source& source = found->second;
   const Instant now = services_.env.clock.now();
   const bool is_old = !source.is_known || now - source.asked_at >= options_.settings_kept_for;
-  if (is_old && may_ask && !source.is_asking) {
+  if (is_old && !source.is_asking) {
     source.is_asking = true;
     to_ask_.push_back(bucket);
     changed_.notify_all();
@@ -63,29 +53,53 @@ bool AccessLog::wants(const std::string& bucket, bool may_ask) {
   return source.is_asking || source.target.has_value();
 }
 
+bool AccessLog::admit_untrusted_lookup() {
+  const Instant now = services_.env.clock.now();
+  if (now >= untrusted_window_end_) {
+    untrusted_window_end_ = now + 1s;
+    untrusted_lookups_ = 0;
+  }
+  return to_ask_.size() < kUntrustedLookupsMax && ++untrusted_lookups_ <= kUntrustedLookupsMax;
+}
+
 void AccessLog::forget_idle() {
   std::erase_if(sources_, [](const auto& each) {
     const Source& source = each.second;
-    return !source.target && !source.is_asking && source.batches.empty();
+    return !source.target && !source.is_asking && source.batches.empty() &&
+           source.undecided.empty();
   });
 }
 
 void AccessLog::add(const std::string& bucket, std::string line) {
   const auto found = sources_.find(bucket);
   if (found == sources_.end()) return;
-  if (held_bytes_ + line.size() > options_.memory_bytes) {
+  if (options_.held_bytes->fetch_add(line.size()) + line.size() > options_.memory_bytes) {
+    *options_.held_bytes -= line.size();
     ++lost_lines_;
     return;
   }
-  held_bytes_ += line.size();
+  Source& source = found->second;
+  if (source.is_asking)
+    source.undecided.push_back(std::move(line));
+  else
+    append(source, line);
+}
+
+// Discards the line if the bucket has no log.
+void AccessLog::append(Source& source, const std::string& line) {
+  if (!source.target) {
+    *options_.held_bytes -= line.size();
+    return;
+  }
   const WallTime today = std::chrono::floor<std::chrono::days>(services_.env.clock.wall_now());
-  std::vector<Batch>& batches = found->second.batches;
+  std::vector<Batch>& batches = source.batches;
   const bool is_new = batches.empty() || batches.back().day != today ||
+                      batches.back().target != *source.target ||
                       batches.back().text.size() + line.size() > options_.object_bytes;
   if (is_new) {
     const Instant now = services_.env.clock.now();
     if (!batches.empty()) batches.back().due_at = std::min(batches.back().due_at, now);
-    batches.push_back({{}, 0, now + options_.interval, today});
+    batches.push_back({{}, 0, now + options_.interval, today, *source.target});
   }
   batches.back().text += line;
   ++batches.back().lines;
@@ -130,85 +144,78 @@ Task<void> AccessLog::ask(std::string bucket) {
     source.target = document->value ? read_log_target(*document->value) : std::nullopt;
   } else if (document.error().code == ErrorCode::NotFound) {
     source.target.reset();
-  } else {
+  } else if (!source.is_known) {
     co_return;
   }
-  if (source.target) co_return;
-  drop(std::exchange(source.batches, {}));
-  if (!document) sources_.erase(found);
+  for (const std::string& line : source.undecided) append(source, line);
+  source.undecided.clear();
+  if (!document && !source.target && source.batches.empty()) sources_.erase(found);
 }
 
 Task<void> AccessLog::write_due(bool is_last) {
   const Instant now = services_.env.clock.now();
   std::vector<std::pair<std::string, Batch>> due;
+  // Many loops or buckets can fill the memory although no single batch is full.
+  const bool is_all_due = is_last || is_memory_low();
   for (auto& [bucket, source] : sources_) {
-    if (!source.target) continue;
     std::vector<Batch> left;
     for (Batch& batch : source.batches) {
-      if (is_last || now >= batch.due_at)
+      if (is_all_due || now >= batch.due_at)
         due.emplace_back(bucket, std::move(batch));
       else
         left.push_back(std::move(batch));
     }
     source.batches = std::move(left);
   }
-  for (auto& [bucket, batch] : due) {
-    const auto found = sources_.find(bucket);
-    if (found == sources_.end() || !found->second.target) {
-      held_bytes_ -= batch.text.size();
-      continue;
-    }
-    LogTarget target = *found->second.target;
-    co_await write(std::move(bucket), std::move(target), std::move(batch));
-  }
+  for (auto& [bucket, batch] : due) co_await write(std::move(bucket), std::move(batch));
 }
 
-Task<void> AccessLog::write(std::string bucket, LogTarget target, Batch batch) {
+Task<void> AccessLog::write(std::string bucket, Batch batch) {
   object::PutRequest put;
-  put.bucket = target.bucket;
-  put.key = key_of(target, bucket, batch);
+  put.bucket = batch.target.bucket;
+  put.key = key_of(bucket, batch);
   put.headers["content-type"] = "text/plain";
-  TextBody body{Buffer::copy_of(as_bytes(batch.text))};
+  object::BufferBody body{Buffer::copy_of(as_bytes(batch.text))};
   put.body = &body;
   const auto stored = co_await services_.objects.put(std::move(put));
   const auto source = sources_.find(bucket);
   const bool is_kept = !stored && !is_final(stored.error()) && !is_stopping_ &&
-                       source != sources_.end() && held_bytes_ < options_.memory_bytes / 2;
+                       source != sources_.end() && !is_memory_low();
   if (is_kept) {
     batch.due_at = services_.env.clock.now() + kRetryDelay;
     source->second.batches.insert(source->second.batches.begin(), std::move(batch));
     co_return;
   }
-  held_bytes_ -= batch.text.size();
+  *options_.held_bytes -= batch.text.size();
   if (stored) co_return;
   lost_lines_ += batch.lines;
   telemetry::log_warn("lose a part of an access log", {{"bucket", bucket},
-                                                       {"target", target.bucket},
+                                                       {"target", batch.target.bucket},
                                                        {"lines", batch.lines},
                                                        {"error", stored.error().to_string()}});
 }
 
-std::string AccessLog::key_of(const LogTarget& target, const std::string& bucket,
-                              const Batch& batch) {
+std::string AccessLog::key_of(const std::string& bucket, const Batch& batch) {
+  const LogTarget& target = batch.target;
   const WallTime time = target.is_by_time_of_event ? batch.day : services_.env.clock.wall_now();
   const auto days = std::chrono::floor<std::chrono::days>(time);
   const std::chrono::year_month_day date{days};
   const std::chrono::hh_mm_ss clock{std::chrono::floor<std::chrono::seconds>(time - days)};
   const std::string day = fmt::format("{:04}-{:02}-{:02}", int{date.year()}, unsigned{date.month()},
                                       unsigned{date.day()});
-  std::string key = target.prefix;
+  std::string key;
   if (target.is_partitioned) {
     std::string folders = day;
     std::ranges::replace(folders, '-', '/');
     key += fmt::format("{}/{}/{}/{}/", options_.account_id, options_.region, bucket, folders);
   }
-  return key + fmt::format("{}-{:02}-{:02}-{:02}-{:016X}", day, clock.hours().count(),
-                           clock.minutes().count(), clock.seconds().count(),
-                           services_.env.random.next_u64());
-}
-
-void AccessLog::drop(std::vector<Batch> batches) {
-  for (const Batch& batch : batches) held_bytes_ -= batch.text.size();
+  key += fmt::format("{}-{:02}-{:02}-{:02}-{:016X}", day, clock.hours().count(),
+                     clock.minutes().count(), clock.seconds().count(),
+                     services_.env.random.next_u64());
+  // A stored setting can have a prefix that is too long for a valid key.
+  std::string prefix = target.prefix.substr(0, kKeyMaxBytes - std::min(key.size(), kKeyMaxBytes));
+  while (!is_utf8(prefix)) prefix.pop_back();
+  return prefix + key;
 }
 
 }  // namespace predastore::s3

@@ -4,6 +4,7 @@
 #include <sstream>
 
 #include "s3/logging/access_record.h"
+#include "s3/logging/redaction.h"
 #include "s3/testing/gateway_fixture.h"
 
 namespace predastore::s3 {
@@ -50,6 +51,7 @@ TEST(AccessRecord, names_operations_as_aws_does) {
   EXPECT_EQ(named("PutBucketRequestPayment", "PUT", Level::bucket), "REST.PUT.REQUEST_PAYMENT");
   EXPECT_EQ(named("UploadPart", "PUT", Level::object), "REST.PUT.PART");
   EXPECT_EQ(named("CopyObject", "PUT", Level::object), "REST.COPY.OBJECT");
+  EXPECT_EQ(named("PostObject", "POST", Level::bucket), "REST.POST.OBJECT");
   EXPECT_EQ(named("Unknown", "GET", Level::object), "REST.GET.OBJECT");
 }
 
@@ -150,18 +152,126 @@ TEST_F(AccessLogTest, may_be_parted_by_day) {
 
 TEST_F(AccessLogTest, counts_what_it_cannot_keep_or_write) {
   AccessLogOptions options;
-  options.memory_bytes = 1000;
+  options.memory_bytes = 8000;
   begin(std::move(options));
   make_bucket();
   make_bucket("logs");
   log_into("logs");
-  for (int i = 0; i < 10; ++i) put("/bucket/key", "x");
+  ASSERT_EQ(send("GET", "/bucket", {{"User-Agent", std::string(8000, 'u')}}).status, 200u);
   wait_for_reports();
   const std::uint64_t lost = log_->lost_lines();
-  EXPECT_GE(lost, 5u);
+  EXPECT_EQ(lost, 1u);
   ASSERT_EQ(send("DELETE", "/logs").status, 204u);
   end();
   EXPECT_GT(log_->lost_lines(), lost);
+}
+
+TEST_F(AccessLogTest, delivers_early_when_other_loops_fill_the_shared_memory) {
+  AccessLogOptions options;
+  *options.held_bytes = options.memory_bytes / 2;
+  begin(options);
+  make_bucket();
+  make_bucket("logs");
+  log_into("logs");
+  const Instant until = deadline();
+  while (lines_in("logs").empty()) ASSERT_LT(host_.loop.clock().now(), until);
+  end();
+  EXPECT_EQ(options.held_bytes->load(), options.memory_bytes / 2);
+}
+
+TEST_F(AccessLogTest, lines_go_to_the_target_that_was_in_force) {
+  begin();
+  for (const char* name : {"bucket", "first", "second"}) make_bucket(name);
+  for (const std::string target : {"first", "second"}) {
+    log_into(target);
+    put("/bucket/" + target, "x");
+  }
+  const std::string off = "<BucketLoggingStatus/>";
+  ASSERT_EQ(
+      code("PUT", "/bucket?logging", {{"Content-MD5", to_base64(as_bytes(digest::md5(off)))}}, off),
+      "200 ");
+  put("/bucket/unlogged", "x");
+  end();
+  for (const std::string target : {"first", "second"}) {
+    const auto lines = lines_in(target);
+    EXPECT_EQ(count(lines, "REST.PUT.OBJECT "), 1u);
+    EXPECT_EQ(count(lines, "REST.PUT.OBJECT " + target), 1u);
+  }
+}
+
+TEST_F(AccessLogTest, shows_anonymous_requests_access_keys_and_sources_of_parts) {
+  make_bucket();
+  make_bucket("logs");
+  log_into("logs");
+  put("/bucket/source", "x");
+  wait_for_reports();
+  begin();
+  const http::RequestHead anonymous{
+      "GET", "/bucket/denied", 1, {{"Host", "h"}, {"User-Agent", "caf\xe9"}}};
+  EXPECT_EQ(send_as_it_is(anonymous, "").status, 403u);
+  const std::string id = send("POST", "/logs/copy?uploads").at("UploadId");
+  EXPECT_EQ(send("PUT", "/logs/copy?partNumber=1&uploadId=" + id,
+                 {{"x-amz-copy-source", "bucket/source"}})
+                .status,
+            200u);
+  end();
+  const auto lines = lines_in("logs");
+  EXPECT_EQ(count(lines, "\"caf%E9\""), 1u);
+  EXPECT_EQ(count(lines, "REST.COPY.PART_GET source "), 1u);
+  EXPECT_EQ(count(lines, ":user/" + key_.id), 1u);
+}
+
+TEST_F(AccessLogTest, anonymous_requests_cause_few_lookups) {
+  begin();
+  int lookups = 0;
+  for (int i = 0; i < 1000; ++i)
+    lookups += log_->wants("bucket" + std::to_string(i), false) ? 1 : 0;
+  EXPECT_EQ(lookups, 16);
+  EXPECT_TRUE(log_->wants("signed", true));
+}
+
+TEST_F(AccessLogTest, no_log_contains_a_signature_or_token) {
+  begin();
+  make_bucket();
+  make_bucket("logs");
+  log_into("logs");
+  for (const char* query :
+       {"?X-Amz-Signature=SECRET", "?a=1&Signature=SECRET&b", "?%53ignatur%65=SECRET",
+        "?x-amz-security-token=SECRET", "?a=%&amp;Signature=SECRET", "%3FSignature%3DSECRET",
+        "?url=%2526Signature%253DSECRET"}) {
+    for (const char* method : {"GET", "OPTIONS"}) {
+      const std::string url = std::string("/bucket/key") + query;
+      (void)send_as_it_is({method, url, 1, {{"Host", "h"}, {"Referer", url}}}, "");
+      wait_for_reports();
+      EXPECT_EQ(last_log_line().find("SECRET"), std::string::npos) << last_log_line();
+    }
+  }
+  end();
+  const auto lines = lines_in("logs");
+  EXPECT_EQ(count(lines, "XXXX"), 14u);
+  EXPECT_EQ(count(lines, "SECRET"), 0u);
+  EXPECT_EQ(redact_credentials("/k?a=%31&Signature=s&b=2"), "/k?a=%31&Signature=XXXX&b=2");
+}
+
+TEST_F(AccessLogTest, keys_are_valid_whatever_the_prefix) {
+  const auto setting = [](std::size_t prefix_bytes) {
+    return "<BucketLoggingStatus><LoggingEnabled><TargetBucket>bucket</"
+           "TargetBucket><TargetPrefix>" +
+           std::string(prefix_bytes, 'p') +
+           "</TargetPrefix></LoggingEnabled></BucketLoggingStatus>";
+  };
+  EXPECT_TRUE(check_logging(setting(988), "bucket"));
+  EXPECT_FALSE(check_logging(setting(989), "bucket"));
+  begin();
+  make_bucket();
+  meta::BucketDocumentChange stored;
+  stored.bucket = "bucket";
+  stored.name = "logging";
+  stored.value = setting(1000);
+  ASSERT_TRUE(run_until_done(host_.loop, meta_->service().set_bucket_document(stored, deadline())));
+  EXPECT_EQ(send("HEAD", "/bucket").status, 200u);
+  end();
+  EXPECT_EQ(count(lines_in("bucket"), "REST.HEAD.BUCKET"), 1u);
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include <chrono>
 #include <utility>
 
+#include "s3/logging/redaction.h"
 #include "s3/query.h"
 
 namespace predastore::s3 {
@@ -25,6 +26,7 @@ constexpr auto kTypes = std::to_array<std::pair<std::string_view, std::string_vi
     {"GetObjectTagging", "OBJECT_TAGGING"},
     {"ListObjectsV2", "BUCKET"},
     {"ListParts", "UPLOAD"},
+    {"PostObject", "OBJECT"},
     {"PutBucketLogging", "LOGGING_STATUS"},
     {"PutBucketPolicy", "BUCKETPOLICY"},
     {"PutObjectTagging", "OBJECT_TAGGING"},
@@ -45,12 +47,12 @@ std::string in_capitals(std::string_view selector) {
   return out;
 }
 
-// Without control characters, quotation marks and, where they would end it, spaces.
+// Printable ASCII without quotation marks and, where they would end it, spaces.
 std::string escaped(std::string_view text, bool with_spaces) {
   std::string out;
   for (const char c : text) {
     const auto byte = static_cast<unsigned char>(c);
-    const bool is_good = byte > 0x20 && byte != 0x7f && c != '"';
+    const bool is_good = byte > 0x20 && byte < 0x7f && c != '"';
     if (is_good || (c == ' ' && with_spaces))
       out.push_back(c);
     else
@@ -139,9 +141,9 @@ AccessRecord record_of(const http::Exchange& exchange) {
   const http::RequestHead& head = exchange.request();
   AccessRecord record;
   record.remote_address = exchange.remote_address();
-  record.request_line =
-      head.method + " " + head.target + " HTTP/1." + std::to_string(head.version_minor);
-  record.referer = head.headers.get("referer");
+  record.request_line = head.method + " " + redact_credentials(head.target) + " HTTP/1." +
+                        std::to_string(head.version_minor);
+  record.referer = redact_credentials(head.headers.get("referer"));
   record.user_agent = head.headers.get("user-agent");
   record.host = head.headers.get("host");
   note_signature(head, record);

@@ -28,19 +28,22 @@ Task<S3Result<Parts>> stored_parts(Call& call, std::string upload_id) {
   co_return parts;
 }
 
-// An upload that is not there may have been completed by the same request sent before: the
-// metadata remembers and gives the same answer, or says that there is none.
+Task<S3Result<CompletePlan>> plan_open_upload(Call& call, meta::CompleteUpload& command,
+                                              const std::vector<CompleteEntry>& entries) {
+  PREDA_CO_TRY(const meta::UploadRecord upload,
+               as_s3(co_await call.objects().get_upload(command.bucket, command.key,
+                                                        command.upload_id, call.deadline())));
+  command.incarnation = upload.incarnation;
+  PREDA_CO_TRY(Parts stored, co_await stored_parts(call, command.upload_id));
+  co_return plan_complete(upload, stored, entries, call.headers());
+}
+
+// Another attempt of the same request can complete the upload before or between the reads. The
+// metadata remembers completed uploads and returns the same result, or reports NoSuchUpload.
 Task<S3Result<CompletePlan>> plan(Call& call, meta::CompleteUpload& command,
                                   const std::vector<CompleteEntry>& entries) {
-  Result<meta::UploadRecord> upload = co_await call.objects().get_upload(
-      command.bucket, command.key, command.upload_id, call.deadline());
-  if (upload) {
-    command.incarnation = upload->incarnation;
-    PREDA_CO_TRY(Parts stored, co_await stored_parts(call, command.upload_id));
-    co_return plan_complete(*upload, stored, entries, call.headers());
-  }
-  S3Error missing = to_s3_error(upload.error());
-  if (missing.code != S3Code::NoSuchUpload) co_return missing;
+  S3Result<CompletePlan> planned = co_await plan_open_upload(call, command, entries);
+  if (planned || planned.error().code != S3Code::NoSuchUpload) co_return planned;
   PREDA_CO_TRY(BucketRecord bucket,
                as_s3(co_await call.buckets().get_bucket(command.bucket, call.deadline())));
   command.incarnation = bucket.incarnation;

@@ -68,9 +68,8 @@ Task<Result<std::unique_ptr<object::ObjectReader>>> open(Call& call) {
 Task<S3Result<Reply>> get_object(Call& call) {
   PREDA_CO_TRY(std::unique_ptr<object::ObjectReader> reader, as_s3(co_await open(call)));
   call.object_bytes = reader->record().size_bytes;
-  const PartNumber part = part_wanted(call.query).value_or(PartNumber{});
   PREDA_CO_TRY(ReadPlan plan,
-               plan_read(reader->record(), call.query, call.headers(), reader->begin_of(part)));
+               plan_read(reader->record(), call.query, call.headers(), parts_begin_of(*reader)));
   Reply reply;
   if (plan.status == 304) {
     reply.status = 304;

@@ -9,7 +9,7 @@ namespace {
 
 struct Found {
   ObjectRecord record;
-  std::uint64_t part_begin = 0;
+  std::uint64_t parts_begin = 0;
 };
 
 Task<Result<Found>> find(Call& call) {
@@ -18,7 +18,11 @@ Task<Result<Found>> find(Call& call) {
     PREDA_CO_TRY(const auto reader,
                  co_await call.objects().get_part(call.bucket(), call.key(), *part));
     found.record = reader->record();
-    found.part_begin = reader->begin_of(*part);
+    found.parts_begin = parts_begin_of(*reader);
+  } else if (call.headers().find("range") != nullptr &&
+             call.headers().find("x-amz-checksum-mode") != nullptr) {
+    // The range may be exactly one part, which has a checksum.
+    PREDA_CO_TRY(found.record, co_await call.objects().head(call.bucket(), call.key()));
   } else {
     PREDA_CO_TRY(found.record,
                  co_await call.objects().head_without_parts(call.bucket(), call.key()));
@@ -32,7 +36,7 @@ Task<S3Result<Reply>> head_object(Call& call) {
   PREDA_CO_TRY(const Found found, as_s3(co_await find(call)));
   const ObjectRecord& record = found.record;
   call.object_bytes = record.size_bytes;
-  PREDA_CO_TRY(ReadPlan plan, plan_read(record, call.query, call.headers(), found.part_begin));
+  PREDA_CO_TRY(ReadPlan plan, plan_read(record, call.query, call.headers(), found.parts_begin));
   Reply reply;
   reply.status = plan.status;
   if (plan.status == 304) {

@@ -31,9 +31,11 @@ std::optional<std::string> redirect_of(const Call& call, const std::string& etag
                            http::starts_ignoring_case(*target, "https://");
   const auto is_visible = [](char c) { return static_cast<unsigned char>(c) > 0x20 && c != 0x7f; };
   if (!is_absolute || !std::ranges::all_of(*target, is_visible)) return std::nullopt;
-  return *target + (target->find('?') == std::string::npos ? "?" : "&") +
+  const std::string url = target->substr(0, target->find('#'));
+  const std::string fragment = target->substr(url.size());
+  return url + (url.find('?') == std::string::npos ? "?" : "&") +
          "bucket=" + encode_uri(call.bucket(), false) + "&key=" + encode_uri(call.key(), false) +
-         "&etag=" + encode_uri(quoted_etag(etag), false);
+         "&etag=" + encode_uri(quoted_etag(etag), false) + fragment;
 }
 
 }  // namespace

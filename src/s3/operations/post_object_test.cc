@@ -137,5 +137,37 @@ TEST_F(PostObjectTest, refuses_forms_that_are_not_signed) {
   EXPECT_EQ(post(signed_form({{"key", "k"}}), "x", "/bucket/key").code(), "MethodNotAllowed");
 }
 
+TEST_F(PostObjectTest, rejects_every_repeated_field_except_metadata) {
+  const Fields form = signed_form({{"key", "k"}, {"Content-Type", "a/b"}, {"acl", "private"}});
+  for (const auto& [name, value] : form) {
+    Fields repeated = form;
+    repeated.emplace_back(http::to_lower(name), value);
+    EXPECT_EQ(refused(repeated), "InvalidArgument") << name;
+  }
+  EXPECT_EQ(refused(signed_form({{"key", "k"}, {"acl", "private"}, {"x-amz-acl", "other"}})),
+            "InvalidArgument");
+  const Fields joined = signed_form({{"key", "k"}, {"x-amz-meta-a", "1"}, {"X-Amz-Meta-A", "2"}},
+                                    R"(,{"x-amz-meta-a": "1,2"})");
+  EXPECT_EQ(post(joined, "x").status, 204u);
+  EXPECT_EQ(send("GET", "/bucket/k").header("x-amz-meta-a"), "1,2");
+}
+
+TEST_F(PostObjectTest, whatever_metadata_is_accepted_can_be_read) {
+  for (int byte = 0; byte < 130; ++byte) {
+    const std::string name = std::string("x-amz-meta-a") + static_cast<char>(byte);
+    const unsigned status =
+        post(signed_form({{"key", "k"}, {name, "=?UTF-8?Q?=0A=7F?="}}), "x").status;
+    if (byte != 'a' && (status == 400 || status == 403)) continue;
+    EXPECT_NE(send("GET", "/bucket/k").header(name), "") << byte;
+  }
+}
+
+TEST_F(PostObjectTest, a_redirect_keeps_its_fragment_last) {
+  const std::string location =
+      post(signed_form({{"key", "k"}, {"redirect", "https://page/#a?b"}}), "x").header("location");
+  EXPECT_TRUE(location.starts_with("https://page/?bucket=bucket&key=k&etag=")) << location;
+  EXPECT_TRUE(location.ends_with("%22#a?b")) << location;
+}
+
 }  // namespace
 }  // namespace predastore::s3

@@ -68,6 +68,8 @@ Task<S3Result<Reply>> upload_part_copy(Call& call) {
   put.key = call.key();
   put.upload_id = upload_id;
   put.part_number = part_number;
+  call.object_bytes = size_bytes;
+  call.also_done.push_back({"REST.COPY.PART_GET", source.bucket, source.key, record.size_bytes});
   CopyBody body{call.services.env, *reader, range.first, size_bytes,
                 checksum_of_copy(whole, upload.checksum_algorithm)};
   put.body = &body;

@@ -6,6 +6,8 @@ namespace predastore::s3 {
 namespace {
 
 constexpr std::size_t kKeptMax = 1024;
+constexpr std::uint32_t kOverloadLookupsMax = 16;
+constexpr Duration kOverloadLookupTimeout = 1s;
 
 }  // namespace
 
@@ -21,6 +23,15 @@ Task<std::shared_ptr<const CorsRules>> CorsCache::rules_of(std::string bucket, I
   const Kept none{{}, 0, nullptr, env_.clock.now()};
   const Kept& kept = kept_.insert_or_assign(std::move(bucket), now ? *now : none).first->second;
   co_return kept.rules;
+}
+
+Task<std::shared_ptr<const CorsRules>> CorsCache::last_known_rules(std::string bucket) {
+  if (const auto found = kept_.find(bucket); found != kept_.end()) co_return found->second.rules;
+  if (overload_lookups_ >= kOverloadLookupsMax) co_return nullptr;
+  ++overload_lookups_;
+  auto rules = co_await rules_of(std::move(bucket), env_.clock.now() + kOverloadLookupTimeout);
+  --overload_lookups_;
+  co_return rules;
 }
 
 Task<Result<CorsCache::Kept>> CorsCache::ask(std::string bucket, Kept before, Instant deadline) {

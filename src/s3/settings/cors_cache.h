@@ -22,6 +22,9 @@ class CorsCache {
   // Null when the bucket has none or is not there. Those known before when the metadata cannot be
   // asked.
   Task<std::shared_ptr<const CorsRules>> rules_of(std::string bucket, Instant deadline);
+  // For an overloaded gateway: cached rules of any age. Only a few callers at a time query the
+  // metadata for an unknown bucket; the others get null.
+  Task<std::shared_ptr<const CorsRules>> last_known_rules(std::string bucket);
   // For who changes the rules through this gateway and then asks it: they are in force at once.
   void forget(const std::string& bucket) { kept_.erase(bucket); }
 
@@ -38,6 +41,7 @@ class CorsCache {
   meta::BucketService& buckets_;
   Duration kept_for_;
   std::map<std::string, Kept> kept_;
+  std::uint32_t overload_lookups_ = 0;  // in flight
 };
 
 }  // namespace predastore::s3

@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "model/limits.h"
 #include "s3/settings/schema.h"
 
 namespace predastore::s3 {
@@ -29,6 +30,18 @@ bool is_good_format(const Element& format) {
   return source == "EventTime" || source == "DeliveryTime";
 }
 
+S3Result<void> check_log_prefix(std::string_view prefix, bool is_partitioned) {
+  constexpr std::size_t kNameBytes = 36;           // YYYY-MM-DD-hh-mm-ss-UNIQUE
+  constexpr std::size_t kPartitionMaxBytes = 152;  // ACCOUNT/REGION/BUCKET/YYYY/MM/DD/
+  const std::size_t max_bytes =
+      kKeyMaxBytes - kNameBytes - (is_partitioned ? kPartitionMaxBytes : 0);
+  if (prefix.size() <= max_bytes) return {};
+  return invalid_argument(
+      "The keys of the log objects would be too long. Use a prefix of at most " +
+          std::to_string(max_bytes) + " bytes.",
+      "TargetPrefix", prefix);
+}
+
 }  // namespace
 
 S3Result<std::string> check_logging(std::string_view document, std::string_view /*bucket*/) {
@@ -38,6 +51,8 @@ S3Result<std::string> check_logging(std::string_view document, std::string_view 
   if (enabled->text_of("TargetBucket").empty()) return S3Code::MalformedXML;
   const Element* format = enabled->find("TargetObjectKeyFormat");
   if (format != nullptr && !is_good_format(*format)) return S3Code::MalformedXML;
+  const bool is_partitioned = format != nullptr && format->find("PartitionedPrefix") != nullptr;
+  PREDA_CHECK(check_log_prefix(enabled->text_of("TargetPrefix"), is_partitioned));
   const Element* grants = enabled->find("TargetGrants");
   if (grants != nullptr && !grants->children.empty()) {
     return S3Error{S3Code::AccessControlListNotSupported,

@@ -90,6 +90,15 @@ class MemoryObjects final : public object::MetaObjectStore {
     co_return std::move(found.record);
   }
 
+  Task<Result<meta::UploadRecord>> get_upload(std::string bucket, std::string key,
+                                              std::string upload_id, Instant until) override {
+    if (stale_upload) co_return *stale_upload;
+    co_return co_await meta_.get_upload(std::move(bucket), std::move(key), std::move(upload_id),
+                                        until);
+  }
+
+  // Returned by get_upload(), as if that read had preceded a concurrent change.
+  std::optional<meta::UploadRecord> stale_upload;
   // Reads end with Corruption before this byte; writes end with this error.
   std::uint64_t unreadable_from = ~std::uint64_t{0};
   std::optional<Error> refuse_writes;

@@ -126,14 +126,16 @@ inline void sign_v2(http::RequestHead& head, const TestKey& key, WallTime now, b
   const auto now_s = std::chrono::floor<std::chrono::seconds>(now).time_since_epoch().count();
   claim.date = is_link ? std::to_string(now_s + 900) : http::http_date(now_s * 1000);
   if (!is_link) head.headers.set("Date", claim.date);
-  const std::string signature = v2_signature(key.secret, v2_string_to_sign(claim, head, {}));
-  if (!is_link) {
-    head.headers.set("Authorization", "AWS " + key.id + ":" + signature);
-    return;
+  if (is_link) {
+    head.target += (head.query().empty() ? "?" : "&");
+    head.target += "AWSAccessKeyId=" + key.id + "&Expires=" + claim.date;
   }
-  head.target += (head.query().empty() ? "?" : "&");
-  head.target += "AWSAccessKeyId=" + key.id + "&Expires=" + claim.date +
-                 "&Signature=" + encode_uri(signature, false);
+  const ParsedRequest request = *ParsedRequest::parse(head);
+  const std::string signature = v2_signature(key.secret, v2_string_to_sign(claim, request, {}));
+  if (is_link)
+    head.target += "&Signature=" + encode_uri(signature, false);
+  else
+    head.headers.set("Authorization", "AWS " + key.id + ":" + signature);
 }
 
 }  // namespace predastore::s3::testing
