@@ -65,7 +65,7 @@ S3Loop::Parts S3Service::parts(const Options& options, s3::Services services,
   log.region = config().region;
   log.account_id = config().s3_account_id;
   log.interval = std::chrono::seconds{config().access_log_seconds};
-  log.memory_bytes /= loops;
+  log.held_bytes = access_log_bytes_;
   http::ServerOptions server;
   server.address = options.at.host;
   server.port = options.at.port;

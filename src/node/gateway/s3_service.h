@@ -60,6 +60,8 @@ class S3Service {
   // Of all loops.
   std::shared_ptr<SharedCount> documents_;
   std::shared_ptr<std::atomic<std::size_t>> waiting_;
+  std::shared_ptr<std::atomic<std::uint64_t>> access_log_bytes_ =
+      std::make_shared<std::atomic<std::uint64_t>>(0);
   std::unique_ptr<S3Loop> own_;
   std::vector<Other> others_;
 };
