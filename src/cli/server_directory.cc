@@ -17,9 +17,9 @@
 #include "cli/exit_codes.h"
 #include "cli/joining/first_node.h"
 #include "cli/joining/node_add.h"
-#include "cli/mount_points.h"
 #include "cli/saved_node.h"
 #include "model/rs_scheme.h"
+#include "node/drives/mount_points.h"
 
 namespace predastore::cli {
 namespace {
@@ -158,7 +158,7 @@ Result<std::string> find_directory(const std::string& name) {
   // A drive that cannot be read is no reason not to start from the others.
   if (error) directory = absolute.lexically_normal().string();
   while (directory.size() > 1 && directory.back() == '/') directory.pop_back();
-  if (const auto point = unmounted_point(directory))
+  if (const auto point = node::unmounted_point(directory))
     return make_error(ErrorCode::Conflict,
                       fmt::format("{} is to be a mount point (/etc/fstab), and nothing is mounted "
                                   "there: {} would lie beneath it. Mount it first",

@@ -10,7 +10,7 @@
 
 #include "base/text.h"
 #include "cli/demo/demo_layout.h"
-#include "cli/mount_points.h"
+#include "node/drives/mount_points.h"
 #include "shard/drives/drive_identity.h"
 
 namespace predastore::cli {
@@ -64,7 +64,7 @@ bool is_same_place(const std::string& left, const std::string& right) {
 
 Result<void> prepare_drive(const node::Config& config, const std::string& path) {
   const fs::path place = canonical(path);
-  if (const auto point = unmounted_point(place.string()))
+  if (const auto point = node::unmounted_point(place.string()))
     return make_error(ErrorCode::Conflict,
                       fmt::format("{} is to be a mount point (/etc/fstab), and nothing is mounted "
                                   "there: {} would lie beneath it. Mount it first",

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-namespace predastore::cli {
+namespace predastore::node {
 
 // The mount point of /etc/fstab in which `path` lies, when nothing is mounted there: what is
 // written would go beneath it, and vanish when it is. `mountinfo` is the text of
@@ -14,4 +14,4 @@ std::optional<std::string> unmounted_point(std::string_view path, std::string_vi
 // Of this machine.
 std::optional<std::string> unmounted_point(std::string_view path);
 
-}  // namespace predastore::cli
+}  // namespace predastore::node

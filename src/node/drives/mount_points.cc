@@ -1,11 +1,11 @@
-#include "cli/mount_points.h"
+#include "node/drives/mount_points.h"
 
 #include <fstream>
 #include <iterator>
 #include <set>
 #include <sstream>
 
-namespace predastore::cli {
+namespace predastore::node {
 namespace {
 
 constexpr std::size_t kDigits = 3;
@@ -65,4 +65,4 @@ std::optional<std::string> unmounted_point(std::string_view path) {
   return unmounted_point(path, text_of("/etc/fstab"), text_of("/proc/self/mountinfo"));
 }
 
-}  // namespace predastore::cli
+}  // namespace predastore::node
