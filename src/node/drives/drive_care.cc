@@ -81,6 +81,8 @@ repair::UpkeepStatus DriveCare::status() const {
   repair::UpkeepStatus status;
   status.sweep = sweeper_.status();
   status.reconcile = reconciler_.status();
+  // The first pass counts as running from the start: no shard is verified until it has ended.
+  if (status.reconcile.passes == 0) status.reconcile.is_running = true;
   status.drives_rolled_back = rolled_back_.size();
   return status;
 }
@@ -149,6 +151,8 @@ Task<Result<void>> DriveCare::compare_with_marks() {
   co_return Result<void>{};
 }
 
+// Every drive that was opened is reconciled, whatever its mark says. An empty volume has no mark,
+// and a snapshot that was taken after the last report is not behind its mark.
 void DriveCare::request_reconcile(bool is_behind, bool was_rebuilt) {
   const std::size_t known = unreconciled_.size();
   for (const DriveId& id : drives_.unreconciled()) {
@@ -160,7 +164,10 @@ void DriveCare::request_reconcile(bool is_behind, bool was_rebuilt) {
     reconciler_.request("a drive was replaced, given up, or was away");
   } else if (was_rebuilt) {
     reconciler_.request("the index of a drive was made again");
+  } else {
+    reconciler_.request("a drive was opened");
   }
+  is_reconciled_ = false;  // an earlier pass has not seen these drives
 }
 
 // Only of drives that were compared: what is told must not hide that one was put back.
