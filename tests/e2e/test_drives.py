@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Several drives a node: one that is wiped is a new one, one that is foreign or swapped is refused, and no byte is read wrong."""
+"""Several drives a node: one that is wiped is a new one, one that is foreign is refused, and no byte is read wrong."""
 import os
 import shutil
 import time
@@ -52,13 +52,15 @@ class Drives(harness.ClusterTest):
         self.assertIn("drives/1", text)
         self.ledger.verify(self.s3, "from two drives a node")
 
-    def test_2_swapped_and_foreign_drives_are_refused_by_name(self):
+    def test_2_swapped_drives_work_and_foreign_ones_are_refused_by_name(self):
         self.cluster.kill(2)
         zero, one = self.drive(2, 0), self.drive(2, 1)
         aside = zero.with_name("aside")
         zero.rename(aside), one.rename(zero), aside.rename(one)
-        said = self.start_and_fail(2)
-        self.assertRegex(said, r"drive drives/0: drive [0-9a-f]{32} belongs at drives/1: drives were swapped")
+        self.cluster.start(2)
+        self.cluster.wait_healthy()
+        self.ledger.verify(self.cluster.boto3(2), "with swapped drives")
+        self.cluster.kill(2)
         one.rename(aside), zero.rename(one), aside.rename(zero)
         # One of another node, in the place of the own.
         one.rename(aside)

@@ -145,10 +145,10 @@ class Claim {
     co_return seen;
   }
 
-  bool is_configured(const std::string& place) const {
-    if (std::ranges::find(in_use_, place, &KnownDrive::place) != in_use_.end()) return true;
-    return std::ranges::any_of(seen_,
-                               [&place](const Seen& seen) { return seen.at.place == place; });
+  bool is_present(const DriveId& id) const {
+    if (std::ranges::find(in_use_, id, &KnownDrive::id) != in_use_.end()) return true;
+    return std::ranges::any_of(
+        seen_, [&id](const Seen& seen) { return seen.identity && seen.identity->drive == id; });
   }
   const KnownDrive* find_known(const DriveId& id) const {
     for (const KnownDrive& drive : known_.drives) {
@@ -156,42 +156,29 @@ class Claim {
     }
     return nullptr;
   }
+  // The drive that was last seen at this path, unless it was found at another one.
   const KnownDrive* find_known_at(const std::string& place) const {
     for (const KnownDrive& drive : known_.drives) {
-      if (drive.place == place) return &drive;
+      if (drive.place == place && !is_present(drive.id)) return &drive;
     }
     return nullptr;
   }
 
   Result<void> check_identities() const {
-    std::map<DriveId, std::string> places;
-    for (const KnownDrive& drive : in_use_) places.emplace(drive.id, drive.place);
+    std::vector<DriveIdentity> found;
+    for (const KnownDrive& drive : in_use_)
+      found.push_back({cluster_, node_, drive.id, drive.place});
     for (const Seen& seen : seen_) {
+      if (seen.has_files && find_known_at(seen.at.place) == nullptr)
+        return refusal(seen,
+                       "shard files, but no drive.id that says whose they are; put it back "
+                       "(`predastore inspect` of a shard file tells the ids), or empty the "
+                       "directory");
       if (!seen.identity) continue;
-      const DriveIdentity& identity = *seen.identity;
-      const std::string name = name_of(identity.drive);
-      if (!seen.is_first_version && identity.cluster != cluster_)
-        return refusal(seen,
-                       fmt::format("drive {} belongs to cluster {}, not to this one ({}); put "
-                                   "the right drive there, or an empty directory",
-                                   name, to_hex(identity.cluster.span()), to_hex(cluster_.span())));
-      if (!seen.is_first_version && identity.node != node_)
-        return refusal(seen, fmt::format("drive {} belongs to node {:016x}, this is node {:016x}; "
-                                         "put the right drive there, or an empty directory",
-                                         name, identity.node.value(), node_.value()));
-      const auto [other, is_first] = places.try_emplace(identity.drive, seen.at.place);
-      if (!is_first)
-        return refusal(seen,
-                       fmt::format("drive {} is at {} as well: one of the two is a copy; take "
-                                   "it away, an empty directory becomes a new drive",
-                                   name, other->second));
-      const KnownDrive* const known = find_known(identity.drive);
-      if (known != nullptr && known->place != seen.at.place && is_configured(known->place))
-        return refusal(seen, fmt::format("drive {} belongs at {}: drives were swapped; put each "
-                                         "back where it was",
-                                         name, known->place));
+      found.push_back(*seen.identity);
+      found.back().place = seen.at.place;
     }
-    return {};
+    return check_drive_owners(cluster_, node_, found);
   }
 
   Task<Result<ClaimedDrive>> claim(const Seen& seen) {
@@ -206,12 +193,7 @@ class Claim {
       drive.problem = seen.problem;
       co_return drive;
     }
-    if (seen.has_files && known == nullptr)
-      co_return refusal(seen,
-                        "shard files, but no drive.id that says whose they are; put it back "
-                        "(`predastore inspect` of a shard file tells the ids), or empty the "
-                        "directory");
-    if (seen.has_files) {  // their headers must name it, or opening the drive refuses
+    if (seen.has_files && known != nullptr) {  // their headers must name it, or it fails to open
       drive.id = known->id;
       drive.is_unreconciled = known->is_unreconciled;
       PREDA_CO_CHECK(co_await store_identity(drive));
@@ -326,6 +308,36 @@ class Claim {
 };
 
 }  // namespace
+
+Result<void> check_drive_owners(ClusterId cluster, NodeId node,
+                                const std::vector<DriveIdentity>& found) {
+  std::map<DriveId, std::string> places;
+  for (const DriveIdentity& identity : found) {
+    const auto refusal = [&identity](const std::string& why) {
+      return make_error(
+          ErrorCode::InvalidArgument,
+          fmt::format("drive {}: drive {} {}", identity.place, name_of(identity.drive), why));
+    };
+    const bool has_owner = identity.cluster != ClusterId{};
+    if (has_owner && identity.cluster != cluster)
+      return refusal(
+          fmt::format("belongs to cluster {}, not to this one ({}); put the right drive there, or "
+                      "an empty directory",
+                      to_hex(identity.cluster.span()), to_hex(cluster.span())));
+    if (has_owner && identity.node != node)
+      return refusal(
+          fmt::format("belongs to node {:016x}, this is node {:016x}; put the right drive there, "
+                      "or an empty directory",
+                      identity.node.value(), node.value()));
+    const auto [other, is_first] = places.try_emplace(identity.drive, identity.place);
+    if (!is_first)
+      return refusal(
+          fmt::format("is at {} as well: one of the two is a copy; take it away, an empty "
+                      "directory becomes a new drive",
+                      other->second));
+  }
+  return {};
+}
 
 Task<Result<DriveClaim>> claim_drives(Environment env, ClusterId cluster, NodeId node,
                                       std::string list_path, std::vector<DrivePlace> places,

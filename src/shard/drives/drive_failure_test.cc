@@ -277,14 +277,17 @@ TEST_F(SlowRebuild, a_node_that_is_stopped_does_not_wait_for_it) {
   for (const std::uint32_t i : on_one_) machine_.expect_holds(i, 1 + i, 3000);
 }
 
-TEST_F(SlowRebuild, a_drive_of_another_node_is_refused_before_its_index_is_made) {
+TEST_F(SlowRebuild, a_drive_with_foreign_files_fails_before_its_index_is_made) {
   fill();
   ASSERT_TRUE(machine_.close());
   machine_.swap("/d0", "/d1");
   machine_.disk.live_names["/d0/drive.id"].swap(machine_.disk.live_names["/d1/drive.id"]);
   machine_.indexes.clear();
   machine_.waits_until_opened = false;
-  EXPECT_EQ(machine_.open().error().code, ErrorCode::InvalidArgument);
+  open();
+  EXPECT_EQ(info(0).state, DriveState::failed);
+  EXPECT_EQ(info(1).state, DriveState::failed);
+  EXPECT_NE(info(2).state, DriveState::failed);
 }
 
 }  // namespace

@@ -17,6 +17,7 @@ namespace {
 constexpr std::string_view kIdentityTitle = "predastore drive 1";
 constexpr std::string_view kListTitle = "predastore drives 1";
 constexpr std::string_view kCopiedListTitle = "predastore drives 2";
+constexpr std::string_view kMapTitle = "predastore drive map 1";
 constexpr std::string_view kCrcWord = "crc32";
 constexpr std::size_t kPlaceMaxBytes = 4096;
 
@@ -65,12 +66,18 @@ std::optional<Id> parse_id(std::string_view text) {
   return Id::from(as_bytes(*raw));
 }
 
-std::optional<NodeId> parse_node(std::string_view text) {
+std::optional<std::uint64_t> parse_hex64(std::string_view text) {
   std::uint64_t value = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value, 16);
   if (error != std::errc{} || end != text.data() + text.size() || text.size() != 16)
     return std::nullopt;
-  return NodeId{value};
+  return value;
+}
+
+std::optional<NodeId> parse_node(std::string_view text) {
+  const auto value = parse_hex64(text);
+  if (!value) return std::nullopt;
+  return NodeId{*value};
 }
 
 // Places come from the configuration; one with a line break would be two lines here.
@@ -176,6 +183,40 @@ Result<DriveList> decode_drive_list(std::string_view text) {
   }
   if (!has_cluster || !has_node) return make_error(ErrorCode::Corruption, "a line is missing");
   return list;
+}
+
+std::string encode_drive_map(const DriveMap& map) {
+  std::string text =
+      fmt::format("{}\ncluster {}\nnode {:016x}\ngeneration {:016x}\nfiles {:016x}\n", kMapTitle,
+                  to_hex(map.cluster.span()), map.node.value(), map.generation, map.files_checksum);
+  for (const auto& [directory, id] : map.drives)
+    text += fmt::format("drive {} {}\n", to_hex(id.span()), directory);
+  for (const std::string& point : map.mount_points) text += fmt::format("mount {}\n", point);
+  return with_crc(std::move(text));
+}
+
+Result<DriveMap> decode_drive_map(std::string_view text) {
+  PREDA_TRY(const auto lines, lines_of(text, kMapTitle));
+  DriveMap map;
+  std::set<std::string_view> seen;
+  for (const std::string_view line : lines) {
+    const auto [word, value] = split(line);
+    bool is_good = false;
+    if (word == "drive") {
+      const auto known = parse_known(value);
+      is_good = known && map.drives.emplace(known->place, known->id).second;
+    } else if (word == "mount") {
+      is_good = is_place(value) && map.mount_points.emplace(value).second;
+    } else if (seen.insert(word).second) {
+      is_good = (word == "cluster" && take(map.cluster, parse_id<ClusterId>(value))) ||
+                (word == "node" && take(map.node, parse_node(value))) ||
+                (word == "generation" && take(map.generation, parse_hex64(value))) ||
+                (word == "files" && take(map.files_checksum, parse_hex64(value)));
+    }
+    if (!is_good) return not_understood(line);
+  }
+  if (seen.size() != 4) return make_error(ErrorCode::Corruption, "a line is missing");
+  return map;
 }
 
 }  // namespace predastore::shard

@@ -1,6 +1,8 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -47,9 +49,29 @@ struct DriveList {
 std::string encode_drive_list(const DriveList& list);
 Result<DriveList> decode_drive_list(std::string_view text);  // Corruption, Unsupported
 
+// Where the drives of a node were last seen. Every drive stores it in `drives.map`, so that any
+// drive is enough to find the others and to recognize a disk that is not mounted.
+struct DriveMap {
+  ClusterId cluster;
+  NodeId node;
+  std::uint64_t generation = 0;      // incremented with every change; the highest one is current
+  std::uint64_t files_checksum = 0;  // of the saved configuration and keys
+  std::map<std::string, DriveId> drives;  // by absolute directory; a zero id is unknown
+  std::set<std::string> mount_points;     // of the drives and the data directory
+  friend bool operator==(const DriveMap&, const DriveMap&) = default;
+};
+inline constexpr const char* kDriveMapFile = "drives.map";
+std::string encode_drive_map(const DriveMap& map);
+Result<DriveMap> decode_drive_map(std::string_view text);  // Corruption, Unsupported
+
+// InvalidArgument if a drive belongs to another cluster or node, or appears twice. Each `place` is
+// the path at which the drive was found.
+Result<void> check_drive_owners(ClusterId cluster, NodeId node,
+                                const std::vector<DriveIdentity>& found);
+
 struct DrivePlace {
   std::string directory;
-  // How the list calls it: the path as it is configured. It must be the same at every start.
+  // How the list calls it: the path as it is configured.
   std::string place;
   FileSystem* files = nullptr;  // with which it is looked at; none: those of the environment
 };
@@ -72,7 +94,7 @@ struct DriveClaim {
 // Says which drive is in which place, makes new ones where there is none, and stores what is known.
 // Order of writes: identities of new drives, then the list; only then may anything be stored on
 // them. Refuses (InvalidArgument, with what to do) a drive of another cluster or node, one that
-// belongs to another of the places, one that is there twice, and one that another process uses
+// is there twice, and one that another process uses
 // (before anything is written to it). A drive that is known and gone is
 // given up, whatever is there in its place is a new one that is to be reconciled. `in_use`: drives
 // that this process has claimed already and keeps.

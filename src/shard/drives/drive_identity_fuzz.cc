@@ -20,6 +20,10 @@ void try_text(std::string_view text) {
     PREDA_ASSERT(is_old_form || (again.has_value() && again->drive == identity->drive &&
                                  again->node == identity->node && again->place == identity->place));
   }
+  if (const auto map = decode_drive_map(text); map.has_value()) {
+    const auto again = decode_drive_map(encode_drive_map(*map));
+    PREDA_ASSERT(again.has_value() && *again == *map);
+  }
   if (const auto list = decode_drive_list(text); list.has_value()) {
     const std::string written = encode_drive_list(*list);
     const auto again = decode_drive_list(written);

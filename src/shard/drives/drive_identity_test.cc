@@ -112,6 +112,23 @@ TEST(DriveIdentity, a_list_comes_back_and_no_change_of_it_does) {
   }
 }
 
+TEST(DriveIdentity, a_drive_map_round_trips_and_damage_is_detected) {
+  DriveMap map;
+  map.node = NodeId{77};
+  map.generation = 3;
+  map.files_checksum = 0xabc;
+  map.drives = {{"/mnt/a b", id_of(1)}, {"/mnt/c", DriveId{}}};
+  map.mount_points = {"/mnt/a b"};
+  const std::string text = encode_drive_map(map);
+  EXPECT_EQ(decode_drive_map(text).value(), map);
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    EXPECT_FALSE(decode_drive_map(text.substr(0, i))) << i;
+    std::string changed = text;
+    changed[i] = static_cast<char>(changed[i] ^ 1);
+    EXPECT_FALSE(decode_drive_map(changed)) << i;
+  }
+}
+
 class DriveClaimTest : public ::testing::Test {
  protected:
   void open() {
@@ -146,6 +163,10 @@ class DriveClaimTest : public ::testing::Test {
     }
     return count;
   }
+  Task<bool> pass(Duration duration) {
+    co_await sleep_for(machine_.clock, duration);
+    co_return true;
+  }
   DriveMachine machine_;
   std::vector<DriveId> ids_;
 };
@@ -158,15 +179,30 @@ TEST_F(DriveClaimTest, drives_of_a_first_start_are_new_and_there_is_nothing_to_r
   EXPECT_EQ(missing_count(), 0U);
 }
 
-TEST_F(DriveClaimTest, swapped_drives_are_refused_by_name) {
+TEST_F(DriveClaimTest, swapped_drives_are_recognized_by_id) {
   fill();
   machine_.swap("/d0", "/d2");
-  const auto names = machine_.disk.live_names;
-  expect_refused("drive d0: drive " + to_hex(ids_[2].span()) + " belongs at d2");
-  EXPECT_EQ(machine_.disk.live_names, names);  // nothing was touched
-  machine_.swap("/d0", "/d2");
   open();
+  EXPECT_EQ(ids(), (std::vector{ids_[2], ids_[1], ids_[0]}));
+  EXPECT_TRUE(machine_.set->unreconciled().empty());
   EXPECT_EQ(missing_count(), 0U);
+}
+
+TEST_F(DriveClaimTest, an_unreadable_drive_does_not_get_the_id_of_one_that_moved) {
+  fill();
+  machine_.swap("/d0", "/d2");
+  machine_.faults["/d0/drive.id"] = "read";
+  open();
+  EXPECT_EQ(ids(), (std::vector{DriveId{}, ids_[1], ids_[0]}));
+}
+
+TEST_F(DriveClaimTest, a_drive_that_is_erased_or_exchanged_while_in_use_fails) {
+  fill();
+  open();
+  machine_.write_text("/d0/drive.id", machine_.read_text("/d1/drive.id"));
+  machine_.disk.live_names.erase("/d1/drive.id");
+  ASSERT_TRUE(machine_.run(pass(2 * kSpaceInterval)));
+  EXPECT_THAT(machine_.failed, ::testing::UnorderedElementsAre("d0", "d1"));
 }
 
 TEST_F(DriveClaimTest, a_drive_of_another_node_or_cluster_is_refused_by_name) {
@@ -273,7 +309,9 @@ TEST_F(DriveClaimTest,
   machine_.swap("/d0", "/d1");
   machine_.wipe("/d1");
   machine_.disk.live_names.erase("/d0/drive.id");
-  expect_refused("belongs to another cluster or drive");
+  open();
+  EXPECT_EQ(machine_.set->drives()[0].state, DriveState::failed);
+  EXPECT_THAT(machine_.set->drives()[0].problem, HasSubstr("belongs to another cluster or drive"));
 }
 
 TEST_F(DriveClaimTest, files_of_nobody_are_refused) {

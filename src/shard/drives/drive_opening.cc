@@ -13,10 +13,7 @@ namespace {
 constexpr std::uint64_t kWriteBudgetMinBytes = 1 << 20;
 constexpr std::uint64_t kReadBudgetMinBytes = 2 * kFetchBodyMaxBytes;
 constexpr std::size_t kOpenFilesMin = 8;
-
-bool is_refusal(const Error& error) {
-  return error.code == ErrorCode::InvalidArgument || error.code == ErrorCode::Unsupported;
-}
+constexpr std::size_t kDriveIdMaxBytes = 8192;
 
 }  // namespace
 
@@ -98,7 +95,7 @@ Result<void> DriveSet::check_opened() const {
   for (const auto& drive : drives_) {
     if (!drive->open_error) {
       is_any_good = true;
-    } else if (is_refusal(*drive->open_error)) {
+    } else if (drive->open_error->code == ErrorCode::Unsupported) {
       return *drive->open_error;
     } else if (!first) {
       first = drive->open_error;
@@ -209,9 +206,32 @@ Task<void> DriveSet::watch_space(Drive* drive) {
     const bool is_time = env_.clock.now() >= next_look;
     if (is_time) next_look = env_.clock.now() + kSpaceInterval;
     if (closed_ || drive->is_former) co_return;
-    if (is_time && drive->access) co_await drive->access->tend();
+    if (is_time) co_await verify_identity(drive);
+    if (is_time && drive->access && !drive->is_taken_out) co_await drive->access->tend();
     if (is_time || drive->is_told || drive->open_error) co_await look_after(drive);
   }
+}
+
+// Open files keep working after a drive is wiped, unmounted or hidden by another mount, so no I/O
+// error reveals that its path now leads somewhere else.
+Task<void> DriveSet::verify_identity(Drive* drive) {
+  if (!takes_part(*drive)) co_return;
+  FileSystem& files = env_of(*drive).files;
+  const std::string path = drive->part.at.directory + "/drive.id";
+  const auto bytes = co_await read_file(files, path, kDriveIdMaxBytes);
+  if (closed_ || drive->is_former || !takes_part(*drive)) co_return;
+  if (bytes) {
+    const auto identity = decode_drive_identity(bytes->text());
+    if (!identity || identity->drive == drive->id) co_return;
+  } else if (bytes.error().code != ErrorCode::NotFound) {
+    co_return;
+  }
+  drive->problem =
+      "the drive was unmounted, erased or exchanged while in use. Mount a disk there and run "
+      "`predastore drive replace`";
+  drive->is_taken_out = true;
+  drive->store->take_out(make_error(ErrorCode::Io, drive->problem));
+  note_failure(*drive);
 }
 
 Task<void> DriveSet::look_after(Drive* drive) {

@@ -60,6 +60,11 @@ DriveState DriveSet::state_of(const Drive& drive) const {
 
 ShardStore* DriveSet::store(std::size_t index) { return drives_.at(index)->store.get(); }
 
+std::shared_ptr<DriveAccess> DriveSet::access_of(const DriveId& id) const {
+  const Drive* const drive = find(id);
+  return drive == nullptr ? nullptr : drive->access;
+}
+
 std::vector<DriveInfo> DriveSet::drives() const {
   std::vector<DriveInfo> infos;
   for (const auto& drive : drives_) {

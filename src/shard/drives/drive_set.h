@@ -116,7 +116,7 @@ class DriveSet final : public LocalShards {
   // Claims the drives (see claim_drives) and opens them. One that cannot be opened is out of order
   // and the node goes on without it; one whose index has to be made again (which may take long)
   // goes on being opened after this has returned. Refuses when none can, or when one must not be
-  // touched: InvalidArgument for a foreign, swapped or doubled one, Unsupported for unknown
+  // touched: InvalidArgument for a foreign or doubled one, Unsupported for unknown
   // formats.
   static Task<Result<std::unique_ptr<DriveSet>>> open(Environment env, DriveSetOptions options);
   ~DriveSet() override;
@@ -148,6 +148,8 @@ class DriveSet final : public LocalShards {
   DriveStatus status() const;
   // The store of the drive at this place of the configuration; null when it was not opened.
   ShardStore* store(std::size_t index);
+  // The files and threads of a drive; null if it is unknown or has no dedicated ones.
+  std::shared_ptr<DriveAccess> access_of(const DriveId& id) const;
   // Returns when no drive is being opened.
   Task<void> wait_until_opened();
   // All drives take part or are given up: what is not in the inventory is not there.
@@ -204,6 +206,7 @@ class DriveSet final : public LocalShards {
   Task<Result<void>> give_up(Drive* drive);
   Task<Result<void>> set_listed(std::vector<DriveId> drives, bool is_unreconciled);
   Task<void> look_after(Drive* drive);
+  Task<void> verify_identity(Drive* drive);
   void note_error(Drive& drive, DriveErrorKind kind, const Error& error);
   void note_failure(Drive& drive);
   Environment env_of(const Drive& drive) const;
