@@ -29,7 +29,7 @@ struct NodeEntry {
 // One drive of this node, named in the configuration.
 struct DriveEntry {
   std::string directory;
-  std::string place;  // the path as it is written there, by which the node knows the drive
+  std::string place;                 // the path as it is written there
   std::uint64_t capacity_bytes = 0;  // 0: what the file system has
   bool is_leaving = false;           // its shards go to the other drives
 };
@@ -62,7 +62,7 @@ struct MetadataBounds {
   // So much of the log is kept for replicas that are away; who was away for longer fetches the
   // state.
   std::uint64_t log_bytes = 0;
-  // On so many drives of this node, if it has three drives and fewer than three nodes vote.
+  // 0: derived from drives and parity; 1: no standby copies; N: at least N.
   std::uint32_t copies = 1;
 };
 
@@ -116,6 +116,10 @@ struct Config {
   RepairTimes repair;
   MetadataBounds metadata;
   std::vector<NodeEntry> nodes;
+  // Set by `predastore server`, not by the file.
+  std::vector<std::string>
+      absent_mounts;                // nothing is written beneath these until they are mounted
+  bool is_saved_on_drives = false;  // see NodeSaver
 };
 
 struct ConfigProblem {

@@ -39,30 +39,52 @@ std::set<std::string> column(std::string_view text, std::size_t number) {
   return found;
 }
 
-bool is_in(std::string_view path, std::string_view point) {
-  return path == point || (path.starts_with(point) && path.substr(point.size()).starts_with('/'));
-}
-
-std::string text_of(const char* path) {
+std::string read_mount_file(const char* path) {
   std::ifstream stream(path, std::ios::binary);
   return {std::istreambuf_iterator<char>(stream), std::istreambuf_iterator<char>()};
 }
 
 }  // namespace
 
-std::optional<std::string> unmounted_point(std::string_view path, std::string_view fstab,
-                                           std::string_view mountinfo) {
-  const std::set<std::string> mounted = column(mountinfo, 4);
+MountTable MountTable::parse(std::string_view fstab, std::string_view mountinfo) {
+  MountTable table;
+  table.mounted = column(mountinfo, 4);
   for (std::string point : column(fstab, 1)) {
     while (point.size() > 1 && point.back() == '/') point.pop_back();
-    if (point.size() > 1 && point.front() == '/' && is_in(path, point) && !mounted.contains(point))
-      return point;
+    if (point.size() > 1 && point.front() == '/') table.expected.insert(point);
+  }
+  return table;
+}
+
+MountTable MountTable::load() {
+  return parse(read_mount_file("/etc/fstab"), read_mount_file("/proc/self/mountinfo"));
+}
+
+std::optional<std::string> MountTable::mount_point_of(std::string_view path) const {
+  std::optional<std::string> innermost;
+  for (const std::string& point : mounted) {  // parents sort first
+    if (point != "/" && is_beneath(path, point)) innermost = point;
+  }
+  return innermost;
+}
+
+bool is_beneath(std::string_view path, std::string_view directory) {
+  return path == directory ||
+         (path.starts_with(directory) && path.substr(directory.size()).starts_with('/'));
+}
+
+std::optional<std::string> unmounted_point(std::string_view path, std::string_view fstab,
+                                           std::string_view mountinfo) {
+  const MountTable table = MountTable::parse(fstab, mountinfo);
+  for (const std::string& point : table.expected) {
+    if (is_beneath(path, point) && !table.mounted.contains(point)) return point;
   }
   return std::nullopt;
 }
 
 std::optional<std::string> unmounted_point(std::string_view path) {
-  return unmounted_point(path, text_of("/etc/fstab"), text_of("/proc/self/mountinfo"));
+  return unmounted_point(path, read_mount_file("/etc/fstab"),
+                         read_mount_file("/proc/self/mountinfo"));
 }
 
 }  // namespace predastore::node

@@ -1,10 +1,26 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
 namespace predastore::node {
+
+// Paths are absolute and normal.
+struct MountTable {
+  static MountTable parse(std::string_view fstab, std::string_view mountinfo);
+  static MountTable load();  // of this machine
+
+  // The innermost mount point that contains `path`; none for the root file system.
+  std::optional<std::string> mount_point_of(std::string_view path) const;
+
+  std::set<std::string> expected;  // by /etc/fstab, without the root
+  std::set<std::string> mounted;   // empty if /proc is not available
+};
+
+// Whether `path` is `directory` or is located beneath it. Compares the text only.
+bool is_beneath(std::string_view path, std::string_view directory);
 
 // The mount point of /etc/fstab in which `path` lies, when nothing is mounted there: what is
 // written would go beneath it, and vanish when it is. `mountinfo` is the text of

@@ -1,0 +1,193 @@
+#include "node/drives/node_saver.h"
+
+#include <filesystem>
+#include <map>
+#include <utility>
+
+#include "digest/crc.h"
+#include "node/drives/mount_points.h"
+#include "telemetry/log.h"
+
+namespace predastore::node {
+namespace {
+
+constexpr Duration kSaveInterval = 60s;
+constexpr Duration kSaveWaitMax = 4s;
+
+struct StoredLocation {
+  std::optional<shard::DriveMap> map;
+  std::optional<std::string> mount_point;
+};
+
+// A zero id stands for the data directory.
+Result<void> check_still_at(const DriveId& id, const std::string& directory) {
+  if (id == DriveId{}) return {};
+  const auto identity = load_drive_identity(directory);
+  if (identity && identity->drive == id) return {};
+  return make_error(ErrorCode::Io, "drive.id is unreadable or names another drive");
+}
+
+std::uint64_t startup_checksum(const StartupFiles& files) {
+  std::string all = files.home;
+  for (const auto& [name, text] : files.contents) all.append(name).append(text);
+  return digest::crc32(as_bytes(all));
+}
+
+// `locations` are those that could be read. The others keep their last known id and mount point.
+shard::DriveMap next_drive_map(const Config& config, const std::vector<shard::DriveInfo>& drives,
+                               const std::map<std::string, StoredLocation>& locations,
+                               const std::optional<StartupFiles>& files) {
+  shard::DriveMap last;
+  shard::DriveMap next;
+  next.cluster = config.cluster_id;
+  next.node = config.node_id;
+  next.mount_points.insert(config.absent_mounts.begin(), config.absent_mounts.end());
+  for (const auto& [directory, location] : locations) {
+    if (location.mount_point) next.mount_points.insert(*location.mount_point);
+    const std::optional<shard::DriveMap>& map = location.map;
+    if (map && map->node == config.node_id && map->generation > last.generation) last = *map;
+  }
+  for (const shard::DriveInfo& drive : drives) {
+    const std::string directory = absolute_path(drive.directory);
+    const auto known = last.drives.find(directory);
+    const bool is_remembered = drive.id == DriveId{} && known != last.drives.end();
+    next.drives[directory] = is_remembered ? known->second : drive.id;
+    if (!locations.contains(directory))
+      next.mount_points.insert(last.mount_points.begin(), last.mount_points.end());
+  }
+  next.files_checksum = files ? startup_checksum(*files) : last.files_checksum;
+  next.generation = last.generation;
+  if (next != last) ++next.generation;
+  return next;
+}
+
+}  // namespace
+
+NodeSaver::NodeSaver(Environment env, const Config& config, shard::DriveSet& drives)
+    : env_(env), config_(config), drives_(drives), changed_(env.clock) {}
+
+Task<void> NodeSaver::run() {
+  while (config_.is_saved_on_drives && !is_stopping_) {
+    const std::uint64_t request = requested_;
+    co_await erase_from_removed_drives();
+    co_await save();
+    completed_ = request;
+    changed_.notify_all();
+    const Instant next = env_.clock.now() + kSaveInterval;
+    while (!is_stopping_ && completed_ == requested_ && env_.clock.now() < next)
+      (void)co_await changed_.wait_until(next);
+  }
+}
+
+void NodeSaver::stop() {
+  is_stopping_ = true;
+  changed_.notify_all();
+}
+
+Task<void> NodeSaver::save_now() {
+  if (!config_.is_saved_on_drives) co_return;
+  const std::uint64_t request = ++requested_;
+  changed_.notify_all();
+  const Instant deadline = env_.clock.now() + kSaveWaitMax;
+  while (!is_stopping_ && completed_ < request && env_.clock.now() < deadline)
+    (void)co_await changed_.wait_until(deadline);
+}
+
+// The data directory gets the map too: it may be all that is left when no drive is mounted.
+std::vector<NodeSaver::Target> NodeSaver::targets() const {
+  std::vector<Target> found;
+  const std::string data_dir = absolute_path(config_.data_dir);
+  bool is_data_dir_on_drive = false;
+  for (const shard::DriveInfo& drive : drives_.drives()) {
+    const std::string directory = absolute_path(drive.directory);
+    is_data_dir_on_drive = is_data_dir_on_drive || is_beneath(data_dir, directory);
+    if (drive.state != shard::DriveState::failed)
+      found.push_back({drive.id, directory, drives_.access_of(drive.id)});
+  }
+  if (!is_data_dir_on_drive) found.push_back({DriveId{}, data_dir, nullptr});
+  return found;
+}
+
+Blocking& NodeSaver::threads_of(const Target& target) const {
+  return target.access ? target.access->threads() : env_.blocking;
+}
+
+// None unless the home directory has a valid configuration of this node. The saved files then stay
+// as they are.
+Task<std::optional<StartupFiles>> NodeSaver::load_files() {
+  std::optional<StartupFiles> result;
+  const std::filesystem::path path{absolute_path(config_.path)};
+  if (path.filename() != kHomeConfigFile || is_saved_config(config_.path)) co_return result;
+  auto load = [home = path.parent_path().string()] { return load_home_files(home); };
+  auto files = co_await run_blocking(env_.blocking, std::move(load));
+  if (!files) co_return result;
+  const ConfigCheck check = check_config(files->contents.at(kHomeConfigFile), config_.path);
+  if (check.config && check.config->node_id == config_.node_id) result = *std::move(files);
+  co_return result;
+}
+
+// Order of writes on each drive: the files, then the map, whose generation tells how new they are.
+Task<void> NodeSaver::save() {
+  const std::vector<shard::DriveInfo> drives = drives_.drives();
+  const std::vector<Target> all = targets();
+  std::map<std::string, StoredLocation> locations;
+  for (const Target& target : all) {
+    auto load = [id = target.id, directory = target.directory]() -> Result<StoredLocation> {
+      PREDA_CHECK(check_still_at(id, directory));
+      return StoredLocation{load_drive_map(directory),
+                            MountTable::load().mount_point_of(resolved_path(directory))};
+    };
+    auto location = co_await run_blocking(threads_of(target), std::move(load));
+    if (location) locations.emplace(target.directory, *std::move(location));
+  }
+  const std::optional<StartupFiles> files = co_await load_files();
+  const shard::DriveMap map = next_drive_map(config_, drives, locations, files);
+  for (const Target& target : all) {
+    const bool gets_keys = files && drives.size() > 1 && target.id != DriveId{} &&
+                           !is_beneath(target.directory, files->home);
+    if (gets_keys) key_holders_.push_back(target);
+    // Secrets are deleted only at the start. Later, a missing file may be part of a home directory
+    // that is being erased.
+    auto store = [id = target.id, directory = target.directory, map, files, gets_keys,
+                  is_start = completed_ == 0]() -> Result<void> {
+      PREDA_CHECK(check_still_at(id, directory));
+      if (files && gets_keys) {
+        PREDA_CHECK(save_files(*files, directory));
+      }
+      if (files && is_start) {
+        PREDA_CHECK(delete_withdrawn_secrets(*files, directory));
+      }
+      return store_drive_map(map, directory);
+    };
+    const Result<void> stored = co_await run_blocking(threads_of(target), std::move(store));
+    if (!stored)
+      telemetry::log_warn("failed to save the node's configuration on a drive",
+                          {{"directory", target.directory}, {"error", stored.error().detail}});
+  }
+}
+
+// A drive that leaves the node must not take the keys with it.
+Task<void> NodeSaver::erase_from_removed_drives() {
+  std::vector<Target> holders;
+  holders.swap(key_holders_);
+  for (const Target& holder : holders) {
+    if (holder.access == nullptr || drives_.access_of(holder.id) != nullptr) continue;
+    auto erase = [id = holder.id, directory = holder.directory]() -> Result<void> {
+      PREDA_CHECK(check_still_at(id, directory));
+      std::error_code error;
+      std::filesystem::remove_all(directory + kSavedDirectory, error);
+      if (error) return make_error(ErrorCode::Io, error.message());
+      return {};
+    };
+    // DriveSet no longer watches this drive for calls that hang.
+    const Clock::TimerId timer = env_.clock.call_at(
+        env_.clock.now() + kSaveWaitMax, [access = holder.access] { access->give_up(); });
+    const Result<void> erased = co_await run_blocking(threads_of(holder), std::move(erase));
+    env_.clock.cancel(timer);
+    if (!erased)
+      telemetry::log_warn("failed to delete the node's keys from a removed drive",
+                          {{"directory", holder.directory}, {"error", erased.error().detail}});
+  }
+}
+
+}  // namespace predastore::node

@@ -1,0 +1,53 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "env/environment.h"
+#include "env/sync.h"
+#include "node/config/config.h"
+#include "node/drives/saved_files.h"
+#include "shard/drives/drive_set.h"
+
+namespace predastore::node {
+
+// Keeps the drive map, the configuration and the keys current on every working drive, so that the
+// node can start without any one of them. Writes only to drives that the node has claimed. Saves at
+// the start, on request, and every minute, which picks up edits and renewed certificates. Does
+// nothing unless Config::is_saved_on_drives is set.
+class NodeSaver {
+ public:
+  // `env` has the threads of the data directory. `config` and `drives` outlive this.
+  NodeSaver(Environment env, const Config& config, shard::DriveSet& drives);
+
+  Task<void> run();  // until stop()
+  void stop();
+  // Returns when the drives are current, or after a few seconds if a drive is slow.
+  Task<void> save_now();
+
+ private:
+  struct Target {
+    DriveId id;  // zero for the data directory
+    std::string directory;
+    std::shared_ptr<DriveAccess> access;
+  };
+  Task<void> save();
+  std::vector<Target> targets() const;
+  Blocking& threads_of(const Target& target) const;
+  Task<std::optional<StartupFiles>> load_files();
+  Task<void> erase_from_removed_drives();
+
+  Environment env_;
+  const Config& config_;
+  shard::DriveSet& drives_;
+  Signal changed_;
+  std::vector<Target> key_holders_;  // the drives that the last pass saved the keys on
+  std::uint64_t requested_ = 1;
+  std::uint64_t completed_ = 0;
+  bool is_stopping_ = false;
+};
+
+}  // namespace predastore::node

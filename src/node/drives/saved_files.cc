@@ -1,0 +1,182 @@
+#include "node/drives/saved_files.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <filesystem>
+#include <string_view>
+#include <system_error>
+#include <utility>
+
+namespace predastore::node {
+namespace {
+
+constexpr const char* kHomePathFile = "home";
+constexpr std::array kKeyFiles = {
+    "ca.pem",   "ca.key",   "operator.pem", "operator.key", "root_key.toml",
+    "node.pem", "node.key", "s3.pem",       "s3.key",       "predastore.toml.members"};
+constexpr std::array kAdministratorSecrets = {"ca.key", "operator.key", "root_key.toml"};
+
+Error errno_failure(const char* action, const std::string& path) {
+  const int number = errno;
+  return make_error(
+      number == ENOENT ? ErrorCode::NotFound : ErrorCode::Io,
+      fmt::format("cannot {} {}: {}", action, path, std::generic_category().message(number)));
+}
+
+struct ScopedFd {
+  ScopedFd(const std::string& path, int flags)
+      : fd(::open(path.c_str(), flags | O_CLOEXEC, 0600)) {}
+  ~ScopedFd() {
+    if (fd >= 0) ::close(fd);
+  }
+  ScopedFd(const ScopedFd&) = delete;
+  ScopedFd& operator=(const ScopedFd&) = delete;
+  int fd;
+};
+
+// Unlike a stream, this never mistakes an I/O error for a missing or short file.
+Result<std::string> read_exactly(const std::string& path) {
+  const ScopedFd file{path, O_RDONLY};
+  if (file.fd < 0) return errno_failure("read", path);
+  std::string text;
+  std::array<char, 4096> block{};
+  for (;;) {
+    const ssize_t count = ::read(file.fd, block.data(), block.size());
+    if (count == 0) return text;
+    if (count < 0 && errno != EINTR) return errno_failure("read", path);
+    if (count > 0) text.append(block.data(), static_cast<std::size_t>(count));
+  }
+}
+
+Result<void> sync_names(const std::string& directory) {
+  const ScopedFd file{directory, O_RDONLY | O_DIRECTORY};
+  if (file.fd < 0 || ::fsync(file.fd) != 0) return errno_failure("sync", directory);
+  return {};
+}
+
+Result<void> create_private_directory(const std::string& directory) {
+  if (::mkdir(directory.c_str(), 0700) == 0) return sync_names(directory + "/..");
+  if (errno != EEXIST) return errno_failure("create", directory);
+  return {};
+}
+
+// Atomic and durable.
+Result<void> store_private_file(const std::string& directory, const std::string& name,
+                                std::string_view text) {
+  const std::string path = directory + "/" + name;
+  if (const auto stored = read_exactly(path); stored && *stored == text) return {};
+  const std::string temporary = path + ".new";
+  (void)::unlink(temporary.c_str());
+  const ScopedFd file{temporary, O_WRONLY | O_CREAT | O_EXCL};
+  if (file.fd < 0) return errno_failure("create", temporary);
+  while (!text.empty()) {
+    const ssize_t count = ::write(file.fd, text.data(), text.size());
+    if (count < 0 && errno != EINTR) return errno_failure("write", temporary);
+    if (count > 0) text.remove_prefix(static_cast<std::size_t>(count));
+  }
+  if (::fsync(file.fd) != 0 || ::rename(temporary.c_str(), path.c_str()) != 0)
+    return errno_failure("write", path);
+  return sync_names(directory);
+}
+
+// Order of writes: the keys, then the configuration, whose presence marks the set as complete.
+Result<void> store_startup_files(const StartupFiles& files, const std::string& directory) {
+  PREDA_CHECK(create_private_directory(directory));
+  for (const auto& [name, text] : files.contents) {
+    if (name == kHomeConfigFile) continue;
+    PREDA_CHECK(store_private_file(directory, name, text));
+  }
+  return store_private_file(directory, kHomeConfigFile, files.contents.at(kHomeConfigFile));
+}
+
+}  // namespace
+
+bool is_saved_config(const std::string& path) {
+  return path.ends_with(fmt::format("{}/{}", kSavedDirectory, kHomeConfigFile));
+}
+
+Result<StartupFiles> load_home_files(const std::string& home) {
+  StartupFiles files;
+  files.home = home;
+  PREDA_TRY(files.contents[kHomeConfigFile], read_exactly(home + "/" + kHomeConfigFile));
+  for (const char* const name : kKeyFiles) {
+    const std::string path = home + "/" + name;
+    if (::access(path.c_str(), R_OK) != 0 && (errno == ENOENT || errno == EACCES)) continue;
+    PREDA_TRY(files.contents[name], read_exactly(path));
+  }
+  return files;
+}
+
+Result<StartupFiles> load_saved_files(const std::string& drive) {
+  PREDA_TRY(StartupFiles files, load_home_files(drive + kSavedDirectory));
+  PREDA_TRY(files.home, read_exactly(drive + kSavedDirectory + "/" + kHomePathFile));
+  return files;
+}
+
+Result<void> save_files(const StartupFiles& files, const std::string& drive) {
+  const std::string directory = drive + kSavedDirectory;
+  PREDA_CHECK(create_private_directory(std::filesystem::path{directory}.parent_path().string()));
+  PREDA_CHECK(store_startup_files(files, directory));
+  return store_private_file(directory, kHomePathFile, files.home);
+}
+
+Result<void> restore_files(const StartupFiles& files) {
+  for (const auto& [name, text] : files.contents) {
+    const std::string path = files.home + "/" + name;
+    if (const auto stored = read_exactly(path); stored && *stored != text)
+      return make_error(ErrorCode::AlreadyExists, path + " differs from the saved file");
+  }
+  std::error_code ignored;  // creating the directory itself reports the failure
+  std::filesystem::create_directories(std::filesystem::path{files.home}.parent_path(), ignored);
+  return store_startup_files(files, files.home);
+}
+
+Result<void> delete_withdrawn_secrets(const StartupFiles& files, const std::string& drive) {
+  for (const char* const name : kAdministratorSecrets) {
+    if (files.contents.contains(name)) continue;
+    const std::string path = drive + kSavedDirectory + "/" + name;
+    if (::unlink(path.c_str()) != 0 && errno != ENOENT) return errno_failure("delete", path);
+  }
+  return {};
+}
+
+std::optional<shard::DriveIdentity> load_drive_identity(const std::string& directory) {
+  const auto text = read_exactly(directory + "/drive.id");
+  if (!text) return std::nullopt;
+  auto identity = shard::decode_drive_identity(*text);
+  if (!identity) return std::nullopt;
+  return *std::move(identity);
+}
+
+std::optional<shard::DriveMap> load_drive_map(const std::string& directory) {
+  const auto text = read_exactly(directory + "/" + shard::kDriveMapFile);
+  if (!text) return std::nullopt;
+  auto map = shard::decode_drive_map(*text);
+  if (!map) return std::nullopt;
+  return *std::move(map);
+}
+
+Result<void> store_drive_map(const shard::DriveMap& map, const std::string& directory) {
+  return store_private_file(directory, shard::kDriveMapFile, shard::encode_drive_map(map));
+}
+
+std::string absolute_path(const std::string& path) {
+  std::error_code error;
+  std::string result = std::filesystem::absolute(path, error).lexically_normal().string();
+  if (error) return path;
+  while (result.size() > 1 && result.back() == '/') result.pop_back();
+  return result;
+}
+
+std::string resolved_path(const std::string& path) {
+  std::error_code error;
+  const auto resolved = std::filesystem::weakly_canonical(absolute_path(path), error);
+  return absolute_path(error ? path : resolved.string());
+}
+
+}  // namespace predastore::node

@@ -1,0 +1,45 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+
+#include "base/result.h"
+#include "shard/drives/drive_identity.h"
+
+// The files that a node needs to start, and their copies on its drives. The home directory of a
+// node is the one that contains its predastore.toml. File access is blocking.
+namespace predastore::node {
+
+inline constexpr const char* kHomeConfigFile = "predastore.toml";
+inline constexpr const char* kSavedDirectory = "/metadata/node";  // beneath a drive
+
+struct StartupFiles {
+  std::string home;
+  std::map<std::string, std::string> contents;  // by file name; includes kHomeConfigFile
+};
+
+// Whether the path names the copy on a drive: the node runs without its home directory.
+bool is_saved_config(const std::string& path);
+
+// NotFound if the directory has no configuration, Io if it cannot be read. Keys that this user has
+// no permission to read are left out.
+Result<StartupFiles> load_home_files(const std::string& home);
+Result<StartupFiles> load_saved_files(const std::string& drive);
+
+// Both write only the files that differ, and can be repeated after a crash. A restore never
+// overwrites a file.
+Result<void> save_files(const StartupFiles& files, const std::string& drive);
+Result<void> restore_files(const StartupFiles& files);
+// Deletes the administrator's secrets from the drive if `files` no longer includes them.
+Result<void> delete_withdrawn_secrets(const StartupFiles& files, const std::string& drive);
+
+// None if the file is missing, unreadable or damaged.
+std::optional<shard::DriveIdentity> load_drive_identity(const std::string& directory);
+std::optional<shard::DriveMap> load_drive_map(const std::string& directory);
+Result<void> store_drive_map(const shard::DriveMap& map, const std::string& directory);
+
+std::string absolute_path(const std::string& path);  // normal, without a trailing slash
+std::string resolved_path(const std::string& path);  // also follows the links that are readable
+
+}  // namespace predastore::node
