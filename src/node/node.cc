@@ -92,6 +92,7 @@ Task<void> Node::run() {
   parts.serving.spawn(parts.replica->run());
   parts.duties.spawn(parts.meta->run());
   parts.duties.spawn(parts.peers->run());
+  parts.duties.spawn(parts.saver->run());
   parts.duties.spawn(parts.clocks.run([this] { return others(); }));
   if (options_.run_repair) {
     parts.duties.spawn(parts.repairer->run());
@@ -135,6 +136,7 @@ Task<void> Node::stop() {
   parts.peers->stop();
   parts.clocks.stop();
   parts.care->stop();
+  parts.saver->stop();
   parts.balance->stop();
   parts.growing->stop();
   parts.promotions->stop();

@@ -13,6 +13,7 @@
 #include "node/automatic_growth.h"
 #include "node/backup/scheduled_backups.h"
 #include "node/drives/drive_care.h"
+#include "node/drives/node_saver.h"
 #include "node/gateway/loop_store.h"
 #include "node/gateway/metered_objects.h"
 #include "node/growing.h"
@@ -59,6 +60,7 @@ struct Node::Parts {
   std::set<NodeId> callers;  // that have called this node since it began
   std::set<ShardKey> early_damage;
   std::unique_ptr<shard::DriveSet> drives;
+  std::unique_ptr<NodeSaver> saver;
   std::unique_ptr<shard::GatedShards> gate;
   std::unique_ptr<shard::ShardServer> shard_server;
   std::unique_ptr<shard::RoutedShardService> shards;

@@ -36,6 +36,7 @@
 #include "node/config/surroundings.h"
 #include "node/copies/metadata_copies.h"
 #include "node/drives/metadata_care.h"
+#include "node/drives/unmounted_drive.h"
 #include "node/gateway/s3_service.h"
 #include "node/identity/admission_rules.h"
 #include "node/identity/certificate_files.h"
@@ -549,12 +550,15 @@ Task<Result<void>> run_process(ProductionHost& host, LoopThreads& other_loops, C
   MakeDrive make_drive = [&host](const std::string& reserve_in) {
     return host.make_drive(reserve_in);
   };
+  make_drive = guard_mounts(config, std::move(make_drive));
   auto place = co_await find_metadata(host.environment(), std::move(config), std::move(make_drive),
                                       leave_to_next_start);
   if (!place) {
     telemetry::log_error("cannot start", {{"error", place.error().to_string()}});
     end_unserved(place.error());
   }
+  if (const auto mounted = check_mounted(place->config, place->config.data_dir); !mounted)
+    end_unserved(mounted.error());
   Process process{host, other_loops, *std::move(place), files};
   co_return co_await process.run();
 }

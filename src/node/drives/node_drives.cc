@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "model/rs_scheme.h"
 #include "node/drives/drive_upkeep.h"
+#include "node/drives/unmounted_drive.h"
 #include "node/node.h"
 #include "node/node_parts.h"
 #include "raft/copies/copies.h"
@@ -72,6 +73,10 @@ Result<void> check_metadata(const Config& config, const std::vector<shard::Drive
 }  // namespace
 
 Task<Result<void>> Node::change_drives(std::string replaced) {
+  if (is_saved_config(config().path))
+    co_return make_error(ErrorCode::Conflict,
+                         "cannot change drives while the disk with predastore.toml is missing. "
+                         "Replace that disk and restart the node");
   PREDA_CO_TRY(const std::string text, load_text(config().path));
   const ConfigCheck check = check_config(text, config().path);
   if (!check.config) co_return make_error(ErrorCode::InvalidArgument, check.report(config().path));
@@ -90,6 +95,7 @@ Task<Result<void>> Node::change_drives(std::string replaced) {
   auto changed = co_await parts_->drives->change_to(std::move(parts), std::move(directory));
   if (changed && options_.copies) changed = co_await options_.copies->keep_to(std::move(places));
   parts_->balance->look_now();
+  co_await parts_->saver->save_now();
   co_return changed;
 }
 
@@ -139,7 +145,7 @@ Task<Result<void>> Node::open_drives() {
   options.store.open_files_max = options_.shard_files_open_max;
   set_upkeep(options.store, config().upkeep);
   options.give_up_after = options_.drive_give_up_after;
-  options.make_access = options_.make_drive;
+  options.make_access = guard_mounts(config(), options_.make_drive);
   options.store.open_index = options_.open_kv;
   options.store.on_damage = [this](const shard::Damage& damage) {
     telemetry::log_warn("find damage on the drive", {{"drive", to_hex(damage.drive.span())},
@@ -152,6 +158,7 @@ Task<Result<void>> Node::open_drives() {
     return parts_->repairer != nullptr && parts_->repairer->reports_waiting() == 0;
   };
   PREDA_CO_TRY(parts_->drives, co_await shard::DriveSet::open(env_, std::move(options)));
+  parts_->saver = std::make_unique<NodeSaver>(metadata_env_, config(), *parts_->drives);
   parts_->gate = std::make_unique<shard::GatedShards>(*parts_->drives);
   parts_->shard_server = std::make_unique<shard::ShardServer>(env_, *parts_->gate);
   parts_->shard_server->attach(parts_->server);
