@@ -303,6 +303,9 @@ Result<node::Config> config_of_cluster(const std::string& config_file,
                             !demo_exists(directory) &&
                             std::filesystem::exists(kInstalledConfig, error);
   if (is_installed) return config_of_cluster(kInstalledConfig, {});
+  const std::string own_config = directory + "/predastore.toml";
+  if (config_file.empty() && !demo_exists(directory) && std::filesystem::exists(own_config, error))
+    return config_of_cluster(own_config, {});
   if (config_file.empty()) {
     PREDA_TRY(DemoLayout layout, load_demo(directory));
     node::Config config = layout.nodes.front();

@@ -234,7 +234,8 @@ bool is_unused(const std::string& directory) {
   std::error_code error;
   if (!fs::exists(directory, error)) return !error;
   for (const fs::directory_entry& entry : fs::directory_iterator(directory, error)) {
-    if (entry.path().filename() != "lost+found") return false;
+    const fs::path name = entry.path().filename();
+    if (name != "lost+found" && name != ".gitkeep" && name != ".keep") return false;
   }
   return !error;
 }

@@ -87,7 +87,8 @@ Result<node::RootKey> make_first_node(const FirstNode& wanted) {
   if (!wanted.more_drives.empty()) files.drives.push_back({wanted.data_dir + "/drives/0", {}});
   for (const std::string& drive : wanted.more_drives) files.drives.push_back({drive, {}});
   files.region = wanted.region;
-  PREDA_TRY(files.certificate, authority.issue(files.node.id, {wanted.address.host, "localhost"}));
+  PREDA_TRY(const HostPort at, parse_host_port(files.node.cluster_address));
+  PREDA_TRY(files.certificate, authority.issue(files.node.id, {at.host, "localhost"}));
   files.ca_pem = authority.cert_pem();
   files.root_key = fmt::format("access_key_id = \"{}\"\nsecret_access_key = \"{}\"\n", key.id,
                                key.secret.reveal());
