@@ -6,6 +6,8 @@
 #include <cstring>
 
 #include "cli/commands.h"
+#include "cli/demo/demo_layout.h"
+#include "cli/drives/start_plan.h"
 #include "cli/exit_codes.h"
 #include "node/config/config.h"
 #include "node/config/surroundings.h"
@@ -16,6 +18,20 @@ namespace predastore::cli {
 namespace {
 
 constexpr std::uint64_t kLogFileMaxBytes = 64 * 1024 * 1024;
+
+// Changes nothing unless the drives pass all checks.
+Result<node::Config> survey_drives(node::Config config, const std::string& text) {
+  DriveSurvey survey;
+  PREDA_TRY(const std::string newest, with_newest_drives(survey, text, config));
+  if (newest != text) config = node::check_config(newest, config.path).config.value();
+  PREDA_CHECK(survey.check(config));
+  if (newest != text) {
+    PREDA_CHECK(replace_file(config.path, newest));
+    fmt::print(stderr, "{} was older than its saved copy: updated the drives\n", config.path);
+  }
+  config.absent_mounts = survey.absent_mounts(config);
+  return config;
+}
 
 }  // namespace
 
@@ -42,6 +58,7 @@ int config_check(const std::string& config_file) {
 int serve(node::Config config, const std::string& log_file) {
   if (!log_file.empty() && !telemetry::log_to_file(log_file, kLogFileMaxBytes))
     return fail(kExitFailed, fmt::format("cannot write {}: {}", log_file, std::strerror(errno)));
+  config.is_saved_on_drives = true;
   const auto served = node::run_server(std::move(config));
   if (!served) return fail(kExitFailed, served.error().to_string());
   return kExitOk;
@@ -55,7 +72,9 @@ int serve(const std::string& config_file, const std::string& log_file) {
     fmt::print(stderr, "{}", check.report(config_file));
     return kExitConfig;
   }
-  return serve(*std::move(check.config), log_file);
+  auto config = survey_drives(*std::move(check.config), *text);
+  if (!config) return fail(kExitFailed, config.error().detail);
+  return serve(*std::move(config), log_file);
 }
 
 }  // namespace predastore::cli

@@ -1,8 +1,12 @@
 #include "cli/server_directory.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/file.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <cstdio>
 #include <filesystem>
 #include <map>
@@ -14,10 +18,10 @@
 #include "cli/demo/demo_layout.h"
 #include "cli/drives/drive_sections.h"
 #include "cli/drives/new_drive.h"
+#include "cli/drives/start_plan.h"
 #include "cli/exit_codes.h"
 #include "cli/joining/first_node.h"
 #include "cli/joining/node_add.h"
-#include "cli/saved_node.h"
 #include "model/rs_scheme.h"
 #include "node/drives/mount_points.h"
 
@@ -41,25 +45,17 @@ Result<node::Config> load(const std::string& config_file) {
   return *std::move(check.config);
 }
 
-// A drive without the directory of its node: its keys and names are elsewhere, or lost.
-Result<void> check_no_drive(const std::string& directory) {
-  std::error_code error;
-  if (!fs::exists(directory + "/drive.id", error)) return {};
-  return make_error(ErrorCode::Conflict,
-                    fmt::format("{} is a drive of a node that is not here: name the directory with "
-                                "its predastore.toml as well",
-                                directory));
-}
-
 // In the first directory; the others are drives. Nothing is made before all of them are looked at.
-Result<void> make_node(const ServerDirectoryOptions& options,
+Result<void> make_node(const ServerDirectoryOptions& options, DriveSurvey& survey,
                        std::vector<std::string> directories) {
   FirstNode wanted;
   const std::string directory = directories.front();
   wanted.directory = directory;
   wanted.more_drives.assign(directories.begin() + 1, directories.end());
   for (const std::string& drive : directories) {
-    PREDA_CHECK(check_no_drive(drive));
+    PREDA_CHECK(check_fstab(drive));
+    const std::string& problem = survey.at(drive).problem;
+    if (!problem.empty()) return make_error(ErrorCode::Io, problem);
   }
   for (const std::string& drive : wanted.more_drives) {
     if (!is_unused(drive))
@@ -89,35 +85,6 @@ Result<void> make_node(const ServerDirectoryOptions& options,
   return {};
 }
 
-bool has_drive(const node::Config& config, const std::string& directory) {
-  const std::vector<node::DriveEntry> drives = node::drives_of(config);
-  return std::ranges::any_of(drives, [&directory](const node::DriveEntry& drive) {
-    return is_same_place(drive.directory, directory);
-  });
-}
-
-// Directories that the node does not have yet become its drives: all of them, or none.
-Result<void> add_drives(const std::string& config_file,
-                        const std::vector<std::string>& directories) {
-  PREDA_TRY(node::Config config, load(config_file));
-  std::vector<std::string> fresh;
-  for (const std::string& directory : directories) {
-    if (config_file == directory + "/predastore.toml" || has_drive(config, directory)) continue;
-    PREDA_CHECK(prepare_drive(config, directory));
-    fresh.push_back(directory);
-  }
-  if (fresh.empty()) return {};
-  PREDA_TRY(std::string text, node::load_text(config_file));
-  for (const std::string& directory : fresh) {
-    PREDA_TRY(text, with_drive(std::move(text), config, directory, 0));
-    config = node::check_config(text, config_file).config.value();
-  }
-  PREDA_CHECK(replace_file(config_file, text));
-  fmt::print("new drives of the node in {}: {}\n", fs::path{config_file}.parent_path().string(),
-             fmt::join(fresh, ", "));
-  return {};
-}
-
 // A certificate that was lost is made again, as long as the authority's key is there.
 Result<void> mend(const node::Config& config) {
   std::error_code error;
@@ -133,47 +100,89 @@ Result<void> mend(const node::Config& config) {
   return write_new_file(config.certificate_file, pair.cert_pem, false);
 }
 
-Result<void> take_up_node(const ServerDirectoryOptions& options, const std::string& config_file,
-                          const std::vector<std::string>& directories) {
-  PREDA_CHECK(add_drives(config_file, directories));
-  PREDA_TRY(const node::Config config, load(config_file));
-  PREDA_CHECK(mend(config));
-  if (options.host.empty() && options.s3_port == 0) return {};
-  PREDA_TRY(const std::string text, node::load_text(config_file));
-  const std::string changed = with_address(text, config, options.host, options.s3_port);
-  if (changed == text) return {};
-  const node::ConfigCheck check = node::check_config(changed, config_file);
-  if (!check.config) return make_error(ErrorCode::InvalidArgument, check.report(config_file));
-  PREDA_CHECK(replace_file(config_file, changed));
-  fmt::print("the node moves to {}, and so it is written in {}\n", check.config->s3_address,
-             config_file);
+// A running server holds a lock on each of its drives.
+Result<void> check_not_running(DriveSurvey& survey, const node::Config& config) {
+  for (const node::DriveEntry& drive : node::drives_of(config)) {
+    if (!survey.at(drive.directory).identity) continue;
+    const int fd = ::open(drive.directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0) continue;
+    const bool is_locked = ::flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+    ::close(fd);
+    if (is_locked)
+      return make_error(ErrorCode::Conflict,
+                        fmt::format("drive {}: another process uses it. Stop that server first",
+                                    drive.directory));
+  }
   return {};
 }
 
-Result<std::string> find_directory(const std::string& name) {
-  std::error_code error;
-  const fs::path absolute = fs::absolute(name, error);
-  if (error) return make_error(ErrorCode::Io, fmt::format("{}: {}", name, error.message()));
-  std::string directory = fs::weakly_canonical(absolute, error).string();
-  // A drive that cannot be read is no reason not to start from the others.
-  if (error) directory = absolute.lexically_normal().string();
-  while (directory.size() > 1 && directory.back() == '/') directory.pop_back();
-  if (const auto point = node::unmounted_point(directory))
-    return make_error(ErrorCode::Conflict,
-                      fmt::format("{} is to be a mount point (/etc/fstab), and nothing is mounted "
-                                  "there: {} would lie beneath it. Mount it first",
-                                  *point, directory));
-  return directory;
+// The node keeps its directories, and reads its keys from the drive that saved them.
+node::Config with_saved_keys(node::Config config, const StartPlan& plan) {
+  const std::string& home = plan.files.home;
+  const std::string saved = plan.saved_on + node::kSavedDirectory;
+  fmt::print(stderr, "{} cannot be used ({}): the node starts from {}\n", home, plan.home_problem,
+             saved);
+  for (std::string* const file :
+       {&config.path, &config.ca_file, &config.certificate_file, &config.key_file,
+        &config.root_key_file, &config.s3_tls_certificate_file, &config.s3_tls_key_file}) {
+    if (node::is_beneath(*file, home)) *file = saved + file->substr(home.size());
+  }
+  return config;
 }
 
-Result<std::vector<std::string>> find_directories(const ServerDirectoryOptions& options) {
+// Makes the first writes of a start, after all checks.
+Result<node::Config> apply_plan(const ServerDirectoryOptions& options, DriveSurvey& survey,
+                                StartPlan plan) {
+  std::string& text = plan.files.contents.at(node::kHomeConfigFile);
+  PREDA_TRY(const node::Config planned, parse_startup_files(plan.files));
+  text = with_address(text, planned, options.host, options.s3_port);
+  PREDA_TRY(node::Config config, parse_startup_files(plan.files));
+  if (!plan.home_problem.empty()) return with_saved_keys(std::move(config), plan);
+  const std::optional<node::StartupFiles>& stored = survey.at(plan.files.home).home_files;
+  const bool is_changed = !stored || stored->contents.at(node::kHomeConfigFile) != text;
+  if (is_changed) {
+    PREDA_CHECK(check_not_running(survey, config));
+  }
+  for (const std::string& directory : plan.new_drives) {
+    PREDA_CHECK(prepare_drive(config, directory));
+  }
+  if (!plan.saved_on.empty()) {
+    const Result<void> restored = node::restore_files(plan.files);
+    if (!restored) {
+      if (!plan.new_drives.empty()) return restored.error();
+      plan.home_problem = restored.error().detail;
+      return with_saved_keys(std::move(config), plan);
+    }
+    fmt::print("restored the configuration and keys in {} from {}\n", plan.files.home,
+               plan.saved_on);
+  } else if (is_changed) {
+    PREDA_CHECK(replace_file(config.path, text));
+    fmt::print("updated {}\n", config.path);
+  }
+  if (!plan.new_drives.empty())
+    fmt::print("new drives of the node in {}: {}\n", plan.files.home,
+               fmt::join(plan.new_drives, ", "));
+  if (config.s3_address != planned.s3_address)
+    fmt::print("the node moves to {}\n", config.s3_address);
+  PREDA_CHECK(mend(config));
+  return config;
+}
+
+Result<std::vector<std::string>> find_directories(const ServerDirectoryOptions& options,
+                                                  DriveSurvey& survey) {
   if (options.s3_port != 0 && options.s3_port <= kClusterPortBelow)
     return make_error(ErrorCode::InvalidArgument,
                       fmt::format("--s3-port is to be above {}, since other ports lie below it",
                                   kClusterPortBelow));
   std::vector<std::string> found;
   for (const std::string& name : options.directories) {
-    PREDA_TRY(std::string directory, find_directory(name));
+    const bool is_range = name.find('}', name.find("...", name.find('{'))) != std::string::npos;
+    if (name.empty() || (is_range && !survey.at(name).exists))
+      return make_error(ErrorCode::InvalidArgument,
+                        fmt::format("\"{}\" is not a valid directory. List each directory, or let "
+                                    "the shell expand a range with two dots: disk{{1..4}}",
+                                    name));
+    std::string directory = survey.at(name).path;
     for (const std::string& other : found) {
       const bool is_within =
           (directory + "/").starts_with(other + "/") || (other + "/").starts_with(directory + "/");
@@ -188,45 +197,17 @@ Result<std::vector<std::string>> find_directories(const ServerDirectoryOptions& 
   return found;
 }
 
-// The configuration of the node that is in one of the directories; empty: none has one.
-Result<std::string> find_node(const std::vector<std::string>& directories) {
-  std::string found;
-  for (const std::string& directory : directories) {
-    std::error_code error;
-    const std::string file = directory + "/predastore.toml";
-    if (!fs::exists(file, error)) continue;
-    if (!found.empty())
-      return make_error(
-          ErrorCode::Conflict,
-          fmt::format("{} and {} are of two nodes: start each by itself", found, file));
-    found = file;
+Result<node::Config> prepare_node(const ServerDirectoryOptions& options) {
+  DriveSurvey survey;
+  PREDA_TRY(const std::vector<std::string> directories, find_directories(options, survey));
+  PREDA_TRY(std::optional<StartPlan> plan, plan_start(survey, directories));
+  if (!plan) {
+    PREDA_CHECK(make_node(options, survey, directories));
+    return load(directories.front() + "/predastore.toml");
   }
-  return found;
-}
-
-// The first directory is gone, or empty, and another drive has what was in it. It gets that back,
-// unless it cannot be used at all. `config_file` is the node's then.
-std::optional<SavedNode> find_lost_node(const std::vector<std::string>& directories,
-                                        std::string& config_file) {
-  auto saved = find_saved_node(directories);
-  if (!saved || std::ranges::find(directories, saved->home) == directories.end())
-    return std::nullopt;
-  const Result<void> restored = restore_node(*saved);
-  if (!restored) {
-    fmt::print(stderr, "{} cannot be used ({}): the node starts from {}\n", saved->home,
-               restored.error().detail, saved->directory);
-    return saved;
-  }
-  fmt::print("the node's files are back in {}; they were in {}\n", saved->home, saved->directory);
-  config_file = saved->home + "/predastore.toml";
-  return std::nullopt;
-}
-
-int serve_saved(const SavedNode& saved, const std::string& log_file) {
-  auto config = load_saved_node(saved);
-  if (!config) return fail(kExitConfig, config.error().detail);
-  std::fflush(stdout);
-  return serve(*std::move(config), log_file);
+  PREDA_TRY(node::Config config, apply_plan(options, survey, *std::move(plan)));
+  config.absent_mounts = survey.absent_mounts(config);
+  return config;
 }
 
 int exit_code_of(const Error& error) {
@@ -264,22 +245,10 @@ std::string with_address(std::string text, const node::Config& config, const std
 }
 
 int serve_directories(const ServerDirectoryOptions& options) {
-  const auto directories = find_directories(options);
-  if (!directories) return fail(exit_code_of(directories.error()), directories.error().detail);
-  auto node = find_node(*directories);
-  if (!node) return fail(exit_code_of(node.error()), node.error().detail);
-  if (node->empty()) {
-    const auto lost = find_lost_node(*directories, *node);
-    if (lost) return serve_saved(*lost, options.log_file);
-  }
-  const auto ready =
-      node->empty() ? make_node(options, *directories) : take_up_node(options, *node, *directories);
-  if (!ready) return fail(exit_code_of(ready.error()), ready.error().detail);
+  auto config = prepare_node(options);
+  if (!config) return fail(exit_code_of(config.error()), config.error().detail);
   std::fflush(stdout);
-  const std::string config_file = node->empty() ? directories->front() + "/predastore.toml" : *node;
-  const auto config = load(config_file);
-  if (config && config->metadata.copies > 1) save_node(config_file, *directories);
-  return serve(config_file, options.log_file);
+  return serve(*std::move(config), options.log_file);
 }
 
 }  // namespace predastore::cli

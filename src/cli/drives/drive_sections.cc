@@ -100,8 +100,7 @@ Result<std::string> checked(std::string text, const node::Config& config) {
   return text;
 }
 
-// As the file would name it: from its own directory on, if the drive lies there. The node knows its
-// drives by these names.
+// As the file would name it: from its own directory on, if the drive lies there.
 std::string beside(const std::string& file, const std::string& directory) {
   const fs::path relative = fs::path{directory}.lexically_relative(fs::path{file}.parent_path());
   const bool is_inside = !relative.empty() && *relative.begin() != "..";
@@ -165,6 +164,43 @@ Result<std::string> without_drive(std::string text, const node::Config& config,
       std::stable_partition(begin, lines.begin() + static_cast<std::ptrdiff_t>(end), is_comment);
   lines.erase(rest, lines.begin() + static_cast<std::ptrdiff_t>(end));
   return checked(text_of(lines), config);
+}
+
+Result<std::string> with_moved_drives(std::string text, const node::Config& config,
+                                      const std::map<std::string, std::string>& moves) {
+  PREDA_TRY(text, with_sections(std::move(text), config));
+  Lines lines = lines_of(text);
+  for (const auto& [directory, path] : moves) {
+    PREDA_TRY(const std::size_t header, find_section(lines, config, directory));
+    const auto end = lines.begin() + static_cast<std::ptrdiff_t>(end_of_section(lines, header));
+    const auto line = std::find_if(lines.begin() + static_cast<std::ptrdiff_t>(header), end,
+                                   [](const std::string& one) { return sets(one, "path"); });
+    if (line == end)
+      return make_error(ErrorCode::InvalidArgument,
+                        fmt::format("cannot edit {}: change the drive path {} to {} manually",
+                                    config.path, directory, path));
+    *line = "path = " + quoted(path);
+  }
+  return checked(text_of(lines), config);
+}
+
+Result<std::string> with_only_drives(std::string text, const node::Config& config,
+                                     const std::vector<node::DriveEntry>& drives) {
+  Lines lines = lines_of(text);
+  drop_counts(lines);
+  text.clear();
+  std::string section;
+  for (const std::string& line : lines) {
+    if (!header_of(line).empty()) section = header_of(line);
+    const std::size_t first = line.find_first_not_of(" \t");
+    if (section != "[[drive]]" || (first != std::string::npos && line[first] == '#'))
+      text += line + "\n";
+  }
+  for (const node::DriveEntry& drive : drives) {
+    text += section_of(drive.place, drive.capacity_bytes);
+    if (drive.is_leaving) text += "drain = true\n";
+  }
+  return checked(std::move(text), config);
 }
 
 }  // namespace predastore::cli

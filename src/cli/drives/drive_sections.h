@@ -1,7 +1,9 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
+#include <vector>
 
 #include "base/result.h"
 #include "node/config/config.h"
@@ -23,5 +25,11 @@ Result<std::string> with_drain(std::string text, const node::Config& config,
                                const std::string& directory, bool drains);
 Result<std::string> without_drive(std::string text, const node::Config& config,
                                   const std::string& directory);
+// `moves` maps directories of `config` to their new paths. Drives may exchange their paths.
+Result<std::string> with_moved_drives(std::string text, const node::Config& config,
+                                      const std::map<std::string, std::string>& moves);
+// Replaces all drives.
+Result<std::string> with_only_drives(std::string text, const node::Config& config,
+                                     const std::vector<node::DriveEntry>& drives);
 
 }  // namespace predastore::cli

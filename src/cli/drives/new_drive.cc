@@ -62,13 +62,18 @@ bool is_same_place(const std::string& left, const std::string& right) {
   return canonical(left) == canonical(right);
 }
 
-Result<void> prepare_drive(const node::Config& config, const std::string& path) {
-  const fs::path place = canonical(path);
-  if (const auto point = node::unmounted_point(place.string()))
+Result<void> check_fstab(const std::string& path) {
+  if (const auto point = node::unmounted_point(path))
     return make_error(ErrorCode::Conflict,
                       fmt::format("{} is to be a mount point (/etc/fstab), and nothing is mounted "
                                   "there: {} would lie beneath it. Mount it first",
                                   *point, path));
+  return {};
+}
+
+Result<void> check_new_drive(const node::Config& config, const std::string& path) {
+  const fs::path place = canonical(path);
+  PREDA_CHECK(check_fstab(place.string()));
   for (const node::DriveEntry& drive : node::drives_of(config)) {
     const fs::path other = canonical(drive.directory);
     if (place != other && is_within(place, other))
@@ -82,6 +87,14 @@ Result<void> prepare_drive(const node::Config& config, const std::string& path) 
   if (!is_unused(place.string()))
     return make_error(ErrorCode::Conflict,
                       path + " has other files; an empty directory becomes a new drive");
+  return {};
+}
+
+Result<void> prepare_drive(const node::Config& config, const std::string& path) {
+  PREDA_CHECK(check_new_drive(config, path));
+  const fs::path place = canonical(path);
+  std::error_code error;
+  if (fs::exists(place / "drive.id", error)) return {};
   fs::create_directories(place, error);
   if (error)
     return make_error(ErrorCode::Io, fmt::format("cannot make {}: {}", path, error.message()));

@@ -12,6 +12,10 @@ namespace predastore::cli {
 // directory if it is not there, and gives it to the node's user. Refusals say why: other files, a
 // drive of another node, a mount point without its file system, a place within another drive.
 Result<void> prepare_drive(const node::Config& config, const std::string& path);
+// The same checks, without any change.
+Result<void> check_new_drive(const node::Config& config, const std::string& path);
+// Conflict if the absolute `path` is beneath a mount point of /etc/fstab where nothing is mounted.
+Result<void> check_fstab(const std::string& path);
 
 // Whether both are the same directory, however they are written.
 bool is_same_place(const std::string& left, const std::string& right);

@@ -1,0 +1,273 @@
+#include "cli/drives/start_plan.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <map>
+#include <utility>
+
+#include "cli/drives/drive_matching.h"
+#include "cli/drives/drive_sections.h"
+#include "cli/drives/new_drive.h"
+
+namespace predastore::cli {
+namespace {
+
+// Drives inside the home directory move with it.
+bool is_in_home(const node::Config& config, const std::string& directory) {
+  const std::filesystem::path file{node::absolute_path(config.path)};
+  return node::is_beneath(node::absolute_path(directory), file.parent_path().string());
+}
+
+class StartPlanner {
+ public:
+  StartPlanner(DriveSurvey& survey, const std::vector<std::string>& named)
+      : survey_(survey), named_(named) {}
+
+  Result<std::optional<StartPlan>> run() {
+    PREDA_CHECK(identify_node());
+    if (node_ == NodeId{}) return std::optional<StartPlan>{};
+    if (plan_.files.contents.empty()) {
+      PREDA_CHECK(use_saved_files());
+    } else {
+      PREDA_CHECK(parse());
+      PREDA_TRY(text(), with_newest_drives(survey_, text(), config_));
+    }
+    PREDA_CHECK(parse());
+    PREDA_CHECK(locate_drives());
+    PREDA_CHECK(survey_.check(config_));
+    if (!plan_.saved_on.empty()) {
+      PREDA_CHECK(check_lost_home());
+    }
+    return std::optional<StartPlan>{std::move(plan_)};
+  }
+
+ private:
+  std::string& text() { return plan_.files.contents.at(node::kHomeConfigFile); }
+
+  Result<void> parse() {
+    PREDA_TRY(config_, parse_startup_files(plan_.files));
+    return {};
+  }
+
+  // Whether the directory is a leftover beneath a mount point of another node's missing disk.
+  bool is_stray(const std::string& directory, NodeId owner) {
+    for (const std::string& other : named_) {
+      const std::optional<shard::DriveMap>& map = survey_.at(other).map;
+      const std::optional<shard::DriveMap>& any =
+          map || !survey_.at(other).home_files ? map : survey_.at(other + "/data/drives/0").map;
+      if (!any || any->node == owner) continue;
+      for (const std::string& point : any->mount_points) {
+        if (node::is_beneath(directory, point) && !node::is_beneath(other, point) &&
+            !survey_.mounts().mounted.contains(point))
+          return true;
+      }
+    }
+    return false;
+  }
+
+  Result<void> identify_node() {
+    std::string first;
+    for (const std::string& directory : named_) {
+      const DirectoryContents& found = survey_.at(directory);
+      NodeId owner = found.identity ? found.identity->node : NodeId{};
+      if (found.home_files) {
+        PREDA_TRY(const node::Config config, parse_startup_files(*found.home_files));
+        owner = config.node_id;
+      }
+      if (owner == NodeId{} || is_stray(directory, owner)) continue;
+      if (node_ != NodeId{} && owner != node_)
+        return make_error(
+            ErrorCode::Conflict,
+            fmt::format(
+                "{} and {} belong to different nodes. Check that the right disks are mounted",
+                first, directory));
+      if (first.empty()) first = directory;
+      node_ = owner;
+      if (!found.home_files) continue;
+      if (!plan_.files.contents.empty())
+        return make_error(
+            ErrorCode::Conflict,
+            fmt::format("{} and {} are copies of one directory. Specify only the current one",
+                        plan_.files.home, directory));
+      plan_.files = *found.home_files;
+    }
+    return {};
+  }
+
+  Error home_not_named() {
+    for (const std::string& directory : named_) {
+      const std::string& problem = survey_.at(directory).problem;
+      if (!problem.empty()) return make_error(ErrorCode::Io, problem);
+    }
+    const auto drive = std::ranges::find_if(
+        named_, [this](const std::string& directory) { return is_own_drive(directory); });
+    return make_error(ErrorCode::Conflict,
+                      fmt::format("{} is a drive of a node that is not here: name the directory "
+                                  "with its predastore.toml as well",
+                                  *drive));
+  }
+
+  // A saved configuration may name further drives, which may have a newer one.
+  Result<void> use_saved_files() {
+    for (;;) {
+      const DirectoryContents* const newest = survey_.newest_saved_files(node_);
+      if (newest == nullptr || !newest->saved_files) return home_not_named();
+      if (newest->path == plan_.saved_on) break;
+      plan_.saved_on = newest->path;
+      plan_.files = *newest->saved_files;
+      PREDA_CHECK(parse());
+      survey_.read_all(config_);
+    }
+    const DirectoryContents& home = survey_.at(plan_.files.home);
+    if (home.home_files && !is_named(home.path)) return home_not_named();
+    return {};
+  }
+
+  bool is_named(const std::string& path) const {
+    return std::ranges::find(named_, path) != named_.end();
+  }
+
+  bool is_own_drive(const std::string& directory) {
+    const std::optional<shard::DriveIdentity>& identity = survey_.at(directory).identity;
+    return identity && identity->node == node_;
+  }
+
+  // A drive whose path is now the home directory has changed places with it, unless it is there.
+  bool moves_with_home(const node::DriveEntry& drive) {
+    if (drive.directory == plan_.files.home)
+      return drive.place != drive.directory || is_own_drive(drive.directory);
+    return is_in_home(config_, drive.directory);
+  }
+
+  DriveId last_id_of(const node::DriveEntry& drive) const {
+    const shard::DriveMap* const map = survey_.newest_map(node_);
+    if (map == nullptr || !map->drives.contains(drive.directory)) return {};
+    return map->drives.at(drive.directory);
+  }
+
+  std::vector<FoundDirectory> candidates(const std::vector<ExpectedDirectory>& expected) {
+    std::vector<std::string> paths = named_;
+    for (const ExpectedDirectory& one : expected) paths.push_back(one.path);
+    std::vector<FoundDirectory> all;
+    for (const std::string& path : paths) {
+      if (std::ranges::find(all, path, &FoundDirectory::path) != all.end()) continue;
+      const DirectoryContents& contents = survey_.at(path);
+      FoundDirectory& found = all.emplace_back();
+      found.path = path;
+      if (contents.identity && contents.identity->node == node_)
+        found.id = contents.identity->drive;
+      found.is_home = plan_.saved_on.empty() && path == plan_.files.home;
+      found.is_named = is_named(path);
+      found.exists = contents.exists;
+    }
+    return all;
+  }
+
+  Result<void> locate_drives() {
+    survey_.read_all(config_);
+    std::vector<ExpectedDirectory> expected{{survey_.at(plan_.files.home).path, {}, true}};
+    std::vector<std::string> configured{plan_.files.home};
+    for (const node::DriveEntry& drive : node::drives_of(config_)) {
+      if (moves_with_home(drive)) continue;
+      expected.push_back({survey_.at(drive.directory).path, last_id_of(drive), false});
+      configured.push_back(drive.directory);
+    }
+    PREDA_TRY(const DirectoryMatch match, match_directories(expected, candidates(expected)));
+    std::map<std::string, std::string> moves;
+    for (std::size_t i = 0; i < expected.size(); ++i) {
+      const std::string& path = match.paths[i];
+      if (path == expected[i].path) continue;
+      if (i > 0) moves[configured[i]] = path;
+      const bool is_new_path =
+          std::ranges::find(expected, path, &ExpectedDirectory::path) == expected.end();
+      if (is_new_path && !is_own_drive(path) && survey_.at(path).problem.empty()) {
+        PREDA_CHECK(check_new_drive(config_, path));
+      }
+    }
+    if (!moves.empty()) {
+      PREDA_TRY(text(), with_moved_drives(text(), config_, moves));
+    }
+    plan_.files.home = match.paths.front();
+    PREDA_CHECK(parse());
+    for (const std::string& directory : match.added) {
+      PREDA_CHECK(check_new_drive(config_, directory));
+      PREDA_TRY(text(), with_drive(text(), config_, directory, 0));
+      PREDA_CHECK(parse());
+    }
+    plan_.new_drives = match.added;
+    return {};
+  }
+
+  Result<void> check_lost_home() {
+    const std::string& home = plan_.files.home;
+    plan_.home_problem = survey_.at(home).problem;
+    for (const std::string& point : survey_.absent_mounts(config_)) {
+      if (node::is_beneath(home, point)) plan_.home_problem = "nothing is mounted at " + point;
+    }
+    if (!plan_.home_problem.empty() && !plan_.new_drives.empty())
+      return make_error(
+          ErrorCode::Conflict,
+          fmt::format("cannot add {} while {} is unusable ({}). Replace that disk first",
+                      plan_.new_drives.front(), home, plan_.home_problem));
+    // A node that knows no other nodes needs most of its drives to find its newest metadata.
+    const std::vector<node::DriveEntry> drives = node::drives_of(config_);
+    const std::size_t total = drives.size() - plan_.new_drives.size();
+    const auto present = static_cast<std::size_t>(std::ranges::count_if(
+        drives, [this](const node::DriveEntry& drive) { return is_own_drive(drive.directory); }));
+    if (2 * present > total || config_.nodes.size() > 1) return {};
+    return make_error(
+        ErrorCode::Conflict,
+        fmt::format("cannot start: {0} has no configuration, and only {1} of {2} drives were "
+                    "found. Mount the missing disks. If they are lost, copy the files of {3}{4} to "
+                    "{0}; unless other nodes have the metadata, then run `predastore meta recover` "
+                    "or `predastore meta restore`",
+                    home, present, total, plan_.saved_on, node::kSavedDirectory));
+  }
+
+  DriveSurvey& survey_;
+  const std::vector<std::string>& named_;
+  NodeId node_;
+  StartPlan plan_;
+  node::Config config_;  // of plan_.files
+};
+
+}  // namespace
+
+Result<std::optional<StartPlan>> plan_start(DriveSurvey& survey,
+                                            const std::vector<std::string>& directories) {
+  return StartPlanner{survey, directories}.run();
+}
+
+Result<std::string> with_newest_drives(DriveSurvey& survey, std::string text,
+                                       const node::Config& config) {
+  survey.read_all(config);
+  std::vector<std::string> directories{config.data_dir};
+  for (const node::DriveEntry& drive : node::drives_of(config))
+    directories.push_back(drive.directory);
+  const shard::DriveMap* own = nullptr;
+  for (const std::string& directory : directories) {
+    const std::optional<shard::DriveMap>& map = survey.at(directory).map;
+    if (!map || map->node != config.node_id || !is_in_home(config, directory)) continue;
+    if (own == nullptr || map->generation > own->generation) own = &*map;
+  }
+  const DirectoryContents* const newest = survey.newest_saved_files(config.node_id);
+  if (own == nullptr || newest == nullptr || !newest->map || !newest->saved_files) return text;
+  if (newest->map->generation <= own->generation ||
+      newest->map->files_checksum == own->files_checksum)
+    return text;
+  // The configuration was written after that map if it names a drive that the map does not have.
+  for (const node::DriveEntry& drive : config.drives) {
+    if (!is_in_home(config, drive.directory) &&
+        !own->drives.contains(node::absolute_path(drive.directory)))
+      return text;
+  }
+  PREDA_TRY(const node::Config saved, parse_startup_files(*newest->saved_files));
+  const bool is_same = std::ranges::equal(saved.drives, config.drives, {}, &node::DriveEntry::place,
+                                          &node::DriveEntry::place);
+  if (is_same || saved.drives.empty()) return text;
+  return with_only_drives(std::move(text), config, saved.drives);
+}
+
+}  // namespace predastore::cli

@@ -1,0 +1,30 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "cli/drives/drive_survey.h"
+
+// Decides how an existing node starts. Nothing here writes to a drive.
+namespace predastore::cli {
+
+struct StartPlan {
+  node::StartupFiles files;  // with the current paths of the home directory and the drives
+  // The drive that the files come from, if the home directory has lost them.
+  std::string saved_on;
+  std::string home_problem;             // why they cannot be restored there
+  std::vector<std::string> new_drives;  // already in the configuration of `files`
+};
+
+// For `server DIR...`. None if the directories contain no node.
+Result<std::optional<StartPlan>> plan_start(DriveSurvey& survey,
+                                            const std::vector<std::string>& directories);
+
+// If the disk with the configuration was rolled back past a drive change: `text` with the drives of
+// the newest saved configuration. Otherwise `text`.
+Result<std::string> with_newest_drives(DriveSurvey& survey, std::string text,
+                                       const node::Config& config);
+
+}  // namespace predastore::cli

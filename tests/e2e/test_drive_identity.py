@@ -1,0 +1,139 @@
+#!/usr/bin/env python3
+"""Disks of one machine are added, swapped, unmounted and rolled back. No object is lost."""
+import os
+import shutil
+import subprocess
+import sys
+import unittest
+
+import harness
+import test_server_directory
+from harness import BINARY, KIB, Ledger, Pattern
+
+BUCKET = "kept"
+PRIVATE_MOUNTS = "PREDASTORE_TEST_PRIVATE_MOUNTS"
+
+
+class Disks(unittest.TestCase):
+    tls = False
+    boto3 = harness.Cluster.boto3
+    endpoint = test_server_directory.ServerDirectory.endpoint
+    serve = test_server_directory.ServerDirectory.serve
+    end = test_server_directory.ServerDirectory.end
+    read_keys = test_server_directory.ServerDirectory.read_keys
+    first_answer = test_server_directory.ServerDirectory.first_answer
+    status = test_server_directory.ServerDirectory.status
+
+    def setUp(self):
+        test_server_directory.ServerDirectory.setUp(self)
+        self.directories = [self.directory, self.base / "b", self.base / "c"]
+        self.ledger = Ledger()
+
+    def create(self):
+        self.process = self.serve("--s3-port", self.port)
+        self.read_keys(self.process)
+        self.first_answer()
+        self.boto3().create_bucket(Bucket=BUCKET)
+        self.write("first")
+        self.wait_redundant()
+
+    def start(self, situation):
+        self.process = self.serve()
+        self.first_answer()
+        self.ledger.verify(self.boto3(), situation)
+
+    def write(self, prefix):
+        client = self.boto3()
+        for key in (f"{prefix}-{index}" for index in range(6)):
+            self.ledger.put(client, BUCKET, key, Pattern(key, 200 * KIB))
+
+    def wait_redundant(self):
+        def is_redundant():
+            status = self.status()
+            return status.get("state") == "healthy" and "any 1 drive;" in status["may_fail"]
+        harness.wait_for("any drive may fail", is_redundant, 120)
+
+    def drive(self, *words):
+        command = [BINARY, "drive", *words, "--config", self.directory / "predastore.toml"]
+        done = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False)
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+    def states(self):
+        return [drive["state"] for drive in self.status()["nodes"][0]["drives"]]
+
+    def test_saved_files_follow_drive_changes(self):
+        first, second, third = self.directories
+        added, removed = self.base / "added", self.base / "removed"
+        self.create()
+        self.drive("add", removed)
+        key = removed / "metadata/node/node.key"
+        harness.wait_for("the key is saved", key.exists, 60)
+        self.assertEqual(key.stat().st_mode & 0o777, 0o600)
+        self.drive("remove", removed)
+        harness.wait_for("the key is deleted", lambda: not key.exists(), 60)
+        self.drive("add", added)
+        harness.wait_for("the map is saved", (added / "drives.map").exists, 60)
+        self.write("later")
+        self.wait_redundant()
+        self.end(self.process)
+
+        shutil.rmtree(first)
+        third.rename(first)
+        self.directory = third
+        self.start("with the first disk lost, and another one at its path")
+        self.assertEqual(self.states(), ["ok"] * 4)
+        self.end(self.process)
+
+        (third / "ca.key").unlink()
+        self.start("with the CA key taken offline")
+        saved = second / "metadata/node/ca.key"
+        harness.wait_for("the saved CA key is deleted", lambda: not saved.exists(), 60)
+
+    def test_a_recent_rollback_is_rebuilt_without_a_read(self):
+        _, second, third = self.directories
+        snapshot = self.base / "snapshot"
+        self.create()
+        self.end(self.process)
+        shutil.copytree(second, snapshot, ignore=shutil.ignore_patterns("reserve"))
+        self.start("before the rollback")
+        self.write("later")
+        self.end(self.process)
+        shutil.rmtree(second)
+        snapshot.rename(second)
+        self.process = self.serve()
+        self.first_answer()
+        self.wait_redundant()
+        self.end(self.process)
+        shutil.rmtree(third)
+        self.start("with one disk rolled back and another one lost")
+
+    @unittest.skipUnless(os.environ.get(PRIVATE_MOUNTS), "only root may mount")
+    def test_nothing_is_written_beneath_a_mount_point(self):
+        def mount(point):
+            subprocess.run(["mount", "--bind", point.with_suffix(".disk"), point], check=True)
+        for point in self.directories:
+            point.mkdir()
+            point.with_suffix(".disk").mkdir()
+            mount(point)
+            self.addCleanup(subprocess.run, ["umount", "--lazy", point], check=False)
+        self.create()
+        for point in self.directories[:2]:
+            self.end(self.process)
+            subprocess.run(["umount", point], check=True)
+            self.start(f"without {point.name}")
+            self.write(point.name)
+            self.end(self.process)
+            self.assertEqual(list(point.iterdir()), [])
+            mount(point)
+            self.start(f"with {point.name} mounted again")
+            self.wait_redundant()
+            self.assertEqual(self.states(), ["ok"] * 3)
+
+
+if __name__ == "__main__":
+    if not os.environ.get(PRIVATE_MOUNTS):
+        probe = subprocess.run(["unshare", "--mount", "true"], capture_output=True, check=False)
+        if probe.returncode == 0:
+            os.environ[PRIVATE_MOUNTS] = "1"
+            os.execvp("unshare", ["unshare", "--mount", sys.executable, *sys.argv])
+    harness.main()
