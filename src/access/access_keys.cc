@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/codec.h"
+#include "env/sync.h"
 
 namespace predastore::access {
 namespace {
@@ -91,6 +92,9 @@ Task<Result<std::optional<crypto::Secret>>> AccessKeys::secret_of(std::string ac
                                                                   Instant deadline) {
   using Answer = std::optional<crypto::Secret>;
   if (!is_access_key_id(access_key_id)) co_return Answer{};
+  if (access_key_id == pending_first_) {
+    PREDA_CO_CHECK(co_await wait_for_first(access_key_id, deadline));
+  }
   const auto found = cache_.find(access_key_id);
   if (found != cache_.end() && env_.clock.now() < found->second.expires)
     co_return Answer{found->second.secret};
@@ -111,6 +115,19 @@ Task<Result<std::optional<crypto::Secret>>> AccessKeys::secret_of(std::string ac
   const Instant expires = asked + (secret ? cache_for_ : std::min(cache_for_, kCacheNoneFor));
   cache_.insert_or_assign(std::move(access_key_id), Cached{secret, expires});
   co_return secret;
+}
+
+Task<Result<void>> AccessKeys::wait_for_first(std::string id, Instant deadline) {
+  constexpr Duration kPollInterval = 20ms;
+  for (;;) {
+    PREDA_CO_TRY(const auto stored, co_await meta_.get_setting(first_key_name(id), deadline));
+    if (stored) break;
+    if (env_.clock.now() + kPollInterval >= deadline)
+      co_return make_error(ErrorCode::Unavailable, "the first access key has not been stored yet");
+    co_await sleep_for(env_.clock, kPollInterval);
+  }
+  pending_first_.clear();
+  co_return Result<void>{};
 }
 
 std::int64_t AccessKeys::now_ms() const {

@@ -41,6 +41,9 @@ class AccessKeys {
 
   // Before a change made here is answered, it is told who else has a cache. Awaited.
   void when_changed(std::function<Task<void>(std::string id)> tell) { tell_ = std::move(tell); }
+  // This node stores that key with create_first() in the background. Until it has been stored,
+  // secret_of() waits for it instead of reporting an unknown key.
+  void expect_first(std::string id) { pending_first_ = std::move(id); }
   // The key was changed by another one of this node.
   void forget(const std::string& id);
 
@@ -79,12 +82,14 @@ class AccessKeys {
   Task<Result<Stored>> find(std::string id, Instant deadline);
   Task<Result<void>> change(std::string id, std::optional<std::string> expected,
                             std::optional<std::string> value, Instant deadline);
+  Task<Result<void>> wait_for_first(std::string id, Instant deadline);
   Task<void> has_changed(std::string id);
   std::int64_t now_ms() const;
 
   Environment env_;
   meta::SettingsService& meta_;
   Duration cache_for_;
+  std::string pending_first_;
   std::map<std::string, Cached> cache_;
   std::uint64_t change_count_ = 0;  // of those made on this node
   std::function<Task<void>(std::string id)> tell_;

@@ -161,5 +161,17 @@ TEST_F(AccessKeysTest, keys_of_the_first_format_are_read) {
   EXPECT_EQ(code_of(run(elsewhere_.secret_of(key.id, soon()))), ErrorCode::Corruption);
 }
 
+TEST_F(AccessKeysTest, the_first_key_is_not_unknown_before_it_is_stored) {
+  const AccessKey key = *make_access_key();
+  here_.expect_first(key.id);
+  elsewhere_.expect_first(key.id);
+  EXPECT_FALSE(run(here_.secret_of(key.id, host_.loop.clock().now() + 10ms)).has_value());
+  EXPECT_EQ(seen(here_, *make_access_key()), "");
+  ASSERT_TRUE(run(here_.create_first(key, soon())).has_value());
+  EXPECT_EQ(seen(here_, key), secret_of(key));
+  ASSERT_TRUE(run(here_.remove(key.id, soon())).has_value());
+  EXPECT_EQ(seen(elsewhere_, key), "");
+}
+
 }  // namespace
 }  // namespace predastore::access

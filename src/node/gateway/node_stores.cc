@@ -59,6 +59,7 @@ Task<Result<LoopStore*>> Node::open_store(Environment env, Connect connect) {
   };
   auto call = [&] { return make(env, &node, &connect); };
   PREDA_CO_TRY(auto store, co_await call_on(env.executor, std::move(call)));
+  if (options_.root_key) store->keys().expect_first(options_.root_key->id);
   if (parts_->other_loops.empty())
     parts_->keys->when_changed([this](std::string id) { return forget_key(std::move(id)); });
   parts_->other_loops.push_back({env.executor, std::move(store)});
