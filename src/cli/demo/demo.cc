@@ -3,14 +3,17 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <boost/json.hpp>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
 #include <sstream>
 #include <thread>
+#include <utility>
 
 #include "base/build_name.h"
 #include "cli/cluster/admin_client.h"
+#include "cli/cluster/answer_fields.h"
 #include "cli/commands.h"
 #include "cli/demo/demo_layout.h"
 #include "cli/demo/demo_process.h"
@@ -132,6 +135,23 @@ Result<void> wait_until_ready(const DemoLayout& layout) {
   }
 }
 
+// A cluster serves shortly before its redundancy is verified, and `status` is often the next
+// command. This does not wait for repair or for nodes that are down.
+void wait_until_verified(const DemoLayout& layout) {
+  ProductionHost host{1};
+  const Instant deadline = host.environment().clock.now() + 3s;
+  while (host.environment().clock.now() < deadline) {
+    const auto answer = ask_status(host, layout.nodes.front());
+    if (!answer || answer->state == "healthy") return;
+    boost::system::error_code error;
+    const boost::json::value status = boost::json::parse(answer->json, error);
+    if (!status.is_object() || integer_of(status.as_object(), "repair_pending") > 0 ||
+        std::cmp_less(integer_of(status.as_object(), "nodes_up"), layout.nodes.size()))
+      return;
+    std::this_thread::sleep_for(kLookAgainAfter);
+  }
+}
+
 Result<std::uint32_t> start_all(const DemoLayout& layout, StartOptions options) {
   std::uint32_t started = 0;
   for (std::uint32_t number = 1; number <= layout.nodes.size(); ++number) {
@@ -224,6 +244,7 @@ int run_detached(const DemoLayout& layout) {
     if (*started == layout.nodes.size()) stop_servers(layout, kStopPatience);  // all of them ours
     return fail(kExitFailed, ready.error().detail);
   }
+  wait_until_verified(layout);
   print_banner(layout);
   return kExitOk;
 }

@@ -9,9 +9,7 @@
 #include <cstring>
 #include <filesystem>
 
-#include "access/access_keys.h"
-#include "base/text.h"
-#include "cli/joining/node_files.h"
+#include "cli/joining/new_cluster.h"
 #include "crypto/certificates.h"
 #include "env/system_random.h"
 #include "shard/drives/drive_identity.h"
@@ -35,112 +33,52 @@ Result<void> make_directory(const std::string& path) {
   return {};
 }
 
-// Ids of nodes are random but never zero, which means "none".
-NodeId random_node_id(Random& random) {
-  for (;;) {
-    const NodeId id{random.next_u64()};
-    if (id != NodeId{}) return id;
-  }
-}
-
-std::string address(std::uint32_t port) { return fmt::format("127.0.0.1:{}", port); }
-
-struct Identities {
-  ClusterId cluster;
-  std::vector<NodeId> nodes;
-};
-
-std::string nodes_text(const DemoPlan& plan, const Identities& ids) {
-  std::string text;
-  for (std::uint32_t i = 0; i < plan.node_count; ++i) {
-    text += fmt::format(
-        "\n[[nodes]]\nid = \"{:016x}\"\nname = \"n{}\"\ncluster = \"{}\"\ns3 = \"{}\"\nadmin = "
-        "\"{}\"\n",
-        ids.nodes[i].value(), i + 1, address(plan.s3_port - kClusterPortBelow + i),
-        address(plan.s3_port + i), address(plan.s3_port - kAdminPortBelow + i));
-    if (plan.node_count < plan.rs.width()) text += fmt::format("drives = {}\n", plan.drive_count);
-  }
-  return text;
-}
-
-std::string config_text(const DemoPlan& plan, const Identities& ids, std::uint32_t index) {
-  std::string text = fmt::format(
-      "# Node {0} of a local Predastore cluster, made by `predastore demo`. Paths are relative to "
-      "this file.\n"
-      "[cluster]\nid = \"{1}\"\nca = \"../ca.pem\"\ncertificate = \"node.pem\"\nkey = "
-      "\"node.key\"\n\n"
-      "[node]\nid = \"{2:016x}\"\nname = \"n{0}\"\n\n",
-      index + 1, to_hex(ids.cluster.span()), ids.nodes[index].value());
-  text +=
-      fmt::format("[listen]\ns3 = \"{}\"\ncluster = \"{}\"\nadmin = \"{}\"\n\n",
-                  address(plan.s3_port + index), address(plan.s3_port - kClusterPortBelow + index),
-                  address(plan.s3_port - kAdminPortBelow + index));
-  text += "[storage]\ndata_dir = \"data\"\n";
-  if (plan.drive_count > 1) text += fmt::format("drives = {}\n", plan.drive_count);
+Founder demo_founder(const DemoPlan& plan, const std::string& directory, std::uint32_t index) {
+  const auto s3_port = static_cast<std::uint16_t>(plan.s3_port + index);
+  const NodeAddress at{"127.0.0.1", s3_port,
+                       static_cast<std::uint16_t>(s3_port - kClusterPortBelow),
+                       static_cast<std::uint16_t>(s3_port - kAdminPortBelow)};
+  const std::string name = fmt::format("n{}", index + 1);
+  NodeFiles files;
+  files.node = entry_at(at, name);
+  if (plan.node_count < plan.rs.width()) files.node.drives = plan.drive_count;
+  files.rs = plan.rs;
+  files.is_rs_automatic = plan.is_rs_automatic;
+  files.region = "us-east-1";
+  if (plan.drive_count > 1)
+    files.storage_settings += fmt::format("drives = {}\n", plan.drive_count);
   if (!plan.drive_capacity.empty())
-    text += fmt::format("drive_capacity_bytes = \"{}\"\n", plan.drive_capacity);
-  text += rs_text(plan.rs, plan.is_rs_automatic);
-  text += "[s3]\nregion = \"us-east-1\"\nroot_key_file = \"../root_key.toml\"\n";
-  if (plan.has_tls) text += "tls_certificate = \"s3.pem\"\ntls_key = \"s3.key\"\n";
-  const std::uint32_t copies =
-      plan.node_count == 1 ? node::copies_for(plan.rs, plan.drive_count) : 1;
-  if (copies > 1 && plan.settings.find("[metadata]") == std::string::npos)
-    text += fmt::format("\n[metadata]\ncopies = {}\n", copies);
-  if (!plan.settings.empty()) text += "\n" + plan.settings + "\n";
-  return text + nodes_text(plan, ids);
-}
-
-Result<void> write_node(const DemoPlan& plan, const Identities& ids,
-                        const crypto::CertificateAuthority& authority, std::uint32_t index,
-                        const std::string& directory) {
-  PREDA_CHECK(make_directory(directory));
-  PREDA_TRY(const crypto::CertificatePair pair,
-            authority.issue(ids.nodes[index], {"127.0.0.1", "localhost"}));
-  PREDA_CHECK(write_new_file(directory + "/node.pem", pair.cert_pem, false));
-  PREDA_CHECK(write_new_file(directory + "/node.key", pair.key_pem, true));
-  const std::string path = directory + "/predastore.toml";
-  const std::string text = config_text(plan, ids, index);
-  const node::ConfigCheck check = node::check_config(text, path);
-  if (!check.config) return make_error(ErrorCode::InvalidArgument, check.report(path));
-  return write_new_file(path, text, false);
+    files.storage_settings += fmt::format("drive_capacity_bytes = \"{}\"\n", plan.drive_capacity);
+  if (plan.node_count == 1 && plan.settings.find("[metadata]") == std::string::npos)
+    files.metadata_copies = node::copies_for(plan.rs, plan.drive_count);
+  files.settings = plan.settings;
+  return {directory + "/" + name, at.host, std::move(files)};
 }
 
 // An authority of its own: what it signs is no member of the cluster. Its key is not kept.
-Result<void> write_s3_certificates(const DemoPlan& plan, const std::string& directory) {
+Result<void> issue_s3_certificates(const std::string& directory, std::vector<Founder>& founders) {
   SystemRandom random;
   ClusterId unrelated;
   random.fill(unrelated.bytes);
   PREDA_TRY(auto authority, crypto::CertificateAuthority::create(unrelated));
   authority.set_end(crypto::kNeverEndsMs);  // nobody could renew them
-  PREDA_CHECK(write_new_file(directory + "/s3_ca.pem", authority.cert_pem(), false));
-  for (std::uint32_t i = 1; i <= plan.node_count; ++i) {
-    PREDA_TRY(const crypto::CertificatePair pair,
-              authority.issue(random_node_id(random), {"127.0.0.1", "localhost", "*.localhost"}));
-    const std::string node = fmt::format("{}/n{}", directory, i);
-    PREDA_CHECK(write_new_file(node + "/s3.pem", pair.cert_pem, false));
-    PREDA_CHECK(write_new_file(node + "/s3.key", pair.key_pem, true));
+  for (Founder& founder : founders) {
+    PREDA_TRY(founder.files.s3_certificate,
+              authority.issue(random_node_id(), {"127.0.0.1", "localhost", "*.localhost"}));
   }
-  return {};
+  return write_new_file(directory + "/s3_ca.pem", authority.cert_pem(), false);
 }
 
 Result<void> write_all(const DemoPlan& plan, const std::string& directory) {
-  SystemRandom random;
-  Identities ids;
-  random.fill(ids.cluster.bytes);
-  for (std::uint32_t i = 0; i < plan.node_count; ++i) ids.nodes.push_back(random_node_id(random));
-  PREDA_TRY(const auto authority, crypto::CertificateAuthority::create(ids.cluster));
-  PREDA_TRY(const access::AccessKey key, access::make_access_key());
-  PREDA_CHECK(write_new_file(directory + "/ca.pem", authority.cert_pem(), false));
-  PREDA_CHECK(write_new_file(directory + "/ca.key", authority.key_pem(), true));
-  PREDA_CHECK(write_first_operator(directory, authority));
-  PREDA_CHECK(write_new_file(directory + "/root_key.toml",
-                             fmt::format("access_key_id = \"{}\"\nsecret_access_key = \"{}\"\n",
-                                         key.id, key.secret.reveal()),
-                             true));
+  std::vector<Founder> founders;
   for (std::uint32_t i = 0; i < plan.node_count; ++i) {
-    PREDA_CHECK(write_node(plan, ids, authority, i, fmt::format("{}/n{}", directory, i + 1)));
+    founders.push_back(demo_founder(plan, directory, i));
+    PREDA_CHECK(make_directory(founders.back().directory));
   }
-  if (plan.has_tls) return write_s3_certificates(plan, directory);
+  if (plan.has_tls) {
+    PREDA_CHECK(issue_s3_certificates(directory, founders));
+  }
+  PREDA_CHECK(write_new_cluster(directory, std::move(founders)));
   return {};
 }
 

@@ -6,14 +6,14 @@
 #include <filesystem>
 #include <thread>
 
-#include "access/access_keys.h"
 #include "cli/cluster/admin_client.h"
 #include "cli/commands.h"
 #include "cli/demo/demo_layout.h"
 #include "cli/exit_codes.h"
 #include "cli/installed.h"
+#include "cli/joining/host_check.h"
+#include "cli/joining/new_cluster.h"
 #include "env/host.h"
-#include "env/system_random.h"
 #include "model/rs_scheme.h"
 
 namespace predastore::cli {
@@ -73,12 +73,7 @@ Result<node::RootKey> make_first_node(const FirstNode& wanted) {
   PREDA_CHECK(check(wanted));
   PREDA_CHECK(prepare(wanted.directory));
   NodeFiles files;
-  SystemRandom random;
-  random.fill(files.cluster.bytes);
-  PREDA_TRY(const auto authority, crypto::CertificateAuthority::create(files.cluster));
-  PREDA_TRY(const access::AccessKey key, access::make_access_key());
   files.node = entry_at(wanted.address, wanted.name);
-  files.node.has_meta = true;
   files.data_dir = wanted.data_dir;
   files.is_rs_automatic = !wanted.rs;
   files.node.drives = static_cast<std::uint32_t>(1 + wanted.more_drives.size());
@@ -87,17 +82,11 @@ Result<node::RootKey> make_first_node(const FirstNode& wanted) {
   if (!wanted.more_drives.empty()) files.drives.push_back({wanted.data_dir + "/drives/0", {}});
   for (const std::string& drive : wanted.more_drives) files.drives.push_back({drive, {}});
   files.region = wanted.region;
-  PREDA_TRY(files.certificate, authority.issue(files.node.id, {wanted.address.host, "localhost"}));
-  files.ca_pem = authority.cert_pem();
-  files.root_key = fmt::format("access_key_id = \"{}\"\nsecret_access_key = \"{}\"\n", key.id,
-                               key.secret.reveal());
-  PREDA_CHECK(write_new_file(wanted.directory + "/ca.key", authority.key_pem(), true));
-  PREDA_CHECK(write_first_operator(wanted.directory, authority));
-  PREDA_CHECK(write_node_files(wanted.directory, files));
-  PREDA_CHECK(sync_directory(wanted.directory));
+  const Founder founder{wanted.directory, wanted.address.host, std::move(files)};
+  PREDA_TRY(node::RootKey key, write_new_cluster(wanted.directory, {founder}));
   std::error_code error;
   fs::remove(wanted.directory + kMark, error);
-  return node::RootKey{key.id, std::string{key.secret.reveal()}};
+  return key;
 }
 
 std::string client_environment(const node::Config& config, const node::RootKey& key) {
@@ -109,6 +98,12 @@ std::string client_environment(const node::Config& config, const node::RootKey& 
 
 int cluster_init(const ClusterInitOptions& options) {
   FirstNode wanted = options.node;
+  if (options.is_started && is_foreign_host(wanted.address.host))
+    return fail(
+        kExitUsage,
+        fmt::format("cannot listen on {}: this machine does not have that address. "
+                    "Correct --host, or pass --no-start if the address will be assigned later",
+                    wanted.address.host));
   if (!options.rs.empty()) {
     const auto rs = parse_rs(options.rs);
     if (!rs) return fail(kExitUsage, rs.error().detail);

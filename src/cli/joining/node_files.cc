@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <filesystem>
 
 #include "base/text.h"
@@ -24,14 +25,10 @@ std::string entry_text(const node::NodeEntry& entry) {
   return text;
 }
 
-}  // namespace
-
 std::string rs_text(RsConfig rs, bool is_automatic) {
   if (is_automatic) return "\n[rs]\nautomatic = true\n\n";
   return fmt::format("\n[rs]\ndata = {}\nparity = {}\n\n", rs.data_shards, rs.parity_shards);
 }
-
-namespace {
 
 // For a string of TOML.
 std::string escaped(const std::string& path) {
@@ -55,6 +52,7 @@ std::string config_text(const NodeFiles& files) {
       entry.name, entry.s3_address, entry.cluster_address, entry.admin_address, files.data_dir);
   if (files.drive_capacity_bytes > 0)
     text += fmt::format("drive_capacity_bytes = {}\n", files.drive_capacity_bytes);
+  text += files.storage_settings;
   text += rs_text(files.rs, files.is_rs_automatic);
   text += fmt::format("[s3]\nregion = \"{}\"\n", files.region);
   if (files.needs_root_key)
@@ -67,8 +65,11 @@ std::string config_text(const NodeFiles& files) {
     text += fmt::format("\n[[drive]]\npath = \"{}\"\n", escaped(drive.directory));
     if (drive.capacity_bytes > 0) text += fmt::format("capacity = {}\n", drive.capacity_bytes);
   }
+  if (!files.settings.empty()) text += "\n" + files.settings + "\n";
   for (const node::NodeEntry& other : files.others) text += entry_text(other);
-  return text + entry_text(entry);
+  if (std::ranges::count(files.others, entry.id, &node::NodeEntry::id) == 0)
+    text += entry_text(entry);
+  return text;
 }
 
 Result<void> write_pair(const std::string& path, const crypto::CertificatePair& pair) {

@@ -14,12 +14,14 @@ namespace predastore::cli {
 struct NodeFiles {
   ClusterId cluster;
   node::NodeEntry node;
-  std::vector<node::NodeEntry> others;
+  std::vector<node::NodeEntry> others;  // may include this node, to fix its position in the list
   RsConfig rs;
   bool is_rs_automatic = false;  // then the configuration does not name it
   std::string region;
   std::string data_dir = "data";  // relative to the directory
   std::uint64_t drive_capacity_bytes = 0;
+  std::string storage_settings;          // more lines of [storage]
+  std::string settings;                  // more sections
   std::vector<node::DriveEntry> drives;  // none: one in the data directory
   std::uint32_t metadata_copies = 1;
   crypto::CertificatePair certificate;
@@ -40,9 +42,6 @@ struct NodeAddress {
   std::uint16_t admin_port = 7800;
 };
 node::NodeEntry entry_at(const NodeAddress& address, const std::string& name);
-
-// The section [rs] of a configuration.
-std::string rs_text(RsConfig rs, bool is_automatic);
 
 // Writes all of them into a directory that is there and has none of them; the configuration comes
 // last, and is checked. Keys are for their owner alone.

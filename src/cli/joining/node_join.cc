@@ -15,6 +15,7 @@
 #include "cli/commands.h"
 #include "cli/demo/demo_layout.h"
 #include "cli/exit_codes.h"
+#include "cli/joining/host_check.h"
 #include "cli/joining/join_token.h"
 #include "cli/joining/node_add.h"
 #include "crypto/sealed.h"
@@ -67,10 +68,32 @@ bool is_on_loopback(const node::Config& config) {
          config.cluster_address.starts_with("[::1]");
 }
 
+// The new node and its peers connect to each other at the addresses in the token.
+Result<void> check_reachable(const std::vector<node::NodeEntry>& peers, const std::string& host) {
+  if (is_wildcard_host(host))
+    return make_error(
+        ErrorCode::InvalidArgument,
+        fmt::format(
+            "other nodes cannot connect to {}. Pass the address of the new machine as --host",
+            host));
+  for (const node::NodeEntry& peer : peers) {
+    const auto at = parse_host_port(peer.cluster_address);
+    if (!at || !is_wildcard_host(at->host)) continue;
+    return make_error(
+        ErrorCode::InvalidArgument,
+        fmt::format("cannot create a token: other machines cannot connect to node {} at {}. "
+                    "Replace {} in its "
+                    "configuration with its own address, restart it, and retry after 10 seconds",
+                    peer.name, peer.cluster_address, at->host));
+  }
+  return {};
+}
+
 Result<JoinToken> make_token(const node::Config& like, const NodeTokenOptions& options,
                              const GrowthAnswer& answer, const GrowthAnswer& cluster) {
   JoinToken token;
   PREDA_TRY(token.peers, current_nodes(answer));
+  PREDA_CHECK(check_reachable(token.peers, options.address.host));
   std::ranges::stable_partition(token.peers, &node::NodeEntry::has_meta);
   PREDA_TRY(auto authority, load_authority(authority_of(like, options.ca_directory)));
   token.number = random_hex(kNumberBytes);
@@ -406,7 +429,7 @@ int node_token(const ClusterChoice& cluster, const NodeTokenOptions& options) {
   fmt::print(stderr,
              "node {} (id {:016x}) is registered; its token is good once, until {} UTC\n"
              "Whoever has the token is this node: treat it as a password.\n"
-             "next, on its machine: predastore node join --token {} --data DIR\n",
+             "next, on its machine: predastore node join --token {}\n",
              options.name, token->node.id.value(), time_text(token->expires_ms),
              options.out.empty() ? "FILE" : options.out);
   return kExitOk;

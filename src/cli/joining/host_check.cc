@@ -1,0 +1,42 @@
+#include "cli/joining/host_check.h"
+
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <boost/asio/ip/udp.hpp>
+#include <cerrno>
+#include <optional>
+
+namespace predastore::cli {
+namespace {
+
+std::optional<boost::asio::ip::address> parse_ip_address(const std::string& host) {
+  const bool has_brackets = host.starts_with('[') && host.ends_with(']');
+  boost::system::error_code error;
+  const auto parsed =
+      boost::asio::ip::make_address(has_brackets ? host.substr(1, host.size() - 2) : host, error);
+  if (error) return std::nullopt;
+  return parsed;
+}
+
+}  // namespace
+
+bool is_wildcard_host(const std::string& host) {
+  const auto parsed = parse_ip_address(host);
+  return parsed && parsed->is_unspecified();
+}
+
+bool is_foreign_host(const std::string& host) {
+  const auto parsed = parse_ip_address(host);
+  if (!parsed) return false;
+  const boost::asio::ip::udp::endpoint endpoint{*parsed, 0};
+  const int fd = ::socket(endpoint.protocol().family(), SOCK_DGRAM | SOCK_CLOEXEC, 0);
+  if (fd < 0) return errno == EAFNOSUPPORT;
+  const bool is_foreign =
+      ::bind(fd, endpoint.data(), static_cast<socklen_t>(endpoint.size())) != 0 &&
+      errno == EADDRNOTAVAIL;
+  ::close(fd);
+  return is_foreign;
+}
+
+}  // namespace predastore::cli

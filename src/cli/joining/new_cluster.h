@@ -1,0 +1,22 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/joining/node_files.h"
+
+namespace predastore::cli {
+
+struct Founder {
+  std::string directory{};  // must exist: the cluster's directory, or a subdirectory of it
+  std::string host{};       // for the certificate
+  NodeFiles files{};        // without cluster id, peers and credentials
+};
+
+// Creates a cluster for `demo`, `server DIR` and `cluster init`. Writes the CA, the operator
+// certificate and the first access key to `directory`, then the files of each founder, in the same
+// way as for a node that joins. Returns the access key.
+Result<node::RootKey> write_new_cluster(const std::string& directory,
+                                        std::vector<Founder> founders);
+
+}  // namespace predastore::cli
