@@ -19,6 +19,7 @@ struct Spread {
 
 std::vector<Spread> spreads_of(const ClusterReport& report) {
   std::vector<Spread> spreads{{report.rs, static_cast<int>(report.shards_on_one_node)}};
+  for (const RsConfig rs : report.stored_schemes) spreads.push_back({rs, 1});
   if (!report.state) return spreads;
   for (const meta::SharedNodes& shared : report.state->shared_nodes)
     spreads.push_back({shared.rs, static_cast<int>(shared.shards)});
@@ -41,13 +42,10 @@ Tolerance whole_chunks(const ClusterReport& report, const Spread& spread) {
   for (const NodeReport& node : report.nodes) away += shards_away(node, spread.shards_on_one_node);
   int spare = static_cast<int>(spread.rs.parity_shards) -
               std::min(away, static_cast<int>(spread.rs.width()));
-  // What waits and was not looked at has lost one shard more than what is whole, at least.
-  const bool is_any_unseen = report.state && report.state->repair_pending > report.waiting.size();
   // Whether a chunk with shards on nodes that are gone is still readable is not for a guess to
   // deny: reads find out.
   const int gone = report.state ? static_cast<int>(report.state->unsettled_nodes.size()) : 0;
   int worst = spare;
-  if (is_any_unseen) worst = spare - 1;
   if (gone > 0) worst = std::min(worst, std::max(0, spare - gone * spread.shards_on_one_node));
   return {worst, std::max(0, worst) / spread.shards_on_one_node};
 }
@@ -74,18 +72,31 @@ bool may_be_there(const ShardPlace& place, const std::map<NodeId, const NodeRepo
          !std::ranges::all_of(found->second->drives, is_out);
 }
 
-Tolerance waiting_chunk(const ChunkLayout& layout,
+// Chunks that were not examined may have lost any number of shards.
+bool is_redundancy_unknown(const ClusterReport& report) {
+  return !report.unverified.empty() ||
+         (report.state && report.state->repair_pending > report.waiting.size()) ||
+         std::ranges::any_of(report.nodes,
+                             [](const NodeReport& node) { return node.heal.reports_waiting > 0; });
+}
+
+Tolerance waiting_chunk(const meta::RepairItem& item,
                         const std::map<NodeId, const NodeReport*>& nodes) {
+  const ChunkLayout& layout = item.layout;
   int present = 0;
   int unsure = 0;
   std::map<NodeId, int> by_node;
-  for (const ShardPlace& place : layout.places) {
+  for (std::size_t role = 0; role < layout.places.size(); ++role) {
+    const ShardPlace& place = layout.places[role];
+    // A damaged shard may be partly readable, but it provides no redundancy.
+    const bool is_damaged =
+        std::ranges::count(item.damaged, ShardRole{static_cast<std::uint8_t>(role)}) > 0;
     if (!place.is_stored) {
       ++present;  // a role without bytes is known to be zero, wherever it would be
-    } else if (!place.is_missing && is_there(place, nodes)) {
+    } else if (!place.is_missing && !is_damaged && is_there(place, nodes)) {
       ++present;
       ++by_node[place.node];
-    } else if (!place.is_missing && may_be_there(place, nodes)) {
+    } else if (!place.is_missing && (is_there(place, nodes) || may_be_there(place, nodes))) {
       ++unsure;
     }
   }
@@ -93,7 +104,8 @@ Tolerance waiting_chunk(const ChunkLayout& layout,
   const auto width = static_cast<int>(layout.places.size());
   Tolerance left{std::min(present, width - 1) - static_cast<int>(layout.rs.data_shards), 0};
   // Whether such a chunk is readable is not for a guess to deny: reads find out.
-  if (left.shards < 0) left.shards = std::min(0, left.shards + unsure);
+  if (left.shards < 0)
+    left.shards = std::min({0, left.shards + unsure, layout.rs.parity_shards - 1});
   std::vector<int> held;
   for (const auto& [node, count] : by_node) held.push_back(count);
   std::ranges::sort(held, std::greater{});
@@ -143,6 +155,11 @@ std::string shared_text(const ClusterReport& report) {
 
 }  // namespace
 
+bool has_unprotected_chunks(const ClusterReport& report) {
+  return std::ranges::any_of(report.stored_schemes,
+                             [](RsConfig rs) { return rs.parity_shards == 0; });
+}
+
 int voters_to_spare(const ClusterReport& report) {
   int voters = 0;
   int up = 0;
@@ -174,7 +191,8 @@ Tolerance data_tolerance(const ClusterReport& report) {
     worst.nodes = std::min(worst.nodes, one.nodes);
   };
   for (const Spread& spread : spreads_of(report)) take(whole_chunks(report, spread));
-  for (const ChunkLayout& layout : report.waiting) take(waiting_chunk(layout, nodes));
+  for (const meta::RepairItem& item : report.waiting) take(waiting_chunk(item, nodes));
+  if (is_redundancy_unknown(report)) take({0, 0});
   return worst;
 }
 
@@ -184,6 +202,8 @@ std::string may_fail(const ClusterReport& report, const Verdict& verdict) {
   if (drives == 0) {
     if (report.rs.parity_shards == 0)
       return fmt::format("nothing: {}+0 has no redundancy", report.rs.data_shards);
+    if (has_unprotected_chunks(report))
+      return "nothing: some chunks use 1+0, which has no redundancy";
     if (verdict.reasons.empty()) return "nothing more";
     return "nothing more: " + verdict.reasons.front();
   }

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <boost/json.hpp>
 #include <map>
-#include <set>
 
 #include "admin/may_fail.h"
 #include "base/text.h"
@@ -164,7 +163,7 @@ void explain(const ClusterReport& report, int data_spare, Verdict& verdict) {
   for (const NodeReport& node : report.nodes) {
     if (node.is_up && !node.voter_failure.empty())
       verdict.reasons.push_back(
-          fmt::format("the voter of node {} has stopped: {}", node.name, node.voter_failure));
+          fmt::format("node {} cannot vote: {}", node.name, node.voter_failure));
   }
   explain_clocks(report, verdict);
   if (!verdict.is_writable)
@@ -179,11 +178,11 @@ void explain(const ClusterReport& report, int data_spare, Verdict& verdict) {
     verdict.reasons.emplace_back("some data has too few shards on nodes that are up");
   warn_of_few_voters(report, verdict);
   if (report.copies.whole < report.copies.wanted)
-    verdict.warnings.push_back(
+    verdict.reasons.push_back(
         fmt::format("{} of {} copies of the metadata {} in order{}{}", report.copies.whole,
                     report.copies.wanted, report.copies.whole == 1 ? "is" : "are",
                     report.copies.problem.empty() ? "" : ": ", report.copies.problem));
-  if (report.rs.parity_shards == 0)
+  if (report.rs.parity_shards == 0 || has_unprotected_chunks(report))
     verdict.warnings.emplace_back("nothing may fail: 1+0 has no redundancy");
   if (!report.state) return;
   for (const NodeRecord& node : report.state->nodes) {
@@ -211,6 +210,20 @@ void explain(const ClusterReport& report, int data_spare, Verdict& verdict) {
   }
 }
 
+// Repair has read these chunks and found too few shards. The rest of the cluster keeps serving.
+void explain_lost_chunks(const ClusterReport& report, Verdict& verdict) {
+  const auto leader = std::ranges::find_if(
+      report.nodes, [&report](const NodeReport& node) { return report.leader == node.id; });
+  if (leader == report.nodes.end()) return;
+  const std::uint64_t lost =
+      std::min(leader->heal.progress.chunks_unrepairable, verdict.repair_pending);
+  if (lost == 0) return;
+  verdict.is_readable = false;
+  verdict.failures_left = verdict.drive_failures_left = 0;
+  verdict.reasons.push_back(fmt::format(
+      "{} chunks are damaged beyond repair; `predastore heal status` lists their objects", lost));
+}
+
 }  // namespace
 
 bool is_clock_wrong(const NodeReport& node) {
@@ -228,15 +241,12 @@ std::string_view name_of(State state) {
 
 Verdict judge(const ClusterReport& report) {
   Verdict verdict;
-  std::set<NodeId> good;
   for (const NodeReport& node : report.nodes) {
     if (node.is_up) ++verdict.nodes_up;
-    if (node.is_up && node.is_drive_good) good.insert(node.id);
   }
   if (report.state) verdict.repair_pending = report.state->repair_pending;
   const Tolerance data = data_tolerance(report);
   const int voters = voters_to_spare(report);
-  const bool is_settled = !report.state || report.state->unsettled_nodes.empty();
   verdict.is_readable = report.state.has_value() && data.shards >= 0;
   if (verdict.is_readable) {
     verdict.failures_left = static_cast<std::uint32_t>(std::max(0, std::min(data.nodes, voters)));
@@ -246,24 +256,12 @@ Verdict judge(const ClusterReport& report) {
     verdict.drive_failures_left =
         static_cast<std::uint32_t>(spare > 0 ? std::min(data.shards, spare) : data.shards);
   }
-  const bool all_vote =
-      std::all_of(report.nodes.begin(), report.nodes.end(),
-                  [](const NodeReport& node) { return node.voter_failure.empty(); });
-  const bool all_good = all_vote && std::ranges::all_of(report.nodes, [&](const NodeReport& node) {
-                          return good.contains(node.id) || !is_missed(node);
-                        });
   verdict.is_writable = !is_any_full(report) || places_with_room(report) >= report.write_quorum;
-  if (!verdict.is_readable) {
-    verdict.state = State::unavailable;
-  } else {
-    const bool is_all_reported = std::ranges::none_of(
-        report.nodes, [](const NodeReport& node) { return node.heal.reports_waiting > 0; });
-    const bool is_time_right = std::ranges::none_of(report.nodes, is_clock_wrong);
-    const bool is_whole = is_time_right && all_good && is_settled && is_all_reported &&
-                          verdict.is_writable && verdict.repair_pending == 0;
-    verdict.state = is_whole ? State::healthy : State::degraded;
-  }
+  verdict.state = verdict.is_readable ? State::healthy : State::unavailable;
   explain(report, data.shards, verdict);
+  explain_lost_chunks(report, verdict);
+  for (const std::string& check : report.unverified)
+    verdict.reasons.push_back("redundancy is not verified: " + check);
   verdict.may_fail = may_fail(report, verdict);
   verdict.reasons.insert(verdict.reasons.end(), report.alerts.begin(), report.alerts.end());
   if (verdict.state == State::healthy && !verdict.reasons.empty()) verdict.state = State::degraded;

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -70,7 +71,7 @@ struct MetadataCopies {
 struct ClusterReport {
   ClusterId cluster_id;
   NodeId self;
-  RsConfig rs;  // of new buckets; the worst case where a layout is not known
+  RsConfig rs;  // of new buckets
   std::vector<NodeReport> nodes;
   std::optional<NodeId> leader;
   std::uint64_t term = 0;
@@ -93,7 +94,10 @@ struct ClusterReport {
   std::optional<meta::OpenUploads> uploads;
   std::int64_t uploads_counted_ms = 0;           // when
   std::vector<meta::BucketUse> largest_buckets;  // those that hold most
-  std::vector<ChunkLayout> waiting;  // layouts of the repair queue, as many as were asked for
+  std::vector<meta::RepairItem> waiting;         // the start of the repair queue
+  std::set<RsConfig> stored_schemes;             // of existing chunks
+  // Checks that could not be completed. With any of them, nothing may fail.
+  std::vector<std::string> unverified;
 };
 
 class ClusterView {

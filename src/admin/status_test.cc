@@ -85,7 +85,7 @@ TEST(Status, one_node_down_is_degraded_readable_and_survives_none) {
 TEST(Status, all_up_with_repair_waiting_is_degraded_and_survives_none) {
   ClusterReport report = three_nodes();
   report.state->repair_pending = 1;
-  report.waiting.push_back(waiting_layout());
+  report.waiting.push_back({waiting_layout(), {}});
   const Verdict verdict = judge(report);
   EXPECT_EQ(verdict.state, State::degraded);
   EXPECT_TRUE(verdict.is_readable);
@@ -93,7 +93,7 @@ TEST(Status, all_up_with_repair_waiting_is_degraded_and_survives_none) {
   EXPECT_EQ(verdict.repair_pending, 1U);
 }
 
-TEST(Status, repair_that_was_not_looked_at_counts_as_one_shard_less) {
+TEST(Status, repair_that_was_not_looked_at_allows_no_failure) {
   ClusterReport report = three_nodes();
   report.state->repair_pending = 5;
   EXPECT_EQ(judge(report).failures_left, 0U);
@@ -139,7 +139,7 @@ TEST(Status, a_node_without_any_part_in_the_cluster_is_not_missed) {
 TEST(Status, another_node_down_than_the_one_repair_waits_for_makes_data_unreadable) {
   ClusterReport report = three_nodes();
   report.state->repair_pending = 1;
-  report.waiting.push_back(waiting_layout());
+  report.waiting.push_back({waiting_layout(), {}});
   take_down(report, 0);
   const Verdict verdict = judge(report);
   EXPECT_EQ(verdict.state, State::unavailable);
@@ -150,7 +150,7 @@ TEST(Status, another_node_down_than_the_one_repair_waits_for_makes_data_unreadab
 TEST(Status, the_same_node_down_as_the_one_repair_waits_for_keeps_data_readable) {
   ClusterReport report = three_nodes();
   report.state->repair_pending = 1;
-  report.waiting.push_back(waiting_layout());
+  report.waiting.push_back({waiting_layout(), {}});
   take_down(report, 2);
   EXPECT_TRUE(judge(report).is_readable);
 }
@@ -310,12 +310,13 @@ TEST(MayFail, the_drive_with_the_metadata_is_as_any_other_when_there_are_copies)
   ClusterReport report = small_cluster(1, 3);
   report.copies.wanted = 2;
   EXPECT_THAT(judge(report).may_fail, HasSubstr("which has the metadata"));
-  EXPECT_THAT(judge(report).warnings,
+  EXPECT_EQ(judge(report).state, State::degraded);
+  EXPECT_THAT(judge(report).reasons,
               ::testing::Contains(HasSubstr("1 of 2 copies of the metadata is in")));
   report.copies.whole = 2;
   report.copies.drives_to_spare = 1;
   EXPECT_EQ(judge(report).may_fail, "any 1 drive; no node");
-  EXPECT_THAT(judge(report).warnings,
+  EXPECT_THAT(judge(report).reasons,
               ::testing::Not(::testing::Contains(HasSubstr("copies of the metadata"))));
   // One copy fewer than the data can lose drives.
   report.rs = {2, 2};
@@ -346,7 +347,7 @@ TEST(MayFail, of_a_chunk_that_waits_only_the_shards_on_the_drive_are_lost) {
     layout.places.push_back({NodeId{1}, WriteId{1}, false, true, ShortDriveId{drive}});
   layout.places[2] = {NodeId{1}, WriteId{}, true, true, {}};
   report.state->repair_pending = 1;
-  report.waiting.push_back(layout);
+  report.waiting.push_back({layout, {}});
   fail_drive(report.nodes[0], 2);
   EXPECT_TRUE(judge(report).is_readable);
   fail_drive(report.nodes[0], 1);
@@ -364,7 +365,7 @@ TEST(MayFail, a_chunk_waits_for_the_shard_of_a_drive_that_was_replaced) {
       layout.places.push_back(
           {NodeId{1}, WriteId{1}, false, true, ShortDriveId{replaced == 0 ? 0 : drive}});
     report.state->repair_pending = 1;
-    report.waiting.push_back(layout);
+    report.waiting.push_back({layout, {}});
     EXPECT_TRUE(judge(report).is_readable);
     EXPECT_EQ(judge(report).drive_failures_left, 0U);
     EXPECT_EQ(judge(report).may_fail, "nothing more: 1 chunks wait for repair");
@@ -379,7 +380,7 @@ TEST(MayFail, a_shard_whose_drive_nobody_named_is_not_called_lost) {
   layout.places.push_back({NodeId{2}, WriteId{1}, false, true, {}});
   layout.places.push_back({NodeId{1}, WriteId{}, true, true, {}});
   report.state->repair_pending = 1;
-  report.waiting.push_back(layout);
+  report.waiting.push_back({layout, {}});
   fail_drive(report.nodes[0], 1);
   EXPECT_TRUE(judge(report).is_readable);
   EXPECT_EQ(judge(report).drive_failures_left, 0U);
@@ -425,6 +426,85 @@ TEST(Status, damage_that_is_not_in_the_repair_queue_yet_is_no_health) {
   const Verdict verdict = judge(report);
   EXPECT_EQ(verdict.state, State::degraded);
   EXPECT_THAT(verdict.reasons, ElementsAre(HasSubstr("node n2 has met 2 damaged shards")));
+}
+
+// Five voters and RS(3,2): two nodes may fail.
+ClusterReport five_nodes() {
+  ClusterReport report = three_nodes();
+  report.rs = {3, 2};
+  for (std::uint64_t id = 4; id <= 5; ++id) {
+    report.nodes.push_back(report.nodes.front());
+    report.nodes.back().id = NodeId{id};
+  }
+  return report;
+}
+
+TEST(MayFail, unknown_redundancy_is_degraded_and_allows_no_failure) {
+  ASSERT_EQ(judge(five_nodes()).failures_left, 2U);
+  std::vector<ClusterReport> reports(3, five_nodes());
+  reports[0].unverified.emplace_back("failed to list the metadata voters");
+  reports[1].state->repair_pending = 5000;
+  reports[2].nodes[1].heal.reports_waiting = 1;
+  for (const ClusterReport& report : reports) {
+    const Verdict verdict = judge(report);
+    EXPECT_EQ(verdict.state, State::degraded);
+    EXPECT_EQ(verdict.failures_left, 0U);
+    EXPECT_EQ(verdict.drive_failures_left, 0U);
+  }
+}
+
+// Each of five shards is intact, missing, damaged, or on a node that is down.
+TEST(MayFail, no_combination_of_shard_states_is_overstated) {
+  for (unsigned states = 0; states < 1024; ++states) {
+    ClusterReport report = five_nodes();
+    report.state->repair_pending = 1;
+    meta::RepairItem& item = report.waiting.emplace_back();
+    item.layout.rs = report.rs;
+    unsigned intact = 0;
+    for (std::uint8_t role = 0; role < 5; ++role) {
+      const unsigned state = (states >> (2U * role)) & 3U;
+      item.layout.places.push_back({report.nodes[role].id, WriteId{1}, state == 1, true});
+      if (state == 0) ++intact;
+      if (state == 2) item.damaged.emplace_back(role);
+      if (state == 3) take_down(report, role);
+    }
+    const Verdict verdict = judge(report);
+    EXPECT_EQ(verdict.failures_left, intact > 3 ? 1U : 0U) << states;
+    EXPECT_TRUE(intact < 3 || verdict.is_readable) << states;
+  }
+}
+
+TEST(MayFail, the_weakest_stored_scheme_decides) {
+  ClusterReport report = five_nodes();
+  report.stored_schemes.insert({2, 1});
+  EXPECT_EQ(judge(report).failures_left, 1U);
+  report.stored_schemes.insert({1, 0});
+  EXPECT_EQ(judge(report).may_fail, "nothing: some chunks use 1+0, which has no redundancy");
+  EXPECT_THAT(status_json(report, judge(report)), HasSubstr(R"("rs":"3+2")"));
+}
+
+TEST(Status, a_long_repair_queue_does_not_count_a_failed_node_twice) {
+  ClusterReport report = three_nodes();
+  take_down(report, 2);
+  report.state->repair_pending = 1001;
+  report.waiting.push_back({waiting_layout(), {}});
+  EXPECT_EQ(judge(report).state, State::degraded);
+  EXPECT_TRUE(judge(report).is_readable);
+}
+
+TEST(Status, an_unrepairable_chunk_is_not_reported_as_readable) {
+  ClusterReport report = three_nodes();
+  report.state->repair_pending = 1;
+  report.nodes[0].heal.progress.chunks_unrepairable = 1;
+  EXPECT_EQ(judge(report).state, State::degraded);
+  EXPECT_FALSE(judge(report).is_readable);
+}
+
+TEST(Status, an_alert_degrades_the_state_but_not_the_redundancy) {
+  ClusterReport report = three_nodes();
+  report.alerts.emplace_back("a backup is overdue");
+  EXPECT_EQ(judge(report).state, State::degraded);
+  EXPECT_EQ(judge(report).may_fail, "any 1 node");
 }
 
 }  // namespace

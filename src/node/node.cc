@@ -8,6 +8,7 @@
 #include "meta/queries/own_nodes.h"
 #include "meta/state/keys.h"
 #include "model/node_digest.h"
+#include "node/members/founders.h"
 #include "node/node_parts.h"
 #include "raft/copies/copies.h"
 #include "telemetry/log.h"
@@ -44,6 +45,7 @@ Node::~Node() = default;
 
 Task<Result<std::unique_ptr<Node>>> Node::open(Environment env, net::Transport& transport,
                                                NodeOptions options) {
+  limit_founders(options.config.nodes);
   std::unique_ptr<Node> node{new Node{env, transport, std::move(options)}};
   for (const NodeEntry& entry : node->config().nodes) {
     if (entry.id != node->config().node_id) transport.set_address(entry.id, entry.cluster_address);
@@ -105,6 +107,7 @@ Task<void> Node::run() {
   parts.duties.spawn(parts.automatic_growth->run());
   parts.duties.spawn(find_leader());
   parts.duties.spawn(keep_addresses());
+  parts.duties.spawn(keep_members_file());
   parts.duties.spawn(parts.registry->run());
   parts.duties.spawn(parts.upgrades->run());
   parts.duties.spawn(parts.backups->run());
@@ -255,6 +258,8 @@ Task<Result<void>> Node::open_replica() {
     if (entry.has_meta) options.first_voters.push_back(entry.id);
   }
   options.holds_shards = parts_->drives->status().live_bytes > 0;
+  options.is_founded = parts_->members_file->exists();
+  options.growth = parts_->members_file->growth();
   options.note_promotion = [this](NodeId node, Instant deadline) {
     return parts_->meta->put_setting(admin::promotion_of(node), "1", deadline);
   };
@@ -287,8 +292,9 @@ Task<Result<void>> Node::open_replica() {
 Task<Result<void>> Node::open_metadata() {
   PREDA_CO_CHECK(co_await open_state());
   is_named_alone_ = config().nodes.size() == 1;
-  if (is_named_alone_) co_await remember_nodes();
+  co_await remember_nodes();
   PREDA_CO_CHECK(co_await open_replica());
+  explain_missing_metadata();
   meta::MetaOptions meta_options;
   meta_options.self = config().node_id;
   if (is_voter()) meta_options.bootstrap = bootstrap();
@@ -300,6 +306,7 @@ Task<Result<void>> Node::open_metadata() {
       meta::ReplicatedMetaService::make(env_, std::move(meta_options), *parts_->state_machine,
                                         *parts_->replica, &parts_->server, &parts_->client);
   parts_->keys = std::make_unique<access::AccessKeys>(env_, *parts_->meta);
+  if (options_.root_key) parts_->keys->expect_first(options_.root_key->id);
   parts_->registry =
       std::make_unique<Registry>(env_, config(), transport_, *parts_->meta, options_.refuse_peers,
                                  [this] { return parts_->server.was_reached(); });
@@ -340,20 +347,8 @@ void Node::open_upgrades() {
   });
 }
 
-// The configuration of a cluster's first node has nobody else. So those that have joined since come
-// from its own replica: they are asked whether another process has its identity.
-Task<void> Node::remember_nodes() {
-  const std::vector<NodeRecord> nodes = co_await meta::nodes_known_to(*parts_->state_machine);
-  for (const NodeRecord& node : nodes) {
-    if (node.node == config().node_id) continue;
-    transport_.set_address(node.node, node.cluster_address);
-    options_.config.nodes.push_back(
-        {node.node, node.name, node.cluster_address, node.s3_address, node.admin_address, false});
-  }
-}
-
-// And those that are not durable there yet come with what the leader sends: it must be asked before
-// the metadata can be read, and so its address must be known.
+// Nodes that are not durable in this replica come with what the leader sends: it must be asked
+// before the metadata can be read, and so its address must be known.
 Task<void> Node::find_leader() {
   while (!is_stopping_) {
     const std::vector<NodeRecord> nodes = co_await meta::nodes_known_to(*parts_->state_machine);

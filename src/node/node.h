@@ -31,6 +31,7 @@ namespace predastore::node {
 
 class LoopStore;
 class MemberReplica;
+class MembersFile;
 class Registry;
 class ScheduledBackups;
 class Upgrades;
@@ -129,6 +130,7 @@ class Node {
   const DriveBalance& balance() const;
   raft::Replica& replica();
   MemberReplica& members();
+  const MembersFile& members_file() const;
   const raft::Copies* copies() const { return options_.copies.get(); }  // may be none
   meta::StateMachine& state();
 
@@ -157,6 +159,8 @@ class Node {
   Task<Result<void>> open_metadata();
   Task<Result<void>> open_state();
   Task<void> remember_nodes();
+  void explain_missing_metadata() const;
+  Task<void> keep_members_file();
   Task<void> find_leader();
   Task<void> keep_addresses();
   meta::Bootstrap bootstrap() const;

@@ -20,6 +20,7 @@
 #include "node/identity/group_guard.h"
 #include "node/identity/identity.h"
 #include "node/members/member_replica.h"
+#include "node/members/members_file.h"
 #include "node/members/promotions.h"
 #include "node/members/votes.h"
 #include "node/node.h"
@@ -63,6 +64,7 @@ struct Node::Parts {
   std::unique_ptr<shard::ShardServer> shard_server;
   std::unique_ptr<shard::RoutedShardService> shards;
   std::unique_ptr<meta::StateMachine> state_machine;
+  std::unique_ptr<MembersFile> members_file;
   std::unique_ptr<MemberReplica> replica;
   std::unique_ptr<meta::ReplicatedMetaService> meta;
   ClientMeter meter;

@@ -6,6 +6,7 @@
 #include <boost/json.hpp>
 #include <cstdlib>
 #include <map>
+#include <set>
 
 #include "cli/cluster/answer_fields.h"
 
@@ -97,6 +98,30 @@ void add_reason(json::object& all, std::string reason) {
   reasons.as_array().push_back(json::string(reason));
 }
 
+// Clients use every node, so redundancy is claimed only as far as every node confirms it.
+void take_lowest_redundancy(const std::vector<View>& views, json::object& answer) {
+  for (const View& view : views) {
+    for (const char* key : {"failures_left", "drive_failures_left"}) {
+      if (!view.all.contains(key) || integer_of(view.all, key) >= integer_of(answer, key)) continue;
+      answer[key] = integer_of(view.all, key);
+      answer["may_fail"] = text_of(view.all, "may_fail");
+    }
+  }
+}
+
+// Some problems are known only to the node that has them.
+void add_minority_reasons(const std::vector<View>& views, json::object& answer) {
+  std::set<std::string> found;
+  for (const View& view : views) {
+    const json::array* reasons = list_of(view.all, "reasons");
+    if (reasons == nullptr || text_of(view.all, "state") != "degraded") continue;
+    for (const json::value& reason : *reasons) {
+      if (reason.is_string()) found.emplace(reason.as_string());
+    }
+  }
+  for (const std::string& reason : found) add_reason(answer, reason);
+}
+
 }  // namespace
 
 CombinedView combine_views(const std::vector<NodeView>& views) {
@@ -112,6 +137,8 @@ CombinedView combine_views(const std::vector<NodeView>& views) {
   const bool is_disputed = std::ranges::any_of(
       all, [&state](const View& view) { return text_of(view.all, "state") != state; });
   json::array paths = failing_paths(all);
+  take_lowest_redundancy(all, answer);
+  if (state == "healthy" && paths.empty()) add_minority_reasons(all, answer);
   if (state == "healthy" && (is_disputed || !paths.empty())) state = "degraded";
   for (const json::value& value : paths) {
     const json::object& path = value.as_object();

@@ -67,5 +67,20 @@ TEST(StatusText, no_answer_is_not_said_to_be_lost_data) {
   EXPECT_NE(lost.find("NOT all data readable"), std::string::npos) << lost;
 }
 
+TEST(StatusView, the_lowest_redundancy_of_any_node_is_shown_with_its_reason) {
+  std::vector<NodeView> views{view(1, "healthy"), view(2, "healthy"), view(3, "degraded")};
+  for (NodeView& each : views) {
+    auto fields = boost::json::parse(each.json).as_object();
+    const bool is_degraded = each.node == NodeId{3};
+    fields["failures_left"] = is_degraded ? 0 : 1;
+    fields["may_fail"] = is_degraded ? "nothing more" : "any 1 node";
+    if (is_degraded) fields["reasons"].as_array().emplace_back("a drive has failed");
+    each.json = boost::json::serialize(fields);
+  }
+  const CombinedView all = combine_views(views);
+  EXPECT_THAT(all.json, HasSubstr(R"("failures_left":0,"may_fail":"nothing more")"));
+  EXPECT_THAT(all.json, HasSubstr("a drive has failed"));
+}
+
 }  // namespace
 }  // namespace predastore::cli

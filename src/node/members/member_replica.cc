@@ -15,6 +15,7 @@ namespace {
 constexpr Duration kLookInterval = 300ms;
 constexpr Duration kAnnounceInterval = 1s;
 constexpr Duration kAskTimeout = 2s;
+constexpr Duration kMembershipCheckInterval = 30s;
 constexpr int kLostTimeouts = 5;  // election timeouts
 constexpr const char* kIdentityFile = "/replica";
 constexpr const char* kRaftDirectory = "raft";
@@ -44,6 +45,7 @@ Task<Result<std::unique_ptr<MemberReplica>>> MemberReplica::open(Environment env
   std::unique_ptr<MemberReplica> replica{
       new MemberReplica(env, std::move(options), parts, std::move(ask), std::move(peers))};
   PREDA_CO_CHECK(co_await replica->open_what_is_there());
+  co_await replica->retire_if_rolled_back();
   MemberReplica* raw = replica.get();
   parts.server.handle(rpc::MessageType::members,
                       [raw](rpc::Call call) { return raw->serve(std::move(call)); });
@@ -112,6 +114,16 @@ Task<Result<void>> MemberReplica::open_inner(raft::ReplicaIdentity identity) {
   problem_.clear();
   if (is_running_ && !is_stopping_) tasks_.spawn(inner_->run());
   co_return Result<void>{};
+}
+
+// The replica's files stay until a leader is found, so `meta recover` can still use them.
+Task<void> MemberReplica::retire_if_rolled_back() {
+  if (!predates_growth(group(), options_.growth)) co_return;
+  co_await inner_->stop();
+  inner_.reset();
+  identity_.reset();
+  problem_ = options_.directory + " was rolled back to before the other voters joined";
+  telemetry::log_error("rejected an outdated metadata replica", {{"reason", problem_}});
 }
 
 Task<void> MemberReplica::run() {
@@ -188,7 +200,7 @@ bool MemberReplica::needs_remote() const {
 // ---- what is to become of it
 
 bool MemberReplica::is_new() const {
-  return inner_ == nullptr && problem_.empty() && !options_.holds_shards &&
+  return inner_ == nullptr && problem_.empty() && !options_.holds_shards && !options_.is_founded &&
          state_machine_.applied_index() == 0;
 }
 
@@ -263,7 +275,10 @@ Task<void> MemberReplica::keep() {
 Task<void> MemberReplica::decide() {
   const bool is_wanted =
       std::ranges::find(options_.first_voters, options_.self) != options_.first_voters.end();
-  if (!is_wanted && problem_.empty()) co_return;
+  if (!is_wanted && problem_.empty()) {
+    co_await rejoin_if_member();
+    co_return;
+  }
   bool may_be_first = is_wanted && is_new();
   std::vector<NodeId> nodes = peers_();
   for (const NodeId node : options_.first_voters) {
@@ -289,7 +304,7 @@ Task<void> MemberReplica::decide() {
     }
     const bool knows_none =
         state->has_replica ? state->is_first && state->term == 0 : state->is_new;
-    if (is_first && !knows_none) may_be_first = false;
+    if ((is_first || state->has_replica) && !knows_none) may_be_first = false;
   }
   if (!may_be_first || is_stopping_ || !is_new()) co_return;
   raft::ReplicaIdentity first;
@@ -300,6 +315,25 @@ Task<void> MemberReplica::decide() {
   const auto became = co_await become(std::move(first));
   if (!became)
     telemetry::log_error("could not make the first replica",
+                         {{"error", became.error().to_string()}});
+}
+
+// The configuration names only the founders. A node that received its replica later learns from the
+// leader that it had one.
+Task<void> MemberReplica::rejoin_if_member() {
+  if (env_.clock.now() < membership_check_at_) co_return;
+  const auto listed = co_await list(env_.clock.now() + kAskTimeout);
+  if (!listed) co_return;
+  const bool is_member = std::ranges::any_of(
+      listed->members,
+      [this](const raft::MemberStatus& each) { return each.member.node == options_.self; });
+  if (!is_member) {
+    membership_check_at_ = env_.clock.now() + kMembershipCheckInterval;
+    co_return;
+  }
+  const auto became = co_await become_another(listed->group);
+  if (!became && became.error().code != ErrorCode::Unavailable)
+    telemetry::log_error("failed to replace the lost metadata replica",
                          {{"error", became.error().to_string()}});
 }
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "meta/state/state_machine.h"
+#include "node/members/founders.h"
 #include "node/members/member_messages.h"
 #include "node/members/remote_replica.h"
 #include "raft/identity.h"
@@ -25,7 +26,9 @@ struct MemberReplicaOptions {
   NodeId self;
   std::vector<NodeId> first_voters;  // as the configuration says; they make the group
   bool holds_shards = false;         // a node of a new cluster has none
-  raft::ReplicaOptions replica;      // but for who it is
+  bool is_founded = false;           // the cluster is known to exist (members_file.h)
+  GrowthMark growth{};
+  raft::ReplicaOptions replica;  // but for who it is
   // Notes in the metadata that the replica of a node is to vote when it has caught up, so that
   // the next leader knows it too (promotions.h).
   std::function<Task<Result<void>>(NodeId node, Instant deadline)> note_promotion;
@@ -78,12 +81,14 @@ class MemberReplica final : public raft::Replica {
   Task<Result<void>> open_what_is_there();
   Task<Result<bool>> has_first_log();
   Task<Result<void>> open_inner(raft::ReplicaIdentity identity);
+  Task<void> retire_if_rolled_back();
   Task<void> keep();
   bool is_lost() const;
   Task<void> give_up();
   Task<void> reopen();
   bool is_to_announce() const;
   Task<void> decide();
+  Task<void> rejoin_if_member();
   bool is_new() const;
   Task<Result<void>> become(raft::ReplicaIdentity identity);
   Task<Result<void>> become_another(std::uint64_t group);
@@ -114,6 +119,7 @@ class MemberReplica final : public raft::Replica {
   std::optional<raft::ReplicaIdentity> identity_;
   std::shared_ptr<raft::Replica> inner_;
   Instant led_at_{};  // when the replica here was last seen to know a leader
+  Instant membership_check_at_{};
   std::optional<Instant> lost_at_;
   std::string problem_;      // why there is none though there was one
   bool is_settled_ = false;  // the leader has nothing left to do for it

@@ -1,23 +1,30 @@
 #include "node/status/cluster_view.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <optional>
 #include <string_view>
 
 #include "chunk/chunk_service.h"
+#include "model/rs_scheme.h"
+#include "node/automatic_growth_plan.h"
 #include "node/backup/notes.h"
 #include "node/backup/scheduled_backups.h"
-#include "node/members/member_replica.h"
+#include "node/members/founders.h"
+#include "node/members/members_file.h"
 #include "node/status/registry.h"
 #include "node/upgrades.h"
 #include "raft/copies/copies.h"
 #include "ring/ring.h"
+#include "telemetry/node_names.h"
 
 namespace predastore::node {
 
 namespace {
 
 constexpr std::uint32_t kWaitingMax = 1000;  // layouts of the repair queue that are looked at
+constexpr Duration kVerifyTimeMin = 1s;
 constexpr Duration kUploadsInterval = 1min;
 constexpr Duration kBucketsInterval = 5s;
 constexpr std::uint32_t kLargestBuckets = 100;
@@ -59,23 +66,37 @@ bool comes_before(std::string_view a, std::string_view b) {
   return a.size() < b.size();
 }
 
-// Who votes is what the leader says, not what a configuration said once. While a node's new replica
-// learns, the one that votes in its name is not there any more.
-void note_members(const raft::GroupStatus& group, admin::ClusterReport& report) {
+// A vote counts only if both the leader and the node confirm it.
+void note_voters(const VoterFacts& facts, const std::map<NodeId, raft::ReplicaStatus>& replicas,
+                 admin::ClusterReport& report) {
   for (admin::NodeReport& entry : report.nodes) {
-    std::size_t replicas = 0;
-    bool votes = false;
-    bool is_heard = false;
-    for (const raft::MemberStatus& each : group.members) {
-      if (each.member.node != entry.id) continue;
-      ++replicas;
-      votes = votes || each.member.is_voter;
-      is_heard = is_heard || (each.member.is_voter && each.is_heard);
-    }
-    entry.is_voter = votes;
-    if (votes && replicas > 1 && !is_heard && entry.voter_failure.empty())
-      entry.voter_failure = "its replica was lost; a new one is being made";
+    entry.is_voter = has_vote(facts.group, entry.id);
+    if (entry.is_up) entry.voter_failure = voter_problem(facts, entry.id, replicas.at(entry.id));
   }
+  for (const raft::MemberStatus& each : facts.group.members) {
+    const NodeId node = each.member.node;
+    if (each.member.is_voter && std::ranges::count(report.nodes, node, &admin::NodeReport::id) == 0)
+      report.unverified.push_back(fmt::format("node {} has a vote but is not in the node list",
+                                              telemetry::node_name(node)));
+  }
+}
+
+// The node list comes from the registry, which can lag behind the ring.
+void note_ring(const meta::ClusterState& state, admin::ClusterReport& report) {
+  for (const NodeRecord& node : state.nodes) {
+    if (node.is_departed || std::ranges::count(state.ring.slots, node.node, &RingSlot::node) == 0)
+      continue;
+    const auto entry = std::ranges::find(report.nodes, node.node, &admin::NodeReport::id);
+    if (entry == report.nodes.end()) {
+      report.unverified.push_back(fmt::format("node {} has not been queried yet", node.name));
+    } else {
+      entry->may_hold_data = true;
+    }
+  }
+  const auto ring = ring::Ring::make(state.ring);
+  if (!ring) return;
+  const std::size_t shards = ring->shards_on_one_node(report.rs.width());
+  report.shards_on_one_node = static_cast<std::uint32_t>(std::max<std::size_t>(1, shards));
 }
 
 admin::UpgradeReport upgrade_report(const meta::UpgradeRecord& record,
@@ -110,9 +131,6 @@ Task<admin::ClusterReport> NodeClusterView::look(Instant deadline) {
   report.self = config.node_id;
   report.rs = node_.rs();
   const Registry& registry = node_.registry();
-  if (registry.parity_min())
-    report.rs.parity_shards = std::min(report.rs.parity_shards, *registry.parity_min());
-  report.write_quorum = chunk::write_quorum(report.rs);
   report.near_full_share = config.near_full_percent / 100.0;
   report.full_share = config.full_percent / 100.0;
   report.metadata_dir = config.data_dir;
@@ -133,17 +151,17 @@ Task<admin::ClusterReport> NodeClusterView::look(Instant deadline) {
   report.leader = own.leader;
   report.term = own.term;
   TaskGroup questions{env_.executor, env_.clock};
-  for (admin::NodeReport& entry : report.nodes) questions.spawn(ask(&entry, &report, deadline));
   // Each of these reads waits for the leader, and under load that takes a while.
   MetadataAnswers answers;
-  questions.spawn(read_metadata(&report, deadline));
+  questions.spawn(verify_redundancy(&report, &answers, deadline));
+  questions.spawn(read_early_state(&answers, deadline));
   questions.spawn(read_members(&answers, deadline));
   questions.spawn(read_upgrade(&answers, deadline));
   questions.spawn(read_backups(&answers, deadline));
   questions.spawn(count_uploads(deadline));
   questions.spawn(read_buckets(deadline));
   (void)co_await questions.join();
-  if (answers.group) note_members(*answers.group, report);
+  complete(report, answers);
   if (report.state && answers.upgrade)
     report.upgrade = upgrade_report(*answers.upgrade, *report.state, node_.upgrades().options());
   if (report.state && !answers.backup_problem.empty())
@@ -152,6 +170,64 @@ Task<admin::ClusterReport> NodeClusterView::look(Instant deadline) {
   report.uploads = uploads_;
   report.uploads_counted_ms = uploads_counted_.time_since_epoch().count();
   co_return report;
+}
+
+// A node queues its missing shards before it reports its drives as good. The queue is therefore
+// read after the nodes have responded; in the other order both could look clean.
+Task<void> NodeClusterView::verify_redundancy(admin::ClusterReport* report,
+                                              MetadataAnswers* answers, Instant deadline) {
+  TaskGroup pings{env_.executor, env_.clock};
+  for (admin::NodeReport& entry : report->nodes)
+    pings.spawn(ask(&entry, report, answers, deadline));
+  (void)co_await pings.join();
+  // A node that hangs uses up the deadline.
+  if (answers->early_state) deadline = std::max(deadline, env_.clock.now() + kVerifyTimeMin);
+  TaskGroup reads{env_.executor, env_.clock};
+  reads.spawn(read_metadata(report, deadline));
+  reads.spawn(read_schemes(report, deadline));
+  (void)co_await reads.join();
+  // The first attempt fails immediately during an election.
+  if (report->state && !answers->voters) co_await read_members(answers, deadline);
+}
+
+void NodeClusterView::complete(admin::ClusterReport& report, MetadataAnswers& answers) const {
+  if (!report.state && answers.early_state) {
+    report.state = std::move(answers.early_state);
+    report.unverified.emplace_back("failed to read the repair queue");
+  }
+  if (answers.voters) {
+    note_voters(*answers.voters, answers.replicas, report);
+  } else {
+    report.unverified.emplace_back("failed to list the metadata voters");
+  }
+  if (report.state) {
+    if (node_.config().is_rs_automatic) report.rs = automatic_rs(place_count(report.state->ring));
+    note_ring(*report.state, report);
+  } else {
+    report.unverified.clear();  // the missing leader explains all of them
+  }
+  report.write_quorum = chunk::write_quorum(report.rs);
+  const MembersFile& file = node_.members_file();
+  if (!file.exists() && !file.write_error().empty() && report.nodes.size() > 1 &&
+      is_sole_founder(node_.config()))
+    report.alerts.push_back(fmt::format(
+        "node {} failed to write {} ({}) and would found the cluster again after losing its "
+        "storage. Make the directory writable, or set `meta = false` in its own [[nodes]] section",
+        node_.config().node_name, file.path(), file.write_error()));
+}
+
+Task<void> NodeClusterView::read_early_state(MetadataAnswers* answers, Instant deadline) {
+  auto state = co_await node_.meta().cluster_state(deadline);
+  if (state) answers->early_state = std::move(*state);
+}
+
+Task<void> NodeClusterView::read_schemes(admin::ClusterReport* report, Instant deadline) {
+  auto topology = co_await node_.meta().topology(deadline);
+  if (topology) {
+    report->stored_schemes = std::move(topology->schemes);
+  } else {
+    report->unverified.emplace_back("failed to read the erasure coding schemes in use");
+  }
 }
 
 Task<void> NodeClusterView::count_uploads(Instant deadline) {
@@ -177,8 +253,8 @@ Task<void> NodeClusterView::read_buckets(Instant deadline) {
 
 // `answers` are the caller's, which waits for this.
 Task<void> NodeClusterView::read_members(MetadataAnswers* answers, Instant deadline) {
-  auto found = co_await node_.members().list(deadline);
-  if (found) answers->group = std::move(*found);
+  auto found = co_await fetch_voter_facts(&node_.members(), &node_.meta(), deadline);
+  if (found) answers->voters = std::move(*found);
 }
 
 Task<void> NodeClusterView::read_upgrade(MetadataAnswers* answers, Instant deadline) {
@@ -193,20 +269,20 @@ Task<void> NodeClusterView::read_backups(MetadataAnswers* answers, Instant deadl
 
 // `entry` and `report` are the caller's, which waits for this.
 Task<void> NodeClusterView::ask(admin::NodeReport* entry, admin::ClusterReport* report,
-                                Instant deadline) {
+                                MetadataAnswers* answers, Instant deadline) {
   auto status = co_await node_.ping(entry->id, deadline);
   if (!status) {
     entry->problem = status.error().to_string();
     co_return;
   }
   entry->is_up = true;
+  answers->replicas[entry->id] = status->replica;
+  entry->is_drive_good = are_drives_good(*status);
+  if (is_verifying_shards(*status))
+    report->unverified.push_back(
+        fmt::format("node {} is verifying its shards after a start", entry->name));
   entry->drives = std::move(status->drives);
-  entry->is_drive_good = status->drive.is_available;
-  for (const shard::DriveInfo& drive : entry->drives) {
-    if (!shard::is_accounted_for(drive)) entry->is_drive_good = false;
-  }
   entry->upkeep = status->upkeep;
-  if (entry->upkeep.drives_rolled_back > 0) entry->is_drive_good = false;
   entry->heal = std::move(status->heal);
   entry->node_digest = status->node_digest;
   for (const CloneSighting& clone : status->clones) report->clones[clone.node] = clone.where;
@@ -232,17 +308,10 @@ Task<void> NodeClusterView::read_metadata(admin::ClusterReport* report, Instant 
   }
   if (state->repair_pending > 0) {
     auto waiting = co_await node_.meta().repair_queue(kWaitingMax, deadline);
-    if (waiting) {
-      for (meta::RepairItem& item : *waiting) report->waiting.push_back(std::move(item.layout));
-    }
+    if (waiting) report->waiting = std::move(*waiting);
   }
   // The sweep is off until the operator has said that all is as it should be.
   if (state->is_sweep_off) report->notes = co_await restore_notes(&node_.meta(), deadline);
-  const auto ring = ring::Ring::make(state->ring);
-  if (ring) {
-    const std::size_t shards = ring->shards_on_one_node(node_.config().rs.width());
-    report->shards_on_one_node = static_cast<std::uint32_t>(std::max<std::size_t>(1, shards));
-  }
   report->state = std::move(*state);
 }
 

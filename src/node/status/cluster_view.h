@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 
@@ -7,6 +8,7 @@
 #include "env/environment.h"
 #include "meta/service/upgrade.h"
 #include "node/node.h"
+#include "node/status/voter_check.h"
 #include "raft/replica.h"
 
 namespace predastore::node {
@@ -18,13 +20,21 @@ class NodeClusterView final : public admin::ClusterView {
   Task<admin::ClusterReport> look(Instant deadline) override;
 
  private:
-  Task<void> ask(admin::NodeReport* entry, admin::ClusterReport* report, Instant deadline);
-  Task<void> read_metadata(admin::ClusterReport* report, Instant deadline);
   struct MetadataAnswers {
-    std::optional<raft::GroupStatus> group;
+    std::map<NodeId, raft::ReplicaStatus> replicas;  // of the nodes that responded
+    std::optional<meta::ClusterState> early_state;   // read while the nodes were queried
+    std::optional<VoterFacts> voters;
     std::optional<meta::UpgradeRecord> upgrade;
     std::string backup_problem;
   };
+  Task<void> verify_redundancy(admin::ClusterReport* report, MetadataAnswers* answers,
+                               Instant deadline);
+  Task<void> ask(admin::NodeReport* entry, admin::ClusterReport* report, MetadataAnswers* answers,
+                 Instant deadline);
+  Task<void> read_metadata(admin::ClusterReport* report, Instant deadline);
+  Task<void> read_schemes(admin::ClusterReport* report, Instant deadline);
+  Task<void> read_early_state(MetadataAnswers* answers, Instant deadline);
+  void complete(admin::ClusterReport& report, MetadataAnswers& answers) const;
   Task<void> read_members(MetadataAnswers* answers, Instant deadline);
   Task<void> read_upgrade(MetadataAnswers* answers, Instant deadline);
   Task<void> read_backups(MetadataAnswers* answers, Instant deadline);

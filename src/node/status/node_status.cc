@@ -171,6 +171,15 @@ bool decode_clones(Decoder& in, std::vector<CloneSighting>& clones) {
 
 }  // namespace
 
+bool is_verifying_shards(const NodeStatus& status) {
+  return status.upkeep.reconcile.passes == 0 && status.upkeep.reconcile.is_running;
+}
+
+bool are_drives_good(const NodeStatus& status) {
+  return status.drive.is_available && status.upkeep.drives_rolled_back == 0 &&
+         std::ranges::all_of(status.drives, shard::is_accounted_for);
+}
+
 std::string encode_node_status(const NodeStatus& status) {
   const raft::ReplicaStatus& replica = status.replica;
   const shard::DriveStatus& drive = status.drive;

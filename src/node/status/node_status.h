@@ -29,6 +29,11 @@ struct NodeStatus {
   FeatureLevel feature_level = FeatureLevel::first;  // the highest that it knows
 };
 
+// No drive is known to lack shards, except those that are queued for repair.
+bool are_drives_good(const NodeStatus& status);
+// The node is comparing its shards with the metadata for the first time since it started.
+bool is_verifying_shards(const NodeStatus& status);
+
 // The answer to ping, little-endian: {node u64, role u8, leader u64 (0: none known), term u64,
 // commit u64, applied u64, available u8, rebuilt u8, capacity u64, used u64, queued u64, files u64,
 // sequence u64, damage u64, groups u64, syncs u64, written u64, read u64, abandoned u64, version

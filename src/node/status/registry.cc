@@ -71,7 +71,6 @@ Task<void> Registry::look() {
   }
   nodes_ = std::move(nodes);
   draining_ = topology->draining;
-  parity_min_ = topology->parity_min;
   if (departed.erase(self_) > 0 && removed_) std::exchange(removed_, {})();
   // Others are refused with the second look, so that they have learned why.
   std::set<NodeId> refused;

@@ -34,8 +34,8 @@ class Registry {
   // Those that have not departed, this one included.
   const std::vector<NodeRecord>& nodes() const { return nodes_; }
   const std::set<NodeId>& draining() const { return draining_; }
-  // The fewest parity shards of any chunk that is stored; none before the metadata were read.
-  std::optional<std::uint8_t> parity_min() const { return parity_min_; }
+  // False while nodes() still comes from the configuration.
+  bool was_read() const { return was_read_; }
   // False for a node that no ring names, of those that are kept: it has not joined yet, or is a
   // spare one.
   bool may_hold_data(NodeId node) const { return !named_ || named_->contains(node); }
@@ -59,7 +59,6 @@ class Registry {
   NodeRecord own_;  // as the configuration has it
   std::vector<NodeRecord> nodes_;
   std::set<NodeId> draining_;
-  std::optional<std::uint8_t> parity_min_;
   std::map<RingEpoch, std::set<NodeId>> rings_;  // that are kept; a ring of an epoch never changes
   std::optional<std::set<NodeId>> named_;        // by any of them; none as long as one is not known
   bool is_stopping_ = false;

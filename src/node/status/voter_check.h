@@ -1,0 +1,29 @@
+#pragma once
+
+#include <set>
+#include <string>
+
+#include "meta/settings_service.h"
+#include "raft/replica.h"
+
+namespace predastore::node {
+
+class MemberReplica;
+
+// The metadata group as its leader reports it.
+struct VoterFacts {
+  raft::GroupStatus group{};
+  std::set<NodeId> awaiting_vote{};  // nodes whose new replica replaces a voter
+};
+
+// `members` and `settings` must outlive the task.
+Task<Result<VoterFacts>> fetch_voter_facts(MemberReplica* members, meta::SettingsService* settings,
+                                           Instant deadline);
+
+bool has_vote(const raft::GroupStatus& group, NodeId node);
+
+// Why a running node that should vote cannot be counted towards a majority; empty if it can, or if
+// it is not meant to vote. `replica` is the node's own report.
+std::string voter_problem(const VoterFacts& facts, NodeId node, const raft::ReplicaStatus& replica);
+
+}  // namespace predastore::node
