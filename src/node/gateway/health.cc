@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "admin/status.h"
@@ -13,14 +14,19 @@ namespace {
 constexpr Duration kLooksApart = 500ms;
 constexpr Duration kLookTimeout = 1500ms;  // load balancers wait for 2 s or more
 
-using Question = std::function<Task<std::string>()>;
+std::optional<Probe> probe_at(std::string_view path) {
+  if (path == "/-/live") return Probe::live;
+  if (path == "/-/health") return Probe::health;
+  if (path == "/-/ready") return Probe::ready;
+  return std::nullopt;
+}
 
 // The handler, which holds `problem`, outlives the exchange.
-Task<void> answer(const Question* problem, http::Exchange* exchange) {
+Task<void> answer(const ProbeCheck* problem, Probe probe, http::Exchange* exchange) {
   const std::string& method = exchange->request().method;
   const bool is_read = method == "GET" || method == "HEAD";
   std::string wrong;
-  if (is_read) wrong = co_await (*problem)();
+  if (is_read) wrong = co_await (*problem)(probe);
   http::ResponseHead head;
   head.status = !is_read ? 405 : wrong.empty() ? 200 : 503;
   head.headers.add("Content-Type", "text/plain");
@@ -31,12 +37,12 @@ Task<void> answer(const Question* problem, http::Exchange* exchange) {
 
 }  // namespace
 
-http::Handler answer_health(Question problem, http::Handler next) {
-  auto held = std::make_shared<const Question>(std::move(problem));
+http::Handler answer_health(ProbeCheck problem, http::Handler next) {
+  auto held = std::make_shared<const ProbeCheck>(std::move(problem));
   return [held, next = std::move(next)](http::Exchange& exchange) -> Task<void> {
     const std::string_view target = exchange.request().target;
-    const bool is_asked = target.substr(0, target.find('?')) == kHealthPath;
-    return is_asked ? answer(held.get(), &exchange) : next(exchange);
+    const auto probe = probe_at(target.substr(0, target.find('?')));
+    return probe ? answer(held.get(), *probe, &exchange) : next(exchange);
   };
 }
 
@@ -44,10 +50,11 @@ Health::Health(Environment env, Sources sources)
     : env_(env), sources_(std::move(sources)), looked_(env.clock) {}
 
 http::Handler Health::around(http::Handler next) {
-  return answer_health([this] { return problem(); }, std::move(next));
+  return answer_health([this](Probe probe) { return problem(probe); }, std::move(next));
 }
 
-Task<std::string> Health::problem() {
+Task<std::string> Health::problem(Probe probe) {
+  if (probe == Probe::live) co_return std::string{};
   while (!is_stopping_ && (is_looking_ || env_.clock.now() - looked_at_ >= kLooksApart)) {
     if (is_looking_) {
       co_await looked_.wait();
@@ -59,7 +66,24 @@ Task<std::string> Health::problem() {
     is_looking_ = false;
     looked_.notify_all();
   }
-  co_return is_stopping_ ? "it is about to stop" : problem_;
+  const bool needs_catch_up = probe == Probe::ready && problem_.empty() && !is_stopping_;
+  if (needs_catch_up) co_await check_caught_up();
+  if (is_stopping_) co_return "it is about to stop";
+  co_return needs_catch_up ? catch_up_problem_ : problem_;
+}
+
+Task<void> Health::check_caught_up() {
+  if (catch_up_problem_.empty() || env_.clock.now() < catch_up_check_at_) co_return;
+  catch_up_check_at_ = kNever;  // concurrent probes get the previous result
+  const auto checked = co_await sources_.check_caught_up(env_.clock.now() + kLookTimeout);
+  catch_up_check_at_ = env_.clock.now() + kLooksApart;
+  std::string found = checked ? std::string{} : checked.error().to_string();
+  if (checked) {
+    telemetry::log_info("became ready", {});
+  } else if (found != catch_up_problem_) {
+    telemetry::log_info("readiness check failed", {{"reason", found}});
+  }
+  catch_up_problem_ = std::move(found);
 }
 
 Task<void> Health::look() {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <string>
 #include <vector>
@@ -10,12 +11,19 @@
 
 namespace predastore::node {
 
-// What a load balancer asks for on the S3 port, without a key: 200 while this node serves, 503
-// while it does not. No bucket can have a name that begins with "-".
-inline constexpr std::string_view kHealthPath = "/-/health";
+// Unauthenticated checks on the S3 port, answered with 200 or 503. No bucket name starts with "-".
+enum class Probe : std::uint8_t {
+  live,    // /-/live: the process responds, with or without a cluster
+  health,  // /-/health: this node serves requests
+  // /-/ready: it serves, and it has caught up since it started. Later failures of other nodes do
+  // not revoke this, or one failure would take every node out of service.
+  ready,
+};
+// Why the probe fails; empty if it succeeds.
+using ProbeCheck = std::function<Task<std::string>(Probe)>;
 
-// Answers requests for kHealthPath with whether `problem` has none, and gives all others to `next`.
-http::Handler answer_health(std::function<Task<std::string>()> problem, http::Handler next);
+// Responds to probes, and passes all other requests to `next`.
+http::Handler answer_health(ProbeCheck problem, http::Handler next);
 
 // Whether this node serves: it can read the metadata, its clock agrees with those of most nodes
 // (signatures carry a time), and it is not about to stop. The answer tells no details, which
@@ -27,7 +35,8 @@ class Health {
     std::function<Task<Result<void>>(Instant deadline)> read_metadata;
     // How far the clocks of other nodes are ahead of this one's, of those that answered in time.
     std::function<Task<std::vector<Duration>>(Instant deadline)> clock_offsets;
-    std::function<std::size_t()> node_count;  // this one included
+    std::function<std::size_t()> node_count;                              // this one included
+    std::function<Task<Result<void>>(Instant deadline)> check_caught_up;  // see CatchUp
   };
 
   Health(Environment env, Sources sources);
@@ -37,10 +46,11 @@ class Health {
 
   // What is wrong; empty when this node serves. However often it is asked, it looks twice a second
   // at most.
-  Task<std::string> problem();
+  Task<std::string> problem(Probe probe = Probe::health);
 
  private:
   Task<void> look();
+  Task<void> check_caught_up();
 
   Environment env_;
   Sources sources_;
@@ -48,6 +58,8 @@ class Health {
   bool is_looking_ = false;
   Instant looked_at_{};
   std::string problem_;
+  Instant catch_up_check_at_{};
+  std::string catch_up_problem_ = "not checked yet";  // stays empty once the node has caught up
   Signal looked_;
 };
 

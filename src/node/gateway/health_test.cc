@@ -12,12 +12,14 @@ namespace {
 struct Surroundings {
   Result<void> metadata;
   std::vector<Duration> offsets{0s, 1s};
+  Result<void> caught_up;
   int reads = 0;
 
   Task<Result<void>> read(Instant) {
     ++reads;
     co_return metadata;
   }
+  Task<Result<void>> check() { co_return caught_up; }
   Task<std::vector<Duration>> ask(Instant) { co_return offsets; }
 };
 
@@ -74,7 +76,8 @@ class HealthTest : public ::testing::Test {
   Health make() {
     return Health{host_.environment(),
                   {[this](Instant deadline) { return around_.read(deadline); },
-                   [this](Instant deadline) { return around_.ask(deadline); }, [] { return 3; }}};
+                   [this](Instant deadline) { return around_.ask(deadline); }, [] { return 3; },
+                   [this](Instant) { return around_.check(); }}};
   }
   std::string problem() {
     Health health = make();
@@ -125,6 +128,31 @@ TEST_F(HealthTest, many_questions_are_one_look_and_none_after_it_stops) {
   EXPECT_LT(around_.reads, 50);
   health.stop();
   EXPECT_EQ(run_until_done(host_.loop, health.problem()), "it is about to stop");
+}
+
+TEST_F(HealthTest, a_node_without_a_cluster_is_live_but_not_ready) {
+  around_.metadata = make_error(ErrorCode::Unavailable, "no leader is known");
+  Health health = make();
+  const http::Handler handler = health.around(answer_as_a_gateway);
+  EXPECT_EQ(ask(handler, "GET", "/-/live"), 200U);
+  EXPECT_EQ(ask(handler, "GET", "/-/ready"), 503U);
+}
+
+TEST_F(HealthTest, a_node_that_is_catching_up_is_healthy_but_not_ready) {
+  around_.caught_up = make_error(ErrorCode::Unavailable);
+  Health health = make();
+  const http::Handler handler = health.around(answer_as_a_gateway);
+  EXPECT_EQ(ask(handler, "GET", "/-/ready"), 503U);
+  EXPECT_EQ(ask(handler, "GET", "/-/health"), 200U);
+}
+
+TEST_F(HealthTest, a_node_that_has_caught_up_is_ready_until_it_stops) {
+  Health health = make();
+  const http::Handler handler = health.around(answer_as_a_gateway);
+  EXPECT_EQ(ask(handler, "GET", "/-/ready"), 200U);
+  health.stop();
+  EXPECT_EQ(ask(handler, "GET", "/-/ready"), 503U);
+  EXPECT_EQ(ask(handler, "GET", "/-/live"), 200U);
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include "env/environment.h"
 #include "env/sync.h"
 #include "http/server.h"
+#include "node/gateway/health.h"
 #include "s3/gateway.h"
 #include "s3/logging/access_log.h"
 
@@ -21,7 +22,7 @@ class S3Loop {
     s3::GatewayOptions gateway;
     s3::AccessLogOptions access_log;
     http::ServerOptions server;
-    std::function<Task<std::string>()> problem;  // why this node does not serve, if it does not
+    ProbeCheck problem;
   };
 
   // With a port: of `server`. Without: behind another one, see http::Server::share().

@@ -5,6 +5,7 @@
 
 #include "env/call_on.h"
 #include "node/gateway/loop_store.h"
+#include "node/status/catch_up.h"
 #include "node/status/registry.h"
 #include "s3/refusals.h"
 
@@ -36,9 +37,11 @@ Health::Sources S3Service::health_sources() {
     PREDA_CO_TRY([[maybe_unused]] const auto state, co_await node.meta().cluster_state(deadline));
     co_return Result<void>{};
   };
+  const auto catch_up = std::make_shared<CatchUp>(env_.clock, node_);
   return {[this, is_read](Instant deadline) { return is_read(node_, deadline); },
           [this](Instant deadline) { return node_.clock_offsets(deadline); },
-          [this] { return node_.registry().nodes().size(); }};
+          [this] { return node_.registry().nodes().size(); },
+          [catch_up](Instant deadline) { return catch_up->check(deadline); }};
 }
 
 // For one of the loops.
@@ -80,7 +83,7 @@ Task<Result<void>> S3Service::open(Options options) {
   }
   S3Loop::Parts own = parts(options, {env_, node_.objects(), node_.meta()}, node_.keys());
   own.server.tls = std::move(options.tls);
-  own.problem = [this] { return health_.problem(); };
+  own.problem = [this](Probe probe) { return health_.problem(probe); };
   PREDA_CO_TRY(own_, S3Loop::make(std::move(own), true));
   std::vector<http::Server*> servers;
   for (const Other& other : others_) servers.push_back(&other.loop->server());
@@ -95,8 +98,8 @@ Task<Result<void>> S3Service::open_other(const Options* options, const OtherLoop
   PREDA_CO_TRY(LoopStore* const store, co_await node_.open_store(env, loop->connect));
   const s3::Services services{env, store->objects(), store->buckets()};
   S3Loop::Parts other = parts(*options, services, store->keys());
-  other.problem = [this] {
-    auto ask = [this] { return health_.problem(); };
+  other.problem = [this](Probe probe) {
+    auto ask = [this, probe] { return health_.problem(probe); };
     return call_on(env_.executor, std::move(ask));
   };
   const auto make = [](S3Loop::Parts* from) -> Task<Result<std::unique_ptr<S3Loop>>> {

@@ -1,0 +1,68 @@
+#include "node/status/catch_up.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "chunk/options.h"
+#include "node/node.h"
+#include "node/status/voter_check.h"
+
+namespace predastore::node {
+
+bool awaits_shard_on(const meta::RepairItem& item, NodeId node) {
+  std::size_t lost = 0;
+  bool is_lost_on_node = false;
+  for (std::size_t role = 0; role < item.layout.places.size(); ++role) {
+    const ShardPlace& place = item.layout.places[role];
+    const bool is_damaged =
+        std::ranges::count(item.damaged, ShardRole{static_cast<std::uint8_t>(role)}) > 0;
+    if (!place.is_stored || (!place.is_missing && !is_damaged)) continue;
+    ++lost;
+    is_lost_on_node = is_lost_on_node || place.node == node;
+  }
+  return is_lost_on_node && lost <= item.layout.rs.parity_shards;
+}
+
+Task<Result<void>> CatchUp::check(Instant deadline) {
+  PREDA_CO_TRY(const meta::ClusterState state, co_await node_.meta().cluster_state(deadline));
+  // No other node relies on the only node, and no other node could serve its clients.
+  if (std::ranges::count(state.nodes, false, &NodeRecord::is_departed) == 1)
+    co_return Result<void>{};
+  if (!connected_at_) connected_at_ = clock_.now();
+
+  PREDA_CO_TRY(const VoterFacts voters,
+               co_await fetch_voter_facts(&node_.members(), &node_.meta(), deadline));
+  const NodeStatus own = node_.status();
+  std::string problem = voter_problem(voters, own.node, own.replica);
+  if (!problem.empty()) co_return make_error(ErrorCode::Unavailable, std::move(problem));
+
+  // Drives are checked before the queue, because reconciling a drive adds to the queue.
+  if (!are_drives_good(own) || is_verifying_shards(own) || own.heal.reports_waiting > 0) {
+    scanned_to_.clear();
+    co_return make_error(ErrorCode::Unavailable, "a drive has failed or is being verified");
+  }
+  // Gateways write without this node until their backoff expires.
+  if (clock_.now() - *connected_at_ < chunk::ChunkOptions{}.backoff_max + 1s)
+    co_return make_error(ErrorCode::Unavailable, "the other nodes are reconnecting");
+  co_return co_await check_repair_queue(deadline);
+}
+
+Task<Result<void>> CatchUp::check_repair_queue(Instant deadline) {
+  constexpr std::uint32_t kQueuePageItems = 500;
+  while (clock_.now() < deadline) {
+    PREDA_CO_TRY(const auto page,
+                 co_await node_.meta().repair_queue_after(scanned_to_, kQueuePageItems, deadline));
+    if (page.empty()) co_return Result<void>{};
+    for (const meta::RepairItem& item : page) {
+      if (!awaits_shard_on(item, node_.config().node_id)) continue;
+      scanned_to_.clear();
+      co_return make_error(
+          ErrorCode::Unavailable,
+          "shards of this node are waiting for repair; see `predastore heal status`");
+    }
+    scanned_to_ = chunk_key(page.back().layout.object_id, page.back().layout.chunk_index);
+  }
+  co_return make_error(ErrorCode::TimedOut, "the repair queue is being checked");
+}
+
+}  // namespace predastore::node

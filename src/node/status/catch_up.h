@@ -1,0 +1,36 @@
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "env/clock.h"
+#include "env/task.h"
+#include "meta/repair_service.h"
+
+namespace predastore::node {
+
+class Node;
+
+// Whether repair still has to restore a shard of this chunk on `node`. A chunk that is lost beyond
+// its parity does not count: waiting for it would keep the node out of service permanently.
+bool awaits_shard_on(const meta::RepairItem& item, NodeId node);
+
+// Checks whether a node has recovered everything that it missed while it was down, so that the next
+// node of a rolling restart may stop. Used on the node's loop, one call at a time.
+class CatchUp {
+ public:
+  CatchUp(Clock& clock, Node& node) : clock_(clock), node_(node) {}
+
+  // The error describes what the node is waiting for.
+  Task<Result<void>> check(Instant deadline);
+
+ private:
+  Task<Result<void>> check_repair_queue(Instant deadline);
+
+  Clock& clock_;
+  Node& node_;
+  std::optional<Instant> connected_at_;
+  std::string scanned_to_;  // the scan of a long repair queue continues in the next call
+};
+
+}  // namespace predastore::node

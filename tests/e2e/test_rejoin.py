@@ -1,0 +1,191 @@
+#!/usr/bin/env python3
+"""A cluster built with `cluster init` and `node join` is founded once, restores lost votes, and
+survives a rolling restart that waits for /-/ready."""
+import contextlib
+import http.client
+import json
+import pathlib
+import re
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+import harness
+from harness import BINARY, KIB, Ledger, Pattern, wait_for
+
+
+class LoopbackMachines:
+    """Node i listens on 127.0.0.i."""
+    tls = False
+    boto3 = harness.Cluster.boto3
+    run = harness.Cluster.run
+
+    def __init__(self):
+        self.base = pathlib.Path(tempfile.mkdtemp(prefix="predastore-rejoin-"))
+        self.servers, self.env = {}, {}
+
+    def home(self, i):
+        return self.base / f"n{i}"
+
+    def endpoint(self, i):
+        return f"http://127.0.0.{i}:9000"
+
+    def admin(self, *words, check=True):
+        return self.run(*words, "--config", self.home(1) / "predastore.toml", check=check)
+
+    def init(self, host):
+        output = self.run("cluster", "init", "--host", "127.0.0.1", "--dir", self.home(1)).stdout
+        config = self.home(1) / "predastore.toml"
+        config.write_text(config.read_text().replace("127.0.0.1", host))
+        self.env = dict(re.findall(r"(AWS_\w+)=(\S+)", output))
+        self.start(1)
+
+    def join(self, i):
+        token = self.base / "token"
+        self.admin("node", "token", f"n{i}", "--host", f"127.0.0.{i}", "--out", token)
+        self.run("node", "join", "--token", token, "--data", self.home(i))
+        self.start(i)
+
+    def start(self, *numbers):
+        for i in numbers:
+            with (self.base / f"n{i}.log").open("wb") as log:
+                command = [BINARY, "server", "--config", self.home(i) / "predastore.toml"]
+                self.servers[i] = subprocess.Popen(command, stdout=log, stderr=log)
+        for i in numbers:
+            self.wait_for_probe(i, "live")
+
+    def kill(self, *numbers):
+        for i in numbers:
+            self.servers[i].kill()
+            self.servers.pop(i).wait()
+
+    def probe(self, i, name):
+        connection = http.client.HTTPConnection(f"127.0.0.{i}", 9000, timeout=30)
+        with contextlib.closing(connection), contextlib.suppress(OSError):
+            connection.request("GET", f"/-/{name}")
+            return connection.getresponse().status
+        return None
+
+    def wait_for_probe(self, i, name):
+        wait_for(f"/-/{name} of n{i}", lambda: self.probe(i, name) == 200, 120)
+
+    def wait_until_redundant(self):
+        def is_redundant():
+            output = self.admin("status", "--output", "json", check=False).stdout
+            return json.loads(output)["failures_left"] == 1
+        wait_for("any node may fail", is_redundant, 180)
+
+    def close(self):
+        self.kill(*self.servers)
+        shutil.rmtree(self.base, ignore_errors=True)
+
+
+class FirstNode(unittest.TestCase):
+    def setUp(self):
+        self.machines = LoopbackMachines()
+        self.addCleanup(self.machines.close)
+
+    def test_a_foreign_address_is_rejected_and_the_corrected_command_works(self):
+        machines = self.machines
+        done = machines.run("cluster", "init", "--host", "192.0.2.1", "--dir", machines.home(1),
+                            check=False)
+        self.assertEqual(done.returncode, 2, done.stderr)
+        machines.init("127.0.0.1")
+        self.assertEqual(machines.boto3(1).list_buckets()["Buckets"], [])
+
+    def test_no_token_names_a_wildcard_address(self):
+        self.machines.init("0.0.0.0")
+        self.machines.wait_for_probe(1, "ready")
+        done = self.machines.admin("node", "token", "n2", "--host", "127.0.0.2", check=False)
+        self.assertIn("cannot connect to node n1 at 0.0.0.0", done.stderr)
+
+
+class ThreeNodes(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.machines = machines = LoopbackMachines()
+        cls.addClassCleanup(machines.close)
+        machines.init("127.0.0.1")
+        machines.wait_for_probe(1, "ready")
+        machines.kill(1)
+        shutil.copytree(machines.home(1) / "data/meta", machines.base / "before-growth")
+        machines.start(1)
+        machines.wait_for_probe(1, "ready")
+        machines.join(2)
+        machines.join(3)
+        machines.wait_until_redundant()
+        machines.wait_for_probe(1, "ready")
+        machines.boto3(1).create_bucket(Bucket="kept")
+        machines.admin("bucket", "set", "kept", "--rs", "2+1")
+        cls.ledger = Ledger()
+        cls.ledger.put(machines.boto3(1), "kept", "inline", Pattern(0, 100))
+
+    def read_without(self, down, through):
+        self.machines.kill(down)
+        self.machines.wait_for_probe(through, "health")
+        self.ledger.verify(self.machines.boto3(through), f"without n{down}")
+        self.machines.start(down)
+        self.machines.wait_until_redundant()
+
+    def assert_first_node_waits_and_rejoins(self):
+        machines = self.machines
+        machines.start(1)
+        self.assertIn("waiting for its leader", self.first_log_when_serving())
+        self.assertEqual(machines.probe(1, "health"), 503)
+        machines.start(2, 3)
+        machines.wait_until_redundant()
+        self.assertNotIn('"first":true', self.first_log_when_serving())
+        self.read_without(2, through=1)
+
+    def first_log_when_serving(self):
+        log = self.machines.base / "n1.log"
+        wait_for("n1 has logged its start", lambda: '"serve"' in log.read_text(), 60)
+        return log.read_text()
+
+    def test_1_the_first_node_with_a_rolled_back_replica_does_not_elect_itself(self):
+        machines = self.machines
+        members = machines.home(1) / "predastore.toml.members"
+        machines.kill(1)
+        members.unlink()  # as after an upgrade from 0.2.0
+        machines.start(1)
+        wait_for("the members file is written", members.exists, 60)
+        machines.kill(1, 2, 3)
+        shutil.rmtree(machines.home(1) / "data/meta")
+        shutil.copytree(machines.base / "before-growth", machines.home(1) / "data/meta")
+        self.assert_first_node_waits_and_rejoins()
+
+    def test_2_the_first_node_with_empty_storage_does_not_found_the_cluster_again(self):
+        self.machines.kill(1, 2, 3)
+        shutil.rmtree(self.machines.home(1) / "data")
+        self.assert_first_node_waits_and_rejoins()
+
+    def test_3_a_joined_node_votes_again_before_status_allows_a_failure(self):
+        self.machines.kill(3)
+        shutil.rmtree(self.machines.home(3) / "data/meta")
+        self.machines.start(3)
+        self.machines.wait_until_redundant()
+        self.read_without(1, through=3)
+
+    def test_4_a_node_is_ready_only_with_the_shards_that_it_missed(self):
+        machines = self.machines
+        machines.wait_for_probe(1, "ready")
+        machines.admin("heal", "pause")
+        machines.kill(3)
+        machines.wait_for_probe(1, "ready")  # another node's failure does not revoke readiness
+        client = machines.boto3(1)
+        for i in range(10):
+            self.ledger.put(client, "kept", f"missed/{i}", Pattern(i, 100 * KIB))
+        machines.start(3)
+
+        def waits_for_repair():
+            self.assertEqual(machines.probe(3, "ready"), 503)
+            return "waiting for repair" in (machines.base / "n3.log").read_text()
+        wait_for("n3 finds its missing shards", waits_for_repair, 120)
+        machines.admin("heal", "resume")
+        machines.wait_for_probe(3, "ready")
+        self.read_without(2, through=1)
+
+
+if __name__ == "__main__":
+    harness.main()
