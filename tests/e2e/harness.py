@@ -268,6 +268,9 @@ class Cluster:
     def pids(self):
         return {number: self.pid(number) for number in range(1, self.nodes + 1)}
 
+    def config(self, number):
+        return self.dir / f"n{number}" / "predastore.toml"
+
     def log_file(self, number):
         return self.dir / f"n{number}" / "server.log"
 
@@ -368,12 +371,13 @@ class Ledger:
 
 class ClusterTest(unittest.TestCase):
     """One cluster for all tests of a class. Options of the cluster: the class attribute `cluster_options`."""
+    cluster_class = Cluster
     cluster_options = {}
     _failures_before = 0
 
     @classmethod
     def setUpClass(cls):
-        cls.cluster = Cluster(**cls.cluster_options)
+        cls.cluster = cls.cluster_class(**cls.cluster_options)
         cls.failed = False
         cls.addClassCleanup(lambda: cls.cluster.close(failed=cls.failed))  # also when what follows fails
         cls.s3 = cls.cluster.boto3(1)

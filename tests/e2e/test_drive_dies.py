@@ -7,6 +7,7 @@ import time
 
 import harness
 from harness import KIB, MIB, Ledger, Pattern
+from joined_cluster import JoinedClusterTest
 
 BUCKET = "dying"
 SIZES = [20 * KIB, 300 * KIB, 1 * MIB, 3 * MIB]
@@ -18,7 +19,7 @@ backend = "threads"
 """
 
 
-class ADriveDies(harness.ClusterTest):
+class ADriveDies(JoinedClusterTest):
     cluster_options = {"drives": 2, "settings": SETTINGS}
 
     def drive(self):

@@ -7,13 +7,14 @@ import unittest
 
 import harness
 from harness import KIB, MIB, Ledger, Pattern
+from joined_cluster import JoinedClusterTest
 
 BUCKET = "drives"
 SIZES = [1, 20 * KIB, 300 * KIB, 1 * MIB, 5 * MIB]
 
 
-class Drives(harness.ClusterTest):
-    cluster_options = {"drives": 2}
+class Drives(JoinedClusterTest):
+    cluster_options = {"drives": 2, "threads": 1}
 
     @classmethod
     def setUpClass(cls):

@@ -17,6 +17,7 @@ import unittest
 
 import harness
 from harness import KIB, MIB, Ledger, Pattern
+from joined_cluster import JoinedClusterTest
 
 HERE = pathlib.Path(__file__).resolve().parent
 BUCKET = "drives"
@@ -25,7 +26,7 @@ LEADS_WITHIN = 5 if IS_SOAK else 30  # seconds; a busy machine elects later
 PAUSE_MAX = 1.0  # of what the other drives serve
 
 
-class DrivesThatObey(harness.ClusterTest):
+class DrivesThatObey(JoinedClusterTest):
     """Three nodes with two drives each, which fail or hang when they are told to."""
     cluster_options = {"drives": 2}
 

@@ -6,11 +6,12 @@ import unittest
 
 import harness
 from harness import KIB, MIB, Ledger, Pattern, wait_for
+from joined_cluster import JoinedClusterTest
 
 BUCKET = "data"
 
 
-class OneNodeDown(harness.ClusterTest):
+class OneNodeDown(JoinedClusterTest):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()

@@ -6,12 +6,13 @@ import botocore.exceptions
 
 import harness
 from harness import MIB, Ledger, Pattern
+from joined_cluster import JoinedClusterTest
 
 BUCKET = "full"
 
 
-class FullDisk(harness.ClusterTest):
-    cluster_options = {"drive_capacity": "256MiB"}
+class FullDisk(JoinedClusterTest):
+    cluster_options = {"drive_capacity": "256MiB", "threads": 1}
 
     def test_writes_are_refused_reads_go_on_and_deletes_work(self):
         self.s3.create_bucket(Bucket=BUCKET)

@@ -14,13 +14,14 @@ import botocore.exceptions
 
 import harness
 from harness import KIB, Ledger, Pattern
+from joined_cluster import JoinedClusterTest
 
 BUCKET = "full"
 FULL_SECONDS = 600 if os.environ.get("PREDASTORE_SOAK") else 5
 
 
 @unittest.skipUnless(os.geteuid() == 0, "only root may mount")
-class FullFileSystems(harness.ClusterTest):
+class FullFileSystems(JoinedClusterTest):
     @classmethod
     def setUpClass(cls):
         cls.scratch = tempfile.TemporaryDirectory(prefix="predastore-soak-")

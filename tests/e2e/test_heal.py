@@ -8,9 +8,10 @@ import unittest
 
 import harness
 from harness import KIB, Ledger, Pattern
+from joined_cluster import JoinedClusterTest
 
 
-class HealTest(harness.ClusterTest):
+class HealTest(JoinedClusterTest):
     cluster_options = {"nodes": 3, "rs": "2+1"}
 
     def heal(self, *words):
@@ -105,7 +106,7 @@ class BeyondParity(HealTest):
         self.assertEqual([entry["Key"] for entry in self.cluster.boto3(3).list_objects_v2(Bucket=bucket)["Contents"]], ["object/000"])
 
 
-class Scrub(harness.ClusterTest):
+class Scrub(JoinedClusterTest):
     cluster_options = {"nodes": 3, "rs": "2+1", "settings": "[upkeep]\nscrub_period_hours = 1\n"}
 
     def test_damage_in_cold_data_is_found_by_scrub_and_healed(self):

@@ -9,11 +9,12 @@ import botocore.exceptions
 
 import harness
 from harness import wait_for
+from joined_cluster import JoinedClusterTest
 
 BUCKET = "late"
 
 
-class LateRequests(harness.ClusterTest):
+class LateRequests(JoinedClusterTest):
     def request(self, method, key, body=b""):
         """A connection with all of a request but its last byte, and that byte."""
         operation = {"PUT": "put_object", "DELETE": "delete_object"}[method]

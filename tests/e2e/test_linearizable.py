@@ -11,6 +11,7 @@ import unittest
 
 import harness
 from harness import KIB, log, wait_for
+from joined_cluster import JoinedClusterTest
 from linearizability import EMPTY, Operation, contradiction
 
 BUCKET = "data"
@@ -211,7 +212,7 @@ def leader_of(cluster):
     return int(name[1:]) if name and name[1:].isdigit() else None
 
 
-class UnderFaults(harness.ClusterTest):
+class UnderFaults(JoinedClusterTest):
     def test_what_clients_see_is_linearizable(self):
         self.s3.create_bucket(Bucket=BUCKET)
         seed = random.randrange(10**6)
@@ -251,7 +252,7 @@ class UnderFaults(harness.ClusterTest):
             self.assertGreater(clients.counts[kind], 10, clients.counts)
 
 
-class Failover(harness.ClusterTest):
+class Failover(JoinedClusterTest):
     def test_writes_go_on_soon_after_the_leader_was_killed(self):
         self.s3.create_bucket(Bucket=BUCKET)
         stalls = []

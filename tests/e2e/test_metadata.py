@@ -7,8 +7,9 @@ import unittest
 
 import harness
 from harness import KIB, Ledger, Pattern
+from joined_cluster import JoinedClusterTest
 
-class Members(harness.ClusterTest):
+class Members(JoinedClusterTest):
     def ask(self, *words, **options):
         return self.cluster.run(*words, "--dir", self.cluster.dir, **options)
 
@@ -119,8 +120,7 @@ class Fourth(Members):
         bucket, ledger = self.bucket("fourth"), Ledger()
         for i in range(30):
             ledger.put(self.s3, bucket, f"before/{i}", Pattern(i, 9 * KIB))
-        self.cluster.nodes += 1
-        self.cluster.demo("add", timeout=120)
+        self.cluster.assign(self.cluster.join_node())
         self.assertEqual(self.names_of_voters(), ["n1", "n2", "n3"])
         self.ask("meta", "add", "n4", timeout=180)
         self.assertEqual(self.names_of_voters(), ["n1", "n2", "n3", "n4"])

@@ -5,12 +5,13 @@ import shutil
 
 import harness
 from harness import KIB, MIB, Ledger, Pattern
+from joined_cluster import JoinedClusterTest
 
 SENTENCE = "nothing may fail: 1+0 has no redundancy"
 
 
-class OneDrive(harness.ClusterTest):
-    cluster_options = {"nodes": 1, "rs": "1+0"}
+class OneDrive(JoinedClusterTest):
+    cluster_options = {"nodes": 1, "rs": "1+0", "threads": 1}
 
     def test_1_it_serves_and_says_what_it_cannot(self):
         bucket, ledger = self.bucket("first"), Ledger()

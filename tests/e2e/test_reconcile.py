@@ -10,6 +10,7 @@ import urllib.request
 
 import harness
 from harness import KIB, MIB, Ledger, Pattern, wait_for
+from joined_cluster import JoinedClusterTest
 
 BUCKET = "kept"
 SETTINGS = """
@@ -24,8 +25,8 @@ reconcile_seconds = 86400
 """
 
 
-class Reconcile(harness.ClusterTest):
-    cluster_options = {"settings": SETTINGS}
+class Reconcile(JoinedClusterTest):
+    cluster_options = {"settings": SETTINGS, "threads": 1}
 
     @classmethod
     def setUpClass(cls):
@@ -48,7 +49,7 @@ class Reconcile(harness.ClusterTest):
 
     def metric(self, number, name):
         node = self.cluster.dir / f"n{number}"
-        context = ssl.create_default_context(cafile=str(self.cluster.dir / "ca.pem"))
+        context = ssl.create_default_context(cafile=str(self.cluster.ca_dir / "ca.pem"))
         context.check_hostname = False
         context.load_cert_chain(str(node / "node.pem"), str(node / "node.key"))
         port = self.cluster.s3_port - harness.ADMIN_BELOW + number - 1

@@ -6,18 +6,15 @@ import unittest
 
 import harness
 from harness import KIB, MIB, Ledger, Pattern
+from joined_cluster import JoinedClusterTest
 from test_rs_migrate import Load
 
 
-class Replace(harness.ClusterTest):
+class Replace(JoinedClusterTest):
     cluster_options = {"nodes": 3, "rs": "2+1"}
 
     def ask(self, *words):
         return json.loads(self.cluster.run(*words, "--output", "json", "--dir", self.cluster.dir).stdout)
-
-    def add_spare(self):
-        self.cluster.nodes += 1
-        self.cluster.demo("add", "--spare", timeout=120)
 
     def wait_for_job(self):
         job = self.ask("job", "ls")["jobs"][-1]
@@ -41,7 +38,7 @@ class Replace(harness.ClusterTest):
         load = Load(self.cluster, bucket, [1, 2])
         try:
             self.cluster.kill(3)
-            self.add_spare()
+            self.cluster.join_node()
             ids = {node["name"]: node["id"] for node in self.ask("node", "ls")["nodes"]}
             self.assertEqual(len(set(ids.values())), 4)
             harness.wait_for("node 3 is seen to be down", lambda: not [
@@ -69,7 +66,7 @@ class Replace(harness.ClusterTest):
 
     def test_a_staged_ring_is_taken_back(self):
         self.bucket("staged")
-        self.add_spare()
+        self.cluster.join_node()
         before = self.ask("ring", "show")
         staged = self.ask("ring", "assign", "n4", "--weight", 200, "--zone", "east")
         self.assertEqual(staged["staged"]["version"], before["current"]["epoch"] + 1)

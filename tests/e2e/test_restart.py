@@ -9,11 +9,12 @@ import unittest
 
 import harness
 from harness import KIB, MIB, Ledger, Pattern, wait_for
+from joined_cluster import JoinedClusterTest
 
 BUCKET = "kept"
 
 
-class Restart(harness.ClusterTest):
+class Restart(JoinedClusterTest):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
@@ -29,7 +30,7 @@ class Restart(harness.ClusterTest):
                 self.assertTrue((node / name).exists(), f"{node / name}")
             self.assertTrue(list(node.glob("data/drives/*/shards/*.shard")))
             self.assertTrue(list(node.glob("data/drives/*/kv/*")))
-        key_file = self.cluster.dir / "root_key.toml"
+        key_file = self.cluster.ca_dir / "root_key.toml"
         self.assertEqual(key_file.stat().st_mode & 0o777, 0o600)
 
     def test_a_clean_stop_and_start_keeps_everything(self):

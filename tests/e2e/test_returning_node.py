@@ -6,9 +6,10 @@ import unittest
 
 import harness
 from harness import ADMIN_BELOW, CLUSTER_BELOW, KIB, Ledger, Pattern
+from joined_cluster import JoinedClusterTest
 
 
-class ReturningNode(harness.ClusterTest):
+class ReturningNode(JoinedClusterTest):
     cluster_options = {"nodes": 5, "rs": "2+1"}
 
     def command(self, *words, **options):
@@ -45,7 +46,7 @@ class ReturningNode(harness.ClusterTest):
 
         port = self.cluster.s3_port + 5
         path, home = self.cluster.base / "n6.token", self.cluster.dir / "n6"
-        self.command("node", "token", "n6", "--ca", self.cluster.dir, "--host", "127.0.0.1", "--s3-port", port, "--cluster-port",
+        self.command("node", "token", "n6", "--host", "127.0.0.1", "--s3-port", port, "--cluster-port",
                      port - CLUSTER_BELOW, "--admin-port", port - ADMIN_BELOW, "--out", path)
         join = ["node", "join", "--token", path, "--data", home, "--drives-of"]
         refused = self.cluster.run(*join, self.cluster.dir / "n1/predastore.toml", check=False)

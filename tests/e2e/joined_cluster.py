@@ -1,0 +1,110 @@
+"""A test cluster built as the installation guide describes: `cluster init`, then `node token` and
+`node join` for each further node.
+
+The node directories are named like those of a demo, so that `--dir` selects the cluster and
+`demo start`, `kill` and `pause` can stand in for a service manager.
+"""
+import json
+import os
+import pathlib
+import tempfile
+
+import harness
+
+AUTOMATIC_NODES = 3  # Further nodes enter the ring only through `ring assign`.
+
+
+def address_options(s3_port):
+    """The options of `cluster init` and `node token` for a node on loopback."""
+    return ["--host", "127.0.0.1", "--s3-port", s3_port,
+            "--cluster-port", s3_port - harness.CLUSTER_BELOW,
+            "--admin-port", s3_port - harness.ADMIN_BELOW]
+
+
+class JoinedCluster(harness.Cluster):
+    """`rs` is the scheme that the cluster must reach automatically. `threads` is the number of
+    event loops per node; PREDASTORE_THREADS overrides it."""
+
+    def __init__(self, nodes=3, rs="2+1", drive_capacity=None, drives=1, settings="", threads=2):
+        harness.enter_ethernet()
+        self.nodes, self.tls = 0, False
+        self.base = pathlib.Path(tempfile.mkdtemp(prefix="predastore-e2e-"))
+        self.dir = self.base / "cluster"
+        self.s3_port = harness.free_s3_port(nodes)
+        threads = os.environ.get("PREDASTORE_THREADS") or threads
+        self._settings = f"\n{settings}\n[server]\nthreads = {threads}\n"
+        self._storage = f"drives = {drives}\n" if drives > 1 else ""
+        if drive_capacity:
+            self._storage += f'drive_capacity_bytes = "{drive_capacity}"\n'
+        harness.log(f"joining {nodes} nodes with {threads} event loops each in {self.dir}")
+        try:
+            self._build(nodes, rs)
+        except BaseException:
+            self.close(failed=True)
+            raise
+
+    @property
+    def ca_dir(self):
+        return self.dir / "n1"
+
+    def query(self, *words):
+        return json.loads(self.run(*words, "--output", "json", "--dir", self.dir).stdout)
+
+    def join_node(self):
+        """Joins and starts one more node, and returns its number."""
+        number = self.nodes + 1
+        token = self.base / f"n{number}.token"
+        self.run("node", "token", f"n{number}", *address_options(self.s3_port + number - 1),
+                 "--out", token, "--dir", self.dir)
+        self.run("node", "join", "--token", token, "--data", self.dir / f"n{number}")
+        self._configure_next_node()
+        self.start(number)
+        harness.wait_for(f"n{number} is up", lambda: any(
+            node["name"] == f"n{number}" and node["up"]
+            for node in self.query("node", "ls")["nodes"]), 60)
+        return number
+
+    def assign(self, *numbers):
+        """Adds nodes to the ring, which starts a rebalance."""
+        for number in numbers:
+            staged = self.query("ring", "assign", f"n{number}")["staged"]
+        self.run("ring", "apply", "--sum", staged["sum"], "--dir", self.dir)
+
+    def _build(self, nodes, rs):
+        self.run("cluster", "init", *address_options(self.s3_port), "--dir", self.ca_dir)
+        self._configure_next_node()
+        self.start_all()
+        self.env = self.read_env()
+        while self.nodes < min(nodes, AUTOMATIC_NODES):
+            self.join_node()
+        self._wait_grown(rs)
+        if nodes > self.nodes:
+            self.assign(*[self.join_node() for _ in range(nodes - self.nodes)])
+            self._wait_grown(rs)
+        self.start_all()  # Returns when every node accepts the access key.
+
+    def _configure_next_node(self):
+        self.nodes += 1
+        config = self.config(self.nodes)
+        text = config.read_text().replace("[storage]\n", "[storage]\n" + self._storage)
+        config.write_text(text + self._settings)
+
+    def _wait_grown(self, rs):
+        def has_grown(number):
+            done = self.run("status", "--output", "json", "--config", self.config(number),
+                            check=False)
+            status = json.loads(done.stdout)
+            return done.returncode == 0 and status["rs"] == rs and (
+                self.nodes < AUTOMATIC_NODES or status["may_fail"] == "any 1 node")
+
+        harness.wait_for("all nodes are in the ring", lambda: len(
+            self.query("ring", "show")["current"]["slots"]) == self.nodes, 120)
+        for number in range(1, self.nodes + 1):
+            harness.wait_for(f"n{number} reports a healthy cluster with {rs}",
+                             lambda number=number: has_grown(number), 120)
+        harness.wait_for("all jobs are done", lambda: all(
+            job["state"] == "done" for job in self.query("job", "ls")["jobs"]), 120)
+
+
+class JoinedClusterTest(harness.ClusterTest):
+    cluster_class = JoinedCluster
