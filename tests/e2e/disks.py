@@ -1,0 +1,52 @@
+"""Disks for tests: each is a tmpfs in a private mount namespace, and can be moved between mount
+points, copied and discarded. Requires root."""
+import ctypes
+import functools
+import os
+import pathlib
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+CLONE_NEWNS = 0x20000
+
+
+@functools.cache
+def enter_mount_namespace():
+    """Hides later mounts from other processes, or skips the test if that is not permitted."""
+    if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNS) != 0:
+        raise unittest.SkipTest(f"no mount namespace: {os.strerror(ctypes.get_errno())}")
+    subprocess.run(["mount", "--make-rprivate", "/"], check=True)
+
+
+def mount(*arguments):
+    enter_mount_namespace()
+    subprocess.run(["mount", "--no-mtab", *arguments], check=True)
+
+
+def mount_tmpfs(point, options="size=1g"):
+    point.mkdir(parents=True, exist_ok=True)
+    mount("-t", "tmpfs", "-o", f"mode=755,{options}", "disk", point)
+
+
+def unmount(point):
+    subprocess.run(["umount", "--no-mtab", "--lazy", point], check=True)
+
+
+class Disk:
+    """A file system whose files stay accessible at `path`, below `shelf`, while it is detached."""
+
+    def __init__(self, shelf, copy_of=None, is_broken=False):
+        """A broken disk has no files and rejects all writes."""
+        self.path = pathlib.Path(tempfile.mkdtemp(prefix="disk-", dir=shelf))
+        mount_tmpfs(self.path, "size=1g,ro" if is_broken else "size=1g")
+        if copy_of:
+            shutil.copytree(copy_of, self.path, symlinks=True, dirs_exist_ok=True)
+
+    def mount_at(self, point):
+        point.mkdir(parents=True, exist_ok=True)
+        mount("--bind", self.path, point)
+
+    def discard(self):
+        unmount(self.path)

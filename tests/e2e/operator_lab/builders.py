@@ -1,0 +1,55 @@
+"""The ways to build a cluster. Each result must come to tolerate the failure of any drive."""
+from joined_cluster import address_options
+from operator_lab import maintenance
+
+
+def demo(site):
+    directory = site.root / "etc"
+    site.note("demo")
+    try:
+        site.run("demo", "--dir", directory, "--s3-port", site.s3_port, "--detach")
+    finally:
+        site.run("demo", "stop", "--dir", directory, check=False)
+    for _ in range(3):
+        site.commission(site.new_machine())
+    site.connect(directory)
+
+
+def server_directories(site):
+    _serve_directories(site, site.random.choice([3, 3, 4]))
+
+
+def grown_by_drives(site):
+    if site.random.random() < 0.5:
+        _serve_directories(site, 1)
+    else:
+        _cluster_init(site)
+    for _ in range(2):
+        maintenance.add_drive(site, site.machines[0])
+
+
+def joined_nodes(site):
+    _cluster_init(site)
+    for _ in range(2):
+        site.join_machine()
+
+
+def _serve_directories(site, count):
+    machine = site.new_machine(has_home=False)
+    site.note("server " + " ".join(str(machine.add_disk()) for _ in range(count)))
+    machine.start()
+    machine.stop()
+    machine.configure(site.settings)
+    machine.start()
+    site.connect(machine.points[0])
+
+
+def _cluster_init(site):
+    machine = site.new_machine()
+    site.note("cluster init")
+    site.run("cluster", "init", *address_options(machine.s3_port), "--dir", machine.home)
+    site.commission(machine)
+    site.connect(machine.home)
+
+
+ALL = [demo, server_directories, grown_by_drives, joined_nodes]
