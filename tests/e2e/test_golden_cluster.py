@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""A cluster that the first released build has stored (tests/golden): real nodes of this build open it and read everything, before
-and after it has come to the newest feature level."""
+"""Clusters that released builds have stored (tests/golden): real nodes of this build open them and read everything, before
+and after the upgrade to the newest feature level."""
 import fcntl
 import json
 import os
@@ -9,14 +9,12 @@ import socket
 import struct
 import subprocess
 import sys
-import tarfile
 import unittest
 
+import golden
 import harness
 from harness import wait_for
 
-GOLDEN = harness.ROOT / "tests" / "golden" / "cluster_1a3e147.tar.xz"
-S3_PORT = 21700  # as its metadata says
 IN_OWN_NETWORK = "PREDASTORE_OWN_NETWORK"
 
 
@@ -34,20 +32,22 @@ def enter_own_network():
 
 
 class StoredCluster(harness.Cluster):
-    def __init__(self, archive):
-        self.nodes, self.tls, self.s3_port = 3, False, S3_PORT
+    def __init__(self, archive, certificates_expire):
+        self.nodes, self.tls, self.s3_port = 3, False, golden.S3_PORT
         self.base = harness.pathlib.Path(harness.tempfile.mkdtemp(prefix="predastore-e2e-"))
         self.dir = self.base / "cluster"
-        with tarfile.open(archive) as files:
-            files.extractall(self.base)
-        self.manifest = json.loads((self.base / "manifest.json").read_text())
+        self.manifest = golden.unpack(archive, self.base)
+        if certificates_expire:
+            golden.extend_certificates(self.dir, self.dir)
         self.start_all()
         self.env = self.read_env()
 
 
 class GoldenCluster(unittest.TestCase):
+    archive, stored_level, certificates_expire = "cluster_1a3e147.tar.xz", 1, False
+
     def setUp(self):
-        self.cluster = StoredCluster(GOLDEN)
+        self.cluster = StoredCluster(self.archive, self.certificates_expire)
         self.is_done = False
         self.addCleanup(lambda: self.cluster.close(failed=not self.is_done))
 
@@ -95,16 +95,20 @@ class GoldenCluster(unittest.TestCase):
 
     def test_this_build_opens_it_and_reads_everything(self):
         self.cluster.wait_healthy()
-        self.assertEqual(self.level(), 1)
+        self.assertEqual(self.level(), self.stored_level)
         self.read_everything("at its own level")
         self.cluster.run("cluster", "set", "--upgrade", "now", "--dir", self.cluster.dir)
-        wait_for("the feature level rises", lambda: self.level() > 1, 60)
+        wait_for("the feature level rises", lambda: self.level() > self.stored_level, 60)
         self.complete_the_upload()
         self.check_use()
         self.cluster.stop()
         self.cluster.start_all()
         self.read_everything("at the newest level, after a restart")
         self.is_done = True
+
+
+class SecondRelease(GoldenCluster):
+    archive, stored_level, certificates_expire = "cluster_fc19f5f.tar.xz", 5, True
 
 
 if __name__ == "__main__":

@@ -1,0 +1,62 @@
+#!/usr/bin/env python3
+"""This build opens one machine with three drives as release 0.2.0 stored it, and then tolerates the
+loss of any drive without manual steps."""
+import unittest
+
+import golden
+import harness
+from disks import Disk
+
+ANY_DRIVE = "any 1 drive; no node"
+STORED_LEVEL = 5
+
+
+class StoredMachine(unittest.TestCase):
+    def unpack(self, archive):
+        self.machine = golden.GoldenMachine(drives=3)
+        self.addCleanup(self.machine.close)
+        self.ledger = harness.Ledger()
+        for name, entry in golden.unpack(archive, self.machine.root)["objects"].items():
+            self.ledger.note(*name.split("\n"), *entry)
+        golden.extend_certificates(self.machine.root / "mnt", self.machine.points[0])
+
+    def start_and_verify(self, when):
+        self.machine.start()
+        status = self.machine.wait_healthy(may_fail=ANY_DRIVE)
+        s3 = self.machine.boto3()
+        self.ledger.verify(s3, when)
+        listed = s3.list_objects_v2(Bucket=golden.BUCKET)["Contents"]
+        self.assertCountEqual([(golden.BUCKET, entry["Key"]) for entry in listed],
+                              self.ledger.objects.keys())
+        self.ledger.put(s3, golden.BUCKET, when, harness.Pattern(when, 100 * harness.KIB))
+        return status
+
+    def replace_disk(self, point):
+        self.machine.kill()
+        self.machine.exchange(point, Disk(self.machine.root)).discard()
+        self.start_and_verify(f"after the loss of {point.name}")
+
+    def test_a_machine_created_with_three_drives_survives_the_loss_of_each(self):
+        self.unpack("machine_fc19f5f.tar.xz")
+        machine = self.machine
+        self.assertEqual(self.start_and_verify("after the upgrade")["feature_level"], STORED_LEVEL)
+        machine.run("cluster", "set", "--upgrade", "now", "--config", machine.config)
+        harness.wait_for("the feature level rises",
+                         lambda: machine.wait_healthy()["feature_level"] > STORED_LEVEL, 60)
+        for point in machine.points:
+            machine.wait_healthy(may_fail=ANY_DRIVE)
+            self.replace_disk(point)
+
+    def test_the_stored_standby_copy_is_enough_for_the_first_start(self):
+        self.unpack("machine_fc19f5f.tar.xz")
+        self.replace_disk(self.machine.points[0])
+
+    def test_a_machine_grown_to_three_drives_gains_metadata_copies(self):
+        self.unpack("machine_grown_fc19f5f.tar.xz")
+        self.start_and_verify("after the upgrade")
+        self.machine.wait_healthy(may_fail=ANY_DRIVE)
+        self.replace_disk(self.machine.points[0])
+
+
+if __name__ == "__main__":
+    harness.main()
