@@ -159,7 +159,8 @@ class MemoryTransport final : public Transport {
         network_->down.contains(self_)) {
       co_return make_error(ErrorCode::Unavailable, "the peer is down");
     }
-    auto link = std::make_shared<MemoryLink>(network_->env.clock, self_, peer, lane);
+    auto link =
+        std::make_shared<MemoryLink>(network_->env.clock, self_, peer, connection_lane(lane));
     network_->links.push_back(link);
     if (network_->links.size() % 256 == 0)
       std::erase_if(network_->links, [](const auto& weak) { return weak.expired(); });

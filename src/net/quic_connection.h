@@ -93,8 +93,8 @@ class QuicConnection : public std::enable_shared_from_this<QuicConnection> {
   // Tells the peer (unless it is silent), ends every stream with `why`, forgets the connection.
   void close(Error why, bool tell_peer);
 
-  // A new stream; nullptr while the peer's limit is reached.
-  std::unique_ptr<Stream> open_stream();
+  // A new stream; nullptr while the peer's limit for `lane` is reached.
+  std::unique_ptr<Stream> open_stream(Lane lane);
   Signal& streams_changed() { return streams_changed_; }
 
   // For streams.

@@ -7,6 +7,7 @@ namespace predastore::net {
 namespace {
 
 constexpr std::uint64_t kResetCode = 1;  // the only reason there is; nobody acts on it
+constexpr std::uint64_t kStreamsPerReservedStream = 8;
 constexpr Duration kWatchInterval = 20ms;
 constexpr Duration kStuckMin = 100ms;
 constexpr std::uint64_t kWideRoundTripsMs = 32;
@@ -14,9 +15,14 @@ constexpr std::uint64_t kStreamWindowRoundTripMs = 4;  // up to which a stream's
 
 }  // namespace
 
-std::unique_ptr<Stream> QuicConnection::open_stream() {
+std::unique_ptr<Stream> QuicConnection::open_stream(Lane lane) {
   PREDA_ASSERT(is_ready());
-  if (ngtcp2_conn_get_streams_bidi_left(connection_) == 0) return nullptr;
+  std::uint64_t reserved = 0;
+  if (lane == Lane::bulk) {
+    reserved = ngtcp2_conn_get_remote_transport_params(connection_)->initial_max_streams_bidi /
+               kStreamsPerReservedStream;
+  }
+  if (ngtcp2_conn_get_streams_bidi_left(connection_) <= reserved) return nullptr;
   std::int64_t id = -1;
   if (ngtcp2_conn_open_bidi_stream(connection_, &id, nullptr) != 0) return nullptr;
   auto state = std::make_shared<QuicStreamState>(clock_, id, host_->memory_pool());

@@ -9,6 +9,7 @@
 
 #include "env/environment.h"
 #include "env/sync.h"
+#include "net/name_resolver.h"
 #include "net/quic_admission.h"
 #include "net/quic_connection.h"
 #include "net/quic_socket.h"
@@ -118,6 +119,7 @@ class QuicEndpoint final : public QuicHost, public std::enable_shared_from_this<
 
   std::deque<std::unique_ptr<Stream>> incoming_;
   Signal incoming_changed_;
+  NameResolver resolver_;  // at most one lookup for each link
   TaskGroup dials_;
   bool is_stopped_ = false;
   bool is_closed_ = false;

@@ -1,7 +1,6 @@
 // The dialling half of an endpoint: where peers are, connections to them, and streams on those.
 #include <algorithm>
 
-#include "env/blocking.h"
 #include "net/quic_endpoint.h"
 #include "telemetry/log.h"
 
@@ -43,7 +42,7 @@ Task<Result<std::unique_ptr<Stream>>> QuicEndpoint::open(NodeId peer, Lane lane,
   wanted.role = crypto::Role::node;
   wanted.node = peer;
   if (options_.admits && !options_.admits(wanted)) co_return gone("the peer has departed");
-  const std::shared_ptr<Link> link = link_to(peer, lane);
+  const std::shared_ptr<Link> link = link_to(peer, connection_lane(lane));
   const Instant patience_ends =
       link->has_failed ? std::min(deadline, env_.clock.now() + kRedialPatience) : deadline;
   for (;;) {
@@ -55,7 +54,7 @@ Task<Result<std::unique_ptr<Stream>>> QuicEndpoint::open(NodeId peer, Lane lane,
       continue;
     }
     if (connection && connection->is_ready()) {
-      auto stream = connection->open_stream();
+      auto stream = connection->open_stream(lane);
       if (stream) co_return std::move(stream);
       const bool notified = co_await connection->streams_changed().wait_until(deadline);
       if (!notified) co_return gone("the peer allows no more streams");
@@ -64,7 +63,7 @@ Task<Result<std::unique_ptr<Stream>>> QuicEndpoint::open(NodeId peer, Lane lane,
     if (now < link->refuse_until) co_return gone(link->why);
     if (!connection && !link->is_dialling) {
       link->is_dialling = true;
-      dials_.spawn(dial(self, link, {peer, lane}));
+      dials_.spawn(dial(self, link, {peer, connection_lane(lane)}));
     }
     const bool notified = co_await link->changed.wait_until(patience_ends);
     if (!notified)
@@ -113,8 +112,8 @@ Task<Result<std::vector<SocketAddress>>> QuicEndpoint::find_addresses(NodeId pee
   const int family = local().storage.ss_family;
   auto numeric = resolve_all(target, family, true);
   if (numeric) co_return std::move(numeric);
-  auto ask = [target, family] { return resolve_all(target, family, false); };
-  co_return co_await run_blocking(env_.blocking, std::move(ask));
+  NameResolver::Lookup lookup = [target, family] { return resolve_all(target, family, false); };
+  co_return co_await resolver_.run(std::move(lookup));
 }
 
 void QuicEndpoint::fail_link(Link& link, LinkKey key, const Error& why) {
@@ -182,6 +181,7 @@ void QuicEndpoint::close() {
     link->connection.reset();
     link->changed.notify_all();
   }
+  resolver_.stop();
   is_closed_ = true;
   dirty_.clear();
   pending_send_.reset();

@@ -327,6 +327,24 @@ TEST_F(QuicTransportTest, a_peer_opens_no_more_streams_than_it_may) {
   expect_echo(kAnna, kBert, 1000);
 }
 
+TEST_F(QuicTransportTest, bulk_streams_leave_a_reserve_for_control_requests) {
+  QuicOptions options = cluster().options_of(kBert);
+  options.streams_max = 16;
+  cluster().place(kBert, options);
+  std::vector<std::unique_ptr<Stream>> streams;
+  const auto opens = [&](Lane lane, Instant deadline) {
+    auto stream = run_until_done(cluster().loop(), cluster().at(kAnna).open(kBert, lane, deadline));
+    if (!stream) return false;
+    streams.push_back(std::move(*stream));
+    return true;
+  };
+  for (int i = 0; i < 14; ++i) ASSERT_TRUE(opens(Lane::bulk, case_.soon()));
+  EXPECT_FALSE(opens(Lane::bulk, case_.in(10ms)));
+  EXPECT_TRUE(opens(Lane::data, case_.soon()));
+  EXPECT_TRUE(opens(Lane::data, case_.soon()));
+  EXPECT_EQ(cluster().quic(kAnna).counts().connections, 1U);
+}
+
 // No other packet comes that could tell it.
 TEST_F(QuicTransportTest, a_peer_that_waits_for_a_stream_is_told_of_one_that_is_free_again) {
   QuicOptions options = cluster().options_of(kBert);

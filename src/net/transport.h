@@ -12,8 +12,12 @@
 
 namespace predastore::net {
 
-// Bulk data never delays a heartbeat: each lane is a connection of its own.
-enum class Lane : std::uint8_t { data = 0, raft = 1 };
+// `data` and `raft` are separate connections, so shards never delay a heartbeat. `bulk` shares the
+// data connection, but leaves an eighth of its streams free for metadata and liveness requests.
+enum class Lane : std::uint8_t { data = 0, raft = 1, bulk = 2 };
+
+// The lane whose connection carries `lane`. Streams report this lane.
+constexpr Lane connection_lane(Lane lane) { return lane == Lane::bulk ? Lane::data : lane; }
 
 // One bidirectional byte stream to an authenticated peer. Used on the loop that made it; one reader
 // and one writer at a time. Destruction without a clean end in both directions resets it.

@@ -4,6 +4,7 @@
 #include <cstring>
 
 #include "base/codec.h"
+#include "base/overload.h"
 #include "env/work_note.h"
 
 namespace predastore::rpc {
@@ -105,7 +106,11 @@ Task<void> Call::answer(Error error) {
 Server::Server(Environment env, net::Transport& transport, std::size_t in_flight_max)
     : env_(env),
       transport_(transport),
-      slots_(env.clock, in_flight_max),
+      control_slots_(env.clock, in_flight_max),
+      metadata_slots_(env.clock, in_flight_max),
+      read_slots_(env.clock, in_flight_max),
+      relay_slots_(env.clock, std::max<std::size_t>(in_flight_max / 16, 1)),
+      peer_writes_max_(2 * in_flight_max),
       released_(env.clock),
       tasks_(env.executor, env.clock) {}
 
@@ -118,13 +123,8 @@ void Server::serve_all() {
 
 Task<void> Server::run() {
   for (;;) {
-    auto slot = co_await slots_.acquire(1, kNever);
-    PREDA_ASSERT(slot.has_value());
     auto stream = co_await transport_.accept();
-    if (!stream) {
-      slots_.release(1);
-      break;
-    }
+    if (!stream) break;
     was_reached_ = true;
     tasks_.spawn(serve(std::move(*stream)));
   }
@@ -132,8 +132,24 @@ Task<void> Server::run() {
   (void)co_await tasks_.join();
 }
 
+Semaphore& Server::slots_for(MessageType type, NodeId peer) {
+  switch (type) {
+    case MessageType::store_shard:
+    case MessageType::store_shard_apart:
+      return write_slots_.try_emplace(peer, env_.clock, peer_writes_max_).first->second;
+    case MessageType::fetch_shard:
+    case MessageType::stat_shards:
+    case MessageType::delete_shards: return read_slots_;
+    // A relayed read waits for another node's read slot. Sharing slots with reads could deadlock.
+    case MessageType::relay_fetch_shard: return relay_slots_;
+    case MessageType::propose:
+    case MessageType::pass_proposal:
+    case MessageType::query: return metadata_slots_;
+    default: return control_slots_;
+  }
+}
+
 Task<void> Server::serve(std::unique_ptr<net::Stream> stream) {
-  SemaphoreHold slot{slots_, 1};
   const Instant head_deadline = env_.clock.now() + kHeadTimeout;
   auto head = co_await read_exactly(*stream, kRequestHeadBytes, head_deadline);
   if (!head) co_return;
@@ -165,6 +181,17 @@ Task<void> Server::serve(std::unique_ptr<net::Stream> stream) {
     co_await refused.answer(admitted.error());
     co_return;
   }
+  Semaphore& slots = slots_for(type, stream->peer());
+  if (!slots.try_acquire(1)) {
+    const Result<void> acquired = co_await slots.acquire(1, std::min(deadline, head_deadline));
+    if (!acquired) {
+      Call rejected{std::move(stream), type, request_id, env_.clock.now() + kHeadTimeout, Buffer{}};
+      Error reason = make_overload_error("a node has too many requests in flight");
+      co_await rejected.answer(std::move(reason));
+      co_return;
+    }
+  }
+  const SemaphoreHold slot{slots, 1};
   // One way streams live without a deadline, but their first body may not take for ever.
   auto body = co_await read_exactly(
       *stream, size_bytes, deadline == kNever ? env_.clock.now() + kHeadTimeout : deadline);

@@ -27,10 +27,11 @@ enum class MessageType : std::uint16_t {
   raft = 16,              // one way: a long-lived stream of length-prefixed messages
   propose = 17,
   read_index = 18,
-  query = 19,          // a metadata read at the leader
-  snapshot = 20,       // a piece of a replica's state
-  members = 21,        // who belongs to the raft group
-  pass_proposal = 22,  // a proposal for the leader, which its proposer cannot reach
+  query = 19,              // a metadata read at the leader
+  snapshot = 20,           // a piece of a replica's state
+  members = 21,            // who belongs to the raft group
+  pass_proposal = 22,      // a proposal for the leader, which its proposer cannot reach
+  relay_fetch_shard = 47,  // from the sixth feature level on
 };
 inline constexpr std::uint32_t kBodyMaxBytes = 16 * 1024 * 1024;
 
@@ -62,8 +63,11 @@ class Call {
 
 using Handler = std::function<Task<void>(Call)>;
 
-// Accepts streams until the transport stops and hands each request to the handler of its type; at
-// most `in_flight_max` at once.
+// Accepts streams until the transport stops and hands each request to the handler of its type.
+// Each class of traffic has separate slots, so that no class can starve another: `in_flight_max`
+// each for liveness and Raft, for metadata, and for shard reads; twice as many for the shard writes
+// of each peer; a sixteenth for relayed reads. A request that gets no slot in time is rejected as
+// overload. The transport's stream limits bound the number of waiting requests.
 class Server {
  public:
   Server(Environment env, net::Transport& transport, std::size_t in_flight_max = 1024);
@@ -81,11 +85,18 @@ class Server {
 
  private:
   Task<void> serve(std::unique_ptr<net::Stream> stream);
+  Semaphore& slots_for(MessageType type, NodeId peer);
+
   Environment env_;
   net::Transport& transport_;
   std::map<MessageType, Handler> handlers_;
   std::function<Result<void>(NodeId peer, MessageType type)> admits_;
-  Semaphore slots_;
+  Semaphore control_slots_;
+  Semaphore metadata_slots_;
+  Semaphore read_slots_;
+  Semaphore relay_slots_;
+  std::size_t peer_writes_max_;
+  std::map<NodeId, Semaphore> write_slots_;
   std::optional<MessageType> only_;
   Signal released_;
   TaskGroup tasks_;

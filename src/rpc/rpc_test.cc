@@ -1,0 +1,84 @@
+#include "rpc/rpc.h"
+
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <vector>
+
+#include "base/overload.h"
+#include "env/testing/fakes.h"
+#include "net/memory_transport.h"
+
+namespace predastore::rpc {
+namespace {
+
+constexpr NodeId kServerNode{1};
+constexpr std::size_t kSlots = 4;
+
+// Responds when the client has finished its stream.
+Task<void> respond_at_end(Call call) {
+  (void)co_await call.stream().read(1, kNever);
+  BufferChain empty;
+  co_await call.answer(std::move(empty));
+}
+
+class RpcSlots : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    for (const MessageType type :
+         {MessageType::store_shard, MessageType::fetch_shard, MessageType::propose,
+          MessageType::ping, MessageType::read_index})
+      server_.handle(type, respond_at_end);
+    tasks_.spawn(server_.run());
+  }
+  void TearDown() override {
+    held_.clear();
+    tasks_.spawn(server_end_->stop());
+    EXPECT_TRUE(world_.run(tasks_.join()));
+  }
+  void saturate(MessageType type) {
+    for (std::size_t i = 0; i < 3 * kSlots; ++i)
+      held_.push_back(world_.run(client_.begin(kServerNode, type, {}, kNever)).value());
+    world_.settle();
+  }
+  Result<Buffer> call(Client& client, MessageType type) {
+    return world_.run(client.call(kServerNode, type, {}, world_.clock.now() + 1min));
+  }
+
+  fakes::TestWorld world_;
+  fakes::TestDisk disk_;
+  fakes::TestFiles files_{disk_};
+  Environment env_ = world_.env(files_);
+  net::MemoryNetwork network_{env_};
+  std::unique_ptr<net::Transport> server_end_ = network_.endpoint(kServerNode);
+  std::unique_ptr<net::Transport> client_end_ = network_.endpoint(NodeId{2});
+  Server server_{env_, *server_end_, kSlots};
+  Client client_{env_, *client_end_};
+  TaskGroup tasks_{env_.executor, env_.clock};
+  std::vector<std::unique_ptr<net::Stream>> held_;
+};
+
+TEST_F(RpcSlots, a_saturated_traffic_class_delays_no_other_class) {
+  const Instant start = world_.clock.now();
+  saturate(MessageType::store_shard);
+  EXPECT_TRUE(call(client_, MessageType::fetch_shard));
+  saturate(MessageType::fetch_shard);
+  EXPECT_TRUE(call(client_, MessageType::propose));
+  saturate(MessageType::propose);
+  EXPECT_TRUE(call(client_, MessageType::ping));
+  EXPECT_TRUE(call(client_, MessageType::read_index));
+  EXPECT_EQ(world_.clock.now(), start);
+}
+
+TEST_F(RpcSlots, excess_writes_are_rejected_only_for_the_peer_that_sends_them) {
+  saturate(MessageType::store_shard);
+  EXPECT_TRUE(is_overload(call(client_, MessageType::store_shard).error()));
+  const auto other_end = network_.endpoint(NodeId{3});
+  Client other{env_, *other_end};
+  EXPECT_TRUE(call(other, MessageType::store_shard));
+  held_.clear();
+  EXPECT_TRUE(call(client_, MessageType::store_shard));
+}
+
+}  // namespace
+}  // namespace predastore::rpc
