@@ -223,7 +223,7 @@ class SimTransport final : public net::Transport {
   void set_address(NodeId, std::string) override {}
   Task<Result<std::unique_ptr<net::Stream>>> open(NodeId peer, net::Lane lane,
                                                   Instant deadline) override {
-    return open(&network_, endpoint_, peer, lane, deadline);
+    return open(&network_, endpoint_, peer, net::connection_lane(lane), deadline);
   }
   Task<Result<std::unique_ptr<net::Stream>>> accept() override { return accept(endpoint_); }
   Task<void> stop() override {
