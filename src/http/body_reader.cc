@@ -4,6 +4,8 @@
 #include <cstring>
 #include <limits>
 
+#include "base/overload.h"
+
 namespace predastore::http {
 namespace {
 
@@ -113,7 +115,10 @@ Task<Result<Buffer>> WireBodyReader::read(std::size_t max_bytes) {
   const std::size_t bounded = std::min(max_bytes, kReadMaxBytes);
   auto task = is_chunked ? read_chunked(bounded) : read_plain(bounded);
   Result<Buffer> result = co_await std::move(task);
-  if (!result) has_failed_ = true;
+  if (result) co_return result;
+  has_failed_ = true;
+  if (timeouts_.is_load_shedding && result.error().code == ErrorCode::TimedOut)
+    co_return make_overload_error("too many slow uploads are in progress");
   co_return result;
 }
 

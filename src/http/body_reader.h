@@ -36,6 +36,7 @@ class InputBuffer {
 struct BodyTimeouts {
   Duration idle = 60s;
   std::size_t rate_min_bytes_per_s = 0;
+  bool is_load_shedding = false;  // a timeout is reported as overload, not as the client's fault
 };
 
 class WireBodyReader final : public BodyReader {

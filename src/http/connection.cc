@@ -171,6 +171,7 @@ Task<bool> Connection::serve_one(std::size_t head_size_bytes) {
     co_return false;
   }
   ++shared_.stats.requests;
+  context_.is_reserved = shared_.stats.serving >= shared_.slow_requests_max;
   ServerExchange exchange(context_, std::move(head), framing);
   ++shared_.stats.serving;
   co_await shared_.handler(exchange);
@@ -194,6 +195,7 @@ Task<void> Connection::refuse(ParseFailure failure) {
 // see what was answered: read on for a moment, bounded in time and bytes.
 Task<void> Connection::close_gently() {
   stream_->shutdown_send();
+  set_waits(Waits::unfinished);  // rejected clients that keep sending must not lock others out
   const Instant end = shared_.clock.now() + shared_.options.linger_max;
   std::uint64_t discarded = 0;
   MutableBuffer sink(kLingerReadBytes);

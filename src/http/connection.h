@@ -30,12 +30,16 @@ struct ServerShared {
       : clock(the_clock),
         options(std::move(the_options)),
         handler(std::move(the_handler)),
-        standstill(the_clock) {}
+        standstill(the_clock),
+        slow_requests_max(options.connections_max - options.connections_max / 4) {}
 
   Clock& clock;
   ServerOptions options;
   Handler handler;
   Standstill standstill;
+  // Requests beyond this number use reserved connections and must send their bodies quickly, so
+  // that slow uploads cannot occupy every connection. Set by the listening server's thread.
+  std::atomic<std::size_t> slow_requests_max;
   bool is_draining = false;
   ServerCounts stats;
   std::list<Connection*> connections;

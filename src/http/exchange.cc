@@ -6,6 +6,13 @@ namespace predastore::http {
 namespace {
 
 constexpr std::size_t kDrainReadBytes = 64 * 1024;
+constexpr BodyTimeouts kReservedBodyTimeouts{
+    .idle = 1s, .rate_min_bytes_per_s = 256UL * 1024, .is_load_shedding = true};
+
+BodyTimeouts body_timeouts(const ExchangeContext& context) {
+  if (context.is_reserved) return kReservedBodyTimeouts;
+  return {context.options.body_idle_timeout, context.options.body_rate_min_bytes_per_s};
+}
 
 Error cannot_send() { return make_error(ErrorCode::Unavailable, "the response cannot be sent"); }
 
@@ -14,9 +21,7 @@ Error cannot_send() { return make_error(ErrorCode::Unavailable, "the response ca
 ServerExchange::ServerExchange(ExchangeContext& context, RequestHead head, BodyFraming framing)
     : context_(context),
       head_(std::move(head)),
-      body_(context.clock, context.input, framing,
-            BodyTimeouts{context.options.body_idle_timeout,
-                         context.options.body_rate_min_bytes_per_s}) {
+      body_(context.clock, context.input, framing, body_timeouts(context)) {
   // An empty body is waited for as well: botocore of 2022 takes the next answer of the connection
   // for a part of this one when a request with Expect is answered without 100 and it stays open.
   is_waiting_for_continue_ =

@@ -20,6 +20,7 @@ struct ExchangeContext {
   TlsSession tls_session;
   const bool& is_draining;  // the server stops: no keep-alive any more
   Standstill& standstill;
+  bool is_reserved = false;  // for the current request; see ServerShared::slow_requests_max
 };
 
 class ServerExchange final : public Exchange {

@@ -23,6 +23,9 @@ namespace {
 using asio::ip::tcp;
 constexpr auto kAwait = asio::as_tuple(asio::use_awaitable);
 constexpr Duration kUnfinishedGrace = 1s;
+// The load of a request in progress, in idle connections. Idle connections count because a client
+// opens its whole pool before it uses it.
+constexpr std::size_t kRequestWeight = 4;
 constexpr int kAcceptedAtOnce = 32;
 constexpr Duration kAcceptPause = 50ms;  // when the process has no descriptor left
 
@@ -100,6 +103,11 @@ class AsioServer final : public Server {
     team_.clear();
     if (takes_some) team_.push_back(this);
     for (Server* server : servers) team_.push_back(static_cast<AsioServer*>(server));
+    // In the proportions in which choose() distributes connections.
+    const std::size_t total = shared_.slow_requests_max;
+    const std::size_t shares = 2 * servers.size() + (takes_some ? 1 : 0);
+    for (AsioServer* server : team_)
+      server->shared_.slow_requests_max = total * (server == this ? 1 : 2) / shares;
   }
 
   Task<void> run() override {
@@ -194,7 +202,7 @@ class AsioServer final : public Server {
     const auto load = [this](const AsioServer* server) {
       const std::size_t weight = server == this ? 2 : 1;
       const ServerCounts& counts = server->shared_.stats;
-      return std::pair{weight * counts.serving, weight * counts.connections};
+      return weight * (counts.connections + kRequestWeight * counts.serving);
     };
     return **std::ranges::min_element(team_, {}, load);
   }

@@ -113,7 +113,7 @@ class Server {
 
   virtual std::uint16_t port() const = 0;
   // From now on a connection goes to the one of `servers` (made with behind(), on other loops) with
-  // the fewest requests under way, then the fewest connections. This one `takes_some`, half as many
+  // the lowest load of connections and requests in progress. This one `takes_some`, half as many
   // as the others, or none. connections_max counts for all together. They outlive run(), and are
   // stopped after this one. Once.
   virtual void share(std::vector<Server*> servers, bool takes_some) = 0;

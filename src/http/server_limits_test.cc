@@ -1,5 +1,6 @@
 #include <boost/asio/write.hpp>
 
+#include "base/overload.h"
 #include "env/testing/no_descriptors.h"
 #include "http/test_support.h"
 
@@ -129,6 +130,28 @@ TEST_F(ServerTest, silent_clients_keep_nobody_out) {
   }
   EXPECT_EQ(server->stats().refused, 0U);
   EXPECT_LE(server->stats().connections, 5U);
+}
+
+TEST_F(ServerTest, slow_uploads_cannot_occupy_every_connection) {
+  ServerOptions options = lingering(1h, 1h);
+  options.connections_max = 4;
+  start(std::move(options));
+  std::vector<std::unique_ptr<RawPeer>> slow(4);
+  for (auto& peer : slow) {
+    peer = std::make_unique<RawPeer>(host, server->port());
+    run(peer->send(
+        "POST /echo HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\nExpect: 100-continue\r\n\r\n"));
+    run(peer->read_until("\r\n\r\n"));
+  }
+  run(slow.back()->read_to_end());  // rejected, but the client keeps its socket open
+  ASSERT_EQ(log.body_errors.size(), 1U);
+  EXPECT_TRUE(is_overload(log.body_errors[0]));
+  EXPECT_TRUE(
+      exchange_raw(
+          "POST /echo HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\nConnection: close\r\n\r\nx")
+          .starts_with("HTTP/1.1 200 "));
+  run(slow.front()->send("hello"));
+  EXPECT_TRUE(run(slow.front()->read_until("hello")).starts_with("HTTP/1.1 200 "));
 }
 
 TEST_F(ServerTest, a_body_that_ends_early_is_an_error) {

@@ -43,6 +43,8 @@ class ServerLoopsTest : public ServerTest {
       const std::lock_guard lock(seen->mutex);
       ++seen->requests[std::this_thread::get_id()];
     }
+    (void)co_await exchange->send_continue();
+    (void)co_await exchange->body().read(1);
     ResponseHead head;
     Buffer body = Buffer::copy_of(exchange->request().target);
     (void)co_await exchange->respond(std::move(head), std::move(body));
@@ -105,6 +107,22 @@ TEST_F(ServerLoopsTest, the_other_loops_get_as_many_connections_each_and_the_fir
   const std::lock_guard lock(seen_.mutex);
   for (const auto& [thread, requests] : seen_.requests)
     EXPECT_EQ(requests, thread == std::this_thread::get_id() ? 2 : 4);
+}
+
+TEST_F(ServerLoopsTest, a_connection_pool_is_spread_although_only_one_loop_is_idle) {
+  start_all(2, {}, false);
+  RawPeer busy(host, server->port());
+  run(busy.send("PUT /x HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\nExpect: 100-continue\r\n\r\n"));
+  run(busy.read_until("100 Continue"));
+  std::vector<std::unique_ptr<RawPeer>> pool(30);
+  for (auto& peer : pool) peer = std::make_unique<RawPeer>(host, server->port());
+  while (server->stats().accepted <= pool.size()) run(sleep_for(host.loop.clock(), 1ms));
+  for (const auto& peer : pool) {
+    run(peer->send(kGet));
+    run(peer->read_until("/x"));
+  }
+  const std::lock_guard lock(seen_.mutex);
+  for (const auto& [thread, requests] : seen_.requests) EXPECT_LE(requests, 18);
 }
 
 TEST_F(ServerLoopsTest, the_first_loop_may_be_spared) {
