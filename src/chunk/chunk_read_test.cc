@@ -344,5 +344,24 @@ TEST_F(ChunkRead, what_is_not_in_the_chunk_is_refused) {
   EXPECT_EQ(read(layout, 0, 1).error().code, ErrorCode::InvalidArgument);
 }
 
+TEST_F(ChunkRead, a_shard_behind_a_broken_link_is_relayed_only_if_it_is_needed) {
+  make(3);
+  const std::string bytes = bytes_of(600 * kKiB, 1);
+  const ChunkLayout complete = write({2, 1}, 1, bytes);
+  for (std::size_t broken = 0; broken < 3; ++broken) {
+    node_of(complete, broken).faults.is_link_broken = true;
+    EXPECT_TRUE(read(complete) == bytes);
+    EXPECT_EQ(node_of(complete, broken).relayed_count, 0U);
+    for (const std::size_t missing : {(broken + 1) % 3, (broken + 2) % 3}) {
+      ChunkLayout degraded = complete;
+      degraded.places[missing].is_missing = true;
+      EXPECT_TRUE(read(degraded) == bytes) << broken << " " << missing;
+    }
+    EXPECT_TRUE(damaged_.empty());
+    cluster_->heal();
+    forget();
+  }
+}
+
 }  // namespace
 }  // namespace predastore::chunk

@@ -158,7 +158,8 @@ class ChunkService {
   shard::ShardService& shards_;
   ChunkOptions options_;
   OnDamage on_damage_;
-  NodeHealth health_;
+  NodeHealth own_health_;  // unused if the options name a shared one
+  NodeHealth& health_;
   std::shared_ptr<BufferPool> pool_;
   std::unique_ptr<HedgePolicy> hedge_;
   std::map<RsConfig, std::unique_ptr<erasure::Codec>> codecs_;

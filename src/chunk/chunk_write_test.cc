@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include "base/overload.h"
 #include "chunk/testing/test_cluster.h"
 #include "digest/crc.h"
 
@@ -273,6 +274,29 @@ TEST_F(ChunkWrite, what_was_abandoned_does_not_exist) {
   writer.reset();
   cluster_->run(service_->stop());
   for (std::uint64_t id = 1; id <= 3; ++id) EXPECT_EQ(cluster_->shard_count(NodeId{id}), 0U);
+}
+
+TEST_F(ChunkWrite, overload_rejects_the_chunk_instead_of_reducing_its_redundancy) {
+  make(3);
+  cluster_->node(2).faults.is_overloaded = true;
+  const auto layout = write({2, 1}, 1, bytes_of(300'000, 1));
+  ASSERT_FALSE(layout);
+  EXPECT_TRUE(is_overload(layout.error()));
+  EXPECT_TRUE(service_->health().is_good(NodeId{2}, NodeUse::write));
+}
+
+TEST_F(ChunkWrite, services_that_share_node_health_wait_for_a_dead_node_once) {
+  make(3);
+  ChunkOptions options;
+  options.health = &service_->health();
+  ChunkService other{cluster_->env(), *cluster_, options};
+  cluster_->node(2).faults.hangs = true;
+  const std::string bytes = bytes_of(300'000, 1);
+  ASSERT_TRUE(write({2, 1}, 1, bytes));
+  const std::uint64_t calls = cluster_->node(2).call_count;
+  EXPECT_TRUE(cluster_->run(write_chunk(other, target_of(*cluster_, {2, 1}, 2), bytes)));
+  EXPECT_EQ(cluster_->node(2).call_count, calls);
+  cluster_->run(other.stop());
 }
 
 }  // namespace

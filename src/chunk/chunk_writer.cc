@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "base/overload.h"
 #include "chunk/segment_coding.h"
 #include "chunk/shard_drives.h"
 #include "digest/crc.h"
@@ -110,6 +111,8 @@ Result<void> WriterState::still_possible() const {
   // redundancy.
   for (const auto& role : roles) {
     if (is_by_drive && role->error && role->error->code == ErrorCode::NoSpace) return *role->error;
+    // Load must not reduce redundancy, or create repair work that adds to the load.
+    if (role->error && is_overload(*role->error)) return *role->error;
   }
   if (roles.size() - lost_count(false) >= write_quorum(target.rs)) return {};
   // Full drives are told apart: coming again does not help. Unless without the full ones, too, the
@@ -129,7 +132,7 @@ Result<void> WriterState::still_possible() const {
   const bool is_full = full != nullptr && roles.size() - others_lost >= write_quorum(target.rs);
   const Error* reason = is_full ? full : first;
   return make_error(is_full ? ErrorCode::NoSpace : ErrorCode::Unavailable,
-                    "too few stores take the chunk" +
+                    "too few nodes or drives can store the data" +
                         (reason == nullptr ? std::string{} : ": " + reason->to_string()));
 }
 
@@ -246,6 +249,7 @@ RoleSet WriterState::apart_from(std::size_t role) const {
 void WriterState::judge(std::size_t index, const Error* error) {
   const NodeId node = roles[index]->node;
   if (error == nullptr) return service.health_.succeeded(node, NodeUse::write);
+  if (is_overload(*error)) return;
   if (!is_by_drive) return service.health_.failed(node, NodeUse::write);
   if (node == service.options_.self || error->code == ErrorCode::NoSpace) return;
   const bool is_used_by_others = std::ranges::any_of(roles, [&](const auto& other) {
@@ -276,7 +280,7 @@ Task<Result<std::unique_ptr<shard::ShardWriter>>> WriterState::open(std::size_t 
                                   target.incarnation};
     const Instant deadline = service.env_.clock.now() + service.options_.open_timeout;
     auto opened = co_await service.shards_.create(node, key_of(index), stamp, apart, deadline);
-    if (opened || is_abandoned) co_return opened;
+    if (opened || is_abandoned || is_overload(opened.error())) co_return opened;
     // Only other nodes can be away; on this one a drive is the reason.
     if (!is_by_drive || node != service.options_.self) service.health_.failed(node, NodeUse::write);
     // Nothing was sent yet, so that all of the shard can go elsewhere; at last to the node that was

@@ -5,11 +5,18 @@
 namespace predastore::chunk {
 
 bool NodeHealth::is_good(NodeId node, NodeUse use, ShortDriveId drive) const {
-  const Failures& known = use == NodeUse::read ? read_ : write_;
-  return !known.contains({node, {}}) && !known.contains({node, drive});
+  if (!has_failures_) return true;
+  const std::lock_guard lock(mutex_);
+  return !contains(use == NodeUse::read ? read_ : write_, {node, drive});
+}
+
+bool NodeHealth::contains(const Failures& failures, Place place) {
+  return failures.contains({place.first, {}}) || failures.contains(place);
 }
 
 bool NodeHealth::may_try(NodeId node, NodeUse use, ShortDriveId drive) {
+  if (!has_failures_) return true;
+  const std::lock_guard lock(mutex_);
   if (!may_try(Place{node, {}}, use)) return false;
   return drive == ShortDriveId{} || may_try(Place{node, drive}, use);
 }
@@ -25,28 +32,43 @@ bool NodeHealth::may_try(Place place, NodeUse use) {
 }
 
 void NodeHealth::failed(NodeId node, NodeUse use, ShortDriveId drive) {
+  const std::lock_guard lock(mutex_);
+  has_failures_ = true;
   note(failures(use), {node, drive});
-  if (use == NodeUse::write && is_good(node, NodeUse::read, drive)) note(read_, {node, drive});
+  if (use == NodeUse::write && !contains(read_, {node, drive})) note(read_, {node, drive});
 }
 
 void NodeHealth::succeeded(NodeId node, NodeUse use, ShortDriveId drive) {
+  if (!has_failures_) return;
+  const std::lock_guard lock(mutex_);
   failures(use).erase({node, {}});
   if (drive != ShortDriveId{}) failures(use).erase({node, drive});
+  has_failures_ = !read_.empty() || !write_.empty();
 }
 
 void NodeHealth::set_near_full(NodeId node, bool is_near_full) {
+  const std::lock_guard lock(mutex_);
   if (is_near_full) {
     near_full_.insert(node);
   } else {
     near_full_.erase(node);
   }
+  has_near_full_ = !near_full_.empty();
+}
+
+bool NodeHealth::is_near_full(NodeId node) const {
+  if (!has_near_full_) return false;
+  const std::lock_guard lock(mutex_);
+  return near_full_.contains(node);
 }
 
 void NodeHealth::set_room_for_moves(NodeId node, std::uint64_t size_bytes) {
+  const std::lock_guard lock(mutex_);
   room_for_moves_[node] = size_bytes;
 }
 
 bool NodeHealth::take_room_for_moves(NodeId node, std::uint64_t size_bytes) {
+  const std::lock_guard lock(mutex_);
   const auto room = room_for_moves_.find(node);
   if (room == room_for_moves_.end()) return true;
   if (room->second < size_bytes) return false;

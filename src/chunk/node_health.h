@@ -1,7 +1,9 @@
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <map>
+#include <mutex>
 #include <unordered_map>
 #include <unordered_set>
 #include <utility>
@@ -18,7 +20,8 @@ enum class NodeUse { read, write };
 // tells against reading; a slow read says nothing about writing. And which nodes said that their
 // drives are near full, so that new shards go elsewhere if they can. Where layouts name drives,
 // each drive has a record of its own besides that of its node: the node is good while one of them
-// fails. On one loop.
+// fails. Thread-safe: all loops of a node share one. While every node is healthy, requests take
+// no lock.
 class NodeHealth {
  public:
   NodeHealth(Clock& clock, Duration backoff_min, Duration backoff_max)
@@ -32,7 +35,7 @@ class NodeHealth {
   void succeeded(NodeId node, NodeUse use, ShortDriveId drive = {});
 
   void set_near_full(NodeId node, bool is_near_full);
-  bool is_near_full(NodeId node) const { return near_full_.contains(node); }
+  bool is_near_full(NodeId node) const;
   // What a rebalance may still put there, as the node has said last.
   void set_room_for_moves(NodeId node, std::uint64_t size_bytes);
   // False: there is too little. A node that has said nothing has room.
@@ -47,12 +50,16 @@ class NodeHealth {
   using Place = std::pair<NodeId, ShortDriveId>;  // no drive: the node itself
   using Failures = std::map<Place, Failure>;
   Failures& failures(NodeUse use) { return use == NodeUse::read ? read_ : write_; }
+  static bool contains(const Failures& failures, Place place);
   bool may_try(Place place, NodeUse use);
   void note(Failures& failures, Place place);
 
   Clock& clock_;
   Duration backoff_min_;
   Duration backoff_max_;
+  std::atomic<bool> has_failures_ = false;
+  std::atomic<bool> has_near_full_ = false;
+  mutable std::mutex mutex_;  // guards the members below, and writes to the flags above
   Failures read_;
   Failures write_;
   std::unordered_set<NodeId> near_full_;                      // looked up, never walked

@@ -108,9 +108,10 @@ bool ReadRun::plan(std::size_t row) {
   for (const bool is_avoided : {false, true}) {
     for (std::size_t role = 0; role < sources_.size(); ++role) {
       const State state = cell(row, role).state;
-      const bool is_counted = state == State::good ? !is_avoided
-                                                   : (state == State::pending &&
-                                                      sources_[role].is_avoided == is_avoided);
+      const bool is_requested = state == State::wanted || state == State::pending;
+      const bool is_counted = state == State::good
+                                  ? !is_avoided
+                                  : (is_requested && sources_[role].is_avoided == is_avoided);
       if (is_counted) ++count;
     }
     for (std::size_t role = 0; role < sources_.size() && count < k(); ++role) {
@@ -151,6 +152,25 @@ std::optional<std::size_t> ReadRun::spared_role(std::size_t row) const {
   return has_parity ? spared : std::nullopt;
 }
 
+// The last resort when too few nodes respond: only the links to them may be broken. False if every
+// unreachable segment has already been requested through a relay.
+bool ReadRun::retry_through_relays() {
+  bool has_retry = false;
+  for (std::size_t role = 0; role < sources_.size(); ++role) {
+    const ShardPlace& place = sources_[role].place;
+    if (place.is_missing || !place.is_stored || place.node == service_.options_.self) continue;
+    for (std::size_t row = 0; row < row_count_; ++row) {
+      Cell& failed = cell(row, role);
+      if (failed.state != State::bad || failed.was_relayed) continue;
+      if (failed.error != ErrorCode::Unavailable && failed.error != ErrorCode::TimedOut) continue;
+      failed.state = State::unknown;
+      sources_[role].is_relayed = true;
+      has_retry = true;
+    }
+  }
+  return has_retry;
+}
+
 void ReadRun::launch() {
   for (std::size_t role = 0; role < sources_.size(); ++role) {
     const std::size_t batch_max = sources_[role].is_one_at_a_time ? 1 : shard::kFetchSegmentsMax;
@@ -159,6 +179,7 @@ void ReadRun::launch() {
       while (row + count < row_count_ && count < batch_max &&
              cell(row + count, role).state == State::wanted) {
         cell(row + count, role).state = State::pending;
+        cell(row + count, role).was_relayed = sources_[role].is_relayed;
         ++count;
       }
       if (count > 0) {
@@ -175,7 +196,8 @@ Task<Result<void>> ReadRun::execute(std::shared_ptr<ReadRun> self) {
   Instant hedge_at = kNever;
   while (!self->is_satisfied()) {
     for (std::size_t row = 0; row < self->row_count_; ++row) {
-      if (!self->is_satisfied(row) && !self->plan(row)) co_return self->failure();
+      if (self->is_satisfied(row) || self->plan(row)) continue;
+      if (!self->retry_through_relays() || !self->plan(row)) co_return self->failure();
     }
     const std::size_t launched_before = self->launched_count_;
     const std::size_t ended_before = self->ended_count_;
@@ -223,11 +245,13 @@ Error ReadRun::failure() const {
     }
     if (good_count >= k()) continue;
     if (good_count + away_count >= k())
-      return make_error(ErrorCode::Unavailable, "too few stores of a chunk answer");
+      return make_error(ErrorCode::Unavailable,
+                        "too few nodes or drives are reachable to read the data");
     if (is_unknown) return make_error(ErrorCode::NotFound, "too few shards of a chunk are there");
     return make_error(ErrorCode::Corruption, "too many shards of a chunk are damaged");
   }
-  return make_error(ErrorCode::Unavailable, "too few stores of a chunk answer");
+  return make_error(ErrorCode::Unavailable,
+                    "too few nodes or drives are reachable to read the data");
 }
 
 // ---- fetching
@@ -239,12 +263,14 @@ Task<void> ReadRun::fetch(std::shared_ptr<ReadRun> self, std::size_t role, std::
   const Instant deadline = std::min(self->deadline_, started + service.options_.fetch_timeout);
   const Source source = self->sources_[role];
   const SegmentIndex first{self->stripe_at(row).value()};
-  auto segments =
-      co_await service.shards_.fetch(source.place.node, source.key, source.place.write_id, first,
-                                     static_cast<std::uint16_t>(count), deadline);
+  const auto method =
+      source.is_relayed ? &shard::ShardService::fetch_relayed : &shard::ShardService::fetch;
+  auto request = (service.shards_.*method)(source.place.node, source.key, source.place.write_id,
+                                           first, static_cast<std::uint16_t>(count), deadline);
+  auto segments = co_await std::move(request);
   const Duration took = service.env_.clock.now() - started;
   const bool is_late = took > service.hedge_->delay();
-  service.hedge_->observed(source.place.node, took);
+  if (!source.is_relayed) service.hedge_->observed(source.place.node, took);
   if (segments) {
     // A node that answers too late to be of use is not well again.
     if (!is_late) service.health_.succeeded(source.place.node, NodeUse::read, source.place.drive);

@@ -35,12 +35,14 @@ class ReadRun : public std::enable_shared_from_this<ReadRun> {
     State state = State::unknown;
     ErrorCode error = ErrorCode::Internal;  // of a bad one
     Buffer bytes;
+    bool was_relayed = false;
   };
   struct Source {
     ShardKey key;
     ShardPlace place;
     bool is_avoided = false;        // failed a moment ago, late, or wished to be left alone
     bool is_one_at_a_time = false;  // some segment of a batch was damaged: which one?
+    bool is_relayed = false;        // fetched through a third node
   };
 
   std::uint8_t k() const { return layout_.rs.data_shards; }
@@ -62,6 +64,7 @@ class ReadRun : public std::enable_shared_from_this<ReadRun> {
   // fetched; none if that saves nothing.
   bool is_at_hand(std::size_t role) const;
   std::optional<std::size_t> spared_role(std::size_t row) const;
+  bool retry_through_relays();
   void launch();
   Error failure() const;
   void hedge();

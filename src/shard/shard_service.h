@@ -91,6 +91,11 @@ class ShardService {
   virtual Task<Result<std::vector<Segment>>> fetch(NodeId node, ShardKey key, WriteId write_id,
                                                    SegmentIndex first, std::uint16_t count,
                                                    Instant deadline) = 0;
+  // As fetch(), but through a third node, for a caller that cannot reach the shard's node.
+  // Unavailable: no other node can relay the request.
+  virtual Task<Result<std::vector<Segment>>> fetch_relayed(NodeId node, ShardKey key,
+                                                           WriteId write_id, SegmentIndex first,
+                                                           std::uint16_t count, Instant deadline);
   virtual Task<Result<ShardInfo>> stat(NodeId node, ShardKey key, Instant deadline) = 0;
   // Durable when it returns. A shard that is not there is no error.
   virtual Task<Result<void>> remove(NodeId node, std::vector<ShardRemoval> removals,

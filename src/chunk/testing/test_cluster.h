@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "base/overload.h"
 #include "chunk/chunk_service.h"
 #include "ring/ring.h"
 #include "shard/testing/test_support.h"
@@ -19,6 +20,8 @@ namespace predastore::chunk::testing {
 // What is wrong with one node. Everything off: nothing.
 struct NodeFaults {
   bool is_down = false;                     // refuses every call at once
+  bool is_link_broken = false;              // reachable only through a relay
+  bool is_overloaded = false;               // rejects every call as overload
   bool hangs = false;                       // never answers
   Duration delay{};                         // before every call; half of it to all of it
   std::optional<std::uint64_t> dies_after;  // is down after so many more calls
@@ -45,6 +48,7 @@ struct TestNode {
   std::map<ShardKey, ShortDriveId> drives;  // of each shard, numbered from 1
   std::uint64_t call_count = 0;
   std::uint64_t fetch_count = 0;
+  std::uint64_t relayed_count = 0;
   std::uint64_t fetched_segment_count = 0;
 };
 
@@ -164,6 +168,14 @@ class TestCluster final : public shard::ShardService {
     if (at.faults.flips_bits)
       co_return make_error(ErrorCode::Corruption, "a segment arrived damaged");
     co_return segments;
+  }
+  Task<Result<std::vector<shard::Segment>>> fetch_relayed(NodeId id, ShardKey key, WriteId write_id,
+                                                          SegmentIndex first, std::uint16_t count,
+                                                          Instant deadline) override {
+    TestNode& at = node(id);
+    ++at.relayed_count;
+    if (!at.faults.is_link_broken) co_return make_error(ErrorCode::Unavailable, "no relay");
+    co_return co_await at.store->fetch(key, write_id, first, count, deadline);
   }
   Task<Result<shard::ShardInfo>> stat(NodeId id, ShardKey key, Instant deadline) override {
     TestNode& at = node(id);
@@ -288,7 +300,9 @@ class TestCluster final : public shard::ShardService {
       co_await sleep_until(clock_, deadline);
       co_return make_error(ErrorCode::TimedOut, "no answer");
     }
-    if (at.faults.is_down) co_return make_error(ErrorCode::Unavailable, "down");
+    if (at.faults.is_overloaded) co_return make_overload_error("busy");
+    if (at.faults.is_down || at.faults.is_link_broken)
+      co_return make_error(ErrorCode::Unavailable, "down");
     co_return Result<void>{};
   }
 

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 
+#include "base/overload.h"
 #include "segment/record.h"
 #include "shard/service/shard_messages.h"
+#include "shard/service/write_slots.h"
 
 namespace predastore::shard {
 namespace {
@@ -17,11 +19,19 @@ constexpr std::uint64_t kRecordMaxBytes = segment::kRecordHeaderSizeBytes + kSeg
 class RemoteShardWriter final : public ShardWriter {
  public:
   // `is_apart`: the stream is that of a store_shard_apart.
-  RemoteShardWriter(Clock& clock, std::unique_ptr<net::Stream> stream, bool is_apart)
-      : clock_(clock), stream_(std::move(stream)), is_apart_(is_apart) {}
+  RemoteShardWriter(Clock& clock, bool is_apart)
+      : clock_(clock), slot_([this] { preempt(); }), is_apart_(is_apart) {}
+
+  WriteSlot& slot() { return slot_; }
+  void start(std::unique_ptr<net::Stream> stream) {
+    stream_ = std::move(stream);
+    slot_.mark_idle(clock_.now(), 0);
+  }
 
   Task<Result<void>> append(std::vector<Segment> segments, Instant deadline) override {
     if (failed_) co_return *failed_;
+    slot_.mark_busy(clock_.now());
+    std::uint64_t size_bytes = 0;
     for (Segment& segment : segments) {
       if (is_committed_ || segment.index.value() != segment_count_ || segment.stored.empty() ||
           segment.stored.size() > kSegmentSizeBytes) {
@@ -29,6 +39,7 @@ class RemoteShardWriter final : public ShardWriter {
             make_error(ErrorCode::InvalidArgument, "a segment out of order or of no allowed size"));
       }
       ++segment_count_;
+      size_bytes += segment.logical_size_bytes;
       crc32_ = segment::extend_commit_crc(crc32_, segment.crc32);
       BufferChain frame{Buffer::take(encode_segment_frame(segment))};
       frame.append(std::move(segment.stored));
@@ -38,6 +49,7 @@ class RemoteShardWriter final : public ShardWriter {
         co_return fail(std::move(reason));
       }
     }
+    slot_.mark_idle(clock_.now(), size_bytes);
     co_return Result<void>{};
   }
 
@@ -56,6 +68,10 @@ class RemoteShardWriter final : public ShardWriter {
   std::vector<ShardDrive> drives() const override { return drives_; }
 
  private:
+  void preempt() {
+    failed_ = make_overload_error("too many slow uploads are in progress");
+    stream_ = nullptr;
+  }
   Result<WriteId> take_drives(const Buffer& answer) {
     PREDA_TRY(StoredApart stored, decode_stored_apart(answer));
     drives_ = std::move(stored.drives);
@@ -67,6 +83,7 @@ class RemoteShardWriter final : public ShardWriter {
       co_return make_error(ErrorCode::InvalidArgument, "a shard is committed once");
     is_committed_ = true;
     const auto now = clock_.now();
+    slot_.mark_busy(now);
     if (deadline <= now)
       co_return fail(make_error(ErrorCode::TimedOut, "no time was left for the commit"));
     const auto left = std::min<Duration>(deadline - now, std::chrono::hours{1});
@@ -98,6 +115,7 @@ class RemoteShardWriter final : public ShardWriter {
   }
 
   Clock& clock_;
+  WriteSlot slot_;
   std::unique_ptr<net::Stream> stream_;
   bool is_apart_;
   std::vector<ShardDrive> drives_;
@@ -127,9 +145,18 @@ Task<Result<std::unique_ptr<ShardWriter>>> RoutedShardService::create(NodeId nod
   BufferChain body{Buffer::take(is_apart ? encode_store_apart_request({request, apart})
                                          : encode_store_request(request))};
   const MessageType type = is_apart ? MessageType::store_shard_apart : MessageType::store_shard;
-  PREDA_CO_TRY(auto stream, co_await client_.begin(node, type, std::move(body), deadline));
-  std::unique_ptr<ShardWriter> writer =
-      std::make_unique<RemoteShardWriter>(env_.clock, std::move(stream), is_apart);
+  auto remote = std::make_unique<RemoteShardWriter>(env_.clock, is_apart);
+  std::shared_ptr<WriteSlots>& slots = write_slots_[node];
+  if (!slots) slots = std::make_shared<WriteSlots>(env_.clock, peer_writes_max_);
+  if (!slots->try_acquire(remote->slot())) {
+    // Leave time to open the stream: a timeout there would count as a failure of the node.
+    const Instant until = deadline - (deadline - env_.clock.now()) / 6;
+    PREDA_CO_CHECK(co_await slots->acquire(remote->slot(), until));
+  }
+  PREDA_CO_TRY(auto stream,
+               co_await client_.begin(node, type, std::move(body), deadline, net::Lane::bulk));
+  remote->start(std::move(stream));
+  std::unique_ptr<ShardWriter> writer = std::move(remote);
   co_return std::move(writer);
 }
 
@@ -137,6 +164,22 @@ Task<Result<std::vector<Segment>>> RoutedShardService::fetch(NodeId node, ShardK
                                                              WriteId write_id, SegmentIndex first,
                                                              std::uint16_t count,
                                                              Instant deadline) {
+  return fetch_by(Path::automatic, node, key, write_id, first, count, deadline);
+}
+
+Task<Result<std::vector<Segment>>> RoutedShardService::fetch_relayed(NodeId node, ShardKey key,
+                                                                     WriteId write_id,
+                                                                     SegmentIndex first,
+                                                                     std::uint16_t count,
+                                                                     Instant deadline) {
+  return fetch_by(Path::relayed, node, key, write_id, first, count, deadline);
+}
+
+Task<Result<std::vector<Segment>>> RoutedShardService::fetch_by(Path path, NodeId node,
+                                                                ShardKey key, WriteId write_id,
+                                                                SegmentIndex first,
+                                                                std::uint16_t count,
+                                                                Instant deadline) {
   if (node == self_) {
     PREDA_CO_TRY(LocalShards* const store, local());
     co_return co_await store->fetch(key, write_id, first, count, deadline);
@@ -149,9 +192,15 @@ Task<Result<std::vector<Segment>>> RoutedShardService::fetch(NodeId node, ShardK
     const std::size_t left = is_one_at_a_time ? 1 : count - segments.size();
     FetchRequest request{key, SegmentIndex{first.value() + next}, static_cast<std::uint16_t>(left),
                          write_id};
-    BufferChain message{Buffer::take(encode_fetch_request(request))};
-    PREDA_CO_TRY(Buffer body, co_await client_.call(node, MessageType::fetch_shard,
-                                                    std::move(message), deadline));
+    Result<Buffer> response = ErrorCode::Unavailable;
+    if (path == Path::relayed || relay_.has_route(node))
+      response = co_await relay_.fetch(node, request, deadline);
+    if (path == Path::automatic && !response && response.error().code == ErrorCode::Unavailable) {
+      BufferChain message{Buffer::take(encode_fetch_request(request))};
+      response = co_await client_.call(node, MessageType::fetch_shard, std::move(message), deadline,
+                                       net::Lane::bulk);
+    }
+    PREDA_CO_TRY(Buffer body, std::move(response));
     auto answer = decode_fetch_answer(request, std::move(body));
     if (!answer && request.count > 1) {
       // A segment that is asked for alone is checked by its own node, which then knows its damage.
@@ -177,7 +226,8 @@ Task<Result<ShardInfo>> RoutedShardService::stat(NodeId node, ShardKey key, Inst
   const std::vector<ShardKey> keys{key};
   BufferChain message{Buffer::take(encode_stat_request(keys))};
   PREDA_CO_TRY(const Buffer body,
-               co_await client_.call(node, MessageType::stat_shards, std::move(message), deadline));
+               co_await client_.call(node, MessageType::stat_shards, std::move(message), deadline,
+                                     net::Lane::bulk));
   PREDA_CO_TRY(const auto infos, decode_stat_answer(keys, body));
   co_return infos.front();
 }
@@ -194,8 +244,8 @@ Task<Result<void>> RoutedShardService::remove(NodeId node, std::vector<ShardRemo
                                            begin + kItemsMax, removals.size()));
     const std::vector<ShardRemoval> some(from, to);
     BufferChain message{Buffer::take(encode_delete_request(some))};
-    PREDA_CO_CHECK(
-        co_await client_.call(node, MessageType::delete_shards, std::move(message), deadline));
+    PREDA_CO_CHECK(co_await client_.call(node, MessageType::delete_shards, std::move(message),
+                                         deadline, net::Lane::bulk));
   }
   co_return Result<void>{};
 }

@@ -1,19 +1,38 @@
 #pragma once
 
+#include <cstddef>
+#include <map>
+#include <memory>
+#include <vector>
+
 #include "env/environment.h"
 #include "rpc/rpc.h"
 #include "shard/local_shards.h"
+#include "shard/service/shard_relay.h"
 #include "shard/shard_service.h"
 
 namespace predastore::shard {
+
+class WriteSlots;
+
+inline constexpr std::size_t kPeerStreamsDefault = 256;
 
 // The shards of every node of the cluster: a direct call where the node is this one, an rpc where
 // it is not.
 class RoutedShardService final : public ShardService {
  public:
   // `local` may be null, for a host that stores nothing. Both outlive this.
-  RoutedShardService(Environment env, NodeId self, LocalShards* local, rpc::Client& client)
-      : env_(env), self_(self), local_(local), client_(client) {}
+  // Writes use at most three quarters of `peer_streams_max`, the stream limit of a connection.
+  RoutedShardService(Environment env, NodeId self, LocalShards* local, rpc::Client& client,
+                     std::size_t peer_streams_max = kPeerStreamsDefault)
+      : env_(env),
+        self_(self),
+        local_(local),
+        client_(client),
+        relay_(env, client),
+        peer_writes_max_(peer_streams_max - peer_streams_max / 4) {}
+
+  ShardRelay& relay() { return relay_; }
 
   Task<Result<std::unique_ptr<ShardWriter>>> create(NodeId node, ShardKey key, ShardStamp stamp,
                                                     RoleSet apart, Instant deadline) override;
@@ -21,17 +40,27 @@ class RoutedShardService final : public ShardService {
   Task<Result<std::vector<Segment>>> fetch(NodeId node, ShardKey key, WriteId write_id,
                                            SegmentIndex first, std::uint16_t count,
                                            Instant deadline) override;
+  Task<Result<std::vector<Segment>>> fetch_relayed(NodeId node, ShardKey key, WriteId write_id,
+                                                   SegmentIndex first, std::uint16_t count,
+                                                   Instant deadline) override;
   Task<Result<ShardInfo>> stat(NodeId node, ShardKey key, Instant deadline) override;
   Task<Result<void>> remove(NodeId node, std::vector<ShardRemoval> removals,
                             Instant deadline) override;
 
  private:
+  enum class Path { automatic, relayed };
   Result<LocalShards*> local() const;
+  Task<Result<std::vector<Segment>>> fetch_by(Path path, NodeId node, ShardKey key,
+                                              WriteId write_id, SegmentIndex first,
+                                              std::uint16_t count, Instant deadline);
 
   Environment env_;
   NodeId self_;
   LocalShards* local_;
   rpc::Client& client_;
+  ShardRelay relay_;
+  std::size_t peer_writes_max_;
+  std::map<NodeId, std::shared_ptr<WriteSlots>> write_slots_;
 };
 
 }  // namespace predastore::shard

@@ -72,6 +72,20 @@ Result<FetchRequest> decode_fetch_request(ByteSpan body) {
   return request;
 }
 
+std::string encode_relay_request(const RelayRequest& request) {
+  Encoder encoder;
+  encoder.le(request.target.value());
+  return std::move(encoder).take() + encode_fetch_request(request.fetch);
+}
+
+Result<RelayRequest> decode_relay_request(ByteSpan body) {
+  Decoder decoder{body};
+  const NodeId target{decoder.le<std::uint64_t>()};
+  if (!decoder.ok()) return malformed("relay_fetch_shard");
+  PREDA_TRY(const FetchRequest fetch, decode_fetch_request(decoder.rest()));
+  return RelayRequest{target, fetch};
+}
+
 std::string encode_fetch_head(std::uint32_t crc32, std::uint32_t total_length) {
   Encoder encoder;
   encoder.le(std::uint8_t{0}).le(crc32).le(total_length);

@@ -20,6 +20,9 @@ namespace predastore::shard {
 //                  answer  := status:u8 crc32:u32 totalLength:u32 record*
 //                             (whole records as on disk). The CRC is that of
 //                             all headers, which hold the CRCs of what follows each of them
+//   relay_fetch_shard
+//                  request := node:u64, then a fetch_shard request for that node
+//                  answer  := that node's answer, unchanged
 //   store_shard    request := key stamp, then frame* on the stream; the answer is empty
 //                  frame   := 1:u8 index:u32 logicalLength:u32 codec:u8 crc32:u32
 //                             storedLength:u32 payload
@@ -58,6 +61,13 @@ struct FetchRequest {
 };
 std::string encode_fetch_request(const FetchRequest& request);
 Result<FetchRequest> decode_fetch_request(ByteSpan body);
+
+struct RelayRequest {
+  NodeId target;
+  FetchRequest fetch;
+};
+std::string encode_relay_request(const RelayRequest& request);
+Result<RelayRequest> decode_relay_request(ByteSpan body);
 
 std::string encode_fetch_head(std::uint32_t crc32, std::uint32_t total_length);
 // The segments of an answer, each checked against what was asked for; Corruption when anything of

@@ -13,6 +13,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     PREDA_ASSERT(encode_fetch_request(*request) == as_text(input));
     (void)decode_fetch_answer(*request, Buffer::copy_of(input));
   }
+  if (const auto request = decode_relay_request(input); request.has_value())
+    PREDA_ASSERT(encode_relay_request(*request) == as_text(input));
   if (const auto request = decode_store_request(input); request.has_value())
     PREDA_ASSERT(encode_store_request(*request) == as_text(input));
   if (const auto request = decode_store_apart_request(input); request.has_value())

@@ -71,6 +71,16 @@ Task<Result<std::vector<Segment>>> ShardProxy::fetch(NodeId node, ShardKey key, 
   return call_on(home_, std::move(call));
 }
 
+Task<Result<std::vector<Segment>>> ShardProxy::fetch_relayed(NodeId node, ShardKey key,
+                                                             WriteId write_id, SegmentIndex first,
+                                                             std::uint16_t count,
+                                                             Instant deadline) {
+  auto call = [&shards = shards_, node, key, write_id, first, count, deadline] {
+    return shards.fetch_relayed(node, key, write_id, first, count, deadline);
+  };
+  return call_on(home_, std::move(call));
+}
+
 Task<Result<ShardInfo>> ShardProxy::stat(NodeId node, ShardKey key, Instant deadline) {
   auto call = [&shards = shards_, node, key, deadline] { return shards.stat(node, key, deadline); };
   return call_on(home_, std::move(call));

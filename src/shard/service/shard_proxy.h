@@ -17,6 +17,9 @@ class ShardProxy final : public ShardService {
   Task<Result<std::vector<Segment>>> fetch(NodeId node, ShardKey key, WriteId write_id,
                                            SegmentIndex first, std::uint16_t count,
                                            Instant deadline) override;
+  Task<Result<std::vector<Segment>>> fetch_relayed(NodeId node, ShardKey key, WriteId write_id,
+                                                   SegmentIndex first, std::uint16_t count,
+                                                   Instant deadline) override;
   Task<Result<ShardInfo>> stat(NodeId node, ShardKey key, Instant deadline) override;
   Task<Result<void>> remove(NodeId node, std::vector<ShardRemoval> removals,
                             Instant deadline) override;

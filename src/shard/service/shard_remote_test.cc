@@ -1,4 +1,5 @@
 // Two nodes over the transport in memory: one stores, the other asks.
+#include "base/overload.h"
 #include "net/memory_transport.h"
 #include "shard/service/routed_shard_service.h"
 #include "shard/service/shard_messages.h"
@@ -261,6 +262,54 @@ TEST(ShardMessages, a_request_to_keep_a_shard_apart_from_itself_is_refused) {
   EXPECT_FALSE(decode_store_apart_request(as_bytes(encode_store_apart_request(request))));
   StoredApart twice{WriteId{5}, {{ShardRole{1}, ShortDriveId{5}}, {ShardRole{1}, ShortDriveId{6}}}};
   EXPECT_FALSE(decode_stored_apart(as_bytes(encode_stored_apart(twice))));
+}
+
+TEST_F(ShardRemoteTest, a_preempted_write_fails_as_overload_and_stores_nothing) {
+  RoutedShardService narrow{machine_.env(), kOtherNode, nullptr, client_, 1};
+  auto slow = machine_.run(
+      narrow.create(kStoreNode, key_of(1), stamp_of(5, 1), RoleSet{}, machine_.soon()));
+  ASSERT_TRUE(slow);
+  ASSERT_TRUE(machine_.run((*slow)->append(segments_of(5, 65536), machine_.soon())));
+  EXPECT_TRUE(put(narrow, 2, 6, 1000));
+  EXPECT_TRUE(is_overload(machine_.run((*slow)->commit(machine_.soon())).error()));
+  EXPECT_EQ(fetch(narrow, 1, 5, 0, 1).error().code, ErrorCode::NotFound);
+}
+
+// The reader shares a network only with the relay.
+TEST_F(ShardRemoteTest, a_third_node_relays_reads_and_their_errors) {
+  constexpr NodeId kReader{9};
+  constexpr NodeId kDeadNode{10};
+  ASSERT_TRUE(put(remote_, 1, 5, 200'000));
+  net::MemoryNetwork side{machine_.env()};
+  const auto relay_end = side.endpoint(kOtherNode);
+  const auto reader_end = side.endpoint(kReader);
+  rpc::Server relay_server{machine_.env(), *relay_end};
+  rpc::Server reader_server{machine_.env(), *reader_end};
+  rpc::Client reader_client{machine_.env(), *reader_end};
+  RoutedShardService reader{machine_.env(), kReader, nullptr, reader_client};
+  std::vector<NodeId> peers;
+  reader.relay().attach(reader_server, [&peers] { return peers; });
+  remote_.relay().attach(relay_server, {});
+  TaskGroup serving{machine_.loop.get_executor(), machine_.clock};
+  serving.spawn(relay_server.run());
+  const auto relayed = [&](std::uint32_t number) {
+    return machine_.run(reader.fetch_relayed(kStoreNode, key_of(number), WriteId{5},
+                                             SegmentIndex{0}, 16, machine_.soon()));
+  };
+
+  EXPECT_EQ(relayed(1).error().code, ErrorCode::Unavailable);
+  peers = {kStoreNode, kDeadNode, kOtherNode};
+  EXPECT_FALSE(fetch(reader, 1, 5, 0, 16));
+  EXPECT_TRUE(same(relayed(1).value(), segments_of(5, 200'000)));
+  EXPECT_EQ(relayed(2).error().code, ErrorCode::NotFound);
+  EXPECT_TRUE(fetch(reader, 1, 5, 0, 16)) << "the route is remembered";
+  EXPECT_TRUE(machine_.run(wait(machine_.clock)));
+  EXPECT_FALSE(fetch(reader, 1, 5, 0, 16)) << "the route expires";
+  network_.down(kStoreNode);
+  EXPECT_EQ(relayed(1).error().code, ErrorCode::Unavailable);
+
+  serving.spawn(relay_end->stop());
+  EXPECT_TRUE(machine_.run(serving.join()));
 }
 
 }  // namespace
