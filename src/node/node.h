@@ -171,7 +171,7 @@ class Node {
   chunk::ChunkOptions chunk_options() const;
   object::ObjectOptions object_options() const;
   Task<void> forget_key(std::string id);  // on the other loops
-  void tell_loops(const NodeRecord& node, bool is_near_full);
+  void tell_loops(const NodeRecord& node);
   Task<void> stop_stores();
   void open_repair();
   void attach_ping();

@@ -156,7 +156,12 @@ Task<Result<void>> Node::open_drives() {
   parts_->shard_server = std::make_unique<shard::ShardServer>(env_, *parts_->gate);
   parts_->shard_server->attach(parts_->server);
   parts_->shards = std::make_unique<shard::RoutedShardService>(env_, config().node_id,
-                                                               parts_->gate.get(), parts_->client);
+                                                               parts_->gate.get(), parts_->client,
+                                                               config().tunables.peer_streams_max);
+  parts_->shards->relay().attach(parts_->server, [this] {
+    const bool can_relay = parts_->state_machine->feature_level() >= FeatureLevel::sixth;
+    return can_relay ? others() : std::vector<NodeId>{};
+  });
   co_return Result<void>{};
 }
 
@@ -170,7 +175,7 @@ Task<void> Node::watch_room() {
       const auto status = co_await ping(id, env_.clock.now() + kRoomTimeout);
       if (!status) continue;
       parts_->chunks->health().set_near_full(id, is_near_full(*status));
-      tell_loops(node, is_near_full(*status));
+      tell_loops(node);
       const auto room = room_for_moves(*status, config());
       if (room) parts_->chunks->health().set_room_for_moves(id, *room);
     }

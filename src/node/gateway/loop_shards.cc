@@ -2,13 +2,14 @@
 
 #include <utility>
 
+#include "base/overload.h"
 #include "env/call_on.h"
 
 namespace predastore::node {
 namespace {
 
-// A firewall may let through only what comes from the cluster's port, which is the home loop's.
-constexpr Duration kHomeCallsFor = 60s;
+constexpr Duration kPeerProbeTimeout = 3s;
+constexpr Duration kPeerProbeInterval = 10s;
 
 }  // namespace
 
@@ -18,16 +19,19 @@ LoopShards::LoopShards(Environment env, Way way, std::unique_ptr<net::Transport>
       home_(way.home),
       own_(way.own),
       is_open_(std::move(way.is_open)),
-      at_home_(std::move(way.home), way.shards) {
-  if (transport) direct_ = std::make_unique<Direct>(env, self_, std::move(transport));
+      at_home_(std::move(way.home), way.shards),
+      probes_(env.executor, env.clock) {
+  if (transport)
+    direct_ = std::make_unique<Direct>(env, self_, std::move(transport), way.peer_streams_max);
 }
 
 template <class T, class Call>
 Task<Result<T>> LoopShards::ask(NodeId node, Call call) {
   if (is_direct(node)) {
     Result<T> done = co_await call(direct_->shards);
-    if (done || done.error().code != ErrorCode::Unavailable) co_return std::move(done);
-    direct_again_at_[node] = env_.clock.now() + kHomeCallsFor;
+    if (done || done.error().code != ErrorCode::Unavailable || is_overload(done.error()))
+      co_return std::move(done);
+    peers_[node].is_reachable = false;
   }
   co_return co_await call(at_home_);
 }
@@ -57,6 +61,14 @@ Task<Result<std::vector<shard::Segment>>> LoopShards::fetch(NodeId node, ShardKe
   return ask<std::vector<shard::Segment>>(node, call);
 }
 
+Task<Result<std::vector<shard::Segment>>> LoopShards::fetch_relayed(NodeId node, ShardKey key,
+                                                                    WriteId write_id,
+                                                                    SegmentIndex first,
+                                                                    std::uint16_t count,
+                                                                    Instant deadline) {
+  return at_home_.fetch_relayed(node, key, write_id, first, count, deadline);
+}
+
 Task<Result<shard::ShardInfo>> LoopShards::stat(NodeId node, ShardKey key, Instant deadline) {
   const auto call = [=](shard::ShardService& shards) { return shards.stat(node, key, deadline); };
   return ask<shard::ShardInfo>(node, call);
@@ -72,20 +84,37 @@ Task<Result<void>> LoopShards::remove(NodeId node, std::vector<shard::ShardRemov
 
 void LoopShards::set_address(NodeId node, const std::string& address) {
   if (!direct_ || node == self_) return;
-  std::string& known = addresses_[node];
+  std::string& known = peers_[node].address;
   if (known == address) return;
   known = address;
   direct_->transport->set_address(node, address);
 }
 
-bool LoopShards::is_direct(NodeId node) const {
-  if (!direct_ || !addresses_.contains(node) || !is_open_()) return false;
-  const auto avoided = direct_again_at_.find(node);
-  return avoided == direct_again_at_.end() || env_.clock.now() >= avoided->second;
+bool LoopShards::is_direct(NodeId node) {
+  const auto found = peers_.find(node);
+  if (found == peers_.end() || !is_open_()) return false;
+  Peer& peer = found->second;
+  if (peer.is_reachable) return true;
+  if (!is_stopping_ && env_.clock.now() >= peer.probe_at) {
+    peer.probe_at = kNever;
+    probes_.spawn(probe(node));
+  }
+  return false;
+}
+
+Task<void> LoopShards::probe(NodeId node) {
+  BufferChain empty;
+  const auto response = co_await direct_->client.call(
+      node, rpc::MessageType::ping, std::move(empty), env_.clock.now() + kPeerProbeTimeout);
+  Peer& peer = peers_[node];
+  peer.is_reachable = response.has_value();
+  peer.probe_at = env_.clock.now() + kPeerProbeInterval;
 }
 
 Task<void> LoopShards::stop() {
+  is_stopping_ = true;
   if (direct_) co_await direct_->transport->stop();
+  (void)co_await probes_.join();
 }
 
 }  // namespace predastore::node

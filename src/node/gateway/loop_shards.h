@@ -17,6 +17,9 @@ namespace predastore::node {
 // connections of its own, so that their bytes never change loop. Shards of this node are read here,
 // after the home loop has found them. It writes them, and calls nodes that this may not or cannot
 // call itself. Made, used and destroyed on the loop of `env`.
+//
+// A firewall may pass only packets from the cluster port, which belongs to the home loop. Requests
+// therefore use the home loop until a background probe has reached the node from this loop.
 class LoopShards final : public shard::ShardService {
  public:
   struct Way {
@@ -25,6 +28,7 @@ class LoopShards final : public shard::ShardService {
     shard::ShardService& shards;    // on the home loop, as is the next; both outlive this
     shard::LocalShards& own;        // of this node
     std::function<bool()> is_open;  // whether other nodes may be called from here; any thread
+    std::size_t peer_streams_max = shard::kPeerStreamsDefault;
   };
   // Without a transport everything goes home.
   LoopShards(Environment env, Way way, std::unique_ptr<net::Transport> transport);
@@ -38,19 +42,33 @@ class LoopShards final : public shard::ShardService {
   Task<Result<std::vector<shard::Segment>>> fetch(NodeId node, ShardKey key, WriteId write_id,
                                                   SegmentIndex first, std::uint16_t count,
                                                   Instant deadline) override;
+  Task<Result<std::vector<shard::Segment>>> fetch_relayed(NodeId node, ShardKey key,
+                                                          WriteId write_id, SegmentIndex first,
+                                                          std::uint16_t count,
+                                                          Instant deadline) override;
   Task<Result<shard::ShardInfo>> stat(NodeId node, ShardKey key, Instant deadline) override;
   Task<Result<void>> remove(NodeId node, std::vector<shard::ShardRemoval> removals,
                             Instant deadline) override;
 
  private:
   struct Direct {
-    Direct(Environment env, NodeId self, std::unique_ptr<net::Transport> own)
-        : transport(std::move(own)), client(env, *transport), shards(env, self, nullptr, client) {}
+    Direct(Environment env, NodeId self, std::unique_ptr<net::Transport> own,
+           std::size_t streams_max)
+        : transport(std::move(own)),
+          client(env, *transport),
+          shards(env, self, nullptr, client, streams_max) {}
     std::unique_ptr<net::Transport> transport;
     rpc::Client client;
     shard::RoutedShardService shards;
   };
-  bool is_direct(NodeId node) const;
+  struct Peer {
+    std::string address;
+    bool is_reachable = false;  // from this loop's port
+    Instant probe_at{};         // kNever while a probe is in flight
+  };
+  // Starts a probe if one is due.
+  bool is_direct(NodeId node);
+  Task<void> probe(NodeId node);
   // Asks the node itself, or through the home loop where this one does not get through.
   template <class T, class Call>
   Task<Result<T>> ask(NodeId node, Call call);
@@ -62,8 +80,9 @@ class LoopShards final : public shard::ShardService {
   std::function<bool()> is_open_;
   shard::ShardProxy at_home_;
   std::unique_ptr<Direct> direct_;
-  std::map<NodeId, std::string> addresses_;
-  std::map<NodeId, Instant> direct_again_at_;
+  std::map<NodeId, Peer> peers_;
+  bool is_stopping_ = false;
+  TaskGroup probes_;
 };
 
 }  // namespace predastore::node

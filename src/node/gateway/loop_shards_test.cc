@@ -4,6 +4,8 @@
 
 #include "env/host.h"
 #include "env/run_task.h"
+#include "env/testing/fakes.h"
+#include "net/memory_transport.h"
 
 namespace predastore::node {
 namespace {
@@ -118,6 +120,50 @@ TEST(LoopShards, other_nodes_are_called_directly_only_when_that_is_allowed) {
   is_open = false;
   EXPECT_EQ(ask(kOther), std::pair(6, 1));
   run_until_done(host.loop, shards.stop());
+}
+
+Task<void> respond_empty(rpc::Call call) {
+  BufferChain empty;
+  co_await call.answer(std::move(empty));
+}
+
+TEST(LoopShards, requests_use_the_home_loop_until_a_probe_succeeds) {
+  fakes::TestWorld world;
+  fakes::TestDisk disk;
+  fakes::TestFiles files{disk};
+  const Environment env = world.env(files);
+  net::MemoryNetwork network{env};
+  const auto peer_end = network.endpoint(kOther);
+  rpc::Server peer{env, *peer_end};
+  peer.handle(rpc::MessageType::ping, respond_empty);
+  HomeShards home;
+  OwnShards own;
+  LoopShards shards{
+      env, {kSelf, env.executor, home, own, [] { return true; }}, network.endpoint(kSelf)};
+  shards.set_address(kOther, "other:7700");
+  const auto uses_home = [&] {
+    const int before = home.calls;
+    const Instant start = world.clock.now();
+    (void)world.run(shards.stat(kOther, ShardKey{}, start + 3s));
+    EXPECT_EQ(world.clock.now(), start) << "a request waited for the probe";
+    return home.calls > before;
+  };
+  EXPECT_TRUE(uses_home());  // the peer is silent, as behind a firewall
+  world.run_for(5s);
+  EXPECT_TRUE(uses_home());
+
+  TaskGroup tasks{env.executor, env.clock};
+  tasks.spawn(peer.run());
+  world.clock.advance(1min);
+  EXPECT_TRUE(uses_home());
+  world.settle();
+  EXPECT_FALSE(uses_home());
+  network.down(kOther);
+  EXPECT_TRUE(uses_home());
+
+  tasks.spawn(shards.stop());
+  tasks.spawn(peer_end->stop());
+  EXPECT_TRUE(world.run(tasks.join()));
 }
 
 TEST(LoopShards, shards_of_this_node_are_read_on_the_loop_that_asks) {

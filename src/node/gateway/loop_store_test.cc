@@ -63,6 +63,7 @@ Task<void> use_all_loops(LoopStoreTest* test) {
   std::vector<LoopStore*> stores;
   for (std::size_t i = 0; i < 2; ++i)
     stores.push_back(*co_await test->nodes_[0]->open_store(test->env_of(i)));
+  EXPECT_EQ(&stores[0]->chunks().health(), &stores[1]->chunks().health());
   TaskGroup users{test->host_.loop.executor(), test->host_.loop.clock()};
   for (int user = 0; user < 8; ++user) {
     const std::size_t loop = static_cast<std::size_t>(user) % 2;

@@ -49,6 +49,8 @@ Task<Result<LoopStore*>> Node::open_store(Environment env, Connect connect) {
                        parts_->meter,
                        options_.has_room,
                        [this](const ShardKey& key) { note_damage(key); }};
+  node.chunk_options.health = &parts_->chunks->health();
+  node.shards.peer_streams_max = config().tunables.peer_streams_max;
   const auto make = [](Environment there, LoopStore::Node* parts,
                        Connect* own) -> Task<Result<std::unique_ptr<LoopStore>>> {
     std::unique_ptr<net::Transport> transport;
@@ -78,13 +80,12 @@ Task<void> Node::forget_key(std::string id) {
 }
 
 // What another loop has to know of a node.
-void Node::tell_loops(const NodeRecord& node, bool is_near_full) {
+void Node::tell_loops(const NodeRecord& node) {
   for (const Parts::OtherLoop& loop : parts_->other_loops) {
-    boost::asio::post(loop.executor, [store = loop.store.get(), id = node.node,
-                                      address = node.cluster_address, is_near_full] {
-      store->shards().set_address(id, address);
-      store->chunks().health().set_near_full(id, is_near_full);
-    });
+    boost::asio::post(loop.executor,
+                      [store = loop.store.get(), id = node.node, address = node.cluster_address] {
+                        store->shards().set_address(id, address);
+                      });
   }
 }
 
