@@ -4,6 +4,7 @@
 #include <cstring>
 
 #include "base/codec.h"
+#include "base/overload.h"
 #include "chunk/new_object_id.h"
 #include "digest/crc.h"
 #include "model/checksum.h"
@@ -31,8 +32,7 @@ Upload::Upload(ChunkedObjectStore& store, std::string bucket, std::string key,
 
 Task<Result<Uploaded>> Upload::run() {
   // Before the client is told to send its body.
-  if (store_.put_budget_.is_crowded())
-    co_return make_error(ErrorCode::Unavailable, "too many wait for memory");
+  if (store_.put_budget_.is_crowded()) co_return make_overload_error("too many wait for memory");
   Result<void> written;
   while (written && !is_at_end_) {
     auto stripe = co_await read_stripe();

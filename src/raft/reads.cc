@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/overload.h"
+
 namespace predastore::raft {
 
 void Reads::stop() {
@@ -120,7 +122,7 @@ Task<Result<ReadPoint>> Reads::ask(NodeId leader, Instant deadline) {
 Task<void> Reads::answer(rpc::Call call) {
   const Instant until = std::min(call.deadline(), env_.clock.now() + options_.election_timeout);
   const auto question = decode_read_question(call.body());
-  Result<ReadPoint> point = make_error(ErrorCode::Unavailable, "too many reads are waiting");
+  Result<ReadPoint> point = make_overload_error("too many reads are waiting");
   if (!question || question->group != options_.group) {
     // A node may have been given to another group since; what it knows is no point of this one.
     point = make_error(ErrorCode::Conflict, "a read of another group");

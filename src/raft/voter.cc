@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/overload.h"
 #include "raft/copies/copies.h"
 #include "raft/identity.h"
 #include "raft/message_codec.h"
@@ -444,7 +445,7 @@ Result<void> Voter::admit(std::size_t command_bytes) const {
   const std::uint64_t unapplied = core_.log().last_index() - applied_;
   if (queued_proposals_.size() + unapplied >= options_.pending_max ||
       queued_bytes_ + proposed_bytes_ + command_bytes > kPendingBytesMax)
-    return make_error(ErrorCode::Unavailable, "too many proposals are waiting");
+    return make_overload_error("too many proposals are waiting");
   return {};
 }
 
@@ -501,7 +502,7 @@ void Voter::propose_queued() {
 Task<Result<std::uint64_t>> Voter::read_barrier(Instant deadline) {
   if (is_stopping_) co_return make_error(ErrorCode::Unavailable, "the replica is stopped");
   if (read_count_ >= options_.pending_max || reads_.is_full())
-    co_return make_error(ErrorCode::Unavailable, "too many reads are waiting");
+    co_return make_overload_error("too many reads are waiting");
   ++calls_;
   ++read_count_;
   const Result<std::uint64_t> index = co_await reads_.find_index(deadline);

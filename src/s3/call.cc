@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "base/overload.h"
+
 namespace predastore::s3 {
 namespace {
 
@@ -51,7 +53,7 @@ S3Error from_auth_error(const AuthError& error) {
 Task<S3Result<void>> Call::reserve(std::uint64_t bytes) {
   const Instant patience_ends = services.env.clock.now() + kDocumentPatience;
   const Result<void> acquired = co_await documents.acquire(bytes, patience_ends);
-  if (!acquired) co_return to_s3_error(make_error(ErrorCode::Unavailable, "memory of documents"));
+  if (!acquired) co_return to_s3_error(make_overload_error("memory of documents"));
   reserved = SemaphoreHold{documents, bytes};
   co_return S3Result<void>{};
 }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "base/overload.h"
+
 namespace predastore::s3 {
 namespace {
 
@@ -217,6 +219,16 @@ S3Error invalid_argument(std::string message, std::string_view name, std::string
 
 namespace {
 
+// SlowDown only if a lower request rate helps. Nested errors, after a colon, stay in the log.
+S3Error unavailable(const Error& error) {
+  if (is_overload(error)) return SlowDown;
+  std::string cause = error.detail.substr(0, error.detail.find(": "));
+  if (error.code == ErrorCode::NotLeader) cause = "no metadata leader is reachable";
+  if (cause.empty()) return ServiceUnavailable;
+  return S3Error{ServiceUnavailable,
+                 "The cluster cannot serve this request now (" + cause + "). Please retry."};
+}
+
 S3Error translated(const Error& error, ErrorContext context) {
   switch (error.code) {
     case ErrorCode::NotFound: return not_found(error, context);
@@ -227,10 +239,10 @@ S3Error translated(const Error& error, ErrorContext context) {
     case ErrorCode::Unauthorized: return AccessDenied;
     case ErrorCode::Unsupported: return NotImplemented;
     case ErrorCode::NoSpace: return error.detail == "quota" ? QuotaExceeded : InsufficientStorage;
-    // Nothing has happened and a client may try again at once; the SDKs back off for SlowDown.
+    // Nothing has happened and a client may try again at once; the SDKs back off for a 503.
     case ErrorCode::Unavailable:
     case ErrorCode::NotLeader:
-    case ErrorCode::StaleEpoch: return SlowDown;
+    case ErrorCode::StaleEpoch: return unavailable(error);
     // The client went away, or the node is stopping.
     case ErrorCode::Cancelled: return ServiceUnavailable;
     // The outcome is unknown or the data cannot be had. What the inside says stays in the log.

@@ -4,6 +4,8 @@
 
 #include <set>
 
+#include "base/overload.h"
+
 namespace predastore::s3 {
 namespace {
 
@@ -48,11 +50,20 @@ TEST(ErrorTable, names_the_condition_and_the_fault_of_a_list_of_parts) {
 }
 
 TEST(ErrorTable, sheds_what_did_not_happen_and_hides_the_inside_of_what_failed) {
-  EXPECT_EQ(to_s3_error({ErrorCode::Unavailable, "queue full"}).code, S3Code::SlowDown);
+  EXPECT_EQ(to_s3_error(make_overload_error("queue full")).code, S3Code::SlowDown);
   EXPECT_EQ(to_s3_error({ErrorCode::NoSpace, "drive 3"}).code, S3Code::InsufficientStorage);
   const S3Error internal = to_s3_error({ErrorCode::Corruption, "shard file 7 of drive 1"});
   EXPECT_EQ(internal.status(), 500u);
   EXPECT_EQ(internal.text().find("shard"), std::string_view::npos);
+}
+
+TEST(ErrorTable, an_outage_names_its_cause_instead_of_the_request_rate) {
+  const S3Error outage = to_s3_error({ErrorCode::Unavailable, "too few nodes: Io: /mnt/d1"});
+  EXPECT_EQ(outage.code, S3Code::ServiceUnavailable);
+  EXPECT_EQ(outage.text(),
+            "The cluster cannot serve this request now (too few nodes). Please retry.");
+  const S3Error election = to_s3_error({ErrorCode::NotLeader, ""});
+  EXPECT_NE(election.text().find("no metadata leader"), std::string_view::npos);
 }
 
 }  // namespace

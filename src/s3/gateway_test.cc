@@ -178,7 +178,7 @@ TEST_F(GatewayTest, names_a_full_cluster_and_hides_other_inner_errors) {
   objects_->refuse_writes = Error{ErrorCode::NoSpace, "drive d1 is full"};
   EXPECT_EQ(code("PUT", "/bucket/key", {}, "x"), "507 InsufficientStorage");
   objects_->refuse_writes = Error{ErrorCode::Unavailable, "queue"};
-  EXPECT_EQ(code("PUT", "/bucket/key", {}, "x"), "503 SlowDown");
+  EXPECT_EQ(code("PUT", "/bucket/key", {}, "x"), "503 ServiceUnavailable");
   objects_->refuse_writes = Error{ErrorCode::TimedOut, "the inside"};
   const Answer answer = send("PUT", "/bucket/key", {}, "x");
   EXPECT_EQ(answer.status, 500u);

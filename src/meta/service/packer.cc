@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/overload.h"
 #include "env/work_note.h"
 #include "meta/state/applier.h"
 
@@ -27,8 +28,8 @@ Task<ProposeOutcome> Packer::submit(pb::Proposal proposal, Instant deadline) {
   auto waiter = std::make_shared<Waiter>(env_.clock, std::move(proposal), deadline);
   if (waiting_.size() >= options_.waiting_max ||
       waiting_bytes_ + waiter->size_bytes > options_.waiting_bytes_max) {
-    ProposeOutcome busy = ProposeOutcome::refused(
-        make_error(ErrorCode::Unavailable, "too many proposals are waiting"));
+    ProposeOutcome busy =
+        ProposeOutcome::refused(make_overload_error("too many proposals are waiting"));
     busy.is_busy = true;
     co_return busy;
   }

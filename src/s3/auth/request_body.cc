@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/overload.h"
 #include "base/text.h"
 
 namespace predastore::s3 {
@@ -20,6 +21,7 @@ DigestPlan digest_plan(BodyPlan& plan) {
 
 // What a failure of the connection says about the request, if anybody is left to hear it.
 std::optional<AuthError> of_connection(const Error& error, http::Framing framing) {
+  if (is_overload(error)) return std::nullopt;
   switch (error.code) {
     case ErrorCode::TimedOut:
       return AuthError{AuthErrorKind::RequestTimeout,

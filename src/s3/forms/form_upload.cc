@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/overload.h"
 #include "meta/object_service.h"
 #include "s3/tagging.h"
 
@@ -31,6 +32,7 @@ Task<S3Result<void>> FormUpload::read_fields() {
   while (true) {
     const Result<Buffer> piece = co_await exchange_.body().read(kFieldsPieceBytes);
     if (!piece && piece.error().code == ErrorCode::TimedOut) co_return S3Code::RequestTimeout;
+    if (!piece && is_overload(piece.error())) co_return S3Code::SlowDown;
     if (!piece) co_return S3Code::IncompleteBody;
     if (piece->empty()) co_return S3Code::MalformedPOSTRequest;
     PREDA_CO_TRY(const bool has_file, decoder_.read_fields(*piece));

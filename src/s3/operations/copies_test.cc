@@ -108,7 +108,7 @@ TEST_F(CopiesTest, of_what_is_missing_or_cannot_be_read_are_not_made) {
   EXPECT_EQ(copy("/bucket/copy", "/bucket/source").status, 500u);
   objects_->unreadable_from = ~std::uint64_t{0};
   objects_->refuse_writes = Error{ErrorCode::Unavailable, "queue"};
-  EXPECT_EQ(copy("/bucket/copy", "/bucket/source").code(), "SlowDown");
+  EXPECT_EQ(copy("/bucket/copy", "/bucket/source").code(), "ServiceUnavailable");
   EXPECT_EQ(send("HEAD", "/bucket/copy").status, 404u);
 }
 
