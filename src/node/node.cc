@@ -408,6 +408,7 @@ meta::Bootstrap Node::bootstrap() const {
   bootstrap.limits = options_.limits;
   bootstrap.vnodes_per_slot = config().tunables.vnodes_per_slot;
   bootstrap.feature_level = options_.first_level;
+  bootstrap.is_administered_by_nodes = options_.is_administered_by_nodes;
   for (const NodeEntry& entry : config().nodes) {
     NodeRecord record;
     record.node = entry.id;

@@ -82,6 +82,7 @@ struct NodeOptions {
   std::optional<Presence> presence;
   std::function<void(const std::string&)> refuse;
   FeatureLevel first_level = kBuildFeatureLevel;  // of a cluster that is made
+  bool is_administered_by_nodes = false;          // of a cluster that is made
   FeatureLevel known_level = kBuildFeatureLevel;  // what this node says that it knows
   Duration upgrade_interval = 5s;                 // see UpgradeOptions
   Duration upgrade_wait = 24h;

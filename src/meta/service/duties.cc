@@ -38,6 +38,8 @@ pb::Command initialise_command(const Bootstrap& bootstrap) {
   *message->mutable_ring() = to_message(ring);
   message->set_feature_level(static_cast<std::uint32_t>(bootstrap.feature_level));
   if (bootstrap.feature_level > FeatureLevel::first) message->set_build(std::string{build_name()});
+  if (bootstrap.feature_level >= FeatureLevel::sixth)
+    message->set_is_administered_by_nodes(bootstrap.is_administered_by_nodes);
   pb::Limits* limits = message->mutable_limits();
   limits->set_write_epochs(bootstrap.limits.write_epochs);
   limits->set_garbage_epochs(bootstrap.limits.garbage_epochs);

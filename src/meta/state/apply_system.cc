@@ -45,7 +45,8 @@ Applier::Refusable Applier::initialise(const pb::Initialise& command) {
   if (command.feature_level() > static_cast<std::uint32_t>(FeatureLevel::first)) {
     system_.set_feature_level(command.feature_level());
     system_.set_feature_level_build(command.build());
-    view.put(kTopology, keys::setting(kAdministeredBy), kByOperators);
+    view.put(kTopology, keys::setting(kAdministeredBy),
+             command.is_administered_by_nodes() ? kByNodes : kByOperators);
   }
   if (has_reached(FeatureLevel::third)) system_.set_is_use_counted(true);
   return pb::Answer{};
