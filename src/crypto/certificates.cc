@@ -9,6 +9,7 @@
 #include <openssl/x509.h>
 #include <openssl/x509v3.h>
 
+#include <algorithm>
 #include <array>
 
 #include "base/text.h"
@@ -18,15 +19,8 @@ namespace predastore::crypto {
 namespace {
 
 using NumberPtr = std::unique_ptr<BIGNUM, Deleter<BN_free>>;
-using ExtensionPtr = std::unique_ptr<X509_EXTENSION, Deleter<X509_EXTENSION_free>>;
 
 constexpr std::string_view kUriPrefix = "predastore:node:";
-
-std::string text_of(BIO* bio) {
-  char* data = nullptr;
-  const long size = BIO_get_mem_data(bio, &data);
-  return size > 0 ? std::string{data, static_cast<std::size_t>(size)} : std::string{};
-}
 
 Result<CertificatePair> to_pem(X509* cert, EVP_PKEY* key) {
   BioPtr cert_bio{BIO_new(BIO_s_mem())};
@@ -38,30 +32,12 @@ Result<CertificatePair> to_pem(X509* cert, EVP_PKEY* key) {
   return CertificatePair{text_of(cert_bio.get()), text_of(key_bio.get())};
 }
 
-// OpenSSL asks on the terminal when it is not told what to do.
-int refuse_passphrase(char*, int, int, void* is_encrypted) {
-  *static_cast<bool*>(is_encrypted) = true;
-  return -1;
-}
-
-Result<KeyPtr> read_key(std::string_view pem) {
-  BioPtr bio{BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size()))};
-  bool is_encrypted = false;
-  KeyPtr key{bio ? PEM_read_bio_PrivateKey(bio.get(), nullptr, &refuse_passphrase, &is_encrypted)
-                 : nullptr};
-  if (!key) {
-    ERR_clear_error();
-    return make_error(ErrorCode::InvalidArgument,
-                      is_encrypted ? "the private key is encrypted; one without a passphrase is "
-                                     "needed (openssl pkey -in KEY -out NEW)"
-                                   : "not a PEM private key");
-  }
-  return key;
-}
-
 bool set_serial(X509* cert) {
   std::array<unsigned char, 16> bytes{};
   if (RAND_bytes(bytes.data(), static_cast<int>(bytes.size())) != 1) return false;
+  const ASN1_INTEGER* previous = X509_get0_serialNumber(cert);
+  if (ASN1_STRING_length(previous) == static_cast<int>(bytes.size()))
+    std::copy_n(ASN1_STRING_get0_data(previous), kSerialFamilyDigits / 2, bytes.begin());
   bytes[0] = static_cast<unsigned char>((bytes[0] & 0x7F) | 0x40);  // positive, and never zero
   NumberPtr number{BN_bin2bn(bytes.data(), static_cast<int>(bytes.size()), nullptr)};
   return number && BN_to_ASN1_INTEGER(number.get(), X509_get_serialNumber(cert)) != nullptr;
@@ -123,7 +99,22 @@ Result<void> check_private_key(std::string_view key_pem) {
   return {};
 }
 
-Result<CertificateAuthority> CertificateAuthority::create(const ClusterId& cluster_id) {
+Result<void> check_pair(const CertificatePair& pair) {
+  PREDA_TRY(const CertPtr certificate, read_certificate(pair.cert_pem));
+  PREDA_TRY(const KeyPtr key, read_key(pair.key_pem));
+  if (X509_check_private_key(certificate.get(), key.get()) == 1) return {};
+  ERR_clear_error();
+  return make_error(ErrorCode::InvalidArgument, "the private key does not match the certificate");
+}
+
+ClusterSetup setup_of(std::string_view ca_pem) {
+  const auto ca = read_certificate(ca_pem);
+  const bool is_manual = ca && find_extension(ca->get(), PrivateExtension::manual_setup);
+  return is_manual ? ClusterSetup::manual : ClusterSetup::generated;
+}
+
+Result<CertificateAuthority> CertificateAuthority::create(const ClusterId& cluster_id,
+                                                          ClusterSetup setup) {
   KeyPtr key{EVP_EC_gen("P-256")};
   if (!key) return openssl_error("making a key");
   PREDA_TRY(CertPtr cert,
@@ -133,6 +124,8 @@ Result<CertificateAuthority> CertificateAuthority::create(const ClusterId& clust
       !add_extension(raw, raw, NID_basic_constraints, "critical,CA:TRUE,pathlen:0") ||
       !add_extension(raw, raw, NID_key_usage, "critical,keyCertSign,cRLSign") ||
       !add_extension(raw, raw, NID_subject_key_identifier, "hash") ||
+      (setup == ClusterSetup::manual &&
+       !add_extension(raw, PrivateExtension::manual_setup, kDerNull)) ||
       X509_sign(raw, key.get(), EVP_sha256()) == 0) {
     return openssl_error("making the cluster's certificate authority");
   }
@@ -189,13 +182,15 @@ Result<CertificatePair> CertificateAuthority::sign(const std::string& common_nam
       !add_extension(raw, authority.get(), NID_subject_key_identifier, "hash") ||
       !add_extension(raw, authority.get(), NID_authority_key_identifier, "keyid") ||
       !add_extension(raw, authority.get(), NID_subject_alt_name, names) ||
+      (ends_ms_ != 0 && !add_extension(raw, PrivateExtension::fixed_expiry, kDerNull)) ||
       X509_sign(raw, authority_key.get(), EVP_sha256()) == 0) {
     return openssl_error("issuing a certificate");
   }
   return to_pem(raw, key.get());
 }
 
-Result<std::string> CertificateAuthority::renew(std::string_view cert_pem) const {
+Result<std::string> CertificateAuthority::renew(std::string_view cert_pem,
+                                                int lifetime_days) const {
   PREDA_TRY(KeyPtr authority_key, read_key(pair_.key_pem));
   PREDA_TRY(CertPtr cert, read_certificate(cert_pem));
   if (X509_verify(cert.get(), authority_key.get()) != 1) {
@@ -203,7 +198,8 @@ Result<std::string> CertificateAuthority::renew(std::string_view cert_pem) const
     return make_error(ErrorCode::InvalidArgument, "the certificate is not of this authority");
   }
   BioPtr bio{BIO_new(BIO_s_mem())};
-  if (!set_serial(cert.get()) || !end_at(cert.get(), 0) ||
+  if (!set_serial(cert.get()) ||
+      X509_time_adj_ex(X509_getm_notAfter(cert.get()), lifetime_days, 0, nullptr) == nullptr ||
       X509_sign(cert.get(), authority_key.get(), EVP_sha256()) == 0 || !bio ||
       PEM_write_bio_X509(bio.get(), cert.get()) != 1)
     return openssl_error("renewing a certificate");

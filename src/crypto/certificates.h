@@ -18,13 +18,17 @@ struct CertificatePair {
   std::string key_pem;
 };
 
+// Whether Predastore generates the files of each node, or an operator distributes them by hand.
+enum class ClusterSetup : std::uint8_t { generated, manual };
+
 // The certificate authority of one cluster: ECDSA P-256, common name `predastore-<cluster id in
 // hex>`. Its certificates say as a URI whose they are (see Role). They begin in 2020, so that
 // clocks may differ, and last a year; its own does not expire, and neither do those that were made
 // before there was renewal.
 class CertificateAuthority {
  public:
-  static Result<CertificateAuthority> create(const ClusterId& cluster_id);
+  static Result<CertificateAuthority> create(const ClusterId& cluster_id,
+                                             ClusterSetup setup = ClusterSetup::generated);
   static Result<CertificateAuthority> load(std::string_view cert_pem, std::string_view key_pem);
 
   // `hosts` are names (also "*.NAME") or IP addresses; they become subject alternative names beside
@@ -32,11 +36,12 @@ class CertificateAuthority {
   Result<CertificatePair> issue(NodeId node, const std::vector<std::string>& hosts) const;
   // Of an operator or a monitor, who serve nothing. InvalidArgument: see is_holder_name.
   Result<CertificatePair> issue(Role role, const std::string& name) const;
-  // Those that are issued from now on end then, and not after a year.
+  // Those that are issued from now on end then, and not after a year. Their holders cannot
+  // renew them.
   void set_end(std::int64_t ends_ms) { ends_ms_ = ends_ms; }
-  // The same certificate with another serial number and a year from now, for the key that it has.
+  // The same certificate with another serial number and a new expiry, for the key that it has.
   // InvalidArgument: it is not of this authority.
-  Result<std::string> renew(std::string_view cert_pem) const;
+  Result<std::string> renew(std::string_view cert_pem, int lifetime_days = 365) const;
   const std::string& cert_pem() const { return pair_.cert_pem; }
   const std::string& key_pem() const { return pair_.key_pem; }
 
@@ -55,6 +60,11 @@ inline constexpr std::int64_t kRenewBeforeMs = std::int64_t{120} * 86'400'000;  
 // InvalidArgument, with what to do about it: not a key in PEM, or one that needs a passphrase.
 // OpenSSL by itself would ask for that on the terminal, and wait.
 Result<void> check_private_key(std::string_view key_pem);
+// InvalidArgument: either part is invalid, or the key does not match the certificate.
+Result<void> check_pair(const CertificatePair& pair);
+
+// What the CA was created for; `generated` if the certificate does not specify it.
+ClusterSetup setup_of(std::string_view ca_pem);
 
 std::string node_uri(NodeId node);                 // predastore:node:<hex>
 Result<NodeId> node_of_uri(std::string_view uri);  // strict: exactly what node_uri makes

@@ -1,7 +1,6 @@
 #include "crypto/holder.h"
 
 #include <fmt/format.h>
-#include <openssl/err.h>
 #include <openssl/x509v3.h>
 
 #include <ctime>
@@ -70,6 +69,8 @@ std::int64_t end_of(X509* certificate) {
   return static_cast<std::int64_t>(::timegm(&parts)) * 1000;
 }
 
+}  // namespace
+
 Holder describe(X509* certificate) {
   Holder holder;
   if (auto named = only_name_of(certificate)) {
@@ -79,10 +80,10 @@ Holder describe(X509* certificate) {
   }
   holder.serial = serial_of(certificate);
   holder.ends_ms = end_of(certificate);
+  holder.is_self_renewed =
+      find_extension(certificate, PrivateExtension::original_certificate).has_value();
   return holder;
 }
-
-}  // namespace
 
 std::string Holder::to_text() const {
   switch (role) {
@@ -100,12 +101,7 @@ Result<Holder> holder_of(std::string_view cert_pem) {
 }
 
 Result<Holder> holder_of_der(ByteSpan certificate) {
-  const auto* at = reinterpret_cast<const unsigned char*>(certificate.data());
-  const CertPtr read{d2i_X509(nullptr, &at, static_cast<long>(certificate.size()))};
-  if (!read) {
-    ERR_clear_error();
-    return make_error(ErrorCode::InvalidArgument, "not a certificate");
-  }
+  PREDA_TRY(const CertPtr read, read_der_certificate(certificate));
   return describe(read.get());
 }
 

@@ -19,12 +19,17 @@ enum class Role : std::uint8_t {
   monitoring,  // reads how the cluster is
 };
 
+// A renewal by the CA keeps this many leading digits of the serial number, so that all
+// certificates for one key can be recognized.
+inline constexpr std::size_t kSerialFamilyDigits = 16;
+
 struct Holder {
   Role role = Role::none;
-  NodeId node;               // of a node
-  std::string name;          // of an operator or a monitor
-  std::string serial;        // of the certificate, in hexadecimal digits
-  std::int64_t ends_ms = 0;  // since 1970: when the certificate expires
+  NodeId node;                   // of a node
+  std::string name;              // of an operator or a monitor
+  std::string serial;            // of the certificate, in hexadecimal digits
+  std::int64_t ends_ms = 0;      // since 1970: when the certificate expires
+  bool is_self_renewed = false;  // see self_renewal.h
 
   std::string to_text() const;  // "operator anna", "node 00000000000000ab"
 };
