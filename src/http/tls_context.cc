@@ -3,6 +3,7 @@
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/ssl/context.hpp>
 
+#include "crypto/self_renewal.h"
 #include "http/stream.h"
 
 namespace predastore::http {
@@ -77,6 +78,7 @@ Result<TlsContext> make_server_context(const TlsServerOptions& options) {
   context->add_certificate_authority(asio::buffer(options.client_ca_pem), error);
   if (error) return tls_error("the clients' authority cannot be used: " + error.message());
   context->set_verify_mode(asio::ssl::verify_peer | asio::ssl::verify_fail_if_no_peer_cert, error);
+  crypto::accept_self_renewed(context->native_handle());
   // Sessions resumed without a certificate check would outlive a change of the authority.
   SSL_CTX_set_session_cache_mode(context->native_handle(), SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(context->native_handle(), 0);
@@ -93,6 +95,7 @@ Result<TlsContext> make_client_context(const TlsClientOptions& options) {
   }
   if (error) return tls_error("the authority cannot be used: " + error.message());
   context->set_verify_mode(asio::ssl::verify_peer, error);
+  if (options.node && !options.verify_name) crypto::accept_self_renewed(context->native_handle());
   if (!options.identity.cert_pem.empty()) {
     PREDA_CHECK(use_pair(*context, options.identity));
   }

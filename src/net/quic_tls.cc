@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "crypto/certificates.h"
+#include "crypto/self_renewal.h"
 
 namespace predastore::net {
 namespace {
@@ -26,6 +27,21 @@ Error tls_error(const char* what, int code) {
   return make_error(ErrorCode::InvalidArgument, std::string{what} + ": " + gnutls_strerror(code));
 }
 
+Result<void> verify_ca_issued(gnutls_session_t session) {
+  unsigned status = 0;
+  if (gnutls_certificate_verify_peers2(session, &status) != 0)
+    return make_error(ErrorCode::Unauthorized, "the peer has no certificate");
+  // Of a certificate that is of this cluster otherwise.
+  constexpr unsigned kTimes = GNUTLS_CERT_NOT_ACTIVATED | GNUTLS_CERT_EXPIRED;
+  if ((status & kTimes) != 0 && (status & ~(kTimes | GNUTLS_CERT_INVALID)) == 0)
+    return make_error(
+        ErrorCode::Unauthorized,
+        "by the clock of this node, the peer's certificate is not valid yet or no longer");
+  if (status != 0)
+    return make_error(ErrorCode::Unauthorized, "the peer's certificate is not of this cluster");
+  return {};
+}
+
 }  // namespace
 
 void fill_secret(void* memory, std::size_t size_bytes) {
@@ -37,6 +53,7 @@ Result<std::shared_ptr<TlsCredentials>> TlsCredentials::load(const std::string& 
                                                              const std::string& cert_pem,
                                                              const std::string& key_pem) {
   std::shared_ptr<TlsCredentials> result{new TlsCredentials};
+  result->ca_pem_ = ca_pem;
   int code = gnutls_certificate_allocate_credentials(&result->handle_);
   if (code != 0) return tls_error("credentials", code);
   const gnutls_datum_t ca = datum(ca_pem);
@@ -99,7 +116,9 @@ Result<std::unique_ptr<TlsSession>> TlsSession::server(std::shared_ptr<TlsCreden
 
 Result<std::unique_ptr<TlsSession>> TlsSession::client(std::shared_ptr<TlsCredentials> credentials,
                                                        Lane lane, Admits admits) {
-  PREDA_TRY(auto session, make(std::move(credentials), std::move(admits), GNUTLS_CLIENT));
+  // GnuTLS would withhold a self-renewed certificate, because its issuer is not the CA.
+  PREDA_TRY(auto session, make(std::move(credentials), std::move(admits),
+                               GNUTLS_CLIENT | GNUTLS_FORCE_CLIENT_CERT));
   if (ngtcp2_crypto_gnutls_configure_client_session(session->handle_) != 0)
     return make_error(ErrorCode::Internal, "configuring a TLS session");
   const gnutls_datum_t protocol = datum(lane == Lane::raft ? kRaftProtocol : kDataProtocol);
@@ -133,20 +152,15 @@ int TlsSession::refuse(std::string why) {
 int TlsSession::verify_peer(gnutls_session_t session) {
   auto* reference = static_cast<ngtcp2_crypto_conn_ref*>(gnutls_session_get_ptr(session));
   auto* self = static_cast<TlsSession*>(reference->user_data);
-  unsigned status = 0;
-  if (gnutls_certificate_verify_peers2(session, &status) != 0)
-    return self->refuse("the peer has no certificate");
-  // Of a certificate that is of this cluster otherwise.
-  constexpr unsigned kTimes = GNUTLS_CERT_NOT_ACTIVATED | GNUTLS_CERT_EXPIRED;
-  if ((status & kTimes) != 0 && (status & ~(kTimes | GNUTLS_CERT_INVALID)) == 0)
-    return self->refuse(
-        "by the clock of this node, the peer's certificate is not valid yet or no longer");
-  if (status != 0) return self->refuse("the peer's certificate is not of this cluster");
   unsigned count = 0;
   const gnutls_datum_t* chain = gnutls_certificate_get_peers(session, &count);
   if (chain == nullptr || count == 0) return self->refuse("the peer has no certificate");
-  auto holder =
-      crypto::holder_of_der({reinterpret_cast<const std::byte*>(chain[0].data), chain[0].size});
+  const ByteSpan der{reinterpret_cast<const std::byte*>(chain[0].data), chain[0].size};
+  auto holder = crypto::holder_of_der(der);
+  const Result<void> verified = holder && holder->is_self_renewed
+                                    ? crypto::verify_self_renewed(der, self->credentials_->ca_pem())
+                                    : verify_ca_issued(session);
+  if (!verified) return self->refuse(verified.error().detail);
   if (!holder || holder->role != crypto::Role::node)
     return self->refuse("the peer's certificate names no node");
   if (!self->admits_(*holder))

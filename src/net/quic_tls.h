@@ -26,10 +26,12 @@ class TlsCredentials {
   TlsCredentials(const TlsCredentials&) = delete;
   TlsCredentials& operator=(const TlsCredentials&) = delete;
   gnutls_certificate_credentials_t get() const { return handle_; }
+  const std::string& ca_pem() const { return ca_pem_; }
 
  private:
   TlsCredentials() = default;
   gnutls_certificate_credentials_t handle_ = nullptr;
+  std::string ca_pem_;
 };
 
 // The TLS 1.3 side of one connection: AES-128-GCM only, certificates on both sides, no tickets and
