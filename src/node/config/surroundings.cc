@@ -48,11 +48,23 @@ void check_addresses(const Config& config, std::vector<std::string>& problems) {
   }
 }
 
+void check_key_matches(const std::string& certificate_file, const std::string& key_file,
+                       std::vector<std::string>& problems) {
+  const auto certificate = load_text(certificate_file);
+  const auto key = load_text(key_file);
+  if (!certificate || !key) return;  // reported by check_files()
+  const Result<void> usable = crypto::check_pair({*certificate, *key});
+  if (!usable)
+    problems.push_back(fmt::format("cannot use {} with {}: {}", certificate_file, key_file,
+                                   usable.error().detail));
+}
+
 void check_files(const Config& config, std::vector<std::string>& problems) {
   std::vector<std::string> files{config.ca_file, config.certificate_file, config.key_file};
   if (!config.s3_tls_certificate_file.empty()) {
     files.push_back(config.s3_tls_certificate_file);
     files.push_back(config.s3_tls_key_file);
+    check_key_matches(config.s3_tls_certificate_file, config.s3_tls_key_file, problems);
   }
   for (const std::string& file : files) {
     const auto text = load_text(file);
@@ -68,6 +80,8 @@ void check_files(const Config& config, std::vector<std::string>& problems) {
   } else if (*node != config.node_id) {
     problems.push_back(fmt::format("{} is the certificate of node {:016x}, not of this one",
                                    config.certificate_file, node->value()));
+  } else {
+    check_key_matches(config.certificate_file, config.key_file, problems);
   }
 }
 
