@@ -16,6 +16,17 @@ constexpr Duration kLookTimeout = 1500ms;
 constexpr Duration kLookAgainAfter = 50ms;
 constexpr Duration kRulesTimeout = 10s;  // after the start of a node, as other answers take
 
+std::string with_certificates(const std::string& status, const LocalNumbers& local) {
+  boost::system::error_code error;
+  boost::json::value parsed = boost::json::parse(status, error);
+  if (error) return status;  // for example a drive path that is not UTF-8
+  boost::json::object& fields = parsed.as_object();
+  fields["certificate_renewal_problem"] = local.certificate_renewal_problem;
+  if (local.s3_certificate_ends_ms != 0)
+    fields["s3_certificate_ends_ms"] = local.s3_certificate_ends_ms;
+  return boost::json::serialize(parsed);
+}
+
 }  // namespace
 
 Task<void> AdminApi::handle(http::Exchange& exchange) {
@@ -87,7 +98,8 @@ Task<ClusterReport> AdminApi::look() {
 Task<void> AdminApi::status(http::Exchange& exchange) {
   const ClusterReport report = co_await look();
   const Verdict verdict = judge(report);
-  co_await respond(exchange, 200, "application/json", status_json(report, verdict) + "\n");
+  const std::string body = with_certificates(status_json(report, verdict), local_());
+  co_await respond(exchange, 200, "application/json", body + "\n");
 }
 
 Task<void> AdminApi::metrics(http::Exchange& exchange) {

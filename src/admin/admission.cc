@@ -30,6 +30,11 @@ void Admission::set_departed(std::set<NodeId> nodes) {
   departed_ = std::move(nodes);
 }
 
+void Admission::set_renewal_rules(RenewalRules rules) {
+  const std::lock_guard lock(mutex_);
+  renewal_rules_ = std::move(rules);
+}
+
 Result<void> Admission::admit(const Holder& holder) const {
   const std::lock_guard lock(mutex_);
   if (holder.role == Role::node && departed_.contains(holder.node))
@@ -38,6 +43,35 @@ Result<void> Admission::admit(const Holder& holder) const {
   const bool has_end = holder.ends_ms != 0;  // of a peer that is not connected yet it is not known
   if (has_end && clock_.wall_now().time_since_epoch().count() >= holder.ends_ms)
     return refused("this certificate has expired");
+  if (holder.is_self_renewed) return admit_self_renewed(holder);
+  return {};
+}
+
+Result<void> Admission::admit_peer(const Holder& holder) const {
+  Result<void> admitted = admit(holder);
+  if (admitted) return admitted;
+  {
+    const std::lock_guard lock(mutex_);
+    if (!renewal_rules_) return admitted;
+  }
+  Holder renewed = holder;
+  renewed.is_self_renewed = true;
+  renewed.ends_ms = 0;
+  return admit(renewed);
+}
+
+Result<void> Admission::admit_self_renewed(const Holder& holder) const {
+  // Otherwise a revoked key could return with an older certificate that was issued for it.
+  const std::string family = holder.serial.substr(0, crypto::kSerialFamilyDigits);
+  const auto revoked = rules_.revoked.lower_bound(family);
+  if (revoked != rules_.revoked.end() && revoked->size() == holder.serial.size() &&
+      revoked->starts_with(family))
+    return refused("another certificate for the same key was revoked");
+  // A starting node must reach its peers before it can read the rules.
+  if (!renewal_rules_) return {};
+  if (!renewal_rules_->members.contains(holder.node) ||
+      renewal_rules_->token_serials.contains(holder.serial))
+    return refused("only a node that has joined the cluster can renew its certificate");
   return {};
 }
 
@@ -57,6 +91,8 @@ Result<void> Admission::admit(const Holder& holder, const RouteMatch& match) con
         "was started");
   if (holder.role == Role::operating || !rules_.is_by_operators) return {};
   if (match.route->audience == Audience::its_node && is_own(holder, match)) return {};
+  const bool is_self = holder.role == Role::node && holder.node == self_;
+  if (match.route->audience == Audience::serving_node && is_self) return {};
   return refused(
       "this needs the certificate of an operator, and was asked with that of " + holder.to_text() +
       ". `predastore cert operator NAME` makes one; PREDASTORE_OPERATOR names it to the commands");

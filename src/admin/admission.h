@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -18,7 +19,7 @@ namespace predastore::admin {
 class Admission {
  public:
   // The clock outlives this.
-  explicit Admission(const Clock& clock) : clock_(clock) {}
+  Admission(const Clock& clock, NodeId self) : clock_(clock), self_(self) {}
 
   struct Rules {
     bool is_by_operators = false;   // nodes may not administer
@@ -27,21 +28,36 @@ class Admission {
   void set_rules(Rules rules);
   void set_departed(std::set<NodeId> nodes);
 
+  // Restricts self-renewed certificates, which expiry does not limit.
+  struct RenewalRules {
+    std::set<NodeId> members;
+    // Certificates of unused join tokens. Those of release 0.2.0 lack the fixed-expiry flag.
+    std::set<std::string> token_serials;
+  };
+  void set_renewal_rules(RenewalRules rules);
+
   // Unauthorized: it has expired or was revoked, or its node was removed.
   Result<void> admit(const crypto::Holder& holder) const;
-  // The same for a request. Unauthorized: the route is for others. Unavailable: the rules were not
-  // read since this node was started.
+  // The same for the cluster port, where the TLS handshake rejects expired certificates. A member
+  // that may renew keeps its open connections after expiry: closing them would fail requests.
+  Result<void> admit_peer(const crypto::Holder& holder) const;
+  // Like admit(), for a request. Unauthorized: the route is for others. Unavailable: the rules were
+  // not read since this node was started.
   Result<void> admit(const crypto::Holder& holder, const RouteMatch& match) const;
   // Whether it is worth waiting for the rules: soon after the start, and not after stop().
   bool is_waiting_for_rules() const { return !is_informed_ && !is_stopping_; }
   void stop() { is_stopping_ = true; }
 
  private:
+  Result<void> admit_self_renewed(const crypto::Holder& holder) const;  // requires mutex_
+
   const Clock& clock_;
+  const NodeId self_;
   std::atomic<bool> is_informed_ = false;
   std::atomic<bool> is_stopping_ = false;
   mutable std::mutex mutex_;  // for all below
   Rules rules_;
+  std::optional<RenewalRules> renewal_rules_;
   std::set<NodeId> departed_;
 };
 

@@ -19,6 +19,7 @@ using crypto::Role;
 
 constexpr NodeId kAnna{0xa};
 constexpr NodeId kGone{0xb};
+constexpr NodeId kSelf{0xd};
 
 // Every kind of certificate that TLS lets through, each as the authority makes it.
 struct Certificates {
@@ -30,6 +31,7 @@ struct Certificates {
       return *crypto::holder_of(pair->cert_pem);
     };
     holders["node"] = read(authority->issue(kAnna, {}));
+    holders["serving node"] = read(authority->issue(kSelf, {}));
     holders["removed node"] = read(authority->issue(kGone, {}));
     holders["operator"] = read(authority->issue(Role::operating, "anna"));
     holders["revoked operator"] = read(authority->issue(Role::operating, "bert"));
@@ -55,7 +57,7 @@ class AdmissionTest : public ::testing::Test {
   }
 
   fakes::TestClock clock_;
-  Admission admission_{clock_};
+  Admission admission_{clock_, kSelf};
   Certificates certificates_;
 };
 
@@ -69,6 +71,8 @@ TEST_F(AdmissionTest, every_route_is_for_those_that_its_row_names) {
     EXPECT_TRUE(may("operator", route, own));
     EXPECT_EQ(may("node", route, own), is_for_all || route.audience == Audience::its_node);
     EXPECT_EQ(may("node", route, "000000000000000c"), is_for_all);
+    EXPECT_EQ(may("serving node", route, own),
+              is_for_all || route.audience == Audience::serving_node);
     EXPECT_EQ(may("monitor", route, own), is_for_all);
     for (const char* nobody : {"removed node", "revoked operator", "expired operator", "authority"})
       EXPECT_FALSE(may(nobody, route, own)) << nobody;
@@ -94,6 +98,45 @@ TEST_F(AdmissionTest, before_the_rules_are_known_only_the_state_can_be_read) {
       EXPECT_EQ(admitted.error().code, ErrorCode::Unavailable);
     }
   }
+}
+
+TEST_F(AdmissionTest, only_joined_members_can_use_a_self_renewed_certificate) {
+  Holder renewed = certificates_.holders["node"];
+  renewed.is_self_renewed = true;
+  EXPECT_TRUE(admission_.admit(renewed));  // a cold start, before the metadata is readable
+  admission_.set_renewal_rules({{kSelf}, {}});
+  EXPECT_FALSE(admission_.admit(renewed));
+  admission_.set_renewal_rules({{kSelf, kAnna}, {renewed.serial}});
+  EXPECT_FALSE(admission_.admit(renewed));
+  admission_.set_renewal_rules({{kSelf, kAnna}, {}});
+  EXPECT_TRUE(admission_.admit(renewed));
+  admission_.set_departed({kAnna});
+  EXPECT_FALSE(admission_.admit(renewed));
+}
+
+TEST_F(AdmissionTest, only_members_keep_cluster_connections_after_expiry) {
+  Holder expired = certificates_.holders["node"];
+  expired.ends_ms = -1;
+  EXPECT_FALSE(admission_.admit_peer(expired));
+  admission_.set_renewal_rules({{kSelf, kAnna}, {expired.serial}});
+  EXPECT_FALSE(admission_.admit_peer(expired));
+  admission_.set_renewal_rules({{kSelf, kAnna}, {}});
+  EXPECT_TRUE(admission_.admit_peer(expired));
+  admission_.set_rules({true, {expired.serial}});
+  EXPECT_FALSE(admission_.admit_peer(expired));
+}
+
+TEST_F(AdmissionTest, revocation_stops_self_renewal_of_all_certificates_for_the_key) {
+  const auto ca = crypto::CertificateAuthority::create(ClusterId{});
+  const auto first = ca->issue(kAnna, {});
+  admission_.set_rules({true, {crypto::holder_of(*ca->renew(first->cert_pem))->serial}});
+  Holder same_key = *crypto::holder_of(first->cert_pem);
+  EXPECT_TRUE(admission_.admit(same_key));
+  same_key.is_self_renewed = true;
+  EXPECT_FALSE(admission_.admit(same_key));
+  Holder new_key = *crypto::holder_of(ca->issue(kAnna, {})->cert_pem);
+  new_key.is_self_renewed = true;
+  EXPECT_TRUE(admission_.admit(new_key));
 }
 
 TEST(Routes, a_path_finds_the_row_that_says_most) {
@@ -136,6 +179,7 @@ std::vector<std::string> described_routes() {
 TEST(Routes, are_those_that_are_described) {
   const std::map<Audience, std::string> names{{Audience::everyone, "everyone"},
                                               {Audience::its_node, "its-node"},
+                                              {Audience::serving_node, "serving-node"},
                                               {Audience::operators, "operators"}};
   std::vector<std::string> known;
   for (const Route& route : routes())

@@ -237,6 +237,10 @@ void add_process(Page& page, const LocalNumbers& local) {
   page.gauge("predastore_certificate_end_timestamp_seconds",
              "When the certificate of this node expires, since 1970.",
              static_cast<double>(local.certificate_ends_ms) / 1000);
+  if (local.s3_certificate_ends_ms != 0)
+    page.gauge("predastore_s3_certificate_end_timestamp_seconds",
+               "When the S3 certificate of this node expires, since 1970.",
+               static_cast<double>(local.s3_certificate_ends_ms) / 1000);
   page.counter("process_cpu_seconds_total", "User and system time.", local.cpu_seconds);
 }
 

@@ -5,7 +5,8 @@ info:
   description: |
     Every node serves this on its administration port (7800 by default), over TLS 1.2 or 1.3. Both sides show a certificate of
     the cluster's authority; the handshake refuses a client without one. `x-audience` says whose certificates may use a route:
-    `everyone` of the cluster, `its-node` (the one that the path names by its id), or `operators`, who may use all. Others get 403,
+    `everyone` of the cluster, `its-node` (the one that the path names by its id), `serving-node` (the node that serves the request),
+    or `operators`, who may use all. Others get 403,
     but nodes may do what operators may as long as `admin` of /v1/cluster is `nodes`. Any node answers for the whole cluster, as it sees it
     at that moment: it asks every other node, and one that does not answer within 1.5 s counts as down.
 paths:
@@ -276,7 +277,7 @@ paths:
     parameters:
       - { name: node, in: path, required: true, schema: { type: string }, description: The name of the node that is asked }
     get:
-      x-audience: operators
+      x-audience: serving-node
       summary: The drives of the node that is asked
       operationId: listDrives
       responses:
@@ -285,7 +286,7 @@ paths:
           content: { application/json: { schema: { $ref: "#/components/schemas/OwnDrives" } } }
         default: { $ref: "#/components/responses/Error" }
     post:
-      x-audience: operators
+      x-audience: serving-node
       summary: Make the drives of the node those that its configuration file has now
       description: New ones are taken into use. One without a section is let go if it is empty or out of order.
       operationId: changeDrives
@@ -884,6 +885,12 @@ components:
           type: array
           items: { type: string }
           description: What will become a reason if nobody acts, such as a drive that is nearly full.
+        certificate_renewal_problem:
+          type: string
+          description: Why the responding node cannot renew its certificate; empty if it can, or if no renewal is due.
+        s3_certificate_ends_ms:
+          type: integer
+          description: Expiry of the responding node's S3 certificate, in milliseconds since 1970. Absent without HTTPS.
         readable:
           type: boolean
           description: Every object can be read through this node.

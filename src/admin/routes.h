@@ -11,6 +11,7 @@ namespace predastore::admin {
 enum class Audience : std::uint8_t {
   everyone = 1,  // of the cluster: nodes and monitors too
   its_node,      // the node that the path names by its id
+  serving_node,  // the node that serves the request
   operators,     // and nodes, as long as the cluster is administered by nodes
 };
 

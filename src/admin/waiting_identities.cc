@@ -11,8 +11,12 @@ namespace predastore::admin {
 namespace {
 
 constexpr std::size_t kSealedMaxBytes = std::size_t{16} * 1024;
+constexpr const char* kIdentityPrefix = "node.identity.";
+constexpr std::uint32_t kIdentitiesPerPage = 50;
 
-std::string setting_of(NodeId node) { return fmt::format("node.identity.{:016x}", node.value()); }
+std::string setting_of(NodeId node) {
+  return fmt::format("{}{:016x}", kIdentityPrefix, node.value());
+}
 
 }  // namespace
 
@@ -40,6 +44,20 @@ Task<Result<void>> WaitingIdentities::hand_over(NodeId node, Instant deadline) {
   PREDA_CO_CHECK(co_await meta_.put_setting(std::move(revoked), "join", deadline));
   meta::SettingChange change{setting_of(node), stored, std::nullopt};
   co_return co_await meta_.change_setting(std::move(change), deadline);
+}
+
+Task<Result<std::set<std::string>>> WaitingIdentities::token_serials(Instant deadline) {
+  std::set<std::string> serials;
+  std::string after;
+  for (;;) {
+    PREDA_CO_TRY(
+        const meta::SettingPage page,
+        co_await meta_.list_settings(kIdentityPrefix, after, kIdentitiesPerPage, deadline));
+    for (const auto& [name, value] : page.settings)
+      serials.insert(value.substr(0, value.find(' ')));
+    if (!page.is_truncated || page.settings.empty()) co_return serials;
+    after = page.settings.back().first;
+  }
 }
 
 }  // namespace predastore::admin

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <set>
 #include <string>
 
 #include "meta/settings_service.h"
@@ -20,6 +21,8 @@ class WaitingIdentities {
   Task<Result<std::string>> find(NodeId node, Instant deadline);
   // The node has it: it is forgotten, and the certificate of the token is revoked. Can be repeated.
   Task<Result<void>> hand_over(NodeId node, Instant deadline);
+  // Serial numbers of the certificates in tokens whose join has not completed.
+  Task<Result<std::set<std::string>>> token_serials(Instant deadline);
 
  private:
   meta::SettingsService& meta_;

@@ -1,6 +1,7 @@
 #include "node/listen_address.h"
 
 #include <arpa/inet.h>
+#include <fmt/format.h>
 #include <netdb.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -12,12 +13,15 @@
 
 #include "env/blocking.h"
 #include "env/sync.h"
+#include "node/service_manager.h"
 #include "telemetry/log.h"
 
 namespace predastore::node {
 namespace {
 
 constexpr Duration kAgainAfter = 500ms;
+// Without a notification, systemd would delay the boot and then fail the start.
+constexpr Duration kReportWaitingAfter = 10s;
 constexpr Duration kPortHeldFor = 5s;
 constexpr Duration kPortAgainAfter = 50ms;
 
@@ -33,6 +37,17 @@ bool is_of_this_machine(const addrinfo& found) {
   const bool is_bound = ::bind(fd, found.ai_addr, found.ai_addrlen) == 0;
   ::close(fd);
   return is_bound;
+}
+
+bool is_wildcard_host(const std::string& host) { return host == "0.0.0.0" || host == "::"; }
+
+bool is_loopback_address(const std::string& address) {
+  return address.starts_with("127.") || address == "::1";
+}
+
+bool is_unintended_loopback(const std::string& host, const std::string& address) {
+  return !is_number(host) && host.find("localhost") == std::string::npos &&
+         is_loopback_address(address);
 }
 
 Result<std::string> look_up(const std::string& host) {
@@ -51,7 +66,7 @@ Result<std::string> look_up(const std::string& host) {
       if (unnamed == 0) return std::string{text.data()};
     }
   }
-  return make_error(ErrorCode::Unavailable, "it is no address of this machine");
+  return make_error(ErrorCode::Unavailable, "no network interface of this machine has the address");
 }
 
 // Only what listening itself would meet: all other errors are told there.
@@ -86,19 +101,45 @@ ListenAddress split_address(const std::string& address) {
 
 Task<ListenAddress> find_listen_address(Environment env, std::string address) {
   ListenAddress at = split_address(address);
-  if (is_number(at.host)) co_return at;
+  if (is_wildcard_host(at.host)) co_return at;
+  Instant report_at = env.clock.now() + kReportWaitingAfter;
   for (bool is_first = true;; is_first = false) {
     auto work = [host = at.host] { return look_up(host); };
     const Result<std::string> found = co_await run_blocking(env.blocking, std::move(work));
     if (found) {
+      if (is_unintended_loopback(at.host, *found))
+        telemetry::log_warn(
+            "host name resolved to a loopback address, which other machines cannot reach",
+            {{"address", address}, {"resolved", *found}});
       at.host = *found;
       co_return at;
     }
     if (is_first)
-      telemetry::log_warn("wait for the name to listen at",
+      telemetry::log_warn("waiting for the listen address",
                           {{"address", address}, {"reason", found.error().detail}});
+    if (env.clock.now() >= report_at) {
+      tell_service_manager("READY=1\nSTATUS=waiting for the listen address " + address);
+      report_at = kNever;
+    }
     co_await sleep_for(env.clock, kAgainAfter);
   }
+}
+
+Result<void> check_advertised_address(const std::string& address) {
+  const std::string host = split_address(address).host;
+  if (is_wildcard_host(host))
+    return make_error(
+        ErrorCode::InvalidArgument,
+        fmt::format(
+            "other nodes cannot connect to {}. Specify an IP address or a name of this machine",
+            host));
+  PREDA_TRY(const std::string resolved, look_up(host));
+  if (!is_unintended_loopback(host, resolved)) return {};
+  return make_error(
+      ErrorCode::InvalidArgument,
+      fmt::format("{} resolves to the loopback address {} on this machine, so other machines could "
+                  "not reach the node. Correct /etc/hosts, or use an IP address",
+                  host, resolved));
 }
 
 Task<void> wait_for_port(Environment env, ListenAddress at, PortKind kind) {

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <string>
 
+#include "base/result.h"
 #include "env/environment.h"
 
 namespace predastore::node {
@@ -16,8 +17,12 @@ struct ListenAddress {
 ListenAddress split_address(const std::string& address);
 
 // With the number of a name: its first IPv4 address that is one of this machine, else the first of
-// IPv6. Waits for a name that is not known yet, or not here, as while a machine starts.
+// IPv6. Waits until the name resolves and the machine has the address, which can be late at boot.
 Task<ListenAddress> find_listen_address(Environment env, std::string address);
+
+// Checks the "host:port" at which other nodes will contact this machine. Blocks. InvalidArgument:
+// they cannot reach it. Unavailable: this machine does not have the address at present.
+Result<void> check_advertised_address(const std::string& address);
 
 enum class PortKind : std::uint8_t { Tcp, Udp };
 

@@ -39,7 +39,7 @@
 #include "node/gateway/s3_service.h"
 #include "node/identity/admission_rules.h"
 #include "node/identity/certificate_files.h"
-#include "node/identity/renewal.h"
+#include "node/identity/node_certificate.h"
 #include "node/listen_address.h"
 #include "node/members/membership.h"
 #include "node/node.h"
@@ -51,6 +51,7 @@
 #include "node/status/registry.h"
 #include "segment/record.h"
 #include "telemetry/log.h"
+#include "telemetry/log_output.h"
 #include "telemetry/node_names.h"
 
 namespace predastore::node {
@@ -99,7 +100,7 @@ Presence make_presence(Environment env, const std::string& address) {
 [[noreturn]] void refuse_to_run(const std::string& reason) {
   telemetry::log_error("end: this node is not to take part", {{"reason", reason}});
   telemetry::flush_log();
-  ::_exit(1);
+  ::_exit(permanent_failure_exit_code());
 }
 
 // The next start finds the metadata on another drive.
@@ -148,9 +149,8 @@ class Process {
         config_(std::move(place.config)),
         copies_(std::move(place.copies)),
         files_(files),
-        admission_(env_.clock),
-        certificate_files_(env_, "node", config_.certificate_file, config_.key_file),
-        renewal_(env_, config_),
+        admission_(env_.clock, config_.node_id),
+        node_certificate_(env_, config_),
         tasks_(env_.executor, env_.clock) {}
 
   Task<Result<void>> run() {
@@ -184,8 +184,7 @@ class Process {
     for (const std::string& exposed : exposed_secrets(config_))
       telemetry::log_warn("a secret is exposed", {{"reason", exposed}});
     PREDA_CO_TRY(ca_pem_, load_text(config_.ca_file));
-    co_await renewal_.renew_if_due();
-    PREDA_CO_TRY(certificate_, co_await certificate_files_.load());
+    PREDA_CO_TRY(certificate_, co_await node_certificate_.load(ca_pem_));
     PREDA_CO_CHECK(co_await open_transport());
     NodeOptions options;
     options.config = config_;
@@ -209,6 +208,7 @@ class Process {
     };
     options.presence = make_presence(env_, config_.cluster_address);
     options.refuse = refuse_to_run;
+    options.is_administered_by_nodes = needs_node_administration(config_, ca_pem_);
     options.write_epoch_interval = std::chrono::seconds{config_.repair.write_epoch_seconds};
     options.raft_log_bytes = config_.metadata.log_bytes;
     options.shard_file_size_bytes = config_.tunables.shard_file_bytes;
@@ -227,8 +227,7 @@ class Process {
     ready_timer_ = env_.clock.call_at(env_.clock.now() + kReadyWithin, [] {
       tell_service_manager("READY=1\nSTATUS=waits for a majority of the nodes");
     });
-    tasks_.spawn(certificate_files_.watch([this](const auto& pair) { return use(pair); }));
-    tasks_.spawn(renewal_.run());
+    node_certificate_.start(tasks_, [this](const auto& pair) { return use(pair); });
     co_await node_->wait_until_running();
     co_return co_await open_s3();
   }
@@ -256,6 +255,7 @@ class Process {
     }
     s3_ = std::make_unique<S3Service>(env_, *node_);
     PREDA_CO_CHECK(co_await s3_->open(std::move(options)));
+    is_s3_open_ = true;
     show_certificate();  // it may have been renewed meanwhile
     if (s3_certificate_)
       tasks_.spawn(s3_certificate_->watch(
@@ -304,7 +304,7 @@ class Process {
     options.key_pem = certificate_.key_pem;
     options.streams_max = config_.tunables.peer_streams_max;
     options.admits = [this](const crypto::Holder& peer) {
-      return admission_.admit(peer).has_value();
+      return admission_.admit_peer(peer).has_value();
     };
     options.memory = net::make_quic_memory();
     loop_options_ = options;
@@ -366,9 +366,10 @@ class Process {
           co_await signals.async_wait(boost::asio::as_tuple(boost::asio::use_awaitable));
       if (error || signal != SIGHUP) co_return;
       tell_reloading(env_.clock.now());
+      telemetry::reopen_log_file();
       telemetry::log_info("look at the files again", {{"node", config_.node_name}});
       read_log_level();
-      certificate_files_.look_now();
+      node_certificate_.reload();
       if (s3_certificate_) s3_certificate_->look_now();
       tell_service_manager("READY=1");
     }
@@ -389,9 +390,9 @@ class Process {
   // In the opposite order: first nobody asks any more, then what would answer goes.
   Task<void> close() {
     const Instant deadline = env_.clock.now() + kRequestsMayFinish;
+    is_s3_open_ = false;
     if (s3_) s3_->tell_stopping();
-    certificate_files_.stop();
-    renewal_.stop();
+    node_certificate_.stop();
     if (s3_certificate_) s3_certificate_->stop();
     if (admission_rules_) admission_rules_->stop();
     admission_.stop();
@@ -427,7 +428,9 @@ class Process {
     numbers.dropped_log_lines = telemetry::dropped_log_lines();
     if (const auto holder = crypto::holder_of(certificate_.cert_pem))
       numbers.certificate_ends_ms = holder->ends_ms;
-    if (!s3_) return numbers;
+    numbers.certificate_renewal_problem = node_certificate_.renewal_problem(admission_);
+    if (s3_certificate_) numbers.s3_certificate_ends_ms = s3_certificate_->expiry_ms();
+    if (!is_s3_open_) return numbers;
     numbers.s3 = s3_->stats();
     numbers.access_log_lines_lost = s3_->lost_log_lines();
     numbers.more = s3_->metrics();
@@ -452,8 +455,7 @@ class Process {
   std::shared_ptr<raft::Copies> copies_;
   const FileShares files_;
   admin::Admission admission_;
-  CertificateFiles certificate_files_;  // of the node
-  Renewal renewal_;
+  NodeCertificate node_certificate_;
   std::string ca_pem_;
   crypto::CertificatePair certificate_;
   std::unique_ptr<net::QuicTransport> transport_;
@@ -471,6 +473,7 @@ class Process {
   std::unique_ptr<admin::AdminApi> admin_api_;
   std::unique_ptr<CertificateFiles> s3_certificate_;
   std::unique_ptr<S3Service> s3_;
+  bool is_s3_open_ = false;
   std::unique_ptr<http::Server> admin_server_;
   Clock::TimerId ready_timer_ = 0;
   TaskGroup tasks_;

@@ -35,4 +35,6 @@ void tell_reloading(Instant now) {
   tell_service_manager(fmt::format("RELOADING=1\nMONOTONIC_USEC={}", since_start.count()));
 }
 
+int permanent_failure_exit_code() { return std::getenv("NOTIFY_SOCKET") != nullptr ? 5 : 1; }
+
 }  // namespace predastore::node

@@ -15,4 +15,8 @@ void tell_service_manager(std::string_view lines);
 // kernel's monotonic one.
 void tell_reloading(Instant now);
 
+// The exit code of a node that the cluster rejects. Under a service manager it is 5, which the unit
+// excludes from restarts: a cloned machine must not take over when the original stops. Otherwise 1.
+int permanent_failure_exit_code();
+
 }  // namespace predastore::node

@@ -198,6 +198,8 @@ bool log_to_file(const std::string& path, std::uint64_t max_bytes) {
   return output().set_file(path, max_bytes);
 }
 
+void reopen_log_file() { output().reopen(); }
+
 void set_log_level(LogLevel lowest) { lowest_level.store(lowest, std::memory_order_relaxed); }
 void set_log_sink(void (*sink)(std::string_view line)) {
   other_sink.store(sink, std::memory_order_relaxed);

@@ -98,6 +98,8 @@ void LogOutput::write_waiting(std::unique_lock<std::mutex>& lock) {
 
 // Whole lines a call, so that lines of several processes on one pipe do not mix.
 std::string_view LogOutput::write_now(std::string_view lines) {
+  // If the file cannot be opened, logging continues in the renamed file.
+  if (is_reopen_requested_.exchange(false) && !file_.path.empty()) (void)open_file();
   make_room(lines.size());
   while (!lines.empty()) {
     const ssize_t written = ::write(fd_, lines.data(), lines.size());

@@ -36,6 +36,8 @@ class LogOutput {
   bool flush(std::chrono::milliseconds patience);
   // See log_to_file().
   bool set_file(const std::string& path, std::uint64_t max_bytes);
+  // Reopens the file before the next write.
+  void reopen() { is_reopen_requested_ = true; }
   std::uint64_t dropped_count() const { return dropped_count_; }
 
  private:
@@ -65,7 +67,11 @@ class LogOutput {
   bool is_writing_ = false;
   bool is_stopping_ = false;
   std::atomic<std::uint64_t> dropped_count_ = 0;
+  std::atomic<bool> is_reopen_requested_ = false;
   std::thread thread_;
 };
+
+// Reopens the file of log_to_file(), if any, after a tool such as logrotate has renamed it.
+void reopen_log_file();
 
 }  // namespace predastore::telemetry

@@ -1,9 +1,12 @@
 #include "node/identity/admission_rules.h"
 
+#include <filesystem>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "admin/waiting_identities.h"
+#include "crypto/certificates.h"
 #include "env/beat.h"
 #include "meta/administration.h"
 
@@ -11,6 +14,7 @@ namespace predastore::node {
 namespace {
 
 constexpr Duration kInterval = 500ms;
+constexpr Duration kRenewalRulesInterval = 10s;
 constexpr Duration kTimeout = 5s;
 constexpr std::uint32_t kPage = 1000;
 
@@ -24,6 +28,7 @@ void AdmissionRules::stop() {
 Task<void> AdmissionRules::run() {
   while (!is_stopping_) {
     co_await look();
+    if (!is_stopping_ && env_.clock.now() >= renewal_rules_due_) co_await refresh_renewal_rules();
     const Instant until = next_beat(env_.clock.now(), kInterval);
     while (!is_stopping_ && env_.clock.now() < until) (void)co_await stopped_.wait_until(until);
   }
@@ -46,6 +51,27 @@ Task<void> AdmissionRules::look() {
     after = page->settings.back().first;
   }
   admission_.set_rules(std::move(rules));
+}
+
+Task<void> AdmissionRules::refresh_renewal_rules() {
+  const Instant deadline = env_.clock.now() + kTimeout;
+  const auto topology = co_await meta_.topology(deadline);
+  if (!topology || topology->nodes.empty() || is_stopping_) co_return;
+  admin::WaitingIdentities waiting{meta_};
+  auto token_serials = co_await waiting.token_serials(deadline);
+  if (!token_serials) co_return;
+  admin::Admission::RenewalRules rules;
+  for (const NodeRecord& node : topology->nodes) rules.members.insert(node.node);
+  rules.token_serials = *std::move(token_serials);
+  admission_.set_renewal_rules(std::move(rules));
+  renewal_rules_due_ = env_.clock.now() + kRenewalRulesInterval;
+}
+
+bool needs_node_administration(const Config& config, std::string_view ca_pem) {
+  if (crypto::setup_of(ca_pem) != crypto::ClusterSetup::manual) return false;
+  const auto directory = std::filesystem::path{config.ca_file}.parent_path();
+  std::error_code error;
+  return !std::filesystem::exists(directory / "operator.pem", error) && !error;
 }
 
 }  // namespace predastore::node

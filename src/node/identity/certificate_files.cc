@@ -29,7 +29,13 @@ Task<Result<crypto::CertificatePair>> CertificateFiles::read() {
 
 Task<Result<crypto::CertificatePair>> CertificateFiles::load() {
   PREDA_CO_TRY(seen_, co_await read());
+  record_expiry();
   co_return seen_;
+}
+
+void CertificateFiles::record_expiry() {
+  const auto holder = crypto::holder_of(seen_.cert_pem);
+  expiry_ms_ = holder ? holder->ends_ms : 0;
 }
 
 Task<void> CertificateFiles::watch(Use use) {
@@ -55,6 +61,7 @@ Task<void> CertificateFiles::look(const Use* use) {
   if (pair->cert_pem == seen_.cert_pem && pair->key_pem == seen_.key_pem) co_return;
   seen_ = *std::move(pair);
   const Result<void> taken = (*use)(seen_);
+  if (taken) record_expiry();
   if (taken)
     telemetry::log_info("load a new " + kind_ + " certificate", {{"file", certificate_file_}});
   else

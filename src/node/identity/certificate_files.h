@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <string>
 
@@ -28,8 +29,11 @@ class CertificateFiles {
   Task<void> watch(Use use);
   void look_now();
   void stop();
+  // Expiry of the certificate in use, since 1970; 0 if it is unknown.
+  std::int64_t expiry_ms() const { return expiry_ms_; }
 
  private:
+  void record_expiry();
   Task<Result<crypto::CertificatePair>> read();
   Task<void> look(const Use* use);  // the caller's, which waits for this
 
@@ -38,6 +42,7 @@ class CertificateFiles {
   std::string certificate_file_;
   std::string key_file_;
   crypto::CertificatePair seen_;  // used or refused
+  std::int64_t expiry_ms_ = 0;
   Signal wake_;
   bool is_asked_ = false;
   bool is_stopping_ = false;

@@ -1,5 +1,7 @@
 #include "node/identity/renewal.h"
 
+#include <unistd.h>
+
 #include <filesystem>
 
 #include "crypto/certificates.h"
@@ -44,9 +46,8 @@ Task<void> Renewal::renew_if_due() {
                      certificate_file = certificate_file_]() -> Result<std::string> {
     PREDA_TRY(const std::string certificate, load_text(certificate_file));
     PREDA_TRY(const crypto::Holder holder, crypto::holder_of(certificate));
-    std::error_code error;
     const bool is_due = holder.ends_ms - now_ms < crypto::kRenewBeforeMs;
-    if (!is_due || !std::filesystem::exists(key_file, error)) return std::string{};
+    if (!is_due || ::access(key_file.c_str(), R_OK) != 0) return std::string{};
     PREDA_TRY(const std::string authority_pem, load_text(authority_file));
     PREDA_TRY(const std::string key, load_text(key_file));
     PREDA_TRY(const auto authority, crypto::CertificateAuthority::load(authority_pem, key));

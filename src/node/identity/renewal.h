@@ -9,7 +9,7 @@
 namespace predastore::node {
 
 // Renews the node's certificate by itself where the key of the cluster's authority lies beside the
-// authority's certificate, as in clusters on one machine; elsewhere it does nothing. The new one
+// authority's certificate, if the node can read it; elsewhere it does nothing. The new one
 // has the same key and names, and is in its file when this returns. Used on one loop.
 class Renewal {
  public:
