@@ -391,6 +391,9 @@ void add_cert(CLI::App& root, Parsed& parsed) {
   renew->add_option("FILE", options.files, "The certificates, PEM")->required();
   renew->add_option("--dir", options.directory, "Where ca.pem and ca.key are")
       ->capture_default_str();
+  renew->add_option("--days", options.lifetime_days, "Set the validity period, in days from now")
+      ->check(CLI::Range(1, 36500))
+      ->capture_default_str();
   choose(*renew, parsed, [&parsed] { return cert_renew(parsed.cert); });
   add_revoke_command(*cert, &parsed.command);
   CLI::App* show = cert->add_subcommand("show", "Whose certificate a file is");

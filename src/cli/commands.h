@@ -89,6 +89,7 @@ struct CertOptions {
   std::string name;  // of an operator or a monitor
   std::string file;
   std::vector<std::string> files;  // of renew
+  int lifetime_days = 365;         // of renew
 };
 int cert_init(const CertOptions& options);
 int cert_issue(const CertOptions& options);

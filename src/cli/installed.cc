@@ -1,6 +1,8 @@
 #include "cli/installed.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <pwd.h>
 #include <spawn.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -11,6 +13,8 @@
 #include <cstdio>
 #include <cstring>
 #include <filesystem>
+
+#include "node/listen_address.h"
 
 namespace predastore::cli {
 namespace {
@@ -32,9 +36,26 @@ int run_systemctl() {
   return WIFEXITED(status) ? WEXITSTATUS(status) : 1;
 }
 
+// The package creates its directories for the service user. If an operator has moved the
+// configuration directory away, the new directory belongs to root.
+Result<void> restore_package_owner(const std::string& directory) {
+  struct stat status{};
+  if (directory != kInstalledDirectory || ::geteuid() != 0 ||
+      ::stat(directory.c_str(), &status) != 0 || status.st_uid != 0)
+    return {};
+  const passwd* const service = ::getpwnam("predastore");
+  if (service == nullptr) return {};
+  if (::chown(directory.c_str(), service->pw_uid, service->pw_gid) == 0 &&
+      ::chmod(directory.c_str(), 0750) == 0)
+    return {};
+  return make_error(ErrorCode::Io, fmt::format("failed to change the owner of {} to predastore: {}",
+                                               directory, std::strerror(errno)));
+}
+
 }  // namespace
 
 Result<void> give_to_service(const std::string& directory) {
+  PREDA_CHECK(restore_package_owner(directory));
   struct stat owner{};
   if (::geteuid() != 0 || ::stat(directory.c_str(), &owner) != 0 || owner.st_uid == 0) return {};
   std::error_code error;
@@ -48,6 +69,32 @@ Result<void> give_to_service(const std::string& directory) {
   }
   if (error)
     return make_error(ErrorCode::Io, fmt::format("cannot read {}: {}", directory, error.message()));
+  return {};
+}
+
+Result<void> inherit_permissions(const std::string& replacement, const std::string& original) {
+  struct stat status{};
+  if (::stat(original.c_str(), &status) != 0) return {};
+  // Root runs this in a directory that the service user can modify, so never follow a link.
+  const int fd = ::open(replacement.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+  const bool is_done =
+      fd >= 0 &&
+      (::fchown(fd, status.st_uid, status.st_gid) == 0 || errno == EPERM || errno == EINVAL) &&
+      ::fchmod(fd, status.st_mode & 0777) == 0 && ::fsync(fd) == 0;
+  const int failure = errno;
+  if (fd >= 0) ::close(fd);
+  if (is_done) return {};
+  return make_error(ErrorCode::Io, fmt::format("failed to preserve the owner and mode of {}: {}",
+                                               original, std::strerror(failure)));
+}
+
+Result<void> check_new_node_address(const std::string& address, const std::string& directory) {
+  Result<void> checked = node::check_advertised_address(address);
+  if (checked || checked.error().code != ErrorCode::Unavailable) return checked;
+  fmt::print(stderr,
+             "warning: cannot listen on {} yet: {}. The node will wait for the address. If it is "
+             "wrong, correct it in {}/predastore.toml and restart the node\n",
+             address, checked.error().detail, directory);
   return {};
 }
 

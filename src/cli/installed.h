@@ -15,6 +15,14 @@ inline constexpr const char* kInstalledData = "/var/lib/predastore";
 // their directory; but what only operators need stays with root: ca.key and operator.key.
 Result<void> give_to_service(const std::string& directory);
 
+// Gives `replacement` the mode and, where permitted, the owner and group of `original`, so that the
+// service can still read the file. Does nothing if `original` does not exist.
+Result<void> inherit_permissions(const std::string& replacement, const std::string& original);
+
+// Checks the "host:port" of a new node on this machine. Rejects an address that other machines
+// cannot reach, and prints a warning if this machine does not have the address yet.
+Result<void> check_new_node_address(const std::string& address, const std::string& directory);
+
 // Enables and starts the service of the package where systemd runs, if `config_file` is the one
 // that it reads. False: it has said how the node is started instead.
 Result<bool> start_node(const std::string& config_file, bool is_wanted);

@@ -10,7 +10,7 @@
 #include <memory>
 #include <set>
 
-#include "cli/cluster/answer_fields.h"
+#include "cli/cluster/certificate_report.h"
 #include "cli/cluster/identity.h"
 #include "cli/cluster/status_view.h"
 #include "cli/demo/demo_layout.h"
@@ -30,7 +30,6 @@ constexpr Duration kOthersPatience = 2500ms;  // after the first answer; a node 
 constexpr Duration kChangeTimeout = 25s;      // longer than a node tries
 constexpr std::size_t kAnswerMaxBytes = 4 * 1024 * 1024;
 constexpr std::size_t kPieceBytes = 1024 * 1024;
-constexpr std::int64_t kEndsSoonMs = std::int64_t{30} * 86'400'000;
 
 // Only this node is to answer: one that was removed has a certificate of the authority too.
 http::ClientOptions options_for(http::ClientOptions options, const node::NodeEntry& node) {
@@ -44,6 +43,7 @@ class Questions {
       : env_(env),
         options_(std::move(options)),
         answered_(env.clock),
+        certificates_(env.clock.wall_now().time_since_epoch().count()),
         tasks_(env.executor, env.clock) {}
 
   Task<StatusAnswer> ask(std::vector<node::NodeEntry> nodes) {
@@ -57,9 +57,11 @@ class Questions {
     for (http::Client* client : clients_) client->close();
     (void)co_await tasks_.join();
     CombinedView all = combine_views(views_);
-    note_end("the certificate that you ask with", options_.tls->identity.cert_pem);
-    co_return StatusAnswer{std::move(all.json), std::move(all.state), std::move(problems_),
-                           std::move(warnings_)};
+    if (const auto own = crypto::holder_of(options_.tls->identity.cert_pem))
+      certificates_.add_client(*own);
+    StatusAnswer answer{std::move(all.json), std::move(all.state), std::move(problems_), {}};
+    certificates_.apply_to(answer);
+    co_return answer;
   }
 
  private:
@@ -89,7 +91,7 @@ class Questions {
     http::ClientOptions options = options_for(options_, node);
     PREDA_CO_TRY(auto client,
                  co_await http::Client::connect(env_, at.host, at.port, std::move(options)));
-    note_end("the certificate of node " + node.name, client->peer_certificate_pem());
+    PREDA_CO_TRY(const crypto::Holder presented, crypto::holder_of(client->peer_certificate_pem()));
     clients_.push_back(client.get());
     const auto entry = std::prev(clients_.end());
     http::RequestHead head;
@@ -101,17 +103,9 @@ class Questions {
     if (response->head.status != 200)
       co_return make_error(ErrorCode::Unavailable,
                            fmt::format("it answered {}", response->head.status));
-    co_return std::string{response->body.text()};
-  }
-
-  void note_end(const std::string& whose, const std::string& cert_pem) {
-    const auto holder = crypto::holder_of(cert_pem);
-    const std::int64_t now_ms = env_.clock.wall_now().time_since_epoch().count();
-    if (!holder || holder->ends_ms - now_ms > kEndsSoonMs) return;
-    warnings_.push_back(
-        fmt::format("{} (serial {}) ends at {} UTC; `predastore cert renew` gives it "
-                    "another year",
-                    whose, holder->serial, time_text(holder->ends_ms)));
+    std::string status{response->body.text()};
+    certificates_.add_node(node.name, presented, status);
+    co_return status;
   }
 
   Environment env_;
@@ -122,7 +116,7 @@ class Questions {
   std::set<NodeId> asked_;
   std::vector<NodeView> views_;
   std::vector<std::string> problems_;
-  std::vector<std::string> warnings_;
+  CertificateReport certificates_;
   TaskGroup tasks_;
 };
 
@@ -302,6 +296,12 @@ Result<node::Config> config_of_cluster(const std::string& config_file,
   const bool is_installed = config_file.empty() && directory == kDemoDirectory &&
                             !demo_exists(directory) &&
                             std::filesystem::exists(kInstalledConfig, error);
+  if (error == std::errc::permission_denied)
+    return make_error(
+        ErrorCode::NotFound,
+        fmt::format(
+            "cannot read {}: permission denied. Run the command as root, or pass --config or --dir",
+            kInstalledConfig));
   if (is_installed) return config_of_cluster(kInstalledConfig, {});
   if (config_file.empty()) {
     PREDA_TRY(DemoLayout layout, load_demo(directory));

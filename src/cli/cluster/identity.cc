@@ -1,10 +1,13 @@
 #include "cli/cluster/identity.h"
 
+#include <fmt/format.h>
+
 #include <cstdlib>
 #include <filesystem>
 
 #include "cli/demo/demo_layout.h"
 #include "cli/joining/node_add.h"
+#include "crypto/self_renewal.h"
 #include "env/host.h"
 
 namespace predastore::cli {
@@ -20,10 +23,8 @@ Result<crypto::CertificatePair> load_pair(const std::string& certificate, const 
 // Where the authority's key lies beside it, as in a local cluster, an operator's certificate does
 // not run out. When it cannot be renewed the old one is shown, as long as it lasts.
 crypto::CertificatePair renewed_beside(const std::filesystem::path& directory,
-                                       crypto::CertificatePair pair) {
+                                       crypto::CertificatePair pair, std::int64_t now_ms) {
   const auto holder = crypto::holder_of(pair.cert_pem);
-  const std::int64_t now_ms =
-      ProductionHost{1}.environment().clock.wall_now().time_since_epoch().count();
   std::error_code error;
   if (!holder || holder->ends_ms - now_ms >= crypto::kRenewBeforeMs ||
       !std::filesystem::exists(directory / "ca.key", error))
@@ -33,6 +34,18 @@ crypto::CertificatePair renewed_beside(const std::filesystem::path& directory,
       authority ? authority->renew(pair.cert_pem) : Result<std::string>(authority.error());
   if (renewed && replace_file((directory / "operator.pem").string(), *renewed))
     pair.cert_pem = *renewed;
+  return pair;
+}
+
+// Renews only after expiry: the certificate may belong to a join token of release 0.2.0, which is
+// short-lived and must be presented unchanged.
+Result<crypto::CertificatePair> load_node_identity(const node::Config& config,
+                                                   std::int64_t now_ms) {
+  PREDA_TRY(crypto::CertificatePair pair, load_pair(config.certificate_file, config.key_file));
+  const auto holder = crypto::holder_of(pair.cert_pem);
+  if (!holder || holder->ends_ms > now_ms) return pair;
+  PREDA_TRY(const std::string ca_pem, node::load_text(config.ca_file));
+  if (auto renewed = crypto::self_renew(pair, ca_pem, now_ms)) pair.cert_pem = *std::move(renewed);
   return pair;
 }
 
@@ -49,8 +62,18 @@ Result<crypto::CertificatePair> own_identity(const node::Config& config) {
   const std::filesystem::path beside = std::filesystem::path{config.ca_file}.parent_path();
   auto operator_pair =
       load_pair((beside / "operator.pem").string(), (beside / "operator.key").string());
-  if (operator_pair) return renewed_beside(beside, *std::move(operator_pair));
-  return load_pair(config.certificate_file, config.key_file);
+  const std::int64_t now_ms =
+      ProductionHost{1}.environment().clock.wall_now().time_since_epoch().count();
+  if (operator_pair) {
+    crypto::CertificatePair pair = renewed_beside(beside, *std::move(operator_pair), now_ms);
+    const auto holder = crypto::holder_of(pair.cert_pem);
+    if (!holder || holder->ends_ms > now_ms) return pair;
+    fmt::print(stderr,
+               "warning: {} has expired, so this command uses the node certificate. Run "
+               "`predastore cert renew` on the host that holds ca.key\n",
+               (beside / "operator.pem").string());
+  }
+  return load_node_identity(config, now_ms);
 }
 
 }  // namespace predastore::cli

@@ -69,7 +69,8 @@ Result<void> write_new_pair(const std::string& out, const crypto::CertificatePai
 
 Result<void> init(const CertOptions& options) {
   PREDA_TRY(const ClusterId id, cluster_id_of(options.cluster_id));
-  PREDA_TRY(const auto authority, crypto::CertificateAuthority::create(id));
+  PREDA_TRY(const auto authority,
+            crypto::CertificateAuthority::create(id, crypto::ClusterSetup::manual));
   PREDA_CHECK(make_directory(options.directory));
   PREDA_CHECK(write_new_file(options.directory + "/ca.key", authority.key_pem(), true));
   PREDA_CHECK(write_new_file(options.directory + "/ca.pem", authority.cert_pem(), false));
@@ -78,7 +79,11 @@ Result<void> init(const CertOptions& options) {
       "cluster id   {0}\nauthority    {1}/ca.pem (for every node)\nits key      {1}/ca.key (for "
       "nobody: keep it off the nodes)\noperator     {1}/operator.pem and operator.key (who has "
       "them "
-      "runs the cluster)\nnext: predastore cert issue --dir {1} --host HOST --out n1\n",
+      "runs the cluster)\n"
+      "note: node certificates can administer the cluster too, unless operator.pem is next to\n"
+      "      ca.pem on every node at the first start. To restrict administration later, run\n"
+      "      `predastore cluster set --admin operators` as an operator.\n"
+      "next: predastore cert issue --dir {1} --host HOST --out n1\n",
       to_hex(id.span()), options.directory);
   return {};
 }
@@ -126,7 +131,7 @@ Result<void> renew(const CertOptions& options) {
   PREDA_TRY(const auto authority, load_authority(options.directory));
   for (const std::string& file : options.files) {
     PREDA_TRY(const std::string pem, node::load_text(file));
-    const auto renewed = authority.renew(pem);
+    const auto renewed = authority.renew(pem, options.lifetime_days);
     if (!renewed) return make_error(renewed.error().code, file + ": " + renewed.error().detail);
     PREDA_CHECK(replace_file(file, *renewed));
     PREDA_TRY(const crypto::Holder holder, crypto::holder_of(*renewed));

@@ -124,6 +124,14 @@ Result<std::vector<node::NodeEntry>> current_nodes(const GrowthAnswer& answer) {
   return nodes;
 }
 
+std::vector<node::NodeEntry> peers_of(const node::NodeEntry& own,
+                                      std::vector<node::NodeEntry> nodes) {
+  std::erase_if(nodes, [&own](const node::NodeEntry& other) {
+    return other.cluster_address == own.cluster_address;
+  });
+  return nodes;
+}
+
 Result<crypto::CertificateAuthority> load_authority(const std::string& directory) {
   PREDA_TRY(const std::string cert, node::load_text(directory + "/ca.pem"));
   PREDA_TRY(const std::string key, node::load_text(directory + "/ca.key"));
@@ -138,7 +146,7 @@ NodeFiles files_like(const node::Config& like, node::NodeEntry entry,
   NodeFiles files;
   files.cluster = like.cluster_id;
   files.node = std::move(entry);
-  files.others = std::move(others);
+  files.others = peers_of(files.node, std::move(others));
   files.rs = like.rs;
   files.is_rs_automatic = like.is_rs_automatic;
   files.region = like.region;
@@ -153,7 +161,9 @@ Result<NodeFiles> files_of_new_node(const node::Config& like, const NodeAddOptio
   NodeFiles files = files_like(like, entry_at(options.address, options.name), std::move(nodes));
   PREDA_TRY(files.certificate, authority.issue(files.node.id, {options.address.host, "localhost"}));
   files.ca_pem = authority.cert_pem();
-  PREDA_TRY(files.root_key, node::load_text(like.root_key_file));
+  // Only nodes of release 0.1.0 require the file. Later ones read all keys from the metadata.
+  if (auto root_key = node::load_text(like.root_key_file)) files.root_key = *std::move(root_key);
+  files.needs_root_key = files.root_key.has_value();
   return files;
 }
 
