@@ -11,6 +11,7 @@
 
 #include "access/access_keys.h"
 #include "base/text.h"
+#include "cli/installed.h"
 #include "cli/joining/node_files.h"
 #include "crypto/certificates.h"
 #include "env/system_random.h"
@@ -309,6 +310,7 @@ Result<void> replace_file(const std::string& path, const std::string& text) {
   std::error_code error;
   fs::remove(fresh, error);
   PREDA_CHECK(write_new_file(fresh, text, false));
+  PREDA_CHECK(inherit_permissions(fresh, path));
   fs::rename(fresh, path, error);
   if (error)
     return make_error(ErrorCode::Io, fmt::format("cannot write {}: {}", path, error.message()));

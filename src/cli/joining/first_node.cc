@@ -118,6 +118,9 @@ int cluster_init(const ClusterInitOptions& options) {
   wanted.directory = fs::absolute(wanted.directory, error).lexically_normal().string();
   while (wanted.directory.size() > 1 && wanted.directory.back() == '/') wanted.directory.pop_back();
   if (wanted.directory == kInstalledDirectory) wanted.data_dir = kInstalledData;
+  const auto reachable = check_new_node_address(
+      entry_at(wanted.address, wanted.name).cluster_address, wanted.directory);
+  if (!reachable) return fail(kExitUsage, reachable.error().detail);
   const auto key = make_first_node(wanted);
   if (!key) {
     const bool is_usage = key.error().code == ErrorCode::InvalidArgument;

@@ -227,7 +227,7 @@ Result<void> write_attempt(const std::string& directory, const JoinToken& token,
   NodeFiles files;
   files.cluster = token.cluster;
   files.node = token.node;
-  files.others = token.peers;
+  files.others = peers_of(token.node, token.peers);
   files.rs = token.rs;
   files.is_rs_automatic = token.is_rs_automatic;
   if (directory == kInstalledDirectory) files.data_dir = kInstalledData;
@@ -295,6 +295,7 @@ int exit_code_of(const Error& error) {
 Result<void> join(const JoinToken& token, const std::string& directory,
                   const std::optional<OldDrives>& old) {
   PREDA_CHECK(check_directory(directory));
+  PREDA_CHECK(check_new_node_address(token.node.cluster_address, directory));
   std::error_code error;
   const bool is_ours = !fs::exists(directory, error);
   const std::string machine = machine_of(directory, token);
