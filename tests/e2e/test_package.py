@@ -4,6 +4,7 @@ import re
 import shutil
 import unittest
 
+import booted
 import harness
 from installed import make_package, make_roots, run, why_not
 
@@ -12,8 +13,9 @@ from installed import make_package, make_roots, run, why_not
 class Package(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.base, roots = make_roots(cls, ["machine"])
+        cls.base, roots = make_roots(cls, ["machine", "booted"])
         cls.root = roots["machine"]
+        cls.boot_root = roots["booted"]
         cls.package = make_package(cls.base / "out")
 
     def inside(self, *words):
@@ -61,6 +63,57 @@ class Package(unittest.TestCase):
         self.inside("dpkg", "--no-triggers", "--purge", "predastore")
         self.assertFalse(data.exists())
         self.assertFalse(settings.exists())
+
+    def test_systemd_keeps_the_service_running(self):
+        machine = booted.Machine(self, self.boot_root)
+        shutil.copy(self.package, self.boot_root / "tmp/package.deb")
+        machine.run("dpkg", "--no-triggers", "--install", "/tmp/package.deb")
+
+        def unit(name):
+            return machine.run("systemctl", "show", "--value", "-p", name, "predastore").strip()
+
+        def wait_until_healthy():
+            command = ("sh", "-c", "predastore status || true")
+            harness.wait_for("healthy", lambda: "HEALTHY" in machine.run(*command), 90)
+
+        # The Debian installer maps the host name to a loopback address.
+        machine.run("sh", "-c", "echo 127.0.1.1 store1 > /etc/hosts")
+        with self.assertRaisesRegex(AssertionError, "loopback address 127.0.1.1"):
+            machine.run("predastore", "cluster", "init", "--host", "store1")
+
+        # The runbook for a returning node moves the configuration directory away.
+        machine.run("mv", "/etc/predastore", "/etc/predastore.old")
+        machine.run("ip", "address", "add", "10.0.0.1/32", "dev", "lo")
+        machine.run("predastore", "cluster", "init", "--host", "10.0.0.1")
+        self.assertEqual((unit("ActiveState"), unit("UnitFileState")), ("active", "enabled"))
+        with self.assertRaisesRegex(AssertionError, "Run the command as root"):
+            machine.run("runuser", "-u", "nobody", "predastore", "status")
+
+        as_service = ("nsenter", "--mount", "-t", unit("MainPID"), "runuser", "-u", "predastore")
+        machine.run(*as_service, "touch", "/etc/predastore/writable")
+        for command in ("cat", "unlink"):
+            with self.assertRaisesRegex(AssertionError, "denied|busy"):
+                machine.run(*as_service, command, "/etc/predastore/ca.key")
+
+        # From here on, the node presents a self-renewed certificate.
+        machine.run("sh", "-c",
+                    "cd /etc/predastore; umask 077; predastore cert renew node.pem --days 1")
+        for _ in range(6):
+            machine.run("systemctl", "restart", "predastore")
+        wait_until_healthy()
+        self.assertNotIn("certificate", machine.run("predastore", "status"))
+
+        # After a crash, the address is missing for longer than systemd waits for readiness.
+        machine.run("ip", "address", "del", "10.0.0.1/32", "dev", "lo")
+        machine.run("systemctl", "kill", "--signal=KILL", "predastore")
+        harness.wait_for("the node waits", lambda: "listen address" in unit("StatusText"), 90)
+        machine.run("ip", "address", "add", "10.0.0.1/32", "dev", "lo")
+        wait_until_healthy()
+        self.assertEqual((unit("ActiveState"), unit("NRestarts")), ("active", "1"))
+
+        machine.run("systemctl", "reload", "predastore")
+        machine.run("dpkg", "--no-triggers", "--remove", "predastore")
+        self.assertEqual(unit("ActiveState"), "inactive")
 
     def test_the_installed_program_stores_and_reads(self):
         self.need_it()
@@ -134,4 +187,4 @@ class Package(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()
