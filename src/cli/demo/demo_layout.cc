@@ -9,6 +9,7 @@
 #include <cstring>
 #include <filesystem>
 
+#include "cli/installed.h"
 #include "cli/joining/new_cluster.h"
 #include "crypto/certificates.h"
 #include "env/system_random.h"
@@ -248,6 +249,7 @@ Result<void> replace_file(const std::string& path, const std::string& text) {
   std::error_code error;
   fs::remove(fresh, error);
   PREDA_CHECK(write_new_file(fresh, text, false));
+  PREDA_CHECK(inherit_permissions(fresh, path));
   fs::rename(fresh, path, error);
   if (error)
     return make_error(ErrorCode::Io, fmt::format("cannot write {}: {}", path, error.message()));
