@@ -265,6 +265,8 @@ Verdict judge(const ClusterReport& report) {
   }
   explain(report, data.shards, verdict);
   verdict.may_fail = may_fail(report, verdict);
+  verdict.reasons.insert(verdict.reasons.end(), report.alerts.begin(), report.alerts.end());
+  if (verdict.state == State::healthy && !verdict.reasons.empty()) verdict.state = State::degraded;
   return verdict;
 }
 

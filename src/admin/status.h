@@ -87,6 +87,8 @@ struct ClusterReport {
   std::map<NodeId, std::string> clones;  // where a second process with a node's identity was heard
   UpgradeReport upgrade;
   std::vector<std::string> notes;  // of backups and of a restore, for people
+  // Problems that need an operator but do not reduce redundancy. Each makes the cluster degraded.
+  std::vector<std::string> alerts;
   // Uploads in parts; old: for more than a day. None: not known.
   std::optional<meta::OpenUploads> uploads;
   std::int64_t uploads_counted_ms = 0;           // when
