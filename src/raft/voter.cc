@@ -111,7 +111,11 @@ Task<void> Voter::run() {
     (void)co_await write_file_durably(env_.files, loss_file_of(options_.directory),
                                       std::move(text));
   }
-  if (options_.copies != nullptr) co_await leave_to_copies();
+  bool has_left = false;
+  if (options_.copies != nullptr) has_left = co_await leave_to_copies();
+  // A full file system is temporary. Decided last: a replica that has failed over to a copy must
+  // never be reopened.
+  if (failure_.has_value() && failure_->code == ErrorCode::NoSpace) can_be_reopened_ = !has_left;
   is_running_ = false;
   idle_.notify_all();
 }
@@ -130,11 +134,12 @@ Task<void> Voter::keep_copies() {
 
 // What is wrong with the files here need not be wrong with those of a copy. Want of memory or
 // descriptors passes, and an entry that cannot be applied here cannot be applied there either.
-Task<void> Voter::leave_to_copies() {
-  if (!failure_.has_value() || can_be_reopened_) co_return;
+Task<bool> Voter::leave_to_copies() {
+  if (!failure_.has_value() || can_be_reopened_) co_return false;
   const ErrorCode code = failure_->code;
   if (code == ErrorCode::Io || code == ErrorCode::NoSpace || code == ErrorCode::Corruption)
-    (void)co_await options_.copies->leave(failure_->to_string());
+    co_return co_await options_.copies->leave(failure_->to_string());
+  co_return false;
 }
 
 Task<void> Voter::stop() {

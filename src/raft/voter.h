@@ -99,7 +99,7 @@ class Voter final : public LinkOwner {
   void fail(Error error);
   void fail_to_store(Error error);
   Task<void> keep_copies();
-  Task<void> leave_to_copies();
+  Task<bool> leave_to_copies();
   void resolve_all(ErrorCode unknown_code, const char* detail);
   void give_up_proposals(std::uint64_t first_index, std::uint64_t last_index);
   void report_loss(std::uint64_t index);
