@@ -67,7 +67,7 @@ Task<void> AutomaticGrowth::look() {
   const Instant deadline = env_.clock.now() + kTimeout;
   auto topology = co_await meta_.topology(deadline);
   if (!topology || is_stopping_) co_return;
-  if (is_automatic_) rs_ = automatic_rs(place_count(topology->ring));
+  if (is_automatic_) co_await choose_scheme(*topology);
   if (!std::exchange(is_said_, true) && is_automatic_ && rs().parity_shards == 0)
     say_nothing_may_fail();
   is_by_node_ = !is_automatic_ && holder_count(topology->ring) != 1 &&
@@ -87,6 +87,30 @@ Task<void> AutomaticGrowth::look() {
     done = co_await raise_buckets(*std::move(topology), deadline);
   if (!done && !is_stopping_)
     telemetry::log_debug("the cluster cannot grow yet", {{"error", done.error().to_string()}});
+}
+
+// Every node decides for itself, because every gateway creates buckets.
+Task<void> AutomaticGrowth::choose_scheme(meta::Topology topology) {
+  const std::size_t places = place_count(topology.ring);
+  const bool has_choice =
+      places >= kAutomaticNodes && holder_count(topology.ring) <= kAutomaticNodes;
+  const bool is_due = sized_epoch_ != topology.ring.epoch ||
+                      (keeps_mirroring_ && env_.clock.now() >= size_again_at_);
+  if (!has_choice) {
+    keeps_mirroring_ = false;
+  } else if (is_due) {
+    const std::map<NodeId, NodeStatus> answers = co_await ask_all(topology.nodes);
+    if (const auto is_larger = is_mirroring_larger(topology.ring, answers)) {
+      sized_epoch_ = topology.ring.epoch;
+      size_again_at_ = env_.clock.now() + kRefusedAgain;
+      if (*is_larger != keeps_mirroring_) looks_left_ = kLooksAtBuckets;
+      if (*is_larger && !keeps_mirroring_)
+        telemetry::log_warn(
+            "kept the scheme 1+1: with 2+1 the smallest drive or node would limit the capacity");
+      keeps_mirroring_ = *is_larger;
+    }
+  }
+  rs_ = automatic_rs(keeps_mirroring_ ? 2 : places);
 }
 
 // `answers` is the caller's, which waits for this.
@@ -195,6 +219,12 @@ Task<Result<bool>> AutomaticGrowth::has_room_for(meta::Topology topology,
   const bool have_all_answered = std::ranges::all_of(
       topology.ring.slots, [&](const RingSlot& slot) { return answers.contains(slot.node); });
   if (!have_all_answered) co_return false;
+  // The sizes may have become known only after choose_scheme().
+  if (rs().data_shards > 1 && holder_count(topology.ring) <= kAutomaticNodes &&
+      is_mirroring_larger(topology.ring, answers).value_or(false)) {
+    sized_epoch_ = RingEpoch{};
+    co_return false;
+  }
   if (has_room(topology.ring, answers, outgrown->rs, rs(), near_full_share_)) co_return true;
   if (std::exchange(refused_at_, topology.ring.epoch) != topology.ring.epoch)
     telemetry::log_warn(

@@ -44,6 +44,7 @@ class AutomaticGrowth {
 
  private:
   Task<void> look();
+  Task<void> choose_scheme(meta::Topology topology);
   Task<Result<void>> take_in(meta::Topology topology, Instant deadline);
   Task<Result<void>> follow_drives(RingRecord ring, std::vector<NodeRecord> nodes,
                                    Instant deadline);
@@ -60,10 +61,13 @@ class AutomaticGrowth {
   meta::MetaService& meta_;
   Access access_;
   std::atomic<RsConfig> rs_;
-  bool is_said_ = false;     // in this run, that nothing may fail
-  bool is_by_node_ = false;  // where somebody chose the scheme: then there is nothing to do
-  int looks_left_ = 0;       // at all buckets, since the ring has changed or this node leads
-  RingEpoch looked_at_{};    // for which these looks are
+  bool is_said_ = false;          // in this run, that nothing may fail
+  bool is_by_node_ = false;       // where somebody chose the scheme: then there is nothing to do
+  int looks_left_ = 0;            // at all buckets, since the ring has changed or this node leads
+  RingEpoch looked_at_{};         // for which these looks are
+  bool keeps_mirroring_ = false;  // 1+1, because 2+1 would reduce the usable capacity
+  RingEpoch sized_epoch_{};       // the ring for which that was decided
+  Instant size_again_at_{};
   // Rings that were refused.
   Instant by_node_again_at_{};
   std::map<NodeId, std::uint32_t> refused_drives_;

@@ -1,6 +1,8 @@
 #include "node/automatic_growth_plan.h"
 
 #include <algorithm>
+#include <functional>
+#include <numeric>
 
 #include "model/rs_scheme.h"
 #include "repair/jobs/ring_change.h"
@@ -71,7 +73,37 @@ double overhead(RsConfig rs) {
   return static_cast<double>(rs.width()) / static_cast<double>(rs.data_shards);
 }
 
+// Each shard of a chunk needs a different node or drive, so the largest may be only partly usable.
+// Requires at least rs.width() sizes.
+double usable_bytes(std::vector<double> sizes, RsConfig rs) {
+  std::ranges::sort(sizes, std::greater<>{});
+  double remaining = std::accumulate(sizes.begin(), sizes.end(), 0.0);
+  double bytes_per_role = remaining;
+  for (std::size_t i = 0; i < rs.width(); ++i) {
+    bytes_per_role = std::min(bytes_per_role, remaining / static_cast<double>(rs.width() - i));
+    remaining -= sizes[i];
+  }
+  return bytes_per_role * rs.data_shards;
+}
+
 }  // namespace
+
+std::optional<bool> is_mirroring_larger(const RingRecord& ring,
+                                        const std::map<NodeId, NodeStatus>& nodes) {
+  // With two equal drives and a smaller third, this is where 2+1 stores as much as the two did.
+  constexpr double kBreakEvenShare = 0.8;
+  std::map<NodeId, NodeStatus> holders;
+  for (const RingSlot& slot : ring.slots) {
+    if (slot.weight == 0) continue;
+    const auto found = nodes.find(slot.node);
+    if (found == nodes.end()) return std::nullopt;
+    holders.insert(*found);
+  }
+  const std::vector<double> sizes = capacities(ring, holders);
+  const RsConfig striped = automatic_rs(kAutomaticNodes);
+  if (sizes.size() < striped.width() || std::ranges::min(sizes) <= 0) return std::nullopt;
+  return usable_bytes(sizes, striped) < kBreakEvenShare * usable_bytes(sizes, automatic_rs(2));
+}
 
 bool has_room(const RingRecord& ring, const std::map<NodeId, NodeStatus>& nodes, RsConfig before,
               RsConfig now, double share) {

@@ -45,6 +45,11 @@ bool is_outgrown(RsConfig rs, RsConfig now);
 bool has_room(const RingRecord& ring, const std::map<NodeId, NodeStatus>& nodes, RsConfig before,
               RsConfig now, double share);
 
+// Whether the nodes or drives are so unequal that 1+1 stores clearly more than 2+1, which tolerates
+// no more failures. None if a node has not responded or a drive has not reported its capacity.
+std::optional<bool> is_mirroring_larger(const RingRecord& ring,
+                                        const std::map<NodeId, NodeStatus>& nodes);
+
 // Chunks that a migration has left, or that uploads have made since: they have an outgrown scheme,
 // and no bucket has that.
 bool has_outgrown_chunks(const meta::Topology& topology, const std::vector<BucketRecord>& buckets,

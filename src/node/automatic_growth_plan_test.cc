@@ -82,6 +82,21 @@ TEST(AutomaticGrowth, a_wider_scheme_waits_for_room) {
   EXPECT_FALSE(fits(two, shared, {1, 1}));
 }
 
+TEST(AutomaticGrowth, a_small_drive_does_not_reduce_the_capacity) {
+  const RingRecord ring = with_drives(cluster_of(1, 1).ring, {{NodeId{1}, 3}}).value();
+  const auto mirrors = [&ring](const std::vector<std::uint64_t>& sizes) {
+    return is_mirroring_larger(ring, {{NodeId{1}, node_with(sizes, 0)}});
+  };
+  EXPECT_EQ(mirrors({1000, 1000, 200}), true);
+  EXPECT_EQ(mirrors({490, 1000, 1000}), true);
+  EXPECT_EQ(mirrors({510, 1000, 1000}), false);
+  EXPECT_EQ(mirrors({1000, 1000, 1000}), false);
+  EXPECT_EQ(mirrors({1000, 1000, 9000}), false);
+  EXPECT_EQ(mirrors({1000, 1000, 200, 1000}), false);
+  EXPECT_EQ(mirrors({1000, 1000, 0}), std::nullopt);
+  EXPECT_EQ(is_mirroring_larger(ring, {}), std::nullopt);
+}
+
 TEST(AutomaticGrowth, three_nodes_need_no_drives) {
   RingRecord ring = cluster_of(3, 3).ring;
   ring.algorithm_version = 2;
