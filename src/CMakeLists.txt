@@ -150,6 +150,7 @@ predastore_folder(segment USES model digest LINKS PkgConfig::LZ4 PkgConfig::ZSTD
 # plumbing
 predastore_folder(kv USES model env telemetry LINKS ${ROCKSDB_LIBRARY})
 predastore_folder(http READS_TIMES USES model env telemetry crypto LINKS OpenSSL::SSL)
+predastore_folder(s3client USES env digest LINKS PkgConfig::CURL ${PUGIXML_LIBRARY})
 predastore_folder(net USES model env telemetry crypto LINKS PkgConfig::NGTCP2)
 predastore_folder(rpc USES net model env telemetry digest)
 set_source_files_properties(raft/log/log_golden_test.cc PROPERTIES COMPILE_DEFINITIONS
@@ -185,7 +186,7 @@ predastore_folder(shard USES kv rpc segment model env telemetry digest)
 predastore_folder(chunk USES shard ring erasure segment model env telemetry digest)
 predastore_folder(object USES chunk meta model env telemetry digest)
 predastore_folder(access USES meta model env telemetry digest crypto TEST_USES kv)
-predastore_folder(repair USES chunk meta shard ring model env telemetry digest)
+predastore_folder(repair USES chunk meta shard ring segment model env telemetry digest)
 # faces
 predastore_folder(s3 READS_TIMES USES object access http model env telemetry digest LINKS Boost::json ${PUGIXML_LIBRARY}
                   TEST_USES meta kv)
@@ -194,7 +195,7 @@ predastore_folder(admin USES object repair access meta shard http crypto model e
 # assembly and tools
 set_source_files_properties(node/golden_replica_test.cc node/message_golden_test.cc PROPERTIES COMPILE_DEFINITIONS
                             PREDASTORE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
-predastore_folder(node USES admin s3 repair object access chunk meta shard raft rpc net http kv crypto model env telemetry)
+predastore_folder(node USES admin s3 s3client repair object access chunk meta shard raft rpc net http kv crypto model env telemetry)
 predastore_folder(sim USES node)
 predastore_folder(cli READS_TIMES USES node http shard LINKS Boost::json)
 
