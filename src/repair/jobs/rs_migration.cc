@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "chunk/new_object_id.h"
+#include "repair/jobs/migrated_id.h"
 #include "telemetry/log.h"
 
 namespace predastore::repair {
@@ -204,6 +205,7 @@ Task<Result<void>> RsMigration::move_part(Owner* owner, ObjectPart part,
                                           std::vector<ChunkLayout> layouts) {
   if (!is_other_scheme(layouts, owner->context.bucket.rs)) co_return Result<void>{};
   PartTarget target = new_target(*owner);
+  target.object_id = migrated_id(part.object_id, owner->context.bucket.rs, target.object_id);
   const meta::MoveParts::Move move{part.object_id, target.object_id, 0};
   const std::uint64_t size_bytes = part.size_bytes;
   PartCopy copy{env_, options_.copy, chunks_, *owner->control, std::move(target)};

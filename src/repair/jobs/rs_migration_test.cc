@@ -5,6 +5,8 @@
 #include "chunk/testing/test_cluster.h"
 #include "digest/hash.h"
 #include "meta/testing/test_meta.h"
+#include "repair/jobs/migrated_id.h"
+#include "repair/maintenance/relinker.h"
 
 namespace predastore::repair {
 namespace {
@@ -165,6 +167,107 @@ class RsMigrationTest : public ::testing::Test {
   RsMigration migration_{cluster_.env(), few_passes(), meta(), chunks_};
   JobProgress progress_;
 };
+
+// Produces what a restore finds: migrated shards of which the metadata knows nothing.
+class RelinkTest : public RsMigrationTest, public OwnShards {
+ protected:
+  Task<Result<std::vector<shard::ShardInfo>>> inventory(std::optional<ShardKey> after,
+                                                        std::size_t count_max) override {
+    return cluster_.node(self_).store->inventory(after, count_max);
+  }
+  bool is_whole() const override { return true; }
+  Task<Result<void>> remove(std::vector<shard::ShardRemoval>, Instant) override {
+    ADD_FAILURE() << "relinking must not delete shards";
+    co_return Result<void>{};
+  }
+
+  std::vector<ChunkLayout> rewrite(const std::vector<ChunkLayout>& layouts, RsConfig rs) {
+    PartTarget target;
+    target.bucket = "b";
+    target.key = "k";
+    target.context = run(meta().write_context("b", soon())).value();
+    target.context.bucket.rs = rs;
+    cluster_.random().fill(target.object_id.bytes);
+    target.object_id = migrated_id(layouts.front().object_id, rs, target.object_id);
+    JobControl control = claimed();
+    PartCopy copy{cluster_.env(), PartCopyOptions{}, chunks_, control, target};
+    return run(copy.run(ObjectPart{}, layouts)).value();
+  }
+  void erase(const std::vector<ChunkLayout>& layouts) {
+    for (const ChunkLayout& layout : layouts) {
+      for (std::uint8_t role = 0; role < layout.rs.width(); ++role) {
+        std::vector<shard::ShardRemoval> removals(1);
+        removals[0].key = {layout.object_id, layout.chunk_index, ShardRole{role}};
+        removals[0].generation = layout.generation;
+        ASSERT_TRUE(run(cluster_.remove(layout.places[role].node, removals, soon())));
+      }
+    }
+  }
+  std::uint64_t relink_on_all_nodes() {
+    const bool is_stopping = false;
+    std::uint64_t relinked = 0;
+    for (self_ = 1; self_ <= 6; ++self_) {
+      Relinker relinker{cluster_.env(), NodeId{self_}, meta(), *this, cluster_, is_stopping};
+      const RelinkResult result = run(relinker.run()).value();
+      EXPECT_EQ(result.failed_objects, 0U);
+      relinked += result.relinked_parts;
+    }
+    return relinked;
+  }
+
+  std::uint32_t self_ = 1;
+};
+
+TEST_F(RelinkTest, a_migration_records_lineage_and_scheme_in_the_id) {
+  const ObjectId before = put("k", {1000}, 1).parts[0].object_id;
+  set_scheme({3, 2});
+  ASSERT_TRUE(migrate());
+  const ObjectId after = find("k").record.parts[0].object_id;
+  EXPECT_EQ(lineage_of(after), lineage_of(before));
+  EXPECT_EQ(migrated_scheme(after), (RsConfig{3, 2}));
+  EXPECT_FALSE(migrated_scheme(before));
+}
+
+TEST_F(RelinkTest, a_part_is_found_after_two_migrations_and_an_interrupted_attempt) {
+  put("k", {kChunkBytes + 7}, 1);
+  const auto original = find("k").layouts;
+  const auto first = rewrite(original, {1, 1});
+  rewrite({first.front()}, {2, 2});
+  const auto second = rewrite(first, {3, 2});
+  EXPECT_EQ(relink_on_all_nodes(), 0U) << "the original shards still exist";
+  erase(original);
+  erase(first);
+  EXPECT_EQ(relink_on_all_nodes(), 1U);
+  EXPECT_EQ(find("k").layouts, second);
+  remove_garbage();
+  expect_bytes("k", bytes_of(kChunkBytes + 7, 1));
+}
+
+TEST_F(RelinkTest, a_shard_on_a_failed_node_is_queued_for_repair) {
+  put("k", {5000, 300'000}, 1);
+  const ChunkLayout original = find("k").layouts.back();
+  const ChunkLayout migrated = rewrite({original}, {3, 1}).front();
+  erase({original});
+  cluster_.node(static_cast<std::uint32_t>(migrated.places[0].node.value())).faults.is_down = true;
+  EXPECT_EQ(relink_on_all_nodes(), 1U);
+  EXPECT_TRUE(find("k").layouts.back().places[0].is_missing);
+  EXPECT_EQ(run(meta().cluster_state(soon())).value().repair_pending, 1U);
+  expect_bytes("k", bytes_of(5000, 2) + bytes_of(300'000, 3));
+}
+
+TEST_F(RelinkTest, the_layout_reaches_the_generation_of_repaired_shards) {
+  const ObjectRecord record = put("k", {300'000}, 1);
+  const auto original = find("k").layouts;
+  chunk::RebuildRequest request;
+  request.layout = rewrite(original, {1, 1}).front();
+  request.incarnation = record.incarnation;
+  request.write_epoch = request.layout.write_epoch;
+  request.targets.push_back({ShardRole{1}, request.layout.places[1].node});
+  const ChunkLayout repaired = run(chunks_.rebuild(request, soon())).value();
+  erase(original);
+  EXPECT_EQ(relink_on_all_nodes(), 1U);
+  EXPECT_EQ(find("k").layouts.front(), repaired);
+}
 
 TEST_F(RsMigrationTest, objects_change_their_scheme_and_nothing_else) {
   const ObjectRecord plain = put("plain", {3 * kChunkBytes + 12345}, 10);

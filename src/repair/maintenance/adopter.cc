@@ -7,8 +7,10 @@
 #include <map>
 #include <utility>
 
+#include "chunk/shard_drives.h"
 #include "meta/state/restore.h"
 #include "repair/maintenance/reconciler.h"
+#include "repair/maintenance/relinker.h"
 #include "repair/maintenance/sweeper.h"
 #include "telemetry/log.h"
 
@@ -76,9 +78,10 @@ Task<void> Adopter::run() {
     is_done_ = wanted && !*wanted;
     if (is_done_) co_return;
     if (wanted) {
+      if (!has_returned_) co_await relink();
       AdoptResult result;
       const auto looked = co_await look_through(&result);
-      if (looked && *looked) {
+      if (looked && *looked && (has_returned_ || is_relinked_)) {
         const bool was_returned = has_returned_;
         Result<void> reported;
         if (was_returned) reported = co_await finish(result);
@@ -91,6 +94,39 @@ Task<void> Adopter::run() {
     const Instant until = env_.clock.now() + options_.retry_interval;
     while (!is_stopping_ && env_.clock.now() < until) (void)co_await stopped_.wait_until(until);
   }
+}
+
+// A pass reads all object records, so the pause before another pass is as long as the pass.
+Task<void> Adopter::relink() {
+  const Instant started = env_.clock.now();
+  if (is_relinked_ || started < relink_at_) co_return;
+  const bool had_all_drives = own_.is_whole();
+  Relinker relinker{env_, options_.self, meta_, own_, all_, is_stopping_};
+  const Result<RelinkResult> pass = co_await relinker.run();
+  relink_at_ = env_.clock.now() + (env_.clock.now() - started);
+  if (!pass) co_return;
+  if (pass->relinked_parts > 0)
+    telemetry::log_info("relinked objects that were migrated after the backup",
+                        {{"parts", pass->relinked_parts}});
+  is_relinked_ =
+      had_all_drives && pass->failed_objects == 0 && (pass->undecided_parts == 0 || is_late());
+}
+
+// If this node holds several shards of a chunk, the layout must record the drive of each.
+Task<ChunkLayout> Adopter::with_own_drives(ChunkLayout layout, Instant deadline) {
+  for (std::uint8_t role = 0; role < layout.rs.width(); ++role) {
+    ShardPlace& place = layout.places[role];
+    if (place.node != options_.self || !place.is_stored || place.is_missing) continue;
+    const ShardKey key{layout.object_id, layout.chunk_index, ShardRole{role}};
+    const auto stored = co_await all_.stat(place.node, key, deadline);
+    if (stored) {
+      place.write_id = stored->stamp.write_id;
+      place.drive = co_await own_.drive_of(key, place.write_id, deadline);
+    } else if (stored.error().code == ErrorCode::NotFound) {
+      place = {options_.self, WriteId{}, true, true};
+    }
+  }
+  co_return layout;
 }
 
 // Restoring needs all nodes to be started anew, so that a look at the start is enough.
@@ -175,6 +211,9 @@ Task<Result<bool>> Adopter::look_at_one(shard::ShardInfo info, AdoptResult* resu
   place = {options_.self, info.stamp.write_id, false, true};
   meta::SwapLayout swap;
   swap.layout = *std::move(layout);
+  if (cluster.feature_level >= FeatureLevel::fourth &&
+      !chunk::others_on(swap.layout, options_.self, info.key.role).empty())
+    swap.layout = co_await with_own_drives(swap.layout, deadline);
   swap.layout.generation = next(swap.layout.generation);
   swap.write_epoch = cluster.write_epoch;
   PREDA_CO_CHECK(co_await meta_.swap_layout(std::move(swap), deadline));

@@ -39,6 +39,7 @@ std::string returned_setting(NodeId node);
 // shard of a chunk that the metadata know, whose layout names a place where the shard is not, is
 // named from then on. That is safe because all shards of a role of a chunk have the same content:
 // an ObjectID is never written twice. Then, when all nodes have done so, every node reconciles.
+// Parts that a migration has rewritten since the backup are relinked first (relinker.h).
 //
 // A node that has taken the drives of a removed one (returned_setting) does the same, for shards
 // that no current node has. Nothing may be swept from its drives before is_done().
@@ -55,6 +56,8 @@ class Adopter {
 
  private:
   Task<Result<bool>> is_wanted();
+  Task<void> relink();
+  Task<ChunkLayout> with_own_drives(ChunkLayout layout, Instant deadline);
   Task<Result<void>> finish(AdoptResult result);
   bool is_late() const { return env_.clock.now() >= late_at_; }
   // False: something is away, or has changed meanwhile.
@@ -70,6 +73,8 @@ class Adopter {
   shard::ShardService& all_;
   std::string own_setting_;
   Instant late_at_;
+  Instant relink_at_{};
+  bool is_relinked_ = false;
   Signal stopped_;
   bool is_stopping_ = false;
   bool is_done_ = false;

@@ -21,6 +21,8 @@ class OwnShards {
   // Durable when it returns. A shard that is not there is no error.
   virtual Task<Result<void>> remove(std::vector<shard::ShardRemoval> removals,
                                     Instant deadline) = 0;
+  // The drive that holds the shard. Zero if it is not found, or if drives have no ids.
+  virtual Task<ShortDriveId> drive_of(ShardKey, WriteId, Instant) { co_return ShortDriveId{}; }
 };
 
 // The key before this one in their order; none before the first.

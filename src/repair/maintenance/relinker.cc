@@ -1,0 +1,265 @@
+#include "repair/maintenance/relinker.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "chunk/chunk_service.h"
+#include "chunk/shard_drives.h"
+#include "model/rs_scheme.h"
+#include "repair/jobs/migrated_id.h"
+#include "segment/geometry.h"
+#include "telemetry/log.h"
+
+namespace predastore::repair {
+namespace {
+
+constexpr Duration kRelinkCallTimeout = 10s;
+constexpr Duration kUnresponsiveAfter = 1s;
+// An earlier restore raises generations by 65,536, which is too far to follow in single steps.
+constexpr std::uint32_t kGenerationStepsMax = 1000;
+
+bool has_write_quorum(const ChunkLayout& layout) {
+  const auto present = std::ranges::count(layout.places, false, &ShardPlace::is_missing);
+  return static_cast<std::size_t>(present) >= chunk::write_quorum(layout.rs);
+}
+
+// Roles without a shard get the ring's unused positions, where the repair will rebuild them.
+void assign_vacant_roles(ChunkLayout& layout, const ring::Ring& ring) {
+  std::vector<NodeId> unused = ring.candidates(layout.placement_hash, ring.place_count());
+  for (const ShardPlace& place : layout.places) {
+    const auto used = std::ranges::find(unused, place.node);
+    if (used != unused.end()) unused.erase(used);
+  }
+  auto candidate = unused.begin();
+  for (ShardPlace& place : layout.places) {
+    if (place.node == NodeId{} && candidate != unused.end()) place.node = *candidate++;
+  }
+}
+
+// Two shards of a chunk on one node count only if they are known to be on different drives.
+void drop_colocated_shards(ChunkLayout& layout) {
+  for (auto place = layout.places.begin(); place != layout.places.end(); ++place) {
+    const bool is_colocated =
+        std::any_of(layout.places.begin(), place, [&place](const ShardPlace& other) {
+          return other.is_stored && !other.is_missing && other.node == place->node &&
+                 other.drive == place->drive;
+        });
+    if (is_colocated && place->is_stored) *place = {NodeId{}, WriteId{}, true, true};
+  }
+  (void)chunk::settle_drives(layout);
+}
+
+}  // namespace
+
+Instant Relinker::call_deadline() const { return env_.clock.now() + kRelinkCallTimeout; }
+
+Task<Result<RelinkResult>> Relinker::run() {
+  PREDA_CO_TRY(const bool is_required, co_await has_orphaned_migrated_shard());
+  if (!is_required) co_return result_;
+  PREDA_CO_TRY(const meta::Topology topology, co_await meta_.topology(call_deadline()));
+  PREDA_CO_TRY(ring_, ring::Ring::make(topology.ring));
+  for (const NodeRecord& node : topology.nodes) {
+    if (!node.is_departed) nodes_.insert(node.node);
+  }
+  has_lookup_failed_ = !nodes_.contains(self_);
+  PREDA_CO_TRY(const std::vector<BucketRecord> buckets,
+               co_await meta_.list_buckets(call_deadline()));
+  for (const BucketRecord& bucket : buckets) {
+    const Result<void> done = co_await relink_bucket(bucket.name);
+    if (!done && done.error().code != ErrorCode::NotFound) co_return done.error();
+  }
+  co_return result_;
+}
+
+// Avoids reading every object record in the usual case, without a migration since the backup.
+Task<Result<bool>> Relinker::has_orphaned_migrated_shard() {
+  std::optional<ShardKey> after;
+  while (!is_stopping_) {
+    PREDA_CO_TRY(const auto page, co_await own_.inventory(after, meta::kLayoutsOfMax));
+    if (page.empty()) co_return false;
+    after = page.back().key;
+    std::vector<std::string> keys;
+    for (const shard::ShardInfo& info : page) {
+      if (!migrated_scheme(info.key.object_id)) continue;
+      std::string key = chunk_key(info.key.object_id, info.key.chunk_index);
+      if (keys.empty() || keys.back() != key) keys.push_back(std::move(key));
+    }
+    if (keys.empty()) continue;
+    PREDA_CO_TRY(const meta::NamedLayouts named, co_await meta_.layouts_of(keys, call_deadline()));
+    if (named.layouts.size() < keys.size()) co_return true;
+  }
+  co_return make_error(ErrorCode::Cancelled, "the node is stopping");
+}
+
+Task<Result<void>> Relinker::relink_bucket(std::string bucket) {
+  meta::ListQuery query;
+  query.bucket = bucket;
+  for (;;) {
+    PREDA_CO_TRY(const meta::ListPage page, co_await meta_.list_objects(query, call_deadline()));
+    for (const meta::ListedObject& object : page.objects) {
+      if (is_stopping_) co_return make_error(ErrorCode::Cancelled, "the node is stopping");
+      const Result<void> done = co_await relink_object(bucket, object.key);
+      if (done || done.error().code == ErrorCode::NotFound) continue;
+      if (++result_.failed_objects > 1) continue;
+      telemetry::log_warn(
+          "failed to relink a migrated object; retrying later",
+          {{"bucket", bucket}, {"key", object.key}, {"error", done.error().to_string()}});
+    }
+    if (!page.is_truncated) co_return Result<void>{};
+    query.start_after = page.next_start_after;
+  }
+}
+
+Task<Result<void>> Relinker::relink_object(std::string bucket, std::string key) {
+  PREDA_CO_TRY(const meta::ObjectAndLayouts object,
+               co_await meta_.get_object(bucket, key, 0, 0, call_deadline()));
+  for (const ObjectPart& part : object.record.parts) {
+    if (part.is_inline() || part.size_bytes == 0) continue;
+    const Result<void> done = co_await relink_part(bucket, key, part);
+    // Conflict: another node or a client has replaced the part.
+    if (!done && done.error().code != ErrorCode::Conflict) co_return done;
+  }
+  co_return Result<void>{};
+}
+
+Task<Result<void>> Relinker::relink_part(std::string bucket, std::string key, ObjectPart part) {
+  PREDA_CO_TRY(const std::vector<ObjectId> relatives, co_await local_relatives(part.object_id));
+  if (relatives.empty()) co_return Result<void>{};
+  std::vector<ChunkLayout> layouts;
+  bool is_intact = true;
+  ChunkIndex index{std::uint32_t{part.part_number.value()} << 16};
+  for (std::uint64_t offset = 0; offset < part.size_bytes; offset += part.chunk_size_bytes) {
+    PREDA_CO_TRY(ChunkLayout layout,
+                 co_await meta_.get_layout(part.object_id, index, call_deadline()));
+    if (is_intact) is_intact = co_await is_readable(layout);
+    layouts.push_back(std::move(layout));
+    index = next(index);
+  }
+  Result<void> outcome;
+  if (is_intact) co_return outcome;
+  for (const ObjectId& id : relatives) {
+    const RsConfig rs = *migrated_scheme(id);
+    if (ring_.place_count() < rs.width()) {
+      outcome = make_error(ErrorCode::Unavailable,
+                           "the ring is too small for " + to_text(rs) +
+                               ". Add the nodes and drives that were added after the backup");
+      continue;
+    }
+    meta::MoveParts command;
+    for (const ChunkLayout& layout : layouts) {
+      ChunkLayout found = co_await find_layout(layout, id);
+      if (!has_write_quorum(found)) break;
+      command.layouts.push_back(std::move(found));
+    }
+    if (command.layouts.size() < layouts.size()) continue;  // an interrupted migration attempt
+    command.bucket = bucket;
+    command.key = key;
+    command.moves.push_back({part.object_id, id, 0});
+    co_return co_await commit(std::move(command));
+  }
+  if (has_lookup_failed_) ++result_.undecided_parts;
+  co_return outcome;
+}
+
+// The other migrated ids of the same lineage that have a shard on this node and no layout.
+Task<Result<std::vector<ObjectId>>> Relinker::local_relatives(ObjectId id) {
+  std::vector<ObjectId> relatives;
+  ShardKey after{lineage_of(id), ChunkIndex{0}, ShardRole{0}};
+  for (;;) {
+    PREDA_CO_TRY(const auto page, co_await own_.inventory(after, 1));
+    if (page.empty() || lineage_of(page.front().key.object_id) != lineage_of(id)) break;
+    const ShardKey found = page.front().key;
+    after = {found.object_id, ChunkIndex{std::numeric_limits<std::uint32_t>::max()}, ShardRole{0}};
+    if (found.object_id == id || !migrated_scheme(found.object_id)) continue;
+    std::vector<std::string> keys{chunk_key(found.object_id, found.chunk_index)};
+    PREDA_CO_TRY(const meta::NamedLayouts named,
+                 co_await meta_.layouts_of(std::move(keys), call_deadline()));
+    if (named.layouts.empty()) relatives.push_back(found.object_id);
+  }
+  co_return relatives;
+}
+
+// Shards count on any node: the Adopter records those that have moved.
+Task<bool> Relinker::is_readable(ChunkLayout layout) {
+  std::size_t present = 0;
+  for (std::uint8_t role = 0; role < layout.rs.width(); ++role) {
+    const ShardKey key{layout.object_id, layout.chunk_index, ShardRole{role}};
+    const std::optional<Located> found = co_await locate(key);
+    if (found || !layout.places[role].is_stored) ++present;
+  }
+  co_return present >= layout.rs.data_shards;
+}
+
+Task<ChunkLayout> Relinker::find_layout(ChunkLayout layout, ObjectId id) {
+  layout.object_id = id;
+  layout.rs = *migrated_scheme(id);
+  layout.ring_epoch = ring_.epoch();
+  layout.generation = Generation{1};
+  layout.places.assign(layout.rs.width(), ShardPlace{});
+  for (std::uint8_t role = 0; role < layout.rs.width(); ++role) {
+    const ShardKey key{id, layout.chunk_index, ShardRole{role}};
+    ShardPlace& place = layout.places[role];
+    place.is_stored = segment::shard_size(layout.size_bytes, layout.rs, key.role) > 0;
+    if (!place.is_stored) continue;
+    const std::optional<Located> found = co_await locate(key);
+    place.is_missing = !found;
+    if (!found) continue;
+    place.node = found->node;
+    place.write_id = found->stamp.write_id;
+    layout.generation = std::max(layout.generation, found->stamp.generation);
+    if (place.node == self_)
+      place.drive = co_await own_.drive_of(key, place.write_id, call_deadline());
+  }
+  drop_colocated_shards(layout);
+  assign_vacant_roles(layout, ring_);
+  co_return layout;
+}
+
+// A rebalance may have left an older copy behind, so the highest generation wins.
+Task<std::optional<Relinker::Located>> Relinker::locate(ShardKey key) {
+  std::optional<Located> newest;
+  const std::set<NodeId> nodes = nodes_;
+  for (const NodeId node : nodes) {
+    const Instant started = env_.clock.now();
+    const auto info = co_await all_.stat(node, key, call_deadline());
+    if (info && (!newest || info->stamp.generation > newest->stamp.generation))
+      newest = Located{node, info->stamp};
+    if (info || info.error().code == ErrorCode::NotFound) continue;
+    has_lookup_failed_ = true;
+    if (env_.clock.now() - started >= kUnresponsiveAfter) nodes_.erase(node);
+  }
+  co_return newest;
+}
+
+// New layouts start at generation 1. They are then raised to the generation of their shards,
+// because a drive rejects the repair or deletion of a shard with a lower generation than it holds.
+Task<Result<void>> Relinker::commit(meta::MoveParts command) {
+  PREDA_CO_TRY(const meta::WriteContext context,
+               co_await meta_.write_context(command.bucket, call_deadline()));
+  command.incarnation = context.bucket.incarnation;
+  command.write_epoch = context.write_epoch;
+  const std::vector<ChunkLayout> stored = command.layouts;
+  for (ChunkLayout& layout : command.layouts) {
+    layout.generation = Generation{1};
+    layout.write_epoch = context.write_epoch;
+  }
+  PREDA_CO_CHECK(co_await meta_.move_parts(std::move(command), call_deadline()));
+  ++result_.relinked_parts;
+  for (const ChunkLayout& layout : stored) {
+    if (layout.generation.value() > kGenerationStepsMax) continue;
+    for (std::uint32_t step = 1; step < layout.generation.value(); ++step) {
+      meta::SwapLayout swap;
+      PREDA_CO_TRY(swap.layout, co_await meta_.get_layout(layout.object_id, layout.chunk_index,
+                                                          call_deadline()));
+      swap.layout.generation = next(swap.layout.generation);
+      swap.write_epoch = context.write_epoch;
+      const auto swapped = co_await meta_.swap_layout(std::move(swap), call_deadline());
+      // Conflict: a repair has taken this step.
+      if (!swapped && swapped.error().code != ErrorCode::Conflict) co_return swapped.error();
+    }
+  }
+  co_return Result<void>{};
+}
+
+}  // namespace predastore::repair

@@ -1,0 +1,70 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "env/environment.h"
+#include "meta/meta_service.h"
+#include "repair/maintenance/own_shards.h"
+#include "ring/ring.h"
+
+namespace predastore::repair {
+
+struct RelinkResult {
+  std::uint64_t relinked_parts = 0;
+  std::uint64_t failed_objects = 0;  // another pass is required
+  // Parts with too few shards, of which an unreachable node or drive may hold more.
+  std::uint64_t undecided_parts = 0;
+};
+
+// One pass over metadata that was restored from a backup older than a migration. That metadata
+// refers to shards that have been deleted, while the same bytes are stored under a related ObjectID
+// (jobs/migrated_id.h). The pass switches each such part to the new id, without copying data.
+//
+// A part is changed only if its old shards cannot be found and every chunk of the new id has a
+// write quorum. A migration commits shards only after it has verified the chunk's checksum, and the
+// new layout keeps that checksum. Each node handles the parts of which it holds a shard; if several
+// try at the same time, one wins. On one loop.
+class Relinker {
+ public:
+  // All references outlive this. The pass ends with Cancelled once `is_stopping` is true.
+  Relinker(Environment env, NodeId self, meta::MetaService& meta, OwnShards& own,
+           shard::ShardService& all, const bool& is_stopping)
+      : env_(env), self_(self), meta_(meta), own_(own), all_(all), is_stopping_(is_stopping) {}
+
+  Task<Result<RelinkResult>> run();
+
+ private:
+  struct Located {
+    NodeId node;
+    shard::ShardStamp stamp;
+  };
+
+  Task<Result<bool>> has_orphaned_migrated_shard();
+  Task<Result<void>> relink_bucket(std::string bucket);
+  Task<Result<void>> relink_object(std::string bucket, std::string key);
+  Task<Result<void>> relink_part(std::string bucket, std::string key, ObjectPart part);
+  Task<Result<std::vector<ObjectId>>> local_relatives(ObjectId id);
+  Task<bool> is_readable(ChunkLayout layout);
+  // The layout of the stored shards of `id`, with the highest generation among them.
+  Task<ChunkLayout> find_layout(ChunkLayout layout, ObjectId id);
+  Task<std::optional<Located>> locate(ShardKey key);
+  Task<Result<void>> commit(meta::MoveParts command);
+  Instant call_deadline() const;
+
+  Environment env_;
+  NodeId self_;
+  meta::MetaService& meta_;
+  OwnShards& own_;
+  shard::ShardService& all_;
+  const bool& is_stopping_;
+  ring::Ring ring_;
+  std::set<NodeId> nodes_;  // without those that have timed out in this pass
+  bool has_lookup_failed_ = false;
+  RelinkResult result_;
+};
+
+}  // namespace predastore::repair
