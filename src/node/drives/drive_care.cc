@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "shard/drives/drive_identity.h"
 #include "telemetry/log.h"
 
 namespace predastore::node {
@@ -36,6 +37,10 @@ class DriveCare::Shards final : public repair::OwnShards {
     co_return co_await drives_.remove(std::move(removals), deadline);
   }
   bool is_whole() const override { return drives_.is_whole(); }
+  Task<ShortDriveId> drive_of(ShardKey key, WriteId write_id, Instant deadline) override {
+    const std::vector<DriveId> holders = co_await drives_.holders_of(key, write_id, deadline);
+    co_return holders.empty() ? ShortDriveId{} : shard::short_id(holders.front());
+  }
 
  private:
   shard::DriveSet& drives_;
