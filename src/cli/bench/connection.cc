@@ -7,9 +7,9 @@
 #include <sstream>
 
 #include "base/text.h"
-#include "cli/s3_client.h"
 #include "digest/hash.h"
 #include "env/utc.h"
+#include "s3client/signing.h"
 
 namespace predastore::cli::bench {
 
@@ -50,16 +50,16 @@ Result<Endpoint> parse_endpoint(const std::string& text) {
 }
 
 http::RequestHead Connection::sign(const Call& call) const {
-  SigningInput input;
+  s3client::SigningInput input;
   input.method = call.method;
   input.path = call.path;
   input.query = call.query;
-  input.host = endpoint_.host_header;
-  input.amz_date = amz_date(env_.clock.wall_now());
+  input.headers["host"] = endpoint_.host_header;
+  input.headers["x-amz-date"] = amz_date(env_.clock.wall_now());
   input.region = options_.region;
-  input.payload_sha256 = "UNSIGNED-PAYLOAD";
+  input.headers["x-amz-content-sha256"] = "UNSIGNED-PAYLOAD";
   if (options_.sign_payload) {
-    input.payload_sha256 =
+    input.headers["x-amz-content-sha256"] =
         call.body_bytes > 0
             ? pattern_.sha256_hex(call.key, call.pattern_offset_bytes, call.body_bytes)
             : hex_sha256(call.text);
@@ -67,13 +67,11 @@ http::RequestHead Connection::sign(const Call& call) const {
   http::RequestHead head;
   head.method = call.method;
   head.target = call.query.empty() ? call.path : call.path + "?" + call.query;
-  head.headers.add("Host", endpoint_.host_header);
-  head.headers.add("x-amz-content-sha256", input.payload_sha256);
-  head.headers.add("x-amz-date", input.amz_date);
+  for (const auto& [name, value] : input.headers) head.headers.add(name, value);
   if (call.range.has_value()) head.headers.add("Range", *call.range);
   if (!call.content_md5.empty()) head.headers.add("Content-MD5", call.content_md5);
-  const node::RootKey key{options_.access_key_id, options_.secret_access_key};
-  head.headers.add("Authorization", sign_v4(input, key));
+  const s3client::Credentials key{options_.access_key_id, options_.secret_access_key};
+  head.headers.add("Authorization", s3client::sign_v4(input, key));
   return head;
 }
 
