@@ -5,10 +5,8 @@
 #include <boost/json.hpp>
 #include <utility>
 
-#include "base/text.h"
-#include "digest/hash.h"
 #include "env/beat.h"
-#include "env/utc.h"
+#include "node/backup/backup_target.h"
 #include "telemetry/log.h"
 
 namespace predastore::node {
@@ -32,6 +30,8 @@ std::string to_json(const BackupResult& result) {
   out["key"] = result.key;
   out["bytes"] = result.size_bytes;
   out["problem"] = result.problem;
+  out["scheduled_ms"] = result.scheduled_ms;
+  out["ring_epoch"] = result.ring_epoch;
   return json::serialize(out);
 }
 
@@ -57,20 +57,22 @@ BackupResult parse_result(const std::string& text) {
   result.key = text_of("key");
   result.size_bytes = number("bytes");
   result.problem = text_of("problem");
+  result.scheduled_ms = number("scheduled_ms");
+  result.ring_epoch = number("ring_epoch");
   return result;
 }
 
-bool is_due(const BackupSchedule& schedule, const BackupResult& last, std::uint64_t now_ms) {
+bool is_due(const BackupSchedule& schedule, const BackupResult& last, RingEpoch ring,
+            std::uint64_t now_ms) {
   // A clock that was put back must not end the backups.
   const bool is_old =
       last.made_ms > now_ms + kHourMs || now_ms >= last.made_ms + schedule.every_hours * kHourMs;
   const bool has_just_failed =
       !last.problem.empty() && last.tried_ms <= now_ms && now_ms < last.tried_ms + kRetryMs;
-  return (last.made_ms == 0 || is_old) && !has_just_failed;
-}
-
-std::string prefix_of(const BackupSchedule& schedule, const ClusterId& cluster) {
-  return schedule.prefix + "metadata-" + to_hex(cluster.span().first(4)) + "-";
+  // A restore is simplest from a backup that has the current nodes and drives.
+  const bool has_old_ring =
+      last.ring_epoch != 0 && last.ring_epoch != ring.value() && now_ms >= last.made_ms + kHourMs;
+  return (last.made_ms == 0 || is_old || has_old_ring) && !has_just_failed;
 }
 
 }  // namespace
@@ -84,6 +86,7 @@ std::uint64_t ScheduledBackups::now_ms() const {
 
 void ScheduledBackups::stop() {
   is_stopping_ = true;
+  if (target_ != nullptr) target_->cancel();
   stopped_.notify_all();
 }
 
@@ -95,7 +98,8 @@ Task<void> ScheduledBackups::run() {
     if (is_stopping_ || !parts_.is_active()) continue;
     const auto looked = co_await look();
     if (!looked && !is_stopping_)
-      telemetry::log_warn("scheduled backup", {{"error", looked.error().to_string()}});
+      telemetry::log_warn("failed to complete the scheduled backup",
+                          {{"error", looked.error().to_string()}});
   }
 }
 
@@ -146,86 +150,98 @@ Task<Result<void>> ScheduledBackups::set_schedule(std::string text, Instant dead
     PREDA_CO_TRY(const BackupSchedule schedule, parse_schedule(text));
     text = to_json(schedule, true);
   }
-  // A new schedule begins with a backup at once.
-  PREDA_CO_CHECK(co_await parts_.meta.put_setting(kResultSetting, "", deadline));
-  co_return co_await parts_.meta.put_setting(kScheduleSetting, std::move(text), deadline);
+  BackupResult none;
+  none.scheduled_ms = text.empty() ? 0 : now_ms();
+  PREDA_CO_CHECK(co_await parts_.meta.put_setting(kScheduleSetting, std::move(text), deadline));
+  // Resetting the result starts a backup, and discards the result of one that is in progress.
+  co_return co_await parts_.meta.put_setting(kResultSetting, to_json(none), deadline);
 }
 
+// Reads the settings in the opposite order to set_schedule(), so that a backup to the previous
+// target is never recorded for the new schedule.
 Task<Result<void>> ScheduledBackups::look() {
   const Instant deadline = env_.clock.now() + kCallTimeout;
+  meta::SettingChange change;
+  change.name = kResultSetting;
+  PREDA_CO_TRY(change.expected, co_await parts_.meta.get_setting(kResultSetting, deadline));
   PREDA_CO_TRY(const auto text, co_await parts_.meta.get_setting(kScheduleSetting, deadline));
   if (!text || text->empty()) co_return Result<void>{};
   PREDA_CO_TRY(BackupSchedule schedule, parse_schedule(*text));
-  PREDA_CO_TRY(const auto last, co_await parts_.meta.get_setting(kResultSetting, deadline));
-  BackupResult result = parse_result(last.value_or(""));
-  if (!is_due(schedule, result, now_ms())) co_return Result<void>{};
+  PREDA_CO_TRY(const meta::Topology topology, co_await parts_.meta.topology(deadline));
+  const BackupResult last = parse_result(change.expected.value_or(""));
+  if (!is_due(schedule, last, topology.ring.epoch, now_ms())) co_return Result<void>{};
+  BackupResult result = last;
   result.tried_ms = now_ms();
   const auto stored = co_await store(std::move(schedule), &result);
+  if (is_stopping_) co_return stored;
+  if (result.key != last.key) result.ring_epoch = topology.ring.epoch.value();
   result.problem = stored ? std::string{} : stored.error().to_string();
-  PREDA_CO_CHECK(co_await parts_.meta.put_setting(kResultSetting, to_json(result),
-                                                  env_.clock.now() + kCallTimeout));
+  change.value = to_json(result);
+  const Result<void> recorded =
+      co_await parts_.meta.change_setting(std::move(change), env_.clock.now() + kCallTimeout);
+  if (!recorded && recorded.error().code != ErrorCode::Conflict) co_return recorded;
   co_return stored;
 }
 
-// `result` is the caller's, which waits for this. A file first: its length and hash are sent before
-// its bytes.
+// `result` outlives the call.
 Task<Result<void>> ScheduledBackups::store(BackupSchedule schedule, BackupResult* result) {
-  PREDA_CO_TRY(const auto source, co_await open_source(env_.clock.now() + kCallTimeout));
-  std::string path =
-      fmt::format("{}/{}{:016x}.file", parts_.directory, kCopyName, env_.random.next_u64());
-  const auto sent = co_await send(std::move(schedule), source.get(), path, result);
-  co_await source->close();
-  (void)co_await env_.files.remove(std::move(path));
+  PREDA_CO_TRY(const auto target, BackupTarget::open(env_.clock, schedule));
+  target_ = target.get();
+  const Result<void> sent = co_await send(std::move(schedule), result);
+  target_ = nullptr;
   co_return sent;
 }
 
-// `source` and `result` are the caller's, which waits for this.
-Task<Result<void>> ScheduledBackups::send(BackupSchedule schedule, BackupSource* source,
-                                          std::string path, BackupResult* result) {
-  PREDA_CO_TRY(const auto file,
-               co_await env_.files.open(std::move(path), FileMode{.write = true, .create = true}));
-  digest::Sha256 hash;
-  std::uint64_t size_bytes = 0;
-  for (;;) {
-    if (is_stopping_) co_return make_error(ErrorCode::Cancelled, "the node is stopping");
-    PREDA_CO_TRY(Buffer piece, co_await source->read());
-    if (piece.empty()) break;
-    hash.update(piece);
-    const std::size_t piece_bytes = piece.size();
-    PREDA_CO_CHECK(co_await file->write(size_bytes, std::move(piece)));
-    size_bytes += piece_bytes;
-  }
-  const std::string prefix = prefix_of(schedule, source->head().cluster);
-  const std::string made = amz_date(WallTime{std::chrono::milliseconds{source->head().made_ms}});
-  const std::string key = fmt::format("{}{}-{}", prefix, made, source->head().index);
-  const std::size_t keep = schedule.keep;
-  Bucket bucket{env_, std::move(schedule)};
-  PREDA_CO_CHECK(co_await bucket.put(key, file, size_bytes, to_hex(as_bytes(hash.finish()))));
+// Old backups are deleted only after the new one has been verified.
+Task<Result<void>> ScheduledBackups::send(BackupSchedule schedule, BackupResult* result) {
+  PREDA_CO_TRY(const auto source, co_await open_source(env_.clock.now() + kCallTimeout));
+  const std::string key = backup_key(schedule, source->head());
+  const Result<std::uint64_t> size_bytes = co_await target_->store(key, source.get());
+  co_await source->close();
+  if (!size_bytes) co_return size_bytes.error();
   result->made_ms = source->head().made_ms;
   result->key = key;
-  result->size_bytes = size_bytes;
+  result->size_bytes = *size_bytes;
   telemetry::log_info("stored a backup of the metadata",
-                      {{"key", key}, {"bytes", size_bytes}, {"index", source->head().index}});
-  // Names are in the order of their times.
-  PREDA_CO_TRY(const std::vector<std::string> keys, co_await bucket.list(prefix));
-  for (std::size_t i = 0; i + keep < keys.size(); ++i) {
-    PREDA_CO_CHECK(co_await bucket.remove(keys[i]));
-  }
-  co_return Result<void>{};
+                      {{"key", key}, {"bytes", *size_bytes}, {"index", source->head().index}});
+  const Result<void> deleted = co_await target_->delete_expired(key);
+  if (deleted) co_return deleted;
+  co_return make_error(
+      deleted.error().code,
+      "the backup is stored, but expired backups were not deleted: " + deleted.error().detail);
 }
 
-Task<std::string> backup_problem(meta::SettingsService* meta, std::uint64_t now_ms,
-                                 Instant deadline) {
+admin::BackupHealth judge_backups(const BackupSchedule& schedule, const BackupResult& last,
+                                  std::uint64_t now_ms) {
+  const std::uint64_t since_ms = last.made_ms != 0 ? last.made_ms : last.scheduled_ms;
+  const std::uint64_t age_ms = since_ms != 0 && now_ms > since_ms ? now_ms - since_ms : 0;
+  admin::BackupHealth health;
+  health.age_seconds = age_ms / 1000;
+  health.is_failing = !last.problem.empty();
+  health.is_overdue =
+      age_ms > 2 * schedule.every_hours * kHourMs || (health.is_failing && last.made_ms == 0);
+  if (health.is_failing) {
+    health.problem = "the last backup of the metadata failed: " + last.problem;
+  } else if (health.is_overdue) {
+    health.problem = fmt::format(
+        "no metadata backup has completed for {} hours. Check the leader's log", age_ms / kHourMs);
+  }
+  return health;
+}
+
+Task<std::optional<admin::BackupHealth>> fetch_backup_health(meta::SettingsService* meta,
+                                                             std::uint64_t now_ms,
+                                                             Instant deadline) {
   const auto text = co_await meta->get_setting(kScheduleSetting, deadline);
-  if (!text || !*text || (*text)->empty()) co_return std::string{};
-  const auto schedule = parse_schedule(**text);
+  if (!text || !*text || (*text)->empty()) co_return std::nullopt;
   const auto stored = co_await meta->get_setting(kResultSetting, deadline);
-  if (!schedule || !stored) co_return std::string{};
-  const BackupResult last = parse_result(stored->value_or(""));
-  if (!last.problem.empty()) co_return "the last backup of the metadata failed: " + last.problem;
-  if (last.made_ms != 0 && now_ms > last.made_ms + 2 * schedule->every_hours * kHourMs)
-    co_return "the last backup of the metadata is older than two of its intervals";
-  co_return std::string{};
+  if (!stored) co_return std::nullopt;
+  BackupResult last = parse_result(stored->value_or(""));
+  const auto schedule = parse_schedule(**text);
+  if (schedule) co_return judge_backups(*schedule, last, now_ms);
+  last.problem = "the schedule is invalid: " + schedule.error().detail;
+  const BackupSchedule defaults;
+  co_return judge_backups(defaults, last, now_ms);
 }
 
 }  // namespace predastore::node

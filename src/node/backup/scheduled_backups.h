@@ -1,15 +1,19 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 
 #include "admin/backup_api.h"
+#include "admin/backup_health.h"
 #include "env/environment.h"
 #include "env/sync.h"
-#include "meta/settings_service.h"
+#include "meta/meta_service.h"
 #include "node/backup/backup_source.h"
-#include "node/backup/bucket.h"
+#include "node/backup/schedule.h"
 
 namespace predastore::node {
+
+class BackupTarget;
 
 // What became of the last backup by the schedule; in a setting of the metadata.
 struct BackupResult {
@@ -17,7 +21,9 @@ struct BackupResult {
   std::uint64_t tried_ms = 0;  // of the last try
   std::string key;             // of the last good one
   std::uint64_t size_bytes = 0;
-  std::string problem;  // of the last try; empty: it was good
+  std::string problem;             // of the last try; empty: it was good
+  std::uint64_t scheduled_ms = 0;  // when the schedule was set; 0: unknown
+  std::uint64_t ring_epoch = 0;    // at the last good backup; 0: unknown
 };
 
 // Backups of the metadata: when somebody asks, and by the schedule that is set, into a bucket of
@@ -25,7 +31,7 @@ struct BackupResult {
 class ScheduledBackups final : public admin::Backups {
  public:
   struct Parts {
-    meta::SettingsService& meta;
+    meta::MetaService& meta;
     meta::StateMachine& state;
     raft::Replica& replica;
     OpenKv open_kv;
@@ -49,19 +55,22 @@ class ScheduledBackups final : public admin::Backups {
   Task<Result<std::unique_ptr<BackupSource>>> open_source(Instant deadline);
   Task<void> remove_leftovers();
   Task<Result<void>> store(BackupSchedule schedule, BackupResult* result);
-  Task<Result<void>> send(BackupSchedule schedule, BackupSource* source, std::string path,
-                          BackupResult* result);
+  Task<Result<void>> send(BackupSchedule schedule, BackupResult* result);
   std::uint64_t now_ms() const;
 
   Environment env_;
   Parts parts_;
   std::size_t copies_ = 0;
+  BackupTarget* target_ = nullptr;  // while a scheduled backup is in progress
   bool is_stopping_ = false;
   Signal stopped_;
 };
 
-// For people; empty when all is well or nothing is scheduled.
-Task<std::string> backup_problem(meta::SettingsService* meta, std::uint64_t now_ms,
-                                 Instant deadline);
+admin::BackupHealth judge_backups(const BackupSchedule& schedule, const BackupResult& last,
+                                  std::uint64_t now_ms);
+// None if no backups are scheduled or the metadata is unavailable.
+Task<std::optional<admin::BackupHealth>> fetch_backup_health(meta::SettingsService* meta,
+                                                             std::uint64_t now_ms,
+                                                             Instant deadline);
 
 }  // namespace predastore::node

@@ -1,0 +1,51 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "admin/backup_api.h"
+#include "env/environment.h"
+#include "env/thread_pool.h"
+#include "node/backup/backup_file.h"
+#include "node/backup/schedule.h"
+#include "s3client/client.h"
+#include "s3client/upload.h"
+
+namespace predastore::node {
+
+// PREFIXmetadata-CLUSTER-20260131T120000Z-INDEX
+std::string backup_key(const BackupSchedule& schedule, const BackupHead& head);
+
+// The keys to delete so that `keep` backups remain, including `newest`. Only backups of the same
+// cluster with an earlier time are counted or deleted: a later time means that a clock was wrong.
+std::vector<std::string> expired_backups(std::vector<std::string> keys, const std::string& newest,
+                                         std::size_t keep);
+
+// The bucket of a schedule. Requests run on a dedicated thread, so a slow target delays nothing
+// else. On one loop, one call at a time.
+class BackupTarget {
+ public:
+  // `clock` outlives the target.
+  static Result<std::unique_ptr<BackupTarget>> open(Clock& clock, const BackupSchedule& schedule);
+
+  // Uploads and verifies the stream, which outlives the call. Returns its size.
+  Task<Result<std::uint64_t>> store(std::string key, admin::BackupStream* stream);
+  Task<Result<void>> delete_expired(std::string newest);
+  void cancel() { transport_->cancel(); }
+
+ private:
+  BackupTarget(const BackupSchedule& schedule, s3client::TransportOptions transport,
+               s3client::ClientOptions client);
+  Task<Result<void>> copy(admin::BackupStream* stream, s3client::Upload* upload);
+
+  std::string bucket_;
+  std::size_t keep_;
+  std::unique_ptr<s3client::Transport> transport_;
+  s3client::Client client_;
+  ThreadPool thread_{1};
+};
+
+}  // namespace predastore::node
