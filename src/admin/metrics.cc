@@ -90,6 +90,13 @@ void add_cluster(Page& page, const ClusterReport& report, const Verdict& verdict
              of(report.state->repair_pending));
   page.gauge("predastore_garbage_pending_objects", "Object records whose shards are to be deleted.",
              of(report.state->garbage_pending));
+  if (report.backup) {
+    page.gauge("predastore_backup_age_seconds",
+               "Age of the last verified scheduled backup, or of the schedule if there is none.",
+               of(report.backup->age_seconds));
+    page.gauge("predastore_backup_failing", "1 if the last scheduled backup failed, otherwise 0.",
+               report.backup->is_failing ? 1.0 : 0.0);
+  }
   if (!report.uploads) return;
   const meta::OpenUploads& uploads = *report.uploads;
   page.gauge("predastore_multipart_uploads", "Neither completed nor aborted.", of(uploads.count));

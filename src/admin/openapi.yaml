@@ -787,6 +787,8 @@ components:
             key: { type: string, description: Where it is in the bucket. }
             bytes: { type: integer }
             problem: { type: string, description: Why the last try failed; empty if it did not. }
+            scheduled_ms: { type: integer, description: When the schedule was set. }
+            ring_epoch: { type: integer, description: The ring epoch at the last good backup. }
     Job:
       type: object
       properties:

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "admin/backup_health.h"
 #include "env/clock.h"
 #include "env/task.h"
 #include "meta/meta_service.h"
@@ -85,6 +86,7 @@ struct ClusterReport {
   // None: the metadata could not be read (no leader that has a majority).
   std::optional<meta::ClusterState> state;
   std::map<NodeId, std::string> clones;  // where a second process with a node's identity was heard
+  std::optional<BackupHealth> backup;    // none: not scheduled, or unknown
   UpgradeReport upgrade;
   std::vector<std::string> notes;  // of backups and of a restore, for people
   // Problems that need an operator but do not reduce redundancy. Each makes the cluster degraded.

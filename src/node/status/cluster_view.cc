@@ -146,8 +146,9 @@ Task<admin::ClusterReport> NodeClusterView::look(Instant deadline) {
   if (answers.group) note_members(*answers.group, report);
   if (report.state && answers.upgrade)
     report.upgrade = upgrade_report(*answers.upgrade, *report.state, node_.upgrades().options());
-  if (report.state && !answers.backup_problem.empty())
-    report.notes.push_back(std::move(answers.backup_problem));
+  if (report.state) report.backup = std::move(answers.backup);
+  if (report.backup && !report.backup->problem.empty())
+    (report.backup->is_overdue ? report.alerts : report.notes).push_back(report.backup->problem);
   report.largest_buckets = largest_buckets_;
   report.uploads = uploads_;
   report.uploads_counted_ms = uploads_counted_.time_since_epoch().count();
@@ -188,7 +189,7 @@ Task<void> NodeClusterView::read_upgrade(MetadataAnswers* answers, Instant deadl
 
 Task<void> NodeClusterView::read_backups(MetadataAnswers* answers, Instant deadline) {
   const auto now_ms = static_cast<std::uint64_t>(env_.clock.wall_now().time_since_epoch().count());
-  answers->backup_problem = co_await backup_problem(&node_.meta(), now_ms, deadline);
+  answers->backup = co_await fetch_backup_health(&node_.meta(), now_ms, deadline);
 }
 
 // `entry` and `report` are the caller's, which waits for this.

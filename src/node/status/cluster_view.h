@@ -23,7 +23,7 @@ class NodeClusterView final : public admin::ClusterView {
   struct MetadataAnswers {
     std::optional<raft::GroupStatus> group;
     std::optional<meta::UpgradeRecord> upgrade;
-    std::string backup_problem;
+    std::optional<admin::BackupHealth> backup;
   };
   Task<void> read_members(MetadataAnswers* answers, Instant deadline);
   Task<void> read_upgrade(MetadataAnswers* answers, Instant deadline);
