@@ -43,13 +43,36 @@ IOStatus with_means(IoMonitor& monitor, Call call) {
   }
 }
 
+// The priority of the background job on this thread; USER on all other threads.
+thread_local rocksdb::Env::Priority job_priority = rocksdb::Env::USER;
+
+// Repeats a write of a background job until the file system has space. A compaction's output does
+// not wait: it may be what fills the file system, and RocksDB deletes it and retries later.
+struct SpaceWait {
+  template <class Write>
+  auto retry(Write write) const {
+    const bool may_wait =
+        job_priority == rocksdb::Env::HIGH || (job_priority != rocksdb::Env::USER && !is_table);
+    for (;;) {
+      auto result = write();
+      const bool is_full = !result && result.error().code == ErrorCode::NoSpace;
+      if (!is_full || !may_wait || !*is_enabled || !monitor->wait_for_means()) return result;
+    }
+  }
+
+  std::shared_ptr<IoMonitor> monitor;
+  WaitsForSpace is_enabled;
+  bool is_table = false;
+};
+
 class WrittenFile final : public rocksdb::FSWritableFile {
  public:
-  explicit WrittenFile(std::unique_ptr<AppendFile> file) : file_(std::move(file)) {}
+  WrittenFile(std::unique_ptr<AppendFile> file, SpaceWait wait)
+      : file_(std::move(file)), wait_(std::move(wait)) {}
 
   using rocksdb::FSWritableFile::Append;
   IOStatus Append(const Slice& data, const IOOptions&, IODebugContext*) override {
-    return status_of(file_->append({data.data(), data.size()}));
+    return status_of(wait_.retry([&] { return file_->append({data.data(), data.size()}); }));
   }
   IOStatus Truncate(std::uint64_t size, const IOOptions&, IODebugContext*) override {
     return size == file_->size_bytes() ? IOStatus::OK() : status_of(file_->truncate(size));
@@ -64,6 +87,7 @@ class WrittenFile final : public rocksdb::FSWritableFile {
 
  private:
   std::unique_ptr<AppendFile> file_;
+  SpaceWait wait_;
 };
 
 class ReadFile final : public rocksdb::FSRandomAccessFileOwnerWrapper {
@@ -105,16 +129,18 @@ class Directory final : public rocksdb::FSDirectoryWrapper {
 
 class Files final : public rocksdb::FileSystemWrapper {
  public:
-  Files(const std::shared_ptr<rocksdb::FileSystem>& target, std::shared_ptr<IoMonitor> monitor)
-      : FileSystemWrapper(target), monitor_(std::move(monitor)) {}
+  Files(const std::shared_ptr<rocksdb::FileSystem>& target, std::shared_ptr<IoMonitor> monitor,
+        WaitsForSpace waits)
+      : FileSystemWrapper(target), monitor_(std::move(monitor)), waits_(std::move(waits)) {}
   const char* Name() const override { return "PredastoreFiles"; }
 
   IOStatus NewWritableFile(const std::string& path, const rocksdb::FileOptions&,
                            std::unique_ptr<rocksdb::FSWritableFile>* result,
                            IODebugContext*) override {
-    auto created = AppendFile::create(path, monitor_);
+    const SpaceWait wait{monitor_, waits_, path.ends_with(".sst") || path.ends_with(".blob")};
+    auto created = wait.retry([&] { return AppendFile::create(path, monitor_); });
     if (!created) return status_of(std::move(created).error());
-    *result = std::make_unique<WrittenFile>(*std::move(created));
+    *result = std::make_unique<WrittenFile>(*std::move(created), wait);
     return IOStatus::OK();
   }
   IOStatus NewRandomAccessFile(const std::string& path, const rocksdb::FileOptions& options,
@@ -158,6 +184,7 @@ class Files final : public rocksdb::FileSystemWrapper {
 
  private:
   std::shared_ptr<IoMonitor> monitor_;
+  WaitsForSpace waits_;
 };
 
 // The jobs of one priority, by one thread. Flushes and compactions of one database are few.
@@ -168,6 +195,7 @@ class Jobs {
     void* argument = nullptr;
     void* tag = nullptr;
     void (*drop)(void*) = nullptr;
+    rocksdb::Env::Priority priority = rocksdb::Env::LOW;
   };
 
   void add(Job job) {
@@ -204,6 +232,7 @@ class Jobs {
       job = jobs_.front();
       jobs_.pop_front();
     }
+    job_priority = job.priority;
     job.run(job.argument);
   }
 
@@ -214,15 +243,17 @@ class Jobs {
 
 class Machine final : public rocksdb::EnvWrapper {
  public:
-  explicit Machine(std::shared_ptr<IoMonitor> monitor) : EnvWrapper(rocksdb::Env::Default()) {
-    file_system_ = std::make_shared<Files>(target()->GetFileSystem(), std::move(monitor));
+  Machine(std::shared_ptr<IoMonitor> monitor, WaitsForSpace waits)
+      : EnvWrapper(rocksdb::Env::Default()) {
+    file_system_ =
+        std::make_shared<Files>(target()->GetFileSystem(), std::move(monitor), std::move(waits));
     system_clock_ = target()->GetSystemClock();
   }
   const char* Name() const override { return "PredastoreMachine"; }
 
   void Schedule(void (*run)(void*), void* argument, Priority priority, void* tag,
                 void (*drop)(void*)) override {
-    jobs_of(priority).add({run, argument, tag, drop});
+    jobs_of(priority).add({run, argument, tag, drop, priority});
   }
   int UnSchedule(void* tag, Priority priority) override { return jobs_of(priority).remove(tag); }
   unsigned int GetThreadPoolQueueLen(Priority priority) const override {
@@ -243,9 +274,11 @@ class Machine final : public rocksdb::EnvWrapper {
 
 }  // namespace
 
-Result<std::unique_ptr<rocksdb::Env>> make_rocks_env(std::shared_ptr<IoMonitor> monitor) {
+Result<std::unique_ptr<rocksdb::Env>> make_rocks_env(std::shared_ptr<IoMonitor> monitor,
+                                                     WaitsForSpace waits) {
   try {
-    return std::unique_ptr<rocksdb::Env>{std::make_unique<Machine>(std::move(monitor))};
+    return std::unique_ptr<rocksdb::Env>{
+        std::make_unique<Machine>(std::move(monitor), std::move(waits))};
   } catch (const std::system_error& error) {
     return make_error(ErrorCode::Unavailable,
                       std::string{"the system allows no more threads: "} + error.what());

@@ -39,6 +39,7 @@ constexpr int kFileGrowth = 2;
 constexpr std::uint64_t kGarbageShare = 4;  // a quarter
 // A flush writes no more than the buffers, so that a slow disk needs seconds for it.
 constexpr std::chrono::seconds kFlushesWithin{45};
+constexpr std::uint64_t kFlushFreeMinBytes = 64u << 10;
 constexpr int kTableCacheShardBits = 4;
 // What RocksDB writes of an operation besides its key and value, at most.
 constexpr std::size_t kOperationHeadBytes = 16;
@@ -93,8 +94,10 @@ class RocksIterator final : public Iterator {
 class RocksStore final : public KeyValueStore, public Checkpoints {
  public:
   RocksStore(std::unique_ptr<rocksdb::Env> env, std::unique_ptr<rocksdb::DB> db,
-             std::vector<rocksdb::ColumnFamilyHandle*> handles, const RocksOptions& options)
+             std::vector<rocksdb::ColumnFamilyHandle*> handles, const RocksOptions& options,
+             WaitsForSpace waits)
       : env_(std::move(env)),
+        waits_for_space_(std::move(waits)),
         monitor_(options.monitor),
         db_(std::move(db)),
         handles_(std::move(handles)),
@@ -103,6 +106,7 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
         large_values_(options.large_values) {}
 
   ~RocksStore() override {
+    *waits_for_space_ = false;
     const IoMonitor::Call call{*monitor_, "closing an index", kFlushesWithin};
     for (rocksdb::ColumnFamilyHandle* handle : handles_) db_->DestroyColumnFamilyHandle(handle);
     db_->Close();
@@ -147,6 +151,7 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
   // After a failed write of its own, RocksDB may wait here for ever.
   Result<void> flush() override {
     const IoMonitor::Call call{*monitor_, "flush of an index", kFlushesWithin};
+    PREDA_CHECK(check_can_flush());
     rocksdb::FlushOptions options;
     options.wait = true;
     options.allow_write_stall = true;
@@ -179,6 +184,7 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
 
   // It flushes first, so that no log is needed with the files.
   Result<void> checkpoint(const std::string& directory) override {
+    PREDA_CHECK(check_can_flush());
     rocksdb::Checkpoint* made = nullptr;
     rocksdb::Status status = rocksdb::Checkpoint::Create(db_.get(), &made);
     const std::unique_ptr<rocksdb::Checkpoint> owned(made);
@@ -188,6 +194,23 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
   }
 
  private:
+  // On a full file system the caller gets an error instead of waiting. A sync can still fail with
+  // ENOSPC: an empty write reveals that, and a flush would then block RocksDB's own recovery.
+  Result<void> check_can_flush() {
+    if (!*waits_for_space_) return {};
+    std::uint64_t free_bytes = 0;
+    if (env_->GetFreeSpace(db_->GetName(), &free_bytes).ok() && free_bytes < kFlushFreeMinBytes &&
+        !monitor_->make_room())
+      return make_error(ErrorCode::NoSpace,
+                        "failed to flush " + db_->GetName() + ": the file system is full");
+    rocksdb::WriteOptions options;
+    options.disableWAL = true;
+    options.no_slowdown = true;
+    rocksdb::WriteBatch empty;
+    const rocksdb::Status status = db_->Write(options, &empty);
+    if (status.IsNoSpace()) return damage_.error_of(status, "flush");
+    return {};
+  }
   // While RocksDB looks for range deletions, a scan that meets an unreadable table ends there and
   // reports OK.
   rocksdb::ReadOptions read_options() const {
@@ -250,6 +273,7 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
 
   Damage damage_;
   std::unique_ptr<rocksdb::Env> env_;
+  WaitsForSpace waits_for_space_;
   std::shared_ptr<IoMonitor> monitor_;
   std::unique_ptr<rocksdb::DB> db_;
   // Ours in order, then RocksDB's own default family and those of later builds.
@@ -299,7 +323,8 @@ void add_unknown_families(const rocksdb::DBOptions& database, const std::string&
 Result<std::unique_ptr<KeyValueStore>> open_rocks(RocksOptions options) {
   PREDA_ASSERT(!options.families.empty());
   if (options.monitor == nullptr) options.monitor = std::make_shared<IoMonitor>();
-  PREDA_TRY(auto env, make_rocks_env(options.monitor));
+  const WaitsForSpace waits = std::make_shared<std::atomic<bool>>(false);
+  PREDA_TRY(auto env, make_rocks_env(options.monitor, waits));
   rocksdb::ColumnFamilyOptions family;
   family.write_buffer_size = options.write_buffer_bytes;
   // Most of what is looked up before it is written is not there, and a filter says so at once.
@@ -335,8 +360,10 @@ Result<std::unique_ptr<KeyValueStore>> open_rocks(RocksOptions options) {
       rocksdb::DB::Open(database, options.path, descriptors, &handles, &opened);
   if (!status.ok()) return error_of(status, "open " + options.path);
   auto store = std::make_unique<RocksStore>(std::move(env), std::unique_ptr<rocksdb::DB>(opened),
-                                            std::move(handles), options);
+                                            std::move(handles), options, waits);
   PREDA_CHECK(store->remove_range_deletions());
+  // Only servers have a reserve. Offline commands must fail on a full file system.
+  *waits = database.atomic_flush && options.monitor->reserve() != nullptr;
   return std::unique_ptr<KeyValueStore>{std::move(store)};
 }
 
