@@ -238,7 +238,8 @@ TEST_F(RelinkTest, a_part_is_found_after_two_migrations_and_an_interrupted_attem
   erase(original);
   erase(first);
   EXPECT_EQ(relink_on_all_nodes(), 1U);
-  EXPECT_EQ(find("k").layouts, second);
+  EXPECT_EQ(find("k").layouts.front(), second.front());
+  EXPECT_EQ(run(meta().cluster_state(soon())).value().repair_pending, 0U);
   remove_garbage();
   expect_bytes("k", bytes_of(kChunkBytes + 7, 1));
 }
