@@ -25,7 +25,7 @@ class NodeClusterView final : public admin::ClusterView {
     std::optional<meta::ClusterState> early_state;   // read while the nodes were queried
     std::optional<VoterFacts> voters;
     std::optional<meta::UpgradeRecord> upgrade;
-    std::string backup_problem;
+    std::optional<admin::BackupHealth> backup;
   };
   Task<void> verify_redundancy(admin::ClusterReport* report, MetadataAnswers* answers,
                                Instant deadline);
