@@ -19,8 +19,8 @@ Result<void> give_to_service(const std::string& directory);
 // service can still read the file. Does nothing if `original` does not exist.
 Result<void> inherit_permissions(const std::string& replacement, const std::string& original);
 
-// Checks the "host:port" of a new node on this machine. Rejects an address that other machines
-// cannot reach, and prints a warning if this machine does not have the address yet.
+// Checks the "host:port" of a new node on this machine. Rejects a name that resolves to a
+// loopback address, and prints a warning if this machine does not have the address yet.
 Result<void> check_new_node_address(const std::string& address, const std::string& directory);
 
 // Enables and starts the service of the package where systemd runs, if `config_file` is the one

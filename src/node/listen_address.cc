@@ -127,12 +127,6 @@ Task<ListenAddress> find_listen_address(Environment env, std::string address) {
 
 Result<void> check_advertised_address(const std::string& address) {
   const std::string host = split_address(address).host;
-  if (is_wildcard_host(host))
-    return make_error(
-        ErrorCode::InvalidArgument,
-        fmt::format(
-            "other nodes cannot connect to {}. Specify an IP address or a name of this machine",
-            host));
   PREDA_TRY(const std::string resolved, look_up(host));
   if (!is_unintended_loopback(host, resolved)) return {};
   return make_error(

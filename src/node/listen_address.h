@@ -21,7 +21,8 @@ ListenAddress split_address(const std::string& address);
 Task<ListenAddress> find_listen_address(Environment env, std::string address);
 
 // Checks the "host:port" at which other nodes will contact this machine. Blocks. InvalidArgument:
-// they cannot reach it. Unavailable: this machine does not have the address at present.
+// the name resolves to a loopback address. Unavailable: this machine does not have the address at
+// present.
 Result<void> check_advertised_address(const std::string& address);
 
 enum class PortKind : std::uint8_t { Tcp, Udp };

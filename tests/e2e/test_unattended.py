@@ -187,11 +187,6 @@ class Hosts(Installation):
         self.servers[1].send_signal(signal.SIGHUP)
         harness.wait_for("the new file is written", lambda: log.exists() and log.read_text(), 60)
 
-    def test_cluster_init_rejects_the_wildcard_address(self):
-        done = self.cli("cluster", "init", "--host", "0.0.0.0", "--dir", "other", check=False)
-        self.assertEqual(done.returncode, 2)
-        self.assertFalse((self.base / "other").exists())
-
 
 if __name__ == "__main__":
     harness.main()
