@@ -18,6 +18,7 @@ import unittest
 import harness
 from harness import KIB, MIB, Ledger, Pattern
 from joined_cluster import JoinedClusterTest
+from outcomes import timing
 
 HERE = pathlib.Path(__file__).resolve().parent
 BUCKET = "drives"
@@ -119,7 +120,8 @@ class FailingDrives(DrivesThatObey):
                 self.cluster.start(gone)
                 self.cluster.wait_healthy()
         for pause, failures in answers.values():
-            self.assertLess(pause, PAUSE_MAX)
+            with timing():
+                self.assertLess(pause, PAUSE_MAX)
             self.assertFalse(failures)
 
     def test_a_drive_fails(self):

@@ -10,6 +10,7 @@ import urllib.request
 
 import harness
 import hosts
+from outcomes import timing
 
 ANSWER_MAX = 4 if os.environ.get("PREDASTORE_SOAK") else 8  # seconds; a busy machine answers later
 
@@ -79,7 +80,8 @@ class Hosts(unittest.TestCase):
         for size in (1000, harness.MIB, 1000, harness.MIB):
             took = self.put(near, size)
             harness.log(f"{size} bytes: {took:.1f} s")
-            self.assertLess(took, ANSWER_MAX)
+            with timing():
+                self.assertLess(took, ANSWER_MAX)
         code, status = self.cluster.status(near)
         self.assertEqual((code, status["state"]), (10, "degraded"), status)
         self.assertIn('"event":"lost a node"', self.cluster.log_of(near))
@@ -93,7 +95,8 @@ class Hosts(unittest.TestCase):
                 for _ in range(6):
                     took = self.put(follower, 1000)
                     harness.log(f"through {follower}: {took:.1f} s")
-                    self.assertLess(took, ANSWER_MAX)
+                    with timing():
+                        self.assertLess(took, ANSWER_MAX)
 
                 def is_named():
                     code, status = self.cluster.status()
@@ -109,7 +112,8 @@ class Hosts(unittest.TestCase):
         for through in (1, 2, 3):
             took = self.put(through, harness.MIB)
             harness.log(f"through {through}: {took:.1f} s")
-            self.assertLess(took, ANSWER_MAX)
+            with timing():
+                self.assertLess(took, ANSWER_MAX)
 
     @unittest.skipUnless(os.environ.get("PREDASTORE_SOAK") and shutil.which("vde_switch"), "only in scripts/soak")
     def test_f_a_slow_network_that_loses_packets(self):
@@ -119,7 +123,8 @@ class Hosts(unittest.TestCase):
             for size in (1000, harness.MIB):
                 took = self.put(through, size)
                 harness.log(f"{size} bytes through {through}: {took:.1f} s")
-                self.assertLess(took, ANSWER_MAX)
+                with timing():
+                    self.assertLess(took, ANSWER_MAX)
 
     def test_e_a_host_comes_back_with_another_address(self):
         moved = self.leader() % 3 + 1

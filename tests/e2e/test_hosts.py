@@ -13,6 +13,7 @@ import unittest
 import harness
 import sandbox
 from harness import ADMIN_BELOW, BINARY, CLUSTER_BELOW
+from outcomes import timing
 
 # An orderly end takes 2 s at most, and containers are given 10: this is for a busy machine.
 ENDS_WITHIN = 8
@@ -108,7 +109,8 @@ class Container(unittest.TestCase):
                 process.kill()
                 process.communicate()
                 self.fail(f"SIGTERM {wait} s after the start was lost")
-            self.assertLess(time.monotonic() - begun, ENDS_WITHIN, said)
+            with timing():
+                self.assertLess(time.monotonic() - begun, ENDS_WITHIN, said)
             self.assertEqual(process.returncode, 0, said)
 
     def server_in(self, pid):
@@ -136,7 +138,8 @@ class Hosts(harness.ClusterTest):
             time.sleep(1)  # what it tries without a majority is under way
             took, code, said = stop(process)
             self.assertEqual(code, 0, said)
-            self.assertLess(took, ENDS_WITHIN, said)
+            with timing():
+                self.assertLess(took, ENDS_WITHIN, said)
         finally:
             self.cluster.start_all()
 
@@ -149,7 +152,8 @@ class Hosts(harness.ClusterTest):
                 said = process.communicate(timeout=60)[1]
                 self.assertEqual(process.returncode, 1, said)
                 self.assertIn("in use", said)
-                self.assertLess(time.monotonic() - begun, ENDS_WITHIN, said)
+                with timing():
+                    self.assertLess(time.monotonic() - begun, ENDS_WITHIN, said)
         finally:
             self.cluster.start_all()
 

@@ -13,6 +13,7 @@ import botocore.exceptions
 import harness
 import sigv4
 from harness import KIB, MIB
+from outcomes import timing
 
 LORISES = 200
 
@@ -68,7 +69,8 @@ class Robustness(harness.ClusterTest):
                 took += self.time_of_requests(self.s3, bucket, 5)
             took.sort()
             harness.log(f"beside {LORISES} slow connections: median {took[len(took) // 2] * 1000:.0f} ms, worst {took[-1] * 1000:.0f} ms of {len(took)}")
-            self.assertLess(took[-1], 10)  # none of them waited for a loris, which would be 30 s
+            with timing():
+                self.assertLess(took[-1], 10)  # none of them waited for a loris, which would be 30 s
             self.assertGreater(len(lorises.sockets), 0)
             closed = [0]
 
@@ -91,7 +93,8 @@ class Robustness(harness.ClusterTest):
             raw.socket.sendall(head.encode() + b"x" * 100)
             stuck.append(raw)
         took = self.time_of_requests(self.s3, bucket, 20)
-        self.assertLess(took[-1], 10)
+        with timing():
+            self.assertLess(took[-1], 10)
         for raw in stuck:
             raw.socket.close()
         listed = self.s3.list_objects_v2(Bucket=bucket)
@@ -136,7 +139,8 @@ class Overload(harness.ClusterTest):
                     f"{slowest_refusal:.2f} s")
         self.assertGreater(done, 0)
         self.assertGreater(shed, 0)
-        self.assertLess(slowest_refusal, 15)  # far from a time-out of anything
+        with timing():
+            self.assertLess(slowest_refusal, 15)  # far from a time-out of anything
         # With the retries that every SDK does, all of it gets through; and without any, once the crowd has gone.
         patient = self.cluster.boto3(1, config={"retries": {"max_attempts": 15, "mode": "standard"}, "max_pool_connections": 16})
         with concurrent.futures.ThreadPoolExecutor(16) as pool:
@@ -206,7 +210,8 @@ class CrowdedMemory(harness.ClusterTest):
         self.assertGreater(outcomes.get("ok", 0), 0)
         self.assertGreater(outcomes.get("SlowDown", 0), 0)
         self.assertLessEqual(set(outcomes), {"ok", "SlowDown"})
-        self.assertLess(slowest, 15)  # two seconds, on a machine of two cores that 300 threads of Python fill
+        with timing():
+            self.assertLess(slowest, 15)  # two seconds, on a machine of two cores that 300 threads of Python fill
         harness.wait_for("the speed of before is back", lambda: self.rate() >= 0.9 * before, 120)
 
 

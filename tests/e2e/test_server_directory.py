@@ -14,6 +14,7 @@ import unittest
 
 import harness
 from harness import BINARY, KIB, MIB, Ledger, Pattern
+from outcomes import timing
 
 SENTENCE = "nothing may fail: 1+0 has no redundancy"
 
@@ -81,7 +82,8 @@ class ServerDirectory(unittest.TestCase):
                 break
             except Exception:
                 self.assertIsNone(self.process.poll(), (self.base / "log").read_text())
-                self.assertLess(time.monotonic() - begun, 60)
+                with timing():
+                    self.assertLess(time.monotonic() - begun, 60)
                 time.sleep(0.01)
         took = time.monotonic() - begun
         memory = harness.resident_bytes(self.process.pid)[1]

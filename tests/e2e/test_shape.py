@@ -9,6 +9,7 @@ import urllib.parse
 
 import harness
 from harness import KIB, Ledger, Pattern
+from outcomes import timing
 
 
 class SlowUpload:
@@ -147,7 +148,8 @@ class Drained(harness.ClusterTest):
         harness.wait_for("the node knows that it was removed", lambda: status() == 503, 60)
         began = time.monotonic()
         self.assertEqual({status() for _ in range(20)}, {503})
-        self.assertLess(time.monotonic() - began, 100, "each request was held for seconds")
+        with timing():
+            self.assertLess(time.monotonic() - began, 100, "each request was held for seconds")
 
 
 if __name__ == "__main__":
