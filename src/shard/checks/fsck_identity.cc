@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "base/text.h"
 #include "shard/checks/fsck.h"
@@ -34,14 +35,8 @@ void check_against_list(const std::string& place, const DriveIdentity& identity,
     say("the drive is of another cluster");
   if (identity.node != NodeId{} && identity.node != list.node)
     say(fmt::format("the drive is of node {:016x}", identity.node.value()));
-  const auto known = std::ranges::find(list.drives, place, &KnownDrive::place);
-  if (known != list.drives.end() && known->id == identity.drive) return;
-  const auto where = std::ranges::find(list.drives, identity.drive, &KnownDrive::id);
-  if (where != list.drives.end()) {
-    say(fmt::format("drive {} belongs at {}", hex(identity.drive), where->place));
-  } else {
+  if (std::ranges::find(list.drives, identity.drive, &KnownDrive::id) == list.drives.end())
     say(fmt::format("drive {} is not one that the node knows", hex(identity.drive)));
-  }
 }
 
 }  // namespace
@@ -50,6 +45,7 @@ Task<Result<std::vector<std::string>>> check_identities(Environment env, std::st
                                                         std::vector<PlacedReport> reports) {
   std::vector<std::string> problems;
   const auto list = co_await load_list(env.files, std::move(list_path), problems);
+  std::set<DriveId> seen;
   for (const PlacedReport& report : reports) {
     const auto bytes =
         co_await read_file(env.files, report.at.directory + "/drive.id", kFileMaxBytes);
@@ -63,6 +59,9 @@ Task<Result<std::vector<std::string>>> check_identities(Environment env, std::st
     if (report.drive && *report.drive != identity->drive)
       problems.push_back(fmt::format("{}: drive.id says {}, the files say {}", report.at.place,
                                      hex(identity->drive), hex(*report.drive)));
+    if (!seen.insert(identity->drive).second)
+      problems.push_back(fmt::format("{}: drive {} is also at another path", report.at.place,
+                                     hex(identity->drive)));
     if (list) check_against_list(report.at.place, *identity, *list, problems);
   }
   co_return problems;

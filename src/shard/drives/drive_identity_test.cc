@@ -353,11 +353,11 @@ TEST_F(DriveClaimTest, fsck_says_what_is_wrong_with_who_the_drives_are) {
   };
   EXPECT_THAT(check(), ::testing::IsEmpty());
   machine_.swap("/d0", "/d2");
-  EXPECT_THAT(check(), ::testing::ElementsAre(
-                           HasSubstr("d0: drive.id says"),
-                           HasSubstr("d0: drive " + to_hex(ids_[2].span()) + " belongs at d2"),
-                           HasSubstr("d2: drive.id says"), HasSubstr("belongs at d0")));
+  EXPECT_THAT(check(), ::testing::ElementsAre(HasSubstr("d0: drive.id says"),
+                                              HasSubstr("d2: drive.id says")));
   machine_.swap("/d0", "/d2");
+  machine_.write_text("/d1/drive.id", machine_.read_text("/d0/drive.id"));
+  EXPECT_THAT(check(), ::testing::Contains(HasSubstr("is also at another path")));
   machine_.disk.live_names.erase("/d1/drive.id");
   EXPECT_THAT(check(), ::testing::ElementsAre(HasSubstr("d1: drive.id: ")));
   machine_.write_text("/data/drives.list", "nonsense");
