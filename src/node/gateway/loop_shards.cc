@@ -19,6 +19,7 @@ LoopShards::LoopShards(Environment env, Way way, std::unique_ptr<net::Transport>
       home_(way.home),
       own_(way.own),
       is_open_(std::move(way.is_open)),
+      health_(way.health),
       at_home_(std::move(way.home), way.shards),
       probes_(env.executor, env.clock) {
   if (transport)
@@ -40,6 +41,9 @@ Task<Result<std::unique_ptr<shard::ShardWriter>>> LoopShards::create(NodeId node
                                                                      shard::ShardStamp stamp,
                                                                      RoleSet apart,
                                                                      Instant deadline) {
+  // Retrying a failed node on both paths would wait for two timeouts.
+  if (health_ != nullptr && !health_->is_good(node, chunk::NodeUse::write))
+    return at_home_.create(node, key, stamp, apart, deadline);
   const auto call = [=](shard::ShardService& shards) {
     return shards.create(node, key, stamp, apart, deadline);
   };

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "chunk/node_health.h"
 #include "net/transport.h"
 #include "rpc/rpc.h"
 #include "shard/local_shards.h"
@@ -29,6 +30,7 @@ class LoopShards final : public shard::ShardService {
     shard::LocalShards& own;        // of this node
     std::function<bool()> is_open;  // whether other nodes may be called from here; any thread
     std::size_t peer_streams_max = shard::kPeerStreamsDefault;
+    const chunk::NodeHealth* health = nullptr;  // shared by all loops; may be null
   };
   // Without a transport everything goes home.
   LoopShards(Environment env, Way way, std::unique_ptr<net::Transport> transport);
@@ -78,6 +80,7 @@ class LoopShards final : public shard::ShardService {
   Executor home_;
   shard::LocalShards& own_;
   std::function<bool()> is_open_;
+  const chunk::NodeHealth* health_;
   shard::ShardProxy at_home_;
   std::unique_ptr<Direct> direct_;
   std::map<NodeId, Peer> peers_;

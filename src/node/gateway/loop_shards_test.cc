@@ -138,13 +138,15 @@ TEST(LoopShards, requests_use_the_home_loop_until_a_probe_succeeds) {
   peer.handle(rpc::MessageType::ping, respond_empty);
   HomeShards home;
   OwnShards own;
-  LoopShards shards{
-      env, {kSelf, env.executor, home, own, [] { return true; }}, network.endpoint(kSelf)};
+  chunk::NodeHealth health{env.clock, 1s, 1s};
+  LoopShards::Way way{kSelf, env.executor, home, own, [] { return true; }};
+  way.health = &health;
+  LoopShards shards{env, way, network.endpoint(kSelf)};
   shards.set_address(kOther, "other:7700");
   const auto uses_home = [&] {
     const int before = home.calls;
     const Instant start = world.clock.now();
-    (void)world.run(shards.stat(kOther, ShardKey{}, start + 3s));
+    (void)world.run(shards.create(kOther, ShardKey{}, {}, RoleSet{}, start + 3s));
     EXPECT_EQ(world.clock.now(), start) << "a request waited for the probe";
     return home.calls > before;
   };
@@ -157,6 +159,10 @@ TEST(LoopShards, requests_use_the_home_loop_until_a_probe_succeeds) {
   world.clock.advance(1min);
   EXPECT_TRUE(uses_home());
   world.settle();
+  EXPECT_FALSE(uses_home());
+  health.failed(kOther, chunk::NodeUse::write);
+  EXPECT_TRUE(uses_home());
+  health.succeeded(kOther, chunk::NodeUse::write);
   EXPECT_FALSE(uses_home());
   network.down(kOther);
   EXPECT_TRUE(uses_home());

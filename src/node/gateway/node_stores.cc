@@ -50,6 +50,7 @@ Task<Result<LoopStore*>> Node::open_store(Environment env, Connect connect) {
                        options_.has_room,
                        [this](const ShardKey& key) { note_damage(key); }};
   node.chunk_options.health = &parts_->chunks->health();
+  node.shards.health = node.chunk_options.health;
   node.shards.peer_streams_max = config().tunables.peer_streams_max;
   const auto make = [](Environment there, LoopStore::Node* parts,
                        Connect* own) -> Task<Result<std::unique_ptr<LoopStore>>> {
