@@ -32,7 +32,8 @@ std::vector<std::string> notes_of(const meta::SettingPage& page) {
   return {fmt::format(
       "the metadata was restored from a backup of {} UTC; {} nodes have looked "
       "through their drives: {} shards had moved since, {} chunks ({} bytes with parity) were "
-      "written since and have no names; `heal status` names what was deleted since. The sweep is "
+      "written since and have no names; `heal status` lists objects without data (delete none "
+      "until all nodes have looked). The sweep is "
       "off until `predastore cluster set --sweep on`",
       made, looked, sum.adopted, sum.unnamed_chunks, sum.unnamed_bytes)};
 }

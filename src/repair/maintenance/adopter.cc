@@ -139,7 +139,30 @@ Task<Result<bool>> Adopter::is_wanted() {
   PREDA_CO_TRY(const auto restored, co_await meta_.get_setting(meta::kRestoredFrom, deadline));
   if (!restored) co_return false;
   PREDA_CO_TRY(const auto done, co_await meta_.get_setting(own_setting_, deadline));
-  co_return !done.has_value();
+  if (done) co_return false;
+  PREDA_CO_CHECK(co_await register_self());
+  co_return true;
+}
+
+// Restored metadata does not list the nodes that joined after the backup, but needs their shards.
+// A node that the metadata lists as removed stays removed.
+Task<Result<void>> Adopter::register_self() {
+  const Instant deadline = env_.clock.now() + options_.call_timeout;
+  PREDA_CO_TRY(const meta::Topology topology, co_await meta_.topology(deadline));
+  if (std::ranges::count(topology.nodes, options_.self, &NodeRecord::node) > 0)
+    co_return Result<void>{};
+  const auto own = std::ranges::find(options_.configured_nodes, options_.self, &NodeRecord::node);
+  if (own == options_.configured_nodes.end()) co_return Result<void>{};
+  NodeRecord record = *own;
+  record.is_voter = false;
+  const auto registered = co_await meta_.put_node(record, deadline);
+  if (!registered) {
+    telemetry::log_warn("failed to register this node in the restored metadata",
+                        {{"error", registered.error().to_string()}});
+    co_return registered.error();
+  }
+  telemetry::log_info("registered this node in the restored metadata", {{"node", record.name}});
+  co_return Result<void>{};
 }
 
 // `result` is the caller's, which waits for this.

@@ -14,6 +14,7 @@ namespace predastore::repair {
 
 struct AdoptOptions {
   NodeId self;
+  std::vector<NodeRecord> configured_nodes{};  // includes this node
   Duration retry_interval = 2s;
   // Then a place whose node does not answer counts as lost.
   Duration wait_for_nodes = 10min;
@@ -56,6 +57,7 @@ class Adopter {
 
  private:
   Task<Result<bool>> is_wanted();
+  Task<Result<void>> register_self();
   Task<void> relink();
   Task<ChunkLayout> with_own_drives(ChunkLayout layout, Instant deadline);
   Task<Result<void>> finish(AdoptResult result);

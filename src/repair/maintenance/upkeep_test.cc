@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "chunk/testing/test_cluster.h"
+#include "meta/state/restore.h"
 #include "meta/testing/test_meta.h"
 #include "repair/healing/repairer.h"
 #include "repair/maintenance/adopter.h"
@@ -436,6 +437,24 @@ TEST_F(UpkeepTest, drives_that_return_give_what_a_layout_misses_and_nothing_else
   EXPECT_EQ(now->generation, whole.generation);
   EXPECT_EQ(run(meta().get_setting(setting, soon())).value(), std::string{});
   EXPECT_EQ(run(meta().jobs(soon())).value().size(), 1U);  // moves them to where they belong
+}
+
+TEST_F(UpkeepTest, an_unlisted_node_registers_itself_only_after_a_restore) {
+  StoreShards shards{*cluster_.node(3).store};
+  AdoptOptions options;
+  options.self = NodeId{9};
+  NodeRecord& own = options.configured_nodes.emplace_back();
+  own.node = options.self;
+  own.name = "n9";
+  own.cluster_address = "n9.test:7700";
+  const auto is_listed_after_start = [&] {
+    Adopter adopter{cluster_.env(), options, meta(), shards, cluster_};
+    run(adopter.run());
+    return run(meta().topology(soon())).value().nodes.back().name == "n9";
+  };
+  EXPECT_FALSE(is_listed_after_start());
+  ASSERT_TRUE(run(meta().put_setting(meta::kRestoredFrom, "1", soon())));
+  EXPECT_TRUE(is_listed_after_start());
 }
 
 TEST(KeyBefore, is_the_key_just_before) {
