@@ -472,6 +472,7 @@ Task<Result<void>> Node::open_services() {
       std::make_unique<DriveBalance>(env_, std::move(balance), *parts_->meta, *parts_->drives);
   repair::AdoptOptions adopt;
   adopt.self = config().node_id;
+  adopt.configured_nodes = parts_->registry->nodes();
   parts_->adopter = std::make_unique<repair::Adopter>(env_, adopt, *parts_->meta,
                                                       parts_->care->own_shards(), *parts_->shards);
   parts_->care->may_sweep = [this] { return parts_->adopter->is_done(); };
