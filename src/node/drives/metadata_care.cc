@@ -53,7 +53,7 @@ void MetadataCare::look() {
   }
   const bool lacks_means = host_.metadata.monitor()->lacks_means();
   if (lacks_means && !lacked_means_)
-    telemetry::log_error("wait for descriptors or memory: the metadata cannot open or use a file");
+    telemetry::log_error("failed to use a metadata file; waiting for descriptors, memory or space");
   lacked_means_ = lacks_means;
   if (++looks_ % kLooksBetweenTending == 0) host_.metadata.tend_soon();
 }
