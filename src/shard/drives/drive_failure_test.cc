@@ -178,6 +178,19 @@ TEST_F(DriveFailure, the_last_drive_is_never_given_up) {
 
 // ---- the index
 
+TEST_F(DriveFailure, a_drive_whose_index_ran_out_of_space_recovers_when_space_is_freed) {
+  fill();
+  auto& index = machine_.indexes["/d1/kv"];
+  index.write_fault = [] { return make_error(ErrorCode::NoSpace, "the file system is full"); };
+  for (std::size_t i = 0; info(1).state != DriveState::failed && i < 100; ++i)
+    (void)machine_.put(on_one_[1], 600 + i, 3000, 2);
+  const auto is_ok = [this] { return info(1).state == DriveState::ok; };
+  ASSERT_FALSE(machine_.run_until(is_ok, 2 * kSpaceInterval));
+  index.write_fault = {};
+  ASSERT_TRUE(machine_.run_until(is_ok, 60s));
+  machine_.expect_holds(on_one_[2], 1 + on_one_[2], 3000);
+}
+
 TEST_F(DriveFailure, a_drive_whose_index_fails_is_opened_again_with_one_made_anew) {
   fill();
   auto writer = machine_.run(

@@ -143,6 +143,7 @@ Task<void> DriveSet::open_drive(Drive* drive) {
   drive->is_opening = false;
   drive->rebuild = {};
   if (opened) {
+    if (drive->open_error) drive->is_told = false;
     drive->open_error.reset();
     drive->store = std::move(*opened);
     const DriveStatus status = drive->store->status();
@@ -234,7 +235,12 @@ Task<void> DriveSet::look_after(Drive* drive) {
 
 // Its index failed; the files are the truth.
 bool DriveSet::may_reopen(const Drive& drive) const {
-  if (drive.store == nullptr || drive.is_taken_out || drive.is_given_up) return false;
+  if (drive.is_taken_out || drive.is_given_up) return false;
+  // A full file system is temporary, so the attempts continue until the drive is given up.
+  const std::optional<Error> cause = drive.store ? drive.store->failure() : drive.open_error;
+  if (drive.reopened_at && cause && cause->code == ErrorCode::NoSpace)
+    return *drive.reopened_at + 2 * kSpaceInterval < env_.clock.now();
+  if (drive.store == nullptr) return false;
   return !drive.reopened_at || *drive.reopened_at + kReopenInterval < env_.clock.now();
 }
 
@@ -244,10 +250,12 @@ Task<void> DriveSet::reopen(Drive* drive) {
   drive->is_opening = true;
   drive->reopened_at = env_.clock.now();
   std::unique_ptr<ShardStore> store = std::move(drive->store);
-  (void)co_await store->close();
-  drive->retired.push_back(std::move(store));
+  if (store != nullptr) {
+    (void)co_await store->close();
+    drive->retired.push_back(std::move(store));
+    drive->is_told = false;
+  }
   drive->problem.clear();
-  drive->is_told = false;
   tasks_.spawn(open_drive(drive));
 }
 
