@@ -186,27 +186,27 @@ class Checker:
                 self.key(page, number, code)
 
     def table_of_keys(self):
-        """Every key has its row in docs/configuration.md."""
-        text = (ROOT / "docs/configuration.md").read_text()
+        """Every key has its row in docs/reference/configuration.md."""
+        text = (ROOT / "docs/reference/configuration.md").read_text()
         rows = " ".join(line.split("|")[1] for line in text.splitlines() if line.startswith("| "))
         for key in sorted(self.repository.keys):
             section, name = key.split(".")
             if f"`{key}`" not in rows and not re.search(rf"`\[\[{section}\]\]`[^|]*`{name}`", rows):
-                self.problem("docs/configuration.md", 1, f"has no row for {key}")
+                self.problem("docs/reference/configuration.md", 1, f"has no row for {key}")
 
     def complete(self):
         """Every command of the metadata and every subfolder has its row, every route that the program asks for is described."""
-        architecture = (ROOT / "docs/architecture.md").read_text()
+        architecture = (ROOT / "docs/internals/architecture.md").read_text()
         for folder in sorted({"/".join(name.split("/")[:3]) for name in self.repository.files if re.match(r"src/\w+/\w+/", name)}):
             self.checked += 1
             if not folder.endswith("/testing") and f"`{folder}`" not in architecture:
-                self.problem("docs/architecture.md", 1, f"does not say what belongs into {folder}")
+                self.problem("docs/internals/architecture.md", 1, f"does not say what belongs into {folder}")
         body = re.search(r"message Command \{.*?oneof body \{(.*?)\}", self.repository.text["src/meta/commands.proto"], re.S).group(1)
-        page = (ROOT / "docs/formats/metadata.md").read_text()
+        page = (ROOT / "docs/internals/formats/metadata.md").read_text()
         for command in re.findall(r"(?m)^\s+(\w+) \w+ = \d+;", body):
             self.checked += 1
             if not re.search(rf"(?m)^\|[^|]*`{command}\b", page):
-                self.problem("docs/formats/metadata.md", 1, f"has no row for the command {command}")
+                self.problem("docs/internals/formats/metadata.md", 1, f"has no row for the command {command}")
         paths = re.findall(r"(?m)^  (/[^:]+):", self.repository.text["src/admin/openapi.yaml"])
         known = [re.compile(re.sub(r"\{\w+\}", "[^/]+", path) + "$") for path in paths]
         for name, text in self.repository.text.items():
@@ -231,7 +231,7 @@ class Checker:
     def release(self):
         """The version that is built is the newest of both lists of changes."""
         built = re.search(r"project\(predastore VERSION (\S+)", self.repository.text["CMakeLists.txt"])[1]
-        lists = {"docs/releases.md": r"(?m)^## (\S+)", "packaging/debian/changelog": r"^predastore \(([^)]+)\)"}
+        lists = {"docs/reference/releases.md": r"(?m)^## (\S+)", "packaging/debian/changelog": r"^predastore \(([^)]+)\)"}
         for page, newest in lists.items():
             found = re.search(newest, (ROOT / page).read_text())
             if not found or found[1] != built:
