@@ -26,6 +26,8 @@ install(FILES ${made}/completion.zsh DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/ve
 install(FILES ${made}/completion.fish DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d RENAME predastore.fish)
 install(DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/../docs/ DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(FILES predastore.toml DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
+install(FILES monitoring/alerts.yml monitoring/dashboard.json
+        DESTINATION ${CMAKE_INSTALL_DATADIR}/predastore/monitoring)
 # systemd looks into lib, on every architecture.
 install(FILES ${made}/predastore.service DESTINATION lib/systemd/system)
 install(FILES sysusers.conf DESTINATION lib/sysusers.d RENAME predastore.conf)

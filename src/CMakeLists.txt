@@ -1,4 +1,4 @@
-# One static library a folder. A folder links only what the layer table in docs/architecture.md allows it to see;
+# One static library a folder. A folder links only what the layer table in docs/internals/architecture.md allows it to see;
 # tools/check_layers.py holds every #include against the same table.
 #
 # predastore_folder(NAME [READS_TIMES] [USES folder...] [LINKS target...] [TEST_USES folder...])

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Holds every #include of src/ against the layer table of docs/architecture.md.
+"""Holds every #include of src/ against the layer table of docs/internals/architecture.md.
 
 A folder sees itself, what its row of the table names, `base` and `digest`; all but those two see `model`; and what is not
 pure and stands above the ground sees `env`, `telemetry` and `crypto`. Test files (*_test.cc, *_fuzz.cc, *_bench.cc) may also
@@ -51,10 +51,10 @@ def allowed(table):
 
 
 def main():
-    text = (ROOT / "docs" / "architecture.md").read_text()
+    text = (ROOT / "docs" / "internals/architecture.md").read_text()
     table = read_table(text)
     if len(table) < 10:
-        print("check_layers: docs/architecture.md has no layer table that can be read")
+        print("check_layers: docs/internals/architecture.md has no layer table that can be read")
         return 1
     may_see = allowed(table)
     problems, files = [], 0

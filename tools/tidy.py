@@ -27,7 +27,7 @@ BANNED = {
                    "std::chrono's calendar, as env/utc.cc does: UTC in every time zone"),
     # gcc 12 destroys temporaries twice where co_await is only one branch of an expression.
     "await-branch": (r"(\?|&&|\|\|)\s*[!(*]*co_await\b|\?.*:\s*[!(*]*co_await\b|^\s*:\s*co_await\b", set(), "an if around a statement of its own"),
-    "todo": (r"\b(FIXME|XXX)\b|\bTODO(?!\(#\d+\))", set(), "TODO(#issue) or an entry in docs/known_gaps.md"),
+    "todo": (r"\b(FIXME|XXX)\b|\bTODO(?!\(#\d+\))", set(), "TODO(#issue) or an entry in docs/reference/known_gaps.md"),
     "tab": (r"\t", set(), "spaces"),
     "path": (r"/work/|/home/\w", set(), "a path that every machine has"),
 }

@@ -36,7 +36,7 @@ struct LocalNumbers {
 };
 
 // The answer of GET /metrics, in Prometheus' text format. The names are those of
-// docs/command_line.md; what needs a look at other nodes is as they answered just now.
+// docs/reference/command_line.md; what needs a look at other nodes is as they answered just now.
 std::string metrics_text(const ClusterReport& report, const Verdict& verdict,
                          const LocalNumbers& local);
 

@@ -320,7 +320,7 @@ paths:
       operationId: getBackup
       responses:
         "200":
-          description: The file; see docs/formats/metadata_backup.md. Without a clean end it is not whole.
+          description: The file; see docs/internals/formats/metadata_backup.md. Without a clean end it is not whole.
           content: { application/octet-stream: { schema: { type: string, format: binary } } }
         default: { $ref: "#/components/responses/Error" }
   /v1/meta/backup/schedule:

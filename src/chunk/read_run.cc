@@ -131,7 +131,7 @@ bool ReadRun::is_at_hand(std::size_t role) const {
 }
 
 // A whole stripe needs any K of its segments. Where a parity segment lies on this node, one data
-// segment less has to travel; decoding it costs a small part of that (docs/chunk.md).
+// segment less has to travel; decoding it costs a small part of that (docs/internals/chunk.md).
 std::optional<std::size_t> ReadRun::spared_role(std::size_t row) const {
   bool has_parity = false;
   std::optional<std::size_t> spared;

@@ -2,7 +2,7 @@
 
 namespace predastore::cli {
 
-// What the process tells its caller; docs/command_line.md has the table for users.
+// What the process tells its caller; docs/reference/command_line.md has the table for users.
 inline constexpr int kExitOk = 0;
 inline constexpr int kExitFailed = 1;
 inline constexpr int kExitUsage = 2;

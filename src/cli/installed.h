@@ -6,7 +6,7 @@
 
 namespace predastore::cli {
 
-// Where the Debian package has a node: docs/install.md.
+// Where the Debian package has a node: docs/guides/install.md.
 inline constexpr const char* kInstalledDirectory = "/etc/predastore";
 inline constexpr const char* kInstalledConfig = "/etc/predastore/predastore.toml";
 inline constexpr const char* kInstalledData = "/var/lib/predastore";

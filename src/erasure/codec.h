@@ -30,9 +30,9 @@ struct Wanted {
 
 // Reed-Solomon across the segments of one stripe, systematic, over GF(2^8) with polynomial 0x11d.
 // The coefficient of data segment j in parity r is 1 / ((K + r) xor j): a Cauchy matrix, so that
-// any K of the K+M segments give the others, whatever K and M. It is a format: docs/formats/
-// erasure.md, and the golden vectors of the tests. Pure; one thread at a time (it keeps decode
-// tables).
+// any K of the K+M segments give the others, whatever K and M. It is a format:
+// docs/internals/formats/ erasure.md, and the golden vectors of the tests. Pure; one thread at a
+// time (it keeps decode tables).
 class Codec {
  public:
   explicit Codec(RsConfig rs);  // is_supported(rs)

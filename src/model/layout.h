@@ -29,8 +29,8 @@ struct ShardPlace {
 };
 
 // How one chunk is coded and where its shards are. In memory all K+M places are spelled out. The
-// stored record (docs/formats/metadata.md) names the ring epoch and lists only the places that the
-// ring does not give.
+// stored record (docs/internals/formats/metadata.md) names the ring epoch and lists only the places
+// that the ring does not give.
 struct ChunkLayout {
   ObjectId object_id;
   ChunkIndex chunk_index;

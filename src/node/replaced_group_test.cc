@@ -1,4 +1,4 @@
-// A group of replicas that an operator's recovery has replaced comes back (docs/raft.md).
+// A group of replicas that an operator's recovery has replaced comes back (docs/internals/raft.md).
 #include <map>
 
 #include "node/members/member_replica.h"

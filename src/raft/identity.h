@@ -10,8 +10,9 @@
 
 namespace predastore::raft {
 
-// Which replica a directory holds (docs/formats/raft_log.md). Made with the directory and lost with
-// it, so that whoever comes back without it is another one and never votes as the one before.
+// Which replica a directory holds (docs/internals/formats/raft_log.md). Made with the directory and
+// lost with it, so that whoever comes back without it is another one and never votes as the one
+// before.
 struct ReplicaIdentity {
   ClusterId cluster;
   std::uint64_t group = 0;    // another one after an operator's recovery
@@ -21,7 +22,7 @@ struct ReplicaIdentity {
 };
 
 // What the replicas with which a group begins are called, so that they know each other without
-// having spoken. A node has such a one at most once: docs/raft.md "Who a replica is".
+// having spoken. A node has such a one at most once: docs/internals/raft.md "Who a replica is".
 inline VoterId first_id_of(NodeId node) { return VoterId{node.value()}; }
 std::uint64_t first_group_of(const ClusterId& cluster);
 

@@ -8,8 +8,8 @@
 
 namespace predastore::raft {
 
-// Messages between voters as bytes (docs/formats/raft_messages.md). On a stream each one follows
-// its length, a u32.
+// Messages between voters as bytes (docs/internals/formats/raft_messages.md). On a stream each one
+// follows its length, a u32.
 
 inline constexpr std::size_t kCommandMaxBytes = 8u << 20;
 inline constexpr std::size_t kAppendBytesGoal = 1u << 20;  // an append is cut beyond this

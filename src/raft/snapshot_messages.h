@@ -9,7 +9,8 @@
 namespace predastore::raft {
 
 // Requests and answers of a snapshot's transfer, and its description on disk
-// (docs/formats/raft_messages.md). Decoders give Corruption for what their encoder does not make.
+// (docs/internals/formats/raft_messages.md). Decoders give Corruption for what their encoder does
+// not make.
 
 inline constexpr std::size_t kSnapshotFilesMax = 100'000;
 inline constexpr std::uint32_t kSnapshotPieceMaxBytes = 4u << 20;

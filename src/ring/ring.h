@@ -27,7 +27,7 @@ std::uint64_t placement_hash(std::string_view bucket, std::string_view key, Chun
 std::uint64_t token(SlotId slot, std::uint32_t vnode);
 
 // One ring epoch, made for lookups; immutable. Pure: the same record gives the same answers for
-// ever, which docs/formats/ring.md and the golden vectors hold it to.
+// ever, which docs/internals/formats/ring.md and the golden vectors hold it to.
 class Ring {
  public:
   // An empty ring: no candidates for anything.

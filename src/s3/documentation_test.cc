@@ -11,8 +11,9 @@ namespace {
 
 TEST(Documentation, has_a_row_for_every_operation_and_says_which_are_built) {
   std::filesystem::path root = std::filesystem::current_path();
-  while (!exists(root / "docs" / "s3.md") && root.has_relative_path()) root = root.parent_path();
-  std::ifstream file{root / "docs" / "s3.md"};
+  while (!exists(root / "docs" / "reference/s3.md") && root.has_relative_path())
+    root = root.parent_path();
+  std::ifstream file{root / "docs" / "reference/s3.md"};
   ASSERT_TRUE(file.is_open());
   std::stringstream text;
   text << file.rdbuf();

@@ -9,7 +9,7 @@
 namespace predastore::segment {
 
 // The header of every record in a shard file, 120 bytes, little-endian, unpadded
-// (docs/formats/shard_file.md):
+// (docs/internals/formats/shard_file.md):
 //
 //   record  := header payload                      payload: storedLength bytes, only in a segment
 //   header  := magic:u32 version:u8 kind:u8 codec:u8 role:u8 objectID:32 chunkIndex:u32

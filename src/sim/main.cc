@@ -1,4 +1,5 @@
-// predasim: runs clusters in one thread and virtual time. docs/testing.md, "The simulator".
+// predasim: runs clusters in one thread and virtual time. docs/internals/testing.md, "The
+// simulator".
 #include <cstdio>
 #include <cstdlib>
 #include <string>

@@ -29,7 +29,7 @@ BUILD = pathlib.Path(os.environ.get("PREDASTORE_BUILD", ROOT / "build" / "releas
 BINARY = BUILD / "predastore"
 KIB, MIB, GIB = 1 << 10, 1 << 20, 1 << 30
 LOCALES = BUILD / "locale"
-CLUSTER_BELOW, ADMIN_BELOW = 1300, 1200  # of the S3 port, as docs/configuration.md says
+CLUSTER_BELOW, ADMIN_BELOW = 1300, 1200  # of the S3 port, as docs/reference/configuration.md says
 
 # Clients and servers live west of UTC, and under decimal commas where the build could make such a locale. The unit tests live east
 # of it (tests/surroundings.cmake).

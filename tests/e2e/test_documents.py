@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The commands of README.md and docs/install.md, as they stand there, on machines that have only the package. A stand-in takes the place
+"""The commands of README.md and docs/guides/install.md, as they stand there, on machines that have only the package. A stand-in takes the place
 of systemd (systemctl.py)."""
 import os
 import pathlib
@@ -40,7 +40,7 @@ class Documents(unittest.TestCase):
         cls.package = make_package(cls.base / "out")
         cls.addClassCleanup(cls.end_all)
         os.environ.pop("LC_ALL", None)  # the locales of the build are not in these roots
-        install = next(block for block in blocks("docs/install.md", "The package") if "apt-get install" in block)
+        install = next(block for block in blocks("docs/guides/install.md", "The package") if "apt-get install" in block)
         for name in NAMES:
             home = cls.roots[name] / "root"
             shutil.copy(cls.package, home)
@@ -79,7 +79,7 @@ class Documents(unittest.TestCase):
 
     def test_1_the_readme_stores_an_object_with_one_command(self):
         server, client = blocks("README.md")[:2]
-        self.assertIn(server, blocks("docs/install.md", "One machine"))
+        self.assertIn(server, blocks("docs/guides/install.md", "One machine"))
         process = subprocess.Popen(self.command("n1", f"exec {server}"), stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
         try:
             pasted = next(line for line in process.stdout if "export " in line)
@@ -93,7 +93,7 @@ class Documents(unittest.TestCase):
             process.communicate(timeout=60)
 
     def test_2_three_machines_are_five_commands(self):
-        first, *others = blocks("docs/install.md", "Three machines")
+        first, *others = blocks("docs/guides/install.md", "Three machines")
         lines = [line for block in (first, *others) for line in block.splitlines()]
         self.assertEqual(len(lines), 5)
         self.env = self.keys_in(self.on("n1", first))

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Every operation of S3 through boto3: runs the files of operations/, one for each operation or a few, on one cluster, and holds them
-against the table of docs/s3.md. An operation that is built without a file, a file that never got its operation done, and an
+against the table of docs/reference/s3.md. An operation that is built without a file, a file that never got its operation done, and an
 operation that is said not to be built and does not answer so are failures."""
 import pathlib
 import sys

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The load balancers of docs/proxy.md, with the configurations that stand there, while a node is killed under load."""
+"""The load balancers of docs/guides/proxy.md, with the configurations that stand there, while a node is killed under load."""
 import concurrent.futures
 import pathlib
 import re
@@ -13,7 +13,7 @@ import unittest
 
 import harness
 
-PAGE = harness.ROOT / "docs" / "proxy.md"
+PAGE = harness.ROOT / "docs" / "guides/proxy.md"
 COMMANDS = {
     "haproxy": ["haproxy", "-db", "-f", "{file}"],
     "nginx": ["nginx", "-c", "{file}", "-e", "{base}/error.log", "-g", "daemon off; pid {base}/nginx.pid;"],

@@ -176,7 +176,7 @@ void add_command(CLI::App& root, std::function<int()>* command) {
       "    predastore bench put --size 4KiB --rate 5000 --concurrency 2000 --timeout 1s "
       "--each-second\n"
       "    predastore bench list --objects 100000 --size 0 --output json\n\n"
-      "SEE ALSO\n  predastore demo, docs/performance.md");
+      "SEE ALSO\n  predastore demo, docs/reference/performance.md");
   app->callback([words, command] { *command = [words] { return run(*words); }; });
 }
 

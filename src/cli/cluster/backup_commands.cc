@@ -96,7 +96,7 @@ int restore(const Parsed& parsed) {
     fmt::print("{}: {}\n", parsed.file, summary_of(*checked));
     return fail(kExitUsage,
                 "this begins the cluster's metadata anew from that; what was written since has no "
-                "names then. Read docs/runbooks.md, then come again with --yes");
+                "names then. Read docs/guides/runbooks.md, then come again with --yes");
   }
   const auto restored =
       run_until_done(host.loop, restore_here(host.environment(), *check.config, parsed.file));

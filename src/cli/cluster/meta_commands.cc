@@ -125,10 +125,11 @@ int recover_here(const Parsed& parsed) {
     return kExitConfig;
   }
   if (!parsed.is_sure)
-    return fail(kExitUsage,
-                "this makes a new group of what this node's replica has; what it has not seen is "
-                "lost, and the other replicas can never be used again: read docs/runbooks.md, "
-                "then come again with --yes");
+    return fail(
+        kExitUsage,
+        "this makes a new group of what this node's replica has; what it has not seen is "
+        "lost, and the other replicas can never be used again: read docs/guides/runbooks.md, "
+        "then come again with --yes");
   ProductionHost host{2};
   const auto recovered = run_until_done(host.loop, recover(host.environment(), *check.config));
   if (!recovered) return fail(kExitFailed, recovered.error().to_string());

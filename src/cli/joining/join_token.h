@@ -11,7 +11,8 @@
 
 namespace predastore::cli {
 
-// All that a new node needs, in one line of text that is a secret: docs/formats/join_token.md.
+// All that a new node needs, in one line of text that is a secret:
+// docs/internals/formats/join_token.md.
 struct JoinToken {
   std::string number;  // 16 hexadecimal digits, by which the cluster knows it
   std::int64_t expires_ms = 0;

@@ -22,8 +22,8 @@ bool matches_any(const std::string& etag,
                              [&](const std::string& tag) { return tag == "*" || tag == etag; });
 }
 
-// With the precedence of reads (docs/s3.md): entity tags before dates. What is not there matches no
-// tag, and has no date that a condition could be about.
+// With the precedence of reads (docs/reference/s3.md): entity tags before dates. What is not there
+// matches no tag, and has no date that a condition could be about.
 Result<void> check_rename_condition(const std::optional<ObjectRecord>& current,
                                     const pb::RenameCondition& condition) {
   if (!current) {

@@ -7,7 +7,7 @@
 #include "meta/testing/test_objects.h"
 
 // What is stored must be readable by the next build, and the same on every replica: these are
-// formats (docs/formats/metadata.md), and a test that fails here asks for a new version.
+// formats (docs/internals/formats/metadata.md), and a test that fails here asks for a new version.
 namespace predastore::meta {
 namespace {
 

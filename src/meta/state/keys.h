@@ -12,7 +12,7 @@
 namespace predastore::meta {
 
 // The column families, by index; family_names() gives the names to open a store with. What lies in
-// each, and under which keys, is in docs/formats/metadata.md.
+// each, and under which keys, is in docs/internals/formats/metadata.md.
 enum FamilyIndex : kv::Family {
   kSystem = 0,
   kBuckets,

@@ -11,7 +11,7 @@
 #include "model/layout.h"
 
 // The state of the metadata as it goes into a backup and comes back out of one
-// (docs/formats/metadata_backup.md).
+// (docs/internals/formats/metadata_backup.md).
 namespace predastore::meta {
 
 struct StateSummary {

@@ -11,7 +11,7 @@
 #include "model/feature_level.h"
 #include "model/ids.h"
 
-// A backup of the metadata as one file (docs/formats/metadata_backup.md). Little-endian:
+// A backup of the metadata as one file (docs/internals/formats/metadata_backup.md). Little-endian:
 //
 //   file   := "PSMB" version:u32 (1) block*            the first block is the head, the last the
 //   end block  := kind:u8 codec:u8 logicalLength:u32 storedLength:u32 crc32:u32 payload head   :=

@@ -34,7 +34,7 @@ struct DriveEntry {
   bool is_leaving = false;           // its shards go to the other drives
 };
 
-// Bounds of what this node holds in memory; see "Memory" in docs/object.md.
+// Bounds of what this node holds in memory; see "Memory" in docs/internals/object.md.
 struct Limits {
   std::uint64_t put_memory_bytes = 0;
   std::uint64_t get_memory_bytes = 0;

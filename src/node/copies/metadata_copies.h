@@ -21,8 +21,8 @@ struct MetadataPlace {
   std::shared_ptr<raft::Copies> copies;  // null: disabled by the configuration
 };
 
-// At a start, before anything else of the data directory is used (docs/metadata.md, "Copies on
-// several drives"). `on_left` as of raft::CopiesOptions.
+// At a start, before anything else of the data directory is used (docs/internals/metadata.md,
+// "Copies on several drives"). `on_left` as of raft::CopiesOptions.
 Task<Result<MetadataPlace>> find_metadata(Environment env, Config config, MakeDrive make_drive,
                                           std::function<void(const std::string&)> on_left);
 

@@ -26,7 +26,7 @@ void encode_group_news(Encoder& out, const GroupNews& news);
 std::optional<GroupNews> decode_group_news(Decoder& in);
 
 // What a node remembers of it. The file lies beside the directory of the metadata, which may be
-// lost or taken away (docs/formats/raft_log.md).
+// lost or taken away (docs/internals/formats/raft_log.md).
 struct GroupMemory {
   ClusterId cluster;
   std::uint64_t group = 0;  // of the last replica here; 0: there was none

@@ -7,8 +7,8 @@
 namespace predastore::node {
 
 // What nodes tell each other about who belongs to the raft group: requests and answers of
-// rpc::MessageType::members (docs/formats/raft_messages.md). Decoders give Corruption for what
-// their encoder does not make, Unsupported for another version.
+// rpc::MessageType::members (docs/internals/formats/raft_messages.md). Decoders give Corruption for
+// what their encoder does not make, Unsupported for another version.
 
 enum class MemberRequestKind : std::uint8_t {
   state = 1,  // which replica is there: answered by every node, for those that have none yet

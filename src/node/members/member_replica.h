@@ -37,7 +37,7 @@ struct MemberReplicaOptions {
 // The replica of a node in all its lives: there may be none (the node does not vote), one whose
 // directory was lost or is damaged and that waits to be added as a new one, one that learns, one
 // that votes. Where it has none, or none that hears a leader, it knows who leads by asking others.
-// Who a replica is, and why a wiped one never votes as its old self: docs/raft.md.
+// Who a replica is, and why a wiped one never votes as its old self: docs/internals/raft.md.
 //
 // As the leader it takes members in and out, one change at a time: for operators on any node, and
 // for a replica that takes the place of the one that its node has lost. Used on one loop.

@@ -35,7 +35,7 @@ struct CopyAgreement {
   bool has_other_nodes() const { return !whole.empty() && whole.back().id == kOtherNodes; }
 };
 
-// On every drive of a node that has copies (docs/formats/metadata_copies.md).
+// On every drive of a node that has copies (docs/internals/formats/metadata_copies.md).
 struct CopyRecord {
   ClusterId cluster;
   NodeId node;

@@ -15,9 +15,9 @@ struct EntryLogOptions {
   std::uint64_t file_size_bytes = 8u << 20;  // a new file is begun beyond this; of spare ones
 };
 
-// The entries of one replica, in append-only files (docs/formats/raft_log.md). One append(),
-// settle() or trim_to() at a time; reads may go beside it, of entries that were appended before.
-// After an error of any of them the log must not be used any more, but opened anew.
+// The entries of one replica, in append-only files (docs/internals/formats/raft_log.md). One
+// append(), settle() or trim_to() at a time; reads may go beside it, of entries that were appended
+// before. After an error of any of them the log must not be used any more, but opened anew.
 class EntryLog {
  public:
   // Corruption when what may have been acknowledged is damaged. A torn end is cut. Everything that

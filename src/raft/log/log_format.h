@@ -9,9 +9,9 @@
 #include "base/codec.h"
 #include "raft/core/core.h"
 
-// What is in the files of a log, as bytes (docs/formats/raft_log.md). Everything that is decoded
-// belongs to the file of the given sequence, or is not there: a file may lie in space that an older
-// one has left, with what that held still behind its end.
+// What is in the files of a log, as bytes (docs/internals/formats/raft_log.md). Everything that is
+// decoded belongs to the file of the given sequence, or is not there: a file may lie in space that
+// an older one has left, with what that held still behind its end.
 namespace predastore::raft {
 
 inline constexpr std::uint64_t kLogBlockBytes = 4096;

@@ -7,7 +7,7 @@
 
 namespace predastore::raft {
 
-// Term and vote, in two copies (docs/formats/raft_log.md). Used by one caller at a time.
+// Term and vote, in two copies (docs/internals/formats/raft_log.md). Used by one caller at a time.
 class VoteFile {
  public:
   // Nothing there: term 0. Corruption when neither copy can be believed though there is one.

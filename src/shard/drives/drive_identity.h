@@ -15,7 +15,8 @@ namespace predastore::shard {
 // At most this many drives a node, so that each has its part of the node's memory.
 inline constexpr std::size_t kDrivesMax = 32;
 
-// What a drive says of itself, in `drive.id` in its directory: docs/formats/drive_identity.md.
+// What a drive says of itself, in `drive.id` in its directory:
+// docs/internals/formats/drive_identity.md.
 struct DriveIdentity {
   ClusterId cluster;
   NodeId node;

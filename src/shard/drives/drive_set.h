@@ -90,8 +90,8 @@ struct DriveSetOptions {
   Duration give_up_after = 30s;
 };
 
-// All drives of a node, which is what others see of them (docs/drives.md). Used on the loop of
-// `env` only. close() before destruction; a ShardWriter may outlive the set and then fails.
+// All drives of a node, which is what others see of them (docs/internals/drives.md). Used on the
+// loop of `env` only. close() before destruction; a ShardWriter may outlive the set and then fails.
 //
 // Placement. A new shard goes to the first drive, in the order of a rendezvous hash of its key
 // weighted by capacity, that is below its low watermark, else to the first that takes it. Where a
@@ -101,9 +101,9 @@ struct DriveSetOptions {
 // after a crash between the two the higher generation counts. A shard whose drive owes an answer or
 // fails while it is written goes to another one as well.
 //
-// Apart. In a small cluster a node holds several shards of a chunk (docs/drives.md). Such a shard
-// goes to the first drive that has none of the others and is not being sent one; without such a
-// drive it is refused.
+// Apart. In a small cluster a node holds several shards of a chunk (docs/internals/drives.md). Such
+// a shard goes to the first drive that has none of the others and is not being sent one; without
+// such a drive it is refused.
 //
 // Failures. A drive that is out of order is asked whether its index has a shard; if it has, or
 // cannot tell, what would be NotFound is Unavailable. After `give_up_after` it is given up, unless

@@ -13,7 +13,7 @@
 
 namespace predastore::shard {
 
-// The frame of a shard file; the grammar is in docs/formats/shard_file.md.
+// The frame of a shard file; the grammar is in docs/internals/formats/shard_file.md.
 //
 //   file    := header group* [footer]
 //   group   := record+ padding                 begins on a 4 KiB block, zeros up to the next one

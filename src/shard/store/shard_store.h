@@ -125,7 +125,7 @@ struct DriveStatus {
   std::uint64_t write_error_count = 0;     // and of writes, syncs and new files
 };
 
-// The shards of one drive: docs/formats/shard_file.md. Used on the loop of `env` only.
+// The shards of one drive: docs/internals/formats/shard_file.md. Used on the loop of `env` only.
 //
 // Order of writes of a group: records, sync (for a new file the directory first), index batch,
 // answers. The index is never the truth: at open it is rebuilt from the files unless it is exactly

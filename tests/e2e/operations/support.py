@@ -1,6 +1,6 @@
 """What the files of this directory share. Each is for one operation of S3 and drives it through boto3 as people do, on one cluster
 of three nodes that all of them share: test_each_operation.py, one directory up, runs them all and holds them against the table of
-docs/s3.md. One alone: python3 tests/e2e/operations/test_put_object.py"""
+docs/reference/s3.md. One alone: python3 tests/e2e/operations/test_put_object.py"""
 import hashlib
 import pathlib
 import re
@@ -17,8 +17,8 @@ TABLE_ROW = re.compile(r"^\| (\w+) \| `[^`]*` \| (yes|partly|unset|no) \|", re.M
 
 
 def table():
-    """{operation: "yes", "partly", "unset" or "no"} of docs/s3.md, which a unit test holds against the router's own table."""
-    rows = dict(TABLE_ROW.findall((harness.ROOT / "docs" / "s3.md").read_text()))
+    """{operation: "yes", "partly", "unset" or "no"} of docs/reference/s3.md, which a unit test holds against the router's own table."""
+    rows = dict(TABLE_ROW.findall((harness.ROOT / "docs" / "reference/s3.md").read_text()))
     assert len(rows) > 50, rows
     return rows
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Every operation that docs/s3.md says is not built answers 501, by whatever this boto3 calls it, and changes nothing."""
+"""Every operation that docs/reference/s3.md says is not built answers 501, by whatever this boto3 calls it, and changes nothing."""
 import datetime
 
 from support import OperationTest, main, table
