@@ -104,6 +104,7 @@ Task<Result<void>> Healer::read_settings() {
 Healer::Item Healer::item_of(const meta::RepairItem& found) const {
   const ChunkLayout& layout = found.layout;
   Item item;
+  item.generation = layout.generation;
   item.order.object_id = layout.object_id;
   item.order.chunk_index = layout.chunk_index;
   item.size_bytes = layout.size_bytes;
@@ -135,6 +136,10 @@ bool Healer::is_workable(const meta::RepairItem& found, const Item& item, const 
   const auto trial = trials_.find(key);
   if (trial != trials_.end()) {
     trial->second.seen_round = round_;
+    // After a restore, the Adopter adds shards to chunks that seemed lost.
+    if (trial->second.outcome == RepairOutcome::unrepairable &&
+        trial->second.generation != item.generation)
+      return true;
     if (env_.clock.now() >= trial->second.next_try) return true;
     count_stuck(trial->second);
     return false;
@@ -271,6 +276,7 @@ void Healer::note(const Item& item, NodeId worker, const Result<RepairAnswer>& a
   if (!trials_.contains(key) && trials_.size() >= kTrialsMax) return;
   Trial& trial = trials_[key];
   trial.outcome = outcome;
+  trial.generation = item.generation;
   trial.failed_worker = answer ? NodeId{} : worker;
   trial.delay = std::min(options_.retry_max, std::max(options_.retry_min, 2 * trial.delay));
   trial.next_try = now + trial.delay;

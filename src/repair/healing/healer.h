@@ -67,11 +67,13 @@ class Healer {
  private:
   struct Item {
     RepairOrder order;
+    Generation generation{};
     std::uint64_t size_bytes = 0;
     int redundancy = 0;         // how many more of its shards may be lost
     std::vector<NodeId> nodes;  // of its shards, those that answer
   };
   struct Trial {
+    Generation generation{};  // of the layout that the outcome applies to
     RepairOutcome outcome = RepairOutcome::waiting;
     Duration delay{};
     Instant next_try{};

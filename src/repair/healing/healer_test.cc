@@ -161,6 +161,26 @@ TEST_F(HealerTest, progress_tells_what_is_done_left_and_beyond_repair) {
             layouts[2].places);
 }
 
+TEST_F(HealerTest, an_unrepairable_chunk_is_examined_again_when_its_layout_changes) {
+  const auto layouts = put_without_node_2(1);
+  lose(layouts[0], 1);
+  lose(layouts[0], 3);
+  TaskGroup tasks{cluster_.env().executor, cluster_.clock()};
+  tasks.spawn(healer_.run());
+  // The backoff after the fifth attempt is 16 s.
+  for (int i = 0; i < 240 && nodes_.orders.size() < 5; ++i) cluster_.advance(500ms);
+  cluster_.advance(500ms);
+  meta::SwapLayout swap;
+  swap.layout = layouts[0];
+  swap.layout.generation = next(swap.layout.generation);
+  swap.write_epoch = run(meta().cluster_state(soon())).value().write_epoch;
+  EXPECT_TRUE(run(meta().swap_layout(swap, soon())));
+  for (int i = 0; i < 8; ++i) cluster_.advance(500ms);
+  EXPECT_EQ(nodes_.orders.size(), 6U);
+  healer_.stop();
+  EXPECT_TRUE(run(tasks.join()));
+}
+
 TEST_F(HealerTest,
        what_cannot_be_repaired_is_tried_less_and_less_often_and_at_once_when_nodes_come) {
   const auto layouts = put_without_node_2(1);
