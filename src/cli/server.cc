@@ -7,6 +7,7 @@
 
 #include "cli/commands.h"
 #include "cli/demo/demo_layout.h"
+#include "cli/drives/start_checks.h"
 #include "cli/drives/start_plan.h"
 #include "cli/exit_codes.h"
 #include "node/config/config.h"
@@ -26,6 +27,8 @@ Result<node::Config> survey_drives(node::Config config, const std::string& text)
   if (newest != text) config = node::check_config(newest, config.path).config.value();
   PREDA_CHECK(survey.check(config));
   if (newest != text) {
+    PREDA_CHECK(check_not_running(survey, config));
+    PREDA_CHECK(check_has_metadata(survey, config));
     PREDA_CHECK(replace_file(config.path, newest));
     fmt::print(stderr, "{} was older than its saved copy: updated the drives\n", config.path);
   }

@@ -1,12 +1,8 @@
 #include "cli/server_directory.h"
 
-#include <fcntl.h>
 #include <fmt/format.h>
-#include <sys/file.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <cstdio>
 #include <filesystem>
 #include <map>
@@ -18,6 +14,7 @@
 #include "cli/demo/demo_layout.h"
 #include "cli/drives/drive_sections.h"
 #include "cli/drives/new_drive.h"
+#include "cli/drives/start_checks.h"
 #include "cli/drives/start_plan.h"
 #include "cli/exit_codes.h"
 #include "cli/joining/first_node.h"
@@ -100,22 +97,6 @@ Result<void> mend(const node::Config& config) {
   return write_new_file(config.certificate_file, pair.cert_pem, false);
 }
 
-// A running server holds a lock on each of its drives.
-Result<void> check_not_running(DriveSurvey& survey, const node::Config& config) {
-  for (const node::DriveEntry& drive : node::drives_of(config)) {
-    if (!survey.at(drive.directory).identity) continue;
-    const int fd = ::open(drive.directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0) continue;
-    const bool is_locked = ::flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
-    ::close(fd);
-    if (is_locked)
-      return make_error(ErrorCode::Conflict,
-                        fmt::format("drive {}: another process uses it. Stop that server first",
-                                    drive.directory));
-  }
-  return {};
-}
-
 // The node keeps its directories, and reads its keys from the drive that saved them.
 node::Config with_saved_keys(node::Config config, const StartPlan& plan) {
   const std::string& home = plan.files.home;
@@ -142,6 +123,10 @@ Result<node::Config> apply_plan(const ServerDirectoryOptions& options, DriveSurv
   const bool is_changed = !stored || stored->contents.at(node::kHomeConfigFile) != text;
   if (is_changed) {
     PREDA_CHECK(check_not_running(survey, config));
+  }
+  // A lost configuration is restored even without metadata, because `meta restore` needs it.
+  if (is_changed && stored) {
+    PREDA_CHECK(check_has_metadata(survey, config));
   }
   for (const std::string& directory : plan.new_drives) {
     PREDA_CHECK(prepare_drive(config, directory));

@@ -107,6 +107,23 @@ class Disks(unittest.TestCase):
         shutil.rmtree(third)
         self.start("with one disk rolled back and another one lost")
 
+    def test_a_rejected_start_does_not_rewrite_the_configuration(self):
+        def assert_rejected(reason):
+            done = subprocess.run([BINARY, "server", *self.directories, added], text=True,
+                                  capture_output=True, timeout=120, check=False)
+            self.assertIn(reason, done.stderr)
+            self.assertEqual(config.read_text(), before)
+            self.assertFalse(added.exists())
+        self.create()
+        added, config = self.base / "added", self.directory / "predastore.toml"
+        before = config.read_text()
+        assert_rejected("another process uses it")
+        self.end(self.process)
+        shutil.rmtree(self.directory / "data/meta")
+        for directory in self.directories:
+            shutil.rmtree(directory / "metadata/copy", ignore_errors=True)
+        assert_rejected("no copy of the metadata")
+
     @unittest.skipUnless(os.environ.get(PRIVATE_MOUNTS), "only root may mount")
     def test_nothing_is_written_beneath_a_mount_point(self):
         def mount(point):

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <chrono>
+#include <cstdint>
 #include <utility>
 #include <vector>
 
@@ -15,6 +16,8 @@ namespace predastore::node {
 namespace {
 
 using Drives = std::vector<std::shared_ptr<raft::CopyDrive>>;
+
+enum class SearchMode : std::uint8_t { start, recovery, dry_run };
 
 [[noreturn]] void exit_diverged(const std::string& reason) {
   telemetry::log_error("stopped because the metadata copies have diverged", {{"reason", reason}});
@@ -32,7 +35,7 @@ Drives open_drives(Environment env, const Config& config, const MakeDrive& make_
 }
 
 Task<Result<MetadataPlace>> find(Environment env, Config config, MakeDrive make_drive,
-                                 std::function<void(const std::string&)> on_left, bool is_decided) {
+                                 std::function<void(const std::string&)> on_left, SearchMode mode) {
   MetadataPlace place;
   place.config = config;
   raft::CopySearch search;
@@ -52,7 +55,8 @@ Task<Result<MetadataPlace>> find(Environment env, Config config, MakeDrive make_
   search.copies.files = {"/metadata_groups"};
   search.copies.on_diverged = exit_diverged;
   search.copies.on_left = std::move(on_left);
-  search.is_decided = is_decided;
+  search.is_decided = mode == SearchMode::recovery;
+  search.is_dry_run = mode == SearchMode::dry_run;
   const auto home = search.home;
   const Drives drives = search.drives;
   auto chosen = co_await raft::choose_copy(env, std::move(search));
@@ -93,11 +97,19 @@ Task<Result<void>> refuse_newest(Environment env, std::string data_dir,
 
 Task<Result<MetadataPlace>> find_metadata(Environment env, Config config, MakeDrive make_drive,
                                           std::function<void(const std::string&)> on_left) {
-  co_return co_await find(env, std::move(config), std::move(make_drive), std::move(on_left), false);
+  co_return co_await find(env, std::move(config), std::move(make_drive), std::move(on_left),
+                          SearchMode::start);
+}
+
+Task<Result<void>> check_metadata_exists(Environment env, Config config, MakeDrive make_drive) {
+  const auto found =
+      co_await find(env, std::move(config), std::move(make_drive), nullptr, SearchMode::dry_run);
+  if (!found) co_return found.error();
+  co_return Result<void>{};
 }
 
 Task<Result<MetadataPlace>> find_what_is_left(Environment env, Config config) {
-  co_return co_await find(env, std::move(config), {}, {}, true);
+  co_return co_await find(env, std::move(config), {}, {}, SearchMode::recovery);
 }
 
 Task<Result<raft::CopiesReport>> verify_metadata_copies(Environment env, Config config) {

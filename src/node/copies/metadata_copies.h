@@ -26,6 +26,9 @@ struct MetadataPlace {
 Task<Result<MetadataPlace>> find_metadata(Environment env, Config config, MakeDrive make_drive,
                                           std::function<void(const std::string&)> on_left);
 
+// Returns the error of find_metadata() if the drives have no usable metadata. Writes nothing.
+Task<Result<void>> check_metadata_exists(Environment env, Config config, MakeDrive make_drive);
+
 // The same for an operator who goes on with what is left, also when most drives of the node are
 // gone: the newest copy that the others know of.
 Task<Result<MetadataPlace>> find_what_is_left(Environment env, Config config);

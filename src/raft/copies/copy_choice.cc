@@ -83,6 +83,8 @@ class Choice {
     }
     has_other_nodes_ = records_->agreed().has_other_nodes();
     PREDA_CO_CHECK(co_await survey());
+    // Without an intact copy or other nodes, select() fails before it writes.
+    if (search_.is_dry_run && (!intact_.empty() || has_other_nodes_)) co_return ChosenCopy{};
     PREDA_CO_CHECK(co_await select());
     PREDA_CO_CHECK(co_await record_selection());
     if (search_.is_disabled && used_->drive == search_.home) {
@@ -112,7 +114,7 @@ class Choice {
         co_return quorum.error();
     }
     co_await records_->detach_all();
-    if (search_.is_disabled) records_.reset();
+    if (search_.is_disabled || search_.is_dry_run) records_.reset();
     co_return finish();
   }
 

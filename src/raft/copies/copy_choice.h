@@ -16,6 +16,7 @@ struct CopySearch {
   CopiesOptions copies;      // but for its data_dir
   bool is_disabled = false;  // by the configuration: existing copies end
   bool is_decided = false;   // by an operator: see CopyRecords::claim()
+  bool is_dry_run = false;   // only reports errors: writes nothing and chooses no copy
 };
 
 struct ChosenCopy {

@@ -1,0 +1,52 @@
+#include "cli/drives/start_checks.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <string>
+#include <utility>
+
+#include "env/host.h"
+#include "env/run_task.h"
+#include "node/copies/metadata_copies.h"
+#include "node/drives/unmounted_drive.h"
+
+namespace predastore::cli {
+
+// A running server holds a lock on each of its drives.
+Result<void> check_not_running(DriveSurvey& survey, const node::Config& config) {
+  for (const node::DriveEntry& drive : node::drives_of(config)) {
+    if (!survey.at(drive.directory).identity) continue;
+    const int fd = ::open(drive.directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0) continue;
+    const bool is_locked = ::flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+    ::close(fd);
+    if (is_locked)
+      return make_error(ErrorCode::Conflict,
+                        fmt::format("drive {}: another process uses it. Stop that server first",
+                                    drive.directory));
+  }
+  return {};
+}
+
+Result<void> check_has_metadata(DriveSurvey& survey, node::Config config) {
+  config.absent_mounts = survey.absent_mounts(config);
+  ProductionHost host{1};
+  // Without a directory, no space reserve is created.
+  node::MakeDrive make_drive = [&host](const std::string& /*directory*/) {
+    return host.make_drive({});
+  };
+  make_drive = node::guard_mounts(config, std::move(make_drive));
+  Result<void> found = run_until_done(
+      host.loop, node::check_metadata_exists(host.environment(), config, std::move(make_drive)));
+  if (found) return found;
+  return make_error(
+      found.error().code,
+      fmt::format("{}. {} was not updated: correct its paths before you run a `meta` command",
+                  found.error().detail, config.path));
+}
+
+}  // namespace predastore::cli

@@ -1,0 +1,13 @@
+#pragma once
+
+#include "base/result.h"
+#include "cli/drives/drive_survey.h"
+#include "node/config/config.h"
+
+// Read-only checks that a start must pass before it rewrites the configuration file.
+namespace predastore::cli {
+
+Result<void> check_not_running(DriveSurvey& survey, const node::Config& config);
+Result<void> check_has_metadata(DriveSurvey& survey, node::Config config);
+
+}  // namespace predastore::cli
