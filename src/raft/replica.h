@@ -62,8 +62,8 @@ struct ReplicaStatus {
   std::string failure;      // not empty: this voter has stopped for good, and why
   bool is_damaged = false;  // with it: what is on the disk is not what was written
   bool is_voter = false;    // in its own view, which may be behind
-  // With a failure: only memory or descriptors were short. What the replica has acknowledged is on
-  // the disk, and it may be opened again.
+  // With a failure: only memory, descriptors or disk space were short. What the replica has
+  // acknowledged is on the disk, and it may be opened again.
   bool can_be_reopened = false;
 };
 
