@@ -23,6 +23,10 @@ namespace fs = std::filesystem;
 
 constexpr const char* kUnit = "predastore.service";
 
+bool is_installed(const std::string& config_file) {
+  return config_file == kInstalledConfig && ::geteuid() == 0;
+}
+
 // 0 when it has done what it was asked.
 int run_systemctl() {
   std::array<const char*, 5> words{"systemctl", "enable", "--now", kUnit, nullptr};
@@ -98,14 +102,17 @@ Result<void> check_new_node_address(const std::string& address, const std::strin
   return {};
 }
 
-Result<bool> start_node(const std::string& config_file, bool is_wanted) {
+bool is_run_by_systemd(const std::string& config_file) {
   std::error_code error;
-  const bool is_installed = config_file == kInstalledConfig && ::geteuid() == 0;
-  if (!is_installed) {
+  return is_installed(config_file) && fs::is_directory("/run/systemd/system", error);
+}
+
+Result<bool> start_node(const std::string& config_file, bool is_wanted) {
+  if (!is_installed(config_file)) {
     fmt::print("next: predastore server --config {}\n", config_file);
     return false;
   }
-  if (!is_wanted || !fs::is_directory("/run/systemd/system", error)) {
+  if (!is_wanted || !is_run_by_systemd(config_file)) {
     fmt::print("next: systemctl enable --now {}\n", kUnit);
     return false;
   }

@@ -80,6 +80,8 @@ class Package(unittest.TestCase):
         machine.run("sh", "-c", "echo 127.0.1.1 store1 > /etc/hosts")
         with self.assertRaisesRegex(AssertionError, "loopback address 127.0.1.1"):
             machine.run("predastore", "cluster", "init", "--host", "store1")
+        with self.assertRaisesRegex(AssertionError, "does not have that address"):
+            machine.run("predastore", "cluster", "init", "--host", "10.0.0.1")
 
         # The runbook for a returning node moves the configuration directory away.
         machine.run("mv", "/etc/predastore", "/etc/predastore.old")

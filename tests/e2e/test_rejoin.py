@@ -86,13 +86,10 @@ class FirstNode(unittest.TestCase):
         self.machines = LoopbackMachines()
         self.addCleanup(self.machines.close)
 
-    def test_a_foreign_address_is_rejected_and_the_corrected_command_works(self):
+    def test_a_foreign_address_is_only_a_warning_if_no_service_is_started(self):
         machines = self.machines
-        done = machines.run("cluster", "init", "--host", "192.0.2.1", "--dir", machines.home(1),
-                            check=False)
-        self.assertEqual(done.returncode, 2, done.stderr)
-        machines.init("127.0.0.1")
-        self.assertEqual(machines.boto3(1).list_buckets()["Buckets"], [])
+        done = machines.run("cluster", "init", "--host", "192.0.2.1", "--dir", machines.home(1))
+        self.assertIn("warning: cannot listen on 192.0.2.1", done.stderr)
 
     def test_no_token_names_a_wildcard_address(self):
         self.machines.init("0.0.0.0")

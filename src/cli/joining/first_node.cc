@@ -99,12 +99,6 @@ std::string client_environment(const node::Config& config, const node::RootKey& 
 
 int cluster_init(const ClusterInitOptions& options) {
   FirstNode wanted = options.node;
-  if (options.is_started && is_foreign_host(wanted.address.host))
-    return fail(
-        kExitUsage,
-        fmt::format("cannot listen on {}: this machine does not have that address. "
-                    "Correct --host, or pass --no-start if the address will be assigned later",
-                    wanted.address.host));
   if (!options.rs.empty()) {
     const auto rs = parse_rs(options.rs);
     if (!rs) return fail(kExitUsage, rs.error().detail);
@@ -114,6 +108,13 @@ int cluster_init(const ClusterInitOptions& options) {
   wanted.directory = fs::absolute(wanted.directory, error).lexically_normal().string();
   while (wanted.directory.size() > 1 && wanted.directory.back() == '/') wanted.directory.pop_back();
   if (wanted.directory == kInstalledDirectory) wanted.data_dir = kInstalledData;
+  const std::string config_file = wanted.directory + "/predastore.toml";
+  if (options.is_started && is_run_by_systemd(config_file) && is_foreign_host(wanted.address.host))
+    return fail(
+        kExitUsage,
+        fmt::format("cannot listen on {}: this machine does not have that address. "
+                    "Correct --host, or pass --no-start if the address will be assigned later",
+                    wanted.address.host));
   const auto reachable = check_new_node_address(
       entry_at(wanted.address, wanted.name).cluster_address, wanted.directory);
   if (!reachable) return fail(kExitUsage, reachable.error().detail);
@@ -124,7 +125,6 @@ int cluster_init(const ClusterInitOptions& options) {
   }
   const auto given = give_to_service(wanted.directory);
   if (!given) return fail(kExitFailed, given.error().detail);
-  const std::string config_file = wanted.directory + "/predastore.toml";
   const auto text = node::load_text(config_file);
   if (!text) return fail(kExitFailed, text.error().detail);
   const node::ConfigCheck check = node::check_config(*text, config_file);
