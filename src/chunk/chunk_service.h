@@ -38,6 +38,8 @@ struct ChunkTarget {
   WriteEpoch write_epoch;
   Incarnation incarnation;
   Compression compression = Compression::none;  // each segment is raw where it saves too little
+  // Called when the write continues without the shard of this node. May be empty.
+  std::function<void(NodeId)> on_shard_skipped{};
 };
 
 // One role of a chunk that a rebuild writes, and to whom.

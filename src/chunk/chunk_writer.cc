@@ -59,7 +59,10 @@ void WriterState::choose_nodes() {
   std::erase_if(left_out, [this](std::size_t role) { return substitute(role); });
   spare_near_full();
   if (target.rs.width() - left_out.size() < write_quorum(target.rs)) return;
-  for (const std::size_t role : left_out) roles[role]->phase = Phase::held;
+  for (const std::size_t role : left_out) {
+    roles[role]->phase = Phase::held;
+    if (target.on_shard_skipped) target.on_shard_skipped(target.candidates[role]);
+  }
 }
 
 // Nodes whose drives are near full are spared while there are others with room, one for one.
@@ -203,6 +206,7 @@ void WriterState::fail(std::size_t index, Error error) {
   role.phase = Phase::failed;
   role.error = std::move(error);
   role.queue.clear();
+  if (!is_abandoned && target.on_shard_skipped) target.on_shard_skipped(target.candidates[index]);
   if (!is_abandoned) use_held();
   progress.notify_all();
 }

@@ -91,6 +91,7 @@ Task<void> Node::run() {
   parts.duties.spawn(parts.groups.run());
   if (options_.presence) parts.duties.spawn(parts.identity->run());
   co_await parts.identity->wait_until_clear();
+  serving_since_ = env_.clock.now();
   parts.server.serve_all();
   parts.serving.spawn(parts.replica->run());
   parts.duties.spawn(parts.meta->run());
@@ -170,7 +171,16 @@ Task<void> Node::store_root_key() {
     const Instant deadline = env_.clock.now() + kAttemptTimeout;
     access::AccessKey key = *options_.root_key;
     const Result<void> stored = co_await parts_->keys->create_first(std::move(key), deadline);
-    if (stored) co_return;
+    if (stored) {
+      const auto secret = co_await parts_->keys->secret_of(options_.root_key->id, deadline);
+      parts_->keys->forget(options_.root_key->id);
+      if (secret && *secret && **secret != options_.root_key->secret)
+        telemetry::log_warn(
+            "ignored the secret in s3.root_key_file because the cluster stores a different secret "
+            "for this key. Use `predastore key rotate` to change a secret",
+            {{"file", config().root_key_file}, {"access_key_id", options_.root_key->id}});
+      co_return;
+    }
     (void)co_await parts_->stopping.wait_until(env_.clock.now() + kRetryAfter);
   }
 }
@@ -290,6 +300,8 @@ Task<Result<void>> Node::open_replica() {
   groups.cluster = config().cluster_id;
   groups.group = [this] { return parts_->replica->group_id(); };
   groups.refuse = options_.refuse;
+  groups.commit_index = [this] { return parts_->replica->status().commit_index; };
+  groups.rollback = rollback_access();
   co_return co_await parts_->groups.open(std::move(groups));
 }
 
@@ -521,6 +533,11 @@ NodeStatus Node::status() const {
   status.clones = parts_->identity->clones();
   status.version = build_name();
   status.feature_level = options_.known_level;
+  status.is_starting = is_starting_;
+  status.is_adopting = options_.run_repair && !parts_->adopter->is_done();
+  const Instant now = env_.clock.now();
+  if (is_running_) status.uptime = now - serving_since_;
+  status.uploads = parts_->shared_objects->uploads->summary(now);
   return status;
 }
 

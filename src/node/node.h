@@ -20,6 +20,7 @@
 #include "node/drives/drive_balance.h"
 #include "node/drives/drive_care.h"
 #include "node/identity/presence.h"
+#include "node/identity/rollback_check.h"
 #include "node/status/node_status.h"
 #include "object/object_store.h"
 #include "object/options.h"
@@ -142,6 +143,7 @@ class Node {
   Task<Result<LoopStore*>> open_store(Environment env, Connect connect = {});
 
   NodeStatus status() const;
+  void set_starting(bool is_starting) { is_starting_ = is_starting; }  // for status()
   // Asks another node (or this one, at once). Unavailable or TimedOut: it is not up.
   Task<Result<NodeStatus>> ping(NodeId node, Instant deadline);
   // How far the clocks of the other nodes are ahead of this one's, of those that answered in time.
@@ -162,6 +164,7 @@ class Node {
   Task<void> remember_nodes();
   void explain_missing_metadata() const;
   Task<void> keep_members_file();
+  RollbackCheck::Access rollback_access();
   Task<void> find_leader();
   Task<void> keep_addresses();
   meta::Bootstrap bootstrap() const;
@@ -190,8 +193,10 @@ class Node {
   net::Transport& transport_;
   NodeOptions options_;
   std::unique_ptr<Parts> parts_;
+  Instant serving_since_{};
   bool is_named_alone_ = false;  // in its configuration, as the first node of a cluster
   bool is_running_ = false;      // all of it
+  bool is_starting_ = false;
   bool is_stopping_ = false;
 };
 

@@ -221,6 +221,7 @@ class Process {
     options.care.reconcile.interval = std::chrono::seconds{config_.repair.reconcile_seconds};
     PREDA_CO_TRY(options.root_key, root_key_of(config_));
     PREDA_CO_TRY(node_, co_await Node::open(env_, *transport_, std::move(options)));
+    node_->set_starting(true);
     tasks_.spawn(node_->run());
     const ListenAddress admin_at = co_await find_listen_address(env_, config_.admin_address);
     co_await wait_for_port(env_, admin_at, PortKind::Tcp);
@@ -257,6 +258,7 @@ class Process {
     s3_ = std::make_unique<S3Service>(env_, *node_);
     PREDA_CO_CHECK(co_await s3_->open(std::move(options)));
     is_s3_open_ = true;
+    node_->set_starting(false);
     show_certificate();  // it may have been renewed meanwhile
     if (s3_certificate_)
       tasks_.spawn(s3_certificate_->watch(

@@ -48,6 +48,7 @@ ChunkedObjectStore::ChunkedObjectStore(Environment env, meta::ObjectService& met
       env_(env),
       chunks_(chunks),
       options_(options),
+      uploads_(shared.uploads),
       flights_(env, chunks),
       put_budget_(env, shared.put_budget, patience_of(options)),
       get_reserve_(env, shared.get_reserve, patience_of(options)),

@@ -13,6 +13,7 @@
 #include "object/memory_budget.h"
 #include "object/meta_object_store.h"
 #include "object/options.h"
+#include "object/upload_tracker.h"
 
 namespace predastore::object {
 
@@ -38,6 +39,7 @@ class ChunkedObjectStore final : public MetaObjectStore {
     std::shared_ptr<MemoryBudget::Shared> get_reserve;
     std::shared_ptr<SharedCount> get_ahead;
     std::shared_ptr<HashPool::Queue> hashes;
+    std::shared_ptr<UploadTracker> uploads = std::make_shared<UploadTracker>();
   };
 
   // `meta` and `chunks` outlive this. `options` must pass check(), and be those of `shared`.
@@ -98,6 +100,7 @@ class ChunkedObjectStore final : public MetaObjectStore {
   Environment env_;
   chunk::ChunkService& chunks_;
   ObjectOptions options_;
+  std::shared_ptr<UploadTracker> uploads_;
   ChunkFlights flights_;
   MemoryBudget put_budget_;
   MemoryBudget get_reserve_;

@@ -155,6 +155,10 @@ Result<void> Upload::begin_chunk() {
   target.write_epoch = context_.write_epoch;
   target.incarnation = context_.bucket.incarnation;
   target.compression = context_.compression;
+  if (!in_flight_) in_flight_ = store_.uploads_->add(store_.env_.clock.now());
+  target.on_shard_skipped = [tracker = store_.uploads_, upload = in_flight_](NodeId node) {
+    tracker->mark_skipped(upload, node);
+  };
   PREDA_TRY(auto placed, store_.chunks_.placed(std::move(target), context_.ring, bucket_, key_));
   PREDA_TRY(writer_, store_.chunks_.create(std::move(placed)));
   in_chunk_bytes_ = 0;
@@ -195,6 +199,7 @@ Task<Result<Uploaded>> Upload::finish() {
   while (finishing_->running > 0 && !finishing_->error) co_await finishing_->changed.wait();
   if (finishing_->error) co_return *finishing_->error;
   Uploaded uploaded;
+  uploaded.in_flight = in_flight_;
   uploaded.layouts = std::move(finishing_->layouts);
   uploaded.part.object_id = object_id_;
   uploaded.part.part_number = part_number_;

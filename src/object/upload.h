@@ -13,7 +13,8 @@ namespace predastore::object {
 struct Uploaded {
   ObjectPart part;
   std::vector<ChunkLayout> layouts;
-  Buffer inline_bytes;  // of a small object, which has no layouts
+  Buffer inline_bytes;                // of a small object, which has no layouts
+  UploadTracker::Handle in_flight{};  // must be held until the commit has returned
 };
 
 // One body on its way into chunks: stripes are filled, given to the hash and to the current chunk,
@@ -64,6 +65,7 @@ class Upload {
   std::shared_ptr<HashLane> hash_;
   std::shared_ptr<Finishing> finishing_;
   std::unique_ptr<chunk::ChunkWriter> writer_;
+  UploadTracker::Handle in_flight_;
   Buffer inline_bytes_;
   std::uint64_t in_chunk_bytes_ = 0;
   std::uint64_t size_bytes_ = 0;

@@ -3,6 +3,7 @@
 survives a rolling restart that waits for /-/ready."""
 import contextlib
 import http.client
+import io
 import json
 import pathlib
 import re
@@ -47,11 +48,14 @@ class LoopbackMachines:
         self.run("node", "join", "--token", token, "--data", self.home(i))
         self.start(i)
 
-    def start(self, *numbers):
+    def spawn(self, *numbers):
         for i in numbers:
             with (self.base / f"n{i}.log").open("wb") as log:
                 command = [BINARY, "server", "--config", self.home(i) / "predastore.toml"]
                 self.servers[i] = subprocess.Popen(command, stdout=log, stderr=log)
+
+    def start(self, *numbers):
+        self.spawn(*numbers)
         for i in numbers:
             self.wait_for_probe(i, "live")
 
@@ -91,6 +95,27 @@ class FirstNode(unittest.TestCase):
         done = machines.run("cluster", "init", "--host", "192.0.2.1", "--dir", machines.home(1))
         self.assertIn("warning: cannot listen on 192.0.2.1", done.stderr)
 
+    def test_a_changed_root_secret_is_ignored_with_a_warning(self):
+        machines = self.machines
+        log, key = machines.base / "n1.log", machines.home(1) / "root_key.toml"
+        machines.init("127.0.0.1")
+        self.assertEqual(machines.boto3(1).list_buckets()["Buckets"], [])
+        machines.kill(1)
+        self.assertNotIn("ignored the secret", log.read_text())
+        key.write_text(key.read_text().replace(machines.env["AWS_SECRET_ACCESS_KEY"], "x" * 40))
+        machines.start(1)
+        wait_for("the warning", lambda: "ignored the secret" in log.read_text(), 60)
+        self.assertEqual(machines.boto3(1).list_buckets()["Buckets"], [])
+
+    def test_the_s3_port_is_open_when_status_is_healthy(self):
+        machines = self.machines
+        machines.run("cluster", "init", "--host", "127.0.0.1", "--dir", machines.home(1))
+        with (machines.home(1) / "predastore.toml").open("a") as config:
+            config.write("\n[server]\nthreads = 16\n")  # delays the S3 port
+        machines.spawn(1)
+        wait_for("healthy", lambda: machines.admin("status", check=False).returncode == 0, 120)
+        self.assertEqual(machines.probe(1, "live"), 200)
+
     def test_no_token_names_a_wildcard_address(self):
         self.machines.init("0.0.0.0")
         self.machines.wait_for_probe(1, "ready")
@@ -107,6 +132,8 @@ class ThreeNodes(unittest.TestCase):
         machines.wait_for_probe(1, "ready")
         machines.kill(1)
         shutil.copytree(machines.home(1) / "data/meta", machines.base / "before-growth")
+        shutil.copytree(machines.home(1), machines.base / "snapshot",
+                        ignore=shutil.ignore_patterns("reserve"))
         machines.start(1)
         machines.wait_for_probe(1, "ready")
         machines.join(2)
@@ -181,6 +208,55 @@ class ThreeNodes(unittest.TestCase):
         wait_for("n3 finds its missing shards", waits_for_repair, 120)
         machines.admin("heal", "resume")
         machines.wait_for_probe(3, "ready")
+        self.read_without(2, through=1)
+
+    def test_5_a_node_is_not_ready_while_an_upload_lacks_its_shard(self):
+        machines = self.machines
+        machines.kill(3)
+        machines.wait_for_probe(1, "health")
+        url = machines.boto3(1).generate_presigned_url(
+            "put_object", {"Bucket": "kept", "Key": "slow"})
+        body = bytes(range(256)) * 16 * KIB
+        remaining = io.BytesIO(body)
+        upload = http.client.HTTPConnection("127.0.0.1", 9000, timeout=60)
+        self.addCleanup(upload.close)
+        upload.request("PUT", url.removeprefix(machines.endpoint(1)),
+                       headers={"Content-Length": str(len(body)), "Expect": "100-continue"})
+        self.assertIn(b" 100 ", upload.sock.recv(KIB))
+        upload.send(remaining.read(1024 * KIB))
+        machines.start(3)
+
+        def waits_for_upload():
+            upload.send(remaining.read(2 * KIB))
+            self.assertEqual(machines.probe(3, "ready"), 503)
+            return ("uploads in flight" in (machines.base / "n3.log").read_text()
+                    and "uploads in flight" in machines.admin("status", check=False).stdout)
+        wait_for("n3 and status find the upload", waits_for_upload, 120)
+        upload.send(remaining.read())
+        self.assertEqual(upload.getresponse().status, 200)
+        machines.wait_for_probe(3, "ready")
+        machines.kill(2)
+        machines.wait_for_probe(1, "health")
+        stored = machines.boto3(1).get_object(Bucket="kept", Key="slow")["Body"].read()
+        self.assertEqual(stored, body)
+        machines.kill(3)
+        machines.start(3)
+        machines.wait_for_probe(3, "ready")  # a dead peer does not block readiness
+        machines.start(2)
+        machines.wait_until_redundant()
+
+    def test_6_the_first_node_restored_with_its_configuration_stops_and_then_rejoins(self):
+        machines = self.machines
+        machines.kill(1)
+        shutil.rmtree(machines.home(1))
+        (machines.base / "snapshot").rename(machines.home(1))
+        machines.spawn(1)
+        self.assertGreater(machines.servers[1].wait(120), 0)
+        self.assertIn("has newer metadata", (machines.base / "n1.log").read_text())
+        machines.wait_for_probe(2, "health")
+        self.ledger.verify(machines.boto3(2), "after the rollback of n1")
+        machines.start(1)
+        machines.wait_until_redundant()
         self.read_without(2, through=1)
 
 

@@ -59,12 +59,9 @@ class RestoreAfterGrowth(unittest.TestCase):
             shutil.rmtree(drive / "metadata" / "copy", ignore_errors=True)
         self.command("meta", "restore", self.base / "backup", "--yes")
         self.start(self.drives)
-
-        def is_restored():
-            status = self.status()
-            return (status["state"] == "healthy" and self.is_striped()
-                    and "1 nodes have looked" in " ".join(status["warnings"]))
-        wait_for("the restore completes", is_restored, 180)
+        wait_for("the restore completes", lambda: self.status()["state"] == "healthy", 180)
+        self.assertIn("1 nodes have looked", " ".join(self.status()["warnings"]))
+        wait_for("all drives hold their shards", self.is_striped, 180)
 
     def test_objects_are_readable_and_redundant_after_the_restore(self):
         self.start(self.drives[:1])

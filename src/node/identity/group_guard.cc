@@ -66,6 +66,7 @@ GroupGuard::~GroupGuard() = default;
 
 Task<Result<void>> GroupGuard::open(Access access) {
   access_ = std::move(access);
+  rollback_ = RollbackCheck{access_.rollback};
   const std::string path = group_memory_file(access_.data_directory);
   auto memory = co_await load_group_memory(env_.files, path, access_.cluster);
   if (!memory && memory.error().code != ErrorCode::Corruption) co_return memory.error();
@@ -97,6 +98,8 @@ Task<void> GroupGuard::run() {
     }
     look_for_others();
     co_await save();
+    co_await rollback_.resolve();
+    refuse_if_rolled_back();
     if (is_refused() && access_.refuse) access_.refuse(refusal_);
     for (const NodeId peer : std::exchange(wanted_, {}))
       questions_.spawn(learn(peer, env_.clock.now() + kAskTimeout));
@@ -104,6 +107,17 @@ Task<void> GroupGuard::run() {
       (void)co_await changed_.wait_until(env_.clock.now() + kInterval);
   }
   (void)co_await questions_.join();
+}
+
+void GroupGuard::refuse_if_rolled_back() {
+  const std::optional<NodeId> witness = rollback_.witness();
+  if (!witness || is_refused()) return;
+  refusal_ = fmt::format(
+      "{0}/meta was rolled back: node {1} has newer metadata. Writes that this node acknowledged "
+      "since the rollback are not part of the cluster. Start this node again to discard its "
+      "metadata and rejoin. If no other node is a voter, first run `predastore meta recover` on "
+      "the node with the newest metadata",
+      access_.data_directory, telemetry::node_name(*witness));
 }
 
 void GroupGuard::look_for_others() {
@@ -127,7 +141,9 @@ Task<void> GroupGuard::save() {
                          {{"error", saved.error().to_string()}});
 }
 
-GroupNews GroupGuard::news() const { return {own_group(), memory_.replaced}; }
+GroupNews GroupGuard::news() const {
+  return {own_group(), memory_.replaced, access_.commit_index ? access_.commit_index() : 0};
+}
 
 bool GroupGuard::is_replaced(std::uint64_t group) const {
   return std::ranges::binary_search(memory_.replaced, group);
@@ -151,6 +167,8 @@ void GroupGuard::hear(NodeId peer, const GroupNews& news) {
         access_.data_directory, telemetry::node_name(peer));
     telemetry::log_error("take part in nothing more", {{"reason", refusal_}});
   }
+  rollback_.observe(peer, news.group == own_group() ? news.commit_index : 0);
+  refuse_if_rolled_back();
   const auto known = peers_.find(peer);
   const bool was_foreign = known != peers_.end() && is_foreign(known->second.group);
   peers_[peer] = {news.group, env_.clock.now()};
@@ -158,7 +176,7 @@ void GroupGuard::hear(NodeId peer, const GroupNews& news) {
   if (!is_refused() && !was_foreign && is_foreign(news.group))
     telemetry::log_warn("refuse a node", {{"node", telemetry::node_name(peer)},
                                           {"reason", check(peer).error().detail}});
-  if (is_unsaved_ || is_refused()) changed_.notify_all();
+  if (is_unsaved_ || is_refused() || rollback_.has_suspects()) changed_.notify_all();
 }
 
 bool GroupGuard::is_to_be_asked(NodeId peer) const {
@@ -188,6 +206,9 @@ Result<void> GroupGuard::check(NodeId peer) const {
 }
 
 Result<void> GroupGuard::admit(NodeId peer, rpc::MessageType type) {
+  if (!rollback_.admits(peer))
+    return make_error(ErrorCode::Unavailable,
+                      "the node has not verified that its metadata is current");
   switch (type) {
     case rpc::MessageType::ping:
     case rpc::MessageType::raft:

@@ -10,6 +10,7 @@
 #include "env/sync.h"
 #include "net/transport.h"
 #include "node/identity/group_memory.h"
+#include "node/identity/rollback_check.h"
 #include "rpc/rpc.h"
 
 namespace predastore::node {
@@ -35,6 +36,8 @@ class GroupGuard {
     ClusterId cluster;
     std::function<std::uint64_t()> group;            // of the replica here; 0: there is none
     std::function<void(const std::string&)> refuse;  // may be empty
+    std::function<std::uint64_t()> commit_index{};   // of the replica here; may be empty
+    RollbackCheck::Access rollback{};
   };
   // After the replica was opened. InvalidArgument: its group was replaced.
   Task<Result<void>> open(Access access);
@@ -70,6 +73,7 @@ class GroupGuard {
   Task<void> ask(NodeId peer, Instant deadline);
   Task<void> save();
   void look_for_others();
+  void refuse_if_rolled_back();
 
   Environment env_;
   net::Transport& transport_;
@@ -77,6 +81,7 @@ class GroupGuard {
   std::unique_ptr<net::Transport> guarded_;
   Access access_;
   GroupMemory memory_;
+  RollbackCheck rollback_;
   std::map<NodeId, Peer> peers_;
   std::set<NodeId> asking_;
   std::set<NodeId> wanted_;  // that somebody wants to know about

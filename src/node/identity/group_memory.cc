@@ -46,6 +46,7 @@ void encode_groups(Encoder& out, const std::vector<std::uint64_t>& groups) {
 void encode_group_news(Encoder& out, const GroupNews& news) {
   out.le(news.group);
   encode_groups(out, news.replaced);
+  if (news.commit_index != 0) out.le(news.commit_index);
 }
 
 std::optional<GroupNews> decode_group_news(Decoder& in) {
@@ -53,6 +54,7 @@ std::optional<GroupNews> decode_group_news(Decoder& in) {
   GroupNews news;
   news.group = in.le<std::uint64_t>();
   news.replaced = decode_groups(in);
+  if (in.ok() && !in.finished()) news.commit_index = in.le<std::uint64_t>();
   return news;
 }
 

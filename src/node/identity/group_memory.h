@@ -16,12 +16,13 @@ namespace predastore::node {
 struct GroupNews {
   std::uint64_t group = 0;              // of its replica; 0: it has none
   std::vector<std::uint64_t> replaced;  // ascending
+  std::uint64_t commit_index = 0;       // of its replica; 0: unknown
   friend bool operator==(const GroupNews&, const GroupNews&) = default;
 };
 inline constexpr std::size_t kReplacedGroupsMax = 256;
 
-// {group u64, count u32, replaced groups u64 each}, within the messages of presence.h. None: the
-// bytes have ended. After nonsense the decoder is not ok.
+// {group u64, count u32, replaced groups u64 each, commit index u64 unless it is 0}, within the
+// messages of presence.h. None: the bytes have ended. After nonsense the decoder is not ok.
 void encode_group_news(Encoder& out, const GroupNews& news);
 std::optional<GroupNews> decode_group_news(Decoder& in);
 

@@ -2,6 +2,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <limits>
+#include <optional>
 #include <utility>
 
 #include "meta/queries/own_nodes.h"
@@ -10,6 +12,14 @@
 #include "telemetry/log.h"
 
 namespace predastore::node {
+namespace {
+
+Task<Result<bool>> was_ever_registered(meta::MetaService* meta, NodeId node, Instant deadline) {
+  PREDA_CO_TRY(const meta::Topology topology, co_await meta->topology(deadline));
+  co_return std::ranges::count(topology.nodes, node, &NodeRecord::node) > 0;
+}
+
+}  // namespace
 
 const MembersFile& Node::members_file() const { return *parts_->members_file; }
 
@@ -44,11 +54,34 @@ void Node::explain_missing_metadata() const {
                       {{"directory", config().data_dir}, {"advice", advice}});
 }
 
+RollbackCheck::Access Node::rollback_access() {
+  RollbackCheck::Access access;
+  if (!options_.presence) return access;  // commit indexes arrive with presence messages
+  access.sole_voter_index = [this]() -> std::optional<std::uint64_t> {
+    const raft::GroupStatus group = parts_->replica->group();
+    if (count_voters(group) != 1 || !parts_->replica->status().is_voter) return std::nullopt;
+    return group.last_index;
+  };
+  access.is_listed = [this](NodeId node) {
+    return std::ranges::count(registry().nodes(), node, &NodeRecord::node) > 0;
+  };
+  access.was_registered = [this](NodeId node) {
+    return was_ever_registered(&meta(), node, env_.clock.now() + 2s);
+  };
+  access.retire_replica = [this] {
+    // The forked log may have any length. The real index is recorded after the node has rejoined.
+    parts_->members_file->set_growth(
+        {parts_->replica->group_id(), std::numeric_limits<std::uint64_t>::max()});
+    return parts_->members_file->store(registry().nodes());
+  };
+  return access;
+}
+
 // Also creates the file on installations of releases that did not write it.
 Task<void> Node::keep_members_file() {
   if (members_file().path().empty()) co_return;
   std::size_t marked_voters = 0;
-  while (!is_stopping_) {
+  while (!is_stopping_ && !parts_->groups.is_refused()) {
     const bool is_known = registry().was_read();
     const raft::GroupStatus group = parts_->replica->group();
     const std::size_t voters = count_voters(group);

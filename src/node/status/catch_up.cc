@@ -1,13 +1,30 @@
 #include "node/status/catch_up.h"
 
 #include <algorithm>
+#include <boost/asio/this_coro.hpp>
 #include <utility>
+#include <vector>
 
 #include "chunk/options.h"
+#include "env/sync.h"
 #include "node/node.h"
+#include "node/status/registry.h"
 #include "node/status/voter_check.h"
 
 namespace predastore::node {
+namespace {
+
+constexpr Duration kUploadCheckTimeout = 750ms;
+constexpr int kIncompleteRoundsMax = 3;
+
+// The caller owns `responses` and waits for this task.
+Task<void> collect_status(Node* node, NodeId peer, std::vector<NodeStatus>* responses,
+                          Instant deadline) {
+  auto status = co_await node->ping(peer, deadline);
+  if (status) responses->push_back(*std::move(status));
+}
+
+}  // namespace
 
 bool awaits_shard_on(const meta::RepairItem& item, NodeId node) {
   std::size_t lost = 0;
@@ -44,7 +61,31 @@ Task<Result<void>> CatchUp::check(Instant deadline) {
   // Gateways write without this node until their backoff expires.
   if (clock_.now() - *connected_at_ < chunk::ChunkOptions{}.backoff_max + 1s)
     co_return make_error(ErrorCode::Unavailable, "the other nodes are reconnecting");
+  // Uploads are checked before the queue, because their commits add to the queue.
+  PREDA_CO_CHECK(co_await check_uploads(std::min(deadline, clock_.now() + kUploadCheckTimeout)));
   co_return co_await check_repair_queue(deadline);
+}
+
+// A node that repeatedly fails to respond counts as down, and so do its uploads.
+Task<Result<void>> CatchUp::check_uploads(Instant deadline) {
+  const Executor executor = co_await boost::asio::this_coro::executor;
+  const NodeStatus own = node_.status();
+  const std::vector<NodeRecord> nodes = node_.registry().nodes();
+  std::vector<NodeStatus> responses;
+  TaskGroup pings{executor, clock_};
+  for (const NodeRecord& peer : nodes)
+    pings.spawn(collect_status(&node_, peer.node, &responses, deadline));
+  (void)co_await pings.join();
+  incomplete_rounds_ = responses.size() < nodes.size() ? incomplete_rounds_ + 1 : 0;
+  for (const NodeStatus& gateway : responses) {
+    if (!has_upload_without(gateway, own)) continue;
+    scanned_to_.clear();
+    co_return make_error(ErrorCode::Unavailable,
+                         "uploads in flight may lack their shards on this node");
+  }
+  if (incomplete_rounds_ > 0 && incomplete_rounds_ <= kIncompleteRoundsMax)
+    co_return make_error(ErrorCode::Unavailable, "another node has not reported its uploads");
+  co_return Result<void>{};
 }
 
 Task<Result<void>> CatchUp::check_repair_queue(Instant deadline) {

@@ -25,12 +25,14 @@ class CatchUp {
   Task<Result<void>> check(Instant deadline);
 
  private:
+  Task<Result<void>> check_uploads(Instant deadline);
   Task<Result<void>> check_repair_queue(Instant deadline);
 
   Clock& clock_;
   Node& node_;
   std::optional<Instant> connected_at_;
-  std::string scanned_to_;  // the scan of a long repair queue continues in the next call
+  int incomplete_rounds_ = 0;  // consecutive upload checks that some node did not respond to
+  std::string scanned_to_;     // the scan of a long repair queue continues in the next call
 };
 
 }  // namespace predastore::node

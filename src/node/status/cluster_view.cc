@@ -67,17 +67,32 @@ bool comes_before(std::string_view a, std::string_view b) {
 }
 
 // A vote counts only if both the leader and the node confirm it.
-void note_voters(const VoterFacts& facts, const std::map<NodeId, raft::ReplicaStatus>& replicas,
+void note_voters(const VoterFacts& facts, const std::map<NodeId, NodeStatus>& statuses,
                  admin::ClusterReport& report) {
   for (admin::NodeReport& entry : report.nodes) {
     entry.is_voter = has_vote(facts.group, entry.id);
-    if (entry.is_up) entry.voter_failure = voter_problem(facts, entry.id, replicas.at(entry.id));
+    if (entry.is_up)
+      entry.voter_failure = voter_problem(facts, entry.id, statuses.at(entry.id).replica);
   }
   for (const raft::MemberStatus& each : facts.group.members) {
     const NodeId node = each.member.node;
     if (each.member.is_voter && std::ranges::count(report.nodes, node, &admin::NodeReport::id) == 0)
       report.unverified.push_back(fmt::format("node {} has a vote but is not in the node list",
                                               telemetry::node_name(node)));
+  }
+}
+
+// The shards of a node that is down already count as lost.
+void note_uploads(const std::map<NodeId, NodeStatus>& statuses, admin::ClusterReport& report) {
+  for (const admin::NodeReport& entry : report.nodes) {
+    if (!entry.is_up || !entry.may_hold_data) continue;
+    const NodeStatus& holder = statuses.at(entry.id);
+    const bool lacks_shard = std::ranges::any_of(statuses, [&holder](const auto& gateway) {
+      return has_upload_without(gateway.second, holder);
+    });
+    if (lacks_shard)
+      report.unverified.push_back(
+          fmt::format("uploads in flight may lack their shards on node {}", entry.name));
   }
 }
 
@@ -197,13 +212,14 @@ void NodeClusterView::complete(admin::ClusterReport& report, MetadataAnswers& an
     report.unverified.emplace_back("failed to read the repair queue");
   }
   if (answers.voters) {
-    note_voters(*answers.voters, answers.replicas, report);
+    note_voters(*answers.voters, answers.statuses, report);
   } else {
     report.unverified.emplace_back("failed to list the metadata voters");
   }
   if (report.state) {
     if (node_.config().is_rs_automatic) report.rs = automatic_rs(place_count(report.state->ring));
     note_ring(*report.state, report);
+    note_uploads(answers.statuses, report);
   } else {
     report.unverified.clear();  // the missing leader explains all of them
   }
@@ -277,7 +293,10 @@ Task<void> NodeClusterView::ask(admin::NodeReport* entry, admin::ClusterReport* 
     co_return;
   }
   entry->is_up = true;
-  answers->replicas[entry->id] = status->replica;
+  answers->statuses[entry->id] = *status;
+  if (status->is_starting)
+    report->unverified.push_back(
+        fmt::format("node {} has not opened its S3 port yet", entry->name));
   entry->is_drive_good = are_drives_good(*status);
   if (is_verifying_shards(*status))
     report->unverified.push_back(

@@ -21,8 +21,8 @@ class NodeClusterView final : public admin::ClusterView {
 
  private:
   struct MetadataAnswers {
-    std::map<NodeId, raft::ReplicaStatus> replicas;  // of the nodes that responded
-    std::optional<meta::ClusterState> early_state;   // read while the nodes were queried
+    std::map<NodeId, NodeStatus> statuses;          // of the nodes that responded
+    std::optional<meta::ClusterState> early_state;  // read while the nodes were queried
     std::optional<VoterFacts> voters;
     std::optional<meta::UpgradeRecord> upgrade;
     std::optional<admin::BackupHealth> backup;

@@ -1,6 +1,7 @@
 #include "node/status/node_status.h"
 
 #include <algorithm>
+#include <chrono>
 
 #include "base/codec.h"
 
@@ -169,10 +170,48 @@ bool decode_clones(Decoder& in, std::vector<CloneSighting>& clones) {
   return true;
 }
 
+void encode_duration(Encoder& out, Duration duration) {
+  out.le(
+      static_cast<std::uint64_t>(std::chrono::ceil<std::chrono::milliseconds>(duration).count()));
+}
+
+Duration decode_duration(Decoder& in) {
+  constexpr auto kLongestMs = static_cast<std::uint64_t>(Duration::max() / 1ms);
+  return std::chrono::milliseconds{
+      static_cast<std::int64_t>(std::min(in.le<std::uint64_t>(), kLongestMs))};
+}
+
+void encode_activity(Encoder& out, const NodeStatus& status) {
+  out.le(flag(status.is_starting)).le(flag(status.is_adopting));
+  encode_duration(out, status.uptime);
+  encode_duration(out, status.uploads.oldest_age);
+  out.le(static_cast<std::uint32_t>(status.uploads.skipped_nodes.size()));
+  for (const NodeId node : status.uploads.skipped_nodes) out.le(node.value());
+}
+
+bool decode_activity(Decoder& in, NodeStatus& status) {
+  status.is_starting = in.le<std::uint8_t>() != 0;
+  status.is_adopting = in.le<std::uint8_t>() != 0;
+  status.uptime = decode_duration(in);
+  status.uploads.oldest_age = decode_duration(in);
+  const auto count = in.le<std::uint32_t>();
+  for (std::uint32_t i = 0; i < count && in.ok(); ++i)
+    status.uploads.skipped_nodes.insert(NodeId{in.le<std::uint64_t>()});
+  return in.ok();
+}
+
 }  // namespace
 
+// An upload that is older than the holder's process may have a stream to the previous process. The
+// gateway notices the broken stream only when the client sends more data.
+bool has_upload_without(const NodeStatus& gateway, const NodeStatus& holder) {
+  return gateway.uploads.skipped_nodes.contains(holder.node) ||
+         (holder.uptime > Duration::zero() && gateway.uploads.oldest_age > holder.uptime);
+}
+
 bool is_verifying_shards(const NodeStatus& status) {
-  return status.upkeep.reconcile.passes == 0 && status.upkeep.reconcile.is_running;
+  return status.is_adopting ||
+         (status.upkeep.reconcile.passes == 0 && status.upkeep.reconcile.is_running);
 }
 
 bool are_drives_good(const NodeStatus& status) {
@@ -203,6 +242,7 @@ std::string encode_node_status(const NodeStatus& status) {
   out.le(static_cast<std::uint32_t>(status.feature_level));
   out.le(status.heal.reports_waiting);
   for (const shard::DriveInfo& info : status.drives) encode_rest(out, info);
+  encode_activity(out, status);
   return std::move(out).take();
 }
 
@@ -266,6 +306,7 @@ Result<NodeStatus> decode_node_status(ByteSpan bytes) {
     for (shard::DriveInfo& info : status.drives) decode_rest(in, info);
     is_good = in.ok();
   }
+  if (is_good && !in.finished()) is_good = decode_activity(in, status);
   if (!is_good)
     return make_error(ErrorCode::Corruption, "a node's answer to ping cannot be understood");
   return status;

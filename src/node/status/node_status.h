@@ -8,6 +8,7 @@
 #include "model/feature_level.h"
 #include "model/ids.h"
 #include "node/identity/presence.h"
+#include "object/upload_tracker.h"
 #include "raft/replica.h"
 #include "repair/healing/heal_status.h"
 #include "repair/maintenance/upkeep_status.h"
@@ -27,12 +28,18 @@ struct NodeStatus {
   std::vector<CloneSighting> clones;  // second processes with the identity of some node
   std::uint64_t node_digest = 0;      // of the nodes it knows; 0: of a version that did not tell
   FeatureLevel feature_level = FeatureLevel::first;  // the highest that it knows
+  bool is_starting = false;                          // its S3 port is not open yet
+  bool is_adopting = false;  // it may hold shards that restored metadata does not refer to yet
+  Duration uptime{};         // zero: unknown
+  object::UploadsInFlight uploads{};
 };
 
 // No drive is known to lack shards, except those that are queued for repair.
 bool are_drives_good(const NodeStatus& status);
 // The node is comparing its shards with the metadata for the first time since it started.
 bool is_verifying_shards(const NodeStatus& status);
+// An upload through `gateway` may be committed without its shard on `holder`.
+bool has_upload_without(const NodeStatus& gateway, const NodeStatus& holder);
 
 // The answer to ping, little-endian: {node u64, role u8, leader u64 (0: none known), term u64,
 // commit u64, applied u64, available u8, rebuilt u8, capacity u64, used u64, queued u64, files u64,
@@ -49,7 +56,9 @@ bool is_verifying_shards(const NodeStatus& status);
 // counts by redundancy u64 each, damaged count u32, damaged}; a damaged chunk is {object id 32
 // bytes, chunk index u32, good u8, needed u8}; then of clones {count u32, {node u64, where
 // string}}; then {feature level u32}, then {reports of damage that wait u64}; then for each drive
-// {leaving u8, file system u64}. A later version appends; a reader ignores what it does not know.
+// {leaving u8, file system u64}; then {starting u8, adopting u8, uptime ms u64, age of the oldest
+// upload ms u64, count u32, nodes that uploads have skipped u64 each}. A later version appends; a
+// reader ignores what it does not know.
 std::string encode_node_status(const NodeStatus& status);
 Result<NodeStatus> decode_node_status(ByteSpan bytes);  // Corruption
 

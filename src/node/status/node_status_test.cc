@@ -123,12 +123,14 @@ TEST(NodeStatus, every_shorter_answer_is_refused) {
   without.clones.clear();
   constexpr std::size_t kReportsSize = 8;
   constexpr std::size_t kLevelSize = 4;
-  const std::size_t reports_end = whole.size() - 9 * sample().drives.size();
+  constexpr std::size_t kActivitySize = 22;
+  const std::size_t drives_end = whole.size() - kActivitySize;
+  const std::size_t reports_end = drives_end - 9 * sample().drives.size();
   const std::size_t levels_end = reports_end - kReportsSize;
   const std::size_t clones_end = levels_end - kLevelSize;
   const std::size_t healing_end = clones_end - kClonesSize;
   const std::size_t old_size = encode_node_status(without).size() - 4 - kUpkeepSize - kHealSize -
-                               4 - kLevelSize - kReportsSize;
+                               4 - kLevelSize - kReportsSize - kActivitySize;
   for (std::size_t size = 0; size < whole.size(); ++size) {
     if (size == old_size) {  // as the version before wrote it
       const auto old = decode_node_status(as_bytes(std::string_view{whole}.substr(0, size)));
@@ -142,7 +144,8 @@ TEST(NodeStatus, every_shorter_answer_is_refused) {
     const bool is_known = size == healing_end - kHealSize - more_size - kUpkeepSize ||
                           size == healing_end - kHealSize - more_size ||
                           size == healing_end - kHealSize || size == healing_end ||
-                          size == clones_end || size == levels_end || size == reports_end;
+                          size == clones_end || size == levels_end || size == reports_end ||
+                          size == drives_end;
     EXPECT_EQ(decode_node_status(as_bytes(std::string_view{whole}.substr(0, size))).has_value(),
               is_known)
         << size;
@@ -157,6 +160,39 @@ TEST(NodeStatus, of_a_node_that_does_not_lead_the_progress_is_left_out) {
   EXPECT_EQ(back->heal.chunks_repaired, 31U);
   EXPECT_FALSE(back->heal.progress.is_leading);
   EXPECT_EQ(back->heal.progress.chunks_left, 0U);
+}
+
+NodeStatus as_received(const NodeStatus& status) {
+  return decode_node_status(as_bytes(encode_node_status(status))).value();
+}
+
+TEST(NodeStatus, shards_are_unverified_until_their_adoption_has_ended) {
+  NodeStatus status;
+  status.upkeep.reconcile.passes = 1;
+  EXPECT_FALSE(is_verifying_shards(as_received(status)));
+  status.is_adopting = true;
+  EXPECT_TRUE(is_verifying_shards(as_received(status)));
+}
+
+TEST(NodeStatus, an_upload_counts_if_it_skipped_a_node_or_predates_its_start) {
+  const auto tracker = std::make_shared<object::UploadTracker>();
+  const auto lacks_shard = [&tracker](NodeId node, Duration uptime) {
+    NodeStatus gateway;
+    gateway.uploads = tracker->summary(Instant{} + 10s);
+    NodeStatus holder;
+    holder.node = node;
+    holder.uptime = uptime;
+    return has_upload_without(as_received(gateway), as_received(holder));
+  };
+  auto upload = tracker->add(Instant{});
+  EXPECT_FALSE(lacks_shard(NodeId{3}, 11s));
+  EXPECT_TRUE(lacks_shard(NodeId{3}, 9s));
+  EXPECT_FALSE(lacks_shard(NodeId{3}, 0s)) << "an older release reports no uptime";
+  tracker->mark_skipped(upload, NodeId{3});
+  EXPECT_TRUE(lacks_shard(NodeId{3}, 11s));
+  EXPECT_FALSE(lacks_shard(NodeId{2}, 11s));
+  upload.reset();
+  EXPECT_FALSE(lacks_shard(NodeId{3}, 9s));
 }
 
 TEST(NodeStatus, an_unknown_role_is_refused) {
