@@ -205,10 +205,16 @@ bool MemberReplica::is_new() const {
 }
 
 // One that does not vote yet, or whose predecessor may still be a member: the leader may have died
-// between the two steps.
+// between the two steps. A founder has no predecessor, but a start without its disk may have left a
+// successor. That is then a second member, or has replaced the founder, which hears no leader.
 bool MemberReplica::is_to_announce() const {
   if (!inner_->status().is_voter) return true;
-  return !is_settled_ && identity_->first.empty();
+  const raft::GroupStatus known = group();
+  const auto is_own = [this](const raft::MemberStatus& each) {
+    return each.member.node == options_.self;
+  };
+  if (std::ranges::count_if(known.members, is_own) > 1) return true;
+  return !is_settled_ && (identity_->first.empty() || needs_remote());
 }
 
 // Damage that was met while it ran. One that differs from the others is for people to look at.
