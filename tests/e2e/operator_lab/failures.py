@@ -48,11 +48,12 @@ def roll_back_drive(site, machine, point):
     with machine.frozen():
         snapshot = Disk(site.root, copy_of=point)
     site.write()
-    is_verified = _power_off(site, machine, any_drive_may_fail, f"roll back {point}")
+    claim = any_node_may_fail if len(site.machines) > 1 else any_drive_may_fail
+    is_verified = _power_off(site, machine, claim, f"roll back {point}")
     machine.exchange(point, snapshot).discard()
     if is_verified:  # The runbook forbids restoring the replica of one voter among several.
-        for replica in (point / "meta", point / "data" / "meta"):
-            shutil.rmtree(replica, ignore_errors=True)
+        for replica in list(point.rglob("meta")):
+            shutil.rmtree(replica)
     machine.start()
     if not is_verified:
         site.verify()
@@ -60,9 +61,9 @@ def roll_back_drive(site, machine, point):
 
 def unmount_drive(site, machine, point):
     """Boots once without a disk. What the server writes beneath the mount point is hidden later."""
-    is_verified = _power_off(site, machine, any_drive_may_fail, f"boot without {point}")
+    _power_off(site, machine, any_drive_may_fail, f"boot without {point}")
     disk = machine.detach(point)
-    _run_degraded(site, machine, point, may_stay_down=is_verified)
+    _run_degraded(site, machine, point)
     site.note(f"  boot with {point}")
     machine.kill()
     machine.attach(point, disk)
@@ -72,9 +73,9 @@ def unmount_drive(site, machine, point):
 def replace_drive(site, machine, point):
     """Runs with a broken disk, then replaces it: online, unless it held the data directory."""
     is_plain = point in machine.plain_drives()
-    is_verified = _power_off(site, machine, any_drive_may_fail, f"break {point}")
+    _power_off(site, machine, any_drive_may_fail, f"break {point}")
     machine.exchange(point, Disk(site.root, is_broken=True)).discard()
-    _run_degraded(site, machine, point, may_stay_down=is_verified)
+    _run_degraded(site, machine, point)
     if not is_plain:
         machine.kill()
     machine.exchange(point, Disk(site.root)).discard()
@@ -98,8 +99,8 @@ def _power_off(site, machine, claim, step):
     return True
 
 
-def _run_degraded(site, machine, point, may_stay_down):
-    if may_stay_down:
+def _run_degraded(site, machine, point):
+    if len(site.machines) > 1:  # The node may stay down if the others can serve everything.
         start_or_change_nothing(site, machine)
     else:
         machine.start()
