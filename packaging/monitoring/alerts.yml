@@ -1,0 +1,136 @@
+# Prometheus alert rules. Use one job per cluster, with a name that starts with "predastore".
+# Runbook paths are relative to the manual: docs/, or /usr/share/doc/predastore.
+groups:
+  - name: predastore
+    rules:
+      - alert: PredastoreUnavailable
+        expr: max by (job) (predastore_cluster_health_status) == 2
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Data or metadata of {{ $labels.job }} is unreadable on at least one node."
+          runbook: guides/troubleshooting.md#status-messages
+
+      - alert: PredastoreAllNodesDown
+        expr: max by (job) (up{job=~"predastore.*"}) == 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "No node of {{ $labels.job }} can be scraped. Check the nodes and the certificates."
+          runbook: guides/runbooks.md#a-node-is-down
+
+      - alert: PredastoreUnrepairableData
+        expr: max by (job) (predastore_heal_unrepairable_chunks) > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Chunks in {{ $labels.job }} have too few intact shards."
+          runbook: guides/runbooks.md#repair-does-not-finish
+
+      - alert: PredastoreDriveFull
+        expr: max by (job) (predastore_cluster_drives{state="full"}) > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "A drive in {{ $labels.job }} is full."
+          runbook: guides/runbooks.md#a-drive-is-full
+
+      - alert: PredastoreDegraded
+        expr: max by (job) (predastore_cluster_health_status) == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Cluster {{ $labels.job }} is degraded."
+          runbook: guides/troubleshooting.md#status-messages
+
+      - alert: PredastoreNodeDown
+        expr: up{job=~"predastore.*"} == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Node {{ $labels.instance }} cannot be scraped."
+          runbook: guides/runbooks.md#a-node-is-down
+
+      - alert: PredastoreDriveFailed
+        expr: max by (job) (predastore_cluster_drives{state="failed"}) > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A drive in {{ $labels.job }} has failed."
+          runbook: guides/runbooks.md#replace-a-failed-drive
+
+      - alert: PredastoreDriveNearlyFull
+        expr: max by (job) (predastore_cluster_drives{state="near_full"}) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A drive in {{ $labels.job }} is nearly full."
+          runbook: guides/runbooks.md#a-drive-is-full
+
+      - alert: PredastoreRepairStalled
+        expr: |
+          max by (job) (predastore_repair_pending_chunks) > 0
+          unless sum by (job) (increase(predastore_heal_chunks_total[5m])) > 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Repair in {{ $labels.job }} makes no progress."
+          runbook: guides/runbooks.md#repair-does-not-finish
+
+      # 501 means an unsupported operation, which is not a server fault.
+      - alert: PredastoreHighErrorRate
+        expr: |
+          sum by (job) (rate(predastore_s3_requests_total{code=~"5..",code!="501"}[5m]))
+          / sum by (job) (rate(predastore_s3_requests_total[5m])) > 0.05
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "More than 5% of the S3 requests to {{ $labels.job }} fail."
+          runbook: guides/troubleshooting.md#s3-errors
+
+      - alert: PredastoreBackupFailing
+        expr: max by (job) (predastore_backup_failing) == 1
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Scheduled metadata backups of {{ $labels.job }} fail."
+          runbook: guides/runbooks.md#back-up-the-metadata
+
+      # Set the threshold to twice the backup interval.
+      - alert: PredastoreBackupStale
+        expr: max by (job) (predastore_backup_age_seconds) > 48 * 3600
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The last verified metadata backup of {{ $labels.job }} is too old."
+          runbook: guides/runbooks.md#back-up-the-metadata
+
+      - alert: PredastoreNodeCertificateExpiring
+        expr: predastore_certificate_end_timestamp_seconds - time() < 30 * 86400
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The node certificate of {{ $labels.instance }} expires within 30 days."
+          runbook: guides/security.md#certificates
+
+      - alert: PredastoreS3CertificateExpiring
+        expr: predastore_s3_certificate_end_timestamp_seconds - time() < 14 * 86400
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The S3 certificate of {{ $labels.instance }} expires within 14 days."
+          runbook: guides/security.md#certificates

@@ -1,0 +1,256 @@
+# Run with: promtool test rules alerts_test.yml
+# Each alert must fire for the job "predastore" after its delay, and not for "predastore-ok".
+rule_files: [alerts.yml]
+evaluation_interval: 1m
+tests:
+  - interval: 1m
+    input_series:
+      - series: predastore_cluster_health_status{job="predastore",instance="n1"}
+        values: 2+0x60
+      - series: predastore_cluster_health_status{job="predastore-ok",instance="n1"}
+        values: 1+0x60
+    alert_rule_test:
+      - {alertname: PredastoreUnavailable, eval_time: 1m, exp_alerts: []}
+      - alertname: PredastoreUnavailable
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: {job: predastore, severity: critical}
+            exp_annotations:
+              summary: Data or metadata of predastore is unreadable on at least one node.
+              runbook: guides/troubleshooting.md#status-messages
+
+  - interval: 1m
+    input_series:
+      - series: up{job="predastore",instance="n1"}
+        values: 0+0x60
+      - series: up{job="predastore-ok",instance="n1"}
+        values: 0+0x60
+      - series: up{job="predastore",instance="n2"}
+        values: 0+0x60
+      - series: up{job="predastore-ok",instance="n2"}
+        values: 1+0x60
+    alert_rule_test:
+      - {alertname: PredastoreAllNodesDown, eval_time: 1m, exp_alerts: []}
+      - alertname: PredastoreAllNodesDown
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: {job: predastore, severity: critical}
+            exp_annotations:
+              summary: No node of predastore can be scraped. Check the nodes and the certificates.
+              runbook: guides/runbooks.md#a-node-is-down
+
+  - interval: 1m
+    input_series:
+      - series: predastore_heal_unrepairable_chunks{job="predastore",instance="n1"}
+        values: 1+0x60
+      - series: predastore_heal_unrepairable_chunks{job="predastore-ok",instance="n1"}
+        values: 0+0x60
+    alert_rule_test:
+      - {alertname: PredastoreUnrepairableData, eval_time: 4m, exp_alerts: []}
+      - alertname: PredastoreUnrepairableData
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {job: predastore, severity: critical}
+            exp_annotations:
+              summary: Chunks in predastore have too few intact shards.
+              runbook: guides/runbooks.md#repair-does-not-finish
+
+  - interval: 1m
+    input_series:
+      - series: predastore_cluster_drives{job="predastore",instance="n1",state="full"}
+        values: 1+0x60
+      - series: predastore_cluster_drives{job="predastore-ok",instance="n1",state="full"}
+        values: 0+0x60
+      - series: predastore_cluster_drives{job="predastore",instance="n1",state="ok"}
+        values: 2+0x60
+      - series: predastore_cluster_drives{job="predastore-ok",instance="n1",state="ok"}
+        values: 3+0x60
+    alert_rule_test:
+      - {alertname: PredastoreDriveFull, eval_time: 4m, exp_alerts: []}
+      - alertname: PredastoreDriveFull
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {job: predastore, severity: critical}
+            exp_annotations:
+              summary: A drive in predastore is full.
+              runbook: guides/runbooks.md#a-drive-is-full
+
+  - interval: 1m
+    input_series:
+      - series: predastore_cluster_health_status{job="predastore",instance="n1"}
+        values: 1+0x60
+      - series: predastore_cluster_health_status{job="predastore-ok",instance="n1"}
+        values: 0+0x60
+    alert_rule_test:
+      - {alertname: PredastoreDegraded, eval_time: 14m, exp_alerts: []}
+      - alertname: PredastoreDegraded
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: {job: predastore, severity: warning}
+            exp_annotations:
+              summary: Cluster predastore is degraded.
+              runbook: guides/troubleshooting.md#status-messages
+
+  - interval: 1m
+    input_series:
+      - series: up{job="predastore",instance="n1"}
+        values: 0+0x60
+      - series: up{job="predastore-ok",instance="n1"}
+        values: 1+0x60
+    alert_rule_test:
+      - {alertname: PredastoreNodeDown, eval_time: 4m, exp_alerts: []}
+      - alertname: PredastoreNodeDown
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {job: predastore, instance: n1, severity: warning}
+            exp_annotations:
+              summary: Node n1 cannot be scraped.
+              runbook: guides/runbooks.md#a-node-is-down
+
+  - interval: 1m
+    input_series:
+      - series: predastore_cluster_drives{job="predastore",instance="n1",state="failed"}
+        values: 1+0x60
+      - series: predastore_cluster_drives{job="predastore-ok",instance="n1",state="failed"}
+        values: 0+0x60
+      - series: predastore_cluster_drives{job="predastore",instance="n1",state="ok"}
+        values: 2+0x60
+      - series: predastore_cluster_drives{job="predastore-ok",instance="n1",state="ok"}
+        values: 3+0x60
+    alert_rule_test:
+      - {alertname: PredastoreDriveFailed, eval_time: 1m, exp_alerts: []}
+      - alertname: PredastoreDriveFailed
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: {job: predastore, severity: warning}
+            exp_annotations:
+              summary: A drive in predastore has failed.
+              runbook: guides/runbooks.md#replace-a-failed-drive
+
+  - interval: 1m
+    input_series:
+      - series: predastore_cluster_drives{job="predastore",instance="n1",state="near_full"}
+        values: 1+0x60
+      - series: predastore_cluster_drives{job="predastore-ok",instance="n1",state="near_full"}
+        values: 0+0x60
+      - series: predastore_cluster_drives{job="predastore",instance="n1",state="ok"}
+        values: 2+0x60
+      - series: predastore_cluster_drives{job="predastore-ok",instance="n1",state="ok"}
+        values: 3+0x60
+    alert_rule_test:
+      - {alertname: PredastoreDriveNearlyFull, eval_time: 14m, exp_alerts: []}
+      - alertname: PredastoreDriveNearlyFull
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: {job: predastore, severity: warning}
+            exp_annotations:
+              summary: A drive in predastore is nearly full.
+              runbook: guides/runbooks.md#a-drive-is-full
+
+  - interval: 1m
+    input_series:
+      - series: predastore_repair_pending_chunks{job="predastore",instance="n1"}
+        values: 9+0x60
+      - series: predastore_repair_pending_chunks{job="predastore-ok",instance="n1"}
+        values: 9+0x60
+      - series: predastore_heal_chunks_total{job="predastore",instance="n1"}
+        values: 5+0x60
+      - series: predastore_heal_chunks_total{job="predastore-ok",instance="n1"}
+        values: 5+1x60
+    alert_rule_test:
+      - {alertname: PredastoreRepairStalled, eval_time: 29m, exp_alerts: []}
+      - alertname: PredastoreRepairStalled
+        eval_time: 32m
+        exp_alerts:
+          - exp_labels: {job: predastore, severity: warning}
+            exp_annotations:
+              summary: Repair in predastore makes no progress.
+              runbook: guides/runbooks.md#repair-does-not-finish
+
+  - interval: 1m
+    input_series:
+      - series: predastore_s3_requests_total{job="predastore",instance="n1",code="200"}
+        values: 0+94x60
+      - series: predastore_s3_requests_total{job="predastore-ok",instance="n1",code="200"}
+        values: 0+76x60
+      - series: predastore_s3_requests_total{job="predastore",instance="n1",code="501"}
+        values: 0+0x60
+      - series: predastore_s3_requests_total{job="predastore-ok",instance="n1",code="501"}
+        values: 0+20x60
+      - series: predastore_s3_requests_total{job="predastore",instance="n1",code="503"}
+        values: 0+6x60
+      - series: predastore_s3_requests_total{job="predastore-ok",instance="n1",code="503"}
+        values: 0+4x60
+    alert_rule_test:
+      - {alertname: PredastoreHighErrorRate, eval_time: 9m, exp_alerts: []}
+      - alertname: PredastoreHighErrorRate
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {job: predastore, severity: warning}
+            exp_annotations:
+              summary: More than 5% of the S3 requests to predastore fail.
+              runbook: guides/troubleshooting.md#s3-errors
+
+  - interval: 1m
+    input_series:
+      - series: predastore_backup_failing{job="predastore",instance="n1"}
+        values: 1+0x60
+      - series: predastore_backup_failing{job="predastore-ok",instance="n1"}
+        values: 0+0x60
+    alert_rule_test:
+      - {alertname: PredastoreBackupFailing, eval_time: 29m, exp_alerts: []}
+      - alertname: PredastoreBackupFailing
+        eval_time: 32m
+        exp_alerts:
+          - exp_labels: {job: predastore, severity: warning}
+            exp_annotations:
+              summary: Scheduled metadata backups of predastore fail.
+              runbook: guides/runbooks.md#back-up-the-metadata
+
+  - interval: 1m
+    input_series:
+      - series: predastore_backup_age_seconds{job="predastore",instance="n1"}
+        values: 176400+0x60
+      - series: predastore_backup_age_seconds{job="predastore-ok",instance="n1"}
+        values: 169200+0x60
+    alert_rule_test:
+      - {alertname: PredastoreBackupStale, eval_time: 4m, exp_alerts: []}
+      - alertname: PredastoreBackupStale
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {job: predastore, severity: warning}
+            exp_annotations:
+              summary: The last verified metadata backup of predastore is too old.
+              runbook: guides/runbooks.md#back-up-the-metadata
+
+  - interval: 1m
+    input_series:
+      - series: predastore_certificate_end_timestamp_seconds{job="predastore",instance="n1"}
+        values: 2505600+0x60
+      - series: predastore_certificate_end_timestamp_seconds{job="predastore-ok",instance="n1"}
+        values: 2678400+0x60
+    alert_rule_test:
+      - {alertname: PredastoreNodeCertificateExpiring, eval_time: 4m, exp_alerts: []}
+      - alertname: PredastoreNodeCertificateExpiring
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {job: predastore, instance: n1, severity: warning}
+            exp_annotations:
+              summary: The node certificate of n1 expires within 30 days.
+              runbook: guides/security.md#certificates
+
+  - interval: 1m
+    input_series:
+      - series: predastore_s3_certificate_end_timestamp_seconds{job="predastore",instance="n1"}
+        values: 1123200+0x60
+      - series: predastore_s3_certificate_end_timestamp_seconds{job="predastore-ok",instance="n1"}
+        values: 1296000+0x60
+    alert_rule_test:
+      - {alertname: PredastoreS3CertificateExpiring, eval_time: 4m, exp_alerts: []}
+      - alertname: PredastoreS3CertificateExpiring
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {job: predastore, instance: n1, severity: warning}
+            exp_annotations:
+              summary: The S3 certificate of n1 expires within 14 days.
+              runbook: guides/security.md#certificates

@@ -1,0 +1,132 @@
+#!/usr/bin/env python3
+"""Compares the alert rules, the dashboard and the metrics reference with a running node."""
+import json
+import pathlib
+import re
+import shutil
+import ssl
+import subprocess
+import tempfile
+import unittest
+import urllib.request
+
+import harness
+import outcomes
+
+MONITORING = harness.ROOT / "packaging" / "monitoring"
+DOCS = harness.ROOT / "docs"
+RULES = (MONITORING / "alerts.yml").read_text()
+DASHBOARD = json.loads((MONITORING / "dashboard.json").read_text())
+QUERIES = [target["expr"] for panel in DASHBOARD["panels"] for target in panel["targets"]]
+GUIDE = (DOCS / "guides" / "monitoring.md").read_text()
+PROMTOOL = pathlib.Path(shutil.which("promtool") or harness.BUILD / "promtool")
+LABEL = re.compile(r'(\w+)="([^"]*)"')
+
+
+def setUpModule():
+    """Unpacks promtool. Installing Debian 12's package would start a Prometheus service."""
+    if PROMTOOL.exists():
+        return
+    with outcomes.setup("download promtool"), tempfile.TemporaryDirectory() as directory:
+        is_bookworm = "bookworm" in pathlib.Path("/etc/os-release").read_text()
+        package = "prometheus" if is_bookworm else "promtool"
+        subprocess.run(["apt-get", "-qq", "download", package], cwd=directory, check=True)
+        (archive,) = pathlib.Path(directory).glob("*.deb")
+        subprocess.run(["dpkg-deb", "--extract", archive, directory], check=True)
+        partial = PROMTOOL.with_suffix(".partial")
+        shutil.move(f"{directory}/usr/bin/promtool", partial)
+        partial.rename(PROMTOOL)
+
+
+def promtool(*words):
+    done = subprocess.run([PROMTOOL, *words], capture_output=True, text=True, timeout=120)
+    if done.returncode != 0:
+        raise AssertionError(f"promtool failed:\n{done.stdout}{done.stderr}")
+    return done.stdout
+
+
+class Files(unittest.TestCase):
+    alerts = re.findall(r"- alert: (\w+)", RULES)
+
+    def test_every_alert_passes_a_unit_test(self):
+        tests = MONITORING / "alerts_test.yml"
+        self.assertCountEqual(re.findall(r"- alertname: (\w+)", tests.read_text()), self.alerts)
+        self.assertIn("SUCCESS", promtool("test", "rules", tests))
+
+    def test_every_alert_links_to_the_runbook_in_the_guide(self):
+        """tools/check_docs.py verifies that the guide's links exist."""
+        runbooks = re.findall(r"runbook: guides/(\S+)", RULES)
+        documented = re.findall(r"(?m)^\| (Predastore\w+) \|.*\]\((\S+)\) \|$", GUIDE)
+        self.assertEqual(dict(zip(self.alerts, runbooks, strict=True)), dict(documented))
+
+    def test_dashboard_queries_are_valid_promql(self):
+        rules = [{"record": f"query_{number}", "expr": query.replace("$__rate_interval", "5m")}
+                 for number, query in enumerate(QUERIES)]
+        with tempfile.NamedTemporaryFile("w") as file:
+            json.dump({"groups": [{"name": "dashboard", "rules": rules}]}, file)
+            file.flush()
+            self.assertIn(f"{len(QUERIES)} rules found", promtool("check", "rules", file.name))
+
+
+class ExportedMetrics(harness.ClusterTest):
+    """A leader with HTTPS, a quota and a backup schedule exports every optional metric."""
+    cluster_options = {"nodes": 1, "rs": "1+0", "tls": True}
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cluster = cls.cluster
+        cls.s3.create_bucket(Bucket="data")
+        cls.s3.put_object(Bucket="data", Key="key", Body=b"data")
+        for words in (
+            ("bucket", "set", "data", "--quota", "1GiB"),
+            ("meta", "schedule", "--endpoint", cluster.endpoint(), "--bucket", "data",
+             "--key-file", cluster.dir / "root_key.toml", "--ca", cluster.dir / "s3_ca.pem"),
+            ("cert", "monitor", "prometheus", "--out", cluster.dir / "prometheus"),
+        ):
+            cluster.run(*words, "--dir", cluster.dir)
+        cls.page = harness.wait_for("the optional metrics", cls.complete_page, 120)
+        cls.series = [(name, dict(LABEL.findall(labels)))
+                      for name, labels in re.findall(r"(?m)^(\w+)(\{.*\})? ", cls.page)]
+
+    @classmethod
+    def complete_page(cls):
+        """Scrapes as Prometheus does: with a monitor certificate and host name verification."""
+        directory = cls.cluster.dir
+        context = ssl.create_default_context(cafile=directory / "ca.pem")
+        context.load_cert_chain(directory / "prometheus.pem", directory / "prometheus.key")
+        url = f"https://127.0.0.1:{cls.cluster.s3_port - harness.ADMIN_BELOW}/metrics"
+        with urllib.request.urlopen(url, context=context, timeout=30) as response:
+            page = response.read().decode()
+        optional = ("backup_age", "bucket_quota", "heal_paused", "multipart_uploads")
+        return all(f"predastore_{name}" in page for name in optional) and page
+
+    def test_the_reference_lists_exactly_the_exported_metrics(self):
+        reference = (DOCS / "reference" / "metrics.md").read_text()
+        rows = re.findall(r"(?m)^\| `(\w+)` \| (\w+) \|([^|]*)\|", reference)
+        self.assertCountEqual([(name, kind) for name, kind, _ in rows],
+                              re.findall(r"(?m)^# TYPE (\w+) (\w+)$", self.page))
+        exported = dict(self.series)
+        for name, kind, labels in rows:
+            sample = f"{name}_count" if kind == "histogram" else name
+            self.assertEqual(set(re.findall(r"\w+", labels)), set(exported[sample]), name)
+
+    def test_every_selector_of_alerts_and_dashboard_matches_a_series(self):
+        variables = [variable["query"] for variable in DASHBOARD["templating"]["list"]]
+        text = "\n".join([RULES, *QUERIES, *variables])
+        selectors = re.findall(r"(predastore_\w+)(\{[^}]*\})?", text)
+        self.assertGreater(len(selectors), len(QUERIES))
+        for metric, matchers in selectors:
+            wanted = {pair for pair in LABEL.findall(matchers) if pair[0] != "job"}
+            self.assertTrue(any(name == metric and wanted <= labels.items()
+                                for name, labels in self.series), metric + matchers)
+
+    def test_the_prometheus_configuration_of_the_guide_is_valid(self):
+        config = self.cluster.dir / "prometheus.yml"
+        config.write_text(re.search(r"(?ms)^```yaml\n(.*?)^```", GUIDE)[1])
+        shutil.copy(MONITORING / "alerts.yml", self.cluster.dir)
+        self.assertIn("rules found", promtool("check", "config", config))
+
+
+if __name__ == "__main__":
+    harness.main()
