@@ -15,12 +15,14 @@ import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-CODE_FOLDERS = ("src", "tests", "tools", "scripts", "bench", ".ci")
+CODE_FOLDERS = ("src", "tests", "tools", "scripts", "bench", "packaging", ".ci")
 SOURCE = r"\.(?:cc|h|py|proto|mjs|md|yaml)"
 # Examples, and names that belong to others (system calls, protocols, programs).
 IGNORED = set("""
-    drive.id x_test.cc x_fuzz.cc x_bench.cc rmem_max wmem_max gf_gen_cauchy1_matrix
+    drive.id x_test.cc x_fuzz.cc x_bench.cc rmem_max wmem_max gf_gen_cauchy1_matrix https_proxy node.pem ListBucket
 """.split())
+# Wrappers, and the files that define their options.
+OPTION_SOURCES = {"scripts/test": "tools/ci/pipeline.py"}
 
 
 def tracked():
@@ -155,7 +157,7 @@ class Checker:
             if match and self.repository.has_file(match.group(1)):
                 for option in re.findall(r"(?<![\w-])--[a-z][a-z0-9-]*", match.group(2)):
                     self.checked += 1
-                    if option not in (ROOT / match.group(1)).read_text():
+                    if option not in (ROOT / OPTION_SOURCES.get(match[1], match[1])).read_text():
                         self.problem(page, number, f"{match.group(1)} has no option {option}")
 
     def predastore(self, page, number, rest):
@@ -228,10 +230,21 @@ class Checker:
                     if "".join(rule) not in rules:
                         self.problem(name, number, f"docs/invariants.md has no rule {''.join(rule)}")
 
+    def messages(self):
+        """Every message that the troubleshooting guide quotes occurs in the source."""
+        page = "docs/guides/troubleshooting.md"
+        source = "".join(text for name, text in self.repository.text.items() if name.startswith("src/") and "_test" not in name)
+        source = re.sub(r'"\s+"', "", source)  # joins adjacent string literals
+        for number, line in enumerate((ROOT / page).read_text().splitlines(), 1):
+            for message in re.findall(r'"([^"]+)"', line):
+                self.checked += 1
+                if message not in source:
+                    self.problem(page, number, f'no message contains "{message}"')
+
     def release(self):
         """The version that is built is the newest of both lists of changes."""
         built = re.search(r"project\(predastore VERSION (\S+)", self.repository.text["CMakeLists.txt"])[1]
-        lists = {"docs/reference/releases.md": r"(?m)^## (\S+)", "packaging/debian/changelog": r"^predastore \(([^)]+)\)"}
+        lists = {"docs/reference/releases.md": r"(?m)^## (?!Unreleased)(\S+)", "packaging/debian/changelog": r"^predastore \(([^)]+)\)"}
         for page, newest in lists.items():
             found = re.search(newest, (ROOT / page).read_text())
             if not found or found[1] != built:
@@ -264,6 +277,7 @@ def main():
     checker.table_of_keys()
     checker.complete()
     checker.code()
+    checker.messages()
     checker.release()
     if options.binary:
         checker.ask(options.binary)
