@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include "base/overload.h"
 #include "base/text.h"
 #include "digest/hash.h"
 #include "object/testing/test_store.h"
@@ -73,6 +74,15 @@ TEST(ObjectInline, a_range_is_cut_from_bytes_that_were_verified) {
   ASSERT_FALSE(sent.has_value());
   EXPECT_EQ(sent.error().code, ErrorCode::Corruption);
   EXPECT_TRUE(other.text.empty());
+}
+
+TEST(ObjectInline, an_inline_object_is_accepted_while_the_memory_queue_is_full) {
+  ObjectOptions options = TestStore::small();
+  options.admission_waiting_max = 0;
+  TestStore test{3, {2, 1}, options};
+  test.meta.inline_max_bytes = 4096;
+  EXPECT_TRUE(test.put("small", bytes_of(4096, 1)));
+  EXPECT_TRUE(is_overload(test.put("large", bytes_of(4097, 1)).error()));
 }
 
 }  // namespace

@@ -32,7 +32,8 @@ Upload::Upload(ChunkedObjectStore& store, std::string bucket, std::string key,
 
 Task<Result<Uploaded>> Upload::run() {
   // Before the client is told to send its body.
-  if (store_.put_budget_.is_crowded()) co_return make_overload_error("too many wait for memory");
+  if (needs_budget() && store_.put_budget_.is_crowded())
+    co_return make_overload_error("too many wait for memory");
   Result<void> written;
   while (written && !is_at_end_) {
     auto stripe = co_await read_stripe();
@@ -63,7 +64,14 @@ void Upload::give_up() {
 
 // ---- reading the body
 
+// An inline object holds no stripe, so it does not wait behind large uploads.
+bool Upload::needs_budget() const {
+  const auto announced = body_.size_bytes();
+  return !announced || *announced >= store_.options_.inline_hash_bytes || !goes_inline(*announced);
+}
+
 Task<Result<chunk::Hold>> Upload::acquire(std::size_t data_bytes) {
+  if (size_bytes_ == 0 && !needs_budget()) co_return chunk::Hold{};
   const std::uint64_t bytes =
       (std::uint64_t{data_bytes} * rs_.width() + rs_.data_shards - 1) / rs_.data_shards;
   using Caller = MemoryBudget::Caller;

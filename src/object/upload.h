@@ -47,6 +47,7 @@ class Upload {
   Task<Result<void>> end_chunk();
   Task<Result<Uploaded>> finish();
   void give_up();
+  bool needs_budget() const;
   bool goes_inline(std::size_t size) const;
   Result<ObjectChecksum> checksum(const std::vector<ChunkLayout>& layouts) const;
   static Task<void> finish_chunk(chunk::ChunkService& chunks,
