@@ -177,7 +177,11 @@ Task<bool> Connection::serve_one(std::size_t head_size_bytes) {
   co_await shared_.handler(exchange);
   --shared_.stats.serving;
   stream_->tell_waits({});
-  co_return co_await exchange.settle();
+  // A client may take long to send the rest of a rejected body. It must not lock others out.
+  if (!exchange.body().is_at_end()) set_waits(Waits::unfinished);
+  const bool is_reusable = co_await exchange.settle();
+  set_waits(Waits::no);
+  co_return is_reusable;
 }
 
 Task<void> Connection::refuse(ParseFailure failure) {

@@ -43,8 +43,9 @@ struct ServerShared {
   bool is_draining = false;
   ServerCounts stats;
   std::list<Connection*> connections;
-  // Between requests, and with a handshake or the head of a request that is not whole; the longest
-  // waiting first. They make room for others when there are too many connections.
+  // Between requests, and with a handshake or the head of a request that is not whole, or being
+  // drained after a response; the longest waiting first. They make room for others when there are
+  // too many connections.
   std::list<Connection*> idle;
   std::list<Connection*> unfinished;
 };

@@ -154,6 +154,17 @@ TEST_F(ServerTest, slow_uploads_cannot_occupy_every_connection) {
   EXPECT_TRUE(run(slow.front()->read_until("hello")).starts_with("HTTP/1.1 200 "));
 }
 
+TEST_F(ServerTest, waiting_for_the_rest_of_an_ignored_body_locks_no_client_out) {
+  ServerOptions options;
+  options.connections_max = 1;
+  start(std::move(options));
+  RawPeer slow(host, server->port());
+  run(slow.send("POST /ignore HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\n\r\n"));
+  run(slow.read_until("POST /ignore"));
+  EXPECT_TRUE(exchange_raw("GET /x HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n")
+                  .starts_with("HTTP/1.1 200 "));
+}
+
 TEST_F(ServerTest, a_body_that_ends_early_is_an_error) {
   start();
   RawPeer peer(host, server->port());

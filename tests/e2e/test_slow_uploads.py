@@ -3,6 +3,7 @@
 requests succeed."""
 import collections
 import contextlib
+import functools
 import os
 import re
 import resource
@@ -17,6 +18,16 @@ from harness import KIB, MIB, Pattern
 BUCKET = "slow"
 NODES = (1, 2, 3)
 STRIPE = Pattern("stripe", 128 * KIB).bytes()
+
+
+def try_put(ledger, client, key, size):
+    """Returns False for SlowDown."""
+    try:
+        ledger.put(client, BUCKET, key, Pattern(key, size))
+    except client.exceptions.ClientError as error:
+        assert error.response["Error"]["Code"] == "SlowDown", error
+        return False
+    return True
 
 
 class SlowUpload:
@@ -79,11 +90,12 @@ class SlowUploads(harness.ClusterTest):
         with outcomes.timing():  # a node closes a shard that is idle for 30 s
             uploads = self.start_uploads()
             for number, client in enumerate(clients):
-                for size in (1, 100 * KIB, MIB):
-                    try:
-                        ledger.put(client, BUCKET, f"{number}-{size}", Pattern(number, size))
-                    except client.exceptions.ClientError as error:
-                        self.fail(f"a PUT of {size} bytes failed: {error}")
+                self.assertTrue(try_put(ledger, client, f"inline{number}", 1))
+            for number, client in enumerate(clients):
+                # These need a stream, and queue behind the slow uploads that have just arrived.
+                for size in (100 * KIB, MIB):
+                    put = functools.partial(try_put, ledger, client, f"{number}-{size}", size)
+                    harness.wait_for(f"a fast PUT of {size} bytes succeeds", put, 10)
                 ledger.verify(client)
             code, status = self.cluster.status()
             self.assertEqual((code, status["state"]), (0, "healthy"), status)
