@@ -23,7 +23,7 @@ PROMTOOL = pathlib.Path(shutil.which("promtool") or harness.BUILD / "promtool")
 LABEL = re.compile(r'(\w+)="([^"]*)"')
 
 
-def setUpModule():
+def install_promtool():
     """Unpacks promtool. Installing Debian 12's package would start a Prometheus service."""
     if PROMTOOL.exists():
         return
@@ -129,4 +129,5 @@ class ExportedMetrics(harness.ClusterTest):
 
 
 if __name__ == "__main__":
+    install_promtool()  # before harness.main() enters a private network namespace
     harness.main()
