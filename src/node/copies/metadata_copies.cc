@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "meta/state/entry_summary.h"
 #include "node/members/member_replica.h"
 #include "raft/copies/copy_choice.h"
 #include "telemetry/log.h"
@@ -45,6 +46,7 @@ Task<Result<MetadataPlace>> find(Environment env, Config config, MakeDrive make_
   search.home = std::make_shared<raft::CopyDrive>(env, config.data_dir, std::move(access));
   search.drives = open_drives(env, config, make_drive);
   search.is_disabled = config.metadata.copies == 1;
+  search.summarize = meta::summarize_entry;
   search.copies.locate_log = raft_directory_of;
   search.copies.open_drive = [env, make_drive](const std::string& directory) {
     return std::make_shared<raft::CopyDrive>(env, directory,

@@ -149,7 +149,10 @@ class Choice {
     if (intact_.empty()) co_return Result<void>{};
     PREDA_CO_CHECK(co_await check_same_history(intact_));
     // Raft itself detects and replaces a rolled-back replica among three voters.
-    if (search_.is_decided || has_other_nodes_) co_return Result<void>{};
+    if (has_other_nodes_) co_return Result<void>{};
+    PREDA_CO_CHECK(co_await check_standalone_history(search_.home, newest_of(intact_),
+                                                     search_.copies.locate_log, search_.summarize));
+    if (search_.is_decided) co_return Result<void>{};
     co_return co_await check_commit_marks(newest_of(intact_), records_.get());
   }
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "raft/copies/copies.h"
+#include "raft/copies/standalone_history.h"
 
 namespace predastore::raft {
 
@@ -13,6 +14,7 @@ struct CopySearch {
   NodeId node;
   std::shared_ptr<CopyDrive> home;  // its place is the data directory, as it is configured
   std::vector<std::shared_ptr<CopyDrive>> drives;
+  CommandSummarizer summarize;
   CopiesOptions copies;      // but for its data_dir
   bool is_disabled = false;  // by the configuration: existing copies end
   bool is_decided = false;   // by an operator: see CopyRecords::claim()

@@ -221,5 +221,31 @@ TEST_F(NewestCopy, a_node_that_shrank_to_two_drives_starts_without_the_second) {
   expect_complete_start();
 }
 
+TEST(StandaloneHistory, only_writes_after_a_rollback_to_one_drive_prevent_a_start) {
+  for (const int writes : {0, 3, 30}) {
+    raft::testing::OneNode node;
+    node.configured = "a";
+    ASSERT_TRUE(node.start());
+    node.propose_some(5);
+    const auto snapshot = node.drives.image_of('a');
+    ASSERT_TRUE(node.change_drives("abc"));
+    ASSERT_TRUE(node.await_spare(1));
+    node.propose_some(10);
+    node.stop();
+    node.drives.restore('a', snapshot);
+    node.configured = "a";
+    ASSERT_TRUE(node.start());
+    node.propose_some(writes);
+    node.stop();
+    node.configured = "abc";
+    const auto before = node.drives.images();
+    const auto started = node.start();
+    ASSERT_EQ(started.has_value(), writes == 0) << writes;
+    if (started) continue;
+    EXPECT_THAT(started.error().detail, ::testing::HasSubstr("diverged"));
+    EXPECT_TRUE(before == node.drives.images());
+  }
+}
+
 }  // namespace
 }  // namespace predastore::raft
