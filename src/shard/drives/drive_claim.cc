@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <map>
 #include <optional>
 
@@ -49,6 +50,7 @@ class Claim {
       PREDA_CO_TRY(Seen seen, co_await look(std::move(place)));
       seen_.push_back(std::move(seen));
     }
+    if (!has_list_) co_await recall_from_maps();
     PREDA_CO_CHECK(check_identities());
     for (const Seen& seen : seen_) {
       PREDA_CO_TRY(ClaimedDrive drive, co_await claim(seen));
@@ -87,6 +89,36 @@ class Claim {
                                "name the directory of this node");
     known_ = std::move(*list);
     co_return Result<void>{};
+  }
+
+  // After a metadata failover the data directory has no list. The newest map on the drives then
+  // tells which of them were in use.
+  Task<void> recall_from_maps() {
+    DriveMap newest;
+    for (const Seen& seen : seen_) {
+      if (!seen.identity) continue;
+      const std::string path = seen.at.directory + "/" + kDriveMapFile;
+      const auto bytes = co_await read_file(files_of(seen.at), path, kFileMaxBytes);
+      if (!bytes) continue;
+      const auto map = decode_drive_map(bytes->text());
+      if (map && map->cluster == cluster_ && map->node == node_ &&
+          map->generation > newest.generation)
+        newest = *map;
+    }
+    for (const auto& [directory, id] : newest.drives) {
+      if (id != DriveId{} && find_known(id) == nullptr)
+        known_.drives.push_back({id, place_at(directory), false});
+    }
+  }
+
+  // The configured name of an absolute directory.
+  std::string place_at(const std::string& directory) const {
+    for (const Seen& seen : seen_) {
+      std::error_code error;
+      if (std::filesystem::absolute(seen.at.directory, error).lexically_normal() == directory)
+        return seen.at.place;
+    }
+    return directory;
   }
 
   FileSystem& files_of(const DrivePlace& at) const {
