@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Disks of one machine are added, swapped, unmounted and rolled back. No object is lost."""
+import json
 import os
 import shutil
 import subprocess
@@ -57,21 +58,32 @@ class Disks(unittest.TestCase):
         command = [BINARY, "drive", *words, "--config", self.directory / "predastore.toml"]
         done = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False)
         self.assertEqual(done.returncode, 0, done.stderr)
+        return done.stderr
 
     def states(self):
         return [drive["state"] for drive in self.status()["nodes"][0]["drives"]]
+
+    def assert_degraded_by_one_drive(self):
+        config = self.directories[2] / "metadata/node/predastore.toml"
+        done = subprocess.run([BINARY, "status", "--config", config, "--output", "json"],
+                              capture_output=True, text=True, timeout=120, check=False)
+        status = json.loads(done.stdout)
+        self.assertEqual(status["state"], "degraded", status)
+        working = [drive for drive in status["nodes"][0]["drives"] if drive["state"] != "failed"]
+        self.assertEqual([drive["reconciled"] for drive in working], [True, True])
 
     def test_saved_files_follow_drive_changes(self):
         first, second, third = self.directories
         added, removed = self.base / "added", self.base / "removed"
         self.create()
-        self.drive("add", removed)
+        self.assertIn("removed did not exist and was created", self.drive("add", removed))
         key = removed / "metadata/node/node.key"
         harness.wait_for("the key is saved", key.exists, 60)
         self.assertEqual(key.stat().st_mode & 0o777, 0o600)
         self.drive("remove", removed)
         harness.wait_for("the key is deleted", lambda: not key.exists(), 60)
-        self.drive("add", added)
+        added.mkdir()
+        self.assertNotIn("did not exist", self.drive("add", added))
         harness.wait_for("the map is saved", (added / "drives.map").exists, 60)
         self.write("later")
         self.wait_redundant()
@@ -138,6 +150,7 @@ class Disks(unittest.TestCase):
             self.end(self.process)
             subprocess.run(["umount", point], check=True)
             self.start(f"without {point.name}")
+            self.assert_degraded_by_one_drive()
             self.write(point.name)
             self.end(self.process)
             self.assertEqual(list(point.iterdir()), [])

@@ -13,6 +13,8 @@
 #include "cli/drives/own_node.h"
 #include "cli/exit_codes.h"
 #include "cli/installed.h"
+#include "node/drives/mount_points.h"
+#include "node/drives/saved_files.h"
 
 namespace predastore::cli {
 
@@ -103,9 +105,20 @@ int list(OwnNode& node, const DriveCommand& command) {
   return kExitOk;
 }
 
+// A typing error cannot be told from a new subdirectory of a mounted disk, so it is not rejected.
+void warn_of_created_directory(const std::string& path) {
+  const std::string directory = node::resolved_path(path);
+  fmt::print(stderr,
+             "predastore: warning: {0} did not exist and was created on the file system mounted at "
+             "{1}. If that is not the intended disk, run `predastore drive remove {0}`\n",
+             directory, node::MountTable::load().mount_point_of(directory).value_or("/"));
+}
+
 Result<json::array> add_drive(OwnNode& node, const DriveCommand& command) {
-  PREDA_CHECK(prepare_drive(node.config(), command.path));
   std::error_code error;
+  const bool is_created = !fs::exists(command.path, error);
+  PREDA_CHECK(prepare_drive(node.config(), command.path));
+  if (is_created) warn_of_created_directory(command.path);
   fs::path path = fs::absolute(command.path, error).lexically_normal();
   if (!path.has_filename()) path = path.parent_path();
   PREDA_TRY(std::string text,

@@ -101,6 +101,14 @@ class StartPlanner {
       const std::string& problem = survey_.at(directory).problem;
       if (!problem.empty()) return make_error(ErrorCode::Io, problem);
     }
+    for (const std::string& directory : named_) {
+      if (survey_.at(directory).exists) continue;
+      return make_error(ErrorCode::Conflict,
+                        fmt::format("{} does not exist, and the node's configuration was not "
+                                    "found. Check the spelling, and "
+                                    "name the directory with its predastore.toml",
+                                    directory));
+    }
     const auto drive = std::ranges::find_if(
         named_, [this](const std::string& directory) { return is_own_drive(directory); });
     return make_error(ErrorCode::Conflict,
