@@ -79,6 +79,30 @@ class Https(TargetTest):
         self.check_multipart_backup(self.s3, self.cluster.endpoint(), "--ca", self.cluster.s3_ca)
 
 
+class Retention(TargetTest):
+    def test_no_backup_is_deleted_while_the_sweep_is_off(self):
+        self.bucket("backups")
+        words = (self.cluster.endpoint(), "--keep", 1)
+
+        def stored():
+            return [entry["Key"] for entry in self.s3.list_objects_v2(Bucket="backups")["Contents"]]
+        first = self.back_up(*words)["key"]
+        self.cluster.run("cluster", "set", "--sweep", "off", "--dir", self.cluster.dir)
+        second = self.back_up(*words)
+        self.assertEqual(second["problem"], "")
+        self.assertEqual(stored(), [first, second["key"]])
+        self.cluster.run("cluster", "set", "--sweep", "on", "--dir", self.cluster.dir)
+        third = self.back_up(*words)["key"]
+        self.assertEqual(stored(), [third])
+
+    def test_the_first_backup_is_reported_as_pending(self):
+        with socket.create_server(("127.0.0.1", 0)) as silent:
+            self.start_backup(f"http://127.0.0.1:{silent.getsockname()[1]}")
+            shown = self.cluster.run("meta", "schedule", "--dir", self.cluster.dir).stdout
+            self.schedule("--off")
+        self.assertIn("the first backup is pending", shown)
+
+
 class WelcomePage(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         self.server.targets.append(self.path)

@@ -101,16 +101,15 @@ int restore(const Parsed& parsed) {
   const auto restored =
       run_until_done(host.loop, restore_here(host.environment(), *check.config, parsed.file));
   if (!restored) return fail(exit_code_of(restored.error()), restored.error().to_string());
-  std::string members;
-  for (const std::string& name : restored->members) members += " " + name;
   fmt::print(
       "restored: {}\n"
-      "next: start all nodes. With empty metadata directories these vote again by themselves:{}\n"
+      "next: start all nodes. The other nodes need empty metadata directories. The leader assigns "
+      "votes automatically; check with `predastore meta ls`.\n"
       "`status` tells what was written since; `heal status` names what was deleted since.\n"
       "Access keys that were disabled or removed since are good again: see `key ls`.\n"
       "The sweep is off, so that nothing without a name is deleted, until `predastore cluster set "
       "--sweep on`\n",
-      summary_of(restored->backup), members.empty() ? " none" : members);
+      summary_of(restored->backup));
   return kExitOk;
 }
 
@@ -133,9 +132,15 @@ int show_schedule(const Parsed& parsed, const GrowthAnswer& answer) {
   const json::value* done = answer.body.if_contains("last");
   if (done == nullptr || !done->is_object()) return kExitOk;
   const json::object& last = done->as_object();
-  fmt::print("last: {}  {}  {}\n", time_text(integer_of(last, "made_ms")),
-             size_text(number_of(last, "bytes")), text_of(last, "key"));
   const std::string problem = text_of(last, "problem");
+  if (integer_of(last, "made_ms") != 0) {
+    fmt::print("last: {}  {}  {}\n", time_text(integer_of(last, "made_ms")),
+               size_text(number_of(last, "bytes")), text_of(last, "key"));
+  } else if (problem.empty()) {
+    fmt::print(
+        "the first backup is pending, so the target is not verified yet. To see the result, run "
+        "`predastore meta schedule` without --endpoint in a minute\n");
+  }
   if (!problem.empty()) fmt::print("the last try failed: {}\n", problem);
   return kExitOk;
 }

@@ -231,7 +231,6 @@ Task<Result<Restored>> restore_metadata(Environment env, Config config, std::str
   std::vector<raft::Member> members{{fresh.id, config.node_id, true}};
   for (const NodeRecord& node : returning) {
     members.push_back({raft::VoterId{env.random.next_u64() | 1}, node.node, false});
-    restored.members.push_back(node.name);
   }
   PREDA_CO_TRY(restored.last_index,
                co_await write_log(env, raft_directory_of(directory, fresh), head,

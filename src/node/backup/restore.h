@@ -1,7 +1,6 @@
 #pragma once
 
 #include <string>
-#include <vector>
 
 #include "env/environment.h"
 #include "node/backup/backup_file.h"
@@ -21,8 +20,7 @@ Task<Result<BackupCheck>> check_backup(FileSystem* files, std::string path);
 
 struct Restored {
   BackupCheck backup;
-  std::uint64_t last_index = 0;      // of the new group's log
-  std::vector<std::string> members;  // whose nodes come back into the group by themselves
+  std::uint64_t last_index = 0;  // of the new group's log
 };
 
 // After the metadata of all nodes is lost: this node, which is not running, begins a new group of

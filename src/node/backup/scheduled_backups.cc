@@ -204,6 +204,13 @@ Task<Result<void>> ScheduledBackups::send(BackupSchedule schedule, BackupResult*
   result->size_bytes = *size_bytes;
   telemetry::log_info("stored a backup of the metadata",
                       {{"key", key}, {"bytes", *size_bytes}, {"index", source->head().index}});
+  // The sweep is off until a restore is verified. Until then, any earlier backup may be needed.
+  PREDA_CO_TRY(const meta::ClusterState state,
+               co_await parts_.meta.cluster_state(env_.clock.now() + kCallTimeout));
+  if (state.is_sweep_off) {
+    telemetry::log_info("skipped backup retention because the sweep is off", {{"key", key}});
+    co_return Result<void>{};
+  }
   const Result<void> deleted = co_await target_->delete_expired(key);
   if (deleted) co_return deleted;
   co_return make_error(
