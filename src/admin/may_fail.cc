@@ -153,6 +153,16 @@ std::string shared_text(const ClusterReport& report) {
                      report.state->layout_count, shards > 2 ? "up to " : "", shards);
 }
 
+// The schemes in use include those of garbage, such as the chunks that a migration has replaced.
+std::string unprotected_text(const ClusterReport& report) {
+  std::string text = "nothing: some chunks use 1+0, which has no redundancy";
+  if (report.state && report.state->garbage_pending > 0)
+    text +=
+        ". Migrated and deleted chunks count until garbage collection, normally 2 to 3 minutes "
+        "after `predastore job ls` shows all jobs as done";
+  return text;
+}
+
 }  // namespace
 
 bool has_unprotected_chunks(const ClusterReport& report) {
@@ -202,8 +212,7 @@ std::string may_fail(const ClusterReport& report, const Verdict& verdict) {
   if (drives == 0) {
     if (report.rs.parity_shards == 0)
       return fmt::format("nothing: {}+0 has no redundancy", report.rs.data_shards);
-    if (has_unprotected_chunks(report))
-      return "nothing: some chunks use 1+0, which has no redundancy";
+    if (has_unprotected_chunks(report)) return unprotected_text(report);
     if (verdict.reasons.empty()) return "nothing more";
     return "nothing more: " + verdict.reasons.front();
   }

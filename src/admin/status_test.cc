@@ -480,6 +480,8 @@ TEST(MayFail, the_weakest_stored_scheme_decides) {
   EXPECT_EQ(judge(report).failures_left, 1U);
   report.stored_schemes.insert({1, 0});
   EXPECT_EQ(judge(report).may_fail, "nothing: some chunks use 1+0, which has no redundancy");
+  report.state->garbage_pending = 1;
+  EXPECT_NE(judge(report).may_fail.find("until garbage collection"), std::string::npos);
   EXPECT_THAT(status_json(report, judge(report)), HasSubstr(R"("rs":"3+2")"));
 }
 
