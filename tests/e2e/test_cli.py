@@ -48,6 +48,7 @@ class WithoutCluster(unittest.TestCase):
                 self.assertFalse(pathlib.Path(base, "demo").exists())
             self.assertEqual(self.run_it("demo", "stop", "--dir", f"{base}/none").returncode, 4)
             self.assertEqual(self.run_it("status", "--dir", f"{base}/none").returncode, 4)
+            self.assertIn("found no cluster", self.run_it("status", "--dir", f"{base}/none").stderr)
             pathlib.Path(base, "mine").mkdir()
             pathlib.Path(base, "mine", "file").write_text("x")
             self.assertEqual(self.run_it("demo", "--dir", f"{base}/mine", "--detach").returncode, 1)

@@ -149,6 +149,8 @@ class ThreeNodes(unittest.TestCase):
         self.machines.kill(down)
         self.machines.wait_for_probe(through, "health")
         self.ledger.verify(self.machines.boto3(through), f"without n{down}")
+        wait_for("status on the first machine reaches the remaining nodes",
+                 lambda: "2 of 3 nodes up" in self.machines.admin("status", check=False).stdout, 60)
         self.machines.start(down)
         self.machines.wait_until_redundant()
 

@@ -19,6 +19,7 @@
 #include "env/run_task.h"
 #include "env/sync.h"
 #include "http/client.h"
+#include "node/members/members_file.h"
 
 namespace predastore::cli {
 
@@ -229,6 +230,29 @@ Result<http::ClientOptions> member_options(const node::Config& config) {
   return options;
 }
 
+// Adds the nodes that joined after the configuration was written, if the members file is readable.
+std::vector<node::NodeEntry> load_known_nodes(ProductionHost& host, const node::Config& config) {
+  std::vector<node::NodeEntry> nodes = config.nodes;
+  node::MembersFile file{host.files, config};
+  for (node::NodeEntry& member : run_until_done(host.loop, file.load())) {
+    if (std::ranges::count(nodes, member.id, &node::NodeEntry::id) == 0)
+      nodes.push_back(std::move(member));
+  }
+  return nodes;
+}
+
+Error no_cluster_in(const std::string& directory) {
+  const std::string saved = directory + "/metadata/node/predastore.toml";
+  std::error_code error;
+  const std::string advice =
+      std::filesystem::exists(saved, error)
+          ? "This is a drive of a node: pass --config " + saved
+          : "Pass --dir DIR or --config FILE. If the first drive has failed or is not mounted, "
+            "pass --config OTHER_DRIVE/metadata/node/predastore.toml";
+  return make_error(ErrorCode::NotFound,
+                    fmt::format("found no cluster configuration in {}. {}", directory, advice));
+}
+
 }  // namespace
 
 Result<HostPort> parse_host_port(const std::string& address) {
@@ -250,7 +274,9 @@ Result<HostPort> parse_host_port(const std::string& address) {
 
 Result<StatusAnswer> ask_status(ProductionHost& host, const node::Config& config) {
   PREDA_TRY(http::ClientOptions options, member_options(config));
-  return run_until_done(host.loop, ask_all(host.environment(), std::move(options), config.nodes));
+  std::vector<node::NodeEntry> nodes = load_known_nodes(host, config);
+  return run_until_done(host.loop,
+                        ask_all(host.environment(), std::move(options), std::move(nodes)));
 }
 
 std::string AdminAnswer::error() const {
@@ -307,6 +333,7 @@ Result<node::Config> config_of_cluster(const std::string& config_file,
   if (config_file.empty() && !demo_exists(directory) && std::filesystem::exists(own_config, error))
     return config_of_cluster(own_config, {});
   if (config_file.empty()) {
+    if (directory != kDemoDirectory && !demo_exists(directory)) return no_cluster_in(directory);
     PREDA_TRY(DemoLayout layout, load_demo(directory));
     node::Config config = layout.nodes.front();
     // Nodes that were added later are in their own configurations only.
