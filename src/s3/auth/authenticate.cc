@@ -328,13 +328,13 @@ struct Authenticator::Impl {
     }
     auto found = co_await find_secret(claim.access_key_id, deadline);
     if (auto* error = std::get_if<AuthError>(&found)) co_return std::move(*error);
-    const std::string to_sign = v2_string_to_sign(claim, request, options.domains);
     const auto is_signed_as = [&](std::string_view text) {
       const std::string expected = v2_signature(std::get<crypto::Secret>(found).reveal(), text);
       return digest::constant_time_equal(expected, claim.signature);
     };
-    const auto of_botocore = v2_string_to_sign_of_botocore(claim, request, options.domains);
-    if (!is_signed_as(to_sign) && !(of_botocore && is_signed_as(*of_botocore))) {
+    const auto accepted = v2_accepted_strings(claim, request, options.domains);
+    if (std::ranges::none_of(accepted, is_signed_as)) {
+      const std::string to_sign = v2_string_to_sign(claim, request, options.domains);
       AuthError error = mismatch();
       error.fields = {{"AWSAccessKeyId", claim.access_key_id},
                       {"StringToSign", to_sign},

@@ -23,7 +23,7 @@ using Kind = AuthErrorKind;
 constexpr std::string_view kScheme = "AWS ";
 
 // Every parameter that selects an operation is signed, so that no operation can be reached with
-// the signature of another. The exceptions only select a variant, and no client signs them.
+// the URL of another. The exceptions only select a variant, and no client signs them.
 std::set<std::string_view> list_signed_parameters() {
   std::set<std::string_view> names{"defaultObjectAcl",
                                    "response-cache-control",
@@ -47,6 +47,20 @@ std::set<std::string_view> list_signed_parameters() {
 bool is_signed_parameter(std::string_view name) {
   static const std::set<std::string_view> kNames = list_signed_parameters();
   return kNames.contains(name);
+}
+
+// The parameters that botocore signs. It omits newer sub-resources such as ownershipControls.
+bool is_legacy_parameter(std::string_view name) {
+  static const std::set<std::string_view> kNames{
+      "accelerate",       "acl",        "analytics",  "cors",
+      "defaultObjectAcl", "delete",     "inventory",  "lifecycle",
+      "location",         "logging",    "metrics",    "notification",
+      "object-lock",      "partNumber", "policy",     "replication",
+      "requestPayment",   "restore",    "select",     "select-type",
+      "storageClass",     "tagging",    "torrent",    "uploadId",
+      "uploads",          "versionId",  "versioning", "versions",
+      "website"};
+  return kNames.contains(name) || (name.starts_with("response-") && is_signed_parameter(name));
 }
 
 // Values are signed unescaped and sorted by name, so "a=1%26b=2" has the signature of "a=1&b=2".
@@ -109,10 +123,10 @@ std::variant<SigV2Claim, AuthError> parse_header(const http::RequestHead& head) 
   return claim;
 }
 
-std::string signed_query(const Query& query) {
+std::string signed_query(const Query& query, bool (*is_signed)(std::string_view)) {
   std::multimap<std::string_view, std::string_view> sorted;
   for (const Query::Parameter& parameter : query.parameters()) {
-    if (is_signed_parameter(parameter.name)) sorted.emplace(parameter.name, parameter.value);
+    if (is_signed(parameter.name)) sorted.emplace(parameter.name, parameter.value);
   }
   std::string text;
   for (const auto& [name, value] : sorted) {
@@ -137,6 +151,13 @@ std::string signed_lines(const SigV2Claim& claim, const http::RequestHead& head)
   for (const auto& [name, value] : headers)
     text.append(name).append(":").append(value).append("\n");
   return text;
+}
+
+std::string signed_path(const ParsedRequest& request, const std::vector<std::string>& domains) {
+  std::string path;
+  if (const auto bucket = bucket_of_host(request.headers().get("host"), domains))
+    path.append("/").append(*bucket);
+  return path.append(request.head().path());
 }
 
 }  // namespace
@@ -175,23 +196,25 @@ std::optional<AuthError> check_v2_time(const SigV2Claim& claim, Duration clock_s
 
 std::string v2_string_to_sign(const SigV2Claim& claim, const ParsedRequest& request,
                               const std::vector<std::string>& domains) {
-  std::string text = signed_lines(claim, request.head());
-  if (const auto bucket = bucket_of_host(request.headers().get("host"), domains))
-    text.append("/").append(*bucket);
-  return text.append(request.head().path()).append(signed_query(request.query()));
+  return signed_lines(claim, request.head())
+      .append(signed_path(request, domains))
+      .append(signed_query(request.query(), is_signed_parameter));
 }
 
-std::optional<std::string> v2_string_to_sign_of_botocore(const SigV2Claim& claim,
-                                                         const ParsedRequest& request,
-                                                         const std::vector<std::string>& domains) {
-  const std::string_view path = request.head().path();
-  const bool is_bucket = path.size() > 1 && path.find('/', 1) == std::string_view::npos &&
-                         !bucket_of_host(request.headers().get("host"), domains);
-  if (!is_bucket) return std::nullopt;
-  return signed_lines(claim, request.head())
-      .append(path)
-      .append("/")
-      .append(signed_query(request.query()));
+std::vector<std::string> v2_accepted_strings(const SigV2Claim& claim, const ParsedRequest& request,
+                                             const std::vector<std::string>& domains) {
+  const std::string path = signed_path(request, domains);
+  const bool is_bucket = path.size() > 1 && path.find('/', 1) == std::string::npos;
+  const std::string start = signed_lines(claim, request.head()) + path;
+  std::set<std::string> queries{signed_query(request.query(), is_signed_parameter)};
+  // The signature of a presigned URL cannot be moved into a header: Expires is not a valid Date.
+  if (!claim.is_presigned) queries.insert(signed_query(request.query(), is_legacy_parameter));
+  std::vector<std::string> accepted;
+  for (const std::string& query : queries) {
+    accepted.push_back(start + query);
+    if (is_bucket) accepted.emplace_back(start).append("/").append(query);
+  }
+  return accepted;
 }
 
 std::string v2_signature(std::string_view secret, std::string_view string_to_sign) {

@@ -29,10 +29,10 @@ std::optional<AuthError> check_v2_time(const SigV2Claim& claim, Duration clock_s
 // `domains` as of parse_address().
 std::string v2_string_to_sign(const SigV2Claim& claim, const ParsedRequest& request,
                               const std::vector<std::string>& domains);
-// botocore asks for "/BUCKET" and signs "/BUCKET/", which AWS accepts. None for other requests.
-std::optional<std::string> v2_string_to_sign_of_botocore(const SigV2Claim& claim,
-                                                         const ParsedRequest& request,
-                                                         const std::vector<std::string>& domains);
+// The string to sign and botocore's variants of it: "/BUCKET/" for "/BUCKET", and, except in a
+// presigned URL, a resource without the newer sub-resources.
+std::vector<std::string> v2_accepted_strings(const SigV2Claim& claim, const ParsedRequest& request,
+                                             const std::vector<std::string>& domains);
 std::string v2_signature(std::string_view secret, std::string_view string_to_sign);
 
 }  // namespace predastore::s3

@@ -149,6 +149,31 @@ TEST_F(SigV2, what_is_missing_late_or_unknown_is_refused_as_aws_does) {
   EXPECT_EQ(judge(link(kLinkSignature)).code(), "InvalidRequest");
 }
 
+TEST_F(SigV2, only_a_header_signature_may_omit_a_newer_sub_resource) {
+  auto head = signed_get(kGetSignature);
+  for (const std::string name : {"attributes", "retention", "legal-hold"}) {
+    head.target = "/bucket/photos/puppy.jpg?" + name;
+    EXPECT_EQ(judge(head).code(), "") << name;
+    EXPECT_EQ(judge(link(kLinkSignature, name + "&")).code(), "SignatureDoesNotMatch") << name;
+  }
+  for (const std::string name : {"acl", "tagging", "uploadId=1", "response-expires=1"}) {
+    head.target = "/bucket/photos/puppy.jpg?" + name;
+    EXPECT_EQ(judge(head).code(), "SignatureDoesNotMatch") << name;
+  }
+  head = signed_get(v2_signature(kSecret, std::string{"GET\n\n\n"} + kDate + "\n/bucket/"));
+  head.target = "/bucket?ownershipControls";
+  EXPECT_EQ(judge(head).code(), "");
+}
+
+TEST_F(SigV2, the_signature_of_a_url_is_not_valid_in_a_header) {
+  auto head = signed_get("ZtCQovr/8HIFrlDVO5h9zQo/34k=");
+  head.target = "/bucket/report.pdf?attributes";
+  head.headers.set("Date", "1369354200");
+  EXPECT_EQ(judge(head).code(), "AccessDenied");
+  head.headers.add("x-amz-date", kDate);
+  EXPECT_EQ(judge(head).code(), "SignatureDoesNotMatch");
+}
+
 TEST_F(SigV2, a_plus_in_the_query_is_a_space) {
   const auto head = link("7rs2KpcH6LTpU6ixBi4kUQ71ZIs%3D",
                          "response-content-disposition=attachment%3B+filename%3D%22a%2Bb.pdf%22&");
