@@ -9,7 +9,7 @@
 namespace predastore::node {
 namespace {
 
-constexpr std::string_view kMembersMagic = "PSM1";
+constexpr std::string_view kMembersMagic = "PSF1";
 constexpr std::size_t kMembersFileMaxBytes = std::size_t{4} << 20U;
 
 }  // namespace

@@ -18,7 +18,7 @@ struct KnownMembers {
   std::vector<NodeEntry> nodes{};
 };
 
-// "PSM1" | CRC32 u32 | cluster id, 16 bytes | group u64 | index u64 | for each node: id u64, then
+// "PSF1" | CRC32 u32 | cluster id, 16 bytes | group u64 | index u64 | for each node: id u64, then
 // name and cluster, S3 and admin address as strings with a u32 length.
 std::string encode_known_members(const KnownMembers& members);
 Result<KnownMembers> decode_known_members(ByteSpan bytes);  // Corruption

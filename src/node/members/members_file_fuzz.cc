@@ -9,7 +9,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   namespace node = predastore::node;
   const std::string input{predastore::as_text(std::as_bytes(std::span{data, size}))};
   // The second form has a valid checksum, so that the input reaches the fields.
-  for (const std::string& file : {input, predastore::raft::sealed("PSM1", input)}) {
+  for (const std::string& file : {input, predastore::raft::sealed("PSF1", input)}) {
     const auto members = node::decode_known_members(predastore::as_bytes(file));
     if (members) PREDA_ASSERT(node::encode_known_members(*members) == file);
   }
