@@ -113,7 +113,7 @@ class Pattern:
         pieces, left = [], count
         while left > 0:
             index, skip = divmod(self.at, MIB)
-            piece = self.block(index)[skip:skip + left]
+            piece = (self.block(index) if skip < 8 else self.base)[skip:skip + left]
             pieces.append(piece)
             self.at += len(piece)
             left -= len(piece)

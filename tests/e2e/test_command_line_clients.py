@@ -11,7 +11,8 @@ import unittest
 import harness
 from harness import GIB, KIB, MIB, Pattern
 
-FILES_MAX = 3000
+IS_SOAK = bool(os.environ.get("PREDASTORE_SOAK"))
+FILES_MAX = 3000 if IS_SOAK else 1100  # more than one page of a listing
 
 
 def aws_programs():
@@ -108,7 +109,7 @@ class Aws(CommandLine):
         self.assertEqual(harness.sha256_of_tree(back), made)
 
         some = {name: digest for name, digest in made.items() if name.startswith("made/0")}  # awscli takes 10 ms of CPU a file
-        self.assertGreater(len(some), 300)
+        self.assertGreater(len(some), FILES_MAX // 10)
 
         def read(node):
             shutil.rmtree(back)
@@ -128,9 +129,9 @@ class Aws(CommandLine):
         shutil.rmtree(there)
         shutil.rmtree(back)
 
-    def test_a_gibibyte_through_multipart(self):
+    def test_a_large_file_through_multipart(self):
         self.aws("s3", "mb", "s3://large")
-        pattern = Pattern("aws 1 GiB", GIB)
+        pattern = Pattern("aws large", GIB if IS_SOAK else 200 * MIB)
         path, back = self.work / "large", self.work / "large.back"
         pattern.write_to(path)
         self.aws("s3", "cp", "--only-show-errors", path, "s3://large/gib")

@@ -41,7 +41,7 @@ class Memory(harness.ClusterTest):
             pattern = Pattern(("memory", index), GIB)
             url = self.s3.generate_presigned_url("put_object", Params={"Bucket": BUCKET, "Key": f"k{index}"}, ExpiresIn=3600)
             parts = urllib.parse.urlsplit(self.at(url, index))
-            connection = http.client.HTTPConnection(parts.hostname, parts.port, timeout=600)
+            connection = http.client.HTTPConnection(parts.hostname, parts.port, timeout=600, blocksize=MIB)
             connection.request("PUT", f"{parts.path}?{parts.query}", body=pattern, headers={"Content-Length": str(GIB),
                                                                                              "Host": self.host_of(url)})
             answer = connection.getresponse()

@@ -1,4 +1,7 @@
-"""Build Predastore and run its checks and tests. Without options, run everything that CI runs."""
+"""Build Predastore and run its checks and tests. Without options, run everything that CI runs.
+
+Missing Debian packages are installed first. The end-to-end tests need root.
+"""
 import argparse
 import os
 import pathlib
@@ -6,6 +9,7 @@ import re
 import signal
 import subprocess
 import sys
+import tomllib
 
 from ci.stages import Command, Stages
 from ci.suite import Suite
@@ -20,9 +24,7 @@ CORES = len(os.sched_getaffinity(0))
 # End-to-end tests mostly wait, so more of them run than there are cores.
 E2E_JOBS = min(CORES + 1, 8)
 
-# Too slow without optimization. They run in the release build, and sanitized in scripts/soak.
-SLOW_TESTS = "SLOW"
-SLOW_FOLDERS = ("raft", "sim")
+SLOW_TESTS = pathlib.Path("tests/slow_tests.toml")
 THREADED_TESTS = "LoopThreads.*:Env*:Processors*:Buffer*:ServerLoopsTest.*"
 SMOKE_TESTS = "^e2e_(each_operation|server_directory)$"
 
@@ -46,9 +48,14 @@ def check_style(stages: Stages) -> None:
     stages.run("style", *map(tool, checks))
 
 
+def slow_tests() -> dict[str, list[str]]:
+    return tomllib.loads(SLOW_TESTS.read_text())
+
+
 def run_sanitized_tests(suite: Suite) -> None:
+    slow = ":".join(pattern for patterns in slow_tests().values() for pattern in patterns)
     suite.run("unit tests and fuzzers (ASan, UBSan)", ASAN, [f"-j{CORES}"],
-              environment=[f"GTEST_FILTER=-{SLOW_TESTS}"])
+              environment=[f"GTEST_FILTER=-{slow}"])
 
 
 def run_quick(stages: Stages, suite: Suite) -> None:
@@ -60,8 +67,8 @@ def run_quick(stages: Stages, suite: Suite) -> None:
 
 def run_full(stages: Stages, suite: Suite, *, with_e2e: bool, all_release_tests: bool) -> None:
     check_style(stages)
-    folders = "|".join(SLOW_FOLDERS)
-    targets = ["unit_tests"] if all_release_tests else [f"test_{each}" for each in SLOW_FOLDERS]
+    folders = "|".join(slow_tests())
+    targets = ["unit_tests"] if all_release_tests else [f"test_{each}" for each in slow_tests()]
     with stages.in_background({
         "sanitizer build (background)": build(ASAN, "unit_tests"),
         "release test build (background)": build(RELEASE, *targets)[1:],
