@@ -99,6 +99,8 @@ Task<void> AutomaticGrowth::choose_scheme(meta::Topology topology) {
   if (!has_choice) {
     keeps_mirroring_ = false;
   } else if (is_due) {
+    // A node that is down delays the responses, and buckets created meanwhile need parity too.
+    if (rs().parity_shards == 0) rs_ = automatic_rs(places);
     const std::map<NodeId, NodeStatus> answers = co_await ask_all(topology.nodes);
     if (const auto is_larger = is_mirroring_larger(topology.ring, answers)) {
       sized_epoch_ = topology.ring.epoch;

@@ -217,7 +217,11 @@ void NodeClusterView::complete(admin::ClusterReport& report, MetadataAnswers& an
     report.unverified.emplace_back("failed to list the metadata voters");
   }
   if (report.state) {
-    if (node_.config().is_rs_automatic) report.rs = automatic_rs(place_count(report.state->ring));
+    report.rs = node_.rs();
+    if (node_.config().is_rs_automatic &&
+        report.rs.parity_shards < automatic_rs(place_count(report.state->ring)).parity_shards)
+      report.unverified.push_back(fmt::format("node {} still creates buckets with {}",
+                                              node_.config().node_name, to_text(report.rs)));
     note_ring(*report.state, report);
     note_uploads(answers.statuses, report);
   } else {
