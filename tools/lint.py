@@ -80,7 +80,8 @@ class Linter:
                  f"--header-filter={'|'.join(map(re.escape, self.files))}",
                  unit.write(pathlib.Path(directory, "unit.cc")), "--", *flags, "-Weverything",
                  *(f"-Wno-{name}" for name in DISABLED_WARNINGS),
-                 f'-DPREDASTORE_SOURCE_DIR="{ROOT}"'],
+                 f'-DPREDASTORE_SOURCE_DIR="{ROOT}"', '-DPREDASTORE_VERSION=""',
+                 '-DPREDASTORE_COMMIT=""'],
                 cwd=ROOT, capture_output=True, text=True, check=False)
         reported = list(FINDING.finditer(done.stdout))
         if done.returncode not in (0, 1) or (done.returncode == 1 and not reported):

@@ -52,6 +52,7 @@ enum class Mutation {
 void mutate_field(Mutation mutation, std::vector<http::Header>& fields, std::size_t index,
                   std::vector<http::Header>& other) {
   const auto at = fields.begin() + static_cast<std::ptrdiff_t>(index);
+  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): the mutations invalidate `at`
   const http::Header field = *at;
   http::Header forged{field.name, "bucket/private"};
   forged.name[0] = static_cast<char>(forged.name[0] ^ 0x20);  // the other letter case

@@ -9,7 +9,7 @@ import unittest
 
 import harness
 
-PACKAGES = ["@aws-sdk/client-s3@3.1194.0", "@aws-sdk/lib-storage@3.1194.0", "@aws-sdk/s3-request-presigner@3.1194.0"]
+PACKAGES = ["@aws-sdk/client-s3@3.1184.0", "@aws-sdk/lib-storage@3.1184.0", "@aws-sdk/s3-request-presigner@3.1184.0"]
 NODE_MAJOR_MIN = 20  # what the SDK of 2026 asks for; Debian 12's is 18
 
 

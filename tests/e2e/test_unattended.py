@@ -56,8 +56,12 @@ class Installation(unittest.TestCase):
         return json.loads(self.admin(number, "status", "--output", "json", check=False).stdout)
 
     def wait_for_status(self, number, **fields):
-        harness.wait_for(f"n{number} reports {fields}",
-                         lambda: fields.items() <= self.status(number).items(), 180)
+        try:
+            harness.wait_for(f"n{number} reports {fields}",
+                             lambda: fields.items() <= self.status(number).items(), 180)
+        except AssertionError as error:
+            error.add_note(self.admin(number, "status", check=False).stdout)
+            raise
 
     def s3(self, number, path, *options):
         """With curl, which can sign with a shifted clock."""

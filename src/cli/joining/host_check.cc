@@ -13,7 +13,7 @@ namespace {
 std::optional<boost::asio::ip::address> parse_ip_address(const std::string& host) {
   const bool has_brackets = host.starts_with('[') && host.ends_with(']');
   boost::system::error_code error;
-  const auto parsed =
+  auto parsed =
       boost::asio::ip::make_address(has_brackets ? host.substr(1, host.size() - 2) : host, error);
   if (error) return std::nullopt;
   return parsed;
