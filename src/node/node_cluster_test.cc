@@ -352,6 +352,8 @@ TEST_F(NodeCluster, a_promotion_is_not_struck_off_while_the_old_replica_still_vo
     co_await test->make_bucket(*test->nodes_[0]);
     const auto at = test->leader();
     const NodeId replaced{(*at + 1) % 3 + 1};
+    // A running replica would announce itself, and the leader would remove its successor.
+    co_await test->stop((*at + 1) % 3);
     const raft::VoterId next{77};
     raft::Replica& replica = test->nodes_[*at]->replica();
     const raft::MemberChange learns{Kind::add_learner, next, replaced};

@@ -55,7 +55,8 @@ class ThreeNodes(WithDrives):
         self.assertEqual(list(self.live()), ["drives/0", "drives/1"])
         before = sum(self.live().values())
         third = self.cluster.dir / "n1" / "third"
-        self.drive("add", third, "--capacity", "100MiB")
+        # Large enough for the removal in test_2, even before the other drives are compacted.
+        self.drive("add", third, "--capacity", "140MiB")
         harness.wait_for("shards move", lambda: self.live()[str(third)] > 0, 60)
         self.cluster.kill(1)
         self.cluster.start(1)

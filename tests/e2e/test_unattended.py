@@ -95,6 +95,12 @@ class Certificates(Installation):
             self.start(number)
         (self.base / "n1/ca.key").unlink()
         self.wait_for_status(1, state="healthy", failures_left=1)
+        # Nodes read the list of members that may renew every ten seconds, and at startup. The
+        # clock must not jump by a year before they have done so.
+        for number in (1, 2, 3):
+            self.kill(number)
+            self.start(number)
+        self.wait_for_status(1, state="healthy", failures_left=1)
         body = "0123456789" * 5000
         self.s3(2, "bucket/object", "-X", "PUT", "--data-binary", body)
 
