@@ -164,13 +164,19 @@ class Hosts(Installation):
         shutil.copy(self.base / "ca/ca.pem", self.base / "n1")
         self.start(1)
         self.wait_for_status(1, state="healthy")
-        self.admin(1, "key", "create")
+        harness.wait_for("the node's certificate creates a key",
+                         lambda: self.admin(1, "key", "create", check=False).returncode == 0, 30)
 
     def test_a_generated_setup_always_requires_an_operator(self):
         (self.base / "n1/operator.pem").unlink()
         self.start(1)
         self.wait_for_status(1, state="healthy")
-        self.assertIn("operator", self.admin(1, "key", "create", check=False).stderr)
+
+        def is_denied():
+            done = self.admin(1, "key", "create", check=False)
+            self.assertNotEqual(done.returncode, 0)
+            return "operator" in done.stderr
+        harness.wait_for("the node has read the admission rules", is_denied, 30)
 
     def test_node_add_does_not_need_the_root_key_file(self):
         self.start(1)

@@ -28,7 +28,11 @@ void AdmissionRules::stop() {
 Task<void> AdmissionRules::run() {
   while (!is_stopping_) {
     co_await look();
-    if (!is_stopping_ && env_.clock.now() >= renewal_rules_due_) co_await refresh_renewal_rules();
+    if (!is_stopping_ && env_.clock.now() >= renewal_rules_due_) {
+      const bool was_founded = is_founded_;
+      co_await refresh_renewal_rules();
+      if (is_founded_ && !was_founded) continue;
+    }
     const Instant until = next_beat(env_.clock.now(), kInterval);
     while (!is_stopping_ && env_.clock.now() < until) (void)co_await stopped_.wait_until(until);
   }
@@ -37,6 +41,9 @@ Task<void> AdmissionRules::run() {
 // What was known stays when the metadata cannot be read.
 Task<void> AdmissionRules::look() {
   admin::Admission::Rules rules;
+  // The setting is absent in clusters of release 0.1.0, which nodes administer, but also until a
+  // new cluster has been founded.
+  rules.is_by_operators = !is_founded_;
   std::string after;
   for (;;) {
     const auto page = co_await meta_.list_settings(meta::kAllOfAdministration, after, kPage,
@@ -57,6 +64,7 @@ Task<void> AdmissionRules::refresh_renewal_rules() {
   const Instant deadline = env_.clock.now() + kTimeout;
   const auto topology = co_await meta_.topology(deadline);
   if (!topology || topology->nodes.empty() || is_stopping_) co_return;
+  is_founded_ = true;
   admin::WaitingIdentities waiting{meta_};
   auto token_serials = co_await waiting.token_serials(deadline);
   if (!token_serials) co_return;

@@ -29,6 +29,7 @@ class AdmissionRules {
   meta::MetaService& meta_;
   admin::Admission& admission_;
   Instant renewal_rules_due_{};
+  bool is_founded_ = false;
   bool is_stopping_ = false;
   Signal stopped_;
 };
