@@ -79,10 +79,12 @@ class ThreeNodes(WithDrives):
         # Interrupted, and repeated: it goes on.
         command = [BINARY, "drive", "remove", place, "--config", self.config()]
         interrupted = subprocess.Popen(list(map(str, command)), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        harness.wait_for("the drive leaves", lambda: any(drive["leaving"] for drive in self.drives().values()), 60)
+        # A fast machine can finish the removal between two polls.
+        harness.wait_for("the drive leaves", lambda: interrupted.poll() == 0 or any(drive["leaving"] for drive in self.drives().values()), 60)
         interrupted.send_signal(signal.SIGKILL)
         interrupted.wait()
-        self.drive("remove", place, timeout=300)
+        if place in self.drives():
+            self.drive("remove", place, timeout=300)
         left = self.live()
         self.assertNotIn(place, left)
         self.assertEqual(len(left), 2)

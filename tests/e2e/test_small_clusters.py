@@ -36,6 +36,10 @@ class SmallCluster(DrivesThatObey):
         for number in range(1, self.cluster.nodes + 1):
             self.ledger.verify(self.cluster.boto3(number), where)
 
+    def is_connected(self):
+        status = self.cluster.status()[1]
+        return status["nodes_up"] == self.cluster.nodes and not status["failing_paths"]
+
     def take_away(self, kind, node, place):
         path = self.directory(node, place)
         if kind == "gone":
@@ -43,6 +47,8 @@ class SmallCluster(DrivesThatObey):
             shutil.rmtree(path)
             path.write_text("no directory")  # or the node would make it anew
             self.cluster.start(node)
+            # Until its peer has reconnected, all drives of the node are missing, not just one.
+            harness.wait_for("the nodes reach each other", self.is_connected, 60)
         else:
             self.order(f"{kind} {path}/")
 
