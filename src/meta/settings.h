@@ -1,0 +1,42 @@
+#pragma once
+
+#include <fmt/format.h>
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "meta/setting.h"
+
+// The registry of replicated settings. Names are stored, so they never change and are never reused.
+namespace predastore::meta::settings {
+
+// The id of a node's member of a family.
+inline std::string id_of(NodeId node) { return fmt::format("{:016x}", node.value()); }
+
+inline constexpr Setting<std::string> kAdministeredBy{"admin.by"};
+inline constexpr Setting<std::string> kRevokedBy{"admin.revoked."};  // by certificate serial
+inline constexpr Setting<int> kFirstAccessKey{"first_access_key/"};  // by key id
+inline constexpr Setting<std::uint64_t> kHealRate{"heal.bytes_per_second"};
+inline constexpr Setting<std::uint64_t> kJobRate{"jobs.bytes_per_second"};
+inline constexpr Setting<int> kPromotion{"meta/promote/"};  // by node
+inline constexpr Setting<std::uint32_t> kVoterCount{"meta/voters"};
+inline constexpr Setting<std::uint64_t> kStagedRingVersion{"ring.staged.version"};
+inline constexpr Setting<std::int64_t> kRestoredFromMs{"restore/from"};
+
+// Names of settings whose Setting<T> is declared next to its value type.
+inline constexpr std::string_view kAccessKeyName = "access_key/";  // by key id
+inline constexpr std::string_view kBackupResultName = "backup/last";
+inline constexpr std::string_view kBackupScheduleName = "backup/schedule";
+inline constexpr std::string_view kJobStartersName = "jobs.started_by";
+inline constexpr std::string_view kPendingIdentityName = "node.identity.";  // by node
+inline constexpr std::string_view kJoinRecordName = "node.join.";           // by node
+inline constexpr std::string_view kReturnedNodeName = "node/returned/";     // by node
+inline constexpr std::string_view kAdoptionResultName = "restore/node/";    // by node
+inline constexpr std::string_view kStagedRingName = "ring.staged";
+inline constexpr std::string_view kNodeBuildName = "upgrade/node/";  // by node
+inline constexpr std::string_view kUpgradeReadyName = "upgrade/ready";
+inline constexpr std::string_view kUpgradeRequestName = "upgrade/wish";
+inline constexpr std::string_view kReconcileRequestName = "upkeep/reconcile";
+
+}  // namespace predastore::meta::settings
