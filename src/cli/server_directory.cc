@@ -213,7 +213,7 @@ std::string with_address(std::string text, const node::Config& config, const std
        {config.s3_address, config.cluster_address, config.admin_address}) {
     const auto at = parse_host_port(address);
     if (!at) continue;
-    const std::string own_host = address.substr(0, address.rfind(':'));
+    const std::string own_host = url_host(at->host);
     changes["\"" + address + "\""] =
         fmt::format("\"{}:{}\"", host.empty() ? own_host : host, at->port + shift);
   }

@@ -6,6 +6,7 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
+#include "base/host_port.h"
 #include "crypto/certificates.h"
 #include "http/body_reader.h"
 
@@ -230,8 +231,7 @@ Task<Result<std::unique_ptr<Client>>> Client::connect(Environment env, std::stri
   } else {
     stream = make_plain_stream(env.clock, std::move(socket));
   }
-  std::string host_header = host.find(':') == std::string::npos ? host : "[" + host + "]";
-  host_header += ":" + std::to_string(port);
+  std::string host_header = HostPort{host, port}.to_string();
   auto client = std::make_unique<WireClient>(env, std::move(host_header), std::move(stream),
                                              std::move(options));
   co_return std::unique_ptr<Client>(std::move(client));

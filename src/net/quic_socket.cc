@@ -137,22 +137,6 @@ bool SocketAddress::is_same(const SocketAddress& other) const {
          std::memcmp(&mine.sin6_addr, &theirs.sin6_addr, sizeof(mine.sin6_addr)) == 0;
 }
 
-Result<HostPort> parse_host_port(const std::string& text) {
-  const std::size_t colon = text.rfind(':');
-  HostPort result;
-  if (colon == std::string::npos || colon == 0)
-    return make_error(ErrorCode::InvalidArgument, "an address is host:port, not " + text);
-  result.host = text.substr(0, colon);
-  if (result.host.size() > 2 && result.host.front() == '[' && result.host.back() == ']')
-    result.host = result.host.substr(1, result.host.size() - 2);
-  const char* begin = text.data() + colon + 1;
-  const char* end = text.data() + text.size();
-  const auto [stop, error] = std::from_chars(begin, end, result.port);
-  if (error != std::errc{} || stop != end || result.port == 0)
-    return make_error(ErrorCode::InvalidArgument, "an address is host:port, not " + text);
-  return result;
-}
-
 bool SocketAddress::is_loopback() const {
   if (storage.ss_family == AF_INET) {
     const auto& v4 = reinterpret_cast<const sockaddr_in&>(storage);

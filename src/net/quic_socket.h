@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/buffer.h"
+#include "base/host_port.h"
 #include "base/result.h"
 
 namespace predastore::net {
@@ -32,12 +33,6 @@ struct SocketAddress {
   static SocketAddress of(const sockaddr* address, socklen_t size_bytes);
 };
 
-// "host:port" or "[v6]:port" in its two parts; InvalidArgument when it is neither.
-struct HostPort {
-  std::string host;
-  std::uint16_t port = 0;
-};
-Result<HostPort> parse_host_port(const std::string& text);
 // All addresses of a name that a socket of that family (AF_UNSPEC: any) can send to, in the order
 // of the system's preference; at least one. For AF_INET6 those of IPv4 are among them. Asks the
 // system's resolver unless the host is a number, so it may block.

@@ -11,6 +11,7 @@
 #include <charconv>
 #include <memory>
 
+#include "base/host_port.h"
 #include "env/blocking.h"
 #include "env/sync.h"
 #include "node/service_manager.h"
@@ -92,10 +93,8 @@ bool is_in_use(const ListenAddress& at, PortKind kind) {
 
 ListenAddress split_address(const std::string& address) {
   ListenAddress at;
-  const std::size_t colon = address.rfind(':');
-  at.host = address.substr(0, colon);
-  if (at.host.size() > 2 && at.host.front() == '[') at.host = at.host.substr(1, at.host.size() - 2);
-  (void)std::from_chars(address.data() + colon + 1, address.data() + address.size(), at.port);
+  at.host = host_part(address);
+  if (const auto parsed = parse_host_port(address)) at.port = parsed->port;
   return at;
 }
 

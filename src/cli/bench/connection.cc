@@ -40,12 +40,7 @@ Result<Endpoint> parse_endpoint(const std::string& text) {
   if (endpoint.is_https || rest.starts_with("http://")) rest = rest.substr(rest.find("//") + 2);
   while (!rest.empty() && rest.back() == '/') rest.pop_back();
   endpoint.host_header = rest;
-  const auto bracket = rest.rfind(']');
-  const auto colon = rest.rfind(':');
-  const bool has_port =
-      colon != std::string::npos && (bracket == std::string::npos || colon > bracket);
-  if (!has_port) rest += endpoint.is_https ? ":443" : ":80";
-  PREDA_TRY(endpoint.at, parse_host_port(rest));
+  PREDA_TRY(endpoint.at, parse_host_port(rest, endpoint.is_https ? 443 : 80));
   return endpoint;
 }
 

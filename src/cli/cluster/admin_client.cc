@@ -255,23 +255,6 @@ Error no_cluster_in(const std::string& directory) {
 
 }  // namespace
 
-Result<HostPort> parse_host_port(const std::string& address) {
-  const std::size_t colon = address.rfind(':');
-  HostPort at;
-  const char* end = address.data() + address.size();
-  if (colon != std::string::npos) {
-    at.host = address.substr(0, colon);
-    const auto parsed = std::from_chars(address.data() + colon + 1, end, at.port);
-    if (parsed.ec == std::errc{} && parsed.ptr == end && at.port != 0 && !at.host.empty()) {
-      if (at.host.front() == '[' && at.host.back() == ']')
-        at.host = at.host.substr(1, at.host.size() - 2);
-      return at;
-    }
-  }
-  return make_error(ErrorCode::InvalidArgument,
-                    fmt::format("\"{}\" is no address; HOST:PORT is meant", address));
-}
-
 Result<StatusAnswer> ask_status(ProductionHost& host, const node::Config& config) {
   PREDA_TRY(http::ClientOptions options, member_options(config));
   std::vector<node::NodeEntry> nodes = load_known_nodes(host, config);

@@ -3,17 +3,11 @@
 #include <string>
 #include <vector>
 
+#include "base/host_port.h"
 #include "env/host.h"
 #include "node/config/config.h"
 
 namespace predastore::cli {
-
-// "127.0.0.1:7800", "[::1]:7800". InvalidArgument.
-struct HostPort {
-  std::string host;
-  std::uint16_t port = 0;
-};
-Result<HostPort> parse_host_port(const std::string& address);
 
 // What the cluster's administration answered to GET /v1/status.
 struct StatusAnswer {

@@ -19,6 +19,7 @@
 #include <toml++/toml.h>
 #pragma GCC diagnostic pop
 
+#include "base/host_port.h"
 #include "base/text.h"
 #include "model/limits.h"
 #include "model/rs_scheme.h"
@@ -29,14 +30,7 @@ namespace predastore::node {
 
 namespace {
 
-bool is_address(std::string_view text) {
-  const std::size_t colon = text.rfind(':');
-  if (colon == std::string_view::npos || colon == 0) return false;
-  const std::string_view digits = text.substr(colon + 1);
-  std::uint32_t port = 0;
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), port);
-  return error == std::errc{} && end == digits.data() + digits.size() && port > 0 && port <= 65535;
-}
+bool is_address(std::string_view text) { return parse_host_port(text).has_value(); }
 
 // A host name that a bucket's name may stand before.
 bool is_domain(std::string_view text) {

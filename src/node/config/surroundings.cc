@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <map>
 
+#include "base/host_port.h"
 #include "crypto/certificates.h"
 #include "node/identity/group_memory.h"
 
@@ -21,8 +22,8 @@ struct Address {
 };
 
 bool is_every_address(const std::string& address) {
-  const std::string host = address.substr(0, address.rfind(':'));
-  return host == "0.0.0.0" || host == "*" || host == "[::]" || host == "::";
+  const std::string_view host = host_part(address);
+  return host == "0.0.0.0" || host == "*" || host == "::";
 }
 
 void check_addresses(const Config& config, std::vector<std::string>& problems) {

@@ -7,6 +7,7 @@
 #include <chrono>
 #include <utility>
 
+#include "base/host_port.h"
 #include "s3/logging/redaction.h"
 #include "s3/query.h"
 
@@ -66,12 +67,6 @@ std::string in_quotes(std::string_view text) {
   return '"' + (text.empty() ? "-" : escaped(text, true)) + '"';
 }
 
-// "[::1]:1234" and "127.0.0.1:1234" without the port.
-std::string_view without_port(std::string_view address) {
-  if (address.starts_with('[')) return address.substr(1, address.find(']') - 1);
-  return address.substr(0, address.find(':'));
-}
-
 // [06/Feb/2019:00:00:38 +0000]
 std::string log_time(WallTime time) {
   constexpr std::array<const char*, 12> kMonths{"Jan", "Feb", "Mar", "Apr", "May", "Jun",
@@ -107,7 +102,7 @@ std::string access_line(const AccessRecord& record) {
   const std::string sent = record.bytes_sent > 0 ? std::to_string(record.bytes_sent) : "-";
   std::string line = fmt::format(
       "{} {} {} {} {} {} {} {} {} {} {} ", word(record.owner), word(record.bucket),
-      log_time(record.received), word(without_port(record.remote_address)), word(record.requester),
+      log_time(record.received), word(host_part(record.remote_address)), word(record.requester),
       word(record.request_id), word(record.operation), word(key), in_quotes(record.request_line),
       record.status, word(record.error_code));
   // Not measured: the time from the last byte of the request to the first of the answer.
