@@ -75,7 +75,7 @@ Task<Result<std::string>> CertificateApi::revoke(std::string serial, std::string
     co_return make_error(ErrorCode::Conflict,
                          "that is the certificate you ask with; ask with another one");
   PREDA_CO_TRY(const auto state, co_await meta_.cluster_state(deadline()));
-  if (state.feature_level < FeatureLevel::second)
+  if (state.feature_level < feature::kOperators)
     co_return make_error(ErrorCode::Conflict,
                          "the cluster has feature level 1, whose builds know no revocation; see "
                          "`predastore cluster set --upgrade`");

@@ -208,7 +208,7 @@ Task<void> OptionsApi::change_bucket(http::Exchange& exchange, std::string name)
 Task<Result<BucketRecord>> OptionsApi::set_options(meta::BucketOptions options) {
   if (!options.rs) co_return co_await meta_.set_bucket_options(std::move(options), deadline());
   PREDA_CO_TRY(const auto state, co_await meta_.cluster_state(deadline()));
-  if (state.feature_level < FeatureLevel::fourth)
+  if (state.feature_level < feature::kShardsByDrive)
     co_return co_await meta_.set_bucket_options(std::move(options), deadline());
   PREDA_CO_TRY(const meta::BucketDocument before,
                co_await meta_.get_bucket_document(options.bucket, meta::kChosenRs, deadline()));
@@ -258,7 +258,7 @@ Task<void> OptionsApi::show_cluster(http::Exchange& exchange) {
 // cluster. Builds of the first feature level do not know the rule and would let nodes in.
 Task<Result<void>> OptionsApi::set_administered_by(std::string who, bool is_operator) {
   PREDA_CO_TRY(const auto state, co_await meta_.cluster_state(deadline()));
-  if (state.feature_level < FeatureLevel::second)
+  if (state.feature_level < feature::kOperators)
     co_return make_error(ErrorCode::Conflict,
                          "the cluster has feature level 1, whose builds know no operators; see "
                          "`predastore cluster set --upgrade`");

@@ -195,7 +195,7 @@ Task<Result<std::string>> TopologyApi::join(NodeRecord node, std::string body) {
 Task<Result<void>> TopologyApi::take_drives(NodeId node, std::string removed) {
   PREDA_CO_TRY(const NodeId id, node_id_of(removed));
   PREDA_CO_TRY(const meta::ClusterState state, co_await meta_.cluster_state(deadline()));
-  if (state.feature_level < FeatureLevel::fourth)
+  if (state.feature_level < feature::kDriveReuse)
     co_return make_error(ErrorCode::Conflict,
                          "drives of removed nodes are taken from feature level 4 on; `predastore "
                          "status` shows what it waits for");

@@ -14,7 +14,7 @@ using Algorithm = ChecksumAlgorithm;
 using digest::HashKind;
 
 constexpr FeatureLevel kFirst = FeatureLevel::first;
-constexpr FeatureLevel kThird = FeatureLevel::third;
+constexpr FeatureLevel kThird = feature::kMoreChecksums;
 constexpr auto kAlgorithms = std::to_array<ChecksumInfo>({
     {Algorithm::crc32, "CRC32", "x-amz-checksum-crc32", 4, true, true, kFirst},
     {Algorithm::crc32c, "CRC32C", "x-amz-checksum-crc32c", 4, true, true, kFirst},

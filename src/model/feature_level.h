@@ -16,8 +16,35 @@ enum class FeatureLevel : std::uint32_t {
   fourth = 4,
   fifth = 5,
   sixth = 6,
+  seventh = 7,
 };
 
-inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::sixth;  // the highest known here
+inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::seventh;  // the highest known
+
+// The level that each feature requires. Code compares with these names, not with numbers.
+namespace feature {
+inline constexpr FeatureLevel kBase = FeatureLevel::first;
+inline constexpr FeatureLevel kOperators = FeatureLevel::second;
+inline constexpr FeatureLevel kStoredLevel = FeatureLevel::second;
+inline constexpr FeatureLevel kBucketDocuments = FeatureLevel::second;
+inline constexpr FeatureLevel kStrictRepair = FeatureLevel::second;
+inline constexpr FeatureLevel kUploadExpiry = FeatureLevel::second;
+inline constexpr FeatureLevel kBucketUsage = FeatureLevel::third;
+inline constexpr FeatureLevel kAtomicTopology = FeatureLevel::third;
+inline constexpr FeatureLevel kOldRingQuery = FeatureLevel::third;
+inline constexpr FeatureLevel kMoreChecksums = FeatureLevel::third;
+inline constexpr FeatureLevel kLaterOverwriteTime = FeatureLevel::third;
+inline constexpr FeatureLevel kShardsByDrive = FeatureLevel::fourth;
+inline constexpr FeatureLevel kDriveReuse = FeatureLevel::fourth;
+inline constexpr FeatureLevel kLoopConnections = FeatureLevel::fifth;
+inline constexpr FeatureLevel kAutomaticCopies = FeatureLevel::fifth;
+inline constexpr FeatureLevel kExactOverwriteTime = FeatureLevel::sixth;
+inline constexpr FeatureLevel kPartQuotaCredit = FeatureLevel::sixth;
+inline constexpr FeatureLevel kShardRelay = FeatureLevel::sixth;
+inline constexpr FeatureLevel kInitialAdministrators = FeatureLevel::sixth;
+inline constexpr FeatureLevel kSelfRenewal = FeatureLevel::sixth;
+inline constexpr FeatureLevel kOrderedObjectIds = FeatureLevel::seventh;
+inline constexpr FeatureLevel kAccessControl = FeatureLevel::seventh;
+}  // namespace feature
 
 }  // namespace predastore

@@ -98,7 +98,7 @@ Task<void> Growing::place_late_chunks() {
 Task<bool> Growing::has_late_chunks() {
   const Instant deadline = env_.clock.now() + kCallTimeout;
   const auto state = co_await meta_.cluster_state(deadline);
-  if (!state || state->feature_level < FeatureLevel::third) co_return false;
+  if (!state || state->feature_level < feature::kOldRingQuery) co_return false;
   const auto jobs = co_await meta_.jobs(deadline);
   if (!jobs) co_return false;
   const auto last = std::find_if(jobs->rbegin(), jobs->rend(), [](const JobRecord& job) {

@@ -54,7 +54,7 @@ Task<void> announce_drives(std::shared_ptr<Life> life, NodeId from, NodeId to,
   meta::MetaService& meta = program_of(life).node().meta();
   const auto state = co_await meta.cluster_state(deadline);
   Result<void> done = make_error(ErrorCode::Unavailable, "the feature level is too low");
-  if (state && state->feature_level >= FeatureLevel::fourth)
+  if (state && state->feature_level >= feature::kDriveReuse)
     done = co_await meta.put_setting(repair::returned_setting(to),
                                      fmt::format("{:016x}", from.value()), deadline);
   if (done) {

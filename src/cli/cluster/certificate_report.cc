@@ -32,7 +32,7 @@ std::string renewal_obstacle(const boost::json::object& status) {
   if (const auto* upgrade = status.if_contains("upgrade");
       upgrade != nullptr && upgrade->is_object())
     level = std::max(level, integer_of(upgrade->as_object(), "next_level"));
-  if (level != 0 && level < static_cast<std::int64_t>(FeatureLevel::sixth))
+  if (level != 0 && level < static_cast<std::int64_t>(feature::kSelfRenewal))
     return "automatic renewal requires that all nodes are upgraded";
   return text_of(status, "certificate_renewal_problem");
 }

@@ -38,7 +38,7 @@ pb::Command initialise_command(const Bootstrap& bootstrap) {
   *message->mutable_ring() = to_message(ring);
   message->set_feature_level(static_cast<std::uint32_t>(bootstrap.feature_level));
   if (bootstrap.feature_level > FeatureLevel::first) message->set_build(std::string{build_name()});
-  if (bootstrap.feature_level >= FeatureLevel::sixth)
+  if (bootstrap.feature_level >= feature::kInitialAdministrators)
     message->set_is_administered_by_nodes(bootstrap.is_administered_by_nodes);
   pb::Limits* limits = message->mutable_limits();
   limits->set_write_epochs(bootstrap.limits.write_epochs);
@@ -144,7 +144,7 @@ Task<void> Duties::count_use() {
   bool is_counted = false;
   while (!is_stopping_ && !is_counted) {
     const bool is_due =
-        is_leader() && state_.is_initialised() && state_.feature_level() >= FeatureLevel::third;
+        is_leader() && state_.is_initialised() && state_.feature_level() >= feature::kBucketUsage;
     (void)co_await changed_.wait_until(env_.clock.now() + (is_due ? kCountPause : kFlushLook));
     if (is_stopping_ || !is_due) continue;
     pb::Command command;

@@ -28,7 +28,7 @@ Task<Result<BucketRecord>> ReplicatedBuckets::create_bucket_with(BucketRecord bu
                                                                  BucketDocuments documents,
                                                                  WriteDeadline deadline) {
   if (!documents.empty()) {
-    PREDA_CO_TRY(const bool is_known, co_await has_reached(FeatureLevel::second, deadline.at));
+    PREDA_CO_TRY(const bool is_known, co_await has_reached(feature::kBucketDocuments, deadline.at));
     if (!is_known) co_return no_documents();
   }
   while (bucket.incarnation.value() == 0) bucket.incarnation = Incarnation{env_.random.next_u64()};
@@ -99,7 +99,7 @@ Task<Result<BucketPage>> ReplicatedBuckets::bucket_page(BucketQuery wanted, Inst
 Task<Result<BucketRecord>> ReplicatedBuckets::set_bucket_options(BucketOptions options,
                                                                  Instant deadline) {
   if (options.quota_bytes) {
-    PREDA_CO_TRY(const bool is_known, co_await has_reached(FeatureLevel::third, deadline));
+    PREDA_CO_TRY(const bool is_known, co_await has_reached(feature::kBucketUsage, deadline));
     if (!is_known)
       co_return make_error(ErrorCode::Unsupported, "quotas of buckets need feature level 3");
   }
@@ -134,7 +134,7 @@ Task<Result<bool>> ReplicatedBuckets::has_reached(FeatureLevel level, Instant de
 Task<Result<std::vector<BucketUse>>> ReplicatedBuckets::bucket_uses(std::uint32_t largest,
                                                                     Instant deadline) {
   std::vector<BucketUse> uses;
-  PREDA_CO_TRY(const bool is_known, co_await has_reached(FeatureLevel::third, deadline));
+  PREDA_CO_TRY(const bool is_known, co_await has_reached(feature::kBucketUsage, deadline));
   if (!is_known) co_return uses;
   pb::Query query;
   query.mutable_bucket_uses()->set_largest(largest);
@@ -150,7 +150,7 @@ Task<Result<std::vector<BucketUse>>> ReplicatedBuckets::bucket_uses(std::uint32_
 Task<Result<BucketDocument>> ReplicatedBuckets::get_bucket_document(std::string bucket,
                                                                     std::string name,
                                                                     Instant deadline) {
-  PREDA_CO_TRY(const bool is_known, co_await has_reached(FeatureLevel::second, deadline));
+  PREDA_CO_TRY(const bool is_known, co_await has_reached(feature::kBucketDocuments, deadline));
   BucketDocument document;
   if (!is_known) {
     PREDA_CO_TRY(const BucketRecord record, co_await get_bucket(std::move(bucket), deadline));
@@ -170,7 +170,7 @@ Task<Result<BucketDocument>> ReplicatedBuckets::get_bucket_document(std::string 
 
 Task<Result<void>> ReplicatedBuckets::set_bucket_document(BucketDocumentChange change,
                                                           WriteDeadline deadline) {
-  PREDA_CO_TRY(const bool is_known, co_await has_reached(FeatureLevel::second, deadline.at));
+  PREDA_CO_TRY(const bool is_known, co_await has_reached(feature::kBucketDocuments, deadline.at));
   if (!is_known) co_return no_documents();
   pb::Command command;
   pb::SetBucketDocument* message = command.mutable_set_bucket_document();

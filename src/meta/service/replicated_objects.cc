@@ -171,7 +171,7 @@ Task<Result<void>> ReplicatedObjects::hold_garbage(std::vector<ObjectId> last_id
   query.mutable_cluster_state();
   PREDA_CO_TRY(const pb::QueryAnswer answer, co_await queries_.query(std::move(query), deadline));
   const FeatureLevel level = feature_level_from(answer.cluster_state().feature_level());
-  if (level < FeatureLevel::second) co_return Result<void>{};
+  if (level < feature::kStrictRepair) co_return Result<void>{};
   pb::Command command;
   for (const ObjectId& id : last_ids)
     command.mutable_hold_garbage()->add_object_ids(std::string{as_text(id.span())});

@@ -96,7 +96,7 @@ void Applier::update_repair(const ChunkLayout& layout, std::vector<std::uint32_t
     entry->set_since(system_.write_epoch());
     system_.set_repair_pending(system_.repair_pending() + 1);
   }
-  if (!damaged_roles.empty() && has_reached(FeatureLevel::second))
+  if (!damaged_roles.empty() && has_reached(feature::kStrictRepair))
     entry->set_report_count(entry->report_count() + 1);
   damaged_roles.insert(damaged_roles.end(), entry->damaged_roles().begin(),
                        entry->damaged_roles().end());
@@ -173,7 +173,7 @@ Applier::Refusable Applier::swap_layout(const pb::SwapLayout& command) {
   count_layout(after, true);
   state_.put_layout(after);
   release_replaced(*before, after);
-  if (has_reached(FeatureLevel::second)) {
+  if (has_reached(feature::kStrictRepair)) {
     settle_reports(*before, after, command);
   } else if (has_missing(after)) {
     update_repair(after, {});

@@ -27,7 +27,7 @@ std::size_t most_shards_on_one_node(const ChunkLayout& layout) {
 }  // namespace
 
 Result<void> Applier::settle_drives(ChunkLayout& layout) const {
-  if (!has_reached(FeatureLevel::fourth)) return {};
+  if (!has_reached(feature::kShardsByDrive)) return {};
   std::set<std::pair<NodeId, ShortDriveId>> taken;
   for (ShardPlace& place : layout.places) {
     if (!has_shard(place) || shards_on(layout, place.node) < 2) {
@@ -44,7 +44,7 @@ Result<void> Applier::settle_drives(ChunkLayout& layout) const {
 
 void Applier::count_shared_node(const ChunkLayout& layout, bool is_added) {
   const std::size_t shards = most_shards_on_one_node(layout);
-  if (shards < 2 || !has_reached(FeatureLevel::fourth)) return;
+  if (shards < 2 || !has_reached(feature::kShardsByDrive)) return;
   auto* counts = system_.mutable_layout_counts()->mutable_shared_nodes();
   auto count = std::ranges::find_if(*counts, [&](const pb::SharedNodeCount& each) {
     return each.data_shards() == layout.rs.data_shards &&
@@ -63,7 +63,8 @@ void Applier::count_shared_node(const ChunkLayout& layout, bool is_added) {
 }
 
 Result<void> Applier::check_algorithm(const RingRecord& ring, FeatureLevel level) {
-  if (ring.algorithm_version <= ring::kAlgorithmVersion || level >= FeatureLevel::fourth) return {};
+  if (ring.algorithm_version <= ring::kAlgorithmVersion || level >= feature::kShardsByDrive)
+    return {};
   return make_error(ErrorCode::Unsupported, "a ring of another algorithm");
 }
 

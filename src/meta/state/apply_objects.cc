@@ -63,9 +63,9 @@ std::int64_t time_after(std::int64_t before_ms, std::int64_t now_ms) {
 // time further ahead came from a wrong clock, and the new object does not inherit it.
 std::int64_t Applier::overwrite_time_ms(std::int64_t replaced_ms) const {
   constexpr std::int64_t kClockSkewMaxMs = 2'000;
-  if (has_reached(FeatureLevel::sixth)) {
+  if (has_reached(feature::kExactOverwriteTime)) {
     if (replaced_ms - time_ms_ > kClockSkewMaxMs) return time_ms_;
-  } else if (has_reached(FeatureLevel::third)) {
+  } else if (has_reached(feature::kLaterOverwriteTime)) {
     return time_after(replaced_ms, time_ms_);
   }
   return std::max(time_ms_, replaced_ms);
@@ -171,7 +171,7 @@ Applier::Refusable Applier::rename_object(const pb::RenameObject& command) {
     state_.erase_object(command.source(), *source);
     ObjectRecord moved = *source;
     if (target) {
-      if (has_reached(FeatureLevel::third) &&
+      if (has_reached(feature::kLaterOverwriteTime) &&
           moved.last_modified_ms / 1000 <= target->last_modified_ms / 1000)
         moved.last_modified_ms = overwrite_time_ms(target->last_modified_ms);
       state_.erase_object(command.key(), *target);

@@ -8,7 +8,7 @@ namespace predastore::meta {
 // closed when it does not any more. The job is there from the same entry on, so that no failure
 // leaves a ring, or a node that is gone, without the work that follows from it.
 Applier::Refusable Applier::change_shape(const pb::ChangeShape& command) {
-  if (!has_reached(FeatureLevel::third))
+  if (!has_reached(feature::kAtomicTopology))
     return make_error(ErrorCode::Conflict, "the cluster is below feature level 3");
   if (command.from() != system_.ring_epoch())
     return make_error(ErrorCode::Conflict, "the ring has changed meanwhile; look at it again");

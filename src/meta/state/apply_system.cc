@@ -48,7 +48,7 @@ Applier::Refusable Applier::initialise(const pb::Initialise& command) {
     view.put(kTopology, keys::setting(kAdministeredBy),
              command.is_administered_by_nodes() ? kByNodes : kByOperators);
   }
-  if (has_reached(FeatureLevel::third)) system_.set_is_use_counted(true);
+  if (has_reached(feature::kBucketUsage)) system_.set_is_use_counted(true);
   return pb::Answer{};
 }
 

@@ -77,7 +77,7 @@ Applier::Refusable Applier::put_node(const pb::PutNode& command) {
     return !other.is_departed && other.node.value() != node.node();
   });
   const std::size_t counted =
-      has_reached(FeatureLevel::second) ? static_cast<std::size_t>(others) : nodes.size();
+      has_reached(feature::kStrictRepair) ? static_cast<std::size_t>(others) : nodes.size();
   if (counted >= kNodesMax) return make_error(ErrorCode::Conflict, "too many nodes");
   node.set_is_departed(false);
   std::string key = keys::node(NodeId{node.node()});

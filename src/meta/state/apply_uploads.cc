@@ -55,7 +55,7 @@ Applier::Refusable Applier::put_part(const pb::PutPart& command) {
   const auto current =
       state_.find_part(bucket.incarnation, command.upload_id(), record.part.part_number);
   BucketRecord allowance = bucket;
-  if (bucket.quota_bytes > 0 && has_reached(FeatureLevel::sixth)) {
+  if (bucket.quota_bytes > 0 && has_reached(feature::kPartQuotaCredit)) {
     // Completing the upload frees the object that it replaces, so its parts may use that space.
     if (const auto replaced = state_.find_object(bucket.incarnation, command.key()))
       allowance.quota_bytes += std::min(replaced->size_bytes, ~bucket.quota_bytes);  // saturates
@@ -63,7 +63,7 @@ Applier::Refusable Applier::put_part(const pb::PutPart& command) {
   PREDA_CHECK(
       check_quota(allowance, record.part.size_bytes, current ? current->part.size_bytes : 0));
   if (current) {
-    record.last_modified_ms = has_reached(FeatureLevel::sixth)
+    record.last_modified_ms = has_reached(feature::kExactOverwriteTime)
                                   ? overwrite_time_ms(current->last_modified_ms)
                                   : std::max(time_ms_, current->last_modified_ms);
     release({current->part});
@@ -143,7 +143,7 @@ Applier::Refusable Applier::complete_upload(const pb::CompleteUpload& command) {
 void Applier::keep_completed(std::string key, pb::CompletedUpload completed) {
   state_.view().put(kCompleted, keys::completed_expiry(WriteEpoch{system_.write_epoch()}, key), {});
   state_.view().put(kCompleted, std::move(key), encode_record(std::move(completed)));
-  if (has_reached(FeatureLevel::second)) expire_completed_uploads(kExpiredPerNewOne);
+  if (has_reached(feature::kUploadExpiry)) expire_completed_uploads(kExpiredPerNewOne);
 }
 
 void Applier::expire_completed_uploads(std::size_t count_max) {
@@ -163,7 +163,7 @@ void Applier::expire_completed_uploads(std::size_t count_max) {
       expired.emplace_back(cursor.key());
     }
   }
-  if (!expired.empty() && has_reached(FeatureLevel::second))
+  if (!expired.empty() && has_reached(feature::kUploadExpiry))
     system_.set_completed_expired(expired.back());
   for (std::string& key : expired) {
     view.erase(kCompleted, key.substr(head_size));

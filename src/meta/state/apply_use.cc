@@ -15,7 +15,7 @@ std::uint64_t changed(std::uint64_t now, std::uint64_t added, std::uint64_t remo
 }  // namespace
 
 void Applier::begin_use(Incarnation incarnation) {
-  if (has_reached(FeatureLevel::third)) state_.put_use(incarnation, pb::BucketUse{});
+  if (has_reached(feature::kBucketUsage)) state_.put_use(incarnation, pb::BucketUse{});
 }
 
 // While what was there before is being counted, only what lies up to the last record that was
@@ -72,7 +72,7 @@ Result<void> Applier::check_quota(const BucketRecord& bucket, std::uint64_t adde
 
 // Looks at the next records of the first bucket whose use is not known, and of those after it.
 Applier::Refusable Applier::count_use(const pb::CountUse& command) {
-  if (!has_reached(FeatureLevel::third))
+  if (!has_reached(feature::kBucketUsage))
     return make_error(ErrorCode::Unsupported, "the use of buckets needs feature level 3");
   if (system_.is_use_counted())
     return make_error(ErrorCode::AlreadyExists, "the use of all buckets is known");

@@ -206,7 +206,7 @@ Task<Result<std::vector<std::string>>> StateMachine::apply(
 }
 
 std::uint64_t StateMachine::log_time_ms() {
-  if (feature_level() < FeatureLevel::second) return 0;
+  if (feature_level() < feature::kStoredLevel) return 0;
   note_log_time();
   return log_clock_.at(env_.clock.now());
 }

@@ -164,7 +164,7 @@ Task<Result<void>> Node::open_drives() {
                                                                parts_->gate.get(), parts_->client,
                                                                config().tunables.peer_streams_max);
   parts_->shards->relay().attach(parts_->server, [this] {
-    const bool can_relay = parts_->state_machine->feature_level() >= FeatureLevel::sixth;
+    const bool can_relay = parts_->state_machine->feature_level() >= feature::kShardRelay;
     return can_relay ? others() : std::vector<NodeId>{};
   });
   co_return Result<void>{};

@@ -38,7 +38,7 @@ object::ObjectOptions Node::object_options() const {
 Task<Result<LoopStore*>> Node::open_store(Environment env, Connect connect) {
   const auto may_call = [this] {
     return parts_->groups.is_undivided() &&
-           parts_->state_machine->feature_level() >= FeatureLevel::fifth;
+           parts_->state_machine->feature_level() >= feature::kLoopConnections;
   };
   LoopStore::Node node{*parts_->meta,
                        config().threads > kLoopsReadAtHome ? parts_->state_machine.get() : nullptr,

@@ -326,7 +326,7 @@ Task<void> NodeClusterView::ask(admin::NodeReport* entry, admin::ClusterReport* 
 Task<void> NodeClusterView::read_metadata(admin::ClusterReport* report, Instant deadline) {
   auto state = co_await node_.meta().cluster_state(deadline);
   if (!state) co_return;
-  if (!state->unsettled_nodes.empty() && state->feature_level >= FeatureLevel::third) {
+  if (!state->unsettled_nodes.empty() && state->feature_level >= feature::kOldRingQuery) {
     const auto old = co_await node_.meta().old_rings(deadline);
     if (old) state->unsettled_nodes = old->departed;
   }

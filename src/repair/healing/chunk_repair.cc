@@ -75,7 +75,7 @@ Task<Result<RepairAnswer>> ChunkRepair::repair_chunk(RepairOrder order, Throttle
   Examination found;
   found.reports_seen = item->report_count;
   found.write_epoch = cluster.write_epoch;
-  if (cluster.feature_level >= FeatureLevel::second)
+  if (cluster.feature_level >= feature::kStrictRepair)
     found.nameable_since = cluster.oldest_accepted();
   for (std::uint8_t role = 0; role < current.places.size(); ++role) {
     const ShardPlace& place = current.places[role];

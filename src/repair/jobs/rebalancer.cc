@@ -38,7 +38,7 @@ Task<Result<void>> Rebalancer::run_pass(JobControl* control, Pass* pass) {
   PREDA_CO_TRY(const meta::Topology topology, co_await meta_.topology(call_deadline()));
   PREDA_CO_TRY(pass->ring, ring::Ring::make(topology.ring));
   PREDA_CO_TRY(const meta::ClusterState cluster, co_await meta_.cluster_state(call_deadline()));
-  if (cluster.feature_level >= FeatureLevel::second)
+  if (cluster.feature_level >= feature::kStrictRepair)
     pass->nameable_since = cluster.oldest_accepted();
   pass->write_epoch = topology.write_epoch;
   take_nodes(topology, pass);

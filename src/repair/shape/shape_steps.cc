@@ -26,7 +26,7 @@ Task<Result<JobId>> ensure_job(Clock& clock, meta::MetaService& meta) {
 Task<Result<JobId>> make_change(Clock& clock, meta::MetaService& meta, meta::ShapeChange change) {
   PREDA_CO_TRY(const meta::ClusterState state,
                co_await meta.cluster_state(clock.now() + kCallTimeout));
-  if (state.feature_level >= FeatureLevel::third) {
+  if (state.feature_level >= feature::kAtomicTopology) {
     PREDA_CO_TRY(const JobRecord job,
                  co_await meta.change_shape(std::move(change), clock.now() + kCallTimeout));
     co_return job.id;
