@@ -43,7 +43,9 @@ def defined_names(text: str) -> Names:
         if not line or line.startswith(NOT_A_DEFINITION) or TEST.match(line):
             continue
         if alias := ALIAS.match(line):
-            names[alias[1] or alias[2]] = line
+            # The same line means different types if it refers to a name of its own file.
+            is_local = any(names.get(word, "") is None for word in re.findall(r"\w+", line))
+            names[alias[1] or alias[2]] = None if is_local else line
             continue
         plain = line
         while TEMPLATE_ARGUMENTS.search(plain):
