@@ -26,6 +26,8 @@ E2E_JOBS = min(CORES + 1, 8)
 
 SLOW_TESTS = pathlib.Path("tests/slow_tests.toml")
 THREADED_TESTS = "LoopThreads.*:Env*:Processors*:Buffer*:ServerLoopsTest.*"
+# --quick omits simulated clusters and the runs in a second time zone.
+NOT_QUICK = "^unit_(node|sim|.*_west)$"
 SMOKE_TESTS = "^e2e_(each_operation|server_directory)$"
 
 
@@ -52,16 +54,16 @@ def slow_tests() -> dict[str, list[str]]:
     return tomllib.loads(SLOW_TESTS.read_text())
 
 
-def run_sanitized_tests(suite: Suite) -> None:
+def run_sanitized_tests(suite: Suite, *selection: str) -> None:
     slow = ":".join(pattern for patterns in slow_tests().values() for pattern in patterns)
-    suite.run("unit tests and fuzzers (ASan, UBSan)", ASAN, [f"-j{CORES}"],
+    suite.run("unit tests and fuzzers (ASan, UBSan)", ASAN, [f"-j{CORES}", *selection],
               environment=[f"GTEST_FILTER=-{slow}"])
 
 
 def run_quick(stages: Stages, suite: Suite) -> None:
     check_style(stages)
     if stages.run("sanitizer build", *build(ASAN, "unit_tests")).passed:
-        run_sanitized_tests(suite)
+        run_sanitized_tests(suite, "-E", NOT_QUICK)
     suite.run("smoke tests", RELEASE, [f"-j{CORES}", "-R", SMOKE_TESTS], may_retry=True)
 
 
