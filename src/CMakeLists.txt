@@ -182,10 +182,15 @@ predastore_folder(chunk USES shard ring erasure segment model env telemetry dige
 predastore_folder(object USES chunk meta model env telemetry digest)
 predastore_folder(access USES meta model env telemetry digest crypto TEST_USES kv)
 predastore_folder(repair USES chunk meta shard ring segment model env telemetry digest)
+# control plane
+set_source_files_properties(cluster/members/golden_replica_test.cc cluster/message_golden_test.cc PROPERTIES COMPILE_DEFINITIONS
+                            PREDASTORE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
+predastore_folder(cluster USES repair object chunk meta shard raft rpc net kv ring crypto model env telemetry)
+predastore_folder(backup USES cluster repair meta raft kv segment s3client model env telemetry LINKS Boost::json)
 # faces
 predastore_folder(s3 READS_TIMES USES object access http model env telemetry digest LINKS Boost::json ${PUGIXML_LIBRARY}
                   TEST_USES meta kv)
-predastore_folder(admin USES object repair access meta shard http crypto model env telemetry LINKS Boost::json
+predastore_folder(admin USES backup cluster object repair access meta shard http crypto model env telemetry LINKS Boost::json
                   ${PROMETHEUS_LIBRARY})
 if(PREDASTORE_SANITIZE)
   # These folders process every byte of a test's data, and are cheap to optimize.
@@ -194,9 +199,7 @@ if(PREDASTORE_SANITIZE)
   endforeach()
 endif()
 # assembly and tools
-set_source_files_properties(node/golden_replica_test.cc node/message_golden_test.cc PROPERTIES COMPILE_DEFINITIONS
-                            PREDASTORE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
-predastore_folder(node USES admin s3 s3client repair object access chunk meta shard raft rpc net http kv crypto model env telemetry)
+predastore_folder(node USES admin s3 backup cluster repair object access chunk meta shard raft rpc net http kv crypto model env telemetry)
 predastore_folder(sim USES node)
 predastore_folder(cli READS_TIMES USES node http shard LINKS Boost::json)
 

@@ -5,6 +5,8 @@
 #include <string>
 
 #include "admin/respond.h"
+#include "admin/routes.h"
+#include "admin/status.h"
 #include "crypto/holder.h"
 #include "telemetry/log.h"
 
@@ -42,7 +44,8 @@ Task<void> AdminApi::handle(http::Exchange& exchange) {
   const Instant patience_ends = env_.clock.now() + kRulesTimeout;
   while (!is_for_all && admission_.is_waiting_for_rules() && env_.clock.now() < patience_ends)
     co_await sleep_for(env_.clock, kLookAgainAfter);
-  const Result<void> admitted = admission_.admit(*holder, match);
+  const Result<void> admitted = admission_.admit(
+      *holder, match.route != nullptr ? match.route->audience : Audience::everyone, match.name);
   if (!admitted) {
     telemetry::log_warn("refuse administration", {{"by", holder->to_text()},
                                                   {"method", method},
@@ -90,30 +93,30 @@ Task<void> AdminApi::answer(http::Exchange& exchange) {
   }
 }
 
-Task<ClusterReport> AdminApi::look() {
+Task<cluster::ClusterReport> AdminApi::look() {
   const Instant deadline = env_.clock.now() + kLookTimeout;
   co_return co_await view_.look(deadline);
 }
 
 Task<void> AdminApi::status(http::Exchange& exchange) {
-  const ClusterReport report = co_await look();
-  const Verdict verdict = judge(report);
+  const cluster::ClusterReport report = co_await look();
+  const cluster::Verdict verdict = cluster::judge(report);
   const std::string body = with_certificates(status_json(report, verdict), local_());
   co_await respond(exchange, 200, "application/json", body + "\n");
 }
 
 Task<void> AdminApi::metrics(http::Exchange& exchange) {
-  const ClusterReport report = co_await look();
-  const Verdict verdict = judge(report);
+  const cluster::ClusterReport report = co_await look();
+  const cluster::Verdict verdict = cluster::judge(report);
   co_await respond(exchange, 200, "text/plain; version=0.0.4; charset=utf-8",
                    metrics_text(report, verdict, local_()));
 }
 
 // For load balancers and service managers: whether this node can serve S3 now.
 Task<void> AdminApi::health(http::Exchange& exchange) {
-  const ClusterReport report = co_await look();
-  const auto self = std::ranges::find(report.nodes, report.self, &NodeReport::id);
-  const bool is_clock_right = self == report.nodes.end() || !is_clock_wrong(*self);
+  const cluster::ClusterReport report = co_await look();
+  const auto self = std::ranges::find(report.nodes, report.self, &cluster::NodeReport::id);
+  const bool is_clock_right = self == report.nodes.end() || !cluster::is_clock_wrong(*self);
   const bool is_serving = report.state.has_value() && is_clock_right;
   boost::json::object body;
   body["serving"] = is_serving;

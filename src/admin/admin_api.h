@@ -2,7 +2,6 @@
 
 #include <functional>
 
-#include "admin/admission.h"
 #include "admin/backup_api.h"
 #include "admin/certificate_api.h"
 #include "admin/drive_api.h"
@@ -10,7 +9,8 @@
 #include "admin/key_api.h"
 #include "admin/metrics.h"
 #include "admin/options_api.h"
-#include "admin/status.h"
+#include "cluster/health/cluster_view.h"
+#include "cluster/identity/admission.h"
 #include "env/environment.h"
 #include "http/server.h"
 
@@ -22,8 +22,8 @@ namespace predastore::admin {
 class AdminApi {
  public:
   using Local = std::function<LocalNumbers()>;
-  AdminApi(Environment env, ClusterView& view, Admission& admission, access::AccessKeys& keys,
-           meta::MetaService& meta, Local local)
+  AdminApi(Environment env, cluster::ClusterView& view, cluster::Admission& admission,
+           access::AccessKeys& keys, meta::MetaService& meta, Local local)
       : env_(env),
         view_(view),
         admission_(admission),
@@ -41,14 +41,14 @@ class AdminApi {
 
  private:
   Task<void> answer(http::Exchange& exchange);
-  Task<ClusterReport> look();
+  Task<cluster::ClusterReport> look();
   Task<void> status(http::Exchange& exchange);
   Task<void> metrics(http::Exchange& exchange);
   Task<void> health(http::Exchange& exchange);
 
   Environment env_;
-  ClusterView& view_;
-  Admission& admission_;
+  cluster::ClusterView& view_;
+  cluster::Admission& admission_;
   KeyApi keys_;
   OptionsApi options_;
   CertificateApi certificates_;

@@ -1,4 +1,4 @@
-#include "admin/admission.h"
+#include "cluster/identity/admission.h"
 
 #include <gtest/gtest.h>
 
@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "admin/routes.h"
 #include "crypto/certificates.h"
 #include "env/testing/fakes.h"
 
@@ -45,7 +46,7 @@ struct Certificates {
 class AdmissionTest : public ::testing::Test {
  protected:
   void inform(bool is_by_operators) {
-    Admission::Rules rules;
+    cluster::Admission::Rules rules;
     rules.is_by_operators = is_by_operators;
     rules.revoked = {certificates_.holders["revoked operator"].serial};
     admission_.set_rules(std::move(rules));
@@ -53,11 +54,12 @@ class AdmissionTest : public ::testing::Test {
   }
   bool may(const std::string& who, const Route& route, const std::string& name) {
     const RouteMatch match{&route, true, name};
-    return admission_.admit(certificates_.holders.at(who), match).has_value();
+    return admission_.admit(certificates_.holders.at(who), match.route->audience, match.name)
+        .has_value();
   }
 
   fakes::TestClock clock_;
-  Admission admission_{clock_, kSelf};
+  cluster::Admission admission_{clock_, kSelf};
   Certificates certificates_;
 };
 
@@ -92,7 +94,8 @@ TEST_F(AdmissionTest, nodes_administer_a_cluster_that_never_said_otherwise) {
 TEST_F(AdmissionTest, before_the_rules_are_known_only_the_state_can_be_read) {
   for (const Route& route : routes()) {
     const RouteMatch match{&route, true, {}};
-    const auto admitted = admission_.admit(certificates_.holders["operator"], match);
+    const auto admitted =
+        admission_.admit(certificates_.holders["operator"], match.route->audience, match.name);
     EXPECT_EQ(admitted.has_value(), route.audience == Audience::everyone) << route.path;
     if (!admitted) {
       EXPECT_EQ(admitted.error().code, ErrorCode::Unavailable);

@@ -14,7 +14,7 @@ constexpr std::string_view kBackup = "/v1/meta/backup";
 constexpr std::string_view kSchedule = "/v1/meta/backup/schedule";
 
 // `stream` and `exchange` are the caller's, which waits for this.
-Task<Result<void>> copy(BackupStream* stream, http::Exchange* exchange) {
+Task<Result<void>> copy(backup::BackupSource* stream, http::Exchange* exchange) {
   for (;;) {
     PREDA_CO_TRY(Buffer piece, co_await stream->read());
     if (piece.empty()) co_return co_await exchange->finish();

@@ -19,7 +19,8 @@ namespace predastore::admin {
 class GrowthApi {
  public:
   // All outlive this.
-  GrowthApi(Environment env, ClusterView& view, meta::MetaService& meta, Membership& membership)
+  GrowthApi(Environment env, cluster::ClusterView& view, meta::MetaService& meta,
+            cluster::Membership& membership)
       : env_(env),
         meta_(meta),
         topology_(env, view, meta, membership),

@@ -18,8 +18,8 @@ constexpr Duration kLookTimeout = 1500ms;
 constexpr Duration kNamesTimeout = 3s;
 
 // Of the node that leads, if it answers and is past its first look.
-const repair::HealProgress* progress_of(const ClusterReport& report) {
-  for (const NodeReport& node : report.nodes) {
+const repair::HealProgress* progress_of(const cluster::ClusterReport& report) {
+  for (const cluster::NodeReport& node : report.nodes) {
     if (node.is_up && report.leader == node.id && node.heal.progress.is_leading)
       return &node.heal.progress;
   }
@@ -64,9 +64,9 @@ json::array damaged_json(const repair::HealProgress& progress,
   return list;
 }
 
-json::array nodes_json(const ClusterReport& report) {
+json::array nodes_json(const cluster::ClusterReport& report) {
   json::array nodes;
-  for (const NodeReport& node : report.nodes) {
+  for (const cluster::NodeReport& node : report.nodes) {
     if (!node.is_up) continue;
     json::object entry;
     entry["name"] = node.name;
@@ -81,7 +81,7 @@ json::array nodes_json(const ClusterReport& report) {
 
 }  // namespace
 
-std::string heal_json(const ClusterReport& report,
+std::string heal_json(const cluster::ClusterReport& report,
                       const std::map<ObjectId, repair::ObjectName>& names) {
   const repair::HealProgress* known = progress_of(report);
   const repair::HealProgress progress = known != nullptr ? *known : repair::HealProgress{};
@@ -128,7 +128,7 @@ Task<Result<std::string>> HealApi::answer(GrowthRequest request) {
 }
 
 Task<Result<std::string>> HealApi::show() {
-  const ClusterReport report = co_await view_.look(env_.clock.now() + kLookTimeout);
+  const cluster::ClusterReport report = co_await view_.look(env_.clock.now() + kLookTimeout);
   if (!report.state)
     co_return make_error(ErrorCode::Unavailable, "the metadata has no leader with a majority");
   std::set<ObjectId> damaged;

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "admin/growth_request.h"
-#include "admin/status.h"
+#include "cluster/health/cluster_view.h"
 #include "env/environment.h"
 #include "meta/meta_service.h"
 #include "repair/healing/object_names.h"
@@ -15,7 +15,7 @@ namespace predastore::admin {
 class HealApi {
  public:
   // All outlive this.
-  HealApi(Environment env, ClusterView& view, meta::MetaService& meta)
+  HealApi(Environment env, cluster::ClusterView& view, meta::MetaService& meta)
       : env_(env), view_(view), meta_(meta), names_(env, meta) {}
 
   Task<Result<std::string>> answer(GrowthRequest request);  // JSON
@@ -28,13 +28,13 @@ class HealApi {
   Instant deadline() const;
 
   Environment env_;
-  ClusterView& view_;
+  cluster::ClusterView& view_;
   meta::MetaService& meta_;
   repair::ObjectNames names_;  // of what cannot be repaired
 };
 
 // The answer of GET /v1/heal; see src/admin/openapi.yaml.
-std::string heal_json(const ClusterReport& report,
+std::string heal_json(const cluster::ClusterReport& report,
                       const std::map<ObjectId, repair::ObjectName>& names = {});
 
 }  // namespace predastore::admin

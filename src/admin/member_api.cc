@@ -7,6 +7,8 @@
 #include <charconv>
 #include <optional>
 
+#include "meta/settings.h"
+
 namespace predastore::admin {
 
 namespace json = boost::json;
@@ -17,18 +19,16 @@ constexpr Duration kTimeout = 20s;
 
 std::string hex_of(std::uint64_t number) { return fmt::format("{:016x}", number); }
 
-std::optional<MemberVerb> verb_of(const std::string& text) {
-  if (text == "add") return MemberVerb::add;
-  if (text == "promote") return MemberVerb::promote;
-  if (text == "demote") return MemberVerb::demote;
-  if (text == "remove") return MemberVerb::remove;
-  if (text == "transfer") return MemberVerb::transfer;
+std::optional<cluster::MemberVerb> verb_of(const std::string& text) {
+  if (text == "add") return cluster::MemberVerb::add;
+  if (text == "promote") return cluster::MemberVerb::promote;
+  if (text == "demote") return cluster::MemberVerb::demote;
+  if (text == "remove") return cluster::MemberVerb::remove;
+  if (text == "transfer") return cluster::MemberVerb::transfer;
   return std::nullopt;
 }
 
 }  // namespace
-
-std::string promotion_of(NodeId node) { return kPromotions + hex_of(node.value()); }
 
 Instant MemberApi::deadline() const { return env_.clock.now() + kTimeout; }
 
@@ -43,10 +43,10 @@ Task<Result<std::string>> MemberApi::answer(GrowthRequest request) {
 }
 
 Task<Result<std::string>> MemberApi::list() {
-  PREDA_CO_TRY(const GroupReport group, co_await membership_.group(deadline()));
+  PREDA_CO_TRY(const cluster::GroupReport group, co_await membership_.group(deadline()));
   const auto topology = co_await meta_.topology(deadline());
   json::array list;
-  for (const MemberReport& each : group.members) {
+  for (const cluster::MemberReport& each : group.members) {
     json::object object;
     object["node"] = hex_of(each.node.value());
     object["name"] = hex_of(each.node.value());
@@ -70,7 +70,7 @@ Task<Result<std::string>> MemberApi::list() {
 }
 
 // A node that is gone for good may be known by its id only.
-Task<Result<std::string>> MemberApi::change(MemberVerb verb, std::string name) {
+Task<Result<std::string>> MemberApi::change(cluster::MemberVerb verb, std::string name) {
   PREDA_CO_TRY(const meta::Topology topology, co_await meta_.topology(deadline()));
   const auto node = std::ranges::find_if(topology.nodes, [&](const NodeRecord& each) {
     return each.name == name || hex_of(each.node.value()) == name;
@@ -78,7 +78,7 @@ Task<Result<std::string>> MemberApi::change(MemberVerb verb, std::string name) {
   if (node == topology.nodes.end())
     co_return make_error(ErrorCode::NotFound, "there is no node \"" + name + "\"");
   const NodeId id = node->node;
-  if (node->is_departed && verb != MemberVerb::remove)
+  if (node->is_departed && verb != cluster::MemberVerb::remove)
     co_return make_error(ErrorCode::Conflict, "the node has departed");
   PREDA_CO_CHECK(co_await change_votes(verb, id));
   co_return co_await list();
@@ -86,27 +86,29 @@ Task<Result<std::string>> MemberApi::change(MemberVerb verb, std::string name) {
 
 // How many replicas vote after an operator's change is how many are to vote from then on. That is
 // said first, or the leader could undo the change at once.
-Task<Result<void>> MemberApi::change_votes(MemberVerb verb, NodeId node) {
-  PREDA_CO_TRY(const GroupReport group, co_await membership_.group(deadline()));
-  const auto voters = std::ranges::count_if(group.members, &MemberReport::is_voter);
-  const bool votes = std::ranges::any_of(group.members, [node](const MemberReport& each) {
+Task<Result<void>> MemberApi::change_votes(cluster::MemberVerb verb, NodeId node) {
+  PREDA_CO_TRY(const cluster::GroupReport group, co_await membership_.group(deadline()));
+  const auto voters = std::ranges::count_if(group.members, &cluster::MemberReport::is_voter);
+  const bool votes = std::ranges::any_of(group.members, [node](const cluster::MemberReport& each) {
     return each.node == node && each.is_voter;
   });
-  const bool gives = verb == MemberVerb::promote && !votes;
-  const bool takes = (verb == MemberVerb::demote || verb == MemberVerb::remove) && votes;
+  const bool gives = verb == cluster::MemberVerb::promote && !votes;
+  const bool takes =
+      (verb == cluster::MemberVerb::demote || verb == cluster::MemberVerb::remove) && votes;
   if (!gives && !takes) co_return co_await membership_.change(verb, node, deadline());
-  PREDA_CO_TRY(const auto before, co_await meta_.get_setting(kVoterCount, deadline()));
+  PREDA_CO_TRY(const auto before,
+               co_await meta_.get_setting(meta::settings::kVoterCount.key(), deadline()));
   // Fewer may vote now than are to, when nodes are away.
   std::ptrdiff_t wanted = 0;
   if (gives && before)
     (void)std::from_chars(before->data(), before->data() + before->size(), wanted);
   wanted = gives ? std::max(wanted, voters + 1) : std::max<std::ptrdiff_t>(voters - 1, 1);
   std::string count = std::to_string(wanted);
-  PREDA_CO_CHECK(co_await meta_.put_setting(kVoterCount, count, deadline()));
+  PREDA_CO_CHECK(co_await meta_.put_setting(meta::settings::kVoterCount.key(), count, deadline()));
   auto changed = co_await membership_.change(verb, node, deadline());
   if (!changed && changed.error().code != ErrorCode::TimedOut) {
     meta::SettingChange back;
-    back.name = kVoterCount;
+    back.name = meta::settings::kVoterCount.key();
     back.expected = std::move(count);
     back.value = before;
     (void)co_await meta_.change_setting(std::move(back), deadline());

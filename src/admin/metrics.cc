@@ -46,9 +46,9 @@ class Page {
 double of(std::uint64_t value) { return static_cast<double>(value); }
 
 // Of the nodes that answer; how many drives the others have is not known.
-void add_cluster_drives(Page& page, const ClusterReport& report) {
+void add_cluster_drives(Page& page, const cluster::ClusterReport& report) {
   std::map<shard::DriveState, std::uint64_t> counts;
-  for (const NodeReport& node : report.nodes) {
+  for (const cluster::NodeReport& node : report.nodes) {
     if (!node.is_up) continue;
     for (const shard::DriveInfo& drive : node.drives) ++counts[drive.state];
     if (node.drives.empty())
@@ -61,10 +61,11 @@ void add_cluster_drives(Page& page, const ClusterReport& report) {
   }
 }
 
-void add_cluster(Page& page, const ClusterReport& report, const Verdict& verdict) {
+void add_cluster(Page& page, const cluster::ClusterReport& report,
+                 const cluster::Verdict& verdict) {
   std::uint64_t raw = 0;
   std::uint64_t used = 0;
-  for (const NodeReport& node : report.nodes) {
+  for (const cluster::NodeReport& node : report.nodes) {
     if (!node.is_up) continue;
     raw += node.capacity_bytes;
     used += node.used_bytes;
@@ -253,7 +254,7 @@ void add_process(Page& page, const LocalNumbers& local) {
 
 }  // namespace
 
-std::string metrics_text(const ClusterReport& report, const Verdict& verdict,
+std::string metrics_text(const cluster::ClusterReport& report, const cluster::Verdict& verdict,
                          const LocalNumbers& local) {
   Page page;
   add_cluster(page, report, verdict);

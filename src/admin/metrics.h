@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "admin/status.h"
+#include "cluster/health/verdict.h"
 #include "http/server.h"
 #include "shard/store/shard_store.h"
 
@@ -37,7 +37,7 @@ struct LocalNumbers {
 
 // The answer of GET /metrics, in Prometheus' text format. The names are those of
 // docs/reference/command_line.md; what needs a look at other nodes is as they answered just now.
-std::string metrics_text(const ClusterReport& report, const Verdict& verdict,
+std::string metrics_text(const cluster::ClusterReport& report, const cluster::Verdict& verdict,
                          const LocalNumbers& local);
 
 }  // namespace predastore::admin

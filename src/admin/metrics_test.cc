@@ -9,10 +9,10 @@ namespace {
 using ::testing::HasSubstr;
 using ::testing::Not;
 
-ClusterReport two_of_three() {
-  ClusterReport report;
+cluster::ClusterReport two_of_three() {
+  cluster::ClusterReport report;
   for (std::uint64_t i = 1; i <= 3; ++i) {
-    NodeReport node;
+    cluster::NodeReport node;
     node.id = NodeId{i};
     node.is_up = node.is_drive_good = i != 2;
     node.capacity_bytes = 300;
@@ -25,11 +25,11 @@ ClusterReport two_of_three() {
 }
 
 TEST(Metrics, are_prometheus_text_with_one_help_and_type_a_family) {
-  const ClusterReport report = two_of_three();
+  const cluster::ClusterReport report = two_of_three();
   LocalNumbers local;
   local.drive.written_bytes = 12;
   local.version = "0.1.0";
-  const std::string text = metrics_text(report, judge(report), local);
+  const std::string text = metrics_text(report, cluster::judge(report), local);
   EXPECT_THAT(text, HasSubstr("predastore_cluster_nodes{state=\"up\"} 2\n"));
   EXPECT_THAT(text, HasSubstr("predastore_cluster_nodes{state=\"down\"} 1\n"));
   EXPECT_THAT(text, HasSubstr("predastore_capacity_bytes{kind=\"raw\"} 600\n"));
@@ -43,9 +43,9 @@ TEST(Metrics, are_prometheus_text_with_one_help_and_type_a_family) {
 }
 
 TEST(Metrics, buckets_are_shown_when_they_are_counted) {
-  ClusterReport report = two_of_three();
+  cluster::ClusterReport report = two_of_three();
   report.largest_buckets = {{"photos", 3, 4096, 512, false, 10'000}, {"old", 1, 1, 1, true, 0}};
-  const std::string text = metrics_text(report, judge(report), LocalNumbers{});
+  const std::string text = metrics_text(report, cluster::judge(report), LocalNumbers{});
   EXPECT_THAT(text, HasSubstr("predastore_bucket_objects{bucket=\"photos\"} 3\n"));
   EXPECT_THAT(text, HasSubstr("predastore_bucket_bytes{bucket=\"photos\",kind=\"parts\"} 512\n"));
   EXPECT_THAT(text, HasSubstr("predastore_bucket_quota_bytes{bucket=\"photos\"} 10000\n"));
@@ -53,7 +53,7 @@ TEST(Metrics, buckets_are_shown_when_they_are_counted) {
 }
 
 TEST(Metrics, drives_are_counted_by_state_and_shown_by_place) {
-  ClusterReport report = two_of_three();
+  cluster::ClusterReport report = two_of_three();
   LocalNumbers local;
   local.drive.read_error_count = 4;
   for (const auto state : {shard::DriveState::ok, shard::DriveState::failed}) {
@@ -65,7 +65,7 @@ TEST(Metrics, drives_are_counted_by_state_and_shown_by_place) {
     local.drives.push_back(drive);
   }
   report.nodes[0].drives = local.drives;
-  const std::string text = metrics_text(report, judge(report), local);
+  const std::string text = metrics_text(report, cluster::judge(report), local);
   EXPECT_THAT(text, HasSubstr("predastore_cluster_drives{state=\"ok\"} 2\n"));  // and one of node 3
   EXPECT_THAT(text, HasSubstr("predastore_cluster_drives{state=\"failed\"} 1\n"));
   EXPECT_THAT(text, HasSubstr("predastore_cluster_drives{state=\"full\"} 0\n"));
@@ -75,23 +75,23 @@ TEST(Metrics, drives_are_counted_by_state_and_shown_by_place) {
 }
 
 TEST(Metrics, uploads_that_were_abandoned_show) {
-  ClusterReport report = two_of_three();
+  cluster::ClusterReport report = two_of_three();
   report.uploads = meta::OpenUploads{5, 2, 700, 1'000};
   report.uploads_counted_ms = 91'000;
-  const std::string text = metrics_text(report, judge(report), LocalNumbers{});
+  const std::string text = metrics_text(report, cluster::judge(report), LocalNumbers{});
   EXPECT_THAT(text, HasSubstr("predastore_multipart_uploads 5\n"));
   EXPECT_THAT(text, HasSubstr("predastore_multipart_uploads_old 2\n"));
   EXPECT_THAT(text, HasSubstr("predastore_multipart_uploads_bytes 700\n"));
   EXPECT_THAT(text, HasSubstr("predastore_multipart_uploads_oldest_seconds 90\n"));
   report.uploads.reset();
-  EXPECT_THAT(metrics_text(report, judge(report), LocalNumbers{}),
+  EXPECT_THAT(metrics_text(report, cluster::judge(report), LocalNumbers{}),
               Not(HasSubstr("predastore_multipart_uploads")));
 }
 
 TEST(Metrics, what_is_not_known_is_left_out) {
-  ClusterReport report = two_of_three();
+  cluster::ClusterReport report = two_of_three();
   report.state.reset();
-  const std::string text = metrics_text(report, judge(report), LocalNumbers{});
+  const std::string text = metrics_text(report, cluster::judge(report), LocalNumbers{});
   EXPECT_THAT(text, Not(HasSubstr("predastore_objects")));
   EXPECT_THAT(text, HasSubstr("predastore_cluster_health_status 2\n"));
 }

@@ -1,19 +1,14 @@
 #pragma once
 
-#include <cstdint>
 #include <span>
 #include <string>
 #include <string_view>
 
+#include "cluster/identity/admission.h"
+
 namespace predastore::admin {
 
-// Whose certificates may use a route. Operators may use all of them.
-enum class Audience : std::uint8_t {
-  everyone = 1,  // of the cluster: nodes and monitors too
-  its_node,      // the node that the path names by its id
-  serving_node,  // the node that serves the request
-  operators,     // and nodes, as long as the cluster is administered by nodes
-};
+using cluster::Audience;
 
 struct Route {
   std::string_view method;

@@ -6,6 +6,7 @@
 #include <charconv>
 
 #include "admin/growth_json.h"
+#include "meta/settings.h"
 #include "model/node_digest.h"
 #include "repair/jobs/empty_node.h"
 #include "repair/jobs/job_runner.h"
@@ -36,7 +37,7 @@ bool is_true(const json::object& wanted, const char* key) {
   return value != nullptr && value->is_bool() && value->as_bool();
 }
 
-std::uint64_t room_of(const NodeReport& node, const ClusterReport& report) {
+std::uint64_t room_of(const cluster::NodeReport& node, const cluster::ClusterReport& report) {
   std::vector<shard::DriveInfo> drives = node.drives;
   if (drives.empty()) {  // of a version that did not tell
     drives.emplace_back();
@@ -49,7 +50,7 @@ std::uint64_t room_of(const NodeReport& node, const ClusterReport& report) {
   return sum;
 }
 
-repair::ShapeNode node_of(const NodeReport& node, const ClusterReport& report) {
+repair::ShapeNode node_of(const cluster::NodeReport& node, const cluster::ClusterReport& report) {
   repair::ShapeNode made;
   made.id = node.id;
   made.name = node.name;
@@ -137,8 +138,8 @@ Task<Result<ShapeApi::Look>> ShapeApi::look(repair::ShapeWish wish) {
   Look now;
   PREDA_CO_TRY(now.facts.topology, co_await meta_.topology(deadline()));
   const meta::Topology& topology = now.facts.topology;
-  PREDA_CO_TRY(const ClusterReport report, co_await look_at_nodes(topology));
-  for (const NodeReport& node : report.nodes) {
+  PREDA_CO_TRY(const cluster::ClusterReport report, co_await look_at_nodes(topology));
+  for (const cluster::NodeReport& node : report.nodes) {
     now.facts.nodes.push_back(node_of(node, report));
     if (!node.is_up || !node.is_drive_good) {
       if (node.may_hold_data) now.away.insert(node.id);
@@ -159,13 +160,13 @@ Task<Result<ShapeApi::Look>> ShapeApi::look(repair::ShapeWish wish) {
 }
 
 // All that are registered, which may have been a moment ago.
-Task<Result<ClusterReport>> ShapeApi::look_at_nodes(meta::Topology topology) {
+Task<Result<cluster::ClusterReport>> ShapeApi::look_at_nodes(meta::Topology topology) {
   const Instant until = env_.clock.now() + kNodesLearn;
   for (;;) {
-    ClusterReport report = co_await view_.look(env_.clock.now() + kLookTimeout);
+    cluster::ClusterReport report = co_await view_.look(env_.clock.now() + kLookTimeout);
     const auto unknown = std::ranges::find_if(topology.nodes, [&report](const NodeRecord& node) {
-      return !node.is_departed &&
-             std::ranges::find(report.nodes, node.node, &NodeReport::id) == report.nodes.end();
+      return !node.is_departed && std::ranges::find(report.nodes, node.node,
+                                                    &cluster::NodeReport::id) == report.nodes.end();
     });
     if (unknown == topology.nodes.end()) co_return report;
     if (env_.clock.now() >= until)
@@ -178,8 +179,8 @@ Task<Result<ClusterReport>> ShapeApi::look_at_nodes(meta::Topology topology) {
 Task<Result<bool>> ShapeApi::answers_after_all(NodeId node) {
   for (int looks = 1; looks < kDeadAfterLooks; ++looks) {
     co_await sleep_for(env_.clock, kDeadLookInterval);
-    const ClusterReport report = co_await view_.look(env_.clock.now() + kLookTimeout);
-    const auto found = std::ranges::find(report.nodes, node, &NodeReport::id);
+    const cluster::ClusterReport report = co_await view_.look(env_.clock.now() + kLookTimeout);
+    const auto found = std::ranges::find(report.nodes, node, &cluster::NodeReport::id);
     if (found != report.nodes.end() && found->is_up) co_return true;
   }
   co_return false;
@@ -288,10 +289,11 @@ Task<Result<void>> ShapeApi::wait_until_known() {
   for (;;) {
     PREDA_CO_TRY(const meta::Topology topology, co_await meta_.topology(deadline()));
     const std::uint64_t digest = node_digest(topology.nodes);
-    const ClusterReport report = co_await view_.look(env_.clock.now() + kLookTimeout);
-    const auto behind = std::ranges::find_if(report.nodes, [digest](const NodeReport& node) {
-      return node.is_up && node.node_digest != 0 && node.node_digest != digest;
-    });
+    const cluster::ClusterReport report = co_await view_.look(env_.clock.now() + kLookTimeout);
+    const auto behind =
+        std::ranges::find_if(report.nodes, [digest](const cluster::NodeReport& node) {
+          return node.is_up && node.node_digest != 0 && node.node_digest != digest;
+        });
     if (behind == report.nodes.end()) co_return Result<void>{};
     if (env_.clock.now() >= until)
       co_return make_error(ErrorCode::Unavailable,
@@ -302,7 +304,7 @@ Task<Result<void>> ShapeApi::wait_until_known() {
 
 // Its replica of the metadata goes with it, if it has one; refused when that costs the majority.
 Task<Result<void>> ShapeApi::leave_group(NodeId node) {
-  auto left = co_await membership_.change(MemberVerb::remove, node, deadline());
+  auto left = co_await membership_.change(cluster::MemberVerb::remove, node, deadline());
   if (!left && left.error().code == ErrorCode::NotFound) co_return Result<void>{};
   co_return left;
 }
@@ -310,19 +312,22 @@ Task<Result<void>> ShapeApi::leave_group(NodeId node) {
 // A voter that goes leaves a vote for the new node, which learns from then on, and votes when it
 // has caught up. That it is to is written down before the old one goes.
 Task<Result<void>> ShapeApi::give_vote(NodeId from, NodeId to) {
-  PREDA_CO_TRY(const GroupReport group, co_await membership_.group(deadline()));
+  PREDA_CO_TRY(const cluster::GroupReport group, co_await membership_.group(deadline()));
   const auto replica_of = [&](NodeId node) {
-    return std::ranges::find(group.members, node, &MemberReport::node) != group.members.end();
+    return std::ranges::find(group.members, node, &cluster::MemberReport::node) !=
+           group.members.end();
   };
   if (!replica_of(from)) co_return Result<void>{};
-  const bool votes = std::ranges::any_of(
-      group.members, [&](const MemberReport& each) { return each.node == from && each.is_voter; });
+  const bool votes = std::ranges::any_of(group.members, [&](const cluster::MemberReport& each) {
+    return each.node == from && each.is_voter;
+  });
   // The new replica first: a promotion of a node that has none is struck off as done.
   if (!replica_of(to)) {
-    PREDA_CO_CHECK(co_await membership_.change(MemberVerb::add, to, deadline()));
+    PREDA_CO_CHECK(co_await membership_.change(cluster::MemberVerb::add, to, deadline()));
   }
   if (votes) {
-    PREDA_CO_CHECK(co_await meta_.put_setting(promotion_of(to), "1", deadline()));
+    PREDA_CO_CHECK(
+        co_await meta::settings::kPromotion.put(meta_, 1, deadline(), meta::settings::id_of(to)));
   }
   co_return co_await leave_group(from);
 }

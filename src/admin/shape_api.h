@@ -7,7 +7,7 @@
 
 #include "admin/growth_request.h"
 #include "admin/member_api.h"
-#include "admin/status.h"
+#include "cluster/health/cluster_view.h"
 #include "env/environment.h"
 #include "meta/meta_service.h"
 #include "repair/shape/shape_plan.h"
@@ -30,7 +30,8 @@ void take_consent(const boost::json::object& wanted, ShapeOrder* order);
 class ShapeApi {
  public:
   // All outlive this.
-  ShapeApi(Environment env, ClusterView& view, meta::MetaService& meta, Membership& membership)
+  ShapeApi(Environment env, cluster::ClusterView& view, meta::MetaService& meta,
+           cluster::Membership& membership)
       : env_(env), view_(view), meta_(meta), membership_(membership) {}
 
   // What was done: the job, and notes. Or the plan. Conflict: refused, with the reasons.
@@ -45,7 +46,7 @@ class ShapeApi {
     std::uint64_t used_bytes = 0;
   };
   Task<Result<Look>> look(repair::ShapeWish wish);
-  Task<Result<ClusterReport>> look_at_nodes(meta::Topology topology);
+  Task<Result<cluster::ClusterReport>> look_at_nodes(meta::Topology topology);
   Task<Result<bool>> answers_after_all(NodeId node);
   Task<Result<std::vector<RingRecord>>> old_rings(meta::Topology topology);
   Task<Result<void>> weigh(const ShapeOrder* order, const Look* now, repair::ShapePlan* plan,
@@ -59,9 +60,9 @@ class ShapeApi {
   Instant deadline() const;
 
   Environment env_;
-  ClusterView& view_;
+  cluster::ClusterView& view_;
   meta::MetaService& meta_;
-  Membership& membership_;
+  cluster::Membership& membership_;
 };
 
 }  // namespace predastore::admin

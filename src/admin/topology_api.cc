@@ -7,8 +7,8 @@
 #include <charconv>
 
 #include "admin/growth_json.h"
-#include "admin/join_record.h"
 #include "base/text.h"
+#include "cluster/identity/join_record.h"
 #include "digest/hash.h"
 #include "repair/maintenance/adopter.h"
 
@@ -99,11 +99,11 @@ Task<Result<std::string>> TopologyApi::answer_nodes(GrowthRequest request) {
 
 Task<Result<std::string>> TopologyApi::list_nodes() {
   PREDA_CO_TRY(const meta::Topology topology, co_await meta_.topology(deadline()));
-  const ClusterReport report = co_await view_.look(env_.clock.now() + kLookTimeout);
+  const cluster::ClusterReport report = co_await view_.look(env_.clock.now() + kLookTimeout);
   json::array list;
   for (const NodeRecord& node : topology.nodes) {
     json::object object = node_json(node, topology);
-    const auto seen = std::ranges::find(report.nodes, node.node, &NodeReport::id);
+    const auto seen = std::ranges::find(report.nodes, node.node, &cluster::NodeReport::id);
     object["up"] = seen != report.nodes.end() && seen->is_up;
     if (seen != report.nodes.end()) object["voter"] = seen->is_voter;
     if (seen != report.nodes.end()) {
@@ -139,11 +139,12 @@ Task<Result<std::string>> TopologyApi::put_node(std::string body) {
   node.admin_address = text_of(wanted, "admin");
   if (wanted.contains("token")) {
     // First of all: a node that is registered without it could not be joined by its token.
-    PREDA_CO_TRY(
-        const JoinRecord record,
-        issued_token(text_of(wanted, "token"),
+    PREDA_CO_TRY(const cluster::JoinRecord record,
+                 cluster::issued_token(
+                     text_of(wanted, "token"),
                      static_cast<std::int64_t>(number_of(wanted, "expires_ms", 0)), now_ms()));
-    meta::SettingChange change{join_setting(node.node), std::nullopt, encode_join_record(record)};
+    meta::SettingChange change{cluster::join_setting(node.node), std::nullopt,
+                               cluster::encode_join_record(record)};
     PREDA_CO_CHECK(co_await meta_.change_setting(std::move(change), deadline()));
   }
   if (wanted.contains("identity")) {
@@ -164,16 +165,17 @@ std::int64_t TopologyApi::now_ms() const {
 // By comparison with what was read, so that of two machines one is refused.
 Task<Result<std::string>> TopologyApi::join(NodeRecord node, std::string body) {
   PREDA_CO_TRY(const json::object wanted, object_of(body));
-  PREDA_CO_TRY(const auto stored, co_await meta_.get_setting(join_setting(node.node), deadline()));
-  const JoinClaim claim{text_of(wanted, "token"), text_of(wanted, "machine")};
-  PREDA_CO_TRY(const JoinRecord record, claim_join(stored, claim, now_ms()));
+  PREDA_CO_TRY(const auto stored,
+               co_await meta_.get_setting(cluster::join_setting(node.node), deadline()));
+  const cluster::JoinClaim claim{text_of(wanted, "token"), text_of(wanted, "machine")};
+  PREDA_CO_TRY(const cluster::JoinRecord record, cluster::claim_join(stored, claim, now_ms()));
   const std::string drives_of = text_of(wanted, "drives_of");
   if (!drives_of.empty()) {
     PREDA_CO_CHECK(co_await take_drives(node.node, drives_of));
   }
-  std::string text = encode_join_record(record);
+  std::string text = cluster::encode_join_record(record);
   if (text != *stored) {
-    meta::SettingChange change{join_setting(node.node), stored, std::move(text)};
+    meta::SettingChange change{cluster::join_setting(node.node), stored, std::move(text)};
     PREDA_CO_CHECK(co_await meta_.change_setting(std::move(change), deadline()));
   }
   json::object answer;

@@ -7,8 +7,8 @@
 #include "admin/growth_request.h"
 #include "admin/member_api.h"
 #include "admin/shape_api.h"
-#include "admin/status.h"
-#include "admin/waiting_identities.h"
+#include "cluster/health/cluster_view.h"
+#include "cluster/identity/waiting_identities.h"
 #include "env/environment.h"
 #include "meta/meta_service.h"
 #include "repair/jobs/ring_change.h"
@@ -21,7 +21,8 @@ namespace predastore::admin {
 class TopologyApi {
  public:
   // All outlive this.
-  TopologyApi(Environment env, ClusterView& view, meta::MetaService& meta, Membership& membership)
+  TopologyApi(Environment env, cluster::ClusterView& view, meta::MetaService& meta,
+              cluster::Membership& membership)
       : env_(env),
         view_(view),
         meta_(meta),
@@ -60,9 +61,9 @@ class TopologyApi {
   std::int64_t now_ms() const;
 
   Environment env_;
-  ClusterView& view_;
+  cluster::ClusterView& view_;
   meta::MetaService& meta_;
-  WaitingIdentities identities_;
+  cluster::WaitingIdentities identities_;
   ShapeApi shape_;
 };
 

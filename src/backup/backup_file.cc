@@ -1,4 +1,4 @@
-#include "node/backup/backup_file.h"
+#include "backup/backup_file.h"
 
 #include <utility>
 
@@ -7,7 +7,7 @@
 #include "model/limits.h"
 #include "segment/codec.h"
 
-namespace predastore::node {
+namespace predastore::backup {
 namespace {
 
 constexpr std::string_view kMagic = "PSMB";
@@ -151,4 +151,4 @@ Result<BackupDecoder::Block> BackupDecoder::read_records(ByteSpan payload) {
   return block;
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::backup

@@ -21,7 +21,7 @@
 //
 // The CRC covers the stored payload and goes on from the one of the block before, so that a block
 // that is missing, doubled, moved or of another file is found.
-namespace predastore::node {
+namespace predastore::backup {
 
 struct BackupHead {
   ClusterId cluster;
@@ -93,4 +93,4 @@ class BackupDecoder {
   bool is_at_end_ = false;
 };
 
-}  // namespace predastore::node
+}  // namespace predastore::backup

@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <span>
 
-#include "node/backup/backup_file.h"
+#include "backup/backup_file.h"
 
 // Any bytes: refused, or a file to its end.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -12,10 +12,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     rest = rest.subspan(taken.size());
     return taken;
   };
-  node::BackupDecoder decoder;
-  if (!decoder.begin(take(node::BackupDecoder::kFileHeadBytes))) return 0;
+  BackupDecoder decoder;
+  if (!decoder.begin(take(BackupDecoder::kFileHeadBytes))) return 0;
   while (!decoder.is_at_end()) {
-    const auto size_bytes = decoder.begin_block(take(node::BackupDecoder::kBlockHeadBytes));
+    const auto size_bytes = decoder.begin_block(take(BackupDecoder::kBlockHeadBytes));
     if (!size_bytes || !decoder.end_block(Buffer::copy_of(take(*size_bytes)))) return 0;
   }
   PREDA_ASSERT(decoder.head().has_value());

@@ -1,4 +1,4 @@
-#include "node/backup/backup_file.h"
+#include "backup/backup_file.h"
 
 #include <gtest/gtest.h>
 
@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-namespace predastore::node {
+namespace predastore::backup {
 namespace {
 
 using Records = std::map<std::string, std::map<std::string, std::string>>;  // by family and key
@@ -96,4 +96,4 @@ TEST(BackupFile, blocks_of_two_files_do_not_mix) {
 }
 
 }  // namespace
-}  // namespace predastore::node
+}  // namespace predastore::backup

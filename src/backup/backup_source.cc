@@ -1,4 +1,4 @@
-#include "node/backup/backup_source.h"
+#include "backup/backup_source.h"
 
 #include <utility>
 
@@ -7,7 +7,7 @@
 #include "meta/state/restore.h"
 #include "telemetry/log.h"
 
-namespace predastore::node {
+namespace predastore::backup {
 namespace {
 
 constexpr std::size_t kPieceBytes = 1u << 20;
@@ -17,7 +17,7 @@ constexpr std::size_t kCacheBytes = 4u << 20;  // everything is read once
 
 Task<Result<std::unique_ptr<BackupSource>>> BackupSource::open(Environment env,
                                                                meta::StateMachine* state,
-                                                               OpenKv open_kv,
+                                                               cluster::OpenKv open_kv,
                                                                std::string directory) {
   std::unique_ptr<BackupSource> source{new BackupSource(env, directory)};
   PREDA_CO_TRY([[maybe_unused]] const raft::StatePoint point,
@@ -34,7 +34,7 @@ Task<Result<std::unique_ptr<BackupSource>>> BackupSource::open(Environment env,
   co_return std::move(source);
 }
 
-Result<void> BackupSource::open_copy(const OpenKv& open_kv) {
+Result<void> BackupSource::open_copy(const cluster::OpenKv& open_kv) {
   kv::RocksOptions options;
   options.path = directory_;
   options.families = meta::family_names();
@@ -88,4 +88,4 @@ Task<void> BackupSource::close() {
                         {{"directory", directory_}, {"error", removed.error().to_string()}});
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::backup

@@ -3,34 +3,34 @@
 #include <memory>
 #include <string>
 
-#include "admin/backup_api.h"
+#include "backup/backup_file.h"
+#include "cluster/local_node.h"
 #include "env/environment.h"
 #include "meta/state/state_machine.h"
-#include "node/backup/backup_file.h"
-#include "node/node.h"
 
-namespace predastore::node {
+namespace predastore::backup {
 
 // The bytes of a backup, made while they are read: from a copy of the state on disk (hard links),
 // so that the metadata goes on meanwhile. In memory there is no more than a piece of it. On one
 // loop.
-class BackupSource final : public admin::BackupStream {
+class BackupSource {
  public:
   // `directory` is made for the copy, and goes with close(). What was committed before the last
   // read barrier is in the backup. All outlive this.
   static Task<Result<std::unique_ptr<BackupSource>>> open(Environment env,
-                                                          meta::StateMachine* state, OpenKv open_kv,
+                                                          meta::StateMachine* state,
+                                                          cluster::OpenKv open_kv,
                                                           std::string directory);
   const BackupHead& head() const { return head_; }
   std::uint64_t object_count() const { return object_count_; }
 
-  Task<Result<Buffer>> read() override;
-  Task<void> close() override;  // before destruction
+  Task<Result<Buffer>> read();  // empty at the end
+  Task<void> close();           // before destruction
 
  private:
   BackupSource(Environment env, std::string directory)
       : env_(env), directory_(std::move(directory)) {}
-  Result<void> open_copy(const OpenKv& open_kv);
+  Result<void> open_copy(const cluster::OpenKv& open_kv);
   Result<Buffer> next_piece();
 
   Environment env_;
@@ -44,4 +44,4 @@ class BackupSource final : public admin::BackupStream {
   bool is_finished_ = false;
 };
 
-}  // namespace predastore::node
+}  // namespace predastore::backup

@@ -1,4 +1,4 @@
-#include "node/backup/backup_target.h"
+#include "backup/backup_target.h"
 
 #include <fmt/format.h>
 
@@ -11,7 +11,7 @@
 #include "env/utc.h"
 #include "telemetry/log.h"
 
-namespace predastore::node {
+namespace predastore::backup {
 namespace {
 
 // The end of a backup's key. A 0 stands for any digit, and the last one may repeat.
@@ -75,7 +75,7 @@ Result<std::unique_ptr<BackupTarget>> BackupTarget::open(Clock& clock,
   }
 }
 
-Task<Result<std::uint64_t>> BackupTarget::store(std::string key, admin::BackupStream* stream) {
+Task<Result<std::uint64_t>> BackupTarget::store(std::string key, BackupSource* stream) {
   const s3client::ObjectName name{bucket_, key};
   s3client::Upload upload{client_, name};
   const Result<void> copied = co_await copy(stream, &upload);
@@ -93,7 +93,7 @@ Task<Result<std::uint64_t>> BackupTarget::store(std::string key, admin::BackupSt
   co_return copied.error();
 }
 
-Task<Result<void>> BackupTarget::copy(admin::BackupStream* stream, s3client::Upload* upload) {
+Task<Result<void>> BackupTarget::copy(BackupSource* stream, s3client::Upload* upload) {
   for (;;) {
     PREDA_CO_TRY(const Buffer piece, co_await stream->read());
     if (piece.empty()) break;
@@ -119,4 +119,4 @@ Task<Result<void>> BackupTarget::delete_expired(std::string newest) {
   co_return co_await run_blocking(thread_, work);
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::backup

@@ -6,15 +6,15 @@
 #include <string>
 #include <vector>
 
-#include "admin/backup_api.h"
+#include "backup/backup_file.h"
+#include "backup/backup_source.h"
+#include "backup/schedule.h"
 #include "env/environment.h"
 #include "env/thread_pool.h"
-#include "node/backup/backup_file.h"
-#include "node/backup/schedule.h"
 #include "s3client/client.h"
 #include "s3client/upload.h"
 
-namespace predastore::node {
+namespace predastore::backup {
 
 // PREFIXmetadata-CLUSTER-20260131T120000Z-INDEX
 std::string backup_key(const BackupSchedule& schedule, const BackupHead& head);
@@ -32,14 +32,14 @@ class BackupTarget {
   static Result<std::unique_ptr<BackupTarget>> open(Clock& clock, const BackupSchedule& schedule);
 
   // Uploads and verifies the stream, which outlives the call. Returns its size.
-  Task<Result<std::uint64_t>> store(std::string key, admin::BackupStream* stream);
+  Task<Result<std::uint64_t>> store(std::string key, BackupSource* stream);
   Task<Result<void>> delete_expired(std::string newest);
   void cancel() { transport_->cancel(); }
 
  private:
   BackupTarget(const BackupSchedule& schedule, s3client::TransportOptions transport,
                s3client::ClientOptions client);
-  Task<Result<void>> copy(admin::BackupStream* stream, s3client::Upload* upload);
+  Task<Result<void>> copy(BackupSource* stream, s3client::Upload* upload);
 
   std::string bucket_;
   std::size_t keep_;
@@ -48,4 +48,4 @@ class BackupTarget {
   ThreadPool thread_{1};
 };
 
-}  // namespace predastore::node
+}  // namespace predastore::backup

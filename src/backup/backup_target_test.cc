@@ -1,11 +1,11 @@
-#include "node/backup/backup_target.h"
+#include "backup/backup_target.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "node/backup/scheduled_backups.h"
+#include "backup/scheduled_backups.h"
 
-namespace predastore::node {
+namespace predastore::backup {
 namespace {
 
 TEST(BackupRetention, only_earlier_backups_of_the_same_cluster_expire) {
@@ -27,7 +27,7 @@ TEST(BackupRetention, only_earlier_backups_of_the_same_cluster_expire) {
   EXPECT_TRUE(expired_backups(keys, newest, 500).empty());
 }
 
-TEST(BackupHealth, a_failure_becomes_an_alert_when_no_recent_backup_exists) {
+TEST(cluster::BackupHealth, a_failure_becomes_an_alert_when_no_recent_backup_exists) {
   constexpr std::uint64_t kOneDayMs = 86'400'000;
   const BackupSchedule daily;
   BackupResult last;
@@ -38,7 +38,7 @@ TEST(BackupHealth, a_failure_becomes_an_alert_when_no_recent_backup_exists) {
   last.problem = "AccessDenied";
   EXPECT_TRUE(judge_backups(daily, last, kOneDayMs).is_overdue);
   last.made_ms = 2 * kOneDayMs;
-  const admin::BackupHealth recent = judge_backups(daily, last, 3 * kOneDayMs);
+  const cluster::BackupHealth recent = judge_backups(daily, last, 3 * kOneDayMs);
   EXPECT_EQ(recent.age_seconds, 86'400U);
   EXPECT_TRUE(recent.is_failing);
   EXPECT_FALSE(recent.is_overdue);
@@ -47,4 +47,4 @@ TEST(BackupHealth, a_failure_becomes_an_alert_when_no_recent_backup_exists) {
 }
 
 }  // namespace
-}  // namespace predastore::node
+}  // namespace predastore::backup

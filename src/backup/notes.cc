@@ -1,4 +1,4 @@
-#include "node/backup/notes.h"
+#include "backup/notes.h"
 
 #include <fmt/format.h>
 
@@ -8,7 +8,7 @@
 #include "meta/state/restore.h"
 #include "repair/maintenance/adopter.h"
 
-namespace predastore::node {
+namespace predastore::backup {
 namespace {
 
 constexpr std::uint32_t kSettingsMax = 1000;
@@ -47,4 +47,4 @@ Task<std::vector<std::string>> restore_notes(meta::SettingsService* meta, Instan
   co_return notes_of(*page);
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::backup

@@ -1,19 +1,19 @@
-#include "node/backup/restore.h"
+#include "backup/restore.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "admin/member_api.h"
+#include "cluster/identity/group_memory.h"
+#include "cluster/members/member_replica.h"
+#include "meta/settings.h"
 #include "meta/state/keys.h"
 #include "meta/state/recovery.h"
 #include "meta/state/restore.h"
 #include "meta/state/state_machine.h"
-#include "node/identity/group_memory.h"
-#include "node/members/member_replica.h"
 #include "raft/log/entry_log.h"
 #include "raft/log/vote_file.h"
 
-namespace predastore::node {
+namespace predastore::backup {
 namespace {
 
 constexpr std::size_t kBatchBytes = 1u << 20;
@@ -55,13 +55,13 @@ class BackupReader {
 };
 
 // The nodes that voted, this one apart, and that make replicas by themselves when they have none.
-std::vector<NodeRecord> returning_voters(const Config& config,
+std::vector<NodeRecord> returning_voters(const cluster::LocalNode& local,
                                          const std::vector<NodeRecord>& nodes) {
   std::vector<NodeRecord> returning;
   for (const NodeRecord& node : nodes) {
-    const auto entry = std::ranges::find(config.nodes, node.node, &NodeEntry::id);
-    const bool is_known = entry != config.nodes.end() && entry->has_meta;
-    if (is_known && node.is_voter && !node.is_departed && node.node != config.node_id)
+    const auto entry = std::ranges::find(local.nodes, node.node, &cluster::NodeEntry::id);
+    const bool is_known = entry != local.nodes.end() && entry->has_meta;
+    if (is_known && node.is_voter && !node.is_departed && node.node != local.node_id)
       returning.push_back(node);
   }
   return returning;
@@ -89,12 +89,13 @@ class StateWriter {
     return size_bytes_ >= kBatchBytes ? write() : Result<void>{};
   }
   // The nodes that vote again when they have got the state.
-  Result<std::vector<NodeRecord>> finish(const Config& config, std::uint64_t made_ms) {
+  Result<std::vector<NodeRecord>> finish(const cluster::LocalNode& local, std::uint64_t made_ms) {
     PREDA_CHECK(write());
     PREDA_TRY(const meta::StateSummary summary, meta::summary_of(*store_));
-    add_setting(meta::kRestoredFrom, std::to_string(made_ms));
-    std::vector<NodeRecord> returning = returning_voters(config, summary.nodes);
-    for (const NodeRecord& node : returning) add_setting(admin::promotion_of(node.node), "1");
+    add_setting(meta::settings::kRestoredFromMs.name, std::to_string(made_ms));
+    std::vector<NodeRecord> returning = returning_voters(local, summary.nodes);
+    for (const NodeRecord& node : returning)
+      add_setting(meta::settings::kPromotion.key(meta::settings::id_of(node.node)), "1");
     PREDA_CHECK(write());
     PREDA_CHECK(store_->flush());
     store_.reset();
@@ -118,8 +119,9 @@ class StateWriter {
   std::size_t size_bytes_ = 0;
 };
 
-Task<Result<std::vector<NodeRecord>>> write_state(Environment env, Config config, std::string path,
-                                                  std::string directory, OpenKv open_kv) {
+Task<Result<std::vector<NodeRecord>>> write_state(Environment env, cluster::LocalNode local,
+                                                  std::string path, std::string directory,
+                                                  cluster::OpenKv open_kv) {
   PREDA_CO_CHECK(co_await env.files.remove_tree(directory));
   PREDA_CO_CHECK(co_await env.files.create_directories(directory));
   PREDA_CO_TRY(const auto reader, co_await BackupReader::open(&env.files, std::move(path)));
@@ -139,7 +141,7 @@ Task<Result<std::vector<NodeRecord>>> write_state(Environment env, Config config
     PREDA_CO_CHECK(co_await run_blocking(env.blocking, std::move(add)));
   }
   const std::uint64_t made_ms = reader->head().made_ms;
-  auto finish = [&writer, &config, made_ms] { return writer.finish(config, made_ms); };
+  auto finish = [&writer, &local, made_ms] { return writer.finish(local, made_ms); };
   co_return co_await run_blocking(env.blocking, std::move(finish));
 }
 
@@ -168,7 +170,7 @@ Task<Result<std::uint64_t>> write_log(Environment env, std::string directory, Ba
 }
 
 // Nothing here may be a replica, or be in use.
-Task<Result<void>> check_place(Environment env, std::string directory, OpenKv open_kv) {
+Task<Result<void>> check_place(Environment env, std::string directory, cluster::OpenKv open_kv) {
   PREDA_CO_TRY(const auto identity,
                co_await raft::load_identity(env.files, directory + "/replica"));
   if (identity)
@@ -211,38 +213,38 @@ Task<Result<BackupCheck>> check_backup(FileSystem* files, std::string path) {
   co_return check;
 }
 
-Task<Result<Restored>> restore_metadata(Environment env, Config config, std::string path,
-                                        OpenKv open_kv) {
+Task<Result<Restored>> restore_metadata(Environment env, cluster::LocalNode local, std::string path,
+                                        cluster::OpenKv open_kv) {
   Restored restored;
   PREDA_CO_TRY(restored.backup, co_await check_backup(&env.files, path));
   const BackupHead& head = restored.backup.head;
-  if (head.cluster != config.cluster_id)
+  if (head.cluster != local.cluster_id)
     co_return make_error(ErrorCode::InvalidArgument, path + ": it is of another cluster");
-  const std::string directory = config.data_dir + "/meta";
+  const std::string directory = local.data_dir + "/meta";
   PREDA_CO_CHECK(co_await check_place(env, directory, open_kv));
   const std::string state = directory + "/state";
   PREDA_CO_TRY(const std::vector<NodeRecord> returning,
-               co_await write_state(env, config, path, state + ".restored", open_kv));
+               co_await write_state(env, local, path, state + ".restored", open_kv));
   raft::ReplicaIdentity fresh;
-  fresh.cluster = config.cluster_id;
+  fresh.cluster = local.cluster_id;
   while (fresh.group == 0) fresh.group = env.random.next_u64();
   while (fresh.id == raft::VoterId{}) fresh.id = raft::VoterId{env.random.next_u64()};
   // Members that nobody is: the replicas that those nodes make take their places.
-  std::vector<raft::Member> members{{fresh.id, config.node_id, true}};
+  std::vector<raft::Member> members{{fresh.id, local.node_id, true}};
   for (const NodeRecord& node : returning) {
     members.push_back({raft::VoterId{env.random.next_u64() | 1}, node.node, false});
   }
   PREDA_CO_TRY(restored.last_index,
-               co_await write_log(env, raft_directory_of(directory, fresh), head,
+               co_await write_log(env, cluster::raft_directory_of(directory, fresh), head,
                                   raft::configuration_of(std::move(members))));
   PREDA_CO_CHECK(co_await env.files.remove_tree(state));
   PREDA_CO_CHECK(co_await env.files.sync_directory(directory));
   PREDA_CO_CHECK(co_await env.files.rename(state + ".restored", state));
   PREDA_CO_CHECK(co_await env.files.sync_directory(directory));
   PREDA_CO_CHECK(
-      co_await note_recovery(env.files, config.data_dir, config.cluster_id, 0, fresh.group));
+      co_await cluster::note_recovery(env.files, local.data_dir, local.cluster_id, 0, fresh.group));
   PREDA_CO_CHECK(co_await raft::store_identity(env.files, directory + "/replica", fresh));
   co_return restored;
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::backup

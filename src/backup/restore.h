@@ -2,12 +2,11 @@
 
 #include <string>
 
+#include "backup/backup_file.h"
+#include "cluster/local_node.h"
 #include "env/environment.h"
-#include "node/backup/backup_file.h"
-#include "node/config/config.h"
-#include "node/node.h"
 
-namespace predastore::node {
+namespace predastore::backup {
 
 struct BackupCheck {
   BackupHead head;
@@ -31,7 +30,7 @@ struct Restored {
 // Order of writes: state and log under their own names; the state gets its name; last comes who the
 // replica is. A crash before that leaves a node without a replica, and this can be repeated.
 // AlreadyExists: there is a replica here. InvalidArgument: a backup of another cluster.
-Task<Result<Restored>> restore_metadata(Environment env, Config config, std::string path,
-                                        OpenKv open_kv);
+Task<Result<Restored>> restore_metadata(Environment env, cluster::LocalNode local, std::string path,
+                                        cluster::OpenKv open_kv);
 
-}  // namespace predastore::node
+}  // namespace predastore::backup

@@ -1,12 +1,12 @@
-#include "node/backup/schedule.h"
+#include "backup/schedule.h"
 
 #include <algorithm>
 #include <boost/json.hpp>
 
-#include "s3/names.h"
+#include "model/bucket_name.h"
 #include "s3client/transport.h"
 
-namespace predastore::node {
+namespace predastore::backup {
 
 namespace json = boost::json;
 
@@ -28,7 +28,7 @@ Error bad(std::string why) { return make_error(ErrorCode::InvalidArgument, std::
 Result<void> check(const BackupSchedule& schedule) {
   if (!s3client::parse_endpoint(schedule.endpoint))
     return bad("\"endpoint\" is http(s)://HOST[:PORT]");
-  if (!s3::is_bucket_name(schedule.bucket)) return bad("\"bucket\" is no name of a bucket");
+  if (!is_bucket_name(schedule.bucket)) return bad("\"bucket\" is no name of a bucket");
   if (!is_plain_prefix(schedule.prefix))
     return bad("\"prefix\" has letters, digits and ./_- only, and begins with no /");
   if (schedule.region.empty() || schedule.access_key_id.empty() ||
@@ -91,4 +91,4 @@ Result<BackupSchedule> parse_schedule(const std::string& text) {
   return schedule;
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::backup

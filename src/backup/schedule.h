@@ -5,7 +5,7 @@
 
 #include "base/result.h"
 
-namespace predastore::node {
+namespace predastore::backup {
 
 // A bucket of another S3 store, and how often backups go there. Kept as JSON in a setting of the
 // metadata.
@@ -24,4 +24,4 @@ std::string to_json(const BackupSchedule& schedule, bool with_secret);
 // InvalidArgument: what is wrong with it.
 Result<BackupSchedule> parse_schedule(const std::string& json);
 
-}  // namespace predastore::node
+}  // namespace predastore::backup

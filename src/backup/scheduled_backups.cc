@@ -1,42 +1,31 @@
-#include "node/backup/scheduled_backups.h"
+#include "backup/scheduled_backups.h"
 
 #include <fmt/format.h>
 
 #include <boost/json.hpp>
 #include <utility>
 
-#include "env/beat.h"
-#include "node/backup/backup_target.h"
+#include "backup/backup_target.h"
+#include "meta/settings.h"
 #include "telemetry/log.h"
 
-namespace predastore::node {
+namespace predastore::backup {
 
 namespace json = boost::json;
 
 namespace {
 
-constexpr const char* kScheduleSetting = "backup/schedule";
-constexpr const char* kResultSetting = "backup/last";
+// Read as text, so that parse_schedule() can report why a stored schedule is invalid.
+constexpr meta::Setting<std::string> kScheduleSetting{meta::settings::kBackupScheduleName};
+constexpr meta::Setting<BackupResult> kResultSetting{meta::settings::kBackupResultName};
 constexpr const char* kCopyName = "backup-copy-";
 constexpr Duration kLookInterval = 10s;
 constexpr Duration kCallTimeout = 20s;
 constexpr std::uint64_t kHourMs = 3'600'000;
 constexpr std::uint64_t kRetryMs = 5 * 60'000;
 
-std::string to_json(const BackupResult& result) {
-  json::object out;
-  out["made_ms"] = result.made_ms;
-  out["tried_ms"] = result.tried_ms;
-  out["key"] = result.key;
-  out["bytes"] = result.size_bytes;
-  out["problem"] = result.problem;
-  out["scheduled_ms"] = result.scheduled_ms;
-  out["ring_epoch"] = result.ring_epoch;
-  return json::serialize(out);
-}
-
 // What cannot be read is as none.
-BackupResult parse_result(const std::string& text) {
+BackupResult parse_result(std::string_view text) {
   boost::system::error_code error;
   const json::value parsed = json::parse(text, error);
   BackupResult result;
@@ -77,30 +66,47 @@ bool is_due(const BackupSchedule& schedule, const BackupResult& last, RingEpoch 
 
 }  // namespace
 
+std::string BackupResult::encode() const {
+  json::object out;
+  out["made_ms"] = made_ms;
+  out["tried_ms"] = tried_ms;
+  out["key"] = key;
+  out["bytes"] = size_bytes;
+  out["problem"] = problem;
+  out["scheduled_ms"] = scheduled_ms;
+  out["ring_epoch"] = ring_epoch;
+  return json::serialize(out);
+}
+
+std::optional<BackupResult> BackupResult::decode(std::string_view text) {
+  return parse_result(text);
+}
+
 ScheduledBackups::ScheduledBackups(Environment env, Parts parts)
-    : env_(env), parts_(std::move(parts)), stopped_(env.clock) {}
+    : PeriodicTask(env.clock, {.name = "backup", .interval = kLookInterval}),
+      env_(env),
+      parts_(std::move(parts)) {}
 
 std::uint64_t ScheduledBackups::now_ms() const {
   return static_cast<std::uint64_t>(env_.clock.wall_now().time_since_epoch().count());
 }
 
 void ScheduledBackups::stop() {
-  is_stopping_ = true;
+  PeriodicTask::stop();
   if (target_ != nullptr) target_->cancel();
-  stopped_.notify_all();
 }
 
 Task<void> ScheduledBackups::run() {
   co_await remove_leftovers();
-  while (!is_stopping_) {
-    const Instant until = next_beat(env_.clock.now(), kLookInterval);
-    while (!is_stopping_ && env_.clock.now() < until) (void)co_await stopped_.wait_until(until);
-    if (is_stopping_ || !parts_.is_active()) continue;
-    const auto looked = co_await look();
-    if (!looked && !is_stopping_)
-      telemetry::log_warn("failed to complete the scheduled backup",
-                          {{"error", looked.error().to_string()}});
-  }
+  co_await PeriodicTask::run();
+}
+
+Task<Result<void>> ScheduledBackups::run_once() {
+  Result<void> looked = co_await look();
+  if (!looked && !is_stopping())
+    telemetry::log_warn("failed to complete the scheduled backup",
+                        {{"error", looked.error().to_string()}});
+  co_return looked;
 }
 
 // Copies that a crash has left behind.
@@ -114,7 +120,7 @@ Task<void> ScheduledBackups::remove_leftovers() {
 }
 
 Task<Result<std::unique_ptr<BackupSource>>> ScheduledBackups::open_source(Instant deadline) {
-  if (is_stopping_) co_return make_error(ErrorCode::Unavailable, "the node is stopping");
+  if (is_stopping()) co_return make_error(ErrorCode::Unavailable, "the node is stopping");
   PREDA_CO_TRY([[maybe_unused]] const std::uint64_t index,
                co_await parts_.replica.read_barrier(deadline));
   ++copies_;
@@ -124,24 +130,24 @@ Task<Result<std::unique_ptr<BackupSource>>> ScheduledBackups::open_source(Instan
 }
 
 // A node without a replica, or with one that lags, has others asked.
-Task<Result<std::unique_ptr<admin::BackupStream>>> ScheduledBackups::begin(Instant deadline) {
+Task<Result<std::unique_ptr<BackupSource>>> ScheduledBackups::begin(Instant deadline) {
   auto source = co_await open_source(deadline);
-  if (source) co_return std::unique_ptr<admin::BackupStream>{*std::move(source)};
+  if (source) co_return std::move(source);
   const ErrorCode code = source.error().code;
   const bool is_passing = code == ErrorCode::NotLeader || code == ErrorCode::TimedOut;
   co_return make_error(is_passing ? ErrorCode::Unavailable : code, source.error().detail);
 }
 
 Task<Result<std::string>> ScheduledBackups::schedule(Instant deadline) {
-  PREDA_CO_TRY(const auto text, co_await parts_.meta.get_setting(kScheduleSetting, deadline));
-  PREDA_CO_TRY(const auto last, co_await parts_.meta.get_setting(kResultSetting, deadline));
+  PREDA_CO_TRY(const auto text, co_await kScheduleSetting.get(parts_.meta, deadline));
+  PREDA_CO_TRY(const auto last, co_await kResultSetting.get(parts_.meta, deadline));
   json::object out;
   out["schedule"] = nullptr;
-  if (text && !text->empty()) {
+  if (text) {
     PREDA_CO_TRY(const BackupSchedule schedule, parse_schedule(*text));
     out["schedule"] = json::parse(to_json(schedule, false));
   }
-  out["last"] = json::parse(to_json(parse_result(last.value_or(""))));
+  out["last"] = json::parse(last.value_or(BackupResult{}).encode());
   co_return json::serialize(out);
 }
 
@@ -152,9 +158,9 @@ Task<Result<void>> ScheduledBackups::set_schedule(std::string text, Instant dead
   }
   BackupResult none;
   none.scheduled_ms = text.empty() ? 0 : now_ms();
-  PREDA_CO_CHECK(co_await parts_.meta.put_setting(kScheduleSetting, std::move(text), deadline));
+  PREDA_CO_CHECK(co_await kScheduleSetting.put(parts_.meta, text, deadline));
   // Resetting the result starts a backup, and discards the result of one that is in progress.
-  co_return co_await parts_.meta.put_setting(kResultSetting, to_json(none), deadline);
+  co_return co_await kResultSetting.put(parts_.meta, none, deadline);
 }
 
 // Reads the settings in the opposite order to set_schedule(), so that a backup to the previous
@@ -162,10 +168,11 @@ Task<Result<void>> ScheduledBackups::set_schedule(std::string text, Instant dead
 Task<Result<void>> ScheduledBackups::look() {
   const Instant deadline = env_.clock.now() + kCallTimeout;
   meta::SettingChange change;
-  change.name = kResultSetting;
-  PREDA_CO_TRY(change.expected, co_await parts_.meta.get_setting(kResultSetting, deadline));
-  PREDA_CO_TRY(const auto text, co_await parts_.meta.get_setting(kScheduleSetting, deadline));
-  if (!text || text->empty()) co_return Result<void>{};
+  change.name = kResultSetting.key();
+  // The swap compares the stored bytes, which another release may have encoded differently.
+  PREDA_CO_TRY(change.expected, co_await parts_.meta.get_setting(change.name, deadline));
+  PREDA_CO_TRY(const auto text, co_await kScheduleSetting.get(parts_.meta, deadline));
+  if (!text) co_return Result<void>{};
   PREDA_CO_TRY(BackupSchedule schedule, parse_schedule(*text));
   PREDA_CO_TRY(const meta::Topology topology, co_await parts_.meta.topology(deadline));
   const BackupResult last = parse_result(change.expected.value_or(""));
@@ -173,10 +180,10 @@ Task<Result<void>> ScheduledBackups::look() {
   BackupResult result = last;
   result.tried_ms = now_ms();
   const auto stored = co_await store(std::move(schedule), &result);
-  if (is_stopping_) co_return stored;
+  if (is_stopping()) co_return stored;
   if (result.key != last.key) result.ring_epoch = topology.ring.epoch.value();
   result.problem = stored ? std::string{} : stored.error().to_string();
-  change.value = to_json(result);
+  change.value = result.encode();
   const Result<void> recorded =
       co_await parts_.meta.change_setting(std::move(change), env_.clock.now() + kCallTimeout);
   if (!recorded && recorded.error().code != ErrorCode::Conflict) co_return recorded;
@@ -218,11 +225,11 @@ Task<Result<void>> ScheduledBackups::send(BackupSchedule schedule, BackupResult*
       "the backup is stored, but expired backups were not deleted: " + deleted.error().detail);
 }
 
-admin::BackupHealth judge_backups(const BackupSchedule& schedule, const BackupResult& last,
-                                  std::uint64_t now_ms) {
+cluster::BackupHealth judge_backups(const BackupSchedule& schedule, const BackupResult& last,
+                                    std::uint64_t now_ms) {
   const std::uint64_t since_ms = last.made_ms != 0 ? last.made_ms : last.scheduled_ms;
   const std::uint64_t age_ms = since_ms != 0 && now_ms > since_ms ? now_ms - since_ms : 0;
-  admin::BackupHealth health;
+  cluster::BackupHealth health;
   health.age_seconds = age_ms / 1000;
   health.is_failing = !last.problem.empty();
   health.is_overdue =
@@ -236,19 +243,17 @@ admin::BackupHealth judge_backups(const BackupSchedule& schedule, const BackupRe
   return health;
 }
 
-Task<std::optional<admin::BackupHealth>> fetch_backup_health(meta::SettingsService* meta,
-                                                             std::uint64_t now_ms,
-                                                             Instant deadline) {
-  const auto text = co_await meta->get_setting(kScheduleSetting, deadline);
-  if (!text || !*text || (*text)->empty()) co_return std::nullopt;
-  const auto stored = co_await meta->get_setting(kResultSetting, deadline);
+Task<std::optional<cluster::BackupHealth>> ScheduledBackups::fetch_health(Instant deadline) {
+  const auto text = co_await kScheduleSetting.get(parts_.meta, deadline);
+  if (!text || !*text) co_return std::nullopt;
+  const auto stored = co_await kResultSetting.get(parts_.meta, deadline);
   if (!stored) co_return std::nullopt;
-  BackupResult last = parse_result(stored->value_or(""));
+  BackupResult last = stored->value_or(BackupResult{});
   const auto schedule = parse_schedule(**text);
-  if (schedule) co_return judge_backups(*schedule, last, now_ms);
+  if (schedule) co_return judge_backups(*schedule, last, now_ms());
   last.problem = "the schedule is invalid: " + schedule.error().detail;
   const BackupSchedule defaults;
-  co_return judge_backups(defaults, last, now_ms);
+  co_return judge_backups(defaults, last, now_ms());
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::backup

@@ -2,16 +2,16 @@
 
 #include <functional>
 #include <optional>
+#include <string_view>
 
-#include "admin/backup_api.h"
-#include "admin/backup_health.h"
+#include "backup/backup_source.h"
+#include "backup/schedule.h"
+#include "cluster/health/backup_health.h"
 #include "env/environment.h"
-#include "env/sync.h"
+#include "env/periodic_task.h"
 #include "meta/meta_service.h"
-#include "node/backup/backup_source.h"
-#include "node/backup/schedule.h"
 
-namespace predastore::node {
+namespace predastore::backup {
 
 class BackupTarget;
 
@@ -24,17 +24,20 @@ struct BackupResult {
   std::string problem;             // of the last try; empty: it was good
   std::uint64_t scheduled_ms = 0;  // when the schedule was set; 0: unknown
   std::uint64_t ring_epoch = 0;    // at the last good backup; 0: unknown
+
+  std::string encode() const;
+  static std::optional<BackupResult> decode(std::string_view text);
 };
 
 // Backups of the metadata: when somebody asks, and by the schedule that is set, into a bucket of
 // another store. On one loop.
-class ScheduledBackups final : public admin::Backups {
+class ScheduledBackups final : public PeriodicTask {
  public:
   struct Parts {
     meta::MetaService& meta;
     meta::StateMachine& state;
     raft::Replica& replica;
-    OpenKv open_kv;
+    cluster::OpenKv open_kv;
     std::string directory;            // of the metadata; copies are made in it
     std::function<bool()> is_active;  // this node does what is scheduled
   };
@@ -43,15 +46,20 @@ class ScheduledBackups final : public admin::Backups {
 
   Task<void> run();  // until stop()
   void stop();
+  bool is_enabled() const override { return parts_.is_active(); }
 
-  Task<Result<std::unique_ptr<admin::BackupStream>>> begin(Instant deadline) override;
-  Task<Result<std::string>> schedule(Instant deadline) override;
-  Task<Result<void>> set_schedule(std::string schedule, Instant deadline) override;
-
-  // Whether one is due, made and stored now; for the schedule, and for tests.
-  Task<Result<void>> look();
+  // Includes every write acknowledged before the call. Unavailable: try another node.
+  Task<Result<std::unique_ptr<BackupSource>>> begin(Instant deadline);
+  // The schedule and the last result as JSON, without the secret key.
+  Task<Result<std::string>> schedule(Instant deadline);
+  // Empty text deletes the schedule. InvalidArgument if it is invalid.
+  Task<Result<void>> set_schedule(std::string text, Instant deadline);
+  // None if no backups are scheduled or the metadata is unavailable.
+  Task<std::optional<cluster::BackupHealth>> fetch_health(Instant deadline);
 
  private:
+  Task<Result<void>> run_once() override;
+  Task<Result<void>> look();
   Task<Result<std::unique_ptr<BackupSource>>> open_source(Instant deadline);
   Task<void> remove_leftovers();
   Task<Result<void>> store(BackupSchedule schedule, BackupResult* result);
@@ -62,15 +70,8 @@ class ScheduledBackups final : public admin::Backups {
   Parts parts_;
   std::size_t copies_ = 0;
   BackupTarget* target_ = nullptr;  // while a scheduled backup is in progress
-  bool is_stopping_ = false;
-  Signal stopped_;
 };
 
-admin::BackupHealth judge_backups(const BackupSchedule& schedule, const BackupResult& last,
-                                  std::uint64_t now_ms);
-// None if no backups are scheduled or the metadata is unavailable.
-Task<std::optional<admin::BackupHealth>> fetch_backup_health(meta::SettingsService* meta,
-                                                             std::uint64_t now_ms,
-                                                             Instant deadline);
-
-}  // namespace predastore::node
+cluster::BackupHealth judge_backups(const BackupSchedule& schedule, const BackupResult& last,
+                                    std::uint64_t now_ms);
+}  // namespace predastore::backup

@@ -12,15 +12,15 @@
 #include <string>
 
 #include "base/text.h"
-#include "node/members/member_messages.h"
-#include "node/status/node_status.h"
+#include "cluster/health/node_status.h"
+#include "cluster/members/member_messages.h"
 #include "raft/message_codec.h"
 #include "raft/peer_link.h"
 #include "raft/snapshot_messages.h"
 #include "repair/healing/repair_order.h"
 #include "shard/service/shard_messages.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 namespace {
 
 const std::filesystem::path kGolden =
@@ -211,4 +211,4 @@ TEST(MessageGolden, what_builds_of_the_first_level_say_is_understood) {
 }
 
 }  // namespace
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -16,7 +16,7 @@
 // signed with the node's key and embeds the original. Verifiers require that the CA signed the
 // original, and that both have the same key, node id and serial number. A node can therefore extend
 // its own identity but cannot create another one. Access ends by removal or revocation
-// (admin/admission.h).
+// (cluster/identity/admission.h).
 namespace predastore::crypto {
 
 // Older releases and third-party TLS clients accept only CA-issued certificates, so a node presents

@@ -2,18 +2,14 @@
 
 #include <algorithm>
 
-#include "admin/member_api.h"
 #include "base/build_name.h"
-#include "base/codec.h"
+#include "cluster/members/founders.h"
 #include "meta/queries/own_nodes.h"
-#include "meta/state/keys.h"
 #include "model/node_digest.h"
 #include "node/copies/follow_drives.h"
-#include "node/members/founders.h"
 #include "node/node_parts.h"
 #include "raft/copies/copies.h"
 #include "telemetry/log.h"
-#include "telemetry/node_names.h"
 
 namespace predastore::node {
 
@@ -22,10 +18,7 @@ namespace {
 constexpr Duration kRetryAfter = 200ms;
 constexpr Duration kAttemptTimeout = 5s;
 constexpr Duration kLeaderTimeout = 1s;
-constexpr Duration kAddressesInterval = 1s;
 constexpr std::size_t kEarlyDamageMax = 100'000;
-
-std::string meta_directory(const Config& config) { return config.data_dir + "/meta"; }
 
 Environment metadata_env_of(Environment env, const NodeOptions& options) {
   if (!options.metadata_threads.has_value()) return env;
@@ -40,13 +33,13 @@ Node::Node(Environment env, net::Transport& transport, NodeOptions options)
       metadata_env_(metadata_env_of(env, options)),
       transport_(transport),
       options_(std::move(options)),
-      parts_(std::make_unique<Parts>(env, config().node_id, transport)) {}
+      parts_(std::make_unique<Parts>(env, *this, transport)) {}
 
 Node::~Node() = default;
 
 Task<Result<std::unique_ptr<Node>>> Node::open(Environment env, net::Transport& transport,
                                                NodeOptions options) {
-  limit_founders(options.config.nodes);
+  cluster::limit_founders(options.config.nodes);
   std::unique_ptr<Node> node{new Node{env, transport, std::move(options)}};
   for (const NodeEntry& entry : node->config().nodes) {
     if (entry.id != node->config().node_id) transport.set_address(entry.id, entry.cluster_address);
@@ -57,8 +50,8 @@ Task<Result<std::unique_ptr<Node>>> Node::open(Environment env, net::Transport& 
     if (node->parts_->drives) (void)co_await node->parts_->drives->close();
     co_return opened.error();
   }
-  node->attach_ping();
-  node->open_identity();
+  node->open_view();
+  node->attach_handlers();
   co_return std::move(node);
 }
 
@@ -86,41 +79,44 @@ void Node::note_damage(const ShardKey& key) {
 // A copy of another machine is to find out what it is before it votes, stores or answers anything.
 Task<void> Node::run() {
   Parts& parts = *parts_;
-  parts.server.serve_only(kPresence);
+  parts.server.serve_only(cluster::kPresence);
   parts.serving.spawn(parts.server.run());
-  parts.duties.spawn(parts.groups.run());
-  if (options_.presence) parts.duties.spawn(parts.identity->run());
+  parts.tasks.start(parts.groups);
+  parts.tasks.start(*parts.identity, options_.presence.has_value());
   co_await parts.identity->wait_until_clear();
   serving_since_ = env_.clock.now();
   parts.server.serve_all();
   parts.serving.spawn(parts.replica->run());
   parts.duties.spawn(parts.meta->run());
-  parts.duties.spawn(parts.peers->run());
-  parts.duties.spawn(parts.saver->run());
-  parts.duties.spawn(parts.clocks.run([this] { return others(); }));
-  if (options_.run_repair) {
-    parts.duties.spawn(parts.repairer->run());
-    parts.duties.spawn(parts.care->run());
-    parts.duties.spawn(parts.balance->run());
-    parts.duties.spawn(parts.adopter->run());
-  }
-  if (options_.run_repair) parts.duties.spawn(parts.growing->run());
-  parts.duties.spawn(parts.promotions->run());
-  parts.duties.spawn(parts.votes->run());
-  parts.duties.spawn(parts.automatic_growth->run());
-  parts.duties.spawn(find_leader());
-  parts.duties.spawn(keep_addresses());
-  parts.duties.spawn(keep_members_file());
-  parts.duties.spawn(parts.registry->run());
-  parts.duties.spawn(parts.upgrades->run());
-  parts.duties.spawn(parts.backups->run());
-  parts.duties.spawn(store_root_key());
-  parts.duties.spawn(watch_room());
-  if (options_.copies) parts.duties.spawn(follow_drives(metadata_env_, this, options_.copies));
+  start_tasks();
   is_running_ = true;
   parts.running.notify_all();
   (void)co_await parts.serving.join();
   (void)co_await parts.duties.join();
+}
+
+void Node::start_tasks() {
+  Parts& parts = *parts_;
+  parts.tasks.start(*parts.heal_peers);
+  parts.tasks.start(*parts.saver);
+  parts.tasks.start(parts.clocks);
+  parts.tasks.start(*parts.repairer, options_.run_repair);
+  parts.tasks.start(*parts.care, options_.run_repair);
+  parts.tasks.start(*parts.balance, options_.run_repair);
+  parts.tasks.start(*parts.adopter, options_.run_repair);
+  if (options_.run_repair) parts.growing->start(parts.tasks);
+  parts.tasks.start(*parts.promotions);
+  parts.tasks.start(*parts.votes);
+  parts.tasks.start(*parts.automatic_growth);
+  parts.duties.spawn(find_leader());
+  parts.tasks.start(*parts.address_flush);
+  parts.tasks.start(*parts.members_writer, !parts.members_file->path().empty());
+  parts.tasks.start(*parts.registry);
+  parts.tasks.start(*parts.upgrades);
+  parts.tasks.start(*parts.backups);
+  parts.duties.spawn(store_root_key());
+  parts.duties.spawn(watch_room());
+  if (options_.copies) parts.duties.spawn(follow_drives(metadata_env_, this, options_.copies));
 }
 
 Task<void> Node::wait_until_running() {
@@ -131,27 +127,14 @@ void Node::give_up() { parts_->meta->give_up(); }
 
 // First nobody asks any more, then what would have answered goes; the stores last.
 Task<void> Node::stop() {
-  is_stopping_ = true;
   Parts& parts = *parts_;
-  parts.stopping.notify_all();
+  parts.stopping.stop();
+  // run() may still be waiting for the identity check, and starts the other tasks after it.
   parts.identity->stop();
   parts.groups.stop();
   co_await wait_until_running();
   give_up();
-  parts.repairer->stop();
-  parts.peers->stop();
-  parts.clocks.stop();
-  parts.care->stop();
-  parts.saver->stop();
-  parts.balance->stop();
-  parts.growing->stop();
-  parts.promotions->stop();
-  parts.votes->stop();
-  parts.automatic_growth->stop();
-  parts.registry->stop();
-  parts.upgrades->stop();
-  parts.backups->stop();
-  parts.adopter->stop();
+  parts.tasks.stop();
   co_await parts.replica->stop();
   co_await transport_.stop();
   (void)co_await parts.serving.join();
@@ -167,7 +150,7 @@ Task<void> Node::stop() {
 // puts it into the metadata. It is done once: the key may have been disabled or removed since.
 Task<void> Node::store_root_key() {
   if (!options_.root_key) co_return;
-  while (!is_stopping_) {
+  while (!parts_->stopping.is_stopping()) {
     const Instant deadline = env_.clock.now() + kAttemptTimeout;
     access::AccessKey key = *options_.root_key;
     const Result<void> stored = co_await parts_->keys->create_first(std::move(key), deadline);
@@ -181,66 +164,23 @@ Task<void> Node::store_root_key() {
             {{"file", config().root_key_file}, {"access_key_id", options_.root_key->id}});
       co_return;
     }
-    (void)co_await parts_->stopping.wait_until(env_.clock.now() + kRetryAfter);
+    (void)co_await parts_->stopping.sleep_for(kRetryAfter);
   }
 }
 
-void Node::attach_ping() {
-  parts_->server.handle(rpc::MessageType::ping, [this](rpc::Call call) -> Task<void> {
-    return answer_ping(std::move(call));
-  });
-  parts_->server.handle(kClock,
-                        [this](rpc::Call call) { return parts_->clocks.answer(std::move(call)); });
-  parts_->server.handle(kRepairChunk, [this](rpc::Call call) -> Task<void> {
-    return parts_->peers->answer(std::move(call));
-  });
-}
-
-void Node::open_identity() {
-  Identity::Access access;
-  access.self = config().node_id;
-  access.nodes = [this] {
-    std::vector<NodeId> nodes;
-    for (const NodeRecord& node : parts_->registry->nodes()) nodes.push_back(node.node);
-    return nodes;
-  };
-  access.refuse = options_.refuse;
-  access.groups = &parts_->groups;
-  parts_->identity =
-      std::make_unique<Identity>(env_, parts_->open_client, options_.presence, access);
-  parts_->server.handle(kPresence, [this](rpc::Call call) -> Task<void> {
-    return parts_->identity->answer(std::move(call));
-  });
-}
-
-Task<void> Node::answer_ping(rpc::Call call) {
-  BufferChain body{Buffer::take(encode_node_status(status()))};
-  co_await call.answer(std::move(body));
-}
-
-Task<Result<NodeStatus>> Node::ping(NodeId node, Instant deadline) {
-  if (node == config().node_id) co_return status();
-  BufferChain body;
-  PREDA_CO_TRY(const Buffer answer, co_await parts_->client.call(node, rpc::MessageType::ping,
-                                                                 std::move(body), deadline));
-  co_return decode_node_status(answer);
+Task<Result<cluster::NodeStatus>> Node::ping(NodeId node, Instant deadline) {
+  return parts_->peers.ping(node, deadline);
 }
 
 std::vector<NodeId> Node::others() const {
-  std::vector<NodeId> others;
-  if (!parts_->registry) return others;
-  for (const NodeRecord& node : parts_->registry->nodes()) {
-    if (node.node != config().node_id) others.push_back(node.node);
-  }
+  if (!parts_->registry) return {};
+  std::vector<NodeId> others = cluster::member_ids(registry().nodes());
+  std::erase(others, config().node_id);
   return others;
 }
 
 Task<std::vector<Duration>> Node::clock_offsets(Instant deadline) {
   return parts_->clocks.offsets(others(), deadline);
-}
-
-std::optional<Duration> Node::clock_ahead(NodeId node) const {
-  return parts_->clocks.time().ahead(node);
 }
 
 Task<Result<void>> Node::wait_until_ready(Instant deadline) {
@@ -249,8 +189,9 @@ Task<Result<void>> Node::wait_until_ready(Instant deadline) {
     const Instant attempt_deadline = std::min(deadline, now + kAttemptTimeout);
     const auto state = co_await parts_->meta->cluster_state(attempt_deadline);
     if (state) co_return Result<void>{};
-    if (env_.clock.now() + kRetryAfter >= deadline || is_stopping_) co_return state.error();
-    (void)co_await parts_->stopping.wait_until(env_.clock.now() + kRetryAfter);
+    if (env_.clock.now() + kRetryAfter >= deadline || parts_->stopping.is_stopping())
+      co_return state.error();
+    (void)co_await parts_->stopping.sleep_for(kRetryAfter);
   }
 }
 
@@ -259,50 +200,6 @@ bool Node::is_voter() const {
     if (entry.id == config().node_id) return entry.has_meta;
   }
   return true;
-}
-
-// Whether or not it votes: it may be told to, and without a replica it goes to the leader with
-// everything.
-Task<Result<void>> Node::open_replica() {
-  MemberReplicaOptions options;
-  options.directory = meta_directory(config());
-  options.cluster = config().cluster_id;
-  options.self = config().node_id;
-  for (const NodeEntry& entry : config().nodes) {
-    if (entry.has_meta) options.first_voters.push_back(entry.id);
-  }
-  options.holds_shards = parts_->drives->status().live_bytes > 0;
-  options.is_founded = parts_->members_file->exists();
-  options.growth = parts_->members_file->growth();
-  options.note_promotion = [this](NodeId node, Instant deadline) {
-    return parts_->meta->put_setting(admin::promotion_of(node), "1", deadline);
-  };
-  options.replica.election_timeout = options_.election_timeout;
-  options.replica.heartbeat_interval = options_.heartbeat_interval;
-  options.replica.log_bytes_max = options_.raft_log_bytes;
-  options.replica.copies = options_.copies.get();
-  options.replica.log_file_bytes = std::min<std::uint64_t>(8u << 20, options_.raft_log_bytes / 4);
-  RemoteReplica::Ask ask = [this](NodeId node, Instant deadline) { return ping(node, deadline); };
-  // Those that call know where the leader is, even if this node has lost all that it knew.
-  RemoteReplica::Peers peers = [this] {
-    std::vector<NodeId> known = others();
-    for (const NodeId caller : parts_->callers) {
-      if (std::ranges::find(known, caller) == known.end()) known.push_back(caller);
-    }
-    return known;
-  };
-  const MemberReplica::Parts parts{parts_->server, parts_->client, *parts_->state_machine};
-  PREDA_CO_TRY(parts_->replica,
-               co_await MemberReplica::open(metadata_env_, std::move(options), parts,
-                                            std::move(ask), std::move(peers)));
-  GroupGuard::Access groups;
-  groups.data_directory = config().data_dir;
-  groups.cluster = config().cluster_id;
-  groups.group = [this] { return parts_->replica->group_id(); };
-  groups.refuse = options_.refuse;
-  groups.commit_index = [this] { return parts_->replica->status().commit_index; };
-  groups.rollback = rollback_access();
-  co_return co_await parts_->groups.open(std::move(groups));
 }
 
 Task<Result<void>> Node::open_metadata() {
@@ -324,50 +221,14 @@ Task<Result<void>> Node::open_metadata() {
                                         *parts_->replica, &parts_->server, &parts_->client);
   parts_->keys = std::make_unique<access::AccessKeys>(env_, *parts_->meta);
   if (options_.root_key) parts_->keys->expect_first(options_.root_key->id);
-  parts_->registry =
-      std::make_unique<Registry>(env_, config(), transport_, *parts_->meta, options_.refuse_peers,
-                                 [this] { return parts_->server.was_reached(); });
-  parts_->registry->when_removed([this] {
-    telemetry::log_error(
-        "this node was removed from the cluster: it serves nothing any more; "
-        "`predastore node join --drives-of` gives its data back",
-        {{"node", telemetry::node_name(config().node_id)}});
-    give_up();
-  });
-  open_upgrades();
-  open_backups();
+  open_control_plane();
   co_return Result<void>{};
-}
-
-void Node::open_backups() {
-  ScheduledBackups::Parts parts{
-      *parts_->meta,    *parts_->state_machine,   *parts_->replica,
-      options_.open_kv, meta_directory(config()), [this] { return is_leader(); }};
-  parts_->backups = std::make_unique<ScheduledBackups>(env_, std::move(parts));
-}
-
-void Node::open_upgrades() {
-  UpgradeOptions options;
-  options.interval = options_.upgrade_interval;
-  options.wait = options_.upgrade_wait;
-  options.write_epoch_interval = options_.write_epoch_interval;
-  Upgrades::Access access;
-  access.ask = [this](NodeId node, Instant deadline) { return ping(node, deadline); };
-  access.is_active = [this] { return is_leader(); };
-  parts_->upgrades = std::make_unique<Upgrades>(env_, options, *parts_->meta, std::move(access));
-  parts_->server.admit_by([this](NodeId peer, rpc::MessageType type) -> Result<void> {
-    if (type != kPresence) {
-      PREDA_CHECK(parts_->groups.admit(peer, type));
-    }
-    parts_->callers.insert(peer);
-    return parts_->upgrades->admit(peer, type);
-  });
 }
 
 // Nodes that are not durable in this replica come with what the leader sends: it must be asked
 // before the metadata can be read, and so its address must be known.
 Task<void> Node::find_leader() {
-  while (!is_stopping_) {
+  while (!parts_->stopping.is_stopping()) {
     const std::vector<NodeRecord> nodes = co_await meta::nodes_known_to(*parts_->state_machine);
     for (const NodeRecord& node : nodes) {
       const auto configured = std::ranges::find(config().nodes, node.node, &NodeEntry::id);
@@ -377,21 +238,7 @@ Task<void> Node::find_leader() {
     }
     const auto state = co_await parts_->meta->cluster_state(env_.clock.now() + kLeaderTimeout);
     if (state) co_return;
-    (void)co_await parts_->stopping.wait_until(env_.clock.now() + kRetryAfter);
-  }
-}
-
-// A replica that was started again can answer its leader, and so get what it lacks, only if it
-// knows where the leader is: from its configuration, or from what was durable here. That happens
-// seldom by itself, so it is done whenever the nodes or their addresses have changed.
-Task<void> Node::keep_addresses() {
-  std::uint64_t durable = node_digest(co_await meta::nodes_known_to(*parts_->state_machine));
-  while (!is_stopping_) {
-    (void)co_await parts_->stopping.wait_until(env_.clock.now() + kAddressesInterval);
-    if (is_stopping_ || node_digest(parts_->registry->nodes()) == durable) continue;
-    const std::vector<NodeRecord> known = co_await meta::nodes_known_to(*parts_->state_machine);
-    const Result<void> flushed = co_await parts_->state_machine->flush();
-    if (flushed) durable = node_digest(known);
+    (void)co_await parts_->stopping.sleep_for(kRetryAfter);
   }
 }
 
@@ -414,34 +261,6 @@ Task<Result<void>> Node::open_state() {
   co_return Result<void>{};
 }
 
-meta::Bootstrap Node::bootstrap() const {
-  meta::Bootstrap bootstrap;
-  bootstrap.cluster_id = config().cluster_id;
-  bootstrap.limits = options_.limits;
-  bootstrap.vnodes_per_slot = config().tunables.vnodes_per_slot;
-  bootstrap.feature_level = options_.first_level;
-  bootstrap.is_administered_by_nodes = options_.is_administered_by_nodes;
-  for (const NodeEntry& entry : config().nodes) {
-    NodeRecord record;
-    record.node = entry.id;
-    record.name = entry.name;
-    record.cluster_address = entry.cluster_address;
-    record.s3_address = entry.s3_address;
-    record.admin_address = entry.admin_address;
-    record.is_voter = entry.has_meta;
-    bootstrap.nodes.push_back(std::move(record));
-  }
-  if (config().nodes.size() >= config().rs.width()) return bootstrap;
-  for (const NodeEntry& entry : config().nodes) {
-    RingSlot slot;
-    slot.slot = SlotId{static_cast<SlotId::raw_type>(bootstrap.slots.size())};
-    slot.node = entry.id;
-    slot.drives = entry.drives;
-    bootstrap.slots.push_back(std::move(slot));
-  }
-  return bootstrap;
-}
-
 Task<Result<void>> Node::open_services() {
   const object::ObjectOptions options = object_options();
   PREDA_CO_CHECK(object::ChunkedObjectStore::check(options));
@@ -454,24 +273,13 @@ Task<Result<void>> Node::open_services() {
   parts_->metered =
       std::make_unique<MeteredObjects>(parts_->meter, *parts_->objects, options_.has_room);
   open_repair();
-  Growing::Services services{*parts_->meta,
-                             *parts_->chunks,
-                             *parts_->shards,
-                             [this](const ShardKey& key) { note_damage(key); },
-                             [this] { return parts_->peers->load(); },
-                             config().is_rs_automatic};
-  parts_->growing =
-      std::make_unique<Growing>(env_, config().node_id, services, [this] { return is_leader(); });
-  parts_->promotions = std::make_unique<Promotions>(env_, *parts_->meta, *parts_->replica,
-                                                    [this] { return is_leader(); });
-  parts_->votes = std::make_unique<Votes>(
-      env_, *parts_->meta, *parts_->replica,
-      [this](NodeId node, Instant deadline) { return ping(node, deadline); });
-  parts_->automatic_growth = std::make_unique<AutomaticGrowth>(
-      env_, config(), *parts_->meta,
-      AutomaticGrowth::Access{
-          [this](NodeId node, Instant deadline) { return ping(node, deadline); },
-          [this] { return is_leader(); }});
+  cluster::Growing::Services services{*parts_->meta,
+                                      *parts_->chunks,
+                                      *parts_->shards,
+                                      [this](const ShardKey& key) { note_damage(key); },
+                                      [this] { return parts_->heal_peers->load(); },
+                                      config().is_rs_automatic};
+  parts_->growing = std::make_unique<cluster::Growing>(env_, parts_->peers, services);
   DriveCareOptions care = options_.care;
   care.report_interval = options_.write_epoch_interval;
   parts_->care = std::make_unique<DriveCare>(env_, config().node_id, care, *parts_->meta,
@@ -495,34 +303,26 @@ Task<Result<void>> Node::open_services() {
 }
 
 void Node::open_repair() {
-  HealPeers::Access access;
-  access.self = config().node_id;
-  access.nodes = [this] {
-    std::vector<NodeId> nodes;
-    for (const NodeRecord& node : parts_->registry->nodes()) nodes.push_back(node.node);
-    return nodes;
-  };
-  access.ask = [this](NodeId node, Instant deadline) { return ping(node, deadline); };
-  access.is_active = [this] { return is_leader(); };
-  access.repair_here = [this](repair::RepairOrder order) {
-    return parts_->repairer->repair(order);
-  };
-  parts_->peers = std::make_unique<HealPeers>(env_, parts_->client, std::move(access));
+  cluster::HealPeers::Access access{parts_->peers, registry(), [this](repair::RepairOrder order) {
+                                      return parts_->repairer->repair(order);
+                                    }};
+  parts_->heal_peers =
+      std::make_unique<cluster::HealPeers>(env_, parts_->client, std::move(access));
   repair::RepairOptions options;
   options.heal.interval = options_.repair_interval;
   options.report_interval = options_.repair_interval;
   repair::Repairer::Loads loads;
   loads.node = [this] { return parts_->meter.load(); };
-  loads.cluster = [this] { return parts_->peers->load(); };
+  loads.cluster = [this] { return parts_->heal_peers->load(); };
   parts_->repairer = std::make_unique<repair::Repairer>(
-      env_, options, *parts_->meta, *parts_->chunks, *parts_->shards, *parts_->peers,
+      env_, options, *parts_->meta, *parts_->chunks, *parts_->shards, *parts_->heal_peers,
       [this] { return is_leader(); }, std::move(loads));
 }
 
-bool Node::is_leader() const { return parts_->replica->status().role == raft::ReplicaRole::leader; }
+bool Node::is_leader() const { return parts_->replica->leads(); }
 
-NodeStatus Node::status() const {
-  NodeStatus status;
+cluster::NodeStatus Node::status() const {
+  cluster::NodeStatus status;
   status.node = config().node_id;
   status.replica = parts_->replica->status();
   status.drive = parts_->drives->status();
@@ -543,9 +343,9 @@ NodeStatus Node::status() const {
 
 RsConfig Node::rs() const { return parts_->automatic_growth->rs(); }
 meta::MetaService& Node::meta() { return *parts_->meta; }
-const Registry& Node::registry() const { return *parts_->registry; }
-ScheduledBackups& Node::backups() { return *parts_->backups; }
-const Upgrades& Node::upgrades() const { return *parts_->upgrades; }
+const cluster::Registry& Node::registry() const { return *parts_->registry; }
+backup::ScheduledBackups& Node::backups() { return *parts_->backups; }
+const cluster::Upgrades& Node::upgrades() const { return *parts_->upgrades; }
 object::ObjectStore& Node::objects() { return *parts_->metered; }
 access::AccessKeys& Node::keys() { return *parts_->keys; }
 shard::ShardService& Node::shards() { return *parts_->shards; }
@@ -553,7 +353,10 @@ shard::DriveSet& Node::drives() { return *parts_->drives; }
 DriveCare& Node::care() { return *parts_->care; }
 const DriveBalance& Node::balance() const { return *parts_->balance; }
 raft::Replica& Node::replica() { return *parts_->replica; }
-MemberReplica& Node::members() { return *parts_->replica; }
+cluster::MemberReplica& Node::members() { return *parts_->replica; }
+cluster::Membership& Node::membership() { return *parts_->membership; }
+cluster::ClusterView& Node::view() { return *parts_->view; }
+TaskList& Node::tasks() { return parts_->tasks; }
 meta::StateMachine& Node::state() { return *parts_->state_machine; }
 
 }  // namespace predastore::node

@@ -9,8 +9,13 @@
 
 #include "access/access_keys.h"
 #include "chunk/options.h"
+#include "cluster/health/node_status.h"
+#include "cluster/identity/presence.h"
+#include "cluster/identity/rollback_check.h"
+#include "cluster/local_node.h"
 #include "env/environment.h"
 #include "env/sync.h"
+#include "env/task_list.h"
 #include "kv/kv.h"
 #include "meta/bootstrap.h"
 #include "meta/meta_service.h"
@@ -19,25 +24,29 @@
 #include "node/config/config.h"
 #include "node/drives/drive_balance.h"
 #include "node/drives/drive_care.h"
-#include "node/identity/presence.h"
-#include "node/identity/rollback_check.h"
-#include "node/status/node_status.h"
 #include "object/object_store.h"
 #include "object/options.h"
 #include "raft/replica.h"
 #include "rpc/rpc.h"
 #include "shard/drives/drive_set.h"
 
+namespace predastore::backup {
+class ScheduledBackups;
+}  // namespace predastore::backup
+
+namespace predastore::cluster {
+class ClusterView;
+class MemberReplica;
+class Membership;
+class Registry;
+class Upgrades;
+}  // namespace predastore::cluster
+
 namespace predastore::node {
 
 class LoopStore;
-class MemberReplica;
-class MembersFile;
-class Registry;
-class ScheduledBackups;
-class Upgrades;
 
-using OpenKv = std::function<Result<std::unique_ptr<kv::KeyValueStore>>(kv::RocksOptions)>;
+using cluster::OpenKv;
 
 // Where the metadata's files and its blocking work go, when not to where everything else does.
 struct MetadataThreads {
@@ -81,7 +90,7 @@ struct NodeOptions {
   Duration drive_give_up_after = 30s;  // see DriveSetOptions
   // How this run makes itself known to other nodes, which tell a second live one of the same
   // identity. `refuse` gets the reason when this is the second: it must take part in nothing more.
-  std::optional<Presence> presence;
+  std::optional<cluster::Presence> presence;
   std::function<void(const std::string&)> refuse;
   FeatureLevel first_level = kBuildFeatureLevel;  // of a cluster that is made
   bool is_administered_by_nodes = false;          // of a cluster that is made
@@ -118,9 +127,9 @@ class Node {
   const Config& config() const { return options_.config; }
   RsConfig rs() const;  // of new buckets
   meta::MetaService& meta();
-  const Registry& registry() const;
-  const Upgrades& upgrades() const;
-  ScheduledBackups& backups();
+  const cluster::Registry& registry() const;
+  const cluster::Upgrades& upgrades() const;
+  backup::ScheduledBackups& backups();
   object::ObjectStore& objects();
   access::AccessKeys& keys();
   shard::ShardService& shards();
@@ -131,8 +140,10 @@ class Node {
   Task<Result<void>> change_drives(std::string replaced);
   const DriveBalance& balance() const;
   raft::Replica& replica();
-  MemberReplica& members();
-  const MembersFile& members_file() const;
+  cluster::MemberReplica& members();
+  cluster::Membership& membership();
+  cluster::ClusterView& view();
+  TaskList& tasks();  // stop() stops them and waits for them
   const raft::Copies* copies() const { return options_.copies.get(); }  // may be none
   meta::StateMachine& state();
 
@@ -142,14 +153,12 @@ class Node {
   using Connect = std::function<Task<Result<std::unique_ptr<net::Transport>>>()>;
   Task<Result<LoopStore*>> open_store(Environment env, Connect connect = {});
 
-  NodeStatus status() const;
+  cluster::NodeStatus status() const;
   void set_starting(bool is_starting) { is_starting_ = is_starting; }  // for status()
   // Asks another node (or this one, at once). Unavailable or TimedOut: it is not up.
-  Task<Result<NodeStatus>> ping(NodeId node, Instant deadline);
+  Task<Result<cluster::NodeStatus>> ping(NodeId node, Instant deadline);
   // How far the clocks of the other nodes are ahead of this one's, of those that answered in time.
   Task<std::vector<Duration>> clock_offsets(Instant deadline);
-  // How far a node's clock is ahead of those of most nodes; none while that is not known.
-  std::optional<Duration> clock_ahead(NodeId node) const;
   // A leader is known, and the metadata of the cluster can be read through it.
   Task<Result<void>> wait_until_ready(Instant deadline);
 
@@ -163,14 +172,13 @@ class Node {
   Task<Result<void>> open_state();
   Task<void> remember_nodes();
   void explain_missing_metadata() const;
-  Task<void> keep_members_file();
-  RollbackCheck::Access rollback_access();
+  cluster::RollbackCheck::Access rollback_access();
   Task<void> find_leader();
-  Task<void> keep_addresses();
   meta::Bootstrap bootstrap() const;
   bool is_leader() const;
-  void open_upgrades();
-  void open_backups();
+  void open_control_plane();
+  void open_view();
+  void start_tasks();
   Task<Result<void>> open_services();
   Task<Result<void>> open_replica();
   bool is_voter() const;
@@ -182,9 +190,7 @@ class Node {
   void tell_loops(const NodeRecord& node);
   Task<void> stop_stores();
   void open_repair();
-  void attach_ping();
-  void open_identity();
-  Task<void> answer_ping(rpc::Call call);
+  void attach_handlers();
   Task<void> store_root_key();
   Task<void> watch_room();
 
@@ -197,7 +203,6 @@ class Node {
   bool is_named_alone_ = false;  // in its configuration, as the first node of a cluster
   bool is_running_ = false;      // all of it
   bool is_starting_ = false;
-  bool is_stopping_ = false;
 };
 
 }  // namespace predastore::node

@@ -1,4 +1,4 @@
-// What a node remembers about the other nodes across restarts and disk replacements.
+// Connects a node to the control plane in cluster/ and backup/.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -6,10 +6,14 @@
 #include <optional>
 #include <utility>
 
+#include "backup/notes.h"
 #include "meta/queries/own_nodes.h"
+#include "meta/settings.h"
+#include "node/local_node.h"
 #include "node/node.h"
 #include "node/node_parts.h"
 #include "telemetry/log.h"
+#include "telemetry/node_names.h"
 
 namespace predastore::node {
 namespace {
@@ -21,12 +25,11 @@ Task<Result<bool>> was_ever_registered(meta::MetaService* meta, NodeId node, Ins
 
 }  // namespace
 
-const MembersFile& Node::members_file() const { return *parts_->members_file; }
-
 // A configuration does not name the nodes that joined after it was written. The first node takes
 // them from its replica. A node without metadata takes them from the members file.
 Task<void> Node::remember_nodes() {
-  parts_->members_file = std::make_unique<MembersFile>(env_.files, config());
+  parts_->members_file =
+      std::make_unique<cluster::MembersFile>(env_.files, config().cluster_id, config().path);
   std::vector<NodeEntry> known = co_await parts_->members_file->load();
   if (parts_->state_machine->is_initialised()) known.clear();
   if (is_named_alone_) {
@@ -44,22 +47,23 @@ Task<void> Node::remember_nodes() {
 }
 
 void Node::explain_missing_metadata() const {
-  if (!is_voter() || !members_file().exists() || parts_->replica->group_id() != 0) return;
+  if (!is_voter() || !parts_->members_file->exists() || parts_->replica->group_id() != 0) return;
   const std::string advice = fmt::format(
       "If no other node is a metadata voter, mount the data directory, or run `predastore meta "
       "recover` or `predastore meta restore`. To start an empty cluster instead, delete the data "
       "and the members file ({}) of every node",
-      members_file().path());
+      parts_->members_file->path());
   telemetry::log_warn("found no usable metadata for an existing cluster; waiting for its leader",
                       {{"directory", config().data_dir}, {"advice", advice}});
 }
 
-RollbackCheck::Access Node::rollback_access() {
-  RollbackCheck::Access access;
+cluster::RollbackCheck::Access Node::rollback_access() {
+  cluster::RollbackCheck::Access access;
   if (!options_.presence) return access;  // commit indexes arrive with presence messages
   access.sole_voter_index = [this]() -> std::optional<std::uint64_t> {
     const raft::GroupStatus group = parts_->replica->group();
-    if (count_voters(group) != 1 || !parts_->replica->status().is_voter) return std::nullopt;
+    if (cluster::count_voters(group) != 1 || !parts_->replica->status().is_voter)
+      return std::nullopt;
     return group.last_index;
   };
   access.is_listed = [this](NodeId node) {
@@ -77,20 +81,154 @@ RollbackCheck::Access Node::rollback_access() {
   return access;
 }
 
-// Also creates the file on installations of releases that did not write it.
-Task<void> Node::keep_members_file() {
-  if (members_file().path().empty()) co_return;
-  std::size_t marked_voters = 0;
-  while (!is_stopping_ && !parts_->groups.is_refused()) {
-    const bool is_known = registry().was_read();
-    const raft::GroupStatus group = parts_->replica->group();
-    const std::size_t voters = count_voters(group);
-    if (is_known && std::exchange(marked_voters, voters) != voters && voters > 1)
-      parts_->members_file->set_growth({group.group, parts_->replica->status().commit_index});
-    if (is_known) co_await parts_->members_file->store(registry().nodes());
-    const Duration pause = is_known ? 500ms : 100ms;
-    if (!is_stopping_) (void)co_await parts_->stopping.wait_until(env_.clock.now() + pause);
+// Whether or not it votes: it may be told to, and without a replica it goes to the leader with
+// everything.
+Task<Result<void>> Node::open_replica() {
+  cluster::MemberReplicaOptions options;
+  options.directory = meta_directory(config());
+  options.cluster = config().cluster_id;
+  options.self = config().node_id;
+  for (const NodeEntry& entry : config().nodes) {
+    if (entry.has_meta) options.first_voters.push_back(entry.id);
   }
+  options.holds_shards = parts_->drives->status().live_bytes > 0;
+  options.is_founded = parts_->members_file->exists();
+  options.growth = parts_->members_file->growth();
+  options.note_promotion = [this](NodeId node, Instant deadline) {
+    return meta::settings::kPromotion.put(meta(), 1, deadline, meta::settings::id_of(node));
+  };
+  options.replica.election_timeout = options_.election_timeout;
+  options.replica.heartbeat_interval = options_.heartbeat_interval;
+  options.replica.log_bytes_max = options_.raft_log_bytes;
+  options.replica.copies = options_.copies.get();
+  options.replica.log_file_bytes = std::min<std::uint64_t>(8u << 20, options_.raft_log_bytes / 4);
+  cluster::RemoteReplica::Ask ask = [this](NodeId node, Instant deadline) {
+    return ping(node, deadline);
+  };
+  // Those that call know where the leader is, even if this node has lost all that it knew.
+  cluster::RemoteReplica::Nodes peers = [this] {
+    std::vector<NodeId> known = others();
+    for (const NodeId caller : parts_->callers) {
+      if (std::ranges::find(known, caller) == known.end()) known.push_back(caller);
+    }
+    return known;
+  };
+  const cluster::MemberReplica::Parts parts{parts_->server, parts_->client, *parts_->state_machine};
+  PREDA_CO_TRY(parts_->replica,
+               co_await cluster::MemberReplica::open(metadata_env_, std::move(options), parts,
+                                                     std::move(ask), std::move(peers)));
+  cluster::GroupGuard::Access groups;
+  groups.data_directory = config().data_dir;
+  groups.cluster = config().cluster_id;
+  groups.group = [this] { return parts_->replica->group_id(); };
+  groups.refuse = options_.refuse;
+  groups.commit_index = [this] { return parts_->replica->status().commit_index; };
+  groups.rollback = rollback_access();
+  co_return co_await parts_->groups.open(std::move(groups));
+}
+
+meta::Bootstrap Node::bootstrap() const {
+  meta::Bootstrap bootstrap;
+  bootstrap.cluster_id = config().cluster_id;
+  bootstrap.limits = options_.limits;
+  bootstrap.vnodes_per_slot = config().tunables.vnodes_per_slot;
+  bootstrap.feature_level = options_.first_level;
+  bootstrap.is_administered_by_nodes = options_.is_administered_by_nodes;
+  for (const NodeEntry& entry : config().nodes) {
+    bootstrap.nodes.push_back(cluster::to_node_record(entry));
+  }
+  if (config().nodes.size() >= config().rs.width()) return bootstrap;
+  for (const NodeEntry& entry : config().nodes) {
+    RingSlot slot;
+    slot.slot = SlotId{static_cast<SlotId::raw_type>(bootstrap.slots.size())};
+    slot.node = entry.id;
+    slot.drives = entry.drives;
+    bootstrap.slots.push_back(std::move(slot));
+  }
+  return bootstrap;
+}
+
+void Node::open_control_plane() {
+  parts_->registry = std::make_unique<cluster::Registry>(
+      env_, local_node(config()), transport_, *parts_->meta, options_.refuse_peers,
+      [this] { return parts_->server.was_reached(); });
+  parts_->registry->when_removed([this] {
+    telemetry::log_error(
+        "this node was removed from the cluster: it serves nothing any more; "
+        "`predastore node join --drives-of` gives its data back",
+        {{"node", telemetry::node_name(config().node_id)}});
+    give_up();
+  });
+  Parts& parts = *parts_;
+  parts.membership = std::make_unique<cluster::Membership>(members());
+  parts.promotions = std::make_unique<cluster::Promotions>(env_, meta(), members());
+  parts.votes = std::make_unique<cluster::Votes>(env_, meta(), members(), parts.peers);
+  parts.address_flush = std::make_unique<cluster::AddressFlush>(env_.clock, registry(), state());
+  const cluster::MembersFileWriter::Parts writer{*parts.members_file, registry(), replica(),
+                                                 parts.groups};
+  parts.members_writer = std::make_unique<cluster::MembersFileWriter>(env_.clock, writer);
+
+  const cluster::Identity::Access identity{
+      config().node_id, [this] { return cluster::member_ids(registry().nodes()); }, options_.refuse,
+      &parts.groups};
+  parts.identity =
+      std::make_unique<cluster::Identity>(env_, parts.open_client, options_.presence, identity);
+
+  const cluster::UpgradeOptions upgrade{.interval = options_.upgrade_interval,
+                                        .wait = options_.upgrade_wait,
+                                        .write_epoch_interval = options_.write_epoch_interval};
+  parts.upgrades = std::make_unique<cluster::Upgrades>(env_, upgrade, meta(), parts.peers);
+
+  const cluster::AutomaticGrowth::Options growth{config().rs, config().is_rs_automatic,
+                                                 config().near_full_percent / 100.0};
+  parts.automatic_growth =
+      std::make_unique<cluster::AutomaticGrowth>(env_, growth, meta(), parts.peers);
+
+  const backup::ScheduledBackups::Parts source{meta(),
+                                               state(),
+                                               replica(),
+                                               options_.open_kv,
+                                               meta_directory(config()),
+                                               parts.peers.self().is_leader};
+  parts.backups = std::make_unique<backup::ScheduledBackups>(env_, source);
+}
+
+void Node::open_view() {
+  cluster::ClusterView::Sources sources{
+      .local = local_node(config()),
+      .near_full_share = config().near_full_percent / 100.0,
+      .full_share = config().full_percent / 100.0,
+      .meta = meta(),
+      .peers = parts_->peers,
+      .members = members(),
+      .registry = registry(),
+      .members_file = *parts_->members_file,
+      .time = parts_->clocks.time(),
+      .upgrades = upgrades(),
+      .growth = *parts_->automatic_growth,
+      .tasks = tasks(),
+      .copies = copies(),
+      .backup_health = [this](Instant deadline) { return backups().fetch_health(deadline); },
+      .restore_notes = [this](Instant until) { return backup::restore_notes(&meta(), until); }};
+  parts_->view = std::make_unique<cluster::ClusterView>(env_, std::move(sources));
+}
+
+void Node::attach_handlers() {
+  const auto attach = [this](rpc::MessageType type, auto& handler) {
+    parts_->server.handle(type,
+                          [&handler](rpc::Call call) { return handler.answer(std::move(call)); });
+  };
+  attach(rpc::MessageType::ping, parts_->peers);
+  attach(cluster::kClock, parts_->clocks);
+  attach(cluster::kRepairChunk, *parts_->heal_peers);
+  attach(cluster::kPresence, *parts_->identity);
+  parts_->server.admit_by([this](NodeId peer, rpc::MessageType type) -> Result<void> {
+    if (type != cluster::kPresence) {
+      PREDA_CHECK(parts_->groups.admit(peer, type));
+    }
+    parts_->callers.insert(peer);
+    return parts_->upgrades->admit(peer, type);
+  });
 }
 
 }  // namespace predastore::node

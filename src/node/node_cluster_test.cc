@@ -7,11 +7,12 @@
 #include <filesystem>
 #include <mutex>
 
-#include "admin/member_api.h"
+#include "admin/status.h"
+#include "cluster/health/cluster_view.h"
+#include "cluster/members/member_replica.h"
 #include "crypto/certificates.h"
-#include "node/members/member_replica.h"
+#include "meta/settings.h"
 #include "node/node.h"
-#include "node/status/cluster_view.h"
 #include "node/testing/test_cluster.h"
 
 namespace predastore::node {
@@ -148,10 +149,10 @@ TEST_F(NodeCluster, with_one_node_gone_objects_read_and_write_and_repair_makes_i
     EXPECT_TRUE(degraded.has_value()) << degraded.error().to_string();
     const auto back = co_await test->get(*test->nodes_[1], "before");
     EXPECT_TRUE(back.has_value() && *back == before);
-    NodeClusterView view{test->host_.environment(), *test->nodes_[0]};
-    admin::ClusterReport report = co_await view.look(test->now() + 2s);
-    admin::Verdict verdict = admin::judge(report);
-    EXPECT_EQ(verdict.state, admin::State::degraded);
+    cluster::ClusterView& view = test->nodes_[0]->view();
+    cluster::ClusterReport report = co_await view.look(test->now() + 2s);
+    cluster::Verdict verdict = cluster::judge(report);
+    EXPECT_EQ(verdict.state, cluster::State::degraded);
     EXPECT_EQ(verdict.repair_pending, 1U);
     EXPECT_EQ(verdict.failures_left, 0U);
     test->network_->up(NodeId{3});
@@ -160,9 +161,9 @@ TEST_F(NodeCluster, with_one_node_gone_objects_read_and_write_and_repair_makes_i
     do {
       co_await sleep_for(test->host_.environment().clock, 100ms);
       report = co_await view.look(test->now() + 2s);
-      verdict = admin::judge(report);
-    } while (verdict.state != admin::State::healthy && test->now() < deadline);
-    EXPECT_EQ(verdict.state, admin::State::healthy);
+      verdict = cluster::judge(report);
+    } while (verdict.state != cluster::State::healthy && test->now() < deadline);
+    EXPECT_EQ(verdict.state, cluster::State::healthy);
     EXPECT_EQ(verdict.failures_left, 1U);
     const auto through_it = co_await test->get(*test->nodes_[2], "during");
     EXPECT_TRUE(through_it.has_value() && *through_it == during);
@@ -200,16 +201,16 @@ TEST_F(NodeCluster,
     co_await test->start(2);
     test->open_kv_ = {};
     // Others hear of it, and it takes part in everything but its shards.
-    NodeClusterView view{test->host_.environment(), *test->nodes_[0]};
-    const admin::ClusterReport report = co_await view.look(test->now() + 5s);
-    const auto third = std::ranges::find(report.nodes, NodeId{3}, &admin::NodeReport::id);
+    cluster::ClusterView& view = test->nodes_[0]->view();
+    const cluster::ClusterReport report = co_await view.look(test->now() + 5s);
+    const auto third = std::ranges::find(report.nodes, NodeId{3}, &cluster::NodeReport::id);
     EXPECT_TRUE(third->is_up);
     EXPECT_FALSE(third->is_drive_good);
     EXPECT_EQ(third->drives.size(), 1U);
     EXPECT_EQ(third->drives[0].state, shard::DriveState::rebuilding);
     EXPECT_GT(third->drives[0].rebuild.files_total, 2U);
     EXPECT_EQ(third->drives[0].rebuild.files_done, 0U);
-    EXPECT_NE(admin::status_json(report, admin::judge(report)).find("\"rebuilt_per_cent\":0"),
+    EXPECT_NE(admin::status_json(report, cluster::judge(report)).find("\"rebuilt_per_cent\":0"),
               std::string::npos);
     const auto asked = co_await test->nodes_[0]->shards().stat(NodeId{3}, key, test->now() + 5s);
     EXPECT_EQ(asked.error().code, ErrorCode::Unavailable);  // never NotFound
@@ -307,7 +308,7 @@ TEST_F(NodeCluster, a_replica_that_is_to_vote_does_so_when_it_has_caught_up) {
     using Kind = raft::MemberChange::Kind;
     co_await test->start_all();
     co_await test->make_bucket(*test->nodes_[0]);
-    MemberReplica& members = test->nodes_[0]->members();
+    cluster::MemberReplica& members = test->nodes_[0]->members();
     if (test->leader() != 0U) (void)co_await members.lead_from(NodeId{1}, test->now() + 20s);
     const auto first_leads = [test] { return test->leader() == 0U; };
     const bool leads = co_await test->await(first_leads);
@@ -322,8 +323,9 @@ TEST_F(NodeCluster, a_replica_that_is_to_vote_does_so_when_it_has_caught_up) {
     const bool learns = co_await test->await(votes_not);
     EXPECT_TRUE(learns);
     // Of one that is not there nothing is left, either.
-    const std::vector<std::string> wanted{admin::promotion_of(NodeId{3}),
-                                          admin::promotion_of(NodeId{77})};
+    const std::vector<std::string> wanted{
+        meta::settings::kPromotion.key(meta::settings::id_of(NodeId{3})),
+        meta::settings::kPromotion.key(meta::settings::id_of(NodeId{77}))};
     for (const std::string& name : wanted) {
       const auto set = co_await test->nodes_[1]->meta().put_setting(name, "1", test->now() + 20s);
       EXPECT_TRUE(set.has_value());
@@ -333,8 +335,8 @@ TEST_F(NodeCluster, a_replica_that_is_to_vote_does_so_when_it_has_caught_up) {
     const Instant deadline = test->now() + 60s;
     bool is_left = true;
     while (is_left && test->now() < deadline) {
-      const auto left = co_await test->nodes_[1]->meta().list_settings(admin::kPromotions, "", 10,
-                                                                       test->now() + 20s);
+      const auto left = co_await test->nodes_[1]->meta().list_settings(
+          meta::settings::kPromotion.key(), "", 10, test->now() + 20s);
       is_left = !left || !left->settings.empty();
       co_await sleep_for(test->host_.environment().clock, 20ms);
     }
@@ -360,7 +362,7 @@ TEST_F(NodeCluster, a_promotion_is_not_struck_off_while_the_old_replica_still_vo
     const auto added = co_await replica.change_members(learns, test->now() + 20s);
     EXPECT_TRUE(added.has_value()) << added.error().to_string();
     auto& settings = test->nodes_[*at]->meta();
-    const std::string name = admin::promotion_of(replaced);
+    const std::string name = meta::settings::kPromotion.key(meta::settings::id_of(replaced));
     const auto set = co_await settings.put_setting(name, "1", test->now() + 20s);
     EXPECT_TRUE(set.has_value());
     co_await sleep_for(test->host_.environment().clock, 2500ms);  // it looks every second

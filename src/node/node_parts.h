@@ -3,31 +3,36 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <string>
 #include <vector>
 
+#include "backup/scheduled_backups.h"
 #include "chunk/chunk_service.h"
+#include "cluster/growth/automatic_growth.h"
+#include "cluster/growth/growing.h"
+#include "cluster/health/clocks.h"
+#include "cluster/health/cluster_view.h"
+#include "cluster/health/heal_peers.h"
+#include "cluster/health/peers.h"
+#include "cluster/identity/group_guard.h"
+#include "cluster/identity/identity.h"
+#include "cluster/members/member_replica.h"
+#include "cluster/members/member_tasks.h"
+#include "cluster/members/members_file.h"
+#include "cluster/members/membership.h"
+#include "cluster/members/promotions.h"
+#include "cluster/members/registry.h"
+#include "cluster/members/votes.h"
+#include "cluster/upgrades/upgrades.h"
 #include "env/buffer_pool.h"
 #include "env/sync.h"
 #include "meta/service/replicated_meta_service.h"
 #include "meta/state/state_machine.h"
-#include "node/automatic_growth.h"
-#include "node/backup/scheduled_backups.h"
 #include "node/drives/drive_care.h"
 #include "node/drives/node_saver.h"
 #include "node/gateway/loop_store.h"
 #include "node/gateway/metered_objects.h"
-#include "node/growing.h"
-#include "node/heal_peers.h"
-#include "node/identity/group_guard.h"
-#include "node/identity/identity.h"
-#include "node/members/member_replica.h"
-#include "node/members/members_file.h"
-#include "node/members/promotions.h"
-#include "node/members/votes.h"
 #include "node/node.h"
-#include "node/status/clocks.h"
-#include "node/status/registry.h"
-#include "node/upgrades.h"
 #include "object/chunked_object_store.h"
 #include "repair/healing/repairer.h"
 #include "repair/maintenance/adopter.h"
@@ -38,15 +43,20 @@
 
 namespace predastore::node {
 
+inline std::string meta_directory(const Config& config) { return config.data_dir + "/meta"; }
+
 // The parts of a node in the order in which they depend on each other; destroyed in the opposite
 // one. Only node*.cc see this.
 struct Node::Parts {
-  Parts(Environment env, NodeId self, net::Transport& transport)
+  Parts(Environment env, Node& node, net::Transport& transport)
       : server(env, transport),
         groups(env, transport),
         client(env, groups.transport()),
         open_client(env, transport),
-        clocks(env, self, client),
+        peers(env, client,
+              {node.config().node_id, [&node] { return node.status(); },
+               [&node] { return node.is_leader(); }}),
+        clocks(env, node.config().node_id, client, [&node] { return node.others(); }),
         meter(env.clock),
         stopping(env.clock),
         running(env.clock),
@@ -54,10 +64,11 @@ struct Node::Parts {
         duties(env.executor, env.clock) {}
 
   rpc::Server server;
-  GroupGuard groups;
+  cluster::GroupGuard groups;
   rpc::Client client;
   rpc::Client open_client;  // to nodes of other groups, too
-  Clocks clocks;
+  cluster::Peers peers;
+  cluster::Clocks clocks;
   std::set<NodeId> callers;  // that have called this node since it began
   std::set<ShardKey> early_damage;
   std::unique_ptr<shard::DriveSet> drives;
@@ -66,8 +77,8 @@ struct Node::Parts {
   std::unique_ptr<shard::ShardServer> shard_server;
   std::unique_ptr<shard::RoutedShardService> shards;
   std::unique_ptr<meta::StateMachine> state_machine;
-  std::unique_ptr<MembersFile> members_file;
-  std::unique_ptr<MemberReplica> replica;
+  std::unique_ptr<cluster::MembersFile> members_file;
+  std::unique_ptr<cluster::MemberReplica> replica;
   std::unique_ptr<meta::ReplicatedMetaService> meta;
   ClientMeter meter;
   // What the object stores of all loops take from.
@@ -82,24 +93,29 @@ struct Node::Parts {
     std::unique_ptr<LoopStore> store;
   };
   std::vector<OtherLoop> other_loops;
-  std::unique_ptr<HealPeers> peers;
+  std::unique_ptr<cluster::HealPeers> heal_peers;
   std::unique_ptr<repair::Repairer> repairer;
   std::unique_ptr<DriveCare> care;
   std::unique_ptr<DriveBalance> balance;
   std::unique_ptr<repair::Adopter> adopter;
   std::unique_ptr<access::AccessKeys> keys;
-  std::unique_ptr<Growing> growing;
-  std::unique_ptr<Promotions> promotions;
-  std::unique_ptr<Votes> votes;
-  std::unique_ptr<AutomaticGrowth> automatic_growth;
-  std::unique_ptr<Registry> registry;
-  std::unique_ptr<Identity> identity;
-  std::unique_ptr<Upgrades> upgrades;
-  std::unique_ptr<ScheduledBackups> backups;
-  Signal stopping;    // wakes what waits between attempts
-  Signal running;     // wakes stop() when run() has begun everything
-  TaskGroup serving;  // what answers other nodes
-  TaskGroup duties;   // what works without being asked
+  std::unique_ptr<cluster::Growing> growing;
+  std::unique_ptr<cluster::Promotions> promotions;
+  std::unique_ptr<cluster::Votes> votes;
+  std::unique_ptr<cluster::AutomaticGrowth> automatic_growth;
+  std::unique_ptr<cluster::Registry> registry;
+  std::unique_ptr<cluster::Identity> identity;
+  std::unique_ptr<cluster::Upgrades> upgrades;
+  std::unique_ptr<backup::ScheduledBackups> backups;
+  std::unique_ptr<cluster::AddressFlush> address_flush;
+  std::unique_ptr<cluster::MembersFileWriter> members_writer;
+  std::unique_ptr<cluster::Membership> membership;
+  std::unique_ptr<cluster::ClusterView> view;
+  StopSignal stopping;  // wakes what waits between attempts
+  Signal running;       // wakes stop() when run() has begun everything
+  TaskGroup serving;    // what answers other nodes
+  TaskGroup duties;     // what works without being asked
+  TaskList tasks{duties};
 };
 
 }  // namespace predastore::node

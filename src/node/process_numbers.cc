@@ -1,4 +1,4 @@
-#include "node/status/process_numbers.h"
+#include "node/process_numbers.h"
 
 #include <sys/resource.h>
 #include <unistd.h>

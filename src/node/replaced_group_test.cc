@@ -1,8 +1,9 @@
 // A group of replicas that an operator's recovery has replaced comes back (docs/internals/raft.md).
 #include <map>
 
-#include "node/members/member_replica.h"
-#include "node/members/recovery.h"
+#include "cluster/members/member_replica.h"
+#include "cluster/members/recovery.h"
+#include "node/local_node.h"
 #include "node/testing/test_cluster.h"
 
 namespace predastore::node {
@@ -16,7 +17,7 @@ class ReplacedGroup : public testing::TestCluster {
     TestCluster::SetUp();
     adjust_ = [this](NodeOptions& options) {
       const NodeId self = options.config.node_id;
-      options.presence = Presence{++incarnation_, self.value(), "here"};
+      options.presence = cluster::Presence{++incarnation_, self.value(), "here"};
       options.refuse = [this, self](const std::string& why) { refused_[self] = why; };
     };
   }
@@ -34,8 +35,8 @@ class ReplacedGroup : public testing::TestCluster {
   }
   // Node 1 alone goes on with what it has.
   Task<void> recover() {
-    const auto recovered =
-        co_await recover_metadata(host_.environment(), config_of(0), kv::open_rocks);
+    const auto recovered = co_await cluster::recover_metadata(
+        host_.environment(), local_node(config_of(0)), kv::open_rocks);
     EXPECT_TRUE(recovered.has_value()) << recovered.error().to_string();
     co_await start(0);
     const auto ready = co_await nodes_[0]->wait_until_ready(now() + 60s);

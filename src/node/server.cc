@@ -3,8 +3,6 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include <algorithm>
-#include <array>
 #include <atomic>
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/post.hpp>
@@ -12,45 +10,39 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <csignal>
 #include <cstdio>
-#include <cstring>
-#include <fstream>
 #include <map>
 #include <memory>
 #include <set>
-#include <system_error>
 
 #include "admin/admin_api.h"
 #include "admin/growth_api.h"
+#include "backup/scheduled_backups.h"
 #include "base/build_name.h"
 #include "base/last_words.h"
-#include "digest/hash.h"
+#include "cluster/health/cluster_view.h"
+#include "cluster/identity/admission_rules.h"
+#include "cluster/identity/certificate_files.h"
+#include "cluster/identity/node_certificate.h"
+#include "cluster/members/registry.h"
 #include "env/host.h"
 #include "env/loop_threads.h"
 #include "env/no_files.h"
 #include "env/processors.h"
 #include "env/run_task.h"
 #include "http/server.h"
-#include "model/limits.h"
 #include "net/quic_transport.h"
-#include "node/backup/scheduled_backups.h"
 #include "node/config/surroundings.h"
 #include "node/copies/metadata_copies.h"
 #include "node/drives/metadata_care.h"
 #include "node/drives/unmounted_drive.h"
 #include "node/gateway/s3_service.h"
-#include "node/identity/admission_rules.h"
-#include "node/identity/certificate_files.h"
-#include "node/identity/node_certificate.h"
 #include "node/listen_address.h"
-#include "node/members/membership.h"
 #include "node/node.h"
 #include "node/open_files.h"
 #include "node/process_end.h"
+#include "node/process_numbers.h"
+#include "node/process_setup.h"
 #include "node/service_manager.h"
-#include "node/status/cluster_view.h"
-#include "node/status/process_numbers.h"
-#include "node/status/registry.h"
-#include "segment/record.h"
 #include "telemetry/log.h"
 #include "telemetry/log_output.h"
 #include "telemetry/node_names.h"
@@ -65,38 +57,6 @@ constexpr Duration kEndsWithin = 1800ms;
 // So long a service manager waits for S3. A new cluster begins when all of its machines run, and
 // the command that starts the first one must not wait for the others.
 constexpr Duration kReadyWithin = 10s;
-constexpr Duration kLoopHeldUpMax = 5ms;
-
-// Bodies are hashed on a quarter of the cores at most.
-std::size_t hash_batches() {
-  return static_cast<std::size_t>(std::max(4L, ::sysconf(_SC_NPROCESSORS_ONLN))) / 4;
-}
-
-// Two processes with one of these cannot be alive at the same time: the machine, its network and
-// what is bound there. 0: not known, as where /proc is not mounted.
-std::uint64_t place_of(const std::string& address) {
-  std::ifstream boot_id("/proc/sys/kernel/random/boot_id");
-  std::string machine;
-  std::array<char, 64> network{};
-  if (!std::getline(boot_id, machine) ||
-      ::readlink("/proc/self/ns/net", network.data(), network.size() - 1) <= 0)
-    return 0;
-  const std::string digest =
-      digest::sha256(fmt::format("{} {} {}", machine, network.data(), address));
-  std::uint64_t place = 0;
-  std::memcpy(&place, digest.data(), sizeof(place));
-  return place;
-}
-
-Presence make_presence(Environment env, const std::string& address) {
-  Presence presence;
-  while (presence.incarnation == 0) presence.incarnation = env.random.next_u64();
-  presence.place = place_of(address);
-  std::array<char, 256> host{};
-  (void)::gethostname(host.data(), host.size() - 1);
-  presence.where = fmt::format("{}, {}, process {}", host.data(), address, ::getpid());
-  return presence;
-}
 
 [[noreturn]] void refuse_to_run(const std::string& reason) {
   telemetry::log_error("end: this node is not to take part", {{"reason", reason}});
@@ -119,18 +79,6 @@ Presence make_presence(Environment env, const std::string& address) {
   ::_exit(1);
 }
 
-Result<std::optional<access::AccessKey>> root_key_of(const Config& config) {
-  std::optional<access::AccessKey> first;
-  PREDA_TRY(const std::optional<RootKey> key, first_key_of(config));
-  if (!key) return first;
-  if (!access::is_access_key_id(key->access_key_id))
-    return make_error(
-        ErrorCode::InvalidArgument,
-        config.root_key_file + ": access_key_id is to be 16 to 128 letters and digits");
-  first = access::AccessKey{key->access_key_id, crypto::Secret{key->secret_access_key}, true};
-  return first;
-}
-
 void set_log_level(const Config& config) {
   using telemetry::LogLevel;
   const std::map<std::string, LogLevel> levels{{"debug", LogLevel::debug},
@@ -151,7 +99,7 @@ class Process {
         copies_(std::move(place.copies)),
         files_(files),
         admission_(env_.clock, config_.node_id),
-        node_certificate_(env_, config_),
+        node_certificate_(env_, {config_.ca_file, config_.certificate_file, config_.key_file}),
         tasks_(env_.executor, env_.clock) {}
 
   Task<Result<void>> run() {
@@ -187,8 +135,7 @@ class Process {
     PREDA_CO_TRY(ca_pem_, load_text(config_.ca_file));
     PREDA_CO_TRY(certificate_, co_await node_certificate_.load(ca_pem_));
     PREDA_CO_CHECK(co_await open_transport());
-    NodeOptions options;
-    options.config = config_;
+    PREDA_CO_TRY(NodeOptions options, production_options(env_, config_));
     options.copies = copies_;
     options.metadata_threads = {&host_.metadata_files, &host_.metadata_blocking};
     MetadataCare::Leave leave;
@@ -207,19 +154,8 @@ class Process {
     options.refuse_peers = [this](std::set<NodeId> departed) {
       admission_.set_departed(std::move(departed));
     };
-    options.presence = make_presence(env_, config_.cluster_address);
     options.refuse = refuse_to_run;
-    options.is_administered_by_nodes = needs_node_administration(config_, ca_pem_);
-    options.write_epoch_interval = std::chrono::seconds{config_.repair.write_epoch_seconds};
-    options.raft_log_bytes = config_.metadata.log_bytes;
-    options.shard_file_size_bytes = config_.tunables.shard_file_bytes;
-    options.hash_batches_max = hash_batches();
-    options.limits.write_epochs = config_.repair.commit_epochs;
-    options.limits.garbage_epochs = config_.repair.garbage_epochs;
-    options.limits.inline_max_bytes = kInlineDefaultBytes;
-    options.care.sweep.interval = std::chrono::seconds{config_.repair.sweep_seconds};
-    options.care.reconcile.interval = std::chrono::seconds{config_.repair.reconcile_seconds};
-    PREDA_CO_TRY(options.root_key, root_key_of(config_));
+    options.is_administered_by_nodes = cluster::needs_node_administration(config_.ca_file, ca_pem_);
     PREDA_CO_TRY(node_, co_await Node::open(env_, *transport_, std::move(options)));
     node_->set_starting(true);
     tasks_.spawn(node_->run());
@@ -229,7 +165,7 @@ class Process {
     ready_timer_ = env_.clock.call_at(env_.clock.now() + kReadyWithin, [] {
       tell_service_manager("READY=1\nSTATUS=waits for a majority of the nodes");
     });
-    node_certificate_.start(tasks_, [this](const auto& pair) { return use(pair); });
+    node_certificate_.start(node_->tasks(), [this](const auto& pair) { return use(pair); });
     co_await node_->wait_until_running();
     co_return co_await open_s3();
   }
@@ -242,7 +178,7 @@ class Process {
     S3Service::Options options;
     options.connections_max = files_.s3_connections;
     if (!config_.s3_tls_certificate_file.empty()) {
-      s3_certificate_ = std::make_unique<CertificateFiles>(
+      s3_certificate_ = std::make_unique<cluster::CertificateFiles>(
           env_, "S3", config_.s3_tls_certificate_file, config_.s3_tls_key_file);
       options.tls.emplace();
       PREDA_CO_TRY(options.tls->certificate, co_await s3_certificate_->load());
@@ -260,9 +196,10 @@ class Process {
     is_s3_open_ = true;
     node_->set_starting(false);
     show_certificate();  // it may have been renewed meanwhile
-    if (s3_certificate_)
-      tasks_.spawn(s3_certificate_->watch(
-          [this](const crypto::CertificatePair& pair) { return s3_->reload_tls(pair); }));
+    if (s3_certificate_) {
+      s3_certificate_->on_change([this](const auto& pair) { return s3_->reload_tls(pair); });
+      node_->tasks().start(*s3_certificate_);
+    }
     co_return Result<void>{};
   }
 
@@ -334,13 +271,13 @@ class Process {
   }
 
   Result<void> listen_admin(const ListenAddress& at) {
-    view_ = std::make_unique<NodeClusterView>(env_, *node_);
-    admin_api_ = std::make_unique<admin::AdminApi>(
-        env_, *view_, admission_, node_->keys(), node_->meta(), [this] { return local_numbers(); });
-    admission_rules_ = std::make_unique<AdmissionRules>(env_, node_->meta(), admission_);
-    tasks_.spawn(admission_rules_->run());
-    membership_ = std::make_unique<NodeMembership>(node_->members());
-    growth_api_ = std::make_unique<admin::GrowthApi>(env_, *view_, node_->meta(), *membership_);
+    admin_api_ =
+        std::make_unique<admin::AdminApi>(env_, node_->view(), admission_, node_->keys(),
+                                          node_->meta(), [this] { return local_numbers(); });
+    admission_rules_ = std::make_unique<cluster::AdmissionRules>(env_, node_->meta(), admission_);
+    node_->tasks().start(*admission_rules_);
+    growth_api_ =
+        std::make_unique<admin::GrowthApi>(env_, node_->view(), node_->meta(), node_->membership());
     admin_api_->extend(*growth_api_);
     backup_api_ = std::make_unique<admin::BackupApi>(env_, node_->backups());
     admin_api_->extend(*backup_api_);
@@ -373,7 +310,7 @@ class Process {
       telemetry::log_info("look at the files again", {{"node", config_.node_name}});
       read_log_level();
       node_certificate_.reload();
-      if (s3_certificate_) s3_certificate_->look_now();
+      if (s3_certificate_) s3_certificate_->wake();
       tell_service_manager("READY=1");
     }
   }
@@ -397,7 +334,6 @@ class Process {
     if (s3_) s3_->tell_stopping();
     node_certificate_.stop();
     if (s3_certificate_) s3_certificate_->stop();
-    if (admission_rules_) admission_rules_->stop();
     admission_.stop();
     const Instant patience = env_.clock.now() + kRequestsMayFinish / 2;
     if (node_) (void)env_.clock.call_at(patience, [this] { node_->give_up(); });
@@ -414,7 +350,7 @@ class Process {
 
   admin::LocalNumbers local_numbers() const {
     admin::LocalNumbers numbers;
-    const NodeStatus status = node_->status();
+    const cluster::NodeStatus status = node_->status();
     numbers.version = status.version;
     numbers.drive = status.drive;
     numbers.drives = status.drives;
@@ -457,8 +393,8 @@ class Process {
   Config config_;
   std::shared_ptr<raft::Copies> copies_;
   const FileShares files_;
-  admin::Admission admission_;
-  NodeCertificate node_certificate_;
+  cluster::Admission admission_;
+  cluster::NodeCertificate node_certificate_;
   std::string ca_pem_;
   crypto::CertificatePair certificate_;
   std::unique_ptr<net::QuicTransport> transport_;
@@ -467,88 +403,18 @@ class Process {
   std::vector<std::atomic<net::QuicTransport*>> loop_transports_;
   std::unique_ptr<MetadataCare> metadata_care_;
   std::unique_ptr<Node> node_;
-  std::unique_ptr<AdmissionRules> admission_rules_;
-  std::unique_ptr<NodeClusterView> view_;
-  std::unique_ptr<NodeMembership> membership_;
+  std::unique_ptr<cluster::AdmissionRules> admission_rules_;
   std::unique_ptr<admin::GrowthApi> growth_api_;
   std::unique_ptr<admin::BackupApi> backup_api_;
   std::unique_ptr<admin::DriveApi> drive_api_;
   std::unique_ptr<admin::AdminApi> admin_api_;
-  std::unique_ptr<CertificateFiles> s3_certificate_;
+  std::unique_ptr<cluster::CertificateFiles> s3_certificate_;
   std::unique_ptr<S3Service> s3_;
   bool is_s3_open_ = false;
   std::unique_ptr<http::Server> admin_server_;
   Clock::TimerId ready_timer_ = 0;
   TaskGroup tasks_;
 };
-
-// Says what held up the event loop, and with it all other requests.
-class LongWork {
- public:
-  explicit LongWork(Clock& clock) : clock_(clock) {}
-  void operator()(Duration took, std::string_view what) {
-    ++count_;
-    const Instant now = clock_.now();
-    if (now < again_at_) return;
-    again_at_ = now + 10s;
-    telemetry::log_warn(
-        "the event loop was held up",
-        {{"by", what.empty() ? std::string_view{"unknown work"} : what},
-         {"took_us", std::chrono::duration_cast<std::chrono::microseconds>(took).count()},
-         {"times", std::exchange(count_, 0)}});
-  }
-
- private:
-  Clock& clock_;
-  Instant again_at_{};
-  std::uint64_t count_ = 0;  // since the last line
-};
-
-// Whichever is chosen is said once: where io_uring is refused (a container's filter, a sysctl, an
-// old kernel) the cause is to be found.
-Result<void> choose_io(ProductionHost& host, const std::string& wanted) {
-  IoBackend backend = IoBackend::automatic;
-  if (wanted == "io_uring") backend = IoBackend::io_uring;
-  if (wanted == "threads") backend = IoBackend::threads;
-  PREDA_TRY(const auto choice, host.choose_io(backend));
-  const std::string_view name =
-      choice.backend == IoBackend::io_uring ? std::string_view{"io_uring"} : "threads";
-  if (choice.reason.empty()) {
-    telemetry::log_info("choose file backend", {{"backend", name}});
-  } else {
-    telemetry::log_info("choose file backend", {{"backend", name}, {"reason", choice.reason}});
-  }
-  return {};
-}
-
-// Memory for the first readers, of whole fetch answers and of single segments: touching it then
-// would cost them more than the read.
-void make_buffers_ready(PosixFiles& files) {
-  constexpr std::size_t kBlockBytes = 4096;  // reads begin and end on one
-  constexpr std::size_t kRecordBytes = kSegmentSizeBytes + segment::kRecordHeaderSizeBytes;
-  files.prefault(kFetchBodyMaxBytes / kRecordBytes * kRecordBytes + kBlockBytes, 8);
-  files.prefault(kRecordBytes + kBlockBytes, 32);
-}
-
-// Those of the host, of RocksDB and of the allocator, with a few to spare.
-std::size_t threads_needed(const Config& config) {
-  const std::size_t drives = drives_of(config).size();
-  const std::size_t for_copies = config.metadata.copies != 1 && drives > 2 ? 6 * (drives + 1) : 0;
-  return 48 + 10 * drives + for_copies + config.threads - 1;
-}
-
-// Connections get what storage does not need.
-Result<FileShares> share_open_files(const Config& config) {
-  const std::size_t wanted = config.limits.connections_max;
-  PREDA_TRY(const FileShares shares,
-            share_files(raise_file_limit(), drives_of(config).size(), wanted));
-  if (shares.s3_connections < wanted)
-    telemetry::log_warn("allow fewer S3 connections: the limit of open files is low",
-                        {{"open_files", shares.limit},
-                         {"connections", shares.s3_connections},
-                         {"configured", wanted}});
-  return shares;
-}
 
 Task<Result<void>> run_process(ProductionHost& host, LoopThreads& other_loops, Config config,
                                FileShares files) {
@@ -578,11 +444,8 @@ Result<void> run_server(Config config) {
   if (config.threads == 0) config.threads = loops_for(usable_processors());
   PREDA_CHECK(check_threads(threads_needed(config)));
   ProductionHost host;
-  PREDA_CHECK(choose_io(host, config.io_backend));
-  make_buffers_ready(host.files);
-  const LongWork report{host.loop.clock()};
-  host.loop.report_longer_than(kLoopHeldUpMax, report);
-  LoopThreads other_loops{config.threads - 1, kLoopHeldUpMax, report};
+  PREDA_CHECK(prepare_host(host, config));
+  LoopThreads other_loops = start_other_loops(host, config);
   return run_until_done(host.loop, run_process(host, other_loops, std::move(config), files));
 }
 

@@ -102,9 +102,8 @@ ClusterId NodeProgram::cluster_id() {
 Task<Result<void>> NodeProgram::open() {
   const Environment env = life_.host.environment();
   PREDA_CO_TRY(node_, co_await node::Node::open(env, *life_.transport, options_));
-  view_ = std::make_unique<node::NodeClusterView>(env, *node_);
-  membership_ = std::make_unique<node::NodeMembership>(node_->members());
-  topology_api_ = std::make_unique<admin::TopologyApi>(env, *view_, node_->meta(), *membership_);
+  topology_api_ =
+      std::make_unique<admin::TopologyApi>(env, node_->view(), node_->meta(), node_->membership());
   for (const auto& loop : life_.loops) {
     const auto connect = [this,
                           own = loop.get()]() -> Task<Result<std::unique_ptr<net::Transport>>> {

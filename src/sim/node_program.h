@@ -6,11 +6,10 @@
 #include <vector>
 
 #include "admin/topology_api.h"
+#include "cluster/health/cluster_view.h"
 #include "meta/bootstrap.h"
 #include "node/gateway/loop_store.h"
-#include "node/members/membership.h"
 #include "node/node.h"
-#include "node/status/cluster_view.h"
 #include "sim/cluster.h"
 
 namespace predastore::sim {
@@ -60,7 +59,7 @@ class NodeProgram final : public Program {
   object::ObjectStore& objects_on(std::size_t loop) { return stores_[loop]->objects(); }
   // What its administration port would answer, without the port.
   admin::TopologyApi& topology_api() { return *topology_api_; }
-  admin::ClusterView& view() { return *view_; }
+  cluster::ClusterView& view() { return node_->view(); }
 
   static constexpr const char* kDataDirectory = "/data";
   static ClusterId cluster_id();
@@ -71,8 +70,6 @@ class NodeProgram final : public Program {
   const bool loops_call_others_;
   std::unique_ptr<node::Node> node_;
   std::vector<node::LoopStore*> stores_;  // of the node, one for each other loop
-  std::unique_ptr<node::NodeClusterView> view_;
-  std::unique_ptr<node::NodeMembership> membership_;
   std::unique_ptr<admin::TopologyApi> topology_api_;
 };
 

@@ -5,8 +5,8 @@
 #include <sstream>
 #include <utility>
 
-#include "node/members/member_replica.h"
-#include "node/status/registry.h"
+#include "cluster/members/member_replica.h"
+#include "cluster/members/registry.h"
 #include "repair/jobs/ring_change.h"
 #include "repair/shape/shape_steps.h"
 

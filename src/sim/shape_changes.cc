@@ -7,8 +7,8 @@
 #include <sstream>
 #include <utility>
 
-#include "admin/status.h"
 #include "admin/topology_api.h"
+#include "cluster/health/verdict.h"
 #include "repair/maintenance/adopter.h"
 #include "shard/drives/drive_handover.h"
 #include "sim/node_program.h"
@@ -64,10 +64,10 @@ Task<void> announce_drives(std::shared_ptr<Life> life, NodeId from, NodeId to,
   }
 }
 
-Task<void> ask_status(std::shared_ptr<Life> life, Answer<admin::Verdict> answer) {
+Task<void> ask_status(std::shared_ptr<Life> life, Answer<cluster::Verdict> answer) {
   const Instant deadline = life->host.clock.now() + 1500ms;
-  const admin::ClusterReport report = co_await program_of(life).view().look(deadline);
-  answer->emplace(admin::judge(report));
+  const cluster::ClusterReport report = co_await program_of(life).view().look(deadline);
+  answer->emplace(cluster::judge(report));
 }
 
 Task<void> ask_administration(std::shared_ptr<Life> life, admin::GrowthRequest request,
@@ -416,10 +416,10 @@ void ShapeChanges::dismiss(const meta::Topology& topology) {
 Task<Result<void>> ShapeChanges::ask_health() {
   const std::shared_ptr<Life> life = pick();
   if (life == nullptr) co_return make_error(ErrorCode::Unavailable, "no machine is up");
-  auto answer = std::make_shared<std::optional<Result<admin::Verdict>>>();
+  auto answer = std::make_shared<std::optional<Result<cluster::Verdict>>>();
   life->calls.spawn(ask_status(life, answer));
-  PREDA_CO_TRY(const admin::Verdict verdict, co_await wait_for(life, std::move(answer)));
-  if (verdict.state == admin::State::healthy && verdict.failures_left >= options_.tolerated)
+  PREDA_CO_TRY(const cluster::Verdict verdict, co_await wait_for(life, std::move(answer)));
+  if (verdict.state == cluster::State::healthy && verdict.failures_left >= options_.tolerated)
     co_return Result<void>{};
   std::string why = fmt::format("{} failures left", verdict.failures_left);
   for (const std::string& reason : verdict.reasons) why += "; " + reason;

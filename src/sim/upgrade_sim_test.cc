@@ -2,8 +2,8 @@
 // do not from then on.
 #include <gtest/gtest.h>
 
+#include "cluster/upgrades/upgrades.h"
 #include "meta/service/upgrade.h"
-#include "node/upgrades.h"
 #include "sim/cluster.h"
 #include "sim/node_program.h"
 #include "telemetry/log.h"

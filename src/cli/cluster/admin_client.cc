@@ -16,10 +16,10 @@
 #include "cli/demo/demo_layout.h"
 #include "cli/installed.h"
 #include "cli/terminal.h"
+#include "cluster/members/members_file.h"
 #include "env/run_task.h"
 #include "env/sync.h"
 #include "http/client.h"
-#include "node/members/members_file.h"
 
 namespace predastore::cli {
 
@@ -233,7 +233,7 @@ Result<http::ClientOptions> member_options(const node::Config& config) {
 // Adds the nodes that joined after the configuration was written, if the members file is readable.
 std::vector<node::NodeEntry> load_known_nodes(ProductionHost& host, const node::Config& config) {
   std::vector<node::NodeEntry> nodes = config.nodes;
-  node::MembersFile file{host.files, config};
+  cluster::MembersFile file{host.files, config.cluster_id, config.path};
   for (node::NodeEntry& member : run_until_done(host.loop, file.load())) {
     if (std::ranges::count(nodes, member.id, &node::NodeEntry::id) == 0)
       nodes.push_back(std::move(member));

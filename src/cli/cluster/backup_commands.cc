@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "backup/restore.h"
 #include "cli/cluster/admin_client.h"
 #include "cli/cluster/cluster_options.h"
 #include "cli/cluster/growth_client.h"
@@ -13,8 +14,8 @@
 #include "env/host.h"
 #include "env/run_task.h"
 #include "kv/kv.h"
-#include "node/backup/restore.h"
 #include "node/copies/metadata_copies.h"
+#include "node/local_node.h"
 
 namespace predastore::cli {
 
@@ -40,7 +41,7 @@ struct Parsed {
 };
 using Shared = std::shared_ptr<Parsed>;
 
-std::string summary_of(const node::BackupCheck& backup) {
+std::string summary_of(const backup::BackupCheck& backup) {
   return fmt::format("{} objects, {} records, {}; of {} UTC, feature level {}, made by build {}",
                      backup.object_count, backup.record_count,
                      size_text(static_cast<double>(backup.size_bytes)),
@@ -61,7 +62,7 @@ int backup(const Parsed& parsed) {
   const auto fetched = download_admin(host, *config, "/v1/meta/backup", parsed.file);
   if (!fetched) return fail(exit_code_of(fetched.error()), fetched.error().detail);
   FileSystem* files = &host.files;
-  const auto checked = run_until_done(host.loop, node::check_backup(files, parsed.file));
+  const auto checked = run_until_done(host.loop, backup::check_backup(files, parsed.file));
   if (!checked) return fail(kExitFailed, parsed.file + ": " + checked.error().to_string());
   fmt::print("{}: {}\nIt holds the secret keys of S3: keep it as you keep those.\n", parsed.file,
              summary_of(*checked));
@@ -69,9 +70,11 @@ int backup(const Parsed& parsed) {
 }
 
 // Copies of what was there before are old from then on.
-Task<Result<node::Restored>> restore_here(Environment env, node::Config config, std::string file) {
+Task<Result<backup::Restored>> restore_here(Environment env, node::Config config,
+                                            std::string file) {
   PREDA_CO_TRY(const auto copies, co_await node::ReplacedCopies::open(env, config));
-  auto restored = co_await node::restore_metadata(env, config, std::move(file), kv::open_rocks);
+  auto restored = co_await backup::restore_metadata(env, node::local_node(config), std::move(file),
+                                                    kv::open_rocks);
   if (restored) {
     const Result<void> taken = co_await copies->take_as_newest(config.data_dir);
     if (!taken) restored = taken.error();
@@ -91,7 +94,7 @@ int restore(const Parsed& parsed) {
   ProductionHost host{2};
   if (!parsed.is_sure) {
     FileSystem* files = &host.files;
-    const auto checked = run_until_done(host.loop, node::check_backup(files, parsed.file));
+    const auto checked = run_until_done(host.loop, backup::check_backup(files, parsed.file));
     if (!checked) return fail(exit_code_of(checked.error()), checked.error().to_string());
     fmt::print("{}: {}\n", parsed.file, summary_of(*checked));
     return fail(kExitUsage,

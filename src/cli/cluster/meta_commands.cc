@@ -15,11 +15,12 @@
 #include "cli/cluster/growth_client.h"
 #include "cli/commands.h"
 #include "cli/exit_codes.h"
+#include "cluster/members/recovery.h"
 #include "env/host.h"
 #include "env/run_task.h"
 #include "kv/kv.h"
 #include "node/copies/metadata_copies.h"
-#include "node/members/recovery.h"
+#include "node/local_node.h"
 
 namespace predastore::cli {
 
@@ -108,10 +109,11 @@ int add_member(const Parsed& parsed) {
 }
 
 // Copies of the replica before are of no use from then on: they are not of the new one.
-Task<Result<node::Recovered>> recover(Environment env, node::Config config) {
+Task<Result<cluster::Recovered>> recover(Environment env, node::Config config) {
   PREDA_CO_TRY(const node::MetadataPlace place,
                co_await node::find_what_is_left(env, std::move(config)));
-  auto recovered = co_await node::recover_metadata(env, place.config, kv::open_rocks);
+  auto recovered =
+      co_await cluster::recover_metadata(env, node::local_node(place.config), kv::open_rocks);
   if (place.copies) co_await place.copies->close();
   co_return std::move(recovered);
 }

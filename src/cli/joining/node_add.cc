@@ -11,7 +11,7 @@
 #include "cli/demo/demo_process.h"
 #include "cli/exit_codes.h"
 #include "cli/s3_client.h"
-#include "node/automatic_growth_plan.h"
+#include "cluster/growth/automatic_growth_plan.h"
 
 namespace predastore::cli {
 
@@ -231,7 +231,8 @@ int demo_add(const std::string& directory, bool is_spare) {
   if (!layout) return fail(kExitNotFound, layout.error().detail);
   const auto number = static_cast<std::uint32_t>(layout->nodes.size() + 1);
   if (number > kDemoNodesMax) return fail(kExitUsage, "a demo has no room for more nodes");
-  const bool is_taken_in = layout->nodes.front().is_rs_automatic && number <= node::kAutomaticNodes;
+  const bool is_taken_in =
+      layout->nodes.front().is_rs_automatic && number <= cluster::kAutomaticNodes;
   if (is_taken_in && is_spare)
     return fail(kExitUsage, "a cluster of fewer than three nodes has no spare ones");
   ClusterChoice cluster;

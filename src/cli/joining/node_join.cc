@@ -18,10 +18,10 @@
 #include "cli/joining/host_check.h"
 #include "cli/joining/join_token.h"
 #include "cli/joining/node_add.h"
+#include "cluster/growth/automatic_growth_plan.h"
 #include "crypto/sealed.h"
 #include "env/run_task.h"
 #include "env/system_random.h"
-#include "node/automatic_growth_plan.h"
 #include "shard/drives/drive_handover.h"
 
 namespace predastore::cli {
@@ -367,7 +367,7 @@ Result<void> join(const JoinToken& token, const std::string& directory,
 
 // The first nodes of a cluster whose scheme nobody chose need no operator.
 bool is_taken_in(const JoinToken& token) {
-  return token.is_rs_automatic && token.peers.size() < node::kAutomaticNodes;
+  return token.is_rs_automatic && token.peers.size() < cluster::kAutomaticNodes;
 }
 
 int finish_join(const JoinToken& token, const std::string& directory, bool is_started) {

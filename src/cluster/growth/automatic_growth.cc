@@ -1,10 +1,9 @@
-#include "node/automatic_growth.h"
+#include "cluster/growth/automatic_growth.h"
 
 #include <algorithm>
 #include <map>
 #include <utility>
 
-#include "env/beat.h"
 #include "meta/administration.h"
 #include "model/node_digest.h"
 #include "model/rs_scheme.h"
@@ -12,7 +11,7 @@
 #include "telemetry/log.h"
 #include "telemetry/node_names.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 namespace {
 
 constexpr Duration kInterval = 1s;
@@ -38,44 +37,37 @@ std::uint32_t drives_of(const NodeStatus& status) {
 
 }  // namespace
 
-AutomaticGrowth::AutomaticGrowth(Environment env, const Config& config, meta::MetaService& meta,
-                                 Access access)
-    : env_(env),
-      is_automatic_(config.is_rs_automatic),
-      near_full_share_(config.near_full_percent / 100.0),
+AutomaticGrowth::AutomaticGrowth(Environment env, Options options, meta::MetaService& meta,
+                                 Peers& peers)
+    : PeriodicTask(env.clock,
+                   {.name = "automatic-growth", .interval = kInterval, .runs_at_start = true}),
+      env_(env),
+      is_automatic_(options.is_rs_automatic),
+      near_full_share_(options.near_full_share),
       meta_(meta),
-      access_(std::move(access)),
-      rs_(config.rs),
-      stopped_(env.clock) {}
-
-void AutomaticGrowth::stop() {
-  is_stopping_ = true;
-  stopped_.notify_all();
-}
-
-Task<void> AutomaticGrowth::run() {
+      peers_(peers),
+      rs_(options.rs) {
   if (!is_automatic_ && rs().parity_shards == 0) say_nothing_may_fail();
-  while (!is_stopping_ && !is_by_node_) {
-    co_await look();
-    const Instant now = env_.clock.now();
-    const Instant until = is_said_ ? next_beat(now, kInterval) : now + kIntervalAtFirst;
-    while (!is_stopping_ && env_.clock.now() < until) (void)co_await stopped_.wait_until(until);
-  }
 }
 
-Task<void> AutomaticGrowth::look() {
+Instant AutomaticGrowth::next_run(Instant now) {
+  return is_said_ ? PeriodicTask::next_run(now) : now + kIntervalAtFirst;
+}
+
+Task<Result<void>> AutomaticGrowth::run_once() {
   const Instant deadline = env_.clock.now() + kTimeout;
   auto topology = co_await meta_.topology(deadline);
-  if (!topology || is_stopping_) co_return;
+  if (!topology) co_return topology.error();
+  if (is_stopping()) co_return Result<void>{};
   if (is_automatic_) co_await choose_scheme(*topology);
   if (!std::exchange(is_said_, true) && is_automatic_ && rs().parity_shards == 0)
     say_nothing_may_fail();
   is_by_node_ = !is_automatic_ && holder_count(topology->ring) != 1 &&
                 topology->ring.algorithm_version != ring::kByDriveVersion;
-  if (is_by_node_) co_return;
-  if (!access_.is_active()) {
+  if (is_by_node_) co_return Result<void>{};
+  if (!peers_.self().is_leader()) {
     looked_at_ = RingEpoch{};
-    co_return;
+    co_return Result<void>{};
   }
   Result<void> done;
   if (is_automatic_ && !waiting_nodes(*topology).empty()) {
@@ -83,10 +75,11 @@ Task<void> AutomaticGrowth::look() {
   } else {
     done = co_await follow_drives(topology->ring, topology->nodes, deadline);
   }
-  if (done && is_automatic_ && !is_stopping_)
+  if (done && is_automatic_ && !is_stopping())
     done = co_await raise_buckets(*std::move(topology), deadline);
-  if (!done && !is_stopping_)
+  if (!done && !is_stopping())
     telemetry::log_debug("the cluster cannot grow yet", {{"error", done.error().to_string()}});
+  co_return done;
 }
 
 // Every node decides for itself, because every gateway creates buckets.
@@ -101,7 +94,7 @@ Task<void> AutomaticGrowth::choose_scheme(meta::Topology topology) {
   } else if (is_due) {
     // A node that is down delays the responses, and buckets created meanwhile need parity too.
     if (rs().parity_shards == 0) rs_ = automatic_rs(places);
-    const std::map<NodeId, NodeStatus> answers = co_await ask_all(topology.nodes);
+    const NodeStatuses answers = co_await ask_all(topology.nodes);
     if (const auto is_larger = is_mirroring_larger(topology.ring, answers)) {
       sized_epoch_ = topology.ring.epoch;
       size_again_at_ = env_.clock.now() + kRefusedAgain;
@@ -115,27 +108,13 @@ Task<void> AutomaticGrowth::choose_scheme(meta::Topology topology) {
   rs_ = automatic_rs(keeps_mirroring_ ? 2 : places);
 }
 
-// `answers` is the caller's, which waits for this.
-Task<void> AutomaticGrowth::ask(NodeId node, Instant deadline,
-                                std::map<NodeId, NodeStatus>* answers) {
-  auto status = co_await access_.ask(node, deadline);
-  if (status) answers->emplace(node, *std::move(status));
-}
-
-Task<std::map<NodeId, NodeStatus>> AutomaticGrowth::ask_all(std::vector<NodeRecord> nodes) {
-  std::map<NodeId, NodeStatus> answers;
-  TaskGroup questions{env_.executor, env_.clock};
-  const Instant answer_by = env_.clock.now() + kAskTimeout;
-  for (const NodeRecord& node : nodes) {
-    if (!node.is_departed) questions.spawn(ask(node.node, answer_by, &answers));
-  }
-  (void)co_await questions.join();
-  co_return answers;
+Task<NodeStatuses> AutomaticGrowth::ask_all(const std::vector<NodeRecord>& nodes) {
+  return peers_.ping_all(member_ids(nodes), env_.clock.now() + kAskTimeout);
 }
 
 // Nodes come in when they run with drives that work, and when everybody knows where they are.
 Task<Result<void>> AutomaticGrowth::take_in(meta::Topology topology, Instant deadline) {
-  const std::map<NodeId, NodeStatus> answers = co_await ask_all(topology.nodes);
+  const NodeStatuses answers = co_await ask_all(topology.nodes);
   const std::uint64_t digest = node_digest(topology.nodes);
   const bool is_known = std::ranges::all_of(
       answers, [digest](const auto& answer) { return answer.second.node_digest == digest; });
@@ -166,7 +145,7 @@ Task<Result<void>> AutomaticGrowth::follow_drives(RingRecord ring, std::vector<N
     if (changed || changed.error().code != ErrorCode::Conflict) co_return changed;
   }
   std::map<NodeId, std::uint32_t> drives;
-  const std::map<NodeId, NodeStatus> answers = co_await ask_all(std::move(nodes));
+  const NodeStatuses answers = co_await ask_all(nodes);
   for (const auto& [node, status] : answers) drives[node] = drives_of(status);
   const RingEpoch epoch = ring.epoch;
   auto changed_ring = with_drives(std::move(ring), drives);
@@ -217,7 +196,7 @@ Task<Result<bool>> AutomaticGrowth::has_room_for(meta::Topology topology,
   const auto outgrown = std::ranges::find_if(
       buckets, [this](const BucketRecord& bucket) { return is_outgrown(bucket.rs, rs()); });
   if (outgrown == buckets.end()) co_return true;
-  const std::map<NodeId, NodeStatus> answers = co_await ask_all(topology.nodes);
+  const NodeStatuses answers = co_await ask_all(topology.nodes);
   const bool have_all_answered = std::ranges::all_of(
       topology.ring.slots, [&](const RingSlot& slot) { return answers.contains(slot.node); });
   if (!have_all_answered) co_return false;
@@ -268,4 +247,4 @@ Task<Result<void>> AutomaticGrowth::migrate(bool is_raised, Instant deadline) {
   co_return Result<void>{};
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

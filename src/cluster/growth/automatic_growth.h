@@ -1,17 +1,15 @@
 #pragma once
 
 #include <atomic>
-#include <functional>
 #include <map>
 
+#include "cluster/growth/automatic_growth_plan.h"
+#include "cluster/health/peers.h"
 #include "env/environment.h"
-#include "env/sync.h"
+#include "env/periodic_task.h"
 #include "meta/meta_service.h"
-#include "node/automatic_growth_plan.h"
-#include "node/config/config.h"
-#include "node/status/node_status.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 
 // The Reed-Solomon scheme of new buckets, and what follows from it where nobody chose one
 // (`rs.automatic`): a cluster begins with one node and 1+0. The leader puts the second and the
@@ -28,28 +26,29 @@ namespace predastore::node {
 // these would be a loss of data. It comes afterwards, for what the migration has left.
 //
 // Used on one loop.
-class AutomaticGrowth {
+class AutomaticGrowth final : public PeriodicTask {
  public:
-  struct Access {
-    std::function<Task<Result<NodeStatus>>(NodeId node, Instant deadline)> ask;
-    std::function<bool()> is_active;  // this node leads
+  struct Options {
+    RsConfig rs;
+    bool is_rs_automatic = false;
+    double near_full_share = 0;
   };
   // All outlive this.
-  AutomaticGrowth(Environment env, const Config& config, meta::MetaService& meta, Access access);
+  AutomaticGrowth(Environment env, Options options, meta::MetaService& meta, Peers& peers);
 
-  Task<void> run();  // until stop()
-  void stop();
+  bool is_enabled() const override { return !is_by_node_; }
 
+  bool is_automatic() const { return is_automatic_; }
   RsConfig rs() const { return rs_; }  // any thread
 
  private:
-  Task<void> look();
+  Task<Result<void>> run_once() override;
+  Instant next_run(Instant now) override;
   Task<void> choose_scheme(meta::Topology topology);
   Task<Result<void>> take_in(meta::Topology topology, Instant deadline);
   Task<Result<void>> follow_drives(RingRecord ring, std::vector<NodeRecord> nodes,
                                    Instant deadline);
-  Task<std::map<NodeId, NodeStatus>> ask_all(std::vector<NodeRecord> nodes);
-  Task<void> ask(NodeId node, Instant deadline, std::map<NodeId, NodeStatus>* answers);
+  Task<NodeStatuses> ask_all(const std::vector<NodeRecord>& nodes);
   Task<Result<void>> raise_buckets(meta::Topology topology, Instant deadline);
   Task<Result<bool>> has_room_for(meta::Topology topology, std::vector<BucketRecord> buckets);
   Task<Result<bool>> raise_bucket(BucketRecord bucket, Instant deadline);
@@ -59,7 +58,7 @@ class AutomaticGrowth {
   const bool is_automatic_;
   const double near_full_share_;
   meta::MetaService& meta_;
-  Access access_;
+  Peers& peers_;
   std::atomic<RsConfig> rs_;
   bool is_said_ = false;          // in this run, that nothing may fail
   bool is_by_node_ = false;       // where somebody chose the scheme: then there is nothing to do
@@ -75,8 +74,6 @@ class AutomaticGrowth {
   RingEpoch refused_at_{};      // for which there was no room for a wider scheme
   Instant migrate_again_at_{};  // for chunks that a migration has left
   Duration migrate_interval_{};
-  bool is_stopping_ = false;
-  Signal stopped_;
 };
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

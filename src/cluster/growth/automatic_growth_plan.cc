@@ -1,4 +1,4 @@
-#include "node/automatic_growth_plan.h"
+#include "cluster/growth/automatic_growth_plan.h"
 
 #include <algorithm>
 #include <functional>
@@ -8,7 +8,7 @@
 #include "repair/jobs/ring_change.h"
 #include "ring/ring.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 
 std::size_t holder_count(const RingRecord& ring) {
   std::set<NodeId> holders;
@@ -150,4 +150,4 @@ bool has_outgrown_chunks(const meta::Topology& topology, const std::vector<Bucke
   });
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -8,11 +8,11 @@
 #include <string>
 #include <vector>
 
+#include "cluster/health/node_status.h"
 #include "meta/topology_service.h"
 #include "model/layout.h"
-#include "node/status/node_status.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 
 // So many nodes come into the ring by themselves. With three of them any one may fail; from then on
 // operators decide (`ring assign`).
@@ -55,4 +55,4 @@ std::optional<bool> is_mirroring_larger(const RingRecord& ring,
 bool has_outgrown_chunks(const meta::Topology& topology, const std::vector<BucketRecord>& buckets,
                          RsConfig now);
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

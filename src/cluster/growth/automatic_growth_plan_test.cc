@@ -1,4 +1,4 @@
-#include "node/automatic_growth_plan.h"
+#include "cluster/growth/automatic_growth_plan.h"
 
 #include <gtest/gtest.h>
 
@@ -7,7 +7,7 @@
 
 #include "model/rs_scheme.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 namespace {
 
 meta::Topology cluster_of(std::uint64_t node_count, std::uint64_t holders) {
@@ -128,4 +128,4 @@ TEST(AutomaticGrowth, chunks_of_a_scheme_that_a_bucket_has_are_no_leftovers) {
 }
 
 }  // namespace
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -1,16 +1,13 @@
-#include "node/growing.h"
+#include "cluster/growth/growing.h"
 
 #include <algorithm>
 
 #include "telemetry/log.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 namespace {
 
-constexpr Duration kDropInterval = 60s;
 constexpr Duration kCallTimeout = 10s;
-constexpr Duration kLateInterval = 10s;  // between looks for late chunks
-constexpr Duration kLateIntervalMax = 640s;
 
 repair::JobRunnerOptions runner_options(NodeId self) {
   repair::JobRunnerOptions options;
@@ -20,13 +17,10 @@ repair::JobRunnerOptions runner_options(NodeId self) {
 
 }  // namespace
 
-Growing::Growing(Environment env, NodeId self, Services services, std::function<bool()> is_active)
-    : env_(env),
-      meta_(services.meta),
-      is_rs_automatic_(services.is_rs_automatic),
-      is_active_(is_active),
-      stopped_(env.clock),
-      runner_(env, runner_options(self), services.meta, std::move(is_active),
+Growing::Growing(Environment env, const Peers& peers, Services services)
+    : ring_cleanup_(env, services.meta, peers),
+      late_chunks_(env, services.meta, peers, services.is_rs_automatic),
+      runner_(env, runner_options(peers.self().id), services.meta, peers.self().is_leader,
               std::move(services.load)),
       migration_(env, repair::RsMigrationOptions{}, services.meta, services.chunks),
       rebalancer_(env, repair::RebalanceOptions{}, services.meta, services.chunks, services.shards,
@@ -37,65 +31,38 @@ Growing::Growing(Environment env, NodeId self, Services services, std::function<
                  [this](repair::JobControl* control) { return rebalancer_.run(control); });
 }
 
-Task<void> Growing::run() {
-  TaskGroup tasks{env_.executor, env_.clock};
-  tasks.spawn(runner_.run());
-  tasks.spawn(drop_old_rings());
-  tasks.spawn(place_late_chunks());
-  (void)co_await tasks.join();
-}
-
-void Growing::stop() {
-  is_stopping_ = true;
-  stopped_.notify_all();
-  runner_.stop();
-}
-
-Task<void> Growing::drop_old_rings() {
-  while (!is_stopping_) {
-    const Instant until = env_.clock.now() + kDropInterval;
-    while (!is_stopping_ && env_.clock.now() < until) (void)co_await stopped_.wait_until(until);
-    if (!is_stopping_ && is_active_()) co_await drop_once();
-  }
+void Growing::start(TaskList& tasks) {
+  tasks.start(runner_);
+  tasks.start(ring_cleanup_);
+  tasks.start(late_chunks_);
 }
 
 // What may go is decided when the command is applied.
-Task<void> Growing::drop_once() {
-  const auto topology = co_await meta_.topology(env_.clock.now() + kCallTimeout);
-  if (!topology) co_return;
-  for (const RingEpoch epoch : topology->droppable) {
+Task<Result<void>> RingCleanup::run_once() {
+  PREDA_CO_TRY(const auto topology, co_await meta_.topology(env_.clock.now() + kCallTimeout));
+  for (const RingEpoch epoch : topology.droppable) {
     const auto dropped = co_await meta_.drop_ring(epoch, env_.clock.now() + kCallTimeout);
     if (dropped) telemetry::log_info("drop an epoch of the ring", {{"epoch", epoch.value()}});
   }
+  co_return Result<void>{};
 }
 
-// An upload that began before a change of the ring may end after its rebalance; its chunks are then
-// under the old ring. Seen twice, because a change of the ring starts a job itself. As long as
-// such uploads go on to end, the jobs come at growing intervals.
-Task<void> Growing::place_late_chunks() {
-  Duration interval = kLateInterval;
-  bool was_seen = false;
-  while (!is_stopping_) {
-    const Instant until = env_.clock.now() + (was_seen ? kLateInterval : interval);
-    while (!is_stopping_ && env_.clock.now() < until) (void)co_await stopped_.wait_until(until);
-    bool is_seen = false;
-    if (!is_stopping_ && is_active_()) is_seen = co_await has_late_chunks();
-    if (is_seen && was_seen) {
-      const auto job =
-          co_await meta_.start_job(JobKind::rebalance, "", env_.clock.now() + kCallTimeout);
-      if (job)
-        telemetry::log_info("rebalance chunks of uploads that ended late",
-                            {{"job", job->id.value()}});
-      interval = std::min(2 * interval, kLateIntervalMax);
-    } else if (!is_seen && !was_seen) {
-      interval = std::max(interval / 2, kLateInterval);
-    }
-    was_seen = is_seen && !was_seen;
-  }
+Task<Result<void>> LateChunks::run_once() {
+  bool is_seen = false;
+  if (peers_.self().is_leader()) is_seen = co_await has_late_chunks();
+  const bool is_confirmed = is_seen && was_seen_;
+  if (!is_seen && !was_seen_) backoff_ = std::max(backoff_ / 2, kBackoffMin);
+  was_seen_ = is_seen && !was_seen_;
+  if (!is_confirmed) co_return Result<void>{};
+  backoff_ = std::min(2 * backoff_, kBackoffMax);
+  PREDA_CO_TRY(const JobRecord job,
+               co_await meta_.start_job(JobKind::rebalance, "", env_.clock.now() + kCallTimeout));
+  telemetry::log_info("rebalance chunks of uploads that ended late", {{"job", job.id.value()}});
+  co_return Result<void>{};
 }
 
 // Not when a job is at it, and not when an operator has cancelled the last one or it has failed.
-Task<bool> Growing::has_late_chunks() {
+Task<bool> LateChunks::has_late_chunks() {
   const Instant deadline = env_.clock.now() + kCallTimeout;
   const auto state = co_await meta_.cluster_state(deadline);
   if (!state || state->feature_level < feature::kOldRingQuery) co_return false;
@@ -113,4 +80,4 @@ Task<bool> Growing::has_late_chunks() {
   co_return old && old->chunk_count > 0;
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -2,18 +2,62 @@
 
 #include <functional>
 
-#include "env/sync.h"
+#include "cluster/health/peers.h"
+#include "env/task_list.h"
 #include "meta/meta_service.h"
 #include "repair/jobs/job_runner.h"
 #include "repair/jobs/rebalancer.h"
 #include "repair/jobs/rs_migration.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 
-// What a node does for a cluster that changes: the runner of jobs and the work of each kind, wired,
-// the end of ring epochs that nothing names any more, and another rebalance for uploads that
-// ended after theirs. By the node for which `is_active` says
-// so.
+// Drops the ring epochs that no layout refers to.
+class RingCleanup final : public PeriodicTask {
+ public:
+  RingCleanup(Environment env, meta::MetaService& meta, const Peers& peers)
+      : PeriodicTask(env.clock, {.name = "ring-cleanup", .interval = 60s}),
+        env_(env),
+        meta_(meta),
+        peers_(peers) {}
+  bool is_enabled() const override { return peers_.self().is_leader(); }
+
+ private:
+  Task<Result<void>> run_once() override;
+  Instant next_run(Instant now) override { return now + task_schedule().interval; }
+
+  Environment env_;
+  meta::MetaService& meta_;
+  const Peers& peers_;
+};
+
+// Starts another rebalance for uploads that began before a ring change and ended after its
+// rebalance. The chunks must be seen twice, because a ring change starts a job itself.
+class LateChunks final : public PeriodicTask {
+ public:
+  LateChunks(Environment env, meta::MetaService& meta, const Peers& peers, bool is_rs_automatic)
+      : PeriodicTask(env.clock, {.name = "late-chunks", .interval = kBackoffMin}),
+        env_(env),
+        meta_(meta),
+        peers_(peers),
+        is_rs_automatic_(is_rs_automatic) {}
+
+ private:
+  static constexpr Duration kBackoffMin = 10s;
+  static constexpr Duration kBackoffMax = 640s;
+
+  Task<Result<void>> run_once() override;
+  Instant next_run(Instant now) override { return now + (was_seen_ ? kBackoffMin : backoff_); }
+  Task<bool> has_late_chunks();
+
+  Environment env_;
+  meta::MetaService& meta_;
+  const Peers& peers_;
+  const bool is_rs_automatic_;
+  Duration backoff_ = kBackoffMin;
+  bool was_seen_ = false;
+};
+
+// The leader's jobs and tasks that move data after a change of the ring or of a scheme.
 class Growing {
  public:
   struct Services {
@@ -25,26 +69,16 @@ class Growing {
     bool is_rs_automatic = false;  // see automatic_growth.h: a migration goes before a rebalance
   };
   // All outlive this.
-  Growing(Environment env, NodeId self, Services services, std::function<bool()> is_active);
+  Growing(Environment env, const Peers& peers, Services services);
 
-  Task<void> run();  // until stop()
-  void stop();
+  void start(TaskList& tasks);
 
  private:
-  Task<void> drop_old_rings();
-  Task<void> drop_once();
-  Task<void> place_late_chunks();
-  Task<bool> has_late_chunks();
-
-  Environment env_;
-  meta::MetaService& meta_;
-  const bool is_rs_automatic_;
-  std::function<bool()> is_active_;
-  bool is_stopping_ = false;
-  Signal stopped_;
+  RingCleanup ring_cleanup_;
+  LateChunks late_chunks_;
   repair::JobRunner runner_;
   repair::RsMigration migration_;
   repair::Rebalancer rebalancer_;
 };
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

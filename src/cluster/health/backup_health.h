@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string>
 
-namespace predastore::admin {
+namespace predastore::cluster {
 
 // The state of the scheduled metadata backups, for `status` and the metrics.
 struct BackupHealth {
@@ -14,4 +14,4 @@ struct BackupHealth {
   std::string problem;      // empty unless failing or overdue
 };
 
-}  // namespace predastore::admin
+}  // namespace predastore::cluster

@@ -1,28 +1,18 @@
-#include "node/status/catch_up.h"
+#include "cluster/health/catch_up.h"
 
 #include <algorithm>
-#include <boost/asio/this_coro.hpp>
 #include <utility>
 #include <vector>
 
 #include "chunk/options.h"
-#include "env/sync.h"
-#include "node/node.h"
-#include "node/status/registry.h"
-#include "node/status/voter_check.h"
+#include "cluster/health/voter_check.h"
+#include "cluster/members/registry.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 namespace {
 
 constexpr Duration kUploadCheckTimeout = 750ms;
 constexpr int kIncompleteRoundsMax = 3;
-
-// The caller owns `responses` and waits for this task.
-Task<void> collect_status(Node* node, NodeId peer, std::vector<NodeStatus>* responses,
-                          Instant deadline) {
-  auto status = co_await node->ping(peer, deadline);
-  if (status) responses->push_back(*std::move(status));
-}
 
 }  // namespace
 
@@ -41,15 +31,15 @@ bool awaits_shard_on(const meta::RepairItem& item, NodeId node) {
 }
 
 Task<Result<void>> CatchUp::check(Instant deadline) {
-  PREDA_CO_TRY(const meta::ClusterState state, co_await node_.meta().cluster_state(deadline));
+  PREDA_CO_TRY(const meta::ClusterState state, co_await node_.meta.cluster_state(deadline));
   // No other node relies on the only node, and no other node could serve its clients.
   if (std::ranges::count(state.nodes, false, &NodeRecord::is_departed) == 1)
     co_return Result<void>{};
   if (!connected_at_) connected_at_ = clock_.now();
 
   PREDA_CO_TRY(const VoterFacts voters,
-               co_await fetch_voter_facts(&node_.members(), &node_.meta(), deadline));
-  const NodeStatus own = node_.status();
+               co_await fetch_voter_facts(&node_.members, &node_.meta, deadline));
+  const NodeStatus own = node_.peers.self().status();
   std::string problem = voter_problem(voters, own.node, own.replica);
   if (!problem.empty()) co_return make_error(ErrorCode::Unavailable, std::move(problem));
 
@@ -68,16 +58,11 @@ Task<Result<void>> CatchUp::check(Instant deadline) {
 
 // A node that repeatedly fails to respond counts as down, and so do its uploads.
 Task<Result<void>> CatchUp::check_uploads(Instant deadline) {
-  const Executor executor = co_await boost::asio::this_coro::executor;
-  const NodeStatus own = node_.status();
-  const std::vector<NodeRecord> nodes = node_.registry().nodes();
-  std::vector<NodeStatus> responses;
-  TaskGroup pings{executor, clock_};
-  for (const NodeRecord& peer : nodes)
-    pings.spawn(collect_status(&node_, peer.node, &responses, deadline));
-  (void)co_await pings.join();
+  const NodeStatus own = node_.peers.self().status();
+  const std::vector<NodeId> nodes = member_ids(node_.registry.nodes());
+  const NodeStatuses responses = co_await node_.peers.ping_all(nodes, deadline);
   incomplete_rounds_ = responses.size() < nodes.size() ? incomplete_rounds_ + 1 : 0;
-  for (const NodeStatus& gateway : responses) {
+  for (const auto& [id, gateway] : responses) {
     if (!has_upload_without(gateway, own)) continue;
     scanned_to_.clear();
     co_return make_error(ErrorCode::Unavailable,
@@ -92,10 +77,10 @@ Task<Result<void>> CatchUp::check_repair_queue(Instant deadline) {
   constexpr std::uint32_t kQueuePageItems = 500;
   while (clock_.now() < deadline) {
     PREDA_CO_TRY(const auto page,
-                 co_await node_.meta().repair_queue_after(scanned_to_, kQueuePageItems, deadline));
+                 co_await node_.meta.repair_queue_after(scanned_to_, kQueuePageItems, deadline));
     if (page.empty()) co_return Result<void>{};
     for (const meta::RepairItem& item : page) {
-      if (!awaits_shard_on(item, node_.config().node_id)) continue;
+      if (!awaits_shard_on(item, node_.local.node_id)) continue;
       scanned_to_.clear();
       co_return make_error(
           ErrorCode::Unavailable,
@@ -106,4 +91,4 @@ Task<Result<void>> CatchUp::check_repair_queue(Instant deadline) {
   co_return make_error(ErrorCode::TimedOut, "the repair queue is being checked");
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -3,13 +3,12 @@
 #include <optional>
 #include <string>
 
+#include "cluster/health/cluster_view.h"
 #include "env/clock.h"
 #include "env/task.h"
 #include "meta/repair_service.h"
 
-namespace predastore::node {
-
-class Node;
+namespace predastore::cluster {
 
 // Whether repair still has to restore a shard of this chunk on `node`. A chunk that is lost beyond
 // its parity does not count: waiting for it would keep the node out of service permanently.
@@ -19,7 +18,7 @@ bool awaits_shard_on(const meta::RepairItem& item, NodeId node);
 // node of a rolling restart may stop. Used on the node's loop, one call at a time.
 class CatchUp {
  public:
-  CatchUp(Clock& clock, Node& node) : clock_(clock), node_(node) {}
+  CatchUp(Clock& clock, const ClusterView& view) : clock_(clock), node_(view.sources()) {}
 
   // The error describes what the node is waiting for.
   Task<Result<void>> check(Instant deadline);
@@ -29,10 +28,10 @@ class CatchUp {
   Task<Result<void>> check_repair_queue(Instant deadline);
 
   Clock& clock_;
-  Node& node_;
+  const ClusterView::Sources& node_;
   std::optional<Instant> connected_at_;
   int incomplete_rounds_ = 0;  // consecutive upload checks that some node did not respond to
   std::string scanned_to_;     // the scan of a long repair queue continues in the next call
 };
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

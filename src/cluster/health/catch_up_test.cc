@@ -1,10 +1,10 @@
-#include "node/status/catch_up.h"
+#include "cluster/health/catch_up.h"
 
 #include <gtest/gtest.h>
 
-#include "node/status/voter_check.h"
+#include "cluster/health/voter_check.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 namespace {
 
 TEST(CatchUp, a_node_waits_only_for_its_own_repairable_shards) {
@@ -42,4 +42,4 @@ TEST(VoterCheck, a_vote_does_not_count_at_any_step_of_replacing_its_replica) {
 }
 
 }  // namespace
-}  // namespace predastore::node
+}  // namespace predastore::cluster

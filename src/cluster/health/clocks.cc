@@ -1,18 +1,17 @@
-#include "node/status/clocks.h"
+#include "cluster/health/clocks.h"
 
 #include <algorithm>
 #include <chrono>
 
-#include "admin/status.h"
 #include "base/codec.h"
+#include "cluster/health/verdict.h"
 #include "env/beat.h"
 #include "env/utc.h"
 #include "telemetry/log.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 namespace {
 
-constexpr Duration kCompareInterval = 10s;
 constexpr Duration kAnswerTimeout = 1s;
 constexpr Duration kUnconfirmedInterval = 1s;
 constexpr Duration kConfirmTimeout = 2s;
@@ -27,47 +26,40 @@ Task<void> Clocks::answer(rpc::Call call) {
   co_await call.answer(std::move(body));
 }
 
-Task<void> Clocks::run(Nodes others) {
-  others_ = std::move(others);
-  while (!is_stopping_) {
-    std::vector<NodeId> nodes = others_();
-    time_.set_others(nodes);
-    (void)co_await offsets(std::move(nodes), env_.clock.now() + kAnswerTimeout);
-    judge();
-    compare_at_ = next_comparison();
-    while (!is_stopping_ && env_.clock.now() < compare_at_)
-      (void)co_await changed_.wait_until(compare_at_);
-  }
+Task<Result<void>> Clocks::run_once() {
+  std::vector<NodeId> nodes = others_();
+  time_.set_others(nodes);
+  (void)co_await offsets(std::move(nodes), env_.clock.now() + kAnswerTimeout);
+  judge();
+  co_return Result<void>{};
 }
 
-Instant Clocks::next_comparison() const {
-  const Instant now = env_.clock.now();
-  if (time_.is_confirmed()) return next_beat(now, kCompareInterval);
+void Clocks::stop() {
+  PeriodicTask::stop();
+  heard_.notify_all();
+}
+
+Instant Clocks::next_run(Instant now) {
+  if (time_.is_confirmed()) return PeriodicTask::next_run(now);
   if (confirm_by_ && now < *confirm_by_) return now + kConfirmInterval;
   return next_beat(now, kUnconfirmedInterval);
 }
 
 Task<void> Clocks::wait_until_confirmed() {
   if (!confirm_by_) confirm_by_ = env_.clock.now() + kConfirmTimeout;
-  if (!others_ || env_.clock.now() >= *confirm_by_) co_return;
+  if (env_.clock.now() >= *confirm_by_) co_return;
   time_.set_others(others_());
   if (time_.is_confirmed()) co_return;
-  compare_at_ = env_.clock.now();
-  changed_.notify_all();
-  while (!is_stopping_ && !time_.is_confirmed() && env_.clock.now() < *confirm_by_)
-    (void)co_await changed_.wait_until(*confirm_by_);
-}
-
-void Clocks::stop() {
-  is_stopping_ = true;
-  changed_.notify_all();
+  wake();
+  while (!is_stopping() && !time_.is_confirmed() && env_.clock.now() < *confirm_by_)
+    (void)co_await heard_.wait_until(*confirm_by_);
 }
 
 void Clocks::judge() {
   const WallTime own = env_.clock.wall_now();
   const auto ahead = time_.ahead(time_.self());
   const bool is_wrong =
-      !is_possible(own) || (ahead && std::chrono::abs(*ahead) > admin::kClockToleranceMax);
+      !is_possible(own) || (ahead && std::chrono::abs(*ahead) > kClockToleranceMax);
   if (is_wrong == is_wrong_) return;
   is_wrong_ = is_wrong;
   if (!is_wrong) {
@@ -102,7 +94,7 @@ Task<void> Clocks::ask(NodeId node, Instant deadline, std::vector<Duration>* off
   if (!in.ok()) co_return;
   const Instant answered = env_.clock.now();
   time_.hear(node, theirs, asked + (answered - asked) / 2);
-  changed_.notify_all();
+  heard_.notify_all();
   const WallTime between =
       env_.clock.wall_now() -
       std::chrono::duration_cast<std::chrono::milliseconds>((answered - asked) / 2);
@@ -111,4 +103,4 @@ Task<void> Clocks::ask(NodeId node, Instant deadline, std::vector<Duration>* off
   offsets->push_back(std::clamp<std::chrono::milliseconds>(theirs - between, -kMost, kMost));
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -1,8 +1,8 @@
-#include "node/status/cluster_time.h"
+#include "cluster/health/cluster_time.h"
 
 #include <algorithm>
 
-namespace predastore::node {
+namespace predastore::cluster {
 namespace {
 
 constexpr Duration kLeftAlone = 2s;  // a difference as small as this is none
@@ -75,4 +75,4 @@ std::optional<Duration> ClusterTime::ahead(NodeId node) const {
   return (node == self_ ? own_beginning() : found->second) - *agreed;
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -7,7 +7,7 @@
 #include "env/clock.h"
 #include "model/ids.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 
 // Whether a clock that is not hopelessly wrong could say this: one without a battery begins in
 // 1970.
@@ -45,4 +45,4 @@ class ClusterTime {
   std::map<NodeId, Beginning> others_;
 };
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

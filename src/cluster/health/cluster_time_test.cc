@@ -1,8 +1,8 @@
-#include "node/status/cluster_time.h"
+#include "cluster/health/cluster_time.h"
 
 #include <gtest/gtest.h>
 
-namespace predastore::node {
+namespace predastore::cluster {
 namespace {
 
 constexpr WallTime kToday{std::chrono::seconds{1'800'000'000}};
@@ -83,4 +83,4 @@ TEST_F(ClusterTimeTest, is_confirmed_by_a_majority_that_agrees) {
 }
 
 }  // namespace
-}  // namespace predastore::node
+}  // namespace predastore::cluster

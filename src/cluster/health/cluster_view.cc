@@ -1,4 +1,4 @@
-#include "node/status/cluster_view.h"
+#include "cluster/health/cluster_view.h"
 
 #include <fmt/format.h>
 
@@ -7,19 +7,19 @@
 #include <string_view>
 
 #include "chunk/chunk_service.h"
+#include "cluster/growth/automatic_growth.h"
+#include "cluster/growth/automatic_growth_plan.h"
+#include "cluster/health/cluster_time.h"
+#include "cluster/members/founders.h"
+#include "cluster/members/members_file.h"
+#include "cluster/members/registry.h"
+#include "cluster/upgrades/upgrades.h"
 #include "model/rs_scheme.h"
-#include "node/automatic_growth_plan.h"
-#include "node/backup/notes.h"
-#include "node/backup/scheduled_backups.h"
-#include "node/members/founders.h"
-#include "node/members/members_file.h"
-#include "node/status/registry.h"
-#include "node/upgrades.h"
 #include "raft/copies/copies.h"
 #include "ring/ring.h"
 #include "telemetry/node_names.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 
 namespace {
 
@@ -30,8 +30,8 @@ constexpr Duration kBucketsInterval = 5s;
 constexpr std::uint32_t kLargestBuckets = 100;
 constexpr auto kUploadIsOld = std::chrono::hours{24};
 
-admin::NodeReport report_of(const NodeRecord& entry, NodeId self) {
-  admin::NodeReport report;
+NodeReport report_of(const NodeRecord& entry, NodeId self) {
+  NodeReport report;
   report.id = entry.node;
   report.name = entry.name;
   report.cluster_address = entry.cluster_address;
@@ -40,6 +40,12 @@ admin::NodeReport report_of(const NodeRecord& entry, NodeId self) {
   report.is_self = entry.node == self;
   report.is_voter = entry.is_voter;
   return report;
+}
+
+TaskReport report_of(const PeriodicTask& task) {
+  const std::optional<Error>& error = task.last_error();
+  return {std::string{task.task_schedule().name}, task.task_schedule().interval, task.is_enabled(),
+          error ? error->to_string() : std::string{}};
 }
 
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
@@ -68,23 +74,23 @@ bool comes_before(std::string_view a, std::string_view b) {
 
 // A vote counts only if both the leader and the node confirm it.
 void note_voters(const VoterFacts& facts, const std::map<NodeId, NodeStatus>& statuses,
-                 admin::ClusterReport& report) {
-  for (admin::NodeReport& entry : report.nodes) {
+                 ClusterReport& report) {
+  for (NodeReport& entry : report.nodes) {
     entry.is_voter = has_vote(facts.group, entry.id);
     if (entry.is_up)
       entry.voter_failure = voter_problem(facts, entry.id, statuses.at(entry.id).replica);
   }
   for (const raft::MemberStatus& each : facts.group.members) {
     const NodeId node = each.member.node;
-    if (each.member.is_voter && std::ranges::count(report.nodes, node, &admin::NodeReport::id) == 0)
+    if (each.member.is_voter && std::ranges::count(report.nodes, node, &NodeReport::id) == 0)
       report.unverified.push_back(fmt::format("node {} has a vote but is not in the node list",
                                               telemetry::node_name(node)));
   }
 }
 
 // The shards of a node that is down already count as lost.
-void note_uploads(const std::map<NodeId, NodeStatus>& statuses, admin::ClusterReport& report) {
-  for (const admin::NodeReport& entry : report.nodes) {
+void note_uploads(const std::map<NodeId, NodeStatus>& statuses, ClusterReport& report) {
+  for (const NodeReport& entry : report.nodes) {
     if (!entry.is_up || !entry.may_hold_data) continue;
     const NodeStatus& holder = statuses.at(entry.id);
     const bool lacks_shard = std::ranges::any_of(statuses, [&holder](const auto& gateway) {
@@ -97,11 +103,11 @@ void note_uploads(const std::map<NodeId, NodeStatus>& statuses, admin::ClusterRe
 }
 
 // The node list comes from the registry, which can lag behind the ring.
-void note_ring(const meta::ClusterState& state, admin::ClusterReport& report) {
+void note_ring(const meta::ClusterState& state, ClusterReport& report) {
   for (const NodeRecord& node : state.nodes) {
     if (node.is_departed || std::ranges::count(state.ring.slots, node.node, &RingSlot::node) == 0)
       continue;
-    const auto entry = std::ranges::find(report.nodes, node.node, &admin::NodeReport::id);
+    const auto entry = std::ranges::find(report.nodes, node.node, &NodeReport::id);
     if (entry == report.nodes.end()) {
       report.unverified.push_back(fmt::format("node {} has not been queried yet", node.name));
     } else {
@@ -114,9 +120,8 @@ void note_ring(const meta::ClusterState& state, admin::ClusterReport& report) {
   report.shards_on_one_node = static_cast<std::uint32_t>(std::max<std::size_t>(1, shards));
 }
 
-admin::UpgradeReport upgrade_report(const meta::UpgradeRecord& record,
-                                    const meta::ClusterState& state,
-                                    const UpgradeOptions& options) {
+UpgradeReport upgrade_report(const meta::UpgradeRecord& record, const meta::ClusterState& state,
+                             const UpgradeOptions& options) {
   const meta::UpgradePlan plan =
       meta::plan_upgrade(record, upgrade_facts(state), options.epochs_to_wait());
   const auto names_of = [&state](const std::vector<NodeId>& nodes) {
@@ -126,7 +131,7 @@ admin::UpgradeReport upgrade_report(const meta::UpgradeRecord& record,
     }
     return names;
   };
-  admin::UpgradeReport report;
+  UpgradeReport report;
   report.next = plan.next;
   report.lacking = names_of(plan.lacking);
   report.refused = names_of(plan.refused);
@@ -139,30 +144,28 @@ admin::UpgradeReport upgrade_report(const meta::UpgradeRecord& record,
 
 }  // namespace
 
-Task<admin::ClusterReport> NodeClusterView::look(Instant deadline) {
-  const Config& config = node_.config();
-  admin::ClusterReport report;
-  report.cluster_id = config.cluster_id;
-  report.self = config.node_id;
-  report.rs = node_.rs();
-  const Registry& registry = node_.registry();
-  report.near_full_share = config.near_full_percent / 100.0;
-  report.full_share = config.full_percent / 100.0;
-  report.metadata_dir = config.data_dir;
-  if (node_.copies() != nullptr) {
-    const raft::CopiesStatus copies = node_.copies()->status();
+Task<ClusterReport> ClusterView::look(Instant deadline) {
+  ClusterReport report;
+  report.cluster_id = node_.local.cluster_id;
+  report.self = node_.local.node_id;
+  report.rs = node_.growth.rs();
+  const Registry& registry = node_.registry;
+  report.near_full_share = node_.near_full_share;
+  report.full_share = node_.full_share;
+  report.metadata_dir = node_.local.data_dir;
+  if (node_.copies != nullptr) {
+    const raft::CopiesStatus copies = node_.copies->status();
     report.copies.wanted = copies.wanted;
     report.copies.whole = copies.whole;
     report.copies.drives_to_spare = std::min(copies.drives_to_spare, copies.whole - 1);
     report.copies.problem = copies.problem;
   }
   for (const NodeRecord& entry : registry.nodes())
-    report.nodes.push_back(report_of(entry, config.node_id));
-  for (admin::NodeReport& entry : report.nodes)
-    entry.may_hold_data = registry.may_hold_data(entry.id);
-  for (admin::NodeReport& entry : report.nodes) entry.clock_ahead = node_.clock_ahead(entry.id);
-  std::ranges::sort(report.nodes, comes_before, &admin::NodeReport::name);
-  const raft::ReplicaStatus own = node_.status().replica;
+    report.nodes.push_back(report_of(entry, node_.local.node_id));
+  for (NodeReport& entry : report.nodes) entry.may_hold_data = registry.may_hold_data(entry.id);
+  for (NodeReport& entry : report.nodes) entry.clock_ahead = node_.time.ahead(entry.id);
+  std::ranges::sort(report.nodes, comes_before, &NodeReport::name);
+  const raft::ReplicaStatus own = node_.peers.self().status().replica;
   report.leader = own.leader;
   report.term = own.term;
   TaskGroup questions{env_.executor, env_.clock};
@@ -178,23 +181,23 @@ Task<admin::ClusterReport> NodeClusterView::look(Instant deadline) {
   (void)co_await questions.join();
   complete(report, answers);
   if (report.state && answers.upgrade)
-    report.upgrade = upgrade_report(*answers.upgrade, *report.state, node_.upgrades().options());
+    report.upgrade = upgrade_report(*answers.upgrade, *report.state, node_.upgrades.options());
   if (report.state) report.backup = std::move(answers.backup);
   if (report.backup && !report.backup->problem.empty())
     (report.backup->is_overdue ? report.alerts : report.notes).push_back(report.backup->problem);
   report.largest_buckets = largest_buckets_;
   report.uploads = uploads_;
   report.uploads_counted_ms = uploads_counted_.time_since_epoch().count();
+  for (const PeriodicTask* task : node_.tasks.periodic()) report.tasks.push_back(report_of(*task));
   co_return report;
 }
 
 // A node queues its missing shards before it reports its drives as good. The queue is therefore
 // read after the nodes have responded; in the other order both could look clean.
-Task<void> NodeClusterView::verify_redundancy(admin::ClusterReport* report,
-                                              MetadataAnswers* answers, Instant deadline) {
+Task<void> ClusterView::verify_redundancy(ClusterReport* report, MetadataAnswers* answers,
+                                          Instant deadline) {
   TaskGroup pings{env_.executor, env_.clock};
-  for (admin::NodeReport& entry : report->nodes)
-    pings.spawn(ask(&entry, report, answers, deadline));
+  for (NodeReport& entry : report->nodes) pings.spawn(ask(&entry, report, answers, deadline));
   (void)co_await pings.join();
   // A node that hangs uses up the deadline.
   if (answers->early_state) deadline = std::max(deadline, env_.clock.now() + kVerifyTimeMin);
@@ -206,7 +209,7 @@ Task<void> NodeClusterView::verify_redundancy(admin::ClusterReport* report,
   if (report->state && !answers->voters) co_await read_members(answers, deadline);
 }
 
-void NodeClusterView::complete(admin::ClusterReport& report, MetadataAnswers& answers) const {
+void ClusterView::complete(ClusterReport& report, MetadataAnswers& answers) const {
   if (!report.state && answers.early_state) {
     report.state = std::move(answers.early_state);
     report.unverified.emplace_back("failed to read the repair queue");
@@ -217,33 +220,33 @@ void NodeClusterView::complete(admin::ClusterReport& report, MetadataAnswers& an
     report.unverified.emplace_back("failed to list the metadata voters");
   }
   if (report.state) {
-    report.rs = node_.rs();
-    if (node_.config().is_rs_automatic &&
+    report.rs = node_.growth.rs();
+    if (node_.growth.is_automatic() &&
         report.rs.parity_shards < automatic_rs(place_count(report.state->ring)).parity_shards)
       report.unverified.push_back(fmt::format("node {} still creates buckets with {}",
-                                              node_.config().node_name, to_text(report.rs)));
+                                              node_.local.node_name, to_text(report.rs)));
     note_ring(*report.state, report);
     note_uploads(answers.statuses, report);
   } else {
     report.unverified.clear();  // the missing leader explains all of them
   }
   report.write_quorum = chunk::write_quorum(report.rs);
-  const MembersFile& file = node_.members_file();
+  const MembersFile& file = node_.members_file;
   if (!file.exists() && !file.write_error().empty() && report.nodes.size() > 1 &&
-      is_sole_founder(node_.config()))
+      is_sole_founder(node_.local))
     report.alerts.push_back(fmt::format(
         "node {} failed to write {} ({}) and would found the cluster again after losing its "
         "storage. Make the directory writable, or set `meta = false` in its own [[nodes]] section",
-        node_.config().node_name, file.path(), file.write_error()));
+        node_.local.node_name, file.path(), file.write_error()));
 }
 
-Task<void> NodeClusterView::read_early_state(MetadataAnswers* answers, Instant deadline) {
-  auto state = co_await node_.meta().cluster_state(deadline);
+Task<void> ClusterView::read_early_state(MetadataAnswers* answers, Instant deadline) {
+  auto state = co_await node_.meta.cluster_state(deadline);
   if (state) answers->early_state = std::move(*state);
 }
 
-Task<void> NodeClusterView::read_schemes(admin::ClusterReport* report, Instant deadline) {
-  auto topology = co_await node_.meta().topology(deadline);
+Task<void> ClusterView::read_schemes(ClusterReport* report, Instant deadline) {
+  auto topology = co_await node_.meta.topology(deadline);
   if (topology) {
     report->stored_schemes = std::move(topology->schemes);
   } else {
@@ -251,47 +254,45 @@ Task<void> NodeClusterView::read_schemes(admin::ClusterReport* report, Instant d
   }
 }
 
-Task<void> NodeClusterView::count_uploads(Instant deadline) {
+Task<void> ClusterView::count_uploads(Instant deadline) {
   const Instant now = env_.clock.now();
   if (now < uploads_again_at_) co_return;
   uploads_again_at_ = now + kUploadsInterval;
   const WallTime wall = env_.clock.wall_now();
   const WallTime old_before = wall - kUploadIsOld;
-  auto counted =
-      co_await node_.meta().open_uploads(old_before.time_since_epoch().count(), deadline);
+  auto counted = co_await node_.meta.open_uploads(old_before.time_since_epoch().count(), deadline);
   uploads_.reset();
   if (counted) uploads_ = *counted;
   uploads_counted_ = wall;
 }
 
-Task<void> NodeClusterView::read_buckets(Instant deadline) {
+Task<void> ClusterView::read_buckets(Instant deadline) {
   const Instant now = env_.clock.now();
   if (now < buckets_again_at_) co_return;
   buckets_again_at_ = now + kBucketsInterval;
-  auto largest = co_await node_.meta().bucket_uses(kLargestBuckets, deadline);
+  auto largest = co_await node_.meta.bucket_uses(kLargestBuckets, deadline);
   if (largest) largest_buckets_ = *std::move(largest);
 }
 
 // `answers` are the caller's, which waits for this.
-Task<void> NodeClusterView::read_members(MetadataAnswers* answers, Instant deadline) {
-  auto found = co_await fetch_voter_facts(&node_.members(), &node_.meta(), deadline);
+Task<void> ClusterView::read_members(MetadataAnswers* answers, Instant deadline) {
+  auto found = co_await fetch_voter_facts(&node_.members, &node_.meta, deadline);
   if (found) answers->voters = std::move(*found);
 }
 
-Task<void> NodeClusterView::read_upgrade(MetadataAnswers* answers, Instant deadline) {
-  auto found = co_await meta::load_upgrade(&node_.meta(), deadline);
+Task<void> ClusterView::read_upgrade(MetadataAnswers* answers, Instant deadline) {
+  auto found = co_await meta::load_upgrade(&node_.meta, deadline);
   if (found) answers->upgrade = std::move(*found);
 }
 
-Task<void> NodeClusterView::read_backups(MetadataAnswers* answers, Instant deadline) {
-  const auto now_ms = static_cast<std::uint64_t>(env_.clock.wall_now().time_since_epoch().count());
-  answers->backup = co_await fetch_backup_health(&node_.meta(), now_ms, deadline);
+Task<void> ClusterView::read_backups(MetadataAnswers* answers, Instant deadline) {
+  answers->backup = co_await node_.backup_health(deadline);
 }
 
 // `entry` and `report` are the caller's, which waits for this.
-Task<void> NodeClusterView::ask(admin::NodeReport* entry, admin::ClusterReport* report,
-                                MetadataAnswers* answers, Instant deadline) {
-  auto status = co_await node_.ping(entry->id, deadline);
+Task<void> ClusterView::ask(NodeReport* entry, ClusterReport* report, MetadataAnswers* answers,
+                            Instant deadline) {
+  auto status = co_await node_.peers.ping(entry->id, deadline);
   if (!status) {
     entry->problem = status.error().to_string();
     co_return;
@@ -323,20 +324,20 @@ Task<void> NodeClusterView::ask(admin::NodeReport* entry, admin::ClusterReport* 
   }
 }
 
-Task<void> NodeClusterView::read_metadata(admin::ClusterReport* report, Instant deadline) {
-  auto state = co_await node_.meta().cluster_state(deadline);
+Task<void> ClusterView::read_metadata(ClusterReport* report, Instant deadline) {
+  auto state = co_await node_.meta.cluster_state(deadline);
   if (!state) co_return;
   if (!state->unsettled_nodes.empty() && state->feature_level >= feature::kOldRingQuery) {
-    const auto old = co_await node_.meta().old_rings(deadline);
+    const auto old = co_await node_.meta.old_rings(deadline);
     if (old) state->unsettled_nodes = old->departed;
   }
   if (state->repair_pending > 0) {
-    auto waiting = co_await node_.meta().repair_queue(kWaitingMax, deadline);
+    auto waiting = co_await node_.meta.repair_queue(kWaitingMax, deadline);
     if (waiting) report->waiting = std::move(*waiting);
   }
   // The sweep is off until the operator has said that all is as it should be.
-  if (state->is_sweep_off) report->notes = co_await restore_notes(&node_.meta(), deadline);
+  if (state->is_sweep_off) report->notes = co_await node_.restore_notes(deadline);
   report->state = std::move(*state);
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

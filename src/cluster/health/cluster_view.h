@@ -1,23 +1,54 @@
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
+#include <vector>
 
-#include "admin/status.h"
+#include "cluster/health/peers.h"
+#include "cluster/health/verdict.h"
+#include "cluster/health/voter_check.h"
+#include "cluster/local_node.h"
 #include "env/environment.h"
+#include "env/task_list.h"
 #include "meta/service/upgrade.h"
-#include "node/node.h"
-#include "node/status/voter_check.h"
 #include "raft/replica.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
+
+class AutomaticGrowth;
+class ClusterTime;
+class MembersFile;
+class Registry;
+class Upgrades;
 
 // The cluster as this node sees it: what every node answers to ping, and what the metadata says.
-class NodeClusterView final : public admin::ClusterView {
+class ClusterView {
  public:
-  NodeClusterView(Environment env, Node& node) : env_(env), node_(node) {}
-  Task<admin::ClusterReport> look(Instant deadline) override;
+  struct Sources {
+    LocalNode local;
+    double near_full_share;
+    double full_share;
+    meta::MetaService& meta;
+    Peers& peers;
+    MemberReplica& members;
+    const Registry& registry;
+    const MembersFile& members_file;
+    const ClusterTime& time;
+    const Upgrades& upgrades;
+    const AutomaticGrowth& growth;
+    const TaskList& tasks;
+    const raft::Copies* copies;  // may be null
+    std::function<Task<std::optional<BackupHealth>>(Instant deadline)> backup_health;
+    std::function<Task<std::vector<std::string>>(Instant deadline)> restore_notes;
+  };
+  ClusterView(Environment env, Sources node) : env_(env), node_(std::move(node)) {}
+
+  // Queries all nodes in parallel. A node that has not responded by `deadline` is down.
+  Task<ClusterReport> look(Instant deadline);
+  const Sources& sources() const { return node_; }
 
  private:
   struct MetadataAnswers {
@@ -25,16 +56,15 @@ class NodeClusterView final : public admin::ClusterView {
     std::optional<meta::ClusterState> early_state;  // read while the nodes were queried
     std::optional<VoterFacts> voters;
     std::optional<meta::UpgradeRecord> upgrade;
-    std::optional<admin::BackupHealth> backup;
+    std::optional<BackupHealth> backup;
   };
-  Task<void> verify_redundancy(admin::ClusterReport* report, MetadataAnswers* answers,
-                               Instant deadline);
-  Task<void> ask(admin::NodeReport* entry, admin::ClusterReport* report, MetadataAnswers* answers,
+  Task<void> verify_redundancy(ClusterReport* report, MetadataAnswers* answers, Instant deadline);
+  Task<void> ask(NodeReport* entry, ClusterReport* report, MetadataAnswers* answers,
                  Instant deadline);
-  Task<void> read_metadata(admin::ClusterReport* report, Instant deadline);
-  Task<void> read_schemes(admin::ClusterReport* report, Instant deadline);
+  Task<void> read_metadata(ClusterReport* report, Instant deadline);
+  Task<void> read_schemes(ClusterReport* report, Instant deadline);
   Task<void> read_early_state(MetadataAnswers* answers, Instant deadline);
-  void complete(admin::ClusterReport& report, MetadataAnswers& answers) const;
+  void complete(ClusterReport& report, MetadataAnswers& answers) const;
   Task<void> read_members(MetadataAnswers* answers, Instant deadline);
   Task<void> read_upgrade(MetadataAnswers* answers, Instant deadline);
   Task<void> read_backups(MetadataAnswers* answers, Instant deadline);
@@ -43,7 +73,7 @@ class NodeClusterView final : public admin::ClusterView {
   Task<void> read_buckets(Instant deadline);
 
   Environment env_;
-  Node& node_;
+  Sources node_;
   std::optional<meta::OpenUploads> uploads_;
   WallTime uploads_counted_;
   Instant uploads_again_at_;  // counting them reads much
@@ -51,4 +81,4 @@ class NodeClusterView final : public admin::ClusterView {
   Instant buckets_again_at_;  // the leader looks at all of them
 };
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

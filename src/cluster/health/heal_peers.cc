@@ -1,10 +1,8 @@
-#include "node/heal_peers.h"
+#include "cluster/health/heal_peers.h"
 
 #include <utility>
 
-#include "env/beat.h"
-
-namespace predastore::node {
+namespace predastore::cluster {
 namespace {
 
 constexpr Duration kLookInterval = 1s;
@@ -14,40 +12,28 @@ constexpr Duration kBelievedFor = 3s;
 }  // namespace
 
 HealPeers::HealPeers(Environment env, rpc::Client& client, Access access)
-    : env_(env), client_(client), access_(std::move(access)), stopped_(env.clock) {}
+    : PeriodicTask(env.clock,
+                   {.name = "peer-load", .interval = kLookInterval, .runs_at_start = true}),
+      env_(env),
+      client_(client),
+      access_(std::move(access)) {}
 
-void HealPeers::stop() {
-  is_stopping_ = true;
-  stopped_.notify_all();
-}
-
-Task<void> HealPeers::run() {
-  while (!is_stopping_) {
-    if (access_.is_active()) co_await look(env_.clock.now() + kLookTimeout);
-    const Instant until = next_beat(env_.clock.now(), kLookInterval);
-    while (!is_stopping_ && env_.clock.now() < until) (void)co_await stopped_.wait_until(until);
-  }
+Task<Result<void>> HealPeers::run_once() {
+  co_await look(env_.clock.now() + kLookTimeout);
+  co_return Result<void>{};
 }
 
 Task<void> HealPeers::look(Instant deadline) {
-  std::set<NodeId> up;
-  repair::ClientLoad load;
-  TaskGroup questions{env_.executor, env_.clock};
-  for (const NodeId node : access_.nodes()) questions.spawn(ask(node, deadline, &up, &load));
-  (void)co_await questions.join();
-  up_ = std::move(up);
-  load_ = load;
+  const NodeStatuses statuses =
+      co_await access_.peers.ping_all(member_ids(access_.registry.nodes()), deadline);
+  up_.clear();
+  load_ = {};
+  for (const auto& [node, status] : statuses) {
+    up_.insert(node);
+    load_.in_flight += status.heal.clients.in_flight;
+    load_.late += status.heal.clients.late;
+  }
   looked_ = env_.clock.now();
-}
-
-// `up` and `load` are the caller's, who waits for this.
-Task<void> HealPeers::ask(NodeId node, Instant deadline, std::set<NodeId>* up,
-                          repair::ClientLoad* load) {
-  const auto status = co_await access_.ask(node, deadline);
-  if (!status) co_return;
-  up->insert(node);
-  load->in_flight += status->heal.clients.in_flight;
-  load->late += status->heal.clients.late;
 }
 
 Task<std::set<NodeId>> HealPeers::up(Instant deadline) {
@@ -58,7 +44,7 @@ Task<std::set<NodeId>> HealPeers::up(Instant deadline) {
 
 Task<Result<repair::RepairAnswer>> HealPeers::repair(NodeId worker, repair::RepairOrder order,
                                                      Instant deadline) {
-  if (worker == access_.self) co_return co_await access_.repair_here(order);
+  if (worker == access_.peers.self().id) co_return co_await access_.repair_here(order);
   BufferChain body{Buffer::take(encode(order))};
   PREDA_CO_TRY(const Buffer answer,
                co_await client_.call(worker, kRepairChunk, std::move(body), deadline));
@@ -80,4 +66,4 @@ Task<void> HealPeers::answer(rpc::Call call) {
   co_await call.answer(std::move(body));
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

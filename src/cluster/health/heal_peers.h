@@ -2,15 +2,15 @@
 
 #include <functional>
 #include <set>
-#include <vector>
 
+#include "cluster/health/peers.h"
+#include "cluster/members/registry.h"
 #include "env/environment.h"
-#include "env/sync.h"
-#include "node/status/node_status.h"
+#include "env/periodic_task.h"
 #include "repair/healing/healer.h"
 #include "rpc/rpc.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 
 // A chunk that is to be repaired. The numbers of the messages of the parts of a node are in
 // rpc/rpc.h, those of the node itself begin with 32.
@@ -18,22 +18,18 @@ inline constexpr rpc::MessageType kRepairChunk{32};
 
 // The nodes of the cluster for whoever leads the background work: who answers, what clients want of
 // all of them together, and how one is asked to repair a chunk. On one loop.
-class HealPeers final : public repair::HealNodes {
+class HealPeers final : public PeriodicTask, public repair::HealNodes {
  public:
   struct Access {
-    NodeId self;
-    std::function<std::vector<NodeId>()> nodes;  // those that have not departed, this one included
-    std::function<Task<Result<NodeStatus>>(NodeId node, Instant deadline)> ask;
-    std::function<bool()> is_active;  // this node leads
+    Peers& peers;
+    const Registry& registry;
     // What this node does when it asks itself.
     std::function<Task<Result<repair::RepairAnswer>>(repair::RepairOrder order)> repair_here;
   };
   // `client` outlives this, and what `access` refers to.
   HealPeers(Environment env, rpc::Client& client, Access access);
 
-  // Looks after the others while this node leads; until stop().
-  Task<void> run();
-  void stop();
+  bool is_enabled() const override { return access_.peers.self().is_leader(); }
 
   Task<std::set<NodeId>> up(Instant deadline) override;
   Task<Result<repair::RepairAnswer>> repair(NodeId worker, repair::RepairOrder order,
@@ -45,8 +41,8 @@ class HealPeers final : public repair::HealNodes {
   Task<void> answer(rpc::Call call);
 
  private:
+  Task<Result<void>> run_once() override;
   Task<void> look(Instant deadline);
-  Task<void> ask(NodeId node, Instant deadline, std::set<NodeId>* up, repair::ClientLoad* load);
 
   Environment env_;
   rpc::Client& client_;
@@ -54,8 +50,6 @@ class HealPeers final : public repair::HealNodes {
   std::set<NodeId> up_;
   repair::ClientLoad load_;
   Instant looked_{};
-  bool is_stopping_ = false;
-  Signal stopped_;
 };
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -1,4 +1,4 @@
-#include "admin/may_fail.h"
+#include "cluster/health/may_fail.h"
 
 #include <fmt/format.h>
 
@@ -8,7 +8,7 @@
 
 #include "base/codec.h"
 
-namespace predastore::admin {
+namespace predastore::cluster {
 namespace {
 
 // Chunks of one scheme, of which a node has so many shards at most.
@@ -224,4 +224,4 @@ std::string may_fail(const ClusterReport& report, const Verdict& verdict) {
   return text + "; " + (is_shared ? shared_text(report) : "no node");
 }
 
-}  // namespace predastore::admin
+}  // namespace predastore::cluster

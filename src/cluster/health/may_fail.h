@@ -2,10 +2,10 @@
 
 #include <string>
 
-#include "admin/status.h"
+#include "cluster/health/verdict.h"
 
 // What may still fail, judged by the worst that is possible with what is known.
-namespace predastore::admin {
+namespace predastore::cluster {
 
 struct Tolerance {
   int shards = 0;  // of the worst chunk, that may be lost with the chunk still readable; below 0:
@@ -30,4 +30,4 @@ inline bool is_missed(const NodeReport& node) {
 // For people: "any 1 node". `verdict` has everything else.
 std::string may_fail(const ClusterReport& report, const Verdict& verdict);
 
-}  // namespace predastore::admin
+}  // namespace predastore::cluster

@@ -1,11 +1,11 @@
-#include "node/status/node_status.h"
+#include "cluster/health/node_status.h"
 
 #include <algorithm>
 #include <chrono>
 
 #include "base/codec.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 
 namespace {
 
@@ -312,4 +312,4 @@ Result<NodeStatus> decode_node_status(ByteSpan bytes) {
   return status;
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -5,16 +5,16 @@
 
 #include "base/buffer.h"
 #include "base/result.h"
+#include "cluster/identity/presence.h"
 #include "model/feature_level.h"
 #include "model/ids.h"
-#include "node/identity/presence.h"
 #include "object/upload_tracker.h"
 #include "raft/replica.h"
 #include "repair/healing/heal_status.h"
 #include "repair/maintenance/upkeep_status.h"
 #include "shard/drives/drive_set.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 
 // What a node says of itself when it is asked by ping, and what the administration shows of it.
 struct NodeStatus {
@@ -62,4 +62,4 @@ bool has_upload_without(const NodeStatus& gateway, const NodeStatus& holder);
 std::string encode_node_status(const NodeStatus& status);
 Result<NodeStatus> decode_node_status(ByteSpan bytes);  // Corruption
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -1,8 +1,8 @@
-#include "node/status/node_status.h"
+#include "cluster/health/node_status.h"
 
 #include <gtest/gtest.h>
 
-namespace predastore::node {
+namespace predastore::cluster {
 namespace {
 
 NodeStatus sample() {
@@ -202,4 +202,4 @@ TEST(NodeStatus, an_unknown_role_is_refused) {
 }
 
 }  // namespace
-}  // namespace predastore::node
+}  // namespace predastore::cluster

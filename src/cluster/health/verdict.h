@@ -8,9 +8,8 @@
 #include <string_view>
 #include <vector>
 
-#include "admin/backup_health.h"
+#include "cluster/health/backup_health.h"
 #include "env/clock.h"
-#include "env/task.h"
 #include "meta/meta_service.h"
 #include "model/feature_level.h"
 #include "model/layout.h"
@@ -18,7 +17,7 @@
 #include "repair/maintenance/upkeep_status.h"
 #include "shard/drives/drive_set.h"
 
-namespace predastore::admin {
+namespace predastore::cluster {
 
 // One node as this one sees it now.
 struct NodeReport {
@@ -68,6 +67,13 @@ struct MetadataCopies {
   std::string problem;              // why there are fewer than wanted
 };
 
+struct TaskReport {
+  std::string name;
+  Duration interval{};
+  bool is_enabled = true;
+  std::string last_error;  // empty if the last run succeeded or was skipped
+};
+
 // What is needed to judge the state of the cluster; gathered by ClusterView::look().
 struct ClusterReport {
   ClusterId cluster_id;
@@ -100,13 +106,7 @@ struct ClusterReport {
   std::set<RsConfig> stored_schemes;             // of existing chunks
   // Checks that could not be completed. With any of them, nothing may fail.
   std::vector<std::string> unverified;
-};
-
-class ClusterView {
- public:
-  virtual ~ClusterView() = default;
-  // Asks every node at once; who has not answered by `deadline` is down.
-  virtual Task<ClusterReport> look(Instant deadline) = 0;
+  std::vector<TaskReport> tasks;  // the periodic tasks of this node
 };
 
 enum class State : std::uint8_t { healthy, degraded, unavailable };
@@ -130,7 +130,4 @@ struct Verdict {
 
 Verdict judge(const ClusterReport& report);
 
-// The answer of GET /v1/status; see src/admin/openapi.yaml.
-std::string status_json(const ClusterReport& report, const Verdict& verdict);
-
-}  // namespace predastore::admin
+}  // namespace predastore::cluster

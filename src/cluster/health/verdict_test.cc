@@ -1,31 +1,15 @@
-#include "admin/status.h"
+#include "cluster/health/verdict.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <boost/json.hpp>
+#include "cluster/testing/reports.h"
 
-namespace predastore::admin {
+namespace predastore::cluster {
 namespace {
 
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
-
-// Three nodes that are up, RS(2,1), node 1 leads, nothing waits.
-ClusterReport three_nodes() {
-  ClusterReport report;
-  for (std::uint64_t i = 1; i <= 3; ++i) {
-    NodeReport node;
-    node.id = NodeId{i};
-    node.name = "n" + std::to_string(i);
-    node.is_up = node.is_drive_good = true;
-    report.nodes.push_back(node);
-  }
-  report.self = report.leader.emplace(NodeId{1});
-  report.term = 4;
-  report.state.emplace();
-  return report;
-}
 
 void take_down(ClusterReport& report, std::size_t index) {
   report.nodes[index].is_up = report.nodes[index].is_drive_good = false;
@@ -68,7 +52,6 @@ TEST(Status, a_wrong_clock_is_named_before_it_refuses_requests) {
   report.nodes[1].clock_ahead = -3h;
   EXPECT_EQ(judge(report).state, State::degraded);
   EXPECT_THAT(judge(report).reasons, ElementsAre(HasSubstr("node n2 is 3 h behind")));
-  EXPECT_THAT(status_json(report, judge(report)), HasSubstr(R"("clock_ahead_ms":-10800000)"));
 }
 
 TEST(Status, one_node_down_is_degraded_readable_and_survives_none) {
@@ -131,7 +114,6 @@ TEST(Status, a_node_without_any_part_in_the_cluster_is_not_missed) {
   EXPECT_TRUE(verdict.reasons.empty());
   ASSERT_EQ(verdict.warnings.size(), 1U);
   EXPECT_NE(verdict.warnings[0].find("n4"), std::string::npos);
-  EXPECT_NE(status_json(report, verdict).find("\"unused\":true"), std::string::npos);
   report.nodes[3].may_hold_data = true;
   EXPECT_EQ(judge(report).state, State::degraded);
 }
@@ -190,9 +172,6 @@ TEST(Status, drives_are_named_with_what_is_wrong_with_them) {
   verdict = judge(report);
   EXPECT_EQ(verdict.state, State::degraded);
   EXPECT_THAT(verdict.reasons, ElementsAre("drive /mnt/b of node n2 is out of order: 8 errors"));
-  const std::string text = status_json(report, verdict);
-  EXPECT_THAT(text, HasSubstr("\"place\":\"/mnt/b\",\"state\":\"failed\""));
-  EXPECT_THAT(text, HasSubstr("\"problem\":\"8 errors\""));
 }
 
 TEST(Status, a_voter_that_has_stopped_is_degraded_and_one_failure_less) {
@@ -226,32 +205,12 @@ TEST(Status, a_second_process_with_a_nodes_identity_is_named) {
   const Verdict verdict = judge(report);
   EXPECT_EQ(verdict.state, State::healthy);
   EXPECT_THAT(verdict.warnings, ElementsAre(HasSubstr("identity of node n2 was refused: web3")));
-  EXPECT_THAT(status_json(report, verdict), HasSubstr("\"clone\":\"web3\""));
 }
 
 TEST(Status, with_more_parity_than_voters_can_lose_the_voters_decide) {
   ClusterReport report = three_nodes();
   report.rs = RsConfig{1, 2};
   EXPECT_EQ(judge(report).failures_left, 1U);
-}
-
-TEST(Status, the_json_has_what_the_design_promises) {
-  const ClusterReport report = three_nodes();
-  const auto parsed = boost::json::parse(status_json(report, judge(report))).as_object();
-  EXPECT_EQ(parsed.at("state").as_string(), "healthy");
-  EXPECT_EQ(parsed.at("leader").as_string(), "n1");
-  EXPECT_EQ(parsed.at("term").as_int64(), 4);
-  EXPECT_TRUE(parsed.at("readable").as_bool());
-  EXPECT_EQ(parsed.at("failures_left").as_int64(), 1);
-  EXPECT_EQ(parsed.at("repair_pending").as_int64(), 0);
-  EXPECT_EQ(parsed.at("nodes").as_array().size(), 3U);
-}
-
-TEST(Status, without_a_leader_the_json_says_null) {
-  ClusterReport report = three_nodes();
-  report.leader.reset();
-  const auto parsed = boost::json::parse(status_json(report, judge(report))).as_object();
-  EXPECT_TRUE(parsed.at("leader").is_null());
 }
 
 // Nodes with so many drives each, and chunks of RS(2,1) on them.
@@ -290,10 +249,7 @@ TEST(MayFail, says_what_the_cluster_survives_in_words) {
   EXPECT_EQ(one.may_fail, "any 1 drive but the one with /srv/a, which has the metadata; no node");
   EXPECT_EQ(judge(small_cluster(2, 2)).may_fail,
             "any 1 drive but those with the metadata of n1, n2; no node");
-  const ClusterReport report = small_cluster(1, 3);
-  const auto parsed = boost::json::parse(status_json(report, judge(report))).as_object();
-  EXPECT_EQ(parsed.at("drive_failures_left").as_int64(), 1);
-  EXPECT_THAT(std::string{parsed.at("may_fail").as_string()}, HasSubstr("any 1 drive"));
+  EXPECT_EQ(judge(small_cluster(1, 3)).drive_failures_left, 1U);
 }
 
 TEST(Status, drives_on_one_file_system_are_named) {
@@ -482,7 +438,6 @@ TEST(MayFail, the_weakest_stored_scheme_decides) {
   EXPECT_EQ(judge(report).may_fail, "nothing: some chunks use 1+0, which has no redundancy");
   report.state->garbage_pending = 1;
   EXPECT_NE(judge(report).may_fail.find("until garbage collection"), std::string::npos);
-  EXPECT_THAT(status_json(report, judge(report)), HasSubstr(R"("rs":"3+2")"));
 }
 
 TEST(Status, a_long_repair_queue_does_not_count_a_failed_node_twice) {
@@ -510,4 +465,4 @@ TEST(Status, an_alert_degrades_the_state_but_not_the_redundancy) {
 }
 
 }  // namespace
-}  // namespace predastore::admin
+}  // namespace predastore::cluster

@@ -1,11 +1,11 @@
-#include "node/status/voter_check.h"
+#include "cluster/health/voter_check.h"
 
 #include <algorithm>
 
-#include "admin/member_api.h"
-#include "node/members/member_replica.h"
+#include "cluster/members/member_replica.h"
+#include "meta/settings.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 
 Task<Result<VoterFacts>> fetch_voter_facts(MemberReplica* members, meta::SettingsService* settings,
                                            Instant deadline) {
@@ -14,7 +14,8 @@ Task<Result<VoterFacts>> fetch_voter_facts(MemberReplica* members, meta::Setting
   for (const raft::MemberStatus& each : facts.group.members) {
     if (each.member.is_voter) continue;
     PREDA_CO_TRY(const auto promotion,
-                 co_await settings->get_setting(admin::promotion_of(each.member.node), deadline));
+                 co_await meta::settings::kPromotion.get(*settings, deadline,
+                                                         meta::settings::id_of(each.member.node)));
     if (promotion) facts.awaiting_vote.insert(each.member.node);
   }
   co_return facts;
@@ -43,4 +44,4 @@ std::string voter_problem(const VoterFacts& facts, NodeId node,
   return {};
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -6,7 +6,7 @@
 #include "meta/settings_service.h"
 #include "raft/replica.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 
 class MemberReplica;
 
@@ -26,4 +26,4 @@ bool has_vote(const raft::GroupStatus& group, NodeId node);
 // it is not meant to vote. `replica` is the node's own report.
 std::string voter_problem(const VoterFacts& facts, NodeId node, const raft::ReplicaStatus& replica);
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

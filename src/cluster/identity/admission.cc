@@ -1,10 +1,10 @@
-#include "admin/admission.h"
+#include "cluster/identity/admission.h"
 
 #include <fmt/format.h>
 
 #include <utility>
 
-namespace predastore::admin {
+namespace predastore::cluster {
 
 using crypto::Holder;
 using crypto::Role;
@@ -13,8 +13,8 @@ namespace {
 
 Error refused(std::string why) { return make_error(ErrorCode::Unauthorized, std::move(why)); }
 
-bool is_own(const Holder& holder, const RouteMatch& match) {
-  return holder.role == Role::node && match.name == fmt::format("{:016x}", holder.node.value());
+bool is_own(const Holder& holder, std::string_view node_in_path) {
+  return holder.role == Role::node && node_in_path == fmt::format("{:016x}", holder.node.value());
 }
 
 }  // namespace
@@ -75,10 +75,11 @@ Result<void> Admission::admit_self_renewed(const Holder& holder) const {
   return {};
 }
 
-Result<void> Admission::admit(const Holder& holder, const RouteMatch& match) const {
+Result<void> Admission::admit(const Holder& holder, Audience audience,
+                              std::string_view node_in_path) const {
   PREDA_CHECK(admit(holder));
   const std::lock_guard lock(mutex_);
-  if (match.route == nullptr || match.route->audience == Audience::everyone) {
+  if (audience == Audience::everyone) {
     if (holder.role != Role::none || !rules_.is_by_operators) return {};
     return refused("this certificate says neither node nor operator nor monitor");
   }
@@ -90,12 +91,12 @@ Result<void> Admission::admit(const Holder& holder, const RouteMatch& match) con
         "who may do this is not known yet: the metadata were not read since this node "
         "was started");
   if (holder.role == Role::operating || !rules_.is_by_operators) return {};
-  if (match.route->audience == Audience::its_node && is_own(holder, match)) return {};
+  if (audience == Audience::its_node && is_own(holder, node_in_path)) return {};
   const bool is_self = holder.role == Role::node && holder.node == self_;
-  if (match.route->audience == Audience::serving_node && is_self) return {};
+  if (audience == Audience::serving_node && is_self) return {};
   return refused(
       "this needs the certificate of an operator, and was asked with that of " + holder.to_text() +
       ". `predastore cert operator NAME` makes one; PREDASTORE_OPERATOR names it to the commands");
 }
 
-}  // namespace predastore::admin
+}  // namespace predastore::cluster

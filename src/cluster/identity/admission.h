@@ -1,21 +1,30 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 #include <mutex>
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 
-#include "admin/routes.h"
 #include "base/result.h"
 #include "crypto/holder.h"
 #include "env/clock.h"
 
-namespace predastore::admin {
+namespace predastore::cluster {
+
+// Whose certificates may use a route. Operators may use all of them.
+enum class Audience : std::uint8_t {
+  everyone = 1,  // of the cluster: nodes and monitors too
+  its_node,      // the node that the path names by its id
+  serving_node,  // the node that serves the request
+  operators,     // and nodes, as long as the cluster is administered by nodes
+};
 
 // Whose certificate still counts, and for what: asked for every request to the administration, and
 // for every stream between nodes, on connections that are open already too. It knows what it was
-// told last (see node/identity/admission_rules.h). Any thread.
+// told last (see cluster/identity/admission_rules.h). Any thread.
 class Admission {
  public:
   // The clock outlives this.
@@ -43,7 +52,8 @@ class Admission {
   Result<void> admit_peer(const crypto::Holder& holder) const;
   // Like admit(), for a request. Unauthorized: the route is for others. Unavailable: the rules were
   // not read since this node was started.
-  Result<void> admit(const crypto::Holder& holder, const RouteMatch& match) const;
+  Result<void> admit(const crypto::Holder& holder, Audience audience,
+                     std::string_view node_in_path) const;
   // Whether it is worth waiting for the rules: soon after the start, and not after stop().
   bool is_waiting_for_rules() const { return !is_informed_ && !is_stopping_; }
   void stop() { is_stopping_ = true; }
@@ -61,4 +71,4 @@ class Admission {
   std::set<NodeId> departed_;
 };
 
-}  // namespace predastore::admin
+}  // namespace predastore::cluster

@@ -1,20 +1,22 @@
-#include "node/identity/certificate_files.h"
+#include "cluster/identity/certificate_files.h"
 
 #include <utility>
 
 #include "env/blocking.h"
-#include "node/config/config.h"
+#include "env/text_file.h"
 #include "telemetry/log.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 
 CertificateFiles::CertificateFiles(Environment env, std::string kind, std::string certificate_file,
                                    std::string key_file)
-    : env_(env),
+    : PeriodicTask(env.clock,
+                   {.name = kind == "S3" ? "s3-certificate-reload" : "node-certificate-reload",
+                    .interval = kCertificateLookEvery}),
+      env_(env),
       kind_(std::move(kind)),
       certificate_file_(std::move(certificate_file)),
-      key_file_(std::move(key_file)),
-      wake_(env.clock) {}
+      key_file_(std::move(key_file)) {}
 
 Task<Result<crypto::CertificatePair>> CertificateFiles::read() {
   const auto work = [certificate = certificate_file_,
@@ -38,16 +40,7 @@ void CertificateFiles::record_expiry() {
   expiry_ms_ = holder ? holder->ends_ms : 0;
 }
 
-Task<void> CertificateFiles::watch(Use use) {
-  while (!is_stopping_) {
-    if (!is_asked_) (void)co_await wake_.wait_until(env_.clock.now() + kCertificateLookEvery);
-    if (is_stopping_) co_return;
-    is_asked_ = false;
-    co_await look(&use);
-  }
-}
-
-Task<void> CertificateFiles::look(const Use* use) {
+Task<Result<void>> CertificateFiles::run_once() {
   auto pair = co_await read();
   if (!pair) {
     // Once a change: an empty pair stands for what could not be read.
@@ -56,27 +49,18 @@ Task<void> CertificateFiles::look(const Use* use) {
     if (!is_known)
       telemetry::log_warn("cannot read the " + kind_ + " certificate, the old one stays",
                           {{"error", pair.error().to_string()}});
-    co_return;
+    co_return pair.error();
   }
-  if (pair->cert_pem == seen_.cert_pem && pair->key_pem == seen_.key_pem) co_return;
+  if (pair->cert_pem == seen_.cert_pem && pair->key_pem == seen_.key_pem) co_return taken_;
   seen_ = *std::move(pair);
-  const Result<void> taken = (*use)(seen_);
-  if (taken) record_expiry();
-  if (taken)
+  taken_ = use_(seen_);
+  if (taken_) record_expiry();
+  if (taken_)
     telemetry::log_info("load a new " + kind_ + " certificate", {{"file", certificate_file_}});
   else
     telemetry::log_warn("cannot use the new " + kind_ + " certificate, the old one stays",
-                        {{"file", certificate_file_}, {"error", taken.error().to_string()}});
+                        {{"file", certificate_file_}, {"error", taken_.error().to_string()}});
+  co_return taken_;
 }
 
-void CertificateFiles::look_now() {
-  is_asked_ = true;
-  wake_.notify_all();
-}
-
-void CertificateFiles::stop() {
-  is_stopping_ = true;
-  wake_.notify_all();
-}
-
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -1,11 +1,11 @@
-#include "node/identity/certificate_schedule.h"
+#include "cluster/identity/certificate_schedule.h"
 
 #include <utility>
 
 #include "crypto/self_renewal.h"
 #include "telemetry/log.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 
 CertificateSchedule::CertificateSchedule(crypto::CertificatePair issued, std::string ca_pem)
     : issued_(std::move(issued)), ca_pem_(std::move(ca_pem)) {
@@ -37,4 +37,4 @@ Result<void> CertificateSchedule::renew(std::int64_t now_ms) {
   return {};
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

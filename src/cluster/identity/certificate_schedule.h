@@ -6,7 +6,7 @@
 
 #include "crypto/certificates.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 
 // Selects the certificate that a node presents: the CA-issued certificate until shortly before it
 // expires, then self-renewed certificates (crypto/self_renewal.h). Each renewal is generated months
@@ -36,4 +36,4 @@ class CertificateSchedule {
   std::string failure_;
 };
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -1,8 +1,8 @@
-#include "node/identity/certificate_schedule.h"
+#include "cluster/identity/certificate_schedule.h"
 
 #include <gtest/gtest.h>
 
-namespace predastore::node {
+namespace predastore::cluster {
 namespace {
 
 class CertificateScheduleTest : public ::testing::Test {
@@ -36,4 +36,4 @@ TEST_F(CertificateScheduleTest, a_failure_is_reported_months_before_expiry) {
 }
 
 }  // namespace
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -1,15 +1,15 @@
-#include "node/identity/group_guard.h"
+#include "cluster/identity/group_guard.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>
 
-#include "node/members/member_messages.h"
+#include "cluster/members/member_messages.h"
 #include "telemetry/log.h"
 #include "telemetry/node_names.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 namespace {
 
 constexpr Duration kAskTimeout = 2s;
@@ -55,11 +55,13 @@ class GroupGuard::Guarded final : public net::Transport {
 };
 
 GroupGuard::GroupGuard(Environment env, net::Transport& transport)
-    : env_(env),
+    : PeriodicTask(env.clock,
+                   {.name = "group-guard", .interval = kInterval, .runs_at_start = true}),
+      env_(env),
       transport_(transport),
       client_(env, transport),
       guarded_(std::make_unique<Guarded>(*this)),
-      changed_(env.clock),
+      answered_(env.clock),
       questions_(env.executor, env.clock) {}
 
 GroupGuard::~GroupGuard() = default;
@@ -90,23 +92,24 @@ Task<Result<void>> GroupGuard::open(Access access) {
 }
 
 Task<void> GroupGuard::run() {
-  while (!is_stopping_) {
-    const std::uint64_t group = own_group();
-    if (group != 0 && group != memory_.group) {
-      memory_.group = group;
-      is_unsaved_ = true;
-    }
-    look_for_others();
-    co_await save();
-    co_await rollback_.resolve();
-    refuse_if_rolled_back();
-    if (is_refused() && access_.refuse) access_.refuse(refusal_);
-    for (const NodeId peer : std::exchange(wanted_, {}))
-      questions_.spawn(learn(peer, env_.clock.now() + kAskTimeout));
-    if (!is_stopping_ && wanted_.empty() && !is_unsaved_)
-      (void)co_await changed_.wait_until(env_.clock.now() + kInterval);
-  }
+  co_await PeriodicTask::run();
   (void)co_await questions_.join();
+}
+
+Task<Result<void>> GroupGuard::run_once() {
+  const std::uint64_t group = own_group();
+  if (group != 0 && group != memory_.group) {
+    memory_.group = group;
+    is_unsaved_ = true;
+  }
+  look_for_others();
+  co_await save();
+  co_await rollback_.resolve();
+  refuse_if_rolled_back();
+  if (is_refused() && access_.refuse) access_.refuse(refusal_);
+  for (const NodeId peer : std::exchange(wanted_, {}))
+    questions_.spawn(learn(peer, env_.clock.now() + kAskTimeout));
+  co_return Result<void>{};
 }
 
 void GroupGuard::refuse_if_rolled_back() {
@@ -124,11 +127,6 @@ void GroupGuard::look_for_others() {
   is_undivided_ = !is_refused() && !is_strict() &&
                   std::ranges::none_of(
                       peers_, [this](const auto& peer) { return is_foreign(peer.second.group); });
-}
-
-void GroupGuard::stop() {
-  is_stopping_ = true;
-  changed_.notify_all();
 }
 
 // What cannot be written down is tried again with the next thing that is learned.
@@ -176,7 +174,7 @@ void GroupGuard::hear(NodeId peer, const GroupNews& news) {
   if (!is_refused() && !was_foreign && is_foreign(news.group))
     telemetry::log_warn("refuse a node", {{"node", telemetry::node_name(peer)},
                                           {"reason", check(peer).error().detail}});
-  if (is_unsaved_ || is_refused() || rollback_.has_suspects()) changed_.notify_all();
+  if (is_unsaved_ || is_refused() || rollback_.has_suspects()) wake();
 }
 
 bool GroupGuard::is_to_be_asked(NodeId peer) const {
@@ -219,7 +217,7 @@ Result<void> GroupGuard::admit(NodeId peer, rpc::MessageType type) {
   }
   if (is_to_be_asked(peer)) {
     wanted_.insert(peer);
-    changed_.notify_all();
+    wake();
   }
   return check(peer);
 }
@@ -227,12 +225,12 @@ Result<void> GroupGuard::admit(NodeId peer, rpc::MessageType type) {
 // Asks a node once at a time; other callers wait for the same answer.
 Task<void> GroupGuard::learn(NodeId peer, Instant deadline) {
   while (asking_.contains(peer) && env_.clock.now() < deadline)
-    (void)co_await changed_.wait_until(deadline);
-  if (!is_to_be_asked(peer) || is_stopping_) co_return;
+    (void)co_await answered_.wait_until(deadline);
+  if (!is_to_be_asked(peer) || is_stopping()) co_return;
   asking_.insert(peer);
   co_await ask(peer, deadline);
   asking_.erase(peer);
-  changed_.notify_all();
+  answered_.notify_all();
 }
 
 Task<void> GroupGuard::ask(NodeId peer, Instant deadline) {
@@ -244,4 +242,4 @@ Task<void> GroupGuard::ask(NodeId peer, Instant deadline) {
   if (state) hear(peer, {state->has_replica ? state->group : 0, {}});
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

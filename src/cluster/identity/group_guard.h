@@ -6,14 +6,15 @@
 #include <set>
 #include <string>
 
+#include "cluster/identity/group_memory.h"
+#include "cluster/identity/rollback_check.h"
 #include "env/environment.h"
+#include "env/periodic_task.h"
 #include "env/sync.h"
 #include "net/transport.h"
-#include "node/identity/group_memory.h"
-#include "node/identity/rollback_check.h"
 #include "rpc/rpc.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 
 // Keeps apart the groups of replicas that a cluster has had. After an operator's recovery or
 // restore the replicas of the old group may still be somewhere, and come back: then they know
@@ -26,10 +27,10 @@ namespace predastore::node {
 // else to do with it; nodes of builds that do not tell are asked for their replica.
 //
 // Used on the loop of `env`; `transport` outlives it.
-class GroupGuard {
+class GroupGuard final : public PeriodicTask {
  public:
   GroupGuard(Environment env, net::Transport& transport);
-  ~GroupGuard();
+  ~GroupGuard() override;
 
   struct Access {
     std::string data_directory;
@@ -42,7 +43,6 @@ class GroupGuard {
   // After the replica was opened. InvalidArgument: its group was replaced.
   Task<Result<void>> open(Access access);
   Task<void> run();  // until stop()
-  void stop();
 
   // Opens streams only to nodes that belong to the same group as this one.
   net::Transport& transport() { return *guarded_; }
@@ -59,6 +59,7 @@ class GroupGuard {
   bool is_strict() const { return !memory_.replaced.empty(); }
 
  private:
+  Task<Result<void>> run_once() override;
   class Guarded;
   struct Peer {
     std::uint64_t group = 0;  // 0: it has no replica
@@ -88,9 +89,8 @@ class GroupGuard {
   std::string refusal_;      // of this node
   std::atomic<bool> is_undivided_ = false;
   bool is_unsaved_ = false;
-  bool is_stopping_ = false;
-  Signal changed_;
+  Signal answered_;
   TaskGroup questions_;
 };
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

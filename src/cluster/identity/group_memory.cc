@@ -1,4 +1,4 @@
-#include "node/identity/group_memory.h"
+#include "cluster/identity/group_memory.h"
 
 #include <algorithm>
 #include <utility>
@@ -6,7 +6,7 @@
 #include "digest/crc.h"
 #include "raft/identity.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 namespace {
 
 constexpr std::string_view kMagic = "PSG1";
@@ -139,4 +139,4 @@ Task<Result<void>> note_recovery(FileSystem& files, std::string data_directory, 
   co_return co_await store_group_memory(files, path, std::move(changed));
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -9,7 +9,7 @@
 #include "env/file.h"
 #include "model/ids.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 
 // What a node tells others about groups of replicas. A group that an operator's recovery or restore
 // has replaced stays replaced for ever, so everybody adds what he hears to what he knows.
@@ -54,4 +54,4 @@ bool add_replaced(std::vector<std::uint64_t>& replaced, std::uint64_t group);
 Task<Result<void>> note_recovery(FileSystem& files, std::string data_directory, ClusterId cluster,
                                  std::uint64_t group, std::uint64_t next);
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -1,8 +1,8 @@
-#include "node/identity/group_memory.h"
+#include "cluster/identity/group_memory.h"
 
 #include <gtest/gtest.h>
 
-namespace predastore::node {
+namespace predastore::cluster {
 namespace {
 
 TEST(GroupMemory, reads_back_and_broken_ones_are_refused) {
@@ -37,4 +37,4 @@ TEST(GroupMemory, a_group_is_replaced_when_the_replica_is_of_the_next_one) {
 }
 
 }  // namespace
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -1,14 +1,13 @@
-#include "node/identity/identity.h"
+#include "cluster/identity/identity.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
-#include "env/beat.h"
 #include "telemetry/log.h"
 #include "telemetry/node_names.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 namespace {
 
 constexpr Duration kInterval = 1s;
@@ -22,45 +21,48 @@ constexpr std::size_t kWitnessesMax = 5;
 
 Identity::Identity(Environment env, rpc::Client& client, std::optional<Presence> presence,
                    Access access)
-    : env_(env),
+    : PeriodicTask(env.clock,
+                   {.name = "clone-detection", .interval = kInterval, .runs_at_start = true}),
+      env_(env),
       client_(client),
       presence_(std::move(presence)),
       access_(std::move(access)),
       is_clear_(!presence_.has_value()),
-      changed_(env.clock) {}
-
-void Identity::stop() {
-  is_stopping_ = true;
-  changed_.notify_all();
-}
+      cleared_(env.clock) {}
 
 Task<void> Identity::wait_until_clear() {
-  while (!is_clear_ && !is_stopping_) co_await changed_.wait();
+  while (!is_clear_ && !is_stopping()) co_await cleared_.wait();
 }
 
-Task<void> Identity::run() {
-  while (presence_ && !is_stopping_) {
-    const PresenceRound round = co_await ask_all();
-    if (is_stopping_) co_return;
-    if (round.is_refused()) {
-      access_.refuse(fmt::format(
-          "another process with the identity of this node has been there for {} s, at {}. If this "
-          "machine is a copy, give it an empty data directory and have it join as a new node; if "
-          "it "
-          "replaces the other one, stop that first",
-          round.other_held_ms() / 1000, round.other()));
-      co_return;
-    }
-    note(round);
-    const bool is_refused = access_.groups != nullptr && access_.groups->is_refused();
-    if (!is_clear_ && round.is_clear() && !is_refused) {
-      is_clear_ = true;
-      changed_.notify_all();
-    }
-    const Instant now = env_.clock.now();
-    const Instant until = is_clear_ ? next_beat(now, kInterval) : now + kIntervalUntilClear;
-    while (!is_stopping_ && env_.clock.now() < until) (void)co_await changed_.wait_until(until);
+void Identity::stop() {
+  PeriodicTask::stop();
+  cleared_.notify_all();
+}
+
+Task<Result<void>> Identity::run_once() {
+  const PresenceRound round = co_await ask_all();
+  if (is_stopping()) co_return Result<void>{};
+  if (round.is_refused()) {
+    access_.refuse(fmt::format(
+        "another process with the identity of this node has been there for {} s, at {}. If this "
+        "machine is a copy, give it an empty data directory and have it join as a new node; if "
+        "it "
+        "replaces the other one, stop that first",
+        round.other_held_ms() / 1000, round.other()));
+    is_clone_ = true;
+    co_return Result<void>{};
   }
+  note(round);
+  const bool is_refused = access_.groups != nullptr && access_.groups->is_refused();
+  if (!is_clear_ && round.is_clear() && !is_refused) {
+    is_clear_ = true;
+    cleared_.notify_all();
+  }
+  co_return Result<void>{};
+}
+
+Instant Identity::next_run(Instant now) {
+  return is_clear_ ? PeriodicTask::next_run(now) : now + kIntervalUntilClear;
 }
 
 Task<PresenceRound> Identity::ask_all() {
@@ -144,4 +146,4 @@ std::vector<CloneSighting> Identity::clones() const {
   return found;
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

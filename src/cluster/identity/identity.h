@@ -5,13 +5,14 @@
 #include <string>
 #include <vector>
 
+#include "cluster/identity/group_guard.h"
+#include "cluster/identity/presence.h"
 #include "env/environment.h"
+#include "env/periodic_task.h"
 #include "env/sync.h"
-#include "node/identity/group_guard.h"
-#include "node/identity/presence.h"
 #include "rpc/rpc.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 
 inline constexpr rpc::MessageType kPresence{33};
 
@@ -22,7 +23,7 @@ inline constexpr rpc::MessageType kPresence{33};
 //
 // Nodes that cannot be asked say nothing, and those of a version that does not know the message
 // neither: a node that reaches nobody starts. Used on one loop.
-class Identity {
+class Identity final : public PeriodicTask {
  public:
   struct Access {
     NodeId self;
@@ -35,7 +36,7 @@ class Identity {
   // others and does not make itself known.
   Identity(Environment env, rpc::Client& client, std::optional<Presence> presence, Access access);
 
-  Task<void> run();  // until stop()
+  bool is_enabled() const override { return presence_ && !is_clone_; }
   void stop();
   Task<void> wait_until_clear();  // or until stop()
   Task<void> answer(rpc::Call call);
@@ -43,6 +44,8 @@ class Identity {
   std::vector<CloneSighting> clones() const;
 
  private:
+  Task<Result<void>> run_once() override;
+  Instant next_run(Instant now) override;
   Task<PresenceRound> ask_all();
   std::vector<NodeId> others_to_ask(std::vector<NodeId> nodes);
   Task<void> ask(NodeId node, Instant deadline, PresenceRound* round);
@@ -58,8 +61,8 @@ class Identity {
   Instant own_clone_heard_{};
   std::size_t next_other_ = 0;
   bool is_clear_ = false;
-  bool is_stopping_ = false;
-  Signal changed_;
+  bool is_clone_ = false;
+  Signal cleared_;
 };
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -1,4 +1,4 @@
-#include "admin/join_record.h"
+#include "cluster/identity/join_record.h"
 
 #include <fmt/format.h>
 
@@ -6,7 +6,7 @@
 #include <charconv>
 #include <vector>
 
-namespace predastore::admin {
+namespace predastore::cluster {
 namespace {
 
 constexpr std::size_t kTokenDigits = 16;
@@ -80,4 +80,4 @@ Result<JoinRecord> issued_token(std::string token, std::int64_t expires_ms, std:
   return JoinRecord{std::move(token), expires_ms, {}};
 }
 
-}  // namespace predastore::admin
+}  // namespace predastore::cluster

@@ -8,7 +8,7 @@
 #include "base/result.h"
 #include "model/ids.h"
 
-namespace predastore::admin {
+namespace predastore::cluster {
 
 // What the metadata keep of the token that was made for a node (a setting of that node): until when
 // it may be used, and by whom it was. A token is used once: the first machine that joins with it
@@ -37,4 +37,4 @@ Result<JoinRecord> claim_join(const std::optional<std::string>& stored, const Jo
 // A record of a token that nobody has used yet. InvalidArgument.
 Result<JoinRecord> issued_token(std::string token, std::int64_t expires_ms, std::int64_t now_ms);
 
-}  // namespace predastore::admin
+}  // namespace predastore::cluster

@@ -1,8 +1,8 @@
-#include "admin/join_record.h"
+#include "cluster/identity/join_record.h"
 
 #include <gtest/gtest.h>
 
-namespace predastore::admin {
+namespace predastore::cluster {
 namespace {
 
 constexpr std::int64_t kNow = 1'700'000'000'000;
@@ -59,4 +59,4 @@ TEST(JoinRecord, a_token_is_not_issued_without_a_number_or_a_time_that_is_to_com
 }
 
 }  // namespace
-}  // namespace predastore::admin
+}  // namespace predastore::cluster

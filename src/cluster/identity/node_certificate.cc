@@ -1,64 +1,63 @@
-#include "node/identity/node_certificate.h"
+#include "cluster/identity/node_certificate.h"
 
 #include <utility>
 
-namespace predastore::node {
+namespace predastore::cluster {
 
-NodeCertificate::NodeCertificate(Environment env, const Config& config)
-    : env_(env),
-      files_(env, "node", config.certificate_file, config.key_file),
-      ca_renewal_(env, config),
-      stopped_(env.clock) {}
+NodeCertificate::NodeCertificate(Environment env, const CertificatePaths& paths)
+    : PeriodicTask(env.clock, {.name = "certificate-self-renewal",
+                               .interval = kCertificateLookEvery,
+                               .runs_at_start = true}),
+      env_(env),
+      files_(env, "node", paths.certificate_file, paths.key_file),
+      ca_renewal_(env, paths) {}
 
 Task<Result<crypto::CertificatePair>> NodeCertificate::load(std::string ca_pem) {
   ca_pem_ = std::move(ca_pem);
-  co_await ca_renewal_.renew_if_due();
+  (void)co_await ca_renewal_.renew_if_due();
   PREDA_CO_TRY(crypto::CertificatePair issued, co_await files_.load());
-  schedule_ = CertificateSchedule(std::move(issued), ca_pem_);
-  crypto::CertificatePair selected = schedule_.select(now_ms());
+  certificates_ = CertificateSchedule(std::move(issued), ca_pem_);
+  crypto::CertificatePair selected = certificates_.select(now_ms());
   presented_pem_ = selected.cert_pem;
   co_return selected;
 }
 
-void NodeCertificate::start(TaskGroup& tasks, CertificateFiles::Use install) {
+void NodeCertificate::start(TaskList& tasks, CertificateFiles::Use install) {
   install_ = std::move(install);
-  tasks.spawn(files_.watch([this](const auto& issued) { return replace_issued(issued); }));
-  tasks.spawn(ca_renewal_.run());
-  tasks.spawn(follow_schedule());
+  files_.on_change([this](const auto& issued) { return replace_issued(issued); });
+  tasks.start(files_);
+  tasks.start(ca_renewal_);
+  tasks.start(*this);
 }
 
 void NodeCertificate::stop() {
   files_.stop();
   ca_renewal_.stop();
-  is_stopping_ = true;
-  stopped_.notify_all();
+  PeriodicTask::stop();
 }
 
-std::string NodeCertificate::renewal_problem(const admin::Admission& admission) const {
+std::string NodeCertificate::renewal_problem(const Admission& admission) const {
   if (!install_failure_.empty()) return install_failure_;
-  if (const auto& renewal = schedule_.renewal()) {
+  if (const auto& renewal = certificates_.renewal()) {
     const Result<void> admitted = admission.admit(*renewal);
     if (!admitted) return admitted.error().detail;
   }
-  return schedule_.failure();
+  return certificates_.failure();
 }
 
 // Polls instead of sleeping until the due time, because the wall clock can jump.
-Task<void> NodeCertificate::follow_schedule() {
-  while (!is_stopping_) {
-    const crypto::CertificatePair& selected = schedule_.select(now_ms());
-    if (selected.cert_pem != presented_pem_) {
-      const Result<void> installed = present(selected);
-      if (!installed) install_failure_ = installed.error().detail;
-    }
-    (void)co_await stopped_.wait_until(env_.clock.now() + kCertificateLookEvery);
-  }
+Task<Result<void>> NodeCertificate::run_once() {
+  const crypto::CertificatePair& selected = certificates_.select(now_ms());
+  if (selected.cert_pem == presented_pem_) co_return Result<void>{};
+  Result<void> installed = present(selected);
+  if (!installed) install_failure_ = installed.error().detail;
+  co_return installed;
 }
 
 Result<void> NodeCertificate::replace_issued(const crypto::CertificatePair& issued) {
   CertificateSchedule next(issued, ca_pem_);
   PREDA_CHECK(present(next.select(now_ms())));
-  schedule_ = std::move(next);
+  certificates_ = std::move(next);
   return {};
 }
 
@@ -73,4 +72,4 @@ std::int64_t NodeCertificate::now_ms() const {
   return env_.clock.wall_now().time_since_epoch().count();
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

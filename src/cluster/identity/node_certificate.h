@@ -3,34 +3,34 @@
 #include <cstdint>
 #include <string>
 
-#include "admin/admission.h"
+#include "cluster/identity/admission.h"
+#include "cluster/identity/certificate_files.h"
+#include "cluster/identity/certificate_schedule.h"
+#include "cluster/identity/renewal.h"
 #include "env/environment.h"
-#include "env/sync.h"
-#include "node/config/config.h"
-#include "node/identity/certificate_files.h"
-#include "node/identity/certificate_schedule.h"
-#include "node/identity/renewal.h"
+#include "env/periodic_task.h"
+#include "env/task_list.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 
 // Keeps the certificate of a running node valid. Reloads replaced files, renews with the CA key if
 // the node can read it, and otherwise renews with the node's own key. Used on one loop.
-class NodeCertificate {
+class NodeCertificate final : public PeriodicTask {
  public:
-  NodeCertificate(Environment env, const Config& config);
+  NodeCertificate(Environment env, const CertificatePaths& paths);
 
   // Returns the certificate to start with.
   Task<Result<crypto::CertificatePair>> load(std::string ca_pem);
-  // Passes each later certificate to `install`, until stop(). `tasks` is joined by the caller.
-  void start(TaskGroup& tasks, CertificateFiles::Use install);
-  void reload() { files_.look_now(); }
+  // Passes each later certificate to `install`, until stop().
+  void start(TaskList& tasks, CertificateFiles::Use install);
+  void reload() { files_.wake(); }
   void stop();
 
   // Why a due renewal failed or would be rejected by the cluster; otherwise empty.
-  std::string renewal_problem(const admin::Admission& admission) const;
+  std::string renewal_problem(const Admission& admission) const;
 
  private:
-  Task<void> follow_schedule();
+  Task<Result<void>> run_once() override;
   Result<void> replace_issued(const crypto::CertificatePair& issued);
   Result<void> present(const crypto::CertificatePair& pair);
   std::int64_t now_ms() const;
@@ -38,13 +38,11 @@ class NodeCertificate {
   Environment env_;
   CertificateFiles files_;
   Renewal ca_renewal_;
-  CertificateSchedule schedule_;
+  CertificateSchedule certificates_;
   CertificateFiles::Use install_;
   std::string ca_pem_;
   std::string presented_pem_;
   std::string install_failure_;
-  bool is_stopping_ = false;
-  Signal stopped_;
 };
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -1,10 +1,10 @@
-#include "node/identity/presence.h"
+#include "cluster/identity/presence.h"
 
 #include <algorithm>
 
 #include "base/codec.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 namespace {
 
 constexpr std::size_t kWhereMaxBytes = 512;
@@ -132,4 +132,4 @@ Result<PresenceAnswer> decode_presence_answer(ByteSpan bytes) {
   return answer;
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

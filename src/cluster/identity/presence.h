@@ -6,11 +6,11 @@
 #include <vector>
 
 #include "base/result.h"
+#include "cluster/identity/group_memory.h"
 #include "env/clock.h"
 #include "model/ids.h"
-#include "node/identity/group_memory.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 
 // One run of a node's process, as it makes itself known to other nodes.
 struct Presence {
@@ -97,4 +97,4 @@ Result<Presence> decode_presence(ByteSpan bytes);  // Corruption
 std::string encode_presence_answer(const PresenceAnswer& answer);
 Result<PresenceAnswer> decode_presence_answer(ByteSpan bytes);  // Corruption
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -1,8 +1,8 @@
-#include "node/identity/presence.h"
+#include "cluster/identity/presence.h"
 
 #include <gtest/gtest.h>
 
-namespace predastore::node {
+namespace predastore::cluster {
 namespace {
 
 constexpr NodeId kNode{7};
@@ -118,4 +118,4 @@ TEST(Presence, messages_read_back_and_broken_ones_are_refused) {
 }
 
 }  // namespace
-}  // namespace predastore::node
+}  // namespace predastore::cluster

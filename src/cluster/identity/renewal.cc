@@ -1,4 +1,4 @@
-#include "node/identity/renewal.h"
+#include "cluster/identity/renewal.h"
 
 #include <unistd.h>
 
@@ -6,9 +6,10 @@
 
 #include "crypto/certificates.h"
 #include "env/blocking.h"
+#include "env/text_file.h"
 #include "telemetry/log.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 namespace {
 
 constexpr Duration kInterval = 1h;
@@ -19,27 +20,14 @@ std::string key_beside(const std::string& authority_file) {
 
 }  // namespace
 
-Renewal::Renewal(Environment env, const Config& config)
-    : env_(env),
-      authority_file_(config.ca_file),
-      authority_key_file_(key_beside(config.ca_file)),
-      certificate_file_(config.certificate_file),
-      stopped_(env.clock) {}
+Renewal::Renewal(Environment env, const CertificatePaths& paths)
+    : PeriodicTask(env.clock, {.name = "certificate-ca-renewal", .interval = kInterval}),
+      env_(env),
+      authority_file_(paths.ca_file),
+      authority_key_file_(key_beside(paths.ca_file)),
+      certificate_file_(paths.certificate_file) {}
 
-void Renewal::stop() {
-  is_stopping_ = true;
-  stopped_.notify_all();
-}
-
-Task<void> Renewal::run() {
-  while (!is_stopping_) {
-    const Instant until = env_.clock.now() + kInterval;
-    while (!is_stopping_ && env_.clock.now() < until) (void)co_await stopped_.wait_until(until);
-    if (!is_stopping_) co_await renew_if_due();
-  }
-}
-
-Task<void> Renewal::renew_if_due() {
+Task<Result<void>> Renewal::renew_if_due() {
   const std::int64_t now_ms = env_.clock.wall_now().time_since_epoch().count();
   // Empty: there is nothing to do.
   const auto work = [now_ms, authority_file = authority_file_, key_file = authority_key_file_,
@@ -54,7 +42,7 @@ Task<void> Renewal::renew_if_due() {
     return authority.renew(certificate);
   };
   const auto renewed = co_await run_blocking(env_.blocking, work);
-  if (renewed && renewed->empty()) co_return;
+  if (renewed && renewed->empty()) co_return Result<void>{};
   Result<void> written;
   if (renewed) {
     Buffer bytes = Buffer::copy_of(*renewed);
@@ -67,6 +55,7 @@ Task<void> Renewal::renew_if_due() {
   else
     telemetry::log_warn("cannot renew the node's certificate",
                         {{"file", certificate_file_}, {"error", written.error().to_string()}});
+  co_return written;
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

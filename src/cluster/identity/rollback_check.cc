@@ -1,6 +1,6 @@
-#include "node/identity/rollback_check.h"
+#include "cluster/identity/rollback_check.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 
 std::optional<std::uint64_t> RollbackCheck::sole_voter_index() const {
   if (!access_.sole_voter_index) return std::nullopt;
@@ -39,4 +39,4 @@ bool RollbackCheck::admits(NodeId peer) const {
   return !sole_voter_index() || access_.is_listed(peer);
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

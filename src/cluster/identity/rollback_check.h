@@ -10,7 +10,7 @@
 #include "env/task.h"
 #include "model/ids.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 
 // Detects that the only voter of a metadata group was restored, with its members file, to an
 // earlier state. Nothing on its disks reveals that. But the only voter has every committed entry,
@@ -52,4 +52,4 @@ class RollbackCheck {
   std::optional<NodeId> witness_;
 };
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

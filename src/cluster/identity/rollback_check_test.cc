@@ -1,11 +1,11 @@
-#include "node/identity/rollback_check.h"
+#include "cluster/identity/rollback_check.h"
 
 #include <gtest/gtest.h>
 
 #include "env/host.h"
 #include "env/run_task.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 namespace {
 
 // The only voter, with a log of 100 entries. Node 2 is listed and node 3 was removed.
@@ -61,4 +61,4 @@ TEST_F(RollbackCheckTest, one_of_several_voters_may_lag) {
 }
 
 }  // namespace
-}  // namespace predastore::node
+}  // namespace predastore::cluster

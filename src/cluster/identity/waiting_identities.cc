@@ -1,22 +1,28 @@
-#include "admin/waiting_identities.h"
+#include "cluster/identity/waiting_identities.h"
 
-#include <fmt/format.h>
-
-#include <algorithm>
+#include <optional>
+#include <utility>
 
 #include "base/text.h"
-#include "meta/administration.h"
+#include "meta/settings.h"
 
-namespace predastore::admin {
+namespace predastore::cluster {
 namespace {
 
 constexpr std::size_t kSealedMaxBytes = std::size_t{16} * 1024;
-constexpr const char* kIdentityPrefix = "node.identity.";
-constexpr std::uint32_t kIdentitiesPerPage = 50;
 
-std::string setting_of(NodeId node) {
-  return fmt::format("{}{:016x}", kIdentityPrefix, node.value());
-}
+struct PendingIdentity {
+  std::string serial;
+  std::string sealed;
+
+  std::string encode() const { return serial + " " + sealed; }
+  static std::optional<PendingIdentity> decode(std::string_view text) {
+    const std::size_t space = text.find(' ');
+    if (space == std::string_view::npos) return std::nullopt;
+    return PendingIdentity{std::string{text.substr(0, space)}, std::string{text.substr(space + 1)}};
+  }
+};
+constexpr meta::Setting<PendingIdentity> kPendingIdentity{meta::settings::kPendingIdentityName};
 
 }  // namespace
 
@@ -27,37 +33,34 @@ Task<Result<void>> WaitingIdentities::put(NodeId node, std::string serial, std::
   if (!is_good)
     co_return make_error(ErrorCode::InvalidArgument,
                          "\"identity\" is to be base64, and \"serial\" hexadecimal digits");
-  meta::SettingChange change{setting_of(node), std::nullopt, serial + " " + sealed};
+  const PendingIdentity identity{std::move(serial), std::move(sealed)};
+  meta::SettingChange change{kPendingIdentity.key(meta::settings::id_of(node)), std::nullopt,
+                             identity.encode()};
   co_return co_await meta_.change_setting(std::move(change), deadline);
 }
 
 Task<Result<std::string>> WaitingIdentities::find(NodeId node, Instant deadline) {
-  PREDA_CO_TRY(const auto stored, co_await meta_.get_setting(setting_of(node), deadline));
-  if (!stored) co_return std::string{};
-  co_return stored->substr(std::min(stored->find(' ') + 1, stored->size()));
+  PREDA_CO_TRY(const auto stored,
+               co_await kPendingIdentity.get(meta_, deadline, meta::settings::id_of(node)));
+  co_return stored ? stored->sealed : std::string{};
 }
 
 Task<Result<void>> WaitingIdentities::hand_over(NodeId node, Instant deadline) {
-  PREDA_CO_TRY(const auto stored, co_await meta_.get_setting(setting_of(node), deadline));
+  PREDA_CO_TRY(const auto stored,
+               co_await kPendingIdentity.get(meta_, deadline, meta::settings::id_of(node)));
   if (!stored) co_return Result<void>{};
-  std::string revoked = meta::kRevoked + stored->substr(0, stored->find(' '));
-  PREDA_CO_CHECK(co_await meta_.put_setting(std::move(revoked), "join", deadline));
-  meta::SettingChange change{setting_of(node), stored, std::nullopt};
+  const std::string revoker = "join";
+  PREDA_CO_CHECK(co_await meta::settings::kRevokedBy.put(meta_, revoker, deadline, stored->serial));
+  meta::SettingChange change{kPendingIdentity.key(meta::settings::id_of(node)), stored->encode(),
+                             std::nullopt};
   co_return co_await meta_.change_setting(std::move(change), deadline);
 }
 
 Task<Result<std::set<std::string>>> WaitingIdentities::token_serials(Instant deadline) {
+  PREDA_CO_TRY(const auto pending, co_await kPendingIdentity.list(meta_, deadline));
   std::set<std::string> serials;
-  std::string after;
-  for (;;) {
-    PREDA_CO_TRY(
-        const meta::SettingPage page,
-        co_await meta_.list_settings(kIdentityPrefix, after, kIdentitiesPerPage, deadline));
-    for (const auto& [name, value] : page.settings)
-      serials.insert(value.substr(0, value.find(' ')));
-    if (!page.is_truncated || page.settings.empty()) co_return serials;
-    after = page.settings.back().first;
-  }
+  for (const auto& [id, identity] : pending) serials.insert(identity.serial);
+  co_return serials;
 }
 
-}  // namespace predastore::admin
+}  // namespace predastore::cluster

@@ -6,7 +6,7 @@
 #include "meta/settings_service.h"
 #include "model/ids.h"
 
-namespace predastore::admin {
+namespace predastore::cluster {
 
 // The certificates and keys of nodes that are to join, sealed: only who has the node's token can
 // open them. Each is a setting, node.identity.<id>, "SERIAL SEALED": the serial number of the
@@ -28,4 +28,4 @@ class WaitingIdentities {
   meta::SettingsService& meta_;
 };
 
-}  // namespace predastore::admin
+}  // namespace predastore::cluster

@@ -1,10 +1,10 @@
-#include "node/members/founders.h"
+#include "cluster/members/founders.h"
 
 #include <algorithm>
 
 #include "raft/core/configuration.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 
 void limit_founders(std::vector<NodeEntry>& nodes) {
   constexpr std::size_t kFoundersOfLargeCluster = 5;
@@ -18,9 +18,9 @@ void limit_founders(std::vector<NodeEntry>& nodes) {
     node.has_meta = node.has_meta && node.id < founders[kFoundersOfLargeCluster];
 }
 
-bool is_sole_founder(const Config& config) {
-  return std::ranges::all_of(config.nodes, [&config](const NodeEntry& node) {
-    return node.has_meta == (node.id == config.node_id);
+bool is_sole_founder(const LocalNode& local) {
+  return std::ranges::all_of(local.nodes, [&local](const NodeEntry& node) {
+    return node.has_meta == (node.id == local.node_id);
   });
 }
 
@@ -37,4 +37,4 @@ bool predates_growth(const raft::GroupStatus& local, GrowthMark mark) {
          local.last_index < mark.index;
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

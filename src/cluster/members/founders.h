@@ -3,17 +3,17 @@
 #include <cstdint>
 #include <vector>
 
-#include "node/config/config.h"
+#include "cluster/local_node.h"
 #include "raft/replica.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 
 // Every configured node founds the metadata group unless it has `meta = false`. If that is more
 // than a Raft group can hold, this keeps the five lowest ids, so that all nodes choose the same.
 void limit_founders(std::vector<NodeEntry>& nodes);
 
 // Whether this node could found the cluster without the agreement of any other node.
-bool is_sole_founder(const Config& config);
+bool is_sole_founder(const LocalNode& local);
 
 // A committed log index at which a metadata group had several voters. Zero: none is known.
 struct GrowthMark {
@@ -27,4 +27,4 @@ std::size_t count_voters(const raft::GroupStatus& group);
 // itself and fork the metadata.
 bool predates_growth(const raft::GroupStatus& local, GrowthMark mark);
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -9,14 +9,14 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "cluster/members/member_replica.h"
 #include "env/host.h"
 #include "env/run_task.h"
 #include "meta/service/replicated_meta_service.h"
 #include "meta/testing/test_objects.h"
 #include "net/memory_transport.h"
-#include "node/members/member_replica.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 namespace {
 
 namespace fs = std::filesystem;
@@ -391,4 +391,4 @@ TEST_F(GoldenReplica, of_version_1_takes_new_commands) {
 }
 
 }  // namespace
-}  // namespace predastore::node
+}  // namespace predastore::cluster

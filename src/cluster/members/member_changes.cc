@@ -1,10 +1,10 @@
 #include <algorithm>
 
-#include "node/members/member_replica.h"
+#include "cluster/members/member_replica.h"
 #include "telemetry/log.h"
 #include "telemetry/node_names.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 namespace {
 
 using Kind = raft::MemberChange::Kind;
@@ -133,8 +133,8 @@ Task<Result<void>> MemberReplica::remove_old(raft::MemberStatus old, NodeId node
 }
 
 Task<Result<void>> MemberReplica::change_here(Kind kind, NodeId node, Instant deadline) {
-  while (is_changing_ && !is_stopping_ && env_.clock.now() < deadline)
-    (void)co_await stopping_.wait_until(std::min(deadline, env_.clock.now() + kChangeLook));
+  while (is_changing_ && !stopping_.is_stopping() && env_.clock.now() < deadline)
+    (void)co_await stopping_.sleep_until(std::min(deadline, env_.clock.now() + kChangeLook));
   if (!leads()) co_return make_error(ErrorCode::NotLeader, "this node does not lead");
   if (is_changing_) co_return make_error(ErrorCode::Unavailable, "another change is under way");
   is_changing_ = true;
@@ -210,4 +210,4 @@ Task<Result<void>> MemberReplica::lead_from(NodeId node, Instant deadline) {
   co_return Result<void>{};
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -1,8 +1,8 @@
-#include "node/members/member_messages.h"
+#include "cluster/members/member_messages.h"
 
 #include "base/codec.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 namespace {
 
 constexpr std::uint8_t kVersion = 1;
@@ -120,4 +120,4 @@ Result<raft::GroupStatus> decode_group_status(ByteSpan bytes) {
   return group;
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -4,7 +4,7 @@
 
 #include "raft/replica.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 
 // What nodes tell each other about who belongs to the raft group: requests and answers of
 // rpc::MessageType::members (docs/internals/formats/raft_messages.md). Decoders give Corruption for
@@ -47,4 +47,4 @@ Result<MemberState> decode_member_state(ByteSpan bytes);
 std::string encode_group_status(const raft::GroupStatus& group);
 Result<raft::GroupStatus> decode_group_status(ByteSpan bytes);
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -1,4 +1,4 @@
-#include "node/members/member_replica.h"
+#include "cluster/members/member_replica.h"
 
 #include <fmt/format.h>
 
@@ -9,7 +9,7 @@
 #include "telemetry/log.h"
 #include "telemetry/node_names.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 namespace {
 
 constexpr Duration kLookInterval = 300ms;
@@ -23,7 +23,7 @@ constexpr const char* kRaftDirectory = "raft";
 }  // namespace
 
 MemberReplica::MemberReplica(Environment env, MemberReplicaOptions options, Parts parts,
-                             RemoteReplica::Ask ask, RemoteReplica::Peers peers)
+                             RemoteReplica::Ask ask, RemoteReplica::Nodes peers)
     : env_(env),
       options_(std::move(options)),
       server_(parts.server),
@@ -33,6 +33,7 @@ MemberReplica::MemberReplica(Environment env, MemberReplicaOptions options, Part
       remote_(env, std::move(ask), std::move(peers), [this] { return needs_remote(); }),
       led_at_(env.clock.now()),
       stopping_(env.clock),
+      became_(env.clock),
       tasks_(env.executor, env.clock) {}
 
 MemberReplica::~MemberReplica() = default;
@@ -41,7 +42,7 @@ Task<Result<std::unique_ptr<MemberReplica>>> MemberReplica::open(Environment env
                                                                  MemberReplicaOptions options,
                                                                  Parts parts,
                                                                  RemoteReplica::Ask ask,
-                                                                 RemoteReplica::Peers peers) {
+                                                                 RemoteReplica::Nodes peers) {
   std::unique_ptr<MemberReplica> replica{
       new MemberReplica(env, std::move(options), parts, std::move(ask), std::move(peers))};
   PREDA_CO_CHECK(co_await replica->open_what_is_there());
@@ -112,7 +113,7 @@ Task<Result<void>> MemberReplica::open_inner(raft::ReplicaIdentity identity) {
   identity_ = std::move(identity);
   is_settled_ = false;
   problem_.clear();
-  if (is_running_ && !is_stopping_) tasks_.spawn(inner_->run());
+  if (is_running_ && !stopping_.is_stopping()) tasks_.spawn(inner_->run());
   co_return Result<void>{};
 }
 
@@ -135,10 +136,9 @@ Task<void> MemberReplica::run() {
 }
 
 Task<void> MemberReplica::stop() {
-  is_stopping_ = true;
-  stopping_.notify_all();
+  stopping_.stop();
   co_await remote_.stop();
-  while (is_becoming_) co_await stopping_.wait();
+  while (is_becoming_) co_await became_.wait();
   // Else the others would notice only after an election timeout that nobody leads.
   co_await hand_over(env_.clock.now() + 2 * options_.replica.election_timeout);
   const auto inner = inner_;
@@ -231,7 +231,7 @@ Task<void> MemberReplica::give_up() {
   if (now - *lost_at_ < kLostTimeouts * options_.replica.election_timeout) co_return;
   const auto lost = inner_;
   co_await lost->stop();
-  if (is_stopping_) co_return;
+  if (stopping_.is_stopping()) co_return;
   problem_ = lost->status().failure;
   telemetry::log_error("this node's replica of the metadata is damaged; it waits to be replaced",
                        {{"node", telemetry::node_name(options_.self)}, {"error", problem_}});
@@ -245,7 +245,7 @@ Task<void> MemberReplica::give_up() {
 Task<void> MemberReplica::reopen() {
   const auto failed = inner_;
   co_await failed->stop();
-  if (is_stopping_) co_return;
+  if (stopping_.is_stopping()) co_return;
   raft::ReplicaIdentity identity = *identity_;
   const auto opened = co_await open_inner(std::move(identity));
   if (opened) {
@@ -259,7 +259,7 @@ Task<void> MemberReplica::reopen() {
 }
 
 Task<void> MemberReplica::keep() {
-  while (!is_stopping_) {
+  while (!stopping_.is_stopping()) {
     if (is_lost()) co_await give_up();
     if (inner_ != nullptr && inner_->status().can_be_reopened) co_await reopen();
     const bool has_one = inner_ != nullptr;
@@ -270,8 +270,7 @@ Task<void> MemberReplica::keep() {
       co_await announce();
     }
     const Duration interval = has_one ? kAnnounceInterval : kLookInterval;
-    const Instant until = next_beat(env_.clock.now(), interval);
-    while (!is_stopping_ && env_.clock.now() < until) (void)co_await stopping_.wait_until(until);
+    (void)co_await stopping_.sleep_until(next_beat(env_.clock.now(), interval));
   }
 }
 
@@ -292,7 +291,7 @@ Task<void> MemberReplica::decide() {
   }
   const Instant deadline = env_.clock.now() + kAskTimeout;
   for (const NodeId node : nodes) {
-    if (node == options_.self || is_stopping_) continue;
+    if (node == options_.self || stopping_.is_stopping()) continue;
     const bool is_first =
         std::ranges::find(options_.first_voters, node) != options_.first_voters.end();
     const auto answer = co_await ask(node, {}, deadline);
@@ -312,7 +311,7 @@ Task<void> MemberReplica::decide() {
         state->has_replica ? state->is_first && state->term == 0 : state->is_new;
     if ((is_first || state->has_replica) && !knows_none) may_be_first = false;
   }
-  if (!may_be_first || is_stopping_ || !is_new()) co_return;
+  if (!may_be_first || stopping_.is_stopping() || !is_new()) co_return;
   raft::ReplicaIdentity first;
   first.cluster = options_.cluster;
   first.group = raft::first_group_of(options_.cluster);
@@ -354,7 +353,7 @@ Task<Result<void>> MemberReplica::become_another(std::uint64_t group) {
 // Order of writes: what there was of a state goes; who it is from now on; then the old logs go. A
 // crash before the second finds what it found this time, one after it the new replica.
 Task<Result<void>> MemberReplica::become(raft::ReplicaIdentity identity) {
-  if (is_becoming_ || is_stopping_ || inner_ != nullptr)
+  if (is_becoming_ || stopping_.is_stopping() || inner_ != nullptr)
     co_return make_error(ErrorCode::Unavailable, "not now");
   is_becoming_ = true;
   Result<void> done;
@@ -370,7 +369,7 @@ Task<Result<void>> MemberReplica::become(raft::ReplicaIdentity identity) {
     done = co_await open_inner(std::move(identity));
   }
   is_becoming_ = false;
-  stopping_.notify_all();
+  became_.notify_all();
   co_return done;
 }
 
@@ -396,4 +395,4 @@ Task<void> MemberReplica::announce() {
   is_settled_ = is_voter && answer && answer->text() == std::string_view{&kSettled, 1};
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

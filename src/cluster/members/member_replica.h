@@ -5,15 +5,16 @@
 #include <string>
 #include <vector>
 
+#include "cluster/members/founders.h"
+#include "cluster/members/member_messages.h"
+#include "cluster/members/remote_replica.h"
+#include "env/periodic_task.h"
 #include "meta/state/state_machine.h"
-#include "node/members/founders.h"
-#include "node/members/member_messages.h"
-#include "node/members/remote_replica.h"
 #include "raft/identity.h"
 #include "raft/replica.h"
 #include "rpc/rpc.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 
 inline constexpr char kSettled = 1;  // the answer to a join after which there is nothing to do
 
@@ -52,7 +53,7 @@ class MemberReplica final : public raft::Replica {
   static Task<Result<std::unique_ptr<MemberReplica>>> open(Environment env,
                                                            MemberReplicaOptions options,
                                                            Parts parts, RemoteReplica::Ask ask,
-                                                           RemoteReplica::Peers peers);
+                                                           RemoteReplica::Nodes peers);
   ~MemberReplica() override;
 
   Task<void> run() override;
@@ -64,6 +65,7 @@ class MemberReplica final : public raft::Replica {
   Task<Result<void>> change_members(raft::MemberChange change, Instant deadline) override;
   raft::ReplicaStatus status() const override;
   raft::GroupStatus group() const override;
+  bool leads() const { return status().role == raft::ReplicaRole::leader; }
   // Of the replica here; 0: there is none.
   std::uint64_t group_id() const { return inner_ == nullptr ? 0 : identity_->group; }
 
@@ -75,7 +77,7 @@ class MemberReplica final : public raft::Replica {
 
  private:
   MemberReplica(Environment env, MemberReplicaOptions options, Parts parts, RemoteReplica::Ask ask,
-                RemoteReplica::Peers peers);
+                RemoteReplica::Nodes peers);
 
   // member_replica.cc: what there is, and what is to become of it
   Task<Result<void>> open_what_is_there();
@@ -107,14 +109,13 @@ class MemberReplica final : public raft::Replica {
   Task<Result<Buffer>> ask_leader(MemberRequest request, Instant deadline);
   Task<Result<Buffer>> ask(NodeId node, MemberRequest request, Instant deadline);
   bool needs_remote() const;
-  bool leads() const { return status().role == raft::ReplicaRole::leader; }
 
   Environment env_;
   MemberReplicaOptions options_;
   rpc::Server& server_;
   rpc::Client& client_;
   meta::StateMachine& state_machine_;
-  RemoteReplica::Peers peers_;
+  RemoteReplica::Nodes peers_;
   RemoteReplica remote_;
   std::optional<raft::ReplicaIdentity> identity_;
   std::shared_ptr<raft::Replica> inner_;
@@ -126,9 +127,9 @@ class MemberReplica final : public raft::Replica {
   bool is_becoming_ = false;
   bool is_changing_ = false;  // the leader's: one at a time
   bool is_running_ = false;
-  bool is_stopping_ = false;
-  Signal stopping_;
+  StopSignal stopping_;
+  Signal became_;
   TaskGroup tasks_;
 };
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

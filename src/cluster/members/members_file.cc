@@ -1,4 +1,4 @@
-#include "node/members/members_file.h"
+#include "cluster/members/members_file.h"
 
 #include <utility>
 
@@ -6,7 +6,7 @@
 #include "raft/sealed.h"
 #include "telemetry/log.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 namespace {
 
 constexpr std::string_view kMembersMagic = "PSF1";
@@ -44,10 +44,10 @@ Result<KnownMembers> decode_known_members(ByteSpan bytes) {
   return members;
 }
 
-MembersFile::MembersFile(FileSystem& files, const Config& config)
+MembersFile::MembersFile(FileSystem& files, ClusterId cluster, const std::string& config_path)
     : files_(files),
-      cluster_(config.cluster_id),
-      path_(config.path.empty() ? "" : config.path + ".members") {}
+      cluster_(cluster),
+      path_(config_path.empty() ? "" : config_path + ".members") {}
 
 Task<std::vector<NodeEntry>> MembersFile::load() {
   if (path_.empty()) co_return std::vector<NodeEntry>{};
@@ -89,4 +89,4 @@ Task<void> MembersFile::store(std::vector<NodeRecord> nodes) {
   }
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -4,12 +4,12 @@
 #include <vector>
 
 #include "base/buffer.h"
+#include "cluster/members/founders.h"
+#include "cluster/members/node_entry.h"
 #include "env/file.h"
 #include "model/layout.h"
-#include "node/config/config.h"
-#include "node/members/founders.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 
 // The last known nodes of a cluster, with names and addresses.
 struct KnownMembers {
@@ -29,7 +29,7 @@ Result<KnownMembers> decode_known_members(ByteSpan bytes);  // Corruption
 class MembersFile {
  public:
   // A configuration that was not read from a file has no members file.
-  MembersFile(FileSystem& files, const Config& config);
+  MembersFile(FileSystem& files, ClusterId cluster, const std::string& config_path);
 
   // Returns the recorded nodes. A file of another cluster is ignored. A file that cannot be read
   // names no nodes, but still counts as proof that the cluster exists.
@@ -53,4 +53,4 @@ class MembersFile {
   bool exists_ = false;
 };
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -2,7 +2,7 @@
 #include <string>
 
 #include "base/assert.h"
-#include "node/members/members_file.h"
+#include "cluster/members/members_file.h"
 #include "raft/sealed.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -10,8 +10,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string input{predastore::as_text(std::as_bytes(std::span{data, size}))};
   // The second form has a valid checksum, so that the input reaches the fields.
   for (const std::string& file : {input, predastore::raft::sealed("PSF1", input)}) {
-    const auto members = node::decode_known_members(predastore::as_bytes(file));
-    if (members) PREDA_ASSERT(node::encode_known_members(*members) == file);
+    const auto members = decode_known_members(predastore::as_bytes(file));
+    if (members) PREDA_ASSERT(encode_known_members(*members) == file);
   }
   return 0;
 }

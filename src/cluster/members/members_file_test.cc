@@ -1,4 +1,4 @@
-#include "node/members/members_file.h"
+#include "cluster/members/members_file.h"
 
 #include <gtest/gtest.h>
 
@@ -8,7 +8,7 @@
 #include "env/host.h"
 #include "env/run_task.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 namespace {
 
 class MembersFileTest : public ::testing::Test {
@@ -16,10 +16,10 @@ class MembersFileTest : public ::testing::Test {
   void SetUp() override {
     base_ = (std::filesystem::temp_directory_path() / "predastore-members-XXXXXX").string();
     ASSERT_NE(::mkdtemp(base_.data()), nullptr);
-    config_.path = base_ + "/predastore.toml";
+    config_path_ = base_ + "/predastore.toml";
   }
   void TearDown() override { std::filesystem::remove_all(base_); }
-  MembersFile make() { return {host_.environment().files, config_}; }
+  MembersFile make() { return {host_.environment().files, cluster_, config_path_}; }
   std::vector<NodeEntry> load(MembersFile& file) { return run_until_done(host_.loop, file.load()); }
   void store(MembersFile& file) {
     const NodeRecord node{NodeId{2}, "n2", "b:7700", "b:9000", "b:7800"};
@@ -28,7 +28,8 @@ class MembersFileTest : public ::testing::Test {
 
   ProductionHost host_{1};
   std::string base_;
-  Config config_;
+  ClusterId cluster_;
+  std::string config_path_;
 };
 
 TEST_F(MembersFileTest, the_next_start_knows_the_cluster_and_its_nodes) {
@@ -49,7 +50,7 @@ TEST_F(MembersFileTest, the_next_start_knows_the_cluster_and_its_nodes) {
 TEST_F(MembersFileTest, a_file_of_another_cluster_is_ignored_but_a_damaged_one_is_not) {
   MembersFile first = make();
   store(first);
-  config_.cluster_id.bytes[0] = std::byte{9};
+  cluster_.bytes[0] = std::byte{9};
   MembersFile other = make();
   EXPECT_TRUE(load(other).empty());
   EXPECT_FALSE(other.exists());
@@ -59,7 +60,7 @@ TEST_F(MembersFileTest, a_file_of_another_cluster_is_ignored_but_a_damaged_one_i
 }
 
 TEST_F(MembersFileTest, a_failed_write_is_reported_and_retried) {
-  config_.path = base_ + "/later/predastore.toml";
+  config_path_ = base_ + "/later/predastore.toml";
   MembersFile file = make();
   store(file);
   EXPECT_FALSE(file.exists());
@@ -94,4 +95,4 @@ TEST(Founders, only_a_sole_voter_behind_the_mark_predates_growth) {
 }
 
 }  // namespace
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -1,14 +1,14 @@
-#include "node/members/membership.h"
+#include "cluster/members/membership.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 
-Task<Result<admin::GroupReport>> NodeMembership::group(Instant deadline) {
+Task<Result<GroupReport>> Membership::group(Instant deadline) {
   PREDA_CO_TRY(const raft::GroupStatus found, co_await replica_.list(deadline));
-  admin::GroupReport report;
+  GroupReport report;
   report.group = found.group;
   report.last_index = found.last_index;
   for (const raft::MemberStatus& each : found.members) {
-    admin::MemberReport member;
+    MemberReport member;
     member.replica = each.member.id.value();
     member.node = each.member.node;
     member.is_voter = each.member.is_voter;
@@ -21,20 +21,18 @@ Task<Result<admin::GroupReport>> NodeMembership::group(Instant deadline) {
   co_return report;
 }
 
-Task<Result<void>> NodeMembership::change(admin::MemberVerb verb, NodeId node, Instant deadline) {
+Task<Result<void>> Membership::change(MemberVerb verb, NodeId node, Instant deadline) {
   using Kind = raft::MemberChange::Kind;
   switch (verb) {
-    case admin::MemberVerb::add:
+    case MemberVerb::add:
       co_return co_await replica_.change_node(Kind::add_learner, node, deadline);
-    case admin::MemberVerb::promote:
+    case MemberVerb::promote:
       co_return co_await replica_.change_node(Kind::promote, node, deadline);
-    case admin::MemberVerb::demote:
-      co_return co_await replica_.change_node(Kind::demote, node, deadline);
-    case admin::MemberVerb::remove:
-      co_return co_await replica_.change_node(Kind::remove, node, deadline);
-    case admin::MemberVerb::transfer: break;
+    case MemberVerb::demote: co_return co_await replica_.change_node(Kind::demote, node, deadline);
+    case MemberVerb::remove: co_return co_await replica_.change_node(Kind::remove, node, deadline);
+    case MemberVerb::transfer: break;
   }
   co_return co_await replica_.lead_from(node, deadline);
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

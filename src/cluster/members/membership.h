@@ -1,19 +1,40 @@
 #pragma once
 
-#include "admin/member_api.h"
-#include "node/members/member_replica.h"
+#include <cstdint>
+#include <vector>
 
-namespace predastore::node {
+#include "cluster/members/member_replica.h"
 
-// The administration's view of MemberReplica.
-class NodeMembership final : public admin::Membership {
+namespace predastore::cluster {
+
+// The replicas of the metadata as their leader sees them.
+struct MemberReport {
+  std::uint64_t replica = 0;
+  NodeId node;
+  bool is_voter = false;
+  bool is_leader = false;
+  bool is_heard = false;
+  bool needs_snapshot = false;
+  std::uint64_t stored_index = 0;
+};
+struct GroupReport {
+  std::uint64_t group = 0;
+  std::uint64_t last_index = 0;
+  std::vector<MemberReport> members;
+};
+
+enum class MemberVerb : std::uint8_t { add, promote, demote, remove, transfer };
+
+// Who has replicas of the metadata, through whichever node leads. Each change is done and committed
+// when it returns, or refused with the reason.
+class Membership {
  public:
-  explicit NodeMembership(MemberReplica& replica) : replica_(replica) {}
-  Task<Result<admin::GroupReport>> group(Instant deadline) override;
-  Task<Result<void>> change(admin::MemberVerb verb, NodeId node, Instant deadline) override;
+  explicit Membership(MemberReplica& replica) : replica_(replica) {}
+  Task<Result<GroupReport>> group(Instant deadline);
+  Task<Result<void>> change(MemberVerb verb, NodeId node, Instant deadline);
 
  private:
   MemberReplica& replica_;
 };
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -1,22 +1,19 @@
-#include "node/members/promotions.h"
+#include "cluster/members/promotions.h"
 
 #include <charconv>
 #include <vector>
 
-#include "admin/member_api.h"
-#include "env/beat.h"
+#include "meta/settings.h"
 #include "telemetry/log.h"
 #include "telemetry/node_names.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 namespace {
 
 constexpr Duration kInterval = 1s;
 constexpr Duration kTimeout = 10s;
-constexpr std::uint32_t kAtOnceMax = 16;
 
 NodeId node_of(std::string_view setting) {
-  setting.remove_prefix(std::string_view{admin::kPromotions}.size());
   std::uint64_t id = 0;
   (void)std::from_chars(setting.data(), setting.data() + setting.size(), id, 16);
   return NodeId{id};
@@ -24,40 +21,23 @@ NodeId node_of(std::string_view setting) {
 
 }  // namespace
 
-Promotions::Promotions(Environment env, meta::SettingsService& meta, MemberReplica& members,
-                       std::function<bool()> is_active)
-    : env_(env),
+Promotions::Promotions(Environment env, meta::SettingsService& meta, MemberReplica& members)
+    : PeriodicTask(env.clock, {.name = "voter-promotion", .interval = kInterval}),
+      env_(env),
       meta_(meta),
-      members_(members),
-      is_active_(std::move(is_active)),
-      stopped_(env.clock) {}
+      members_(members) {}
 
-Task<void> Promotions::run() {
-  while (!is_stopping_) {
-    const Instant until = next_beat(env_.clock.now(), kInterval);
-    while (!is_stopping_ && env_.clock.now() < until) (void)co_await stopped_.wait_until(until);
-    if (!is_stopping_ && is_active_()) co_await look();
-  }
-}
-
-void Promotions::stop() {
-  is_stopping_ = true;
-  stopped_.notify_all();
-}
-
-Task<void> Promotions::look() {
-  const auto wanted =
-      co_await meta_.list_settings(admin::kPromotions, "", kAtOnceMax, env_.clock.now() + kTimeout);
-  if (!wanted) co_return;
-  for (const auto& [name, value] : wanted->settings) {
-    if (is_stopping_) co_return;
+Task<Result<void>> Promotions::run_once() {
+  const auto& setting = meta::settings::kPromotion;
+  PREDA_CO_TRY(const auto wanted, co_await setting.list(meta_, env_.clock.now() + kTimeout));
+  for (const auto& [id, value] : wanted) {
+    if (is_stopping()) break;
     const Instant deadline = env_.clock.now() + kTimeout;
-    if (!co_await is_done(node_of(name), deadline)) continue;
-    meta::SettingChange gone;
-    gone.name = name;
-    gone.expected = value;
+    if (!co_await is_done(node_of(id), deadline)) continue;
+    meta::SettingChange gone{setting.key(id), std::to_string(value), std::nullopt};
     (void)co_await meta_.change_setting(std::move(gone), deadline);
   }
+  co_return Result<void>{};
 }
 
 // Also when there is nobody left to be promoted. What is refused now, because it lags or the
@@ -81,4 +61,4 @@ Task<bool> Promotions::is_done(NodeId node, Instant deadline) {
   co_return promoted.has_value();
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

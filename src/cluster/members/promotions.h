@@ -1,33 +1,28 @@
 #pragma once
 
-#include "env/sync.h"
+#include "cluster/members/member_replica.h"
+#include "env/periodic_task.h"
 #include "meta/settings_service.h"
-#include "node/members/member_replica.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 
 // Lets replicas vote that are to do so once they have caught up: those that took the place of a
-// voter (`node replace`). That they are to is a setting of the metadata (admin::promotion_of), so
-// that the next leader goes on. By the node for which `is_active` says so. Used on one loop.
-class Promotions {
+// voter (`node replace`). That they are to is a setting of the metadata (kPromotion), so
+// that the next leader goes on. Runs on the leader. Used on one loop.
+class Promotions final : public PeriodicTask {
  public:
   // All outlive this.
-  Promotions(Environment env, meta::SettingsService& meta, MemberReplica& members,
-             std::function<bool()> is_active);
+  Promotions(Environment env, meta::SettingsService& meta, MemberReplica& members);
 
-  Task<void> run();  // until stop()
-  void stop();
+  bool is_enabled() const override { return members_.leads(); }
 
  private:
-  Task<void> look();
+  Task<Result<void>> run_once() override;
   Task<bool> is_done(NodeId node, Instant deadline);
 
   Environment env_;
   meta::SettingsService& meta_;
   MemberReplica& members_;
-  std::function<bool()> is_active_;
-  bool is_stopping_ = false;
-  Signal stopped_;
 };
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

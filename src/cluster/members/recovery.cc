@@ -1,16 +1,16 @@
-#include "node/members/recovery.h"
+#include "cluster/members/recovery.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
+#include "cluster/identity/group_memory.h"
 #include "meta/state/recovery.h"
 #include "meta/state/state_machine.h"
-#include "node/identity/group_memory.h"
 #include "raft/log/entry_log.h"
 #include "raft/log/vote_file.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 namespace {
 
 constexpr std::size_t kCopyBytes = 1u << 20;
@@ -69,12 +69,12 @@ Task<Result<std::uint64_t>> begin_group(Environment env, std::string directory,
 
 }  // namespace
 
-Task<Result<Recovered>> recover_metadata(Environment env, Config config, OpenKv open_kv) {
-  const std::string directory = config.data_dir + "/meta";
+Task<Result<Recovered>> recover_metadata(Environment env, LocalNode local, OpenKv open_kv) {
+  const std::string directory = local.data_dir + "/meta";
   const std::string identity_file = directory + "/replica";
   PREDA_CO_TRY(const auto old, co_await raft::load_identity(env.files, identity_file));
   if (!old) co_return make_error(ErrorCode::NotFound, directory + ": there is no replica here");
-  if (old->cluster != config.cluster_id)
+  if (old->cluster != local.cluster_id)
     co_return make_error(ErrorCode::InvalidArgument, directory + ": it is of another cluster");
   Recovered recovered;
   {  // Whoever has the state open is running.
@@ -83,7 +83,7 @@ Task<Result<Recovered>> recover_metadata(Environment env, Config config, OpenKv 
     recovered.applied_index = state->applied_index();
   }
   raft::ReplicaIdentity& fresh = recovered.identity;
-  fresh.cluster = config.cluster_id;
+  fresh.cluster = local.cluster_id;
   while (fresh.group == 0 || fresh.group == old->group) fresh.group = env.random.next_u64();
   while (fresh.id == raft::VoterId{}) fresh.id = raft::VoterId{env.random.next_u64()};
   const std::string from = raft_directory_of(directory, *old);
@@ -92,11 +92,11 @@ Task<Result<Recovered>> recover_metadata(Environment env, Config config, OpenKv 
   PREDA_CO_CHECK(co_await env.files.sync_directory(directory));
   // Whatever its disk has lost: the operator has decided that this is what is left.
   PREDA_CO_CHECK(co_await env.files.remove_tree(raft::loss_file_of(to)));
-  raft::Configuration alone = raft::configuration_of({{fresh.id, config.node_id, true}});
+  raft::Configuration alone = raft::configuration_of({{fresh.id, local.node_id, true}});
   PREDA_CO_TRY(recovered.last_index,
                co_await begin_group(env, to, std::move(alone), recovered.applied_index));
-  PREDA_CO_CHECK(co_await note_recovery(env.files, config.data_dir, config.cluster_id, old->group,
-                                        fresh.group));
+  PREDA_CO_CHECK(
+      co_await note_recovery(env.files, local.data_dir, local.cluster_id, old->group, fresh.group));
   PREDA_CO_CHECK(co_await raft::store_identity(env.files, identity_file, fresh));
   PREDA_CO_CHECK(co_await env.files.remove_tree(from));
   PREDA_CO_CHECK(co_await env.files.remove_tree(from + ".checkpoint"));
@@ -105,4 +105,4 @@ Task<Result<Recovered>> recover_metadata(Environment env, Config config, OpenKv 
   co_return recovered;
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -1,14 +1,13 @@
-#include "node/status/registry.h"
+#include "cluster/members/registry.h"
 
 #include <algorithm>
 #include <iterator>
 #include <utility>
 
-#include "env/beat.h"
 #include "telemetry/log.h"
 #include "telemetry/node_names.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 namespace {
 
 constexpr Duration kLookInterval = 1s;
@@ -17,47 +16,30 @@ constexpr Duration kUnreachedPatience = 5s;  // others look for a node that is b
 
 }  // namespace
 
-Registry::Registry(Environment env, const Config& config, net::Transport& transport,
+Registry::Registry(Environment env, const LocalNode& local, net::Transport& transport,
                    meta::TopologyService& topology, Refuse refuse,
                    std::function<bool()> was_reached)
-    : env_(env),
-      self_(config.node_id),
+    : PeriodicTask(env.clock,
+                   {.name = "node-registry", .interval = kLookInterval, .runs_at_start = true}),
+      env_(env),
+      self_(local.node_id),
       transport_(transport),
       topology_(topology),
       refuse_(std::move(refuse)),
       was_reached_(std::move(was_reached)),
-      began_at_(env.clock.now()),
-      stopped_(env.clock) {
-  for (const NodeEntry& entry : config.nodes) {
-    NodeRecord record;
-    record.node = entry.id;
-    record.name = entry.name;
-    record.cluster_address = entry.cluster_address;
-    record.s3_address = entry.s3_address;
-    record.admin_address = entry.admin_address;
-    record.is_voter = entry.has_meta;
+      began_at_(env.clock.now()) {
+  for (const NodeEntry& entry : local.nodes) {
+    NodeRecord record = to_node_record(entry);
     if (record.node == self_) own_ = record;
     telemetry::remember_node_name(record.node, record.name);
     nodes_.push_back(std::move(record));
   }
 }
 
-void Registry::stop() {
-  is_stopping_ = true;
-  stopped_.notify_all();
-}
-
-Task<void> Registry::run() {
-  while (!is_stopping_) {
-    co_await look();
-    const Instant until = next_beat(env_.clock.now(), kLookInterval);
-    while (!is_stopping_ && env_.clock.now() < until) (void)co_await stopped_.wait_until(until);
-  }
-}
-
-Task<void> Registry::look() {
+Task<Result<void>> Registry::run_once() {
   const auto topology = co_await topology_.topology(env_.clock.now() + kLookTimeout);
-  if (!topology || is_stopping_) co_return;
+  if (!topology) co_return topology.error();
+  if (is_stopping()) co_return Result<void>{};
   std::vector<NodeRecord> nodes;
   std::set<NodeId> departed;
   for (const NodeRecord& node : topology->nodes) {
@@ -81,6 +63,7 @@ Task<void> Registry::look() {
   was_read_ = true;
   co_await tell_own_address(&*topology);
   co_await look_at_rings(&*topology);
+  co_return Result<void>{};
 }
 
 // The configuration's word counts only where the cluster's has failed: as long as others reach this
@@ -123,4 +106,4 @@ Task<void> Registry::look_at_rings(const meta::Topology* topology) {
   named_ = std::move(named);
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -6,28 +6,26 @@
 #include <set>
 #include <vector>
 
+#include "cluster/local_node.h"
 #include "env/environment.h"
-#include "env/sync.h"
+#include "env/periodic_task.h"
 #include "meta/topology_service.h"
 #include "net/transport.h"
-#include "node/config/config.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 
 // The nodes of the cluster as the metadata name them, kept up to date: the configuration's list is
 // what a node begins with. Tells the transport where nodes listen, and who is not let in any more.
 // A node that nobody reaches, because its host came back with another address, tells the cluster
 // the address of its own configuration. Used on one loop.
-class Registry {
+class Registry final : public PeriodicTask {
  public:
   using Refuse = std::function<void(std::set<NodeId>)>;
 
   // All outlive this. `refuse` may be empty. `was_reached`: another node has called this one.
-  Registry(Environment env, const Config& config, net::Transport& transport,
+  Registry(Environment env, const LocalNode& local, net::Transport& transport,
            meta::TopologyService& topology, Refuse refuse, std::function<bool()> was_reached);
 
-  Task<void> run();  // until stop()
-  void stop();
   // Called once, when this node has been removed from the cluster. Before run().
   void when_removed(std::function<void()> removed) { removed_ = std::move(removed); }
 
@@ -41,7 +39,7 @@ class Registry {
   bool may_hold_data(NodeId node) const { return !named_ || named_->contains(node); }
 
  private:
-  Task<void> look();
+  Task<Result<void>> run_once() override;
   // `topology` is the caller's, which waits for this.
   Task<void> tell_own_address(const meta::Topology* topology);
   Task<void> look_at_rings(const meta::Topology* topology);
@@ -61,8 +59,6 @@ class Registry {
   std::set<NodeId> draining_;
   std::map<RingEpoch, std::set<NodeId>> rings_;  // that are kept; a ring of an epoch never changes
   std::optional<std::set<NodeId>> named_;        // by any of them; none as long as one is not known
-  bool is_stopping_ = false;
-  Signal stopped_;
 };
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -1,8 +1,8 @@
-#include "node/members/remote_replica.h"
+#include "cluster/members/remote_replica.h"
 
 #include <algorithm>
 
-namespace predastore::node {
+namespace predastore::cluster {
 namespace {
 
 constexpr Duration kLookInterval = 300ms;
@@ -10,28 +10,26 @@ constexpr Duration kAskTimeout = 1s;
 
 }  // namespace
 
-RemoteReplica::RemoteReplica(Environment env, Ask ask, Peers peers, std::function<bool()> is_wanted)
+RemoteReplica::RemoteReplica(Environment env, Ask ask, Nodes peers, std::function<bool()> is_wanted)
     : env_(env),
       ask_(std::move(ask)),
       peers_(std::move(peers)),
       is_wanted_(std::move(is_wanted)),
-      stopped_(env.clock) {}
+      stopping_(env.clock) {}
 
 Task<void> RemoteReplica::run() {
-  while (!is_stopping_) {
+  while (!stopping_.is_stopping()) {
     if (!is_wanted_ || is_wanted_()) {
       co_await look();
     } else {
       status_.leader.reset();
     }
-    const Instant until = env_.clock.now() + kLookInterval;
-    while (!is_stopping_ && env_.clock.now() < until) (void)co_await stopped_.wait_until(until);
+    (void)co_await stopping_.sleep_for(kLookInterval);
   }
 }
 
 Task<void> RemoteReplica::stop() {
-  is_stopping_ = true;
-  stopped_.notify_all();
+  stopping_.stop();
   co_return;
 }
 
@@ -49,7 +47,7 @@ Task<void> RemoteReplica::look() {
     const bool is_leading = co_await still_leads(*status_.leader);
     if (is_leading) co_return;
   }
-  if (is_stopping_) co_return;
+  if (stopping_.is_stopping()) co_return;
   raft::ReplicaStatus best;
   best.term = status_.term;
   const Instant deadline = env_.clock.now() + kAskTimeout;
@@ -79,4 +77,4 @@ Task<void> RemoteReplica::ask_one(NodeId node, Instant deadline, raft::ReplicaSt
   }
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

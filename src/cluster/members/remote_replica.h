@@ -3,12 +3,13 @@
 #include <functional>
 #include <vector>
 
+#include "cluster/health/node_status.h"
 #include "env/environment.h"
+#include "env/periodic_task.h"
 #include "env/sync.h"
-#include "node/status/node_status.h"
 #include "raft/replica.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 
 // What stands for the replica on a node that is no voter: it knows who leads by asking the other
 // nodes, so that proposals and queries find their way, and is itself never the leader. Used on one
@@ -16,11 +17,11 @@ namespace predastore::node {
 class RemoteReplica final : public raft::Replica {
  public:
   using Ask = std::function<Task<Result<NodeStatus>>(NodeId node, Instant deadline)>;
-  using Peers = std::function<std::vector<NodeId>()>;
+  using Nodes = std::function<std::vector<NodeId>()>;
 
   // `ask` and what `peers` gives are used until run() has returned. It looks only while `is_wanted`
   // says so, and knows of no leader otherwise; empty: always.
-  RemoteReplica(Environment env, Ask ask, Peers peers, std::function<bool()> is_wanted = {});
+  RemoteReplica(Environment env, Ask ask, Nodes peers, std::function<bool()> is_wanted = {});
 
   Task<void> run() override;
   Task<void> stop() override;
@@ -35,11 +36,10 @@ class RemoteReplica final : public raft::Replica {
 
   Environment env_;
   Ask ask_;
-  Peers peers_;
+  Nodes peers_;
   std::function<bool()> is_wanted_;
   raft::ReplicaStatus status_;
-  bool is_stopping_ = false;
-  Signal stopped_;
+  StopSignal stopping_;
 };
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -1,9 +1,9 @@
-#include "node/members/vote_plan.h"
+#include "cluster/members/vote_plan.h"
 
 #include <algorithm>
 #include <utility>
 
-namespace predastore::node {
+namespace predastore::cluster {
 namespace {
 
 using Kind = raft::MemberChange::Kind;
@@ -60,4 +60,4 @@ std::optional<VoteStep> next_vote_step(const std::vector<VoteNode>& nodes, std::
   return std::nullopt;
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

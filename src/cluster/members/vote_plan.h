@@ -6,7 +6,7 @@
 
 #include "raft/core/configuration.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 
 // A node as the leader sees it, when it decides who votes for the metadata.
 struct VoteNode {
@@ -36,4 +36,4 @@ std::optional<VoteStep> next_vote_step(const std::vector<VoteNode>& nodes, std::
 // How many voters there are that stay.
 std::size_t staying_voters(const std::vector<VoteNode>& nodes);
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -1,11 +1,11 @@
-#include "node/members/vote_plan.h"
+#include "cluster/members/vote_plan.h"
 
 #include <gtest/gtest.h>
 
 #include <map>
 #include <random>
 
-namespace predastore::node {
+namespace predastore::cluster {
 namespace {
 
 using Kind = raft::MemberChange::Kind;
@@ -117,4 +117,4 @@ TEST(VotePlan, any_cluster_comes_to_an_end) {
 }
 
 }  // namespace
-}  // namespace predastore::node
+}  // namespace predastore::cluster

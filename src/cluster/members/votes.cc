@@ -1,14 +1,12 @@
-#include "node/members/votes.h"
+#include "cluster/members/votes.h"
 
 #include <algorithm>
-#include <charconv>
 
-#include "admin/member_api.h"
-#include "env/beat.h"
+#include "meta/settings.h"
 #include "telemetry/log.h"
 #include "telemetry/node_names.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 namespace {
 
 constexpr Duration kInterval = 1s;
@@ -48,76 +46,54 @@ std::vector<VoteNode> nodes_of(const meta::Topology& topology, const raft::Group
 
 }  // namespace
 
-Votes::Votes(Environment env, meta::MetaService& meta, MemberReplica& members,
-             RemoteReplica::Ask ask)
-    : env_(env), meta_(meta), members_(members), ask_(std::move(ask)), stopped_(env.clock) {}
+Votes::Votes(Environment env, meta::MetaService& meta, MemberReplica& members, Peers& peers)
+    : PeriodicTask(env.clock, {.name = "voter-count", .interval = kInterval}),
+      env_(env),
+      meta_(meta),
+      members_(members),
+      peers_(peers) {}
 
-Task<void> Votes::run() {
-  while (!is_stopping_) {
-    const Instant until = next_beat(env_.clock.now(), kInterval);
-    while (!is_stopping_ && env_.clock.now() < until) (void)co_await stopped_.wait_until(until);
-    const bool leads = members_.status().role == raft::ReplicaRole::leader;
-    if (!is_stopping_ && leads) co_await look();
-  }
-}
-
-void Votes::stop() {
-  is_stopping_ = true;
-  stopped_.notify_all();
-}
-
-Task<void> Votes::look() {
+Task<Result<void>> Votes::run_once() {
   const Instant deadline = env_.clock.now() + kTimeout;
-  const auto topology = co_await meta_.topology(deadline);
-  if (!topology || is_stopping_) co_return;
-  std::vector<VoteNode> nodes = nodes_of(*topology, members_.group());
+  PREDA_CO_TRY(const auto topology, co_await meta_.topology(deadline));
+  if (is_stopping()) co_return Result<void>{};
+  std::vector<VoteNode> nodes = nodes_of(topology, members_.group());
   const auto voters = static_cast<std::size_t>(std::ranges::count_if(nodes, &VoteNode::votes));
-  if (voters == 0) co_return;  // it leads no more
-  const std::size_t aim = co_await wanted(voters, deadline);
-  if (aim == 0 || is_stopping_) co_return;
+  if (voters == 0) co_return Result<void>{};  // it leads no more
+  PREDA_CO_TRY(const std::size_t aim, co_await wanted(voters, deadline));
+  if (aim == 0 || is_stopping()) co_return Result<void>{};
   if (staying_voters(nodes) < aim) co_await ask_nodes(&nodes, env_.clock.now() + kAskTimeout);
   const auto step = next_vote_step(nodes, aim);
-  if (!step || is_stopping_) co_return;
-  const auto done = co_await members_.change_node(step->kind, step->node, deadline);
-  if (done)
-    telemetry::log_info("hand on a vote for the metadata",
-                        {{"node", telemetry::node_name(step->node)},
-                         {"now", name_of(step->kind)},
-                         {"voters_wanted", aim}});
+  if (!step || is_stopping()) co_return Result<void>{};
+  PREDA_CO_CHECK(co_await members_.change_node(step->kind, step->node, deadline));
+  telemetry::log_info("hand on a vote for the metadata",
+                      {{"node", telemetry::node_name(step->node)},
+                       {"now", name_of(step->kind)},
+                       {"voters_wanted", aim}});
+  co_return Result<void>{};
 }
 
-// What nobody has said yet is written down once, so that it stays when voters go. 0: not known.
-Task<std::size_t> Votes::wanted(std::size_t voters, Instant deadline) {
-  const auto setting = co_await meta_.get_setting(admin::kVoterCount, deadline);
-  if (!setting) co_return 0;
-  if (setting->has_value()) {
-    std::size_t count = 0;
-    const std::string& text = **setting;
-    (void)std::from_chars(text.data(), text.data() + text.size(), count);
-    co_return count;
-  }
+// Stores the initial count once, so that it persists when voters leave.
+Task<Result<std::size_t>> Votes::wanted(std::size_t voters, Instant deadline) {
+  const auto& setting = meta::settings::kVoterCount;
+  PREDA_CO_TRY(const auto stored, co_await setting.get(meta_, deadline));
+  if (stored) co_return std::size_t{*stored};
   const std::size_t count = std::max(voters, kVotersMin);
-  meta::SettingChange first;
-  first.name = admin::kVoterCount;
-  first.value = std::to_string(count);
-  const auto stored = co_await meta_.change_setting(std::move(first), deadline);
-  co_return stored ? count : 0;
+  meta::SettingChange first{setting.key(), std::nullopt, std::to_string(count)};
+  PREDA_CO_CHECK(co_await meta_.change_setting(std::move(first), deadline));
+  co_return count;
 }
 
 // Of those without a replica the group says nothing.
 Task<void> Votes::ask_nodes(std::vector<VoteNode>* nodes, Instant deadline) {
-  TaskGroup questions{env_.executor, env_.clock};
-  for (VoteNode& node : *nodes) {
+  std::vector<NodeId> candidates;
+  for (const VoteNode& node : *nodes) {
     if (!node.has_replica && !node.is_draining && !node.has_departed)
-      questions.spawn(ask_one(&node, deadline));
+      candidates.push_back(node.node);
   }
-  (void)co_await questions.join();
+  const NodeStatuses statuses = co_await peers_.ping_all(std::move(candidates), deadline);
+  for (const auto& [node, status] : statuses)
+    std::ranges::find(*nodes, node, &VoteNode::node)->is_up = status.drive.is_available;
 }
 
-// `node` is the caller's, which waits for this.
-Task<void> Votes::ask_one(VoteNode* node, Instant deadline) {
-  const auto status = co_await ask_(node->node, deadline);
-  node->is_up = status.has_value() && status->drive.is_available;
-}
-
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -1,37 +1,34 @@
 #pragma once
 
-#include "env/sync.h"
+#include "cluster/health/peers.h"
+#include "cluster/members/member_replica.h"
+#include "cluster/members/vote_plan.h"
+#include "env/periodic_task.h"
 #include "meta/meta_service.h"
-#include "node/members/member_replica.h"
-#include "node/members/vote_plan.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 
 // Hands votes for the metadata on when nodes come and go, so that as many replicas vote as the
 // cluster was given, and three at least where there are three nodes. How many that are is a setting
-// of the metadata (admin::kVoterCount), which an operator's changes of voters change. By the
+// of the metadata (kVoterCount), which an operator's changes of voters change. By the
 // leader, one step at a time; what is refused because a majority would be at stake is tried again.
 // Used on one loop.
-class Votes {
+class Votes final : public PeriodicTask {
  public:
   // All outlive this.
-  Votes(Environment env, meta::MetaService& meta, MemberReplica& members, RemoteReplica::Ask ask);
+  Votes(Environment env, meta::MetaService& meta, MemberReplica& members, Peers& peers);
 
-  Task<void> run();  // until stop()
-  void stop();
+  bool is_enabled() const override { return members_.leads(); }
 
  private:
-  Task<void> look();
-  Task<std::size_t> wanted(std::size_t voters, Instant deadline);
+  Task<Result<void>> run_once() override;
+  Task<Result<std::size_t>> wanted(std::size_t voters, Instant deadline);
   Task<void> ask_nodes(std::vector<VoteNode>* nodes, Instant deadline);
-  Task<void> ask_one(VoteNode* node, Instant deadline);
 
   Environment env_;
   meta::MetaService& meta_;
   MemberReplica& members_;
-  RemoteReplica::Ask ask_;
-  bool is_stopping_ = false;
-  Signal stopped_;
+  Peers& peers_;
 };
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

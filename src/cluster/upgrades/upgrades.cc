@@ -1,14 +1,13 @@
-#include "node/upgrades.h"
+#include "cluster/upgrades/upgrades.h"
 
 #include <fmt/format.h>
 
 #include <utility>
 
-#include "env/beat.h"
 #include "telemetry/log.h"
 #include "telemetry/node_names.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 namespace {
 
 constexpr Duration kLookTimeout = 10s;
@@ -22,39 +21,28 @@ meta::UpgradeFacts upgrade_facts(const meta::ClusterState& state) {
   meta::UpgradeFacts facts;
   facts.level = state.feature_level;
   facts.write_epoch = state.write_epoch;
-  for (const NodeRecord& node : state.nodes) {
-    if (!node.is_departed) facts.nodes.push_back(node.node);
-  }
+  facts.nodes = member_ids(state.nodes);
   return facts;
 }
 
-Upgrades::Upgrades(Environment env, UpgradeOptions options, meta::MetaService& meta, Access access)
-    : env_(env), options_(options), meta_(meta), access_(std::move(access)), stopped_(env.clock) {}
+Upgrades::Upgrades(Environment env, UpgradeOptions options, meta::MetaService& meta, Peers& peers)
+    : PeriodicTask(env.clock, {.name = "upgrade", .interval = options.interval}),
+      env_(env),
+      options_(options),
+      meta_(meta),
+      peers_(peers) {}
 
-void Upgrades::stop() {
-  is_stopping_ = true;
-  stopped_.notify_all();
-}
-
-Task<void> Upgrades::run() {
-  while (!is_stopping_) {
-    const Instant until = next_beat(env_.clock.now(), options_.interval);
-    while (!is_stopping_ && env_.clock.now() < until) (void)co_await stopped_.wait_until(until);
-    if (!is_stopping_) co_await look();
-  }
-}
-
-Task<void> Upgrades::look() {
+Task<Result<void>> Upgrades::run_once() {
   const Instant deadline = env_.clock.now() + kLookTimeout;
-  auto record = co_await meta::load_upgrade(&meta_, deadline);
-  const auto state = co_await meta_.cluster_state(deadline);
-  if (!record || !state || is_stopping_) co_return;
-  if (access_.is_active()) {
-    const auto led = co_await lead(*state, &*record, deadline);
-    if (!led && !is_stopping_)
-      telemetry::log_warn("look after the feature level", {{"error", led.error().to_string()}});
-  }
-  note_refused(*state, *record);
+  PREDA_CO_TRY(auto record, co_await meta::load_upgrade(&meta_, deadline));
+  PREDA_CO_TRY(const auto state, co_await meta_.cluster_state(deadline));
+  if (is_stopping()) co_return Result<void>{};
+  Result<void> led;
+  if (peers_.self().is_leader()) led = co_await lead(state, &record, deadline);
+  if (!led && !is_stopping())
+    telemetry::log_warn("look after the feature level", {{"error", led.error().to_string()}});
+  note_refused(state, record);
+  co_return led;
 }
 
 // `record` is the caller's, which waits for this. The nodes are asked anew each time, so that a
@@ -83,24 +71,16 @@ Task<Result<void>> Upgrades::lead(meta::ClusterState state, meta::UpgradeRecord*
 // `record` is the caller's, which waits for this.
 Task<Result<void>> Upgrades::ask_nodes(std::vector<NodeId> nodes, meta::UpgradeRecord* record,
                                        Instant deadline) {
-  std::map<NodeId, meta::NodeBuild> builds;
-  const Instant answer_by = env_.clock.now() + kAskTimeout;
-  TaskGroup questions{env_.executor, env_.clock};
-  for (const NodeId node : nodes) questions.spawn(ask(node, answer_by, &builds));
-  (void)co_await questions.join();
-  for (const auto& [node, build] : builds) {
+  const NodeStatuses statuses =
+      co_await peers_.ping_all(std::move(nodes), env_.clock.now() + kAskTimeout);
+  for (const auto& [node, status] : statuses) {
+    const meta::NodeBuild build{status.version, status.feature_level};
     const auto known = record->nodes.find(node);
     if (known != record->nodes.end() && known->second == build) continue;
     PREDA_CO_CHECK(co_await meta::report_build(&meta_, node, build, deadline));
     record->nodes[node] = build;
   }
   co_return Result<void>{};
-}
-
-// `builds` is the caller's, which waits for this.
-Task<void> Upgrades::ask(NodeId node, Instant deadline, std::map<NodeId, meta::NodeBuild>* builds) {
-  const auto status = co_await access_.ask(node, deadline);
-  if (status) (*builds)[node] = {status->version, status->feature_level};
 }
 
 void Upgrades::note_refused(const meta::ClusterState& state, const meta::UpgradeRecord& record) {
@@ -134,4 +114,4 @@ Result<void> Upgrades::admit(NodeId peer, rpc::MessageType type) const {
   }
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

@@ -1,19 +1,18 @@
 #pragma once
 
-#include <functional>
 #include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "cluster/health/peers.h"
 #include "env/environment.h"
-#include "env/sync.h"
+#include "env/periodic_task.h"
 #include "meta/meta_service.h"
 #include "meta/service/upgrade.h"
-#include "node/status/node_status.h"
 #include "rpc/rpc.h"
 
-namespace predastore::node {
+namespace predastore::cluster {
 
 struct UpgradeOptions {
   Duration interval = 5s;  // between looks
@@ -27,17 +26,10 @@ struct UpgradeOptions {
 
 // Raises the feature level of the cluster when all of its nodes know the next one, if this node
 // leads; and refuses nodes whose build does not know the level that the cluster has. On one loop.
-class Upgrades {
+class Upgrades final : public PeriodicTask {
  public:
-  struct Access {
-    std::function<Task<Result<NodeStatus>>(NodeId node, Instant deadline)> ask;
-    std::function<bool()> is_active;  // this node leads
-  };
   // All outlive this.
-  Upgrades(Environment env, UpgradeOptions options, meta::MetaService& meta, Access access);
-
-  Task<void> run();  // until stop()
-  void stop();
+  Upgrades(Environment env, UpgradeOptions options, meta::MetaService& meta, Peers& peers);
 
   const UpgradeOptions& options() const { return options_; }
   // Whether a node may have this done. Pings are always answered, and what belongs to the replicas'
@@ -45,22 +37,19 @@ class Upgrades {
   Result<void> admit(NodeId peer, rpc::MessageType type) const;
 
  private:
-  Task<void> look();
+  Task<Result<void>> run_once() override;
   Task<Result<void>> lead(meta::ClusterState state, meta::UpgradeRecord* record, Instant deadline);
   Task<Result<void>> ask_nodes(std::vector<NodeId> nodes, meta::UpgradeRecord* record,
                                Instant deadline);
-  Task<void> ask(NodeId node, Instant deadline, std::map<NodeId, meta::NodeBuild>* builds);
   void note_refused(const meta::ClusterState& state, const meta::UpgradeRecord& record);
 
   Environment env_;
   UpgradeOptions options_;
   meta::MetaService& meta_;
-  Access access_;
+  Peers& peers_;
   std::map<NodeId, std::string> refused_;  // and why
-  bool is_stopping_ = false;
-  Signal stopped_;
 };
 
 meta::UpgradeFacts upgrade_facts(const meta::ClusterState& state);
 
-}  // namespace predastore::node
+}  // namespace predastore::cluster

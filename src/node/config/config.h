@@ -8,23 +8,16 @@
 #include <vector>
 
 #include "base/result.h"
+#include "cluster/members/node_entry.h"
+#include "env/text_file.h"
 #include "model/ids.h"
 #include "model/layout.h"
 #include "model/limits.h"
 
 namespace predastore::node {
 
-// What is known of every node of the cluster, this one included.
-struct NodeEntry {
-  NodeId id;
-  std::string name;
-  std::string cluster_address;  // host:port, UDP
-  std::string s3_address;
-  std::string admin_address;
-  bool has_meta = true;  // it has a replica of the metadata
-  std::uint32_t drives =
-      1;  // of the first ring, where a chunk has more shards than there are nodes
-};
+using cluster::NodeEntry;
+using predastore::load_text;
 
 // One drive of this node, named in the configuration.
 struct DriveEntry {
@@ -145,8 +138,6 @@ std::vector<DriveEntry> drives_of(const Config& config);
 std::string drive_list_of(const Config& config);
 
 ConfigCheck check_config(std::string_view text, const std::string& path);
-// NotFound, or InvalidArgument when the file cannot be read.
-Result<std::string> load_text(const std::string& path);
 // What is wrong with a text file as a whole, for people; empty: nothing.
 std::string_view encoding_problem(std::string_view text);
 

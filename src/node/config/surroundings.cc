@@ -9,8 +9,8 @@
 #include <map>
 
 #include "base/host_port.h"
+#include "cluster/identity/group_memory.h"
 #include "crypto/certificates.h"
-#include "node/identity/group_memory.h"
 
 namespace predastore::node {
 namespace {
@@ -136,8 +136,9 @@ Result<std::optional<RootKey>> first_key_of(const Config& config) {
   std::optional<RootKey> none;
   std::error_code error;
   // Of these two one stays when the metadata is taken away.
-  const bool was_started = std::filesystem::exists(config.data_dir + "/meta", error) ||
-                           std::filesystem::exists(group_memory_file(config.data_dir), error);
+  const bool was_started =
+      std::filesystem::exists(config.data_dir + "/meta", error) ||
+      std::filesystem::exists(cluster::group_memory_file(config.data_dir), error);
   const bool is_there = std::filesystem::exists(config.root_key_file, error);
   if (config.root_key_file.empty() || (was_started && !is_there)) return none;
   PREDA_TRY(RootKey key, load_root_key(config.root_key_file));

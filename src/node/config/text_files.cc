@@ -1,26 +1,9 @@
 // Text files as they are, and what is wrong with them.
 #include <fmt/format.h>
 
-#include <cerrno>
-#include <fstream>
-#include <sstream>
-#include <system_error>
-
 #include "node/config/config.h"
 
 namespace predastore::node {
-
-Result<std::string> load_text(const std::string& path) {
-  std::ifstream stream(path, std::ios::binary);
-  if (!stream) {
-    const std::string reason = std::generic_category().message(errno);
-    return make_error(ErrorCode::NotFound, fmt::format("cannot read {}: {}", path, reason));
-  }
-  std::ostringstream text;
-  text << stream.rdbuf();
-  if (stream.bad()) return make_error(ErrorCode::InvalidArgument, "cannot read " + path);
-  return text.str();
-}
 
 std::string ConfigCheck::report(std::string_view path) const {
   std::string text;

@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/members/member_replica.h"
 #include "meta/state/entry_summary.h"
-#include "node/members/member_replica.h"
 #include "raft/copies/copy_choice.h"
 #include "telemetry/log.h"
 
@@ -47,7 +47,7 @@ Task<Result<MetadataPlace>> find(Environment env, Config config, MakeDrive make_
   search.drives = open_drives(env, config, make_drive);
   search.is_disabled = config.metadata.copies == 1;
   search.summarize = meta::summarize_entry;
-  search.copies.locate_log = raft_directory_of;
+  search.copies.locate_log = cluster::raft_directory_of;
   search.copies.open_drive = [env, make_drive](const std::string& directory) {
     return std::make_shared<raft::CopyDrive>(env, directory,
                                              make_drive ? make_drive(directory) : nullptr);
@@ -117,7 +117,7 @@ Task<Result<MetadataPlace>> find_what_is_left(Environment env, Config config) {
 Task<Result<raft::CopiesReport>> verify_metadata_copies(Environment env, Config config) {
   const auto home = std::make_shared<raft::CopyDrive>(env, config.data_dir, nullptr);
   raft::CopyRecords records{env, config.cluster_id, config.node_id, open_drives(env, config, {})};
-  const raft::LogLocator locate_log = raft_directory_of;
+  const raft::LogLocator locate_log = cluster::raft_directory_of;
   const Result<void> loaded = co_await records.load();
   raft::CopiesReport report;
   if (loaded) report = co_await raft::verify_copies(home, &records, locate_log);

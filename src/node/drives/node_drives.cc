@@ -24,7 +24,7 @@ constexpr Duration kRoomTimeout = 2s;
 constexpr Duration kAskTimeout = 10s;
 
 // All drives that work are above their low watermark.
-bool is_near_full(const NodeStatus& status) {
+bool is_near_full(const cluster::NodeStatus& status) {
   bool is_any_filling = false;
   for (const shard::DriveInfo& drive : status.drives) {
     if (drive.state == shard::DriveState::ok) return false;
@@ -35,7 +35,8 @@ bool is_near_full(const NodeStatus& status) {
 }
 
 // None where nothing is known of drives that work.
-std::optional<std::uint64_t> room_for_moves(const NodeStatus& status, const Config& config) {
+std::optional<std::uint64_t> room_for_moves(const cluster::NodeStatus& status,
+                                            const Config& config) {
   std::optional<std::uint64_t> room;
   for (const shard::DriveInfo& drive : status.drives) {
     if (drive.state == shard::DriveState::failed || drive.state == shard::DriveState::rebuilding)
@@ -172,10 +173,10 @@ Task<Result<void>> Node::open_drives() {
 
 // Nodes that are near full get no new shards while others have room (ChunkWriter).
 Task<void> Node::watch_room() {
-  while (!is_stopping_) {
+  while (!parts_->stopping.is_stopping()) {
     const std::vector<NodeRecord> nodes = parts_->registry->nodes();
     for (const NodeRecord& node : nodes) {
-      if (is_stopping_) co_return;
+      if (parts_->stopping.is_stopping()) co_return;
       const NodeId id = node.node;
       const auto status = co_await ping(id, env_.clock.now() + kRoomTimeout);
       if (!status) continue;
@@ -184,9 +185,7 @@ Task<void> Node::watch_room() {
       const auto room = room_for_moves(*status, config());
       if (room) parts_->chunks->health().set_room_for_moves(id, *room);
     }
-    const Instant next = env_.clock.now() + kRoomInterval;
-    while (!is_stopping_ && env_.clock.now() < next)
-      (void)co_await parts_->stopping.wait_until(next);
+    (void)co_await parts_->stopping.sleep_for(kRoomInterval);
   }
 }
 

@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "admin/status.h"
+#include "cluster/health/verdict.h"
 #include "telemetry/log.h"
 
 namespace predastore::node {
@@ -94,7 +94,7 @@ Task<void> Health::look() {
   if (found.empty()) {
     const std::vector<Duration> offsets = co_await sources_.clock_offsets(deadline);
     const auto others = std::ranges::count_if(offsets, [](Duration offset) {
-      return offset > admin::kClockToleranceMax || offset < -admin::kClockToleranceMax;
+      return offset > cluster::kClockToleranceMax || offset < -cluster::kClockToleranceMax;
     });
     if (2 * static_cast<std::size_t>(others) > sources_.node_count())
       found = "the clock of this node is wrong, as most others see it";

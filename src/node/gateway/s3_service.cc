@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/health/catch_up.h"
+#include "cluster/members/registry.h"
 #include "env/call_on.h"
 #include "node/gateway/loop_store.h"
-#include "node/status/catch_up.h"
-#include "node/status/registry.h"
 #include "s3/refusals.h"
 
 namespace predastore::node {
@@ -37,7 +37,7 @@ Health::Sources S3Service::health_sources() {
     PREDA_CO_TRY([[maybe_unused]] const auto state, co_await node.meta().cluster_state(deadline));
     co_return Result<void>{};
   };
-  const auto catch_up = std::make_shared<CatchUp>(env_.clock, node_);
+  const auto catch_up = std::make_shared<cluster::CatchUp>(env_.clock, node_.view());
   return {[this, is_read](Instant deadline) { return is_read(node_, deadline); },
           [this](Instant deadline) { return node_.clock_offsets(deadline); },
           [this] { return node_.registry().nodes().size(); },

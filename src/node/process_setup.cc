@@ -1,0 +1,165 @@
+#include "node/process_setup.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cstring>
+#include <fstream>
+#include <utility>
+
+#include "digest/hash.h"
+#include "model/limits.h"
+#include "node/config/surroundings.h"
+#include "segment/record.h"
+#include "telemetry/log.h"
+
+namespace predastore::node {
+
+namespace {
+
+constexpr Duration kLoopHeldUpMax = 5ms;
+
+// Bodies are hashed on a quarter of the cores at most.
+std::size_t hash_batches() {
+  return static_cast<std::size_t>(std::max(4L, ::sysconf(_SC_NPROCESSORS_ONLN))) / 4;
+}
+
+// Two processes with one of these cannot be alive at the same time: the machine, its network and
+// what is bound there. 0: not known, as where /proc is not mounted.
+std::uint64_t place_of(const std::string& address) {
+  std::ifstream boot_id("/proc/sys/kernel/random/boot_id");
+  std::string machine;
+  std::array<char, 64> network{};
+  if (!std::getline(boot_id, machine) ||
+      ::readlink("/proc/self/ns/net", network.data(), network.size() - 1) <= 0)
+    return 0;
+  const std::string digest =
+      digest::sha256(fmt::format("{} {} {}", machine, network.data(), address));
+  std::uint64_t place = 0;
+  std::memcpy(&place, digest.data(), sizeof(place));
+  return place;
+}
+
+cluster::Presence make_presence(Environment env, const std::string& address) {
+  cluster::Presence presence;
+  while (presence.incarnation == 0) presence.incarnation = env.random.next_u64();
+  presence.place = place_of(address);
+  std::array<char, 256> host{};
+  (void)::gethostname(host.data(), host.size() - 1);
+  presence.where = fmt::format("{}, {}, process {}", host.data(), address, ::getpid());
+  return presence;
+}
+
+Result<std::optional<access::AccessKey>> root_key_of(const Config& config) {
+  std::optional<access::AccessKey> first;
+  PREDA_TRY(const std::optional<RootKey> key, first_key_of(config));
+  if (!key) return first;
+  if (!access::is_access_key_id(key->access_key_id))
+    return make_error(
+        ErrorCode::InvalidArgument,
+        config.root_key_file + ": access_key_id is to be 16 to 128 letters and digits");
+  first = access::AccessKey{key->access_key_id, crypto::Secret{key->secret_access_key}, true};
+  return first;
+}
+
+// Says what held up the event loop, and with it all other requests.
+class LongWork {
+ public:
+  explicit LongWork(Clock& clock) : clock_(clock) {}
+  void operator()(Duration took, std::string_view what) {
+    ++count_;
+    const Instant now = clock_.now();
+    if (now < again_at_) return;
+    again_at_ = now + 10s;
+    telemetry::log_warn(
+        "the event loop was held up",
+        {{"by", what.empty() ? std::string_view{"unknown work"} : what},
+         {"took_us", std::chrono::duration_cast<std::chrono::microseconds>(took).count()},
+         {"times", std::exchange(count_, 0)}});
+  }
+
+ private:
+  Clock& clock_;
+  Instant again_at_{};
+  std::uint64_t count_ = 0;  // since the last line
+};
+
+// Whichever is chosen is said once: where io_uring is refused (a container's filter, a sysctl, an
+// old kernel) the cause is to be found.
+Result<void> choose_io(ProductionHost& host, const std::string& wanted) {
+  IoBackend backend = IoBackend::automatic;
+  if (wanted == "io_uring") backend = IoBackend::io_uring;
+  if (wanted == "threads") backend = IoBackend::threads;
+  PREDA_TRY(const auto choice, host.choose_io(backend));
+  const std::string_view name =
+      choice.backend == IoBackend::io_uring ? std::string_view{"io_uring"} : "threads";
+  if (choice.reason.empty()) {
+    telemetry::log_info("choose file backend", {{"backend", name}});
+  } else {
+    telemetry::log_info("choose file backend", {{"backend", name}, {"reason", choice.reason}});
+  }
+  return {};
+}
+
+// Memory for the first readers, of whole fetch answers and of single segments: touching it then
+// would cost them more than the read.
+void make_buffers_ready(PosixFiles& files) {
+  constexpr std::size_t kBlockBytes = 4096;  // reads begin and end on one
+  constexpr std::size_t kRecordBytes = kSegmentSizeBytes + segment::kRecordHeaderSizeBytes;
+  files.prefault(kFetchBodyMaxBytes / kRecordBytes * kRecordBytes + kBlockBytes, 8);
+  files.prefault(kRecordBytes + kBlockBytes, 32);
+}
+
+}  // namespace
+
+// Those of the host, of RocksDB and of the allocator, with a few to spare.
+std::size_t threads_needed(const Config& config) {
+  const std::size_t drives = drives_of(config).size();
+  const std::size_t for_copies = config.metadata.copies != 1 && drives > 2 ? 6 * (drives + 1) : 0;
+  return 48 + 10 * drives + for_copies + config.threads - 1;
+}
+
+// Connections get what storage does not need.
+Result<FileShares> share_open_files(const Config& config) {
+  const std::size_t wanted = config.limits.connections_max;
+  PREDA_TRY(const FileShares shares,
+            share_files(raise_file_limit(), drives_of(config).size(), wanted));
+  if (shares.s3_connections < wanted)
+    telemetry::log_warn("allow fewer S3 connections: the limit of open files is low",
+                        {{"open_files", shares.limit},
+                         {"connections", shares.s3_connections},
+                         {"configured", wanted}});
+  return shares;
+}
+
+Result<void> prepare_host(ProductionHost& host, const Config& config) {
+  PREDA_CHECK(choose_io(host, config.io_backend));
+  make_buffers_ready(host.files);
+  host.loop.report_longer_than(kLoopHeldUpMax, LongWork{host.loop.clock()});
+  return {};
+}
+
+LoopThreads start_other_loops(ProductionHost& host, const Config& config) {
+  return LoopThreads{config.threads - 1, kLoopHeldUpMax, LongWork{host.loop.clock()}};
+}
+
+Result<NodeOptions> production_options(Environment env, const Config& config) {
+  NodeOptions options;
+  options.config = config;
+  options.presence = make_presence(env, config.cluster_address);
+  options.write_epoch_interval = std::chrono::seconds{config.repair.write_epoch_seconds};
+  options.raft_log_bytes = config.metadata.log_bytes;
+  options.shard_file_size_bytes = config.tunables.shard_file_bytes;
+  options.hash_batches_max = hash_batches();
+  options.limits.write_epochs = config.repair.commit_epochs;
+  options.limits.garbage_epochs = config.repair.garbage_epochs;
+  options.limits.inline_max_bytes = kInlineDefaultBytes;
+  options.care.sweep.interval = std::chrono::seconds{config.repair.sweep_seconds};
+  options.care.reconcile.interval = std::chrono::seconds{config.repair.reconcile_seconds};
+  PREDA_TRY(options.root_key, root_key_of(config));
+  return options;
+}
+
+}  // namespace predastore::node

@@ -1,0 +1,21 @@
+#pragma once
+
+#include <cstddef>
+
+#include "env/host.h"
+#include "env/loop_threads.h"
+#include "node/node.h"
+#include "node/open_files.h"
+
+namespace predastore::node {
+
+// Derives the resources of a server process from its configuration and its machine.
+
+std::size_t threads_needed(const Config& config);
+Result<FileShares> share_open_files(const Config& config);
+// Selects the I/O backend, and preallocates read buffers.
+Result<void> prepare_host(ProductionHost& host, const Config& config);
+LoopThreads start_other_loops(ProductionHost& host, const Config& config);
+Result<NodeOptions> production_options(Environment env, const Config& config);
+
+}  // namespace predastore::node
