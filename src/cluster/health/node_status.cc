@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <tuple>
 
 #include "base/codec.h"
 
@@ -17,6 +18,47 @@ constexpr std::size_t kPlaceMaxBytes = 4096;
 
 std::uint8_t flag(bool value) { return value ? 1 : 0; }
 
+// Runs of fixed-size fields in wire order, shared by the encoder and the decoder.
+auto total_fields(auto& drive) {
+  return std::tie(drive.is_available, drive.was_rebuilt, drive.capacity_bytes, drive.used_bytes,
+                  drive.queued_bytes, drive.shard_file_count, drive.durable_sequence,
+                  drive.damage_count, drive.group_count, drive.sync_count, drive.written_bytes,
+                  drive.read_bytes, drive.abandoned_file_count);
+}
+auto drive_fields(auto& drive) {
+  return std::tie(drive.capacity_bytes, drive.used_bytes, drive.live_bytes, drive.durable_sequence,
+                  drive.damage_count, drive.abandoned_file_count, drive.read_error_count,
+                  drive.write_error_count);
+}
+auto upkeep_fields(auto& upkeep) {
+  auto& sweep = upkeep.sweep;
+  auto& reconcile = upkeep.reconcile;
+  return std::tie(sweep.removed, sweep.removed_bytes, sweep.passes, sweep.is_off, reconcile.passes,
+                  reconcile.is_running, reconcile.chunks_compared, reconcile.chunks_expected,
+                  reconcile.shards_missing, upkeep.drives_rolled_back);
+}
+auto heal_fields(auto& heal, auto& digest) {
+  return std::tie(heal.chunks_repaired, heal.bytes_repaired, heal.clients.in_flight,
+                  heal.clients.late, digest, heal.progress.is_leading);
+}
+auto progress_fields(auto& progress) {
+  return std::tie(progress.is_paused, progress.elapsed_ms, progress.chunks_done,
+                  progress.bytes_done, progress.chunks_left, progress.bytes_left,
+                  progress.chunks_waiting, progress.chunks_unrepairable, progress.bytes_per_second,
+                  progress.limit_bytes_per_second);
+}
+auto leaving_fields(auto& info) { return std::tie(info.is_leaving, info.status.file_system); }
+
+template <class... T>
+void write_fields(Encoder& out, std::tuple<const T&...> fields) {
+  std::apply([&out](const T&... field) { (out.le(field), ...); }, fields);
+}
+
+template <class... T>
+void read_fields(Decoder& in, std::tuple<T&...> fields) {
+  std::apply([&in](T&... field) { ((field = in.le<T>()), ...); }, fields);
+}
+
 void encode_drive(Encoder& out, const shard::DriveInfo& info) {
   const shard::DriveStatus& drive = info.status;
   out.raw(info.id.span()).string(std::string_view{info.place}.substr(0, kPlaceMaxBytes));
@@ -25,9 +67,7 @@ void encode_drive(Encoder& out, const shard::DriveInfo& info) {
       info.state == shard::DriveState::rebuilding ? shard::DriveState::failed : info.state;
   out.le(static_cast<std::uint8_t>(state)).le(flag(info.is_unreconciled));
   out.string(std::string_view{info.problem}.substr(0, kFailureMaxBytes));
-  out.le(drive.capacity_bytes).le(drive.used_bytes).le(drive.live_bytes);
-  out.le(drive.durable_sequence).le(drive.damage_count).le(drive.abandoned_file_count);
-  out.le(drive.read_error_count).le(drive.write_error_count);
+  write_fields(out, drive_fields(drive));
 }
 
 // False when it is not what it must be.
@@ -40,52 +80,18 @@ bool decode_drive(Decoder& in, shard::DriveInfo& info) {
   info.is_unreconciled = in.le<std::uint8_t>() != 0;
   info.problem = in.string();
   shard::DriveStatus& drive = info.status;
-  drive.capacity_bytes = in.le<std::uint64_t>();
-  drive.used_bytes = in.le<std::uint64_t>();
-  drive.live_bytes = in.le<std::uint64_t>();
-  drive.durable_sequence = in.le<std::uint64_t>();
-  drive.damage_count = in.le<std::uint64_t>();
-  drive.abandoned_file_count = in.le<std::uint64_t>();
-  drive.read_error_count = in.le<std::uint64_t>();
-  drive.write_error_count = in.le<std::uint64_t>();
+  read_fields(in, drive_fields(drive));
   info.state = static_cast<shard::DriveState>(state);
   drive.is_available = info.state != shard::DriveState::failed;
   return in.ok() && info.state <= shard::DriveState::failed &&
          info.place.size() <= kPlaceMaxBytes && info.problem.size() <= kFailureMaxBytes;
 }
 
-void encode_upkeep(Encoder& out, const repair::UpkeepStatus& upkeep) {
-  out.le(upkeep.sweep.removed).le(upkeep.sweep.removed_bytes).le(upkeep.sweep.passes);
-  out.le(flag(upkeep.sweep.is_off));
-  const repair::ReconcileStatus& reconcile = upkeep.reconcile;
-  out.le(reconcile.passes).le(flag(reconcile.is_running)).le(reconcile.chunks_compared);
-  out.le(reconcile.chunks_expected).le(reconcile.shards_missing).le(upkeep.drives_rolled_back);
-}
-
-void decode_upkeep(Decoder& in, repair::UpkeepStatus& upkeep) {
-  upkeep.sweep.removed = in.le<std::uint64_t>();
-  upkeep.sweep.removed_bytes = in.le<std::uint64_t>();
-  upkeep.sweep.passes = in.le<std::uint64_t>();
-  upkeep.sweep.is_off = in.le<std::uint8_t>() != 0;
-  repair::ReconcileStatus& reconcile = upkeep.reconcile;
-  reconcile.passes = in.le<std::uint64_t>();
-  reconcile.is_running = in.le<std::uint8_t>() != 0;
-  reconcile.chunks_compared = in.le<std::uint64_t>();
-  reconcile.chunks_expected = in.le<std::uint64_t>();
-  reconcile.shards_missing = in.le<std::uint64_t>();
-  upkeep.drives_rolled_back = in.le<std::uint64_t>();
-}
-
-void encode_heal(Encoder& out, const repair::HealStatus& heal, std::uint64_t node_digest) {
+void encode_heal(Encoder& out, const repair::HealStatus& heal, const std::uint64_t node_digest) {
   const repair::HealProgress& progress = heal.progress;
-  out.le(heal.chunks_repaired).le(heal.bytes_repaired);
-  out.le(heal.clients.in_flight).le(heal.clients.late).le(node_digest);
-  out.le(flag(progress.is_leading));
+  write_fields(out, heal_fields(heal, node_digest));
   if (!progress.is_leading) return;
-  out.le(flag(progress.is_paused)).le(progress.elapsed_ms);
-  out.le(progress.chunks_done).le(progress.bytes_done).le(progress.chunks_left);
-  out.le(progress.bytes_left).le(progress.chunks_waiting).le(progress.chunks_unrepairable);
-  out.le(progress.bytes_per_second).le(progress.limit_bytes_per_second);
+  write_fields(out, progress_fields(progress));
   for (const std::uint64_t count : progress.chunks_by_redundancy) out.le(count);
   const std::size_t count = std::min(progress.damaged.size(), repair::kDamagedChunksMax);
   out.le(static_cast<std::uint32_t>(count));
@@ -99,19 +105,9 @@ void encode_heal(Encoder& out, const repair::HealStatus& heal, std::uint64_t nod
 // False when it is not what it must be.
 bool decode_heal(Decoder& in, NodeStatus& status) {
   repair::HealProgress& progress = status.heal.progress;
-  status.heal.chunks_repaired = in.le<std::uint64_t>();
-  status.heal.bytes_repaired = in.le<std::uint64_t>();
-  status.heal.clients.in_flight = in.le<std::uint32_t>();
-  status.heal.clients.late = in.le<std::uint32_t>();
-  status.node_digest = in.le<std::uint64_t>();
-  progress.is_leading = in.le<std::uint8_t>() != 0;
+  read_fields(in, heal_fields(status.heal, status.node_digest));
   if (!in.ok() || !progress.is_leading) return in.ok();
-  progress.is_paused = in.le<std::uint8_t>() != 0;
-  for (std::uint64_t* value :
-       {&progress.elapsed_ms, &progress.chunks_done, &progress.bytes_done, &progress.chunks_left,
-        &progress.bytes_left, &progress.chunks_waiting, &progress.chunks_unrepairable,
-        &progress.bytes_per_second, &progress.limit_bytes_per_second})
-    *value = in.le<std::uint64_t>();
+  read_fields(in, progress_fields(progress));
   for (std::uint64_t& count : progress.chunks_by_redundancy) count = in.le<std::uint64_t>();
   const auto damaged_count = in.le<std::uint32_t>();
   if (!in.ok() || damaged_count > repair::kDamagedChunksMax) return false;
@@ -137,15 +133,6 @@ void decode_more(Decoder& in, shard::DriveInfo& info) {
   if (in.le<std::uint8_t>() != 0) info.state = shard::DriveState::rebuilding;
   info.rebuild.files_done = in.le<std::uint64_t>();
   info.rebuild.files_total = in.le<std::uint64_t>();
-}
-
-void encode_rest(Encoder& out, const shard::DriveInfo& info) {
-  out.le(flag(info.is_leaving)).le(info.status.file_system);
-}
-
-void decode_rest(Decoder& in, shard::DriveInfo& info) {
-  info.is_leaving = in.le<std::uint8_t>() != 0;
-  info.status.file_system = in.le<std::uint64_t>();
 }
 
 void encode_clones(Encoder& out, const std::vector<CloneSighting>& clones) {
@@ -221,27 +208,22 @@ bool are_drives_good(const NodeStatus& status) {
 
 std::string encode_node_status(const NodeStatus& status) {
   const raft::ReplicaStatus& replica = status.replica;
-  const shard::DriveStatus& drive = status.drive;
   Encoder out;
   out.le(status.node.value()).le(static_cast<std::uint8_t>(replica.role));
   out.le(replica.leader.value_or(NodeId{}).value()).le(replica.term);
   out.le(replica.commit_index).le(replica.applied_index);
-  out.le(flag(drive.is_available)).le(flag(drive.was_rebuilt));
-  out.le(drive.capacity_bytes).le(drive.used_bytes).le(drive.queued_bytes);
-  out.le(drive.shard_file_count).le(drive.durable_sequence).le(drive.damage_count);
-  out.le(drive.group_count).le(drive.sync_count).le(drive.written_bytes).le(drive.read_bytes);
-  out.le(drive.abandoned_file_count);
+  write_fields(out, total_fields(status.drive));
   out.string(std::string_view{status.version}.substr(0, kVersionMaxBytes));
   out.string(std::string_view{replica.failure}.substr(0, kFailureMaxBytes));
   out.le(static_cast<std::uint32_t>(status.drives.size()));
   for (const shard::DriveInfo& info : status.drives) encode_drive(out, info);
-  encode_upkeep(out, status.upkeep);
+  write_fields(out, upkeep_fields(status.upkeep));
   for (const shard::DriveInfo& info : status.drives) encode_more(out, info);
   encode_heal(out, status.heal, status.node_digest);
   encode_clones(out, status.clones);
   out.le(static_cast<std::uint32_t>(status.feature_level));
   out.le(status.heal.reports_waiting);
-  for (const shard::DriveInfo& info : status.drives) encode_rest(out, info);
+  for (const shard::DriveInfo& info : status.drives) write_fields(out, leaving_fields(info));
   encode_activity(out, status);
   return std::move(out).take();
 }
@@ -256,20 +238,7 @@ Result<NodeStatus> decode_node_status(ByteSpan bytes) {
   status.replica.term = in.le<std::uint64_t>();
   status.replica.commit_index = in.le<std::uint64_t>();
   status.replica.applied_index = in.le<std::uint64_t>();
-  shard::DriveStatus& drive = status.drive;
-  drive.is_available = in.le<std::uint8_t>() != 0;
-  drive.was_rebuilt = in.le<std::uint8_t>() != 0;
-  drive.capacity_bytes = in.le<std::uint64_t>();
-  drive.used_bytes = in.le<std::uint64_t>();
-  drive.queued_bytes = in.le<std::uint64_t>();
-  drive.shard_file_count = in.le<std::uint64_t>();
-  drive.durable_sequence = in.le<std::uint64_t>();
-  drive.damage_count = in.le<std::uint64_t>();
-  drive.group_count = in.le<std::uint64_t>();
-  drive.sync_count = in.le<std::uint64_t>();
-  drive.written_bytes = in.le<std::uint64_t>();
-  drive.read_bytes = in.le<std::uint64_t>();
-  drive.abandoned_file_count = in.le<std::uint64_t>();
+  read_fields(in, total_fields(status.drive));
   const std::string_view version = in.string();
   const std::string_view failure = in.string();
   if (!in.ok() || role > static_cast<std::uint8_t>(raft::ReplicaRole::leader) ||
@@ -284,30 +253,21 @@ Result<NodeStatus> decode_node_status(ByteSpan bytes) {
   bool is_good = in.ok() && drive_count <= shard::kDrivesMax;
   for (std::uint32_t i = 0; is_good && i < drive_count; ++i)
     is_good = decode_drive(in, status.drives.emplace_back());
-  if (is_good && !in.finished()) {  // or of a version that did not tell of its upkeep
-    decode_upkeep(in, status.upkeep);
-    is_good = in.ok();
-  }
-  if (is_good && !in.finished()) {  // or of what was added then
+  // Earlier versions end the message before any of these sections.
+  const auto has_more = [&] { return is_good && in.ok() && !in.finished(); };
+  if (has_more()) read_fields(in, upkeep_fields(status.upkeep));
+  if (has_more()) {
     for (shard::DriveInfo& info : status.drives) decode_more(in, info);
-    is_good = in.ok();
   }
-  if (is_good && !in.finished()) is_good = decode_heal(in, status);           // or of its healing
-  if (is_good && !in.finished()) is_good = decode_clones(in, status.clones);  // or of clones
-  if (is_good && !in.finished()) {                                            // or knew no levels
-    status.feature_level = static_cast<FeatureLevel>(in.le<std::uint32_t>());
-    is_good = in.ok();
+  if (has_more()) is_good = decode_heal(in, status);
+  if (has_more()) is_good = decode_clones(in, status.clones);
+  if (has_more()) status.feature_level = static_cast<FeatureLevel>(in.le<std::uint32_t>());
+  if (has_more()) status.heal.reports_waiting = in.le<std::uint64_t>();
+  if (has_more()) {
+    for (shard::DriveInfo& info : status.drives) read_fields(in, leaving_fields(info));
   }
-  if (is_good && !in.finished()) {  // or told nothing of reports
-    status.heal.reports_waiting = in.le<std::uint64_t>();
-    is_good = in.ok();
-  }
-  if (is_good && !in.finished()) {  // or of drives that leave
-    for (shard::DriveInfo& info : status.drives) decode_rest(in, info);
-    is_good = in.ok();
-  }
-  if (is_good && !in.finished()) is_good = decode_activity(in, status);
-  if (!is_good)
+  if (has_more()) is_good = decode_activity(in, status);
+  if (!is_good || !in.ok())
     return make_error(ErrorCode::Corruption, "a node's answer to ping cannot be understood");
   return status;
 }
