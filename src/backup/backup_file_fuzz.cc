@@ -12,10 +12,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     rest = rest.subspan(taken.size());
     return taken;
   };
-  BackupDecoder decoder;
-  if (!decoder.begin(take(BackupDecoder::kFileHeadBytes))) return 0;
+  backup::BackupDecoder decoder;
+  if (!decoder.begin(take(backup::BackupDecoder::kFileHeadBytes))) return 0;
   while (!decoder.is_at_end()) {
-    const auto size_bytes = decoder.begin_block(take(BackupDecoder::kBlockHeadBytes));
+    const auto size_bytes = decoder.begin_block(take(backup::BackupDecoder::kBlockHeadBytes));
     if (!size_bytes || !decoder.end_block(Buffer::copy_of(take(*size_bytes)))) return 0;
   }
   PREDA_ASSERT(decoder.head().has_value());

@@ -27,7 +27,7 @@ TEST(BackupRetention, only_earlier_backups_of_the_same_cluster_expire) {
   EXPECT_TRUE(expired_backups(keys, newest, 500).empty());
 }
 
-TEST(cluster::BackupHealth, a_failure_becomes_an_alert_when_no_recent_backup_exists) {
+TEST(BackupHealth, a_failure_becomes_an_alert_when_no_recent_backup_exists) {
   constexpr std::uint64_t kOneDayMs = 86'400'000;
   const BackupSchedule daily;
   BackupResult last;

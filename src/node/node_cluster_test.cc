@@ -1,7 +1,6 @@
 // Three nodes (node/testing/test_cluster.h): objects, damage, members.
 #include <gtest/gtest.h>
 
-#include <algorithm>
 #include <atomic>
 #include <condition_variable>
 #include <filesystem>
@@ -370,6 +369,35 @@ TEST_F(NodeCluster, a_promotion_is_not_struck_off_while_the_old_replica_still_vo
     EXPECT_TRUE(kept.has_value() && kept->has_value());
     for (const raft::MemberStatus& each : replica.group().members)
       EXPECT_EQ(each.member.is_voter, each.member.id != next);
+    co_await test->stop_all();
+  };
+  run(scenario(this));
+}
+
+TEST_F(NodeCluster, status_lists_tasks_with_their_state_and_last_error) {
+  const auto scenario = [](NodeCluster* test) -> Task<void> {
+    co_await test->start_all();
+    const auto stored = co_await test->nodes_[0]->meta().put_setting(
+        meta::settings::kVoterCount.key(), "not a number", test->now() + 60s);
+    EXPECT_TRUE(stored.has_value());
+    const Instant deadline = test->now() + 60s;
+    bool has_failing_leader = false;
+    bool has_idle_follower = false;
+    while (!(has_failing_leader && has_idle_follower) && test->now() < deadline) {
+      for (auto& node : test->nodes_) {
+        const cluster::ClusterReport report = co_await node->view().look(test->now() + 2s);
+        for (const cluster::TaskReport& task : report.tasks) {
+          if (task.name != "voter-count") continue;
+          EXPECT_EQ(task.interval, 1s);
+          if (task.is_enabled && task.last_error.ends_with("meta/voters"))
+            has_failing_leader = true;
+          if (!task.is_enabled && task.last_error.empty()) has_idle_follower = true;
+        }
+      }
+      co_await sleep_for(test->host_.environment().clock, 100ms);
+    }
+    EXPECT_TRUE(has_failing_leader);
+    EXPECT_TRUE(has_idle_follower);
     co_await test->stop_all();
   };
   run(scenario(this));
