@@ -1,0 +1,79 @@
+#pragma once
+
+#include <atomic>
+#include <map>
+
+#include "cluster/growth/automatic_growth_plan.h"
+#include "cluster/health/peers.h"
+#include "env/environment.h"
+#include "env/periodic_task.h"
+#include "meta/meta_service.h"
+
+namespace predastore::cluster {
+
+// The Reed-Solomon scheme of new buckets, and what follows from it where nobody chose one
+// (`rs.automatic`): a cluster begins with one node and 1+0. The leader puts the second and the
+// third node into the ring as soon as they run, gives the buckets 1+1 and then 2+1, and has stored
+// objects follow in the background. Buckets whose scheme somebody chose stay as they are. The
+// drives of a node that is alone do as well as nodes, and with three nodes they do not matter any
+// more.
+//
+// In every ring by drive, also where somebody chose the scheme, the leader keeps the number of
+// drives right.
+//
+// The ring changes without a rebalance: first the migration writes each object anew, on the new
+// nodes. A rebalance would spread chunks without parity over several nodes, and the loss of any of
+// these would be a loss of data. It comes afterwards, for what the migration has left.
+//
+// Used on one loop.
+class AutomaticGrowth final : public PeriodicTask {
+ public:
+  struct Options {
+    RsConfig rs;
+    bool is_rs_automatic = false;
+    double near_full_share = 0;
+  };
+  // All outlive this.
+  AutomaticGrowth(Environment env, Options options, meta::MetaService& meta, Peers& peers);
+
+  bool is_enabled() const override { return !is_by_node_; }
+
+  bool is_automatic() const { return is_automatic_; }
+  RsConfig rs() const { return rs_; }  // any thread
+
+ private:
+  Task<Result<void>> run_once() override;
+  Instant next_run(Instant now) override;
+  Task<void> choose_scheme(meta::Topology topology);
+  Task<Result<void>> take_in(meta::Topology topology, Instant deadline);
+  Task<Result<void>> follow_drives(RingRecord ring, std::vector<NodeRecord> nodes,
+                                   Instant deadline);
+  Task<NodeStatuses> ask_all(const std::vector<NodeRecord>& nodes);
+  Task<Result<void>> raise_buckets(meta::Topology topology, Instant deadline);
+  Task<Result<bool>> has_room_for(meta::Topology topology, std::vector<BucketRecord> buckets);
+  Task<Result<bool>> raise_bucket(BucketRecord bucket, Instant deadline);
+  Task<Result<void>> migrate(bool is_raised, Instant deadline);
+
+  Environment env_;
+  const bool is_automatic_;
+  const double near_full_share_;
+  meta::MetaService& meta_;
+  Peers& peers_;
+  std::atomic<RsConfig> rs_;
+  bool is_said_ = false;          // in this run, that nothing may fail
+  bool is_by_node_ = false;       // where somebody chose the scheme: then there is nothing to do
+  int looks_left_ = 0;            // at all buckets, since the ring has changed or this node leads
+  RingEpoch looked_at_{};         // for which these looks are
+  bool keeps_mirroring_ = false;  // 1+1, because 2+1 would reduce the usable capacity
+  RingEpoch sized_epoch_{};       // the ring for which that was decided
+  Instant size_again_at_{};
+  // Rings that were refused.
+  Instant by_node_again_at_{};
+  std::map<NodeId, std::uint32_t> refused_drives_;
+  Instant drives_again_at_{};
+  RingEpoch refused_at_{};      // for which there was no room for a wider scheme
+  Instant migrate_again_at_{};  // for chunks that a migration has left
+  Duration migrate_interval_{};
+};
+
+}  // namespace predastore::cluster

@@ -1,0 +1,102 @@
+#include "cluster/identity/admission.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+namespace predastore::cluster {
+
+using crypto::Holder;
+using crypto::Role;
+
+namespace {
+
+Error refused(std::string why) { return make_error(ErrorCode::Unauthorized, std::move(why)); }
+
+bool is_own(const Holder& holder, std::string_view node_in_path) {
+  return holder.role == Role::node && node_in_path == fmt::format("{:016x}", holder.node.value());
+}
+
+}  // namespace
+
+void Admission::set_rules(Rules rules) {
+  const std::lock_guard lock(mutex_);
+  rules_ = std::move(rules);
+  is_informed_ = true;
+}
+
+void Admission::set_departed(std::set<NodeId> nodes) {
+  const std::lock_guard lock(mutex_);
+  departed_ = std::move(nodes);
+}
+
+void Admission::set_renewal_rules(RenewalRules rules) {
+  const std::lock_guard lock(mutex_);
+  renewal_rules_ = std::move(rules);
+}
+
+Result<void> Admission::admit(const Holder& holder) const {
+  const std::lock_guard lock(mutex_);
+  if (holder.role == Role::node && departed_.contains(holder.node))
+    return refused("the node of this certificate was removed from the cluster");
+  if (rules_.revoked.contains(holder.serial)) return refused("this certificate was revoked");
+  const bool has_end = holder.ends_ms != 0;  // of a peer that is not connected yet it is not known
+  if (has_end && clock_.wall_now().time_since_epoch().count() >= holder.ends_ms)
+    return refused("this certificate has expired");
+  if (holder.is_self_renewed) return admit_self_renewed(holder);
+  return {};
+}
+
+Result<void> Admission::admit_peer(const Holder& holder) const {
+  Result<void> admitted = admit(holder);
+  if (admitted) return admitted;
+  {
+    const std::lock_guard lock(mutex_);
+    if (!renewal_rules_) return admitted;
+  }
+  Holder renewed = holder;
+  renewed.is_self_renewed = true;
+  renewed.ends_ms = 0;
+  return admit(renewed);
+}
+
+Result<void> Admission::admit_self_renewed(const Holder& holder) const {
+  // Otherwise a revoked key could return with an older certificate that was issued for it.
+  const std::string family = holder.serial.substr(0, crypto::kSerialFamilyDigits);
+  const auto revoked = rules_.revoked.lower_bound(family);
+  if (revoked != rules_.revoked.end() && revoked->size() == holder.serial.size() &&
+      revoked->starts_with(family))
+    return refused("another certificate for the same key was revoked");
+  // A starting node must reach its peers before it can read the rules.
+  if (!renewal_rules_) return {};
+  if (!renewal_rules_->members.contains(holder.node) ||
+      renewal_rules_->token_serials.contains(holder.serial))
+    return refused("only a node that has joined the cluster can renew its certificate");
+  return {};
+}
+
+Result<void> Admission::admit(const Holder& holder, Audience audience,
+                              std::string_view node_in_path) const {
+  PREDA_CHECK(admit(holder));
+  const std::lock_guard lock(mutex_);
+  if (audience == Audience::everyone) {
+    if (holder.role != Role::none || !rules_.is_by_operators) return {};
+    return refused("this certificate says neither node nor operator nor monitor");
+  }
+  if (holder.role == Role::monitoring)
+    return refused("a monitor reads status, metrics and health, and nothing else");
+  if (!is_informed_)
+    return make_error(
+        ErrorCode::Unavailable,
+        "who may do this is not known yet: the metadata were not read since this node "
+        "was started");
+  if (holder.role == Role::operating || !rules_.is_by_operators) return {};
+  if (audience == Audience::its_node && is_own(holder, node_in_path)) return {};
+  const bool is_self = holder.role == Role::node && holder.node == self_;
+  if (audience == Audience::serving_node && is_self) return {};
+  return refused(
+      "this needs the certificate of an operator, and was asked with that of " + holder.to_text() +
+      ". `predastore cert operator NAME` makes one; PREDASTORE_OPERATOR names it to the commands");
+}
+
+}  // namespace predastore::cluster

@@ -1,0 +1,55 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cluster/health/peers.h"
+#include "env/environment.h"
+#include "env/periodic_task.h"
+#include "meta/meta_service.h"
+#include "meta/service/upgrade.h"
+#include "rpc/rpc.h"
+
+namespace predastore::cluster {
+
+struct UpgradeOptions {
+  Duration interval = 5s;  // between looks
+  Duration wait = 24h;     // see meta::plan_upgrade()
+  Duration write_epoch_interval = 60s;
+
+  std::uint64_t epochs_to_wait() const {
+    return static_cast<std::uint64_t>(wait / write_epoch_interval);
+  }
+};
+
+// Raises the feature level of the cluster when all of its nodes know the next one, if this node
+// leads; and refuses nodes whose build does not know the level that the cluster has. On one loop.
+class Upgrades final : public PeriodicTask {
+ public:
+  // All outlive this.
+  Upgrades(Environment env, UpgradeOptions options, meta::MetaService& meta, Peers& peers);
+
+  const UpgradeOptions& options() const { return options_; }
+  // Whether a node may have this done. Pings are always answered, and what belongs to the replicas'
+  // group is left to them: one of an older build stops by itself.
+  Result<void> admit(NodeId peer, rpc::MessageType type) const;
+
+ private:
+  Task<Result<void>> run_once() override;
+  Task<Result<void>> lead(meta::ClusterState state, meta::UpgradeRecord* record, Instant deadline);
+  Task<Result<void>> ask_nodes(std::vector<NodeId> nodes, meta::UpgradeRecord* record,
+                               Instant deadline);
+  void note_refused(const meta::ClusterState& state, const meta::UpgradeRecord& record);
+
+  Environment env_;
+  UpgradeOptions options_;
+  meta::MetaService& meta_;
+  Peers& peers_;
+  std::map<NodeId, std::string> refused_;  // and why
+};
+
+meta::UpgradeFacts upgrade_facts(const meta::ClusterState& state);
+
+}  // namespace predastore::cluster
