@@ -6,9 +6,9 @@
 
 #include "env/environment.h"
 #include "meta/bucket_service.h"
+#include "meta/client/write_contexts.h"
 #include "meta/service/proposer.h"
 #include "meta/service/query_client.h"
-#include "meta/service/write_contexts.h"
 
 namespace predastore::meta {
 

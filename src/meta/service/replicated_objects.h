@@ -5,10 +5,10 @@
 #include <vector>
 
 #include "env/environment.h"
+#include "meta/client/write_contexts.h"
 #include "meta/service/object_reads.h"
 #include "meta/service/proposer.h"
 #include "meta/service/query_client.h"
-#include "meta/service/write_contexts.h"
 
 namespace predastore::meta {
 

@@ -3,9 +3,9 @@
 #include <optional>
 #include <string>
 
+#include "meta/client/write_contexts.h"
 #include "meta/service/proposer.h"
 #include "meta/service/query_client.h"
-#include "meta/service/write_contexts.h"
 #include "meta/settings_service.h"
 
 namespace predastore::meta {

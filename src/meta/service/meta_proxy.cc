@@ -1,9 +1,8 @@
-#include "meta/service/loop_queries.h"
-
 #include <utility>
 
 #include "env/call_on.h"
 #include "meta/service/answers.h"
+#include "meta/service/loop_queries.h"
 
 namespace predastore::meta {
 

@@ -1,10 +1,9 @@
-#include "meta/service/replicated_objects.h"
-
 #include <utility>
 
 #include "base/codec.h"
 #include "base/text.h"
 #include "meta/service/answers.h"
+#include "meta/service/replicated_objects.h"
 #include "model/checksum.h"
 
 namespace predastore::meta {

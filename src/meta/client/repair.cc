@@ -1,9 +1,8 @@
-#include "meta/service/replicated_repair.h"
-
 #include <utility>
 
 #include "base/text.h"
 #include "meta/service/answers.h"
+#include "meta/service/replicated_repair.h"
 
 namespace predastore::meta {
 namespace {

@@ -1,11 +1,10 @@
-#include "meta/service/replicated_buckets.h"
-
 #include <algorithm>
 #include <iterator>
 #include <limits>
 #include <utility>
 
 #include "meta/service/answers.h"
+#include "meta/service/replicated_buckets.h"
 
 namespace predastore::meta {
 namespace {

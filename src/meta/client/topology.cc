@@ -1,9 +1,8 @@
-#include "meta/service/replicated_topology.h"
-
 #include <algorithm>
 
 #include "base/build_name.h"
 #include "base/codec.h"
+#include "meta/service/replicated_topology.h"
 
 namespace predastore::meta {
 namespace {

@@ -1,7 +1,6 @@
-#include "meta/service/replicated_settings.h"
-
 #include <utility>
 
+#include "meta/service/replicated_settings.h"
 #include "meta/state/records.h"
 
 namespace predastore::meta {

@@ -1,4 +1,4 @@
-#include "meta/service/write_contexts.h"
+#include "meta/client/write_contexts.h"
 
 #include <utility>
 
