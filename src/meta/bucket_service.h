@@ -7,9 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "env/clock.h"
-#include "env/task.h"
-#include "meta/write_deadline.h"
+#include "meta/client/client.h"
 #include "model/layout.h"
 
 namespace predastore::meta {
@@ -60,35 +58,29 @@ struct BucketPage {
 };
 
 // The buckets, for the gateway and for operators. Errors as of MetaService. Used on one loop.
-class BucketService {
+class BucketService : public virtual Client {
  public:
-  virtual ~BucketService() = default;
-
-  virtual Task<Result<BucketRecord>> create_bucket(BucketRecord bucket,
-                                                   WriteDeadline deadline) = 0;  // AlreadyExists
+  Task<Result<BucketRecord>> create_bucket(BucketRecord bucket,
+                                           WriteDeadline deadline);  // AlreadyExists
   // With settings from the beginning. Unsupported as of set_bucket_document().
-  virtual Task<Result<BucketRecord>> create_bucket_with(BucketRecord bucket,
-                                                        BucketDocuments documents,
-                                                        WriteDeadline deadline) = 0;
-  virtual Task<Result<void>> delete_bucket(
+  Task<Result<BucketRecord>> create_bucket_with(BucketRecord bucket, BucketDocuments documents,
+                                                WriteDeadline deadline);
+  Task<Result<void>> delete_bucket(
       std::string bucket,
-      WriteDeadline deadline) = 0;  // Conflict: it has objects. Uploads are aborted.
-  virtual Task<Result<BucketRecord>> get_bucket(std::string bucket, Instant deadline) = 0;
-  virtual Task<Result<std::vector<BucketRecord>>> list_buckets(Instant deadline) = 0;  // all
-  virtual Task<Result<BucketPage>> bucket_page(BucketQuery wanted, Instant deadline) = 0;
+      WriteDeadline deadline);  // Conflict: it has objects. Uploads are aborted.
+  Task<Result<BucketRecord>> get_bucket(std::string bucket, Instant deadline);
+  Task<Result<std::vector<BucketRecord>>> list_buckets(Instant deadline);  // all
+  Task<Result<BucketPage>> bucket_page(BucketQuery wanted, Instant deadline);
   // Answers with how it is then. NotFound "bucket"; Conflict: the ring has fewer nodes than the
   // scheme needs. A quota is Unsupported until the cluster has reached the third feature level.
-  virtual Task<Result<BucketRecord>> set_bucket_options(BucketOptions options,
-                                                        Instant deadline) = 0;
+  Task<Result<BucketRecord>> set_bucket_options(BucketOptions options, Instant deadline);
   // In order of names; `largest` not 0: so many, those with the most bytes first. None of buckets
   // that are not counted yet, and of all below the third feature level.
-  virtual Task<Result<std::vector<BucketUse>>> bucket_uses(std::uint32_t largest,
-                                                           Instant deadline) = 0;
-  virtual Task<Result<BucketDocument>> get_bucket_document(std::string bucket, std::string name,
-                                                           Instant deadline) = 0;
+  Task<Result<std::vector<BucketUse>>> bucket_uses(std::uint32_t largest, Instant deadline);
+  Task<Result<BucketDocument>> get_bucket_document(std::string bucket, std::string name,
+                                                   Instant deadline);
   // Unsupported until the cluster has reached the second feature level.
-  virtual Task<Result<void>> set_bucket_document(BucketDocumentChange change,
-                                                 WriteDeadline deadline) = 0;
+  Task<Result<void>> set_bucket_document(BucketDocumentChange change, WriteDeadline deadline);
 };
 
 }  // namespace predastore::meta

@@ -5,8 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "env/clock.h"
-#include "env/task.h"
+#include "meta/client/client.h"
 #include "model/layout.h"
 
 namespace predastore::meta {
@@ -21,13 +20,10 @@ struct NamedLayouts {
 inline constexpr std::size_t kLayoutsOfMax = 4096;  // keys of one layouts_of
 
 // Where chunks are that are known by their keys: for readers of objects, and for repair.
-class LayoutReader {
+class LayoutReader : public virtual Client {
  public:
-  virtual ~LayoutReader() = default;
-
   // At one read point; at most kLayoutsOfMax keys (chunk_key()).
-  virtual Task<Result<NamedLayouts>> layouts_of(std::vector<std::string> chunk_keys,
-                                                Instant deadline) = 0;
+  Task<Result<NamedLayouts>> layouts_of(std::vector<std::string> chunk_keys, Instant deadline);
 };
 
 }  // namespace predastore::meta

@@ -9,7 +9,8 @@
 namespace predastore::meta {
 
 // The metadata of the cluster, one interface for each kind of user. A class that needs one of them
-// takes that one; this is for those that need several.
+// takes that one; this is for those that need several. Their methods are not virtual: they convert
+// between structs and messages, and call Client.
 //
 // Every write returns after its command was committed by a majority and applied; every read is
 // linearizable. Errors of writes: Conflict (precondition, detail "If-Match" or "If-None-Match"),

@@ -6,10 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "env/clock.h"
-#include "env/task.h"
+#include "meta/client/client.h"
 #include "meta/layout_reader.h"
-#include "meta/write_deadline.h"
 #include "model/feature_level.h"
 #include "model/layout.h"
 
@@ -164,67 +162,58 @@ struct OpenUploads {
 // Objects, and uploads in parts: for the gateway. Errors as of MetaService. Used on one loop.
 class ObjectService : public virtual LayoutReader {
  public:
-  virtual Task<Result<WriteContext>> write_context(std::string bucket, Instant deadline) = 0;
+  Task<Result<WriteContext>> write_context(std::string bucket, Instant deadline);
   // Bypasses the cache, which can still describe a bucket that was deleted through another node.
-  virtual Task<Result<WriteContext>> fetch_write_context(std::string bucket, Instant deadline) {
-    return write_context(std::move(bucket), deadline);
-  }
+  Task<Result<WriteContext>> fetch_write_context(std::string bucket, Instant deadline);
 
-  virtual Task<Result<ObjectRecord>> put_object(
-      PutObject command,
-      WriteDeadline deadline) = 0;  // as stored, with its time
+  Task<Result<ObjectRecord>> put_object(PutObject command,
+                                        WriteDeadline deadline);  // as stored, with its time
   // Chunks that overlap [first_byte, last_byte] of the object; the whole record always.
-  virtual Task<Result<ObjectAndLayouts>> get_object(std::string bucket, std::string key,
-                                                    std::uint64_t first_byte,
-                                                    std::uint64_t last_byte, Instant deadline) = 0;
+  Task<Result<ObjectAndLayouts>> get_object(std::string bucket, std::string key,
+                                            std::uint64_t first_byte, std::uint64_t last_byte,
+                                            Instant deadline);
   // The same, but of several parts the record has only those that hold these bytes, and the last
   // one; none when first_byte > last_byte.
-  virtual Task<Result<ObjectAndLayouts>> get_some_parts(std::string bucket, std::string key,
-                                                        std::uint64_t first_byte,
-                                                        std::uint64_t last_byte, Instant deadline) {
-    return get_object(std::move(bucket), std::move(key), first_byte, last_byte, deadline);
-  }
+  Task<Result<ObjectAndLayouts>> get_some_parts(std::string bucket, std::string key,
+                                                std::uint64_t first_byte, std::uint64_t last_byte,
+                                                Instant deadline);
   // The same for the bytes of one part.
-  virtual Task<Result<ObjectAndLayouts>> get_part(std::string bucket, std::string key,
-                                                  PartNumber number, Instant deadline) {
-    (void)number;
-    return get_object(std::move(bucket), std::move(key), 0, ~std::uint64_t{0}, deadline);
-  }
+  Task<Result<ObjectAndLayouts>> get_part(std::string bucket, std::string key, PartNumber number,
+                                          Instant deadline);
   // Whether each key existed does not matter. One command for all of them.
-  virtual Task<Result<void>> delete_objects(std::string bucket, std::vector<std::string> keys,
-                                            Precondition precondition, WriteDeadline deadline) = 0;
+  Task<Result<void>> delete_objects(std::string bucket, std::vector<std::string> keys,
+                                    Precondition precondition, WriteDeadline deadline);
   // The tags of an object, in the form of x-amz-tagging and kept as headers[kTaggingHeader]; empty
   // takes them away. Nothing else of the object changes.
-  virtual Task<Result<void>> set_tagging(std::string bucket, std::string key, std::string tagging,
-                                         WriteDeadline deadline) = 0;
+  Task<Result<void>> set_tagging(std::string bucket, std::string key, std::string tagging,
+                                 WriteDeadline deadline);
   // The object gets another name, and nothing else of it changes; what had that name is replaced.
   // NotFound "key": there is no source. Conflict: a condition, which the detail names.
   // InvalidArgument "client token": it stood for another rename.
-  virtual Task<Result<void>> rename_object(RenameObject command, WriteDeadline deadline) = 0;
-  virtual Task<Result<ListPage>> list_objects(ListQuery query, Instant deadline) = 0;
+  Task<Result<void>> rename_object(RenameObject command, WriteDeadline deadline);
+  Task<Result<ListPage>> list_objects(ListQuery query, Instant deadline);
 
-  virtual Task<Result<UploadRecord>> create_upload(
-      UploadRecord upload, WriteDeadline deadline) = 0;  // id and time are set by the service
-  virtual Task<Result<UploadRecord>> get_upload(std::string bucket, std::string key,
-                                                std::string upload_id, Instant deadline) = 0;
-  virtual Task<Result<PartRecord>> put_part(PutPart command, WriteDeadline deadline) = 0;
-  virtual Task<Result<ListPartsPage>> list_parts(std::string bucket, std::string key,
-                                                 std::string upload_id, std::uint32_t after_part,
-                                                 std::uint32_t max_entries, Instant deadline) = 0;
+  Task<Result<UploadRecord>> create_upload(
+      UploadRecord upload, WriteDeadline deadline);  // id and time are set by the service
+  Task<Result<UploadRecord>> get_upload(std::string bucket, std::string key, std::string upload_id,
+                                        Instant deadline);
+  Task<Result<PartRecord>> put_part(PutPart command, WriteDeadline deadline);
+  Task<Result<ListPartsPage>> list_parts(std::string bucket, std::string key, std::string upload_id,
+                                         std::uint32_t after_part, std::uint32_t max_entries,
+                                         Instant deadline);
   // Idempotent: the same request about an upload that was completed gets the same answer, which
   // leaves the parts out.
-  virtual Task<Result<ObjectRecord>> complete_upload(CompleteUpload command,
-                                                     WriteDeadline deadline) = 0;
-  virtual Task<Result<void>> abort_upload(std::string bucket, std::string key,
-                                          std::string upload_id, WriteDeadline deadline) = 0;
-  virtual Task<Result<ListUploadsPage>> list_uploads(ListUploadsQuery query, Instant deadline) = 0;
+  Task<Result<ObjectRecord>> complete_upload(CompleteUpload command, WriteDeadline deadline);
+  Task<Result<void>> abort_upload(std::string bucket, std::string key, std::string upload_id,
+                                  WriteDeadline deadline);
+  Task<Result<ListUploadsPage>> list_uploads(ListUploadsQuery query, Instant deadline);
   // Of all buckets. Reads a record for each upload and part, up to some 100,000.
-  virtual Task<Result<OpenUploads>> open_uploads(std::int64_t old_before_ms, Instant deadline) = 0;
+  Task<Result<OpenUploads>> open_uploads(std::int64_t old_before_ms, Instant deadline);
 
   // Somebody still reads objects that were replaced or deleted, each named by the last ObjectID
   // that was released of it: their garbage waits as if that had been now. Nothing below the feature
   // level that knows it.
-  virtual Task<Result<void>> hold_garbage(std::vector<ObjectId> last_ids, Instant deadline) = 0;
+  Task<Result<void>> hold_garbage(std::vector<ObjectId> last_ids, Instant deadline);
 };
 
 }  // namespace predastore::meta

@@ -6,8 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "env/clock.h"
-#include "env/task.h"
+#include "meta/client/client.h"
 #include "meta/layout_reader.h"
 #include "model/feature_level.h"
 #include "model/layout.h"
@@ -95,41 +94,38 @@ struct ClusterState {
 // maintenance of drives. Errors as of MetaService. Used on one loop.
 class RepairService : public virtual LayoutReader {
  public:
-  virtual Task<Result<ClusterState>> cluster_state(Instant deadline) = 0;
+  Task<Result<ClusterState>> cluster_state(Instant deadline);
 
-  virtual Task<Result<std::vector<ChunkLayout>>> layouts_after(std::string chunk_key_after,
-                                                               std::uint32_t max_entries,
-                                                               Instant deadline) = 0;
-  virtual Task<Result<ChunkLayout>> get_layout(ObjectId object_id, ChunkIndex chunk_index,
-                                               Instant deadline) = 0;
+  Task<Result<std::vector<ChunkLayout>>> layouts_after(std::string chunk_key_after,
+                                                       std::uint32_t max_entries, Instant deadline);
+  Task<Result<ChunkLayout>> get_layout(ObjectId object_id, ChunkIndex chunk_index,
+                                       Instant deadline);
   // Of the next `scanned_max` layouts after a chunk key those that name the node.
-  virtual Task<Result<LayoutPage>> layouts_on(NodeId node, std::string after,
-                                              std::uint32_t scanned_max, Instant deadline) = 0;
+  Task<Result<LayoutPage>> layouts_on(NodeId node, std::string after, std::uint32_t scanned_max,
+                                      Instant deadline);
 
-  virtual Task<Result<void>> report_damage(
-      std::vector<ShardKey> shards, Instant deadline) = 0;  // into the repair queue, deduplicated
+  Task<Result<void>> report_damage(std::vector<ShardKey> shards,
+                                   Instant deadline);  // into the repair queue, deduplicated
   // The layout and what was reported of the chunk, whether it is in the repair queue or not.
-  virtual Task<Result<RepairItem>> repair_item(ObjectId object_id, ChunkIndex chunk_index,
-                                               Instant deadline) = 0;
-  virtual Task<Result<std::vector<RepairItem>>> repair_queue(std::uint32_t max_entries,
-                                                             Instant deadline) = 0;
+  Task<Result<RepairItem>> repair_item(ObjectId object_id, ChunkIndex chunk_index,
+                                       Instant deadline);
+  Task<Result<std::vector<RepairItem>>> repair_queue(std::uint32_t max_entries, Instant deadline);
   // The queue from behind a chunk key on (chunk_key() of the last item), so that what cannot be
   // repaired now does not hide the rest.
-  virtual Task<Result<std::vector<RepairItem>>> repair_queue_after(std::string chunk_key_after,
-                                                                   std::uint32_t max_entries,
-                                                                   Instant deadline) = 0;
-  virtual Task<Result<void>> swap_layout(SwapLayout command,
-                                         Instant deadline) = 0;  // Conflict: generation moved on
+  Task<Result<std::vector<RepairItem>>> repair_queue_after(std::string chunk_key_after,
+                                                           std::uint32_t max_entries,
+                                                           Instant deadline);
+  Task<Result<void>> swap_layout(SwapLayout command,
+                                 Instant deadline);  // Conflict: generation moved on
 
-  virtual Task<Result<std::vector<GarbageItem>>> garbage_queue(
-      std::uint32_t max_entries, Instant deadline) = 0;  // old enough ones only
-  virtual Task<Result<void>> garbage_done(std::vector<std::uint64_t> ids, Instant deadline) = 0;
+  Task<Result<std::vector<GarbageItem>>> garbage_queue(std::uint32_t max_entries,
+                                                       Instant deadline);  // old enough ones only
+  Task<Result<void>> garbage_done(std::vector<std::uint64_t> ids, Instant deadline);
 
   // Marks only grow, but for a drive that was reconciled. At most kDrivesMax are kept of a node,
   // the latest ones.
-  virtual Task<Result<void>> report_drives(NodeId node, std::vector<DriveMark> marks,
-                                           Instant deadline) = 0;
-  virtual Task<Result<std::vector<DriveMark>>> drive_marks(NodeId node, Instant deadline) = 0;
+  Task<Result<void>> report_drives(NodeId node, std::vector<DriveMark> marks, Instant deadline);
+  Task<Result<std::vector<DriveMark>>> drive_marks(NodeId node, Instant deadline);
 };
 
 }  // namespace predastore::meta

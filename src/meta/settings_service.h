@@ -6,8 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "env/clock.h"
-#include "env/task.h"
+#include "meta/client/client.h"
 #include "model/layout.h"
 
 namespace predastore::meta {
@@ -32,19 +31,16 @@ struct SettingPage {
 
 // Options of the whole cluster, and small named values (access keys, schedules), which are
 // replicated and compared by nobody. Errors as of MetaService. Used on one loop.
-class SettingsService {
+class SettingsService : public virtual Client {
  public:
-  virtual ~SettingsService() = default;
+  Task<Result<void>> set_cluster_options(ClusterOptions options, Instant deadline);
 
-  virtual Task<Result<void>> set_cluster_options(ClusterOptions options, Instant deadline) = 0;
-
-  virtual Task<Result<void>> put_setting(std::string name, std::string value, Instant deadline) = 0;
-  virtual Task<Result<std::optional<std::string>>> get_setting(std::string name,
-                                                               Instant deadline) = 0;
+  Task<Result<void>> put_setting(std::string name, std::string value, Instant deadline);
+  Task<Result<std::optional<std::string>>> get_setting(std::string name, Instant deadline);
   // Conflict when it is not what is expected.
-  virtual Task<Result<void>> change_setting(SettingChange change, Instant deadline) = 0;
-  virtual Task<Result<SettingPage>> list_settings(std::string prefix, std::string after,
-                                                  std::uint32_t max_entries, Instant deadline) = 0;
+  Task<Result<void>> change_setting(SettingChange change, Instant deadline);
+  Task<Result<SettingPage>> list_settings(std::string prefix, std::string after,
+                                          std::uint32_t max_entries, Instant deadline);
 };
 
 }  // namespace predastore::meta

@@ -7,8 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "env/clock.h"
-#include "env/task.h"
+#include "meta/client/client.h"
 #include "model/feature_level.h"
 #include "model/job.h"
 #include "model/layout.h"
@@ -85,50 +84,46 @@ struct Topology {
 
 // The nodes and rings of a cluster, and the jobs that move data when they or the coding change.
 // Errors as of MetaService. Used on one loop.
-class TopologyService {
+class TopologyService : public virtual Client {
  public:
-  virtual ~TopologyService() = default;
-
   // AlreadyExists: a job of that kind with that argument is running or paused.
-  virtual Task<Result<JobRecord>> start_job(JobKind kind, std::string argument,
-                                            Instant deadline) = 0;
+  Task<Result<JobRecord>> start_job(JobKind kind, std::string argument, Instant deadline);
   // In order of ids; those that ended are kept for a while.
-  virtual Task<Result<std::vector<JobRecord>>> jobs(Instant deadline) = 0;
+  Task<Result<std::vector<JobRecord>>> jobs(Instant deadline);
   // The next claim is this worker's. Conflict: another one was faster, or the job does not run.
-  virtual Task<Result<JobRecord>> claim_job(JobId id, std::uint64_t claim_before, NodeId worker,
-                                            Instant deadline) = 0;
+  Task<Result<JobRecord>> claim_job(JobId id, std::uint64_t claim_before, NodeId worker,
+                                    Instant deadline);
   // `state` running, done or failed. The answer may be paused: then the worker is to stop.
   // Conflict: it was claimed by another worker, or was cancelled.
-  virtual Task<Result<JobRecord>> report_job(JobId id, std::uint64_t claim, JobState state,
-                                             JobProgress progress, Instant deadline) = 0;
+  Task<Result<JobRecord>> report_job(JobId id, std::uint64_t claim, JobState state,
+                                     JobProgress progress, Instant deadline);
   // An operator's word: running, paused or cancelled. NotFound; Conflict: it has ended.
-  virtual Task<Result<JobRecord>> set_job_state(JobId id, JobState state, Instant deadline) = 0;
+  Task<Result<JobRecord>> set_job_state(JobId id, JobState state, Instant deadline);
 
-  virtual Task<Result<void>> move_parts(MoveParts command, Instant deadline) = 0;
+  Task<Result<void>> move_parts(MoveParts command, Instant deadline);
 
-  virtual Task<Result<Topology>> topology(Instant deadline) = 0;
-  virtual Task<Result<RingRecord>> ring(RingEpoch epoch, Instant deadline) = 0;
+  Task<Result<Topology>> topology(Instant deadline);
+  Task<Result<RingRecord>> ring(RingEpoch epoch, Instant deadline);
   // From feature level 3 on.
-  virtual Task<Result<OldRings>> old_rings(Instant deadline) = 0;
+  Task<Result<OldRings>> old_rings(Instant deadline);
   // A new node, or one whose name or addresses have changed. Conflict: it has departed.
   // AlreadyExists: another one has its name.
-  virtual Task<Result<void>> put_node(NodeRecord node, Instant deadline) = 0;
+  Task<Result<void>> put_node(NodeRecord node, Instant deadline);
   // Conflict: it has departed, or is to depart while the ring names it. NotFound "node".
-  virtual Task<Result<void>> set_node_state(NodeId node, NodeState state, Instant deadline) = 0;
+  Task<Result<void>> set_node_state(NodeId node, NodeState state, Instant deadline);
   // The epoch after `from`, whatever `ring` says. Conflict: `from` is not the current one; a node
   // is unknown or closed; there are chunks, or a bucket, of a wider scheme.
-  virtual Task<Result<void>> new_ring(RingEpoch from, RingRecord ring, Instant deadline) = 0;
+  Task<Result<void>> new_ring(RingEpoch from, RingRecord ring, Instant deadline);
   // Answers with the job that moves what the change moves: a new one, or an active one, which then
   // runs and looks at every chunk once more. Only from the third feature level on. Conflict: as of
   // set_node_state and new_ring, or something has changed since the plan.
-  virtual Task<Result<JobRecord>> change_shape(ShapeChange change, Instant deadline) = 0;
+  Task<Result<JobRecord>> change_shape(ShapeChange change, Instant deadline);
   // Conflict: something names it, or still may.
-  virtual Task<Result<void>> drop_ring(RingEpoch epoch, Instant deadline) = 0;
+  Task<Result<void>> drop_ring(RingEpoch epoch, Instant deadline);
 
   // By the leader, which this node must be (else NotLeader). All nodes must know the new level: a
   // replica that does not stops there. Conflict: `from` is not the current one.
-  virtual Task<Result<void>> raise_feature_level(FeatureLevel from, FeatureLevel to,
-                                                 Instant deadline) = 0;
+  Task<Result<void>> raise_feature_level(FeatureLevel from, FeatureLevel to, Instant deadline);
 };
 
 }  // namespace predastore::meta

@@ -44,7 +44,7 @@ ChunkedObjectStore::Shared::Shared(const ObjectOptions& options)
 ChunkedObjectStore::ChunkedObjectStore(Environment env, meta::ObjectService& meta,
                                        chunk::ChunkService& chunks, ObjectOptions options,
                                        const Shared& shared)
-    : MetaObjectStore(meta),
+    : meta_(meta),
       env_(env),
       chunks_(chunks),
       options_(options),

@@ -11,7 +11,7 @@
 #include "object/hash_lane.h"
 #include "object/long_reads.h"
 #include "object/memory_budget.h"
-#include "object/meta_object_store.h"
+#include "object/object_store.h"
 #include "object/options.h"
 #include "object/upload_tracker.h"
 
@@ -30,7 +30,7 @@ struct Uploaded;
 //
 // A node with several loops has one on each. They share their memory and the hashing of bodies;
 // none of them is destroyed before all have stopped.
-class ChunkedObjectStore final : public MetaObjectStore {
+class ChunkedObjectStore final : public ObjectStore {
  public:
   // Any thread.
   struct Shared {
@@ -61,6 +61,7 @@ class ChunkedObjectStore final : public MetaObjectStore {
                                                        PartNumber number) override;
   Task<Result<ObjectRecord>> head_without_parts(std::string bucket, std::string key) override;
   Task<Result<meta::PartRecord>> put_part(PutPartRequest request) override;
+  meta::ObjectService& metadata() override { return meta_; }
 
   // Bytes of the budgets that are in use: for status and metrics.
   std::uint64_t put_bytes_in_use() const { return put_budget_.in_use_bytes(); }
@@ -97,6 +98,7 @@ class ChunkedObjectStore final : public MetaObjectStore {
   Task<Result<Uploaded>> upload(std::string bucket, std::string key, PartNumber part_number,
                                 meta::WriteContext context, BodySource& body);
 
+  meta::ObjectService& meta_;
   Environment env_;
   chunk::ChunkService& chunks_;
   ObjectOptions options_;

@@ -36,25 +36,20 @@ bool ReadSubject::follow(const ObjectRecord& now) {
 LongReads::Read::Read(LongReads& reads, std::shared_ptr<ReadSubject> subject)
     : reads_(reads),
       at_(reads.reads_.insert(reads.reads_.end(), {reads.env_.clock.now(), std::move(subject)})) {
-  if (reads_.is_watching_ || reads_.is_stopping_) return;
+  if (reads_.is_watching_ || reads_.stop_.is_stopping()) return;
   reads_.is_watching_ = true;
   reads_.tasks_.spawn(reads_.watch());
 }
 
-void LongReads::stop() {
-  is_stopping_ = true;
-  stopped_.notify_all();
-}
-
 Task<void> LongReads::watch() {
-  while (!reads_.empty() && !is_stopping_) {
-    (void)co_await stopped_.wait_until(env_.clock.now() + interval_);
+  while (!reads_.empty()) {
+    if (!co_await stop_.sleep_for(interval_)) break;
     std::vector<std::shared_ptr<ReadSubject>> subjects;
     for (const auto& [since, subject] : reads_) {
       if (env_.clock.now() - since < interval_) break;
       subjects.push_back(subject);
     }
-    if (!subjects.empty() && !is_stopping_) co_await look_after(std::move(subjects));
+    if (!subjects.empty()) co_await look_after(std::move(subjects));
   }
   is_watching_ = false;
 }
@@ -63,7 +58,7 @@ Task<void> LongReads::watch() {
 Task<void> LongReads::look_after(std::vector<std::shared_ptr<ReadSubject>> subjects) {
   std::vector<ObjectId> replaced;
   for (const auto& subject : subjects) {
-    if (is_stopping_) co_return;
+    if (stop_.is_stopping()) co_return;
     if (subject.use_count() == 1) continue;  // read to its end meanwhile
     const auto found = co_await meta_.get_object(subject->bucket, subject->key, 1, 0,
                                                  env_.clock.now() + kCallTimeout);

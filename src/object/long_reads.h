@@ -5,7 +5,7 @@
 #include <string>
 
 #include "env/environment.h"
-#include "env/sync.h"
+#include "env/periodic_task.h"
 #include "meta/object_service.h"
 
 namespace predastore::object {
@@ -28,7 +28,7 @@ class LongReads {
  public:
   // All outlive this; the watch runs in `tasks`.
   LongReads(Environment env, meta::ObjectService& meta, TaskGroup& tasks, Duration interval)
-      : env_(env), meta_(meta), tasks_(tasks), interval_(interval), stopped_(env.clock) {}
+      : env_(env), meta_(meta), tasks_(tasks), interval_(interval), stop_(env.clock) {}
 
   // For as long as a read lasts.
   class Read {
@@ -45,7 +45,7 @@ class LongReads {
   };
 
   // The watch ends, so that `tasks` can be joined.
-  void stop();
+  void stop() { stop_.stop(); }
 
  private:
   Task<void> watch();
@@ -55,10 +55,9 @@ class LongReads {
   meta::ObjectService& meta_;
   TaskGroup& tasks_;
   Duration interval_;
-  Signal stopped_;
+  StopSignal stop_;
   std::list<std::pair<Instant, std::shared_ptr<ReadSubject>>> reads_;  // since when; in order
   bool is_watching_ = false;
-  bool is_stopping_ = false;
 };
 
 }  // namespace predastore::object

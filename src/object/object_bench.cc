@@ -91,7 +91,7 @@ struct Cluster {
   ProductionHost host;
   fs::path directory;
   LocalShards shards;
-  testing::FakeMeta meta{ring_of_three(), {2, 1}};
+  testing::FakeMeta meta{host.environment(), ring_of_three(), {2, 1}};
   chunk::ChunkService chunks{host.environment(), shards, chunk::ChunkOptions{}};
   ChunkedObjectStore store{host.environment(), meta, chunks, ObjectOptions{}};
 };

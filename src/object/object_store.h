@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/buffer.h"
@@ -97,32 +98,53 @@ class ObjectStore {
   virtual Task<Result<ObjectRecord>> head_without_parts(std::string bucket, std::string key) {
     return head(std::move(bucket), std::move(key));
   }
-  virtual Task<Result<meta::ListPage>> list(meta::ListQuery query, Instant deadline) = 0;
-  // Whether each key existed does not matter. All of them or none.
-  virtual Task<Result<void>> remove(std::string bucket, std::vector<std::string> keys,
-                                    meta::Precondition precondition,
-                                    meta::WriteDeadline deadline) = 0;
-  virtual Task<Result<void>> rename(meta::RenameObject request, meta::WriteDeadline deadline) = 0;
-  virtual Task<Result<void>> set_tagging(std::string bucket, std::string key, std::string tagging,
-                                         meta::WriteDeadline deadline) = 0;
-
-  // An upload in parts.
-  virtual Task<Result<meta::UploadRecord>> create_upload(meta::UploadRecord upload,
-                                                         meta::WriteDeadline deadline) = 0;
-  virtual Task<Result<meta::UploadRecord>> get_upload(std::string bucket, std::string key,
-                                                      std::string upload_id, Instant deadline) = 0;
   virtual Task<Result<meta::PartRecord>> put_part(PutPartRequest request) = 0;
-  virtual Task<Result<meta::ListPartsPage>> list_parts(std::string bucket, std::string key,
-                                                       std::string upload_id,
-                                                       std::uint32_t after_part,
-                                                       std::uint32_t max_entries,
-                                                       Instant deadline) = 0;
-  virtual Task<Result<ObjectRecord>> complete_upload(meta::CompleteUpload request,
-                                                     meta::WriteDeadline deadline) = 0;
-  virtual Task<Result<void>> abort_upload(std::string bucket, std::string key,
-                                          std::string upload_id, meta::WriteDeadline deadline) = 0;
-  virtual Task<Result<meta::ListUploadsPage>> list_uploads(meta::ListUploadsQuery query,
-                                                           Instant deadline) = 0;
+
+  // The entry for all requests without a body. A new request needs no method here.
+  virtual meta::ObjectService& metadata() = 0;
+
+  Task<Result<meta::ListPage>> list(meta::ListQuery query, Instant deadline) {
+    return metadata().list_objects(std::move(query), deadline);
+  }
+  Task<Result<void>> remove(std::string bucket, std::vector<std::string> keys,
+                            meta::Precondition precondition, meta::WriteDeadline deadline) {
+    return metadata().delete_objects(std::move(bucket), std::move(keys), std::move(precondition),
+                                     std::move(deadline));
+  }
+  Task<Result<void>> rename(meta::RenameObject request, meta::WriteDeadline deadline) {
+    return metadata().rename_object(std::move(request), std::move(deadline));
+  }
+  Task<Result<void>> set_tagging(std::string bucket, std::string key, std::string tagging,
+                                 meta::WriteDeadline deadline) {
+    return metadata().set_tagging(std::move(bucket), std::move(key), std::move(tagging),
+                                  std::move(deadline));
+  }
+  Task<Result<meta::UploadRecord>> create_upload(meta::UploadRecord upload,
+                                                 meta::WriteDeadline deadline) {
+    return metadata().create_upload(std::move(upload), std::move(deadline));
+  }
+  Task<Result<meta::UploadRecord>> get_upload(std::string bucket, std::string key,
+                                              std::string upload_id, Instant deadline) {
+    return metadata().get_upload(std::move(bucket), std::move(key), std::move(upload_id), deadline);
+  }
+  Task<Result<meta::ListPartsPage>> list_parts(std::string bucket, std::string key,
+                                               std::string upload_id, std::uint32_t after_part,
+                                               std::uint32_t max_entries, Instant deadline) {
+    return metadata().list_parts(std::move(bucket), std::move(key), std::move(upload_id),
+                                 after_part, max_entries, deadline);
+  }
+  Task<Result<ObjectRecord>> complete_upload(meta::CompleteUpload request,
+                                             meta::WriteDeadline deadline) {
+    return metadata().complete_upload(std::move(request), std::move(deadline));
+  }
+  Task<Result<void>> abort_upload(std::string bucket, std::string key, std::string upload_id,
+                                  meta::WriteDeadline deadline) {
+    return metadata().abort_upload(std::move(bucket), std::move(key), std::move(upload_id),
+                                   std::move(deadline));
+  }
+  Task<Result<meta::ListUploadsPage>> list_uploads(meta::ListUploadsQuery query, Instant deadline) {
+    return metadata().list_uploads(std::move(query), deadline);
+  }
 };
 
 }  // namespace predastore::object

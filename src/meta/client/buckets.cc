@@ -3,8 +3,10 @@
 #include <limits>
 #include <utility>
 
+#include "meta/bucket_service.h"
+#include "meta/client/requests.h"
+#include "meta/client/write_contexts.h"
 #include "meta/service/answers.h"
-#include "meta/service/replicated_buckets.h"
 
 namespace predastore::meta {
 namespace {
@@ -17,48 +19,47 @@ Error no_documents() {
 
 }  // namespace
 
-Task<Result<BucketRecord>> ReplicatedBuckets::create_bucket(BucketRecord bucket,
-                                                            WriteDeadline deadline) {
+Task<Result<BucketRecord>> BucketService::create_bucket(BucketRecord bucket,
+                                                        WriteDeadline deadline) {
   BucketDocuments none;
-  co_return co_await create_bucket_with(std::move(bucket), std::move(none), std::move(deadline));
+  return create_bucket_with(std::move(bucket), std::move(none), std::move(deadline));
 }
 
-Task<Result<BucketRecord>> ReplicatedBuckets::create_bucket_with(BucketRecord bucket,
-                                                                 BucketDocuments documents,
-                                                                 WriteDeadline deadline) {
+Task<Result<BucketRecord>> BucketService::create_bucket_with(BucketRecord bucket,
+                                                             BucketDocuments documents,
+                                                             WriteDeadline deadline) {
   if (!documents.empty()) {
     PREDA_CO_TRY(const bool is_known, co_await has_reached(feature::kBucketDocuments, deadline.at));
     if (!is_known) co_return no_documents();
   }
   while (bucket.incarnation.value() == 0) bucket.incarnation = Incarnation{env_.random.next_u64()};
-  contexts_.forget(bucket.name);
-  pb::Command command;
-  *command.mutable_create_bucket()->mutable_bucket() = to_message(bucket);
+  contexts_->forget(bucket.name);
+  pb::CreateBucket request;
+  *request.mutable_bucket() = to_message(bucket);
   for (auto& [name, value] : documents) {
-    pb::Pair* document = command.mutable_create_bucket()->add_documents();
+    pb::Pair* document = request.add_documents();
     document->set_key(std::move(name));
     document->set_value(std::move(value));
   }
-  PREDA_CO_TRY(const pb::Answer answer, co_await proposer_.propose(std::move(command), deadline));
-  co_return from_message(answer.bucket());
+  co_return co_await decoded(submit(std::move(request), std::move(deadline)));
 }
 
-Task<Result<void>> ReplicatedBuckets::delete_bucket(std::string bucket, WriteDeadline deadline) {
-  contexts_.forget(bucket);
-  pb::Command command;
-  command.mutable_delete_bucket()->set_bucket(bucket);
-  co_return co_await proposer_.execute(std::move(command), deadline);
+Task<Result<void>> BucketService::delete_bucket(std::string bucket, WriteDeadline deadline) {
+  contexts_->forget(bucket);
+  pb::DeleteBucket request;
+  request.set_bucket(bucket);
+  return submit(std::move(request), std::move(deadline));
 }
 
-Task<Result<BucketRecord>> ReplicatedBuckets::get_bucket(std::string bucket, Instant deadline) {
-  pb::Query query;
-  query.mutable_get_bucket()->set_bucket(bucket);
-  PREDA_CO_TRY(const pb::QueryAnswer answer, co_await queries_.query(std::move(query), deadline));
-  if (answer.buckets().buckets_size() != 1) co_return broken_answer();
-  co_return from_message(answer.buckets().buckets(0));
+Task<Result<BucketRecord>> BucketService::get_bucket(std::string bucket, Instant deadline) {
+  pb::GetBucket request;
+  request.set_bucket(bucket);
+  PREDA_CO_TRY(const auto found, co_await fetch(std::move(request), deadline));
+  if (found.buckets_size() != 1) co_return broken_answer();
+  co_return from_message(found.buckets(0));
 }
 
-Task<Result<std::vector<BucketRecord>>> ReplicatedBuckets::list_buckets(Instant deadline) {
+Task<Result<std::vector<BucketRecord>>> BucketService::list_buckets(Instant deadline) {
   BucketQuery all;
   all.max_entries = std::numeric_limits<std::uint32_t>::max() - 1;
   PREDA_CO_TRY(BucketPage page, co_await bucket_page(std::move(all), deadline));
@@ -67,78 +68,65 @@ Task<Result<std::vector<BucketRecord>>> ReplicatedBuckets::list_buckets(Instant 
 
 // In steps that hold up nobody else on the loop, up to one more than is wanted, which tells whether
 // there is more.
-Task<Result<BucketPage>> ReplicatedBuckets::bucket_page(BucketQuery wanted, Instant deadline) {
+Task<Result<BucketPage>> BucketService::bucket_page(BucketQuery wanted, Instant deadline) {
   BucketPage page;
   for (bool is_last = false; !is_last && page.buckets.size() <= wanted.max_entries;) {
     const std::size_t step =
         std::min<std::size_t>(kBucketsAtOnce, wanted.max_entries + 1 - page.buckets.size());
-    pb::Query query;
-    pb::ListBuckets* message = query.mutable_list_buckets();
-    message->set_prefix(wanted.prefix);
-    message->set_region(wanted.region);
-    message->set_after(wanted.after);
-    message->set_max_entries(static_cast<std::uint32_t>(step));
-    PREDA_CO_TRY(const pb::QueryAnswer answer, co_await queries_.query(std::move(query), deadline));
-    PREDA_CO_TRY(std::vector<BucketRecord> found, records_of(answer.buckets().buckets()));
-    is_last = found.size() != step;
+    pb::ListBuckets request;
+    request.set_prefix(wanted.prefix);
+    request.set_region(wanted.region);
+    request.set_after(wanted.after);
+    request.set_max_entries(static_cast<std::uint32_t>(step));
+    PREDA_CO_TRY(const auto found, co_await fetch(std::move(request), deadline));
+    PREDA_CO_TRY(std::vector<BucketRecord> buckets, records_of(found.buckets()));
+    is_last = buckets.size() != step;
     // A node of an earlier build answers with all there are.
-    std::erase_if(found, [&wanted](const BucketRecord& bucket) {
+    std::erase_if(buckets, [&wanted](const BucketRecord& bucket) {
       return bucket.name <= wanted.after || !bucket.name.starts_with(wanted.prefix) ||
              (!wanted.region.empty() && bucket.region != wanted.region);
     });
-    if (found.empty()) break;
-    wanted.after = found.back().name;
-    std::ranges::move(found, std::back_inserter(page.buckets));
+    if (buckets.empty()) break;
+    wanted.after = buckets.back().name;
+    std::ranges::move(buckets, std::back_inserter(page.buckets));
   }
   page.is_truncated = page.buckets.size() > wanted.max_entries;
   if (page.is_truncated) page.buckets.resize(wanted.max_entries);
   co_return page;
 }
 
-Task<Result<BucketRecord>> ReplicatedBuckets::set_bucket_options(BucketOptions options,
-                                                                 Instant deadline) {
+Task<Result<BucketRecord>> BucketService::set_bucket_options(BucketOptions options,
+                                                             Instant deadline) {
   if (options.quota_bytes) {
     PREDA_CO_TRY(const bool is_known, co_await has_reached(feature::kBucketUsage, deadline));
     if (!is_known)
       co_return make_error(ErrorCode::Unsupported, "quotas of buckets need feature level 3");
   }
-  contexts_.forget(options.bucket);
-  pb::Command command;
-  pb::SetBucketOptions* message = command.mutable_set_bucket_options();
-  message->set_bucket(options.bucket);
-  message->set_has_compression(options.compression.has_value());
+  contexts_->forget(options.bucket);
+  pb::SetBucketOptions request;
+  request.set_bucket(options.bucket);
+  request.set_has_compression(options.compression.has_value());
   if (options.compression)
-    message->set_compression(static_cast<std::uint32_t>(*options.compression));
-  message->set_has_rs(options.rs.has_value());
+    request.set_compression(static_cast<std::uint32_t>(*options.compression));
+  request.set_has_rs(options.rs.has_value());
   if (options.rs) {
-    message->set_data_shards(options.rs->data_shards);
-    message->set_parity_shards(options.rs->parity_shards);
+    request.set_data_shards(options.rs->data_shards);
+    request.set_parity_shards(options.rs->parity_shards);
   }
-  message->set_has_quota(options.quota_bytes.has_value());
-  message->set_quota_bytes(options.quota_bytes.value_or(0));
-  PREDA_CO_TRY(const pb::Answer answer, co_await proposer_.propose(std::move(command), deadline));
-  co_return from_message(answer.bucket());
+  request.set_has_quota(options.quota_bytes.has_value());
+  request.set_quota_bytes(options.quota_bytes.value_or(0));
+  co_return co_await decoded(submit(std::move(request), deadline));
 }
 
-// Replicas of earlier feature levels stop at a command that they do not know.
-Task<Result<bool>> ReplicatedBuckets::has_reached(FeatureLevel level, Instant deadline) {
-  if (level_ >= level) co_return true;
-  pb::Query query;
-  query.mutable_cluster_state();
-  PREDA_CO_TRY(const pb::QueryAnswer answer, co_await queries_.query(std::move(query), deadline));
-  level_ = feature_level_from(answer.cluster_state().feature_level());
-  co_return level_ >= level;
-}
-
-Task<Result<std::vector<BucketUse>>> ReplicatedBuckets::bucket_uses(std::uint32_t largest,
-                                                                    Instant deadline) {
+Task<Result<std::vector<BucketUse>>> BucketService::bucket_uses(std::uint32_t largest,
+                                                                Instant deadline) {
   std::vector<BucketUse> uses;
   PREDA_CO_TRY(const bool is_known, co_await has_reached(feature::kBucketUsage, deadline));
   if (!is_known) co_return uses;
-  pb::Query query;
-  query.mutable_bucket_uses()->set_largest(largest);
-  PREDA_CO_TRY(const pb::QueryAnswer answer, co_await queries_.query(std::move(query), deadline));
-  for (const pb::NamedUse& named : answer.bucket_uses().uses()) {
+  pb::GetBucketUses request;
+  request.set_largest(largest);
+  PREDA_CO_TRY(const auto found, co_await fetch(std::move(request), deadline));
+  for (const pb::NamedUse& named : found.uses()) {
     const pb::BucketUse& use = named.use();
     uses.push_back({named.bucket(), use.objects(), use.object_bytes(), use.part_bytes(),
                     use.is_counting(), named.quota_bytes()});
@@ -146,9 +134,9 @@ Task<Result<std::vector<BucketUse>>> ReplicatedBuckets::bucket_uses(std::uint32_
   co_return uses;
 }
 
-Task<Result<BucketDocument>> ReplicatedBuckets::get_bucket_document(std::string bucket,
-                                                                    std::string name,
-                                                                    Instant deadline) {
+Task<Result<BucketDocument>> BucketService::get_bucket_document(std::string bucket,
+                                                                std::string name,
+                                                                Instant deadline) {
   PREDA_CO_TRY(const bool is_known, co_await has_reached(feature::kBucketDocuments, deadline));
   BucketDocument document;
   if (!is_known) {
@@ -156,30 +144,28 @@ Task<Result<BucketDocument>> ReplicatedBuckets::get_bucket_document(std::string 
     document.incarnation = record.incarnation;
     co_return document;
   }
-  pb::Query query;
-  query.mutable_bucket_document()->set_bucket(std::move(bucket));
-  query.mutable_bucket_document()->set_name(std::move(name));
-  PREDA_CO_TRY(pb::QueryAnswer answer, co_await queries_.query(std::move(query), deadline));
-  pb::BucketDocument& found = *answer.mutable_bucket_document();
+  pb::GetBucketDocument request;
+  request.set_bucket(std::move(bucket));
+  request.set_name(std::move(name));
+  PREDA_CO_TRY(auto found, co_await fetch(std::move(request), deadline));
   document.incarnation = Incarnation{found.incarnation()};
   document.changes = found.changes();
   if (found.is_set()) document.value = std::move(*found.mutable_value());
   co_return document;
 }
 
-Task<Result<void>> ReplicatedBuckets::set_bucket_document(BucketDocumentChange change,
-                                                          WriteDeadline deadline) {
+Task<Result<void>> BucketService::set_bucket_document(BucketDocumentChange change,
+                                                      WriteDeadline deadline) {
   PREDA_CO_TRY(const bool is_known, co_await has_reached(feature::kBucketDocuments, deadline.at));
   if (!is_known) co_return no_documents();
-  pb::Command command;
-  pb::SetBucketDocument* message = command.mutable_set_bucket_document();
-  message->set_bucket(std::move(change.bucket));
-  message->set_name(std::move(change.name));
-  message->set_has_value(change.value.has_value());
-  if (change.value) message->set_value(*std::move(change.value));
-  message->set_has_expected(change.expected_changes.has_value());
-  message->set_expected(change.expected_changes.value_or(0));
-  co_return co_await proposer_.execute(std::move(command), std::move(deadline));
+  pb::SetBucketDocument request;
+  request.set_bucket(std::move(change.bucket));
+  request.set_name(std::move(change.name));
+  request.set_has_value(change.value.has_value());
+  if (change.value) request.set_value(*std::move(change.value));
+  request.set_has_expected(change.expected_changes.has_value());
+  request.set_expected(change.expected_changes.value_or(0));
+  co_return co_await submit(std::move(request), std::move(deadline));
 }
 
 }  // namespace predastore::meta

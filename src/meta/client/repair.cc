@@ -1,8 +1,9 @@
 #include <utility>
 
 #include "base/text.h"
+#include "meta/client/requests.h"
+#include "meta/repair_service.h"
 #include "meta/service/answers.h"
-#include "meta/service/replicated_repair.h"
 
 namespace predastore::meta {
 namespace {
@@ -28,11 +29,9 @@ Result<void> read_options(const pb::ClusterStateAnswer& answer, ClusterState& st
 
 }  // namespace
 
-Task<Result<ClusterState>> ReplicatedRepair::cluster_state(Instant deadline) {
-  pb::Query query;
-  query.mutable_cluster_state();
-  PREDA_CO_TRY(const pb::QueryAnswer answer, co_await queries_.query(std::move(query), deadline));
-  const pb::ClusterStateAnswer& found = answer.cluster_state();
+Task<Result<ClusterState>> RepairService::cluster_state(Instant deadline) {
+  pb::GetClusterState request;
+  PREDA_CO_TRY(const auto found, co_await fetch(std::move(request), deadline));
   if (found.cluster_id().size() != sizeof(ClusterId)) co_return broken_answer();
   ClusterState state;
   state.cluster_id = ClusterId::from(as_bytes(found.cluster_id()));
@@ -55,13 +54,11 @@ Task<Result<ClusterState>> ReplicatedRepair::cluster_state(Instant deadline) {
 
 // ---- layouts
 
-Task<Result<NamedLayouts>> ReplicatedRepair::layouts_of(std::vector<std::string> chunk_keys,
-                                                        Instant deadline) {
-  pb::Query query;
-  pb::LayoutsOf* message = query.mutable_layouts_of();
-  for (std::string& key : chunk_keys) message->add_chunk_keys(std::move(key));
-  PREDA_CO_TRY(const pb::QueryAnswer answer, co_await queries_.query(std::move(query), deadline));
-  const pb::NamedLayouts& found = answer.named_layouts();
+Task<Result<NamedLayouts>> LayoutReader::layouts_of(std::vector<std::string> chunk_keys,
+                                                    Instant deadline) {
+  pb::LayoutsOf request;
+  for (std::string& key : chunk_keys) request.add_chunk_keys(std::move(key));
+  PREDA_CO_TRY(const auto found, co_await fetch(std::move(request), deadline));
   NamedLayouts named;
   PREDA_CO_TRY(named.layouts, records_of(found.layouts()));
   // An answer that says nothing must not look like one that says that nothing is named.
@@ -72,57 +69,55 @@ Task<Result<NamedLayouts>> ReplicatedRepair::layouts_of(std::vector<std::string>
   co_return named;
 }
 
-Task<Result<std::vector<ChunkLayout>>> ReplicatedRepair::layouts_after(std::string chunk_key_after,
-                                                                       std::uint32_t max_entries,
-                                                                       Instant deadline) {
-  pb::Query query;
-  query.mutable_layouts_after()->set_chunk_key(chunk_key_after);
-  query.mutable_layouts_after()->set_max_entries(max_entries);
-  PREDA_CO_TRY(const pb::QueryAnswer answer, co_await queries_.query(std::move(query), deadline));
-  co_return records_of(answer.layouts().layouts());
+Task<Result<std::vector<ChunkLayout>>> RepairService::layouts_after(std::string chunk_key_after,
+                                                                    std::uint32_t max_entries,
+                                                                    Instant deadline) {
+  pb::LayoutsAfter request;
+  request.set_chunk_key(chunk_key_after);
+  request.set_max_entries(max_entries);
+  PREDA_CO_TRY(const auto found, co_await fetch(std::move(request), deadline));
+  co_return records_of(found.layouts());
 }
 
-Task<Result<ChunkLayout>> ReplicatedRepair::get_layout(ObjectId object_id, ChunkIndex chunk_index,
-                                                       Instant deadline) {
+Task<Result<ChunkLayout>> RepairService::get_layout(ObjectId object_id, ChunkIndex chunk_index,
+                                                    Instant deadline) {
   PREDA_CO_TRY(RepairItem item, co_await repair_item(object_id, chunk_index, deadline));
   co_return std::move(item.layout);
 }
 
-Task<Result<LayoutPage>> ReplicatedRepair::layouts_on(NodeId node, std::string after,
-                                                      std::uint32_t scanned_max, Instant deadline) {
-  pb::Query query;
-  pb::LayoutsOn* message = query.mutable_layouts_on();
-  message->set_node(node.value());
-  message->set_after(std::move(after));
-  message->set_scanned_max(scanned_max);
-  PREDA_CO_TRY(const pb::QueryAnswer answer, co_await queries_.query(std::move(query), deadline));
+Task<Result<LayoutPage>> RepairService::layouts_on(NodeId node, std::string after,
+                                                   std::uint32_t scanned_max, Instant deadline) {
+  pb::LayoutsOn request;
+  request.set_node(node.value());
+  request.set_after(std::move(after));
+  request.set_scanned_max(scanned_max);
+  PREDA_CO_TRY(const auto found, co_await fetch(std::move(request), deadline));
   LayoutPage page;
-  PREDA_CO_TRY(page.layouts, records_of(answer.layout_page().layouts()));
-  page.next_after = answer.layout_page().next_after();
+  PREDA_CO_TRY(page.layouts, records_of(found.layouts()));
+  page.next_after = found.next_after();
   co_return page;
 }
 
 // ---- repair
 
-Task<Result<void>> ReplicatedRepair::report_damage(std::vector<ShardKey> shards, Instant deadline) {
-  pb::Command command;
+Task<Result<void>> RepairService::report_damage(std::vector<ShardKey> shards, Instant deadline) {
+  pb::ReportDamage request;
   for (const ShardKey& shard : shards) {
-    pb::DamagedShard* damaged = command.mutable_report_damage()->add_shards();
+    pb::DamagedShard* damaged = request.add_shards();
     damaged->set_object_id(std::string{as_text(shard.object_id.span())});
     damaged->set_chunk_index(shard.chunk_index.value());
     damaged->set_role(shard.role.value());
   }
   if (shards.empty()) co_return Result<void>{};
-  co_return co_await proposer_.execute(std::move(command), deadline);
+  co_return co_await submit(std::move(request), deadline);
 }
 
-Task<Result<RepairItem>> ReplicatedRepair::repair_item(ObjectId object_id, ChunkIndex chunk_index,
-                                                       Instant deadline) {
-  pb::Query query;
-  query.mutable_get_layout()->set_object_id(std::string{as_text(object_id.span())});
-  query.mutable_get_layout()->set_chunk_index(chunk_index.value());
-  PREDA_CO_TRY(const pb::QueryAnswer answer, co_await queries_.query(std::move(query), deadline));
-  const pb::LayoutList& found = answer.layouts();
+Task<Result<RepairItem>> RepairService::repair_item(ObjectId object_id, ChunkIndex chunk_index,
+                                                    Instant deadline) {
+  pb::GetLayout request;
+  request.set_object_id(std::string{as_text(object_id.span())});
+  request.set_chunk_index(chunk_index.value());
+  PREDA_CO_TRY(const auto found, co_await fetch(std::move(request), deadline));
   if (found.layouts_size() != 1) co_return broken_answer();
   RepairItem item;
   PREDA_CO_TRY(item.layout, from_message(found.layouts(0)));
@@ -131,19 +126,20 @@ Task<Result<RepairItem>> ReplicatedRepair::repair_item(ObjectId object_id, Chunk
   co_return item;
 }
 
-Task<Result<std::vector<RepairItem>>> ReplicatedRepair::repair_queue(std::uint32_t max_entries,
-                                                                     Instant deadline) {
-  co_return co_await repair_queue_after({}, max_entries, deadline);
+Task<Result<std::vector<RepairItem>>> RepairService::repair_queue(std::uint32_t max_entries,
+                                                                  Instant deadline) {
+  return repair_queue_after({}, max_entries, deadline);
 }
 
-Task<Result<std::vector<RepairItem>>> ReplicatedRepair::repair_queue_after(
-    std::string chunk_key_after, std::uint32_t max_entries, Instant deadline) {
-  pb::Query query;
-  query.mutable_repair_queue()->set_max_entries(max_entries);
-  query.mutable_repair_queue()->set_after(chunk_key_after);
-  PREDA_CO_TRY(const pb::QueryAnswer answer, co_await queries_.query(std::move(query), deadline));
+Task<Result<std::vector<RepairItem>>> RepairService::repair_queue_after(std::string chunk_key_after,
+                                                                        std::uint32_t max_entries,
+                                                                        Instant deadline) {
+  pb::RepairQueue request;
+  request.set_max_entries(max_entries);
+  request.set_after(chunk_key_after);
+  PREDA_CO_TRY(const auto response, co_await fetch(std::move(request), deadline));
   std::vector<RepairItem> items;
-  for (const pb::RepairItem& found : answer.repair_items().items()) {
+  for (const pb::RepairItem& found : response.items()) {
     RepairItem item;
     PREDA_CO_TRY(item.layout, from_message(found.layout()));
     item.damaged = roles_of(found.damaged_roles());
@@ -152,25 +148,24 @@ Task<Result<std::vector<RepairItem>>> ReplicatedRepair::repair_queue_after(
   co_return items;
 }
 
-Task<Result<void>> ReplicatedRepair::swap_layout(SwapLayout swap, Instant deadline) {
-  pb::Command command;
-  pb::SwapLayout* message = command.mutable_swap_layout();
-  *message->mutable_layout() = to_message(swap.layout);
-  message->set_write_epoch(swap.write_epoch.value());
-  for (const ShardRole role : swap.good_roles) message->add_good_roles(role.value());
-  message->set_reports_seen(swap.reports_seen);
-  co_return co_await proposer_.execute(std::move(command), deadline);
+Task<Result<void>> RepairService::swap_layout(SwapLayout swap, Instant deadline) {
+  pb::SwapLayout request;
+  *request.mutable_layout() = to_message(swap.layout);
+  request.set_write_epoch(swap.write_epoch.value());
+  for (const ShardRole role : swap.good_roles) request.add_good_roles(role.value());
+  request.set_reports_seen(swap.reports_seen);
+  return submit(std::move(request), deadline);
 }
 
 // ---- garbage
 
-Task<Result<std::vector<GarbageItem>>> ReplicatedRepair::garbage_queue(std::uint32_t max_entries,
-                                                                       Instant deadline) {
-  pb::Query query;
-  query.mutable_garbage_queue()->set_max_entries(max_entries);
-  PREDA_CO_TRY(const pb::QueryAnswer answer, co_await queries_.query(std::move(query), deadline));
+Task<Result<std::vector<GarbageItem>>> RepairService::garbage_queue(std::uint32_t max_entries,
+                                                                    Instant deadline) {
+  pb::GarbageQueue request;
+  request.set_max_entries(max_entries);
+  PREDA_CO_TRY(const auto response, co_await fetch(std::move(request), deadline));
   std::vector<GarbageItem> items;
-  for (const pb::GarbageItem& found : answer.garbage_items().items()) {
+  for (const pb::GarbageItem& found : response.items()) {
     GarbageItem item;
     item.id = found.id();
     item.since = WriteEpoch{found.since()};
@@ -180,36 +175,34 @@ Task<Result<std::vector<GarbageItem>>> ReplicatedRepair::garbage_queue(std::uint
   co_return items;
 }
 
-Task<Result<void>> ReplicatedRepair::garbage_done(std::vector<std::uint64_t> ids,
-                                                  Instant deadline) {
+Task<Result<void>> RepairService::garbage_done(std::vector<std::uint64_t> ids, Instant deadline) {
   if (ids.empty()) co_return Result<void>{};
-  pb::Command command;
-  command.mutable_garbage_done()->mutable_ids()->Assign(ids.begin(), ids.end());
-  co_return co_await proposer_.execute(std::move(command), deadline);
+  pb::GarbageDone request;
+  request.mutable_ids()->Assign(ids.begin(), ids.end());
+  co_return co_await submit(std::move(request), deadline);
 }
 
 // ---- drives
 
-Task<Result<void>> ReplicatedRepair::report_drives(NodeId node, std::vector<DriveMark> marks,
-                                                   Instant deadline) {
-  pb::Command command;
-  pb::ReportDrives* message = command.mutable_report_drives();
-  message->set_node(node.value());
+Task<Result<void>> RepairService::report_drives(NodeId node, std::vector<DriveMark> marks,
+                                                Instant deadline) {
+  pb::ReportDrives request;
+  request.set_node(node.value());
   for (const DriveMark& mark : marks) {
-    pb::DriveMark* out = message->add_marks();
+    pb::DriveMark* out = request.add_marks();
     out->set_drive(std::string{as_text(mark.drive.span())});
     out->set_sequence(mark.sequence);
     out->set_is_reconciled(mark.is_reconciled);
   }
-  co_return co_await proposer_.execute(std::move(command), deadline);
+  return submit(std::move(request), deadline);
 }
 
-Task<Result<std::vector<DriveMark>>> ReplicatedRepair::drive_marks(NodeId node, Instant deadline) {
-  pb::Query query;
-  query.mutable_drive_marks()->set_node(node.value());
-  PREDA_CO_TRY(const pb::QueryAnswer answer, co_await queries_.query(std::move(query), deadline));
+Task<Result<std::vector<DriveMark>>> RepairService::drive_marks(NodeId node, Instant deadline) {
+  pb::GetDriveMarks request;
+  request.set_node(node.value());
+  PREDA_CO_TRY(const auto response, co_await fetch(std::move(request), deadline));
   std::vector<DriveMark> marks;
-  for (const pb::StoredDriveMark& found : answer.drive_marks().marks()) {
+  for (const pb::StoredDriveMark& found : response.marks()) {
     if (found.drive().size() != sizeof(DriveId))
       co_return make_error(ErrorCode::Corruption, "the id of a drive");
     DriveMark& mark = marks.emplace_back();

@@ -1,68 +1,67 @@
 #include <utility>
 
-#include "meta/service/replicated_settings.h"
+#include "meta/client/requests.h"
+#include "meta/client/write_contexts.h"
+#include "meta/settings_service.h"
 #include "meta/state/records.h"
 
 namespace predastore::meta {
 
-Task<Result<void>> ReplicatedSettings::set_cluster_options(ClusterOptions options,
-                                                           Instant deadline) {
-  contexts_.forget_all();
-  pb::Command command;
-  pb::SetClusterOptions* message = command.mutable_set_cluster_options();
-  message->set_has_compression(options.compression.has_value());
+Task<Result<void>> SettingsService::set_cluster_options(ClusterOptions options, Instant deadline) {
+  contexts_->forget_all();
+  pb::SetClusterOptions request;
+  request.set_has_compression(options.compression.has_value());
   if (options.compression)
-    message->set_compression(static_cast<std::uint32_t>(*options.compression));
-  message->set_has_sweep(options.is_sweep_off.has_value());
-  message->set_is_sweep_off(options.is_sweep_off.value_or(false));
-  message->set_has_heal(options.is_heal_paused.has_value());
-  message->set_is_heal_paused(options.is_heal_paused.value_or(false));
-  message->set_has_inline(options.inline_max_bytes.has_value());
-  message->set_inline_max_bytes(options.inline_max_bytes.value_or(0));
-  co_return co_await proposer_.execute(std::move(command), deadline);
+    request.set_compression(static_cast<std::uint32_t>(*options.compression));
+  request.set_has_sweep(options.is_sweep_off.has_value());
+  request.set_is_sweep_off(options.is_sweep_off.value_or(false));
+  request.set_has_heal(options.is_heal_paused.has_value());
+  request.set_is_heal_paused(options.is_heal_paused.value_or(false));
+  request.set_has_inline(options.inline_max_bytes.has_value());
+  request.set_inline_max_bytes(options.inline_max_bytes.value_or(0));
+  return submit(std::move(request), deadline);
 }
 
-Task<Result<void>> ReplicatedSettings::put_setting(std::string name, std::string value,
-                                                   Instant deadline) {
-  pb::Command command;
-  command.mutable_put_setting()->set_name(name);
-  command.mutable_put_setting()->set_value(value);
-  co_return co_await proposer_.execute(std::move(command), deadline);
+Task<Result<void>> SettingsService::put_setting(std::string name, std::string value,
+                                                Instant deadline) {
+  pb::PutSetting request;
+  request.set_name(name);
+  request.set_value(value);
+  return submit(std::move(request), deadline);
 }
 
-Task<Result<std::optional<std::string>>> ReplicatedSettings::get_setting(std::string name,
-                                                                         Instant deadline) {
-  pb::Query query;
-  query.mutable_setting()->set_name(name);
-  PREDA_CO_TRY(const pb::QueryAnswer answer, co_await queries_.query(std::move(query), deadline));
+Task<Result<std::optional<std::string>>> SettingsService::get_setting(std::string name,
+                                                                      Instant deadline) {
+  pb::GetSetting request;
+  request.set_name(name);
+  PREDA_CO_TRY(const auto found, co_await fetch(std::move(request), deadline));
   std::optional<std::string> value;
-  if (answer.setting().is_set()) value = answer.setting().value();
+  if (found.is_set()) value = found.value();
   co_return value;
 }
 
-Task<Result<void>> ReplicatedSettings::change_setting(SettingChange change, Instant deadline) {
-  pb::Command command;
-  pb::ChangeSetting* message = command.mutable_change_setting();
-  message->set_name(change.name);
-  message->set_has_expected(change.expected.has_value());
-  if (change.expected) message->set_expected(*change.expected);
-  message->set_has_value(change.value.has_value());
-  if (change.value) message->set_value(*change.value);
-  co_return co_await proposer_.execute(std::move(command), deadline);
+Task<Result<void>> SettingsService::change_setting(SettingChange change, Instant deadline) {
+  pb::ChangeSetting request;
+  request.set_name(change.name);
+  request.set_has_expected(change.expected.has_value());
+  if (change.expected) request.set_expected(*change.expected);
+  request.set_has_value(change.value.has_value());
+  if (change.value) request.set_value(*change.value);
+  return submit(std::move(request), deadline);
 }
 
-Task<Result<SettingPage>> ReplicatedSettings::list_settings(std::string prefix, std::string after,
-                                                            std::uint32_t max_entries,
-                                                            Instant deadline) {
-  pb::Query query;
-  query.mutable_list_settings()->set_prefix(prefix);
-  query.mutable_list_settings()->set_after(after);
-  query.mutable_list_settings()->set_max_entries(max_entries);
-  PREDA_CO_TRY(const pb::QueryAnswer answer, co_await queries_.query(std::move(query), deadline));
+Task<Result<SettingPage>> SettingsService::list_settings(std::string prefix, std::string after,
+                                                         std::uint32_t max_entries,
+                                                         Instant deadline) {
+  pb::ListSettings request;
+  request.set_prefix(prefix);
+  request.set_after(after);
+  request.set_max_entries(max_entries);
+  PREDA_CO_TRY(const auto found, co_await fetch(std::move(request), deadline));
   SettingPage page;
-  for (const pb::Pair& setting : answer.setting_page().settings())
+  for (const pb::Pair& setting : found.settings())
     page.settings.emplace_back(setting.key(), setting.value());
-  page.is_truncated = answer.setting_page().is_truncated();
+  page.is_truncated = found.is_truncated();
   co_return page;
 }
 

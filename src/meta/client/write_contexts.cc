@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "meta/state/applier.h"
+#include "meta/state/state.h"
 
 namespace predastore::meta {
 namespace {
@@ -11,15 +11,27 @@ constexpr std::size_t kContextsMax = 1024;
 
 }  // namespace
 
-const WriteContext* WriteContexts::find(const std::string& bucket) const {
+std::optional<WriteContext> WriteContexts::find(const std::string& bucket, Instant now) const {
+  const std::lock_guard lock(mutex_);
   const auto found = contexts_.find(bucket);
-  const bool is_fresh = found != contexts_.end() && clock_.now() < found->second.expires;
-  return is_fresh ? &found->second.context : nullptr;
+  if (found == contexts_.end() || now >= found->second.expires) return std::nullopt;
+  return found->second.context;
 }
 
 void WriteContexts::put(const std::string& bucket, WriteContext context, Instant asked_at) {
+  const std::lock_guard lock(mutex_);
   if (contexts_.size() >= kContextsMax) contexts_.clear();
   contexts_.insert_or_assign(bucket, Kept{std::move(context), asked_at + keep_for_});
+}
+
+void WriteContexts::forget(const std::string& bucket) {
+  const std::lock_guard lock(mutex_);
+  contexts_.erase(bucket);
+}
+
+void WriteContexts::forget_all() {
+  const std::lock_guard lock(mutex_);
+  contexts_.clear();
 }
 
 // Nobody commits fewer shards than the quorum, unless nodes were closed meanwhile: to be repeated

@@ -1,6 +1,8 @@
 #pragma once
 
 #include <map>
+#include <mutex>
+#include <optional>
 #include <string>
 
 #include "env/clock.h"
@@ -8,18 +10,16 @@
 
 namespace predastore::meta {
 
-// The write contexts that were asked for, each kept for a moment: every write needs one. On one
-// loop.
+// Caches write contexts briefly, because every write needs one. All loops of a node share the
+// cache, so a bucket change on one loop invalidates it for all. Any thread.
 class WriteContexts {
  public:
-  // `clock` outlives this.
-  WriteContexts(Clock& clock, Duration keep_for) : clock_(clock), keep_for_(keep_for) {}
+  explicit WriteContexts(Duration keep_for) : keep_for_(keep_for) {}
 
-  // Null: there is none, or it is too old. Valid until the next call.
-  const WriteContext* find(const std::string& bucket) const;
+  std::optional<WriteContext> find(const std::string& bucket, Instant now) const;
   void put(const std::string& bucket, WriteContext context, Instant asked_at);
-  void forget(const std::string& bucket) { contexts_.erase(bucket); }
-  void forget_all() { contexts_.clear(); }
+  void forget(const std::string& bucket);
+  void forget_all();
   // After a refusal that an old context may be the reason of, the next write asks anew.
   Error after_refusal(const std::string& bucket, Error error);
 
@@ -29,8 +29,8 @@ class WriteContexts {
     Instant expires;
   };
 
-  Clock& clock_;
   Duration keep_for_;
+  mutable std::mutex mutex_;
   std::map<std::string, Kept> contexts_;
 };
 

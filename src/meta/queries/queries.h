@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "kv/kv.h"
+#include "meta/query_table.h"
 #include "meta/state/records.h"
 #include "meta/state/ring_cache.h"
 #include "meta/state/state.h"
@@ -25,6 +26,9 @@ Result<std::string> answer_query(kv::KeyValueStore& store, StateCache& cache,
 // query, and then the other one answers it.
 bool answer_at_once(kv::KeyValueStore& store, StateCache& cache, const pb::Query& query,
                     pb::QueryAnswer& answer);
+
+// For buckets that do not set their own.
+Compression default_compression(const pb::System& system);
 
 // One page each. A bounded scan: what lies below a common prefix is skipped, never read.
 void list_objects(State& state, Incarnation incarnation, const pb::ListObjects& query,

@@ -1,50 +1,114 @@
-#include "meta/queries/upkeep_queries.h"
-
 #include <algorithm>
 #include <map>
 #include <set>
 
+#include "base/codec.h"
 #include "meta/queries/queries.h"
 
 namespace predastore::meta {
+namespace {
 
-Compression default_compression(const pb::System& system) {
-  return system.compression() == 0 ? Compression::none
-                                   : static_cast<Compression>(system.compression());
+// Whether somebody still read it lately (HoldGarbage).
+bool is_held(State& state, const pb::GarbageEntry& entry, const pb::System& system) {
+  if (entry.object_ids().empty()) return false;
+  const std::string& last = *entry.object_ids().rbegin();
+  const auto object_id = state.view().kept(object_id_from(last));
+  if (!object_id) return false;
+  const auto read_in = state.view().get(kGarbage, keys::released(*object_id));
+  if (!read_in || read_in->size() != sizeof(std::uint64_t)) return false;
+  const auto epoch = Decoder{as_bytes(*read_in)}.be<std::uint64_t>();
+  return system.write_epoch() - epoch < system.limits().garbage_epochs();
+}
+
+void expand_released(State& state, const pb::GarbageEntry& entry, pb::GarbageItem& item) {
+  for (const std::string& object_id : entry.object_ids()) {
+    Cursor cursor{state.view(), kLayouts};
+    for (cursor.seek(object_id); cursor.valid_within(object_id); cursor.next()) {
+      if (item.layouts_size() == static_cast<int>(kGarbageStep)) return;
+      const auto found = state.decode_layout(cursor.key(), cursor.value());
+      if (!found) return;
+      *item.add_layouts() = to_message(*found);
+    }
+  }
+}
+
+using ChunksByEpoch = std::map<std::uint32_t, std::uint64_t>;
+
+// Takes the chunks of one deleted object out of the counts, and as many from `room`.
+void leave_out(State& state, const std::string& object_id, ChunksByEpoch& counts,
+               std::size_t& room) {
+  Cursor cursor{state.view(), kLayouts};
+  for (cursor.seek(object_id); room > 0 && cursor.valid_within(object_id); cursor.next()) {
+    --room;
+    const auto stored = state.view().decode<pb::StoredLayout>(cursor.value());
+    if (!stored) return;
+    const auto count = counts.find(stored->ring_epoch());
+    if (count != counts.end() && --count->second == 0) counts.erase(count);
+  }
+}
+
+}  // namespace
+
+Result<void> answer_layout(State& state, const pb::GetLayout& query, pb::LayoutList& out) {
+  PREDA_TRY(const ObjectId object_id, object_id_from(query.object_id()));
+  const auto found = state.find_layout(object_id, ChunkIndex{query.chunk_index()});
+  if (!found || state.is_released(object_id)) return make_error(ErrorCode::NotFound, "layout");
+  *out.add_layouts() = to_message(*found);
+  const auto entry = state.find_repair(chunk_key(found->object_id, found->chunk_index));
+  if (entry) {
+    *out.mutable_damaged_roles() = entry->damaged_roles();
+    out.set_report_count(entry->report_count());
+  }
+  return {};
+}
+
+Result<void> answer_layouts_after(State& state, const pb::LayoutsAfter& query,
+                                  pb::LayoutList& out) {
+  const std::uint32_t count_max = std::min(query.max_entries(), kPageEntriesMax);
+  ObjectId looked_at{};
+  bool is_released = false;
+  bool is_first = true;
+  Cursor cursor{state.view(), kLayouts};
+  // The smallest key above a key is that key with a zero byte.
+  cursor.seek(query.chunk_key().empty() ? std::string{} : query.chunk_key() + '\0');
+  while (cursor.valid() && out.layouts_size() < static_cast<int>(count_max)) {
+    const auto found = state.decode_layout(cursor.key(), cursor.value());
+    if (!found) break;
+    if (is_first || found->object_id != looked_at) {
+      is_first = false;
+      looked_at = found->object_id;
+      is_released = state.is_released(looked_at);
+    }
+    if (is_released) {
+      cursor.seek(keys::after_prefix(std::string{as_text(looked_at.span())}));
+      continue;
+    }
+    *out.add_layouts() = to_message(*found);
+    cursor.next();
+  }
+  return {};
 }
 
 // Layouts of released ids count as well: their shards are the garbage queue's until it has done
 // with them.
-std::uint32_t inline_max_bytes(State& state, const pb::System& system, RsConfig rs) {
-  const std::vector<NodeRecord> nodes = state.nodes();
-  const auto voters = std::ranges::count_if(
-      nodes, [](const NodeRecord& node) { return node.is_voter && !node.is_departed; });
-  if (voters == 0 || (voters - 1) / 2 < rs.parity_shards) return 0;
-  return static_cast<std::uint32_t>(system.limits().inline_max_bytes());
-}
-
-Result<pb::QueryAnswer> layouts_of(State& state, const pb::LayoutsOf& query) {
+Result<void> answer_layouts_of(State& state, const pb::LayoutsOf& query, pb::NamedLayouts& out) {
   if (query.chunk_keys_size() > static_cast<int>(kLayoutsOfMax))
     return make_error(ErrorCode::InvalidArgument, "more chunks than one query may name");
   const pb::System system = state.system();
-  pb::QueryAnswer answer;
-  pb::NamedLayouts* named = answer.mutable_named_layouts();
-  named->set_write_epoch(system.write_epoch());
-  named->set_write_epochs(system.limits().write_epochs());
-  named->set_is_sweep_off(system.is_sweep_off() || system.cluster_id().empty());
+  out.set_write_epoch(system.write_epoch());
+  out.set_write_epochs(system.limits().write_epochs());
+  out.set_is_sweep_off(system.is_sweep_off() || system.cluster_id().empty());
   for (const std::string& key : query.chunk_keys()) {
     const auto value = state.view().get(kLayouts, key);
     if (!value) continue;
     const auto layout = state.decode_layout(key, *value);
     if (!layout) break;
-    *named->add_layouts() = to_message(*layout);
+    *out.add_layouts() = to_message(*layout);
   }
-  return answer;
+  return {};
 }
 
-Result<pb::QueryAnswer> layouts_on(State& state, const pb::LayoutsOn& query) {
-  pb::QueryAnswer answer;
-  pb::LayoutPage* page = answer.mutable_layout_page();
+Result<void> answer_layouts_on(State& state, const pb::LayoutsOn& query, pb::LayoutPage& out) {
   const std::uint32_t count_max = std::clamp(query.scanned_max(), 1U, kPageEntriesMax);
   const NodeId node{query.node()};
   std::string last;
@@ -68,7 +132,7 @@ Result<pb::QueryAnswer> layouts_on(State& state, const pb::LayoutsOn& query) {
   for (cursor.seek(query.after().empty() ? std::string{} : query.after() + '\0'); cursor.valid();
        cursor.next()) {
     if (count++ == count_max) {
-      page->set_next_after(last);
+      out.set_next_after(last);
       break;
     }
     last = cursor.key();
@@ -79,45 +143,65 @@ Result<pb::QueryAnswer> layouts_on(State& state, const pb::LayoutsOn& query) {
     if (!layout) break;
     const bool is_named = std::ranges::any_of(
         layout->places, [node](const ShardPlace& place) { return place.node == node; });
-    if (is_named && !state.is_released(layout->object_id))
-      *page->add_layouts() = to_message(*layout);
+    if (is_named && !state.is_released(layout->object_id)) *out.add_layouts() = to_message(*layout);
   }
-  return answer;
+  return {};
 }
 
-Result<pb::QueryAnswer> drive_marks(State& state, const pb::GetDriveMarks& query) {
-  pb::QueryAnswer answer;
-  pb::DriveMarks* marks = answer.mutable_drive_marks();
+Result<void> answer_repair_queue(State& state, const pb::RepairQueue& query, pb::RepairItems& out) {
+  const std::uint32_t count_max = std::min(query.max_entries(), kPageEntriesMax);
+  Cursor cursor{state.view(), kRepair};
+  cursor.seek(query.after().empty() ? std::string{} : query.after() + '\0');
+  for (; cursor.valid() && out.items_size() < static_cast<int>(count_max); cursor.next()) {
+    const auto entry = state.view().decode<pb::RepairEntry>(cursor.value());
+    const auto value = state.view().get(kLayouts, cursor.key());
+    if (!entry || !value) continue;
+    const auto found = state.decode_layout(cursor.key(), *value);
+    if (!found) break;
+    pb::RepairItem* item = out.add_items();
+    *item->mutable_layout() = to_message(*found);
+    *item->mutable_damaged_roles() = entry->damaged_roles();
+  }
+  return {};
+}
+
+// Ids grow with time, so the first that is too young ends the scan. Whole items, as many as fit;
+// of a large one the first kGarbageStep layouts, as many as garbage_done takes away.
+Result<void> answer_garbage_queue(State& state, const pb::GarbageQueue& query,
+                                  pb::GarbageItems& out) {
+  const pb::System system = state.system();
+  const std::uint32_t count_max = std::min(query.max_entries(), kPageEntriesMax);
+  std::size_t layout_count = 0;
+  Cursor cursor{state.view(), kGarbage};
+  for (cursor.seek("g"); cursor.valid_within("g"); cursor.next()) {
+    if (out.items_size() == static_cast<int>(count_max) || layout_count >= kGarbageStep) break;
+    const auto entry = state.view().decode<pb::GarbageEntry>(cursor.value());
+    if (!entry || system.write_epoch() - entry->since() < system.limits().garbage_epochs()) break;
+    if (is_held(state, *entry, system)) continue;
+    Decoder key{as_bytes(cursor.key().substr(1))};
+    pb::GarbageItem* item = out.add_items();
+    item->set_id(key.be<std::uint64_t>());
+    item->set_since(entry->since());
+    if (entry->has_replaced()) *item->add_layouts() = entry->replaced();
+    expand_released(state, *entry, *item);
+    layout_count += static_cast<std::size_t>(item->layouts_size());
+  }
+  return {};
+}
+
+Result<void> answer_drive_marks(State& state, const pb::GetDriveMarks& query, pb::DriveMarks& out) {
   const std::string prefix = keys::drive_mark_prefix(NodeId{query.node()});
   Cursor cursor{state.view(), kTopology};
   for (cursor.seek(prefix); cursor.valid_within(prefix); cursor.next()) {
     auto mark = state.view().decode<pb::StoredDriveMark>(cursor.value());
     if (!mark) break;
-    *marks->add_marks() = *std::move(mark);
+    *out.add_marks() = *std::move(mark);
   }
-  return answer;
+  return {};
 }
 
-namespace {
-
-using ChunksByEpoch = std::map<std::uint32_t, std::uint64_t>;
-
-// Takes the chunks of one deleted object out of the counts, and as many from `room`.
-void leave_out(State& state, const std::string& object_id, ChunksByEpoch& counts,
-               std::size_t& room) {
-  Cursor cursor{state.view(), kLayouts};
-  for (cursor.seek(object_id); room > 0 && cursor.valid_within(object_id); cursor.next()) {
-    --room;
-    const auto stored = state.view().decode<pb::StoredLayout>(cursor.value());
-    if (!stored) return;
-    const auto count = counts.find(stored->ring_epoch());
-    if (count != counts.end() && --count->second == 0) counts.erase(count);
-  }
-}
-
-}  // namespace
-
-Result<pb::QueryAnswer> old_rings(State& state) {
+// Excludes deleted objects. Reads only the start of a long garbage queue, and then overestimates.
+Result<void> answer_old_rings(State& state, const pb::GetOldRings& /*query*/, pb::OldRings& out) {
   constexpr std::size_t kReadMax = 20'000;  // layouts
   const pb::System system = state.system();
   ChunksByEpoch counts;
@@ -132,77 +216,17 @@ Result<pb::QueryAnswer> old_rings(State& state) {
     if (!entry) break;
     for (const std::string& id : entry->object_ids()) leave_out(state, id, counts, room);
   }
-  pb::QueryAnswer answer;
-  pb::OldRings* old = answer.mutable_old_rings();
   std::set<std::uint64_t> named;
   for (const auto& [epoch, count] : counts) {
-    old->set_chunk_count(old->chunk_count() + count);
+    out.set_chunk_count(out.chunk_count() + count);
     const auto ring = state.find_ring(RingEpoch{epoch});
     if (!ring) continue;
     for (const RingSlot& slot : ring->slots) named.insert(slot.node.value());
   }
   for (const NodeRecord& node : state.nodes()) {
-    if (node.is_departed && named.contains(node.node.value())) old->add_departed(node.node.value());
+    if (node.is_departed && named.contains(node.node.value())) out.add_departed(node.node.value());
   }
-  return answer;
-}
-
-Result<pb::QueryAnswer> open_uploads(State& state, const pb::GetOpenUploads& query) {
-  constexpr std::size_t kCountedMax = 200'000;  // records of each kind
-  pb::QueryAnswer answer;
-  pb::OpenUploads* open = answer.mutable_open_uploads();
-  Cursor uploads{state.view(), kUploads};
-  for (uploads.seek({}); uploads.valid(); uploads.next()) {
-    const auto upload = state.view().decode<pb::Upload>(uploads.value());
-    if (!upload) break;
-    if (open->count() == kCountedMax) {
-      open->set_is_partial(true);
-      break;
-    }
-    open->set_count(open->count() + 1);
-    if (upload->initiated_ms() < query.old_before_ms()) open->set_old_count(open->old_count() + 1);
-    if (open->count() == 1 || upload->initiated_ms() < open->oldest_ms())
-      open->set_oldest_ms(upload->initiated_ms());
-  }
-  std::size_t counted = 0;
-  Cursor parts{state.view(), kParts};
-  for (parts.seek({}); parts.valid(); parts.next()) {
-    const auto part = state.view().decode<pb::StoredPart>(parts.value());
-    if (!part) break;
-    if (++counted > kCountedMax) {
-      open->set_is_partial(true);
-      break;
-    }
-    open->set_bytes(open->bytes() + part->part().size_bytes());
-  }
-  return answer;
-}
-
-Result<pb::QueryAnswer> bucket_uses(State& state, const pb::GetBucketUses& query) {
-  pb::QueryAnswer answer;
-  std::vector<pb::NamedUse> found;
-  Cursor cursor{state.view(), kBuckets};
-  for (cursor.seek({}); cursor.valid(); cursor.next()) {
-    const auto bucket = state.view().decode<pb::Bucket>(cursor.value());
-    if (!bucket) break;
-    auto use = state.find_use(Incarnation{bucket->incarnation()});
-    if (!use) continue;
-    pb::NamedUse& named = found.emplace_back();
-    named.set_bucket(bucket->name());
-    named.set_quota_bytes(bucket->quota_bytes());
-    *named.mutable_use() = *std::move(use);
-  }
-  if (query.largest() > 0) {
-    const std::size_t count = std::min<std::size_t>(query.largest(), found.size());
-    const auto bytes = [](const pb::NamedUse& named) {
-      return named.use().object_bytes() + named.use().part_bytes();
-    };
-    const auto middle = found.begin() + static_cast<std::ptrdiff_t>(count);
-    std::ranges::partial_sort(found, middle, std::ranges::greater{}, bytes);
-    found.resize(count);
-  }
-  for (pb::NamedUse& named : found) *answer.mutable_bucket_uses()->add_uses() = std::move(named);
-  return answer;
+  return {};
 }
 
 }  // namespace predastore::meta

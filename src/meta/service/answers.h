@@ -22,6 +22,12 @@ Result<std::vector<Record>> records_of(const google::protobuf::RepeatedPtrField<
   return records;
 }
 
+template <class Message, class Record = typename decltype(from_message(Message{}))::value_type>
+Task<Result<Record>> decoded(Task<Result<Message>> response) {
+  PREDA_CO_TRY(const Message message, co_await std::move(response));
+  co_return from_message(message);
+}
+
 inline std::vector<std::string> strings_of(
     const google::protobuf::RepeatedPtrField<std::string>& list) {
   return {list.begin(), list.end()};

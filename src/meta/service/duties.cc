@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/build_name.h"
+#include "meta/client/requests.h"
 #include "ring/ring.h"
 
 namespace predastore::meta {
@@ -15,11 +16,10 @@ constexpr std::uint32_t kCountedRecords = 1000;  // some milliseconds in apply
 constexpr Duration kCountPause = 20ms;
 constexpr int kKeepAliveEpochs = 10;  // well below Limits::session_epochs
 
-pb::Command initialise_command(const Bootstrap& bootstrap) {
-  pb::Command command;
-  pb::Initialise* message = command.mutable_initialise();
-  message->set_cluster_id(std::string{as_text(bootstrap.cluster_id.span())});
-  for (const NodeRecord& node : bootstrap.nodes) *message->add_nodes() = to_message(node);
+pb::Initialise initialise_command(const Bootstrap& bootstrap) {
+  pb::Initialise request;
+  request.set_cluster_id(std::string{as_text(bootstrap.cluster_id.span())});
+  for (const NodeRecord& node : bootstrap.nodes) *request.add_nodes() = to_message(node);
   RingRecord ring;
   ring.epoch = RingEpoch{1};
   ring.vnodes_per_slot = bootstrap.vnodes_per_slot;
@@ -35,31 +35,33 @@ pb::Command initialise_command(const Bootstrap& bootstrap) {
   const bool has_drives =
       std::ranges::any_of(ring.slots, [](const RingSlot& slot) { return slot.drives > 1; });
   if (has_drives) ring.algorithm_version = ring::kByDriveVersion;
-  *message->mutable_ring() = to_message(ring);
-  message->set_feature_level(static_cast<std::uint32_t>(bootstrap.feature_level));
-  if (bootstrap.feature_level > FeatureLevel::first) message->set_build(std::string{build_name()});
+  *request.mutable_ring() = to_message(ring);
+  request.set_feature_level(static_cast<std::uint32_t>(bootstrap.feature_level));
+  if (bootstrap.feature_level > FeatureLevel::first) request.set_build(std::string{build_name()});
   if (bootstrap.feature_level >= feature::kInitialAdministrators)
-    message->set_is_administered_by_nodes(bootstrap.is_administered_by_nodes);
-  pb::Limits* limits = message->mutable_limits();
+    request.set_is_administered_by_nodes(bootstrap.is_administered_by_nodes);
+  pb::Limits* limits = request.mutable_limits();
   limits->set_write_epochs(bootstrap.limits.write_epochs);
   limits->set_garbage_epochs(bootstrap.limits.garbage_epochs);
   limits->set_session_epochs(bootstrap.limits.session_epochs);
   limits->set_sessions_max(bootstrap.limits.sessions_max);
   limits->set_part_size_min_bytes(bootstrap.limits.part_size_min_bytes);
   limits->set_inline_max_bytes(bootstrap.limits.inline_max_bytes);
-  return command;
+  return request;
 }
 
 }  // namespace
 
 Duties::Duties(Environment env, const MetaOptions& options, StateMachine& state,
-               raft::Replica& replica, Proposer& proposer)
+               raft::Replica& replica, Client& client, Proposer& proposer)
     : env_(env),
       options_(options),
       state_(state),
       replica_(replica),
+      client_(client),
       proposer_(proposer),
-      changed_(env.clock),
+      stop_(env.clock),
+      ended_(env.clock),
       tasks_(env.executor, env.clock) {}
 
 Task<void> Duties::run() {
@@ -70,18 +72,17 @@ Task<void> Duties::run() {
   tasks_.spawn(keep_session());
   (void)co_await tasks_.join();
   is_running_ = false;
-  changed_.notify_all();
+  ended_.notify_all();
 }
 
 Task<void> Duties::stop() {
-  is_stopping_ = true;
-  changed_.notify_all();
-  while (is_running_) co_await changed_.wait();
+  stop_.stop();
+  while (is_running_) co_await ended_.wait();
 }
 
 Task<void> Duties::lead() {
   Instant next_tick = env_.clock.now() + options_.write_epoch_interval;
-  while (!is_stopping_) {
+  while (!stop_.is_stopping()) {
     const Instant now = env_.clock.now();
     if (!is_leader()) {
       next_tick = now + options_.write_epoch_interval;
@@ -96,7 +97,7 @@ Task<void> Duties::lead() {
     const Duration look = state_.is_initialised()
                               ? std::min<Duration>(options_.write_epoch_interval, 1s)
                               : kLookInterval;
-    (void)co_await changed_.wait_until(env_.clock.now() + look);
+    (void)co_await stop_.sleep_for(look);
   }
 }
 
@@ -108,19 +109,17 @@ Task<Result<void>> Duties::initialise(Instant deadline) {
   if (state_.is_initialised()) co_return Result<void>{};
   if (!options_.bootstrap)
     co_return make_error(ErrorCode::Unavailable, "nothing to initialise the cluster with");
-  pb::Command command = initialise_command(*options_.bootstrap);
-  auto answer = co_await proposer_.propose_here(std::move(command), deadline);
+  pb::Initialise command = initialise_command(*options_.bootstrap);
+  auto answer = co_await client_.submit(std::move(command), deadline);
   if (!answer && answer.error().code != ErrorCode::AlreadyExists)
     co_return std::move(answer).error();
   co_return Result<void>{};
 }
 
 Task<Result<void>> Duties::tick(Instant deadline) {
-  pb::Command command;
-  command.mutable_tick()->set_from(state_.write_epoch());
-  auto answer = co_await proposer_.propose_here(std::move(command), deadline);
-  if (!answer) co_return std::move(answer).error();
-  co_return Result<void>{};
+  pb::Tick request;
+  request.set_from(state_.write_epoch());
+  return client_.submit(std::move(request), deadline);
 }
 
 // What the rules of the metadata know of the voters follows the configuration of the log. A new
@@ -132,41 +131,39 @@ Task<void> Duties::record_voters() {
     if (each.member.is_voter) voters.insert(each.member.node);
   }
   if (voters.empty() || voters == recorded_voters_) co_return;
-  pb::Command command;
-  for (const NodeId node : voters) command.mutable_set_voters()->add_nodes(node.value());
-  const auto answer =
-      co_await proposer_.propose_here(std::move(command), env_.clock.now() + kDutyTimeout);
+  pb::SetVoters request;
+  for (const NodeId node : voters) request.add_nodes(node.value());
+  const auto answer = co_await client_.submit(std::move(request), env_.clock.now() + kDutyTimeout);
   if (answer) recorded_voters_ = std::move(voters);
 }
 
 // Each leader asks at least once, and learns that nothing is left to count.
 Task<void> Duties::count_use() {
   bool is_counted = false;
-  while (!is_stopping_ && !is_counted) {
+  while (!stop_.is_stopping() && !is_counted) {
     const bool is_due =
         is_leader() && state_.is_initialised() && state_.feature_level() >= feature::kBucketUsage;
-    (void)co_await changed_.wait_until(env_.clock.now() + (is_due ? kCountPause : kFlushLook));
-    if (is_stopping_ || !is_due) continue;
-    pb::Command command;
-    command.mutable_count_use()->set_records_max(kCountedRecords);
+    (void)co_await stop_.sleep_for(is_due ? kCountPause : kFlushLook);
+    if (stop_.is_stopping() || !is_due) continue;
+    pb::CountUse request;
+    request.set_records_max(kCountedRecords);
     const auto answer =
-        co_await proposer_.propose_here(std::move(command), env_.clock.now() + kDutyTimeout);
+        co_await client_.submit(std::move(request), env_.clock.now() + kDutyTimeout);
     is_counted = !answer && answer.error().code == ErrorCode::AlreadyExists;
-    if (!answer && !is_counted) (void)co_await changed_.wait_until(env_.clock.now() + kFlushLook);
+    if (!answer && !is_counted) (void)co_await stop_.sleep_for(kFlushLook);
   }
 }
 
 // An error is not the end: the log still has everything, and the next flush is tried in its time.
 Task<void> Duties::flush() {
   Instant last = env_.clock.now();
-  while (!is_stopping_) {
-    (void)co_await changed_.wait_until(env_.clock.now() + kFlushLook);
+  while (co_await stop_.sleep_for(kFlushLook)) {
     const std::uint64_t bytes = state_.bytes_since_flush();
     const Instant now = env_.clock.now();
     const bool is_due =
         bytes >= options_.flush.bytes ||
         (state_.applied_index() > state_.durable_index() && now - last >= options_.flush.interval);
-    if (!is_due || is_stopping_) continue;
+    if (!is_due) continue;
     last = now;
     (void)co_await state_.flush();
   }
@@ -174,9 +171,7 @@ Task<void> Duties::flush() {
 
 Task<void> Duties::keep_session() {
   const Duration interval = options_.write_epoch_interval * kKeepAliveEpochs;
-  while (!is_stopping_) {
-    (void)co_await changed_.wait_until(env_.clock.now() + interval);
-    if (is_stopping_) break;
+  while (co_await stop_.sleep_for(interval)) {
     const Instant now = env_.clock.now();
     co_await proposer_.keep_alive(now - interval, now + kDutyTimeout);
   }

@@ -3,7 +3,7 @@
 #include <set>
 
 #include "env/environment.h"
-#include "env/sync.h"
+#include "env/periodic_task.h"
 #include "meta/service/proposer.h"
 #include "meta/service/replicated_meta_service.h"
 
@@ -13,7 +13,7 @@ namespace predastore::meta {
 class Duties {
  public:
   Duties(Environment env, const MetaOptions& options, StateMachine& state, raft::Replica& replica,
-         Proposer& proposer);
+         Client& client, Proposer& proposer);
 
   Task<void> run();
   Task<void> stop();
@@ -32,11 +32,12 @@ class Duties {
   const MetaOptions& options_;
   StateMachine& state_;
   raft::Replica& replica_;
+  Client& client_;
   Proposer& proposer_;
   std::set<NodeId> recorded_voters_;  // by this node, since it leads
   bool is_running_ = false;
-  bool is_stopping_ = false;
-  Signal changed_;
+  StopSignal stop_;
+  Signal ended_;
   TaskGroup tasks_;
 };
 

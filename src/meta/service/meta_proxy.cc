@@ -1,28 +1,36 @@
+#include "meta/service/meta_proxy.h"
+
 #include <utility>
 
 #include "env/call_on.h"
+#include "meta/queries/queries.h"
 #include "meta/service/answers.h"
-#include "meta/service/loop_queries.h"
 
 namespace predastore::meta {
 
-Task<Result<void>> LoopQueries::query_into(pb::Query query, Instant deadline,
-                                           pb::QueryAnswer& answer) {
-  query.set_version(kQueryVersion);
+Task<Result<pb::Answer>> MetaProxy::execute(pb::Command command, WriteDeadline deadline) {
+  auto call = [this, held = std::move(command), until = std::move(deadline)]() mutable {
+    return at_home_.execute(std::move(held), std::move(until));
+  };
+  return call_on(home_, std::move(call));
+}
+
+Task<Result<void>> MetaProxy::query(pb::Query request, Instant deadline, pb::QueryAnswer& answer) {
+  request.set_version(kQueryVersion);
   bool is_here = state_ != nullptr;
   if (is_here) is_here = co_await is_current();
   if (is_here) {
-    auto answered = co_await answer_here(&query, &answer);
+    auto answered = co_await answer_here(&request, &answer);
     if (answered || !is_passing(answered.error().code)) co_return answered;
     answer.Clear();
   }
-  auto call = [&] { return at_home_.query_into(std::move(query), deadline, answer); };
+  auto call = [&] { return at_home_.query(std::move(request), deadline, answer); };
   co_return co_await call_on(home_, std::move(call));
 }
 
 // One round at a time asks the home loop. Queries that come meanwhile are the next round: when that
 // loop looked, they were not there.
-Task<bool> LoopQueries::is_current() {
+Task<bool> MetaProxy::is_current() {
   if (const std::shared_ptr<Round> round = next_) {
     while (!round->has_ended) co_await round->ended.wait();
     co_return round->is_current;
@@ -44,9 +52,9 @@ Task<bool> LoopQueries::is_current() {
   co_return round->is_current;
 }
 
-Task<Result<void>> LoopQueries::answer_here(const pb::Query* query, pb::QueryAnswer* answer) {
-  if (!state_->query_at_once(*query, *answer)) {
-    PREDA_CO_TRY(const std::string bytes, co_await state_->query(query->SerializeAsString()));
+Task<Result<void>> MetaProxy::answer_here(const pb::Query* request, pb::QueryAnswer* answer) {
+  if (!state_->query_at_once(*request, *answer)) {
+    PREDA_CO_TRY(const std::string bytes, co_await state_->query(request->SerializeAsString()));
     PREDA_CO_CHECK(parse_answer(bytes, *answer));
   }
   co_return check_code(*answer);

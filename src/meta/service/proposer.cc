@@ -27,23 +27,13 @@ class Proposer::OpenNumber {
   std::uint64_t number_;
 };
 
-void Retries::end() {
-  is_over_ = true;
-  ended_.notify_all();
-}
-
-Task<bool> Retries::wait_until(Instant until) {
-  while (!is_over_ && clock_.now() < until) (void)co_await ended_.wait_until(until);
-  co_return !is_over_;
-}
-
 Task<bool> Backoff::wait(Instant deadline) {
   const auto span = static_cast<std::uint64_t>(delay_.count() / 2 + 1);
   const Duration jitter{static_cast<Duration::rep>(env_.random.below(span))};
   const Instant until = env_.clock.now() + delay_ / 2 + jitter;
   delay_ = std::min(delay_ * 2, first_ * kBackoffMax);
   if (until >= deadline) co_return false;
-  co_return co_await retries_.wait_until(until);
+  co_return co_await retries_.sleep_until(until);
 }
 
 Proposer::Proposer(Environment env, raft::Replica& replica, Packer& packer, rpc::Client* client,
@@ -66,12 +56,6 @@ Task<Result<pb::Answer>> Proposer::propose(pb::Command command, WriteDeadline de
   proposal.set_number(number);
   *proposal.mutable_command() = std::move(command);
   co_return co_await execute(std::move(held), std::move(proposal), deadline);
-}
-
-Task<Result<void>> Proposer::execute(pb::Command command, WriteDeadline deadline) {
-  auto answer = co_await propose(std::move(command), std::move(deadline));
-  if (!answer) co_return std::move(answer).error();
-  co_return Result<void>{};
 }
 
 Task<Result<pb::Answer>> Proposer::execute(std::shared_ptr<Session> session, pb::Proposal proposal,

@@ -3,9 +3,11 @@
 #include <memory>
 #include <set>
 
+#include "env/periodic_task.h"
 #include "meta/service/leader_client.h"
 #include "meta/service/packer.h"
 #include "meta/state/log_clock.h"
+#include "meta/write_deadline.h"
 #include "rpc/rpc.h"
 
 namespace predastore::meta {
@@ -15,21 +17,6 @@ struct ProposerOptions {
   Duration attempt_timeout = 4s;  // of one try at one leader
   Duration retry_delay = 30ms;    // doubled up to ten times this, with jitter
   LeaderClient::Nodes others;     // to go through when the leader cannot be reached; may be empty
-};
-
-// Waits between tries, which all end when the service does: where there is no majority they would
-// hold up the end of the process until their deadlines.
-class Retries {
- public:
-  explicit Retries(Clock& clock) : clock_(clock), ended_(clock) {}
-  void end();
-  // False when nothing is tried again.
-  Task<bool> wait_until(Instant until);
-
- private:
-  Clock& clock_;
-  Signal ended_;
-  bool is_over_ = false;
 };
 
 // Has commands executed exactly once, wherever the leader is: every try of a command carries the
@@ -44,15 +31,14 @@ class Proposer {
   // TimedOut, Internal: unknown. Each try ends after the attempt_timeout for everybody: apply
   // refuses it then, so that a node which stood still, or a slow network, executes nothing late.
   Task<Result<pb::Answer>> propose(pb::Command command, WriteDeadline deadline);
-  // The same for a command whose answer is only that it was executed.
-  Task<Result<void>> execute(pb::Command command, WriteDeadline deadline);
   // For commands that compare what they change: no session, one try at the local leader.
   Task<Result<pb::Answer>> propose_here(pb::Command command, Instant deadline);
   LeaderClient& leader() { return leader_; }
   // Keeps the session from expiring; nothing when there is none or it was used since
   // `unused_since`.
   Task<void> keep_alive(Instant unused_since, Instant deadline);
-  Retries& retries() { return retries_; }  // of all that goes by this
+  // Ends all retries. Without a quorum they would delay shutdown until their deadlines.
+  StopSignal& retries() { return retries_; }
 
  private:
   struct Session {
@@ -75,7 +61,7 @@ class Proposer {
   Environment env_;
   raft::Replica& replica_;
   Packer& packer_;
-  Retries retries_;
+  StopSignal retries_;
   ProposerOptions options_;
   LeaderClient leader_;
   std::shared_ptr<Session> session_;  // null: none
@@ -88,14 +74,14 @@ class Proposer {
 // The waits between tries.
 class Backoff {
  public:
-  Backoff(Environment env, Retries& retries, Duration first)
+  Backoff(Environment env, StopSignal& retries, Duration first)
       : env_(env), retries_(retries), first_(first), delay_(first) {}
   // False when the deadline comes first, or the end.
   Task<bool> wait(Instant deadline);
 
  private:
   Environment env_;
-  Retries& retries_;
+  StopSignal& retries_;
   Duration first_;
   Duration delay_;
 };

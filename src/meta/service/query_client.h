@@ -2,24 +2,23 @@
 
 #include <string>
 
+#include "meta/queries/queries.h"
 #include "meta/service/leader_client.h"
 #include "meta/service/proposer.h"
-#include "meta/service/query_source.h"
 #include "meta/state/state_machine.h"
 
 namespace predastore::meta {
 
 // Linearizable reads: from the own state once it is known to be new enough, or at whichever replica
 // leads when there is none here or it lags. Used on the loop of `env`.
-class QueryClient final : public QuerySource {
+class QueryClient {
  public:
   // All outlive this.
   QueryClient(Environment env, StateMachine& state, raft::Replica& replica, Proposer& proposer,
               ProposerOptions options);
 
   // Tried again until the deadline while there is no leader.
-  Task<Result<void>> query_into(pb::Query query, Instant deadline,
-                                pb::QueryAnswer& answer) override;
+  Task<Result<void>> query_into(pb::Query query, Instant deadline, pb::QueryAnswer& answer);
   // The state of this replica has all that was committed before the call. An error: it may lack
   // something, and query_into() finds another one.
   Task<Result<void>> catch_up();
@@ -38,7 +37,7 @@ class QueryClient final : public QuerySource {
   Environment env_;
   StateMachine& state_;
   raft::Replica& replica_;
-  Retries& retries_;
+  StopSignal& retries_;
   ProposerOptions options_;
   LeaderClient& leader_;
   Instant local_again_at_{};

@@ -4,11 +4,6 @@
 
 #include "meta/service/duties.h"
 #include "meta/service/query_client.h"
-#include "meta/service/replicated_buckets.h"
-#include "meta/service/replicated_objects.h"
-#include "meta/service/replicated_repair.h"
-#include "meta/service/replicated_settings.h"
-#include "meta/service/replicated_topology.h"
 #include "meta/state/applier.h"
 
 namespace predastore::meta {
@@ -27,71 +22,67 @@ PackerOptions packer_options(const MetaOptions& options, StateMachine& state) {
   return packer;
 }
 
-// What all the interfaces use; before them among the bases of Service, and so made before them.
-struct Common {
-  Common(Environment environment, MetaOptions given, StateMachine& state, raft::Replica& replica,
-         rpc::Client* client)
-      : env(environment),
-        options(std::move(given)),
-        packer(env, replica, packer_options(options, state)),
-        proposer(env, replica, packer, client, proposer_options(options)),
-        queries(env, state, replica, proposer, proposer_options(options)),
-        contexts(env.clock, options.write_context_cache) {}
-
-  Environment env;
-  MetaOptions options;
-  Packer packer;
-  Proposer proposer;
-  QueryClient queries;
-  WriteContexts contexts;
-};
-
-class Service final : private Common,
-                      public ReplicatedMetaService,
-                      public ReplicatedBuckets,
-                      public ReplicatedObjects,
-                      public ReplicatedRepair,
-                      public ReplicatedTopology,
-                      public ReplicatedSettings {
+class Service final : public ReplicatedMetaService {
  public:
-  Service(Environment environment, MetaOptions given, StateMachine& state, raft::Replica& replica,
+  Service(Environment env, MetaOptions options, StateMachine& state, raft::Replica& replica,
           rpc::Client* client)
-      : Common(environment, std::move(given), state, replica, client),
-        ReplicatedBuckets(env, proposer, queries, contexts),
-        ReplicatedObjects(env, proposer, queries, contexts),
-        ReplicatedRepair(proposer, queries),
-        ReplicatedTopology(proposer, queries),
-        ReplicatedSettings(proposer, queries, contexts),
-        duties_(env, options, state, replica, proposer),
+      : Client(env, options.write_context_cache),
+        options_(std::move(options)),
+        packer_(env, replica, packer_options(options_, state)),
+        proposer_(env, replica, packer_, client, proposer_options(options_)),
+        queries_(env, state, replica, proposer_, proposer_options(options_)),
+        duties_(env, options_, state, replica, *this, proposer_),
         state_(state),
-        check_(env, options.self, options.state_check_interval, state, client) {}
+        check_(env, options_.self, options_.state_check_interval, state, client) {}
 
-  QueryClient& reads() override { return queries; }
+  // An older replica stops at a command that it does not know, so none may enter the log.
+  Task<Result<pb::Answer>> execute(pb::Command command, WriteDeadline deadline) override {
+    if (state_.feature_level() < command_info(command).required_level)
+      return propose_if_supported(std::move(command), std::move(deadline));
+    return propose(std::move(command), std::move(deadline));
+  }
+  Task<Result<void>> query(pb::Query request, Instant deadline, pb::QueryAnswer& answer) override {
+    return queries_.query_into(std::move(request), deadline, answer);
+  }
+  Task<Result<void>> catch_up() override { return queries_.catch_up(); }
   Task<void> run() override {
-    TaskGroup checking(env.executor, env.clock);
+    TaskGroup checking(env_.executor, env_.clock);
     checking.spawn(check_.run());
     co_await duties_.run();
     check_.stop();
     (void)co_await checking.join();
   }
-  void give_up() override { proposer.retries().end(); }
+  void give_up() override { proposer_.retries().stop(); }
   Task<void> stop() override {
     check_.stop();
     co_await duties_.stop();
-    co_await packer.join();
+    co_await packer_.join();
   }
-  Task<Result<void>> initialise(Instant deadline) override {
-    co_return co_await duties_.initialise(deadline);
-  }
+  Task<Result<void>> initialise(Instant deadline) override { return duties_.initialise(deadline); }
   Task<Result<void>> advance_write_epoch(Instant deadline) override {
-    co_return co_await duties_.tick(deadline);
+    return duties_.tick(deadline);
   }
   void attach(rpc::Server& server);
 
  private:
+  Task<Result<pb::Answer>> propose(pb::Command command, WriteDeadline deadline) {
+    if (command_info(command).origin == CommandInfo::Origin::leader)
+      return proposer_.propose_here(std::move(command), deadline.at);
+    return proposer_.propose(std::move(command), std::move(deadline));
+  }
+  // The local state may lag or be empty, so the cluster's level decides.
+  Task<Result<pb::Answer>> propose_if_supported(pb::Command command, WriteDeadline deadline) {
+    const CommandInfo info = command_info(command);
+    PREDA_CO_CHECK(co_await require_level(info.required_level, info.name, deadline.at));
+    co_return co_await propose(std::move(command), std::move(deadline));
+  }
   Task<void> serve_propose(rpc::Call call);
   Task<void> serve_query(rpc::Call call);
 
+  MetaOptions options_;
+  Packer packer_;
+  Proposer proposer_;
+  QueryClient queries_;
   Duties duties_;
   StateMachine& state_;
   StateCheck check_;
@@ -100,8 +91,8 @@ class Service final : private Common,
 constexpr Duration kServeMax = 30s;  // for a request that came without a deadline
 
 void Service::attach(rpc::Server& server) {
-  proposer.leader().serve(server,
-                          [this](rpc::Call call) { return serve_propose(std::move(call)); });
+  proposer_.leader().serve(server,
+                           [this](rpc::Call call) { return serve_propose(std::move(call)); });
   server.handle(rpc::MessageType::query,
                 [this](rpc::Call call) { return serve_query(std::move(call)); });
 }
@@ -116,8 +107,8 @@ Task<void> Service::serve_propose(rpc::Call call) {
     co_await call.answer(std::move(unknown));
     co_return;
   }
-  const Instant deadline = std::min(call.deadline(), env.clock.now() + kServeMax);
-  ProposeOutcome outcome = co_await packer.submit(std::move(proposal), deadline);
+  const Instant deadline = std::min(call.deadline(), env_.clock.now() + kServeMax);
+  ProposeOutcome outcome = co_await packer_.submit(std::move(proposal), deadline);
   if (outcome.kind == ProposeOutcome::Kind::open) {
     co_await call.answer(std::move(outcome.error));
     co_return;
@@ -135,14 +126,14 @@ Task<void> Service::serve_propose(rpc::Call call) {
 }
 
 Task<void> Service::serve_query(rpc::Call call) {
-  const Instant deadline = std::min(call.deadline(), env.clock.now() + kServeMax);
+  const Instant deadline = std::min(call.deadline(), env_.clock.now() + kServeMax);
   std::string request{call.body().text()};
   if (auto answer = answer_state_hash(state_.hashes(), request)) {
     BufferChain bytes{Buffer::take(*std::move(answer))};
     co_await call.answer(std::move(bytes));
     co_return;
   }
-  auto result = co_await queries.query_here(std::move(request), deadline);
+  auto result = co_await queries_.query_here(std::move(request), deadline);
   if (!result) {
     co_await call.answer(std::move(result).error());
     co_return;

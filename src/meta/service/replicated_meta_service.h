@@ -14,8 +14,6 @@
 
 namespace predastore::meta {
 
-class QueryClient;
-
 struct MetaOptions {
   NodeId self;
   std::optional<Bootstrap> bootstrap;    // proposed when this node leads an empty cluster
@@ -47,8 +45,8 @@ class ReplicatedMetaService : public MetaService {
                                                      StateMachine& state, raft::Replica& replica,
                                                      rpc::Server* server, rpc::Client* client);
 
-  // What reads of this node go through.
-  virtual QueryClient& reads() = 0;
+  // Succeeds once this replica has applied everything that was committed before the call.
+  virtual Task<Result<void>> catch_up() = 0;
   // The duties of a replica, until stop(): initialising an empty cluster, write epochs, flushing
   // the state, keeping the session. Reads and writes work without it, once there is a cluster.
   virtual Task<void> run() = 0;

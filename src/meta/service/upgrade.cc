@@ -1,18 +1,15 @@
 #include "meta/service/upgrade.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <charconv>
 #include <utility>
+
+#include "meta/settings.h"
 
 namespace predastore::meta {
 namespace {
 
 constexpr std::string_view kSettings = "upgrade/";
-constexpr std::string_view kNodes = "upgrade/node/";  // NODE: LEVEL BUILD
-constexpr std::string_view kReady = "upgrade/ready";  // LEVEL EPOCH
-constexpr std::string_view kWish = "upgrade/wish";    // WISH LEVEL
 constexpr std::uint32_t kPageSize = 1000;
 
 std::string_view name_of(UpgradeWish wish) {
@@ -39,22 +36,38 @@ std::optional<FeatureLevel> level_from(std::string_view text) {
   return static_cast<FeatureLevel>(*number);
 }
 
-std::uint32_t number_of(FeatureLevel level) { return static_cast<std::uint32_t>(level); }
+std::string level_text(FeatureLevel level) {
+  return std::to_string(static_cast<std::uint32_t>(level));
+}
+
+// Every upgrade setting has two fields, separated by the first space.
+struct TwoFields {
+  std::string first;
+  std::string second;
+
+  std::string encode() const { return first + ' ' + second; }
+  static std::optional<TwoFields> decode(std::string_view text) {
+    const std::size_t space = std::min(text.find(' '), text.size());
+    return TwoFields{std::string{text.substr(0, space)},
+                     std::string{text.substr(std::min(space + 1, text.size()))}};
+  }
+};
+constexpr Setting<TwoFields> kNodes{settings::kNodeBuildName};      // LEVEL BUILD
+constexpr Setting<TwoFields> kReady{settings::kUpgradeReadyName};   // LEVEL EPOCH
+constexpr Setting<TwoFields> kWish{settings::kUpgradeRequestName};  // WISH LEVEL
 
 // A value that cannot be read is as none: its writer will write it again.
 void read_setting(std::string_view name, std::string_view value, UpgradeRecord& record) {
-  const std::size_t space = std::min(value.find(' '), value.size());
-  const std::string_view first = value.substr(0, space);
-  const std::string_view rest = value.substr(std::min(space + 1, value.size()));
-  if (name.starts_with(kNodes)) {
-    const auto node = number_from<std::uint64_t>(name.substr(kNodes.size()), 16);
+  const auto [first, rest] = *TwoFields::decode(value);
+  if (name.starts_with(kNodes.name)) {
+    const auto node = number_from<std::uint64_t>(name.substr(kNodes.name.size()), 16);
     const auto level = level_from(first);
-    if (node && level) record.nodes[NodeId{*node}] = {std::string{rest}, *level};
-  } else if (name == kReady) {
+    if (node && level) record.nodes[NodeId{*node}] = {rest, *level};
+  } else if (name == kReady.name) {
     const auto level = level_from(first);
     const auto since = number_from<std::uint64_t>(rest);
     if (level && since) record.ready = {*level, WriteEpoch{*since}};
-  } else if (name == kWish) {
+  } else if (name == kWish.name) {
     const auto wish = parse_upgrade_wish(first);
     const auto level = level_from(rest);
     if (!wish || !level) return;
@@ -86,23 +99,20 @@ Task<Result<UpgradeRecord>> load_upgrade(SettingsService* meta, Instant deadline
 
 Task<Result<void>> report_build(SettingsService* meta, NodeId node, NodeBuild build,
                                 Instant deadline) {
-  co_return co_await meta->put_setting(fmt::format("{}{:016x}", kNodes, node.value()),
-                                       fmt::format("{} {}", number_of(build.level), build.name),
-                                       deadline);
+  return kNodes.put(*meta, {level_text(build.level), build.name}, deadline, settings::id_of(node));
 }
 
 Task<Result<void>> set_ready(SettingsService* meta, std::optional<UpgradeRecord::Ready> ready,
                              Instant deadline) {
-  std::string value;
-  if (ready) value = fmt::format("{} {}", number_of(ready->level), ready->since.value());
-  co_return co_await meta->put_setting(std::string{kReady}, std::move(value), deadline);
+  if (!ready) return kReady.clear(*meta, deadline);
+  return kReady.put(*meta, {level_text(ready->level), std::to_string(ready->since.value())},
+                    deadline);
 }
 
 Task<Result<void>> wish_upgrade(MetaService* meta, UpgradeWish wish, Instant deadline) {
   PREDA_CO_TRY(const ClusterState state, co_await meta->cluster_state(deadline));
-  co_return co_await meta->put_setting(
-      std::string{kWish}, fmt::format("{} {}", name_of(wish), number_of(state.feature_level)),
-      deadline);
+  const TwoFields value{std::string{name_of(wish)}, level_text(state.feature_level)};
+  co_return co_await kWish.put(*meta, value, deadline);
 }
 
 std::string build_with(const UpgradeRecord& record, FeatureLevel level) {

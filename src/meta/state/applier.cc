@@ -3,6 +3,7 @@
 #include <google/protobuf/arena.h>
 
 #include <algorithm>
+#include <type_traits>
 
 namespace predastore::meta {
 namespace {
@@ -50,6 +51,28 @@ std::string unknown_in(std::string_view bytes) {
   return "an entry with fields";
 }
 
+template <class Response>
+Result<pb::Answer> to_answer(Result<Response> response) {
+  if (!response) return std::move(response).error();
+  pb::Answer answer;
+  if constexpr (std::is_same_v<Response, pb::Answer>)
+    answer = *std::move(response);
+  else if constexpr (!std::is_void_v<Response>)
+    *(answer.*kAnswerField<Response>)() = *std::move(response);
+  return answer;
+}
+
+Result<pb::Answer> run_handler(Transaction& txn, pb::Command& command) {
+  switch (command.body_case()) {
+#define PREDA_ROW(Request, field, handler, ...) \
+  case pb::Command::k##Request: return to_answer(handler(txn, *command.mutable_##field()));
+    PREDA_META_COMMANDS(PREDA_ROW)
+#undef PREDA_ROW
+    case pb::Command::BODY_NOT_SET: break;
+  }
+  return unknown("an empty command");
+}
+
 }  // namespace
 
 Result<std::string> Applier::apply(std::string_view bytes) {
@@ -62,16 +85,14 @@ Result<std::string> Applier::apply(std::string_view bytes) {
   // A field that is passed over would make another state here than where it is known.
   if (has_unknown_fields(entry) || entry.ByteSizeLong() != bytes.size())
     return unknown(unknown_in(bytes));
-  time_ms_ = entry.time_ms();
-  system_.set_log_time_ms(std::max(system_.log_time_ms(), entry.log_time_ms()));
+  txn_.time_ms = entry.time_ms();
+  txn_.system.set_log_time_ms(std::max(txn_.system.log_time_ms(), entry.log_time_ms()));
   pb::EntryAnswer answers;
-  answers.set_log_time_ms(system_.log_time_ms());
+  answers.set_log_time_ms(txn_.system.log_time_ms());
   for (pb::Proposal& proposal : *entry.mutable_proposals()) {
     *answers.add_answers() = apply_proposal(proposal);
-    if (refused_level_) return *refused_level_;
-    if (is_unknown_)
-      return unknown("a command of version " + std::to_string(proposal.command().version()));
-    if (state_.view().failure()) return *state_.view().failure();
+    if (txn_.fatal_error) return *txn_.fatal_error;
+    if (txn_.state.view().failure()) return *txn_.state.view().failure();
   }
   return answers.SerializeAsString();
 }
@@ -80,94 +101,28 @@ pb::Answer Applier::apply_proposal(pb::Proposal& proposal) {
   pb::Command& command = *proposal.mutable_command();
   pb::Answer answer;
   if (command.version() != kCommandVersion || command.body_case() == pb::Command::BODY_NOT_SET) {
-    is_unknown_ = true;
+    txn_.fatal_error = unknown("a command of version " + std::to_string(command.version()));
     return answer;
   }
-  // These compare what they change or go on from there, so that a repeat does no harm.
-  const bool needs_no_session = command.has_initialise() || command.has_open_session() ||
-                                command.has_tick() || command.has_recover() ||
-                                command.has_set_voters() || command.has_raise_feature_level() ||
-                                command.has_count_use();
-  if (system_.cluster_id().empty() && !command.has_initialise()) {
+  if (txn_.system.cluster_id().empty() && !command.has_initialise()) {
     set_error(answer, make_error(ErrorCode::Unavailable, "the cluster is not initialised"));
     return answer;
   }
-  if (needs_no_session) return apply_command(command);
-  return sessions_.answer(proposal, [this](pb::Command& each) { return apply_command(each); });
+  if (command_info(command).origin == CommandInfo::Origin::leader) return apply_command(command);
+  return txn_.sessions.answer(proposal, [this](pb::Command& each) { return apply_command(each); });
 }
 
 pb::Answer Applier::apply_command(pb::Command& command) {
-  StateView& view = state_.view();
+  StateView& view = txn_.state.view();
   view.mark();
-  system_before_ = system_;
-  Refusable result = execute(command);
+  system_before_ = txn_.system;
+  Result<pb::Answer> result = run_handler(txn_, command);
   if (result) return *std::move(result);
   view.roll_back();
-  system_.Swap(&system_before_);
+  txn_.system.Swap(&system_before_);
   pb::Answer answer;
   set_error(answer, result.error());
   return answer;
-}
-
-Applier::Refusable Applier::execute(pb::Command& command) {
-  switch (command.body_case()) {
-    case pb::Command::kInitialise: return initialise(command.initialise());
-    case pb::Command::kOpenSession: return sessions_.open();
-    case pb::Command::kKeepAlive: return pb::Answer{};
-    case pb::Command::kTick: return tick(command.tick());
-    case pb::Command::kCreateBucket: return create_bucket(command.create_bucket());
-    case pb::Command::kDeleteBucket: return delete_bucket(command.delete_bucket());
-    case pb::Command::kPutObject: return put_object(*command.mutable_put_object());
-    case pb::Command::kDeleteObjects: return delete_objects(command.delete_objects());
-    case pb::Command::kCreateUpload: return create_upload(command.create_upload());
-    case pb::Command::kPutPart: return put_part(command.put_part());
-    case pb::Command::kCompleteUpload: return complete_upload(command.complete_upload());
-    case pb::Command::kAbortUpload: return abort_upload(command.abort_upload());
-    case pb::Command::kReportDamage: return report_damage(command.report_damage());
-    case pb::Command::kSwapLayout: return swap_layout(command.swap_layout());
-    case pb::Command::kGarbageDone: return garbage_done(command.garbage_done());
-    case pb::Command::kPutSetting: return put_setting(command.put_setting());
-    case pb::Command::kSetTagging: return set_tagging(command.set_tagging());
-    case pb::Command::kSetBucketOptions: return set_bucket_options(command.set_bucket_options());
-    case pb::Command::kSetClusterOptions: return set_cluster_options(command.set_cluster_options());
-    case pb::Command::kReportDrives: return report_drives(command.report_drives());
-    case pb::Command::kChangeSetting: return change_setting(command.change_setting());
-    case pb::Command::kRenameObject: return rename_object(command.rename_object());
-    case pb::Command::kStartJob: return jobs_.start(command.start_job(), time_ms_);
-    case pb::Command::kClaimJob: return jobs_.claim(command.claim_job(), time_ms_);
-    case pb::Command::kReportJob: return jobs_.report(command.report_job(), time_ms_);
-    case pb::Command::kSetJobState: return jobs_.set_state(command.set_job_state(), time_ms_);
-    case pb::Command::kPutNode: return put_node(command.put_node());
-    case pb::Command::kSetNodeState: return set_node_state(command.set_node_state());
-    case pb::Command::kNewRing: return new_ring(command.new_ring());
-    case pb::Command::kDropRing: return drop_ring(command.drop_ring());
-    case pb::Command::kChangeShape: return change_shape(command.change_shape());
-    case pb::Command::kMoveParts: return move_parts(command.move_parts());
-    case pb::Command::kSetVoters: return set_voters(command.set_voters());
-    case pb::Command::kRaiseFeatureLevel: return raise_feature_level(command.raise_feature_level());
-    case pb::Command::kHoldGarbage: return hold_garbage(command.hold_garbage());
-    case pb::Command::kSetBucketDocument: return set_bucket_document(command.set_bucket_document());
-    case pb::Command::kCountUse: return count_use(command.count_use());
-    case pb::Command::kRecover:
-      system_.set_is_sweep_off(true);  // until an operator switches it on
-      return pb::Answer{};
-    case pb::Command::BODY_NOT_SET: break;
-  }
-  is_unknown_ = true;
-  return pb::Answer{};
-}
-
-Result<BucketRecord> Applier::find_bucket(const std::string& name) {
-  auto bucket = state_.find_bucket(name);
-  if (!bucket) return make_error(ErrorCode::NotFound, kNoBucket);
-  return *std::move(bucket);
-}
-
-// A bucket of the same name that was made later is another one.
-Result<BucketRecord> Applier::find_bucket(const std::string& name, Incarnation incarnation) {
-  PREDA_TRY(BucketRecord bucket, find_bucket(name));
-  if (bucket.incarnation != incarnation) return make_error(ErrorCode::NotFound, kNoBucket);
-  return bucket;
 }
 
 }  // namespace predastore::meta

@@ -2,7 +2,7 @@
 #include <set>
 #include <utility>
 
-#include "meta/state/applier.h"
+#include "meta/state/transaction.h"
 
 // Chunks that have several shards on one node, as in clusters with fewer nodes than a chunk has
 // shards. Such a layout names the drives of these shards: two on one drive would be lost together.
@@ -26,8 +26,8 @@ std::size_t most_shards_on_one_node(const ChunkLayout& layout) {
 
 }  // namespace
 
-Result<void> Applier::settle_drives(ChunkLayout& layout) const {
-  if (!has_reached(feature::kShardsByDrive)) return {};
+Result<void> settle_drives(const Transaction& txn, ChunkLayout& layout) {
+  if (!txn.has_reached(feature::kShardsByDrive)) return {};
   std::set<std::pair<NodeId, ShortDriveId>> taken;
   for (ShardPlace& place : layout.places) {
     if (!has_shard(place) || shards_on(layout, place.node) < 2) {
@@ -42,10 +42,10 @@ Result<void> Applier::settle_drives(ChunkLayout& layout) const {
   return {};
 }
 
-void Applier::count_shared_node(const ChunkLayout& layout, bool is_added) {
+void count_shared_node(Transaction& txn, const ChunkLayout& layout, bool is_added) {
   const std::size_t shards = most_shards_on_one_node(layout);
-  if (shards < 2 || !has_reached(feature::kShardsByDrive)) return;
-  auto* counts = system_.mutable_layout_counts()->mutable_shared_nodes();
+  if (shards < 2 || !txn.has_reached(feature::kShardsByDrive)) return;
+  auto* counts = txn.system.mutable_layout_counts()->mutable_shared_nodes();
   auto count = std::ranges::find_if(*counts, [&](const pb::SharedNodeCount& each) {
     return each.data_shards() == layout.rs.data_shards &&
            each.parity_shards() == layout.rs.parity_shards && each.shards() == shards;
@@ -62,7 +62,7 @@ void Applier::count_shared_node(const ChunkLayout& layout, bool is_added) {
   if (count->count() == 0) counts->erase(count);
 }
 
-Result<void> Applier::check_algorithm(const RingRecord& ring, FeatureLevel level) {
+Result<void> check_algorithm(const RingRecord& ring, FeatureLevel level) {
   if (ring.algorithm_version <= ring::kAlgorithmVersion || level >= feature::kShardsByDrive)
     return {};
   return make_error(ErrorCode::Unsupported, "a ring of another algorithm");

@@ -2,7 +2,7 @@
 #include <set>
 
 #include "base/codec.h"
-#include "meta/state/applier.h"
+#include "meta/state/transaction.h"
 
 namespace predastore::meta {
 namespace {
@@ -13,21 +13,21 @@ std::string text_of(const ObjectId& id) { return std::string{as_text(id.span())}
 
 // The bytes of some parts lie under other ObjectIDs now. What is compared is the very parts that
 // were read: one that was replaced since is left alone, and the new ids are nobody's.
-Applier::Refusable Applier::move_parts(const pb::MoveParts& command) {
+Result<void> apply_move_parts(Transaction& txn, pb::MoveParts& command) {
   const Incarnation incarnation{command.incarnation()};
-  PREDA_CHECK(find_bucket(command.bucket(), incarnation));
-  PREDA_CHECK(check_write_epoch(command.write_epoch()));
+  PREDA_CHECK(find_bucket(txn.state, command.bucket(), incarnation));
+  PREDA_CHECK(check_write_epoch(txn, command.write_epoch()));
   std::optional<ObjectRecord> object;
   std::vector<PartRecord> stored;
   std::vector<ObjectPart*> owned;
   if (command.upload_id().empty()) {
-    object = state_.find_object(incarnation, command.key());
+    object = txn.state.find_object(incarnation, command.key());
     if (!object) return make_error(ErrorCode::NotFound, kNoKey);
     for (ObjectPart& part : object->parts) owned.push_back(&part);
   } else {
-    if (!state_.find_upload(incarnation, command.key(), command.upload_id()))
+    if (!txn.state.find_upload(incarnation, command.key(), command.upload_id()))
       return make_error(ErrorCode::NotFound, kNoUpload);
-    stored = state_.parts_after(incarnation, command.upload_id(), 0, kChunksPerPartMax);
+    stored = txn.state.parts_after(incarnation, command.upload_id(), 0, kChunksPerPartMax);
     for (PartRecord& record : stored) owned.push_back(&record.part);
   }
   std::map<std::string, ObjectPart*> by_id;
@@ -45,17 +45,18 @@ Applier::Refusable Applier::move_parts(const pb::MoveParts& command) {
     changed.insert(found->second);
     by_id.erase(found);
   }
-  PREDA_TRY(const auto layouts, new_layouts(after, command.layouts(), command.write_epoch()));
+  PREDA_TRY(const auto layouts, new_layouts(txn, after, command.layouts(), command.write_epoch()));
   if (object) {
-    state_.put_object(command.key(), *object);
+    txn.state.put_object(command.key(), *object);
   } else {
     for (const PartRecord& record : stored) {
-      if (changed.contains(&record.part)) state_.put_part(incarnation, command.upload_id(), record);
+      if (changed.contains(&record.part))
+        txn.state.put_part(incarnation, command.upload_id(), record);
     }
   }
-  release(before);
-  put_new_layouts(layouts);
-  return pb::Answer{};
+  release(txn, before);
+  put_new_layouts(txn, layouts);
+  return {};
 }
 
 }  // namespace predastore::meta

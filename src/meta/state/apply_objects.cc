@@ -2,7 +2,7 @@
 
 #include "digest/hash.h"
 #include "meta/precondition.h"
-#include "meta/state/applier.h"
+#include "meta/state/transaction.h"
 #include "model/limits.h"
 
 namespace predastore::meta {
@@ -57,161 +57,161 @@ std::int64_t time_after(std::int64_t before_ms, std::int64_t now_ms) {
   return ahead > kAheadMax && ahead < kWrongClock ? before_ms + 1 : next_second;
 }
 
+// Whether the bytes may lie inline was decided by the writer, at the limit it was told; here is
+// only what can never be.
+Result<void> check_inline(Transaction& txn, const ObjectRecord& record, const std::string& bytes) {
+  if (record.parts.size() != 1 || !record.parts.front().is_inline() ||
+      bytes.size() != record.size_bytes || bytes.size() > kInlineMaxBytes)
+    return make_error(ErrorCode::InvalidArgument, "the inline bytes are not those of the object");
+  if (txn.state.find_inline(record.parts.front().object_id))
+    return make_error(ErrorCode::InvalidArgument, "an ObjectID that was used before");
+  return {};
+}
+
 }  // namespace
 
 // A failover between leaders whose clocks differ slightly must not turn the time of a key back. A
 // time further ahead came from a wrong clock, and the new object does not inherit it.
-std::int64_t Applier::overwrite_time_ms(std::int64_t replaced_ms) const {
+std::int64_t overwrite_time_ms(const Transaction& txn, std::int64_t replaced_ms) {
   constexpr std::int64_t kClockSkewMaxMs = 2'000;
-  if (has_reached(feature::kExactOverwriteTime)) {
-    if (replaced_ms - time_ms_ > kClockSkewMaxMs) return time_ms_;
-  } else if (has_reached(feature::kLaterOverwriteTime)) {
-    return time_after(replaced_ms, time_ms_);
+  if (txn.has_reached(feature::kExactOverwriteTime)) {
+    if (replaced_ms - txn.time_ms > kClockSkewMaxMs) return txn.time_ms;
+  } else if (txn.has_reached(feature::kLaterOverwriteTime)) {
+    return time_after(replaced_ms, txn.time_ms);
   }
-  return std::max(time_ms_, replaced_ms);
+  return std::max(txn.time_ms, replaced_ms);
 }
 
-Applier::Refusable Applier::put_object(pb::PutObject& command) {
+Result<pb::Object> apply_put_object(Transaction& txn, pb::PutObject& command) {
   PREDA_TRY(ObjectRecord record, from_message(command.object()));
-  PREDA_TRY(const BucketRecord bucket, find_bucket(command.bucket(), record.incarnation));
-  PREDA_CHECK(check_write_epoch(command.write_epoch()));
+  PREDA_TRY(const BucketRecord bucket,
+            find_bucket(txn.state, command.bucket(), record.incarnation));
+  PREDA_CHECK(check_write_epoch(txn, command.write_epoch()));
   std::uint64_t size_bytes = 0;
   for (const ObjectPart& part : record.parts) size_bytes += part.size_bytes;
   if (size_bytes != record.size_bytes)
     return make_error(ErrorCode::InvalidArgument, "the parts do not add up to the object");
   if (bucket.quota_bytes > 0) {
-    const auto replaced = state_.find_object(record.incarnation, command.key());
-    PREDA_CHECK(check_quota(bucket, size_bytes, replaced ? replaced->size_bytes : 0));
+    const auto replaced = txn.state.find_object(record.incarnation, command.key());
+    PREDA_CHECK(check_quota(txn, bucket, size_bytes, replaced ? replaced->size_bytes : 0));
   }
   const bool is_inline = record.parts.size() == 1 && record.parts.front().is_inline();
   if (is_inline || !command.inline_bytes().empty()) {
-    PREDA_CHECK(check_inline(record, command.inline_bytes()));
+    PREDA_CHECK(check_inline(txn, record, command.inline_bytes()));
     if (command.layouts_size() > 0)
       return make_error(ErrorCode::InvalidArgument, "layouts of no part");
     const ObjectId object_id = record.parts.front().object_id;
-    PREDA_TRY(pb::Answer answer,
-              store_object(command.key(), std::move(record), from_message(command.precondition())));
-    state_.put_inline(object_id, std::move(*command.mutable_inline_bytes()));
-    return answer;
+    PREDA_TRY(pb::Object stored, store_object(txn, command.key(), std::move(record),
+                                              from_message(command.precondition())));
+    txn.state.put_inline(object_id, std::move(*command.mutable_inline_bytes()));
+    return stored;
   }
   PREDA_TRY(const auto layouts,
-            new_layouts(record.parts, command.layouts(), command.write_epoch()));
-  PREDA_TRY(pb::Answer answer,
-            store_object(command.key(), std::move(record), from_message(command.precondition())));
-  put_new_layouts(layouts);
-  return answer;
+            new_layouts(txn, record.parts, command.layouts(), command.write_epoch()));
+  PREDA_TRY(pb::Object stored, store_object(txn, command.key(), std::move(record),
+                                            from_message(command.precondition())));
+  put_new_layouts(txn, layouts);
+  return stored;
 }
 
-// Whether the bytes may lie inline was decided by the writer, at the limit it was told; here is
-// only what can never be.
-Result<void> Applier::check_inline(const ObjectRecord& record, const std::string& bytes) {
-  if (record.parts.size() != 1 || !record.parts.front().is_inline() ||
-      bytes.size() != record.size_bytes || bytes.size() > kInlineMaxBytes)
-    return make_error(ErrorCode::InvalidArgument, "the inline bytes are not those of the object");
-  if (state_.find_inline(record.parts.front().object_id))
-    return make_error(ErrorCode::InvalidArgument, "an ObjectID that was used before");
-  return {};
-}
-
-Applier::Refusable Applier::store_object(const std::string& key, ObjectRecord record,
-                                         const Precondition& precondition) {
+Result<pb::Object> store_object(Transaction& txn, const std::string& key, ObjectRecord record,
+                                const Precondition& precondition) {
   if (key.empty()) return make_error(ErrorCode::InvalidArgument, "an empty key");
-  const auto current = state_.find_object(record.incarnation, key);
+  const auto current = txn.state.find_object(record.incarnation, key);
   PREDA_CHECK(check_precondition(current, precondition));
-  record.last_modified_ms = time_ms_;
+  record.last_modified_ms = txn.time_ms;
   if (current) {
-    record.last_modified_ms = overwrite_time_ms(current->last_modified_ms);
-    state_.erase_object(key, *current);
-    release(current->parts);
+    record.last_modified_ms = overwrite_time_ms(txn, current->last_modified_ms);
+    txn.state.erase_object(key, *current);
+    release(txn, current->parts);
   } else {
-    system_.set_object_count(system_.object_count() + 1);
+    txn.system.set_object_count(txn.system.object_count() + 1);
   }
-  state_.put_object(key, record);
-  count_object(key, current ? &*current : nullptr, &record);
-  pb::Answer answer;
-  *answer.mutable_object() = to_message(record);
-  return answer;
+  txn.state.put_object(key, record);
+  count_object(txn, key, current ? &*current : nullptr, &record);
+  return to_message(record);
 }
 
-Applier::Refusable Applier::delete_objects(const pb::DeleteObjects& command) {
-  PREDA_TRY(const BucketRecord bucket, find_bucket(command.bucket()));
+Result<void> apply_delete_objects(Transaction& txn, pb::DeleteObjects& command) {
+  PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket()));
   const Precondition precondition = from_message(command.precondition());
   for (const std::string& key : command.keys()) {
-    const auto current = state_.find_object(bucket.incarnation, key);
+    const auto current = txn.state.find_object(bucket.incarnation, key);
     PREDA_CHECK(check_precondition(current, precondition));
     if (!current) continue;
-    state_.erase_object(key, *current);
-    release(current->parts);
-    count_object(key, &*current, nullptr);
-    system_.set_object_count(system_.object_count() - 1);
+    txn.state.erase_object(key, *current);
+    release(txn, current->parts);
+    count_object(txn, key, &*current, nullptr);
+    txn.system.set_object_count(txn.system.object_count() - 1);
   }
-  return pb::Answer{};
+  return {};
 }
 
 // The record moves with all that it owns: nothing is released but what had the name before. The
 // layouts stay as they are, for chunks are placed by a hash that is stored with them.
-Applier::Refusable Applier::rename_object(const pb::RenameObject& command) {
-  PREDA_TRY(const BucketRecord bucket, find_bucket(command.bucket()));
+Result<void> apply_rename_object(Transaction& txn, pb::RenameObject& command) {
+  PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket()));
   if (command.key().empty() || command.source().empty())
     return make_error(ErrorCode::InvalidArgument, "an empty key");
   const std::string token_key =
       keys::completed(bucket.incarnation, "rename " + command.client_token());
   const std::string hash = hash_of(command);
   if (!command.client_token().empty()) {
-    const auto done = state_.view().get_record<pb::CompletedUpload>(kCompleted, token_key);
-    if (done && done->request_hash() == hash) return pb::Answer{};
+    const auto done = txn.state.view().get_record<pb::CompletedUpload>(kCompleted, token_key);
+    if (done && done->request_hash() == hash) return {};
     if (done) return make_error(ErrorCode::InvalidArgument, kClientToken);
   }
-  const auto source = state_.find_object(bucket.incarnation, command.source());
+  const auto source = txn.state.find_object(bucket.incarnation, command.source());
   if (!source) return make_error(ErrorCode::NotFound, kNoKey);
   PREDA_CHECK(check_rename_condition(source, command.source_condition()));
-  const auto target = state_.find_object(bucket.incarnation, command.key());
+  const auto target = txn.state.find_object(bucket.incarnation, command.key());
   PREDA_CHECK(check_rename_condition(target, command.condition()));
   if (command.key() != command.source()) {
-    state_.erase_object(command.source(), *source);
+    txn.state.erase_object(command.source(), *source);
     ObjectRecord moved = *source;
     if (target) {
-      if (has_reached(feature::kLaterOverwriteTime) &&
+      if (txn.has_reached(feature::kLaterOverwriteTime) &&
           moved.last_modified_ms / 1000 <= target->last_modified_ms / 1000)
-        moved.last_modified_ms = overwrite_time_ms(target->last_modified_ms);
-      state_.erase_object(command.key(), *target);
-      release(target->parts);
-      system_.set_object_count(system_.object_count() - 1);
+        moved.last_modified_ms = overwrite_time_ms(txn, target->last_modified_ms);
+      txn.state.erase_object(command.key(), *target);
+      release(txn, target->parts);
+      txn.system.set_object_count(txn.system.object_count() - 1);
     }
-    state_.put_object(command.key(), moved);
-    count_object(command.source(), &*source, nullptr);
-    count_object(command.key(), target ? &*target : nullptr, &moved);
+    txn.state.put_object(command.key(), moved);
+    count_object(txn, command.source(), &*source, nullptr);
+    count_object(txn, command.key(), target ? &*target : nullptr, &moved);
   }
   if (!command.client_token().empty()) {
     pb::CompletedUpload done;
     done.set_request_hash(hash);
-    keep_completed(token_key, std::move(done));
+    keep_completed(txn, token_key, std::move(done));
   }
-  return pb::Answer{};
+  return {};
 }
 
 // In which epoch they were still read is kept with the ids.
-Applier::Refusable Applier::hold_garbage(const pb::HoldGarbage& command) {
+Result<void> apply_hold_garbage(Transaction& txn, pb::HoldGarbage& command) {
   for (const std::string& bytes : command.object_ids()) {
     PREDA_TRY(const ObjectId object_id, object_id_from(bytes));
-    if (state_.is_released(object_id))
-      state_.view().put(kGarbage, keys::released(object_id), keys::be64(system_.write_epoch()));
+    if (txn.state.is_released(object_id))
+      txn.state.view().put(kGarbage, keys::released(object_id),
+                           keys::be64(txn.system.write_epoch()));
   }
-  return pb::Answer{};
+  return {};
 }
 
 // The record changes and nothing else of the object: its ids stay owned, its time and tag are those
 // of its bytes.
-Applier::Refusable Applier::set_tagging(const pb::SetTagging& command) {
-  PREDA_TRY(const BucketRecord bucket, find_bucket(command.bucket()));
-  const auto current = state_.find_object(bucket.incarnation, command.key());
+Result<void> apply_set_tagging(Transaction& txn, pb::SetTagging& command) {
+  PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket()));
+  const auto current = txn.state.find_object(bucket.incarnation, command.key());
   if (!current) return make_error(ErrorCode::NotFound, kNoKey);
   ObjectRecord record = *current;
   record.headers.erase(kTaggingHeader);
   if (!command.tagging().empty()) record.headers[kTaggingHeader] = command.tagging();
-  state_.erase_object(command.key(), *current);
-  state_.put_object(command.key(), record);
-  return pb::Answer{};
+  txn.state.erase_object(command.key(), *current);
+  txn.state.put_object(command.key(), record);
+  return {};
 }
 
 }  // namespace predastore::meta

@@ -1,6 +1,6 @@
 #include <algorithm>
 
-#include "meta/state/applier.h"
+#include "meta/state/transaction.h"
 #include "model/compression.h"
 #include "model/limits.h"
 
@@ -10,125 +10,9 @@ namespace {
 constexpr std::size_t kDocumentNameMaxBytes = 64;
 constexpr std::size_t kDocumentsMax = 64;  // of one bucket
 
-}  // namespace
-
-Applier::Refusable Applier::set_bucket_options(const pb::SetBucketOptions& command) {
-  PREDA_TRY(BucketRecord bucket, find_bucket(command.bucket()));
-  if (command.has_compression()) {
-    if (!is_known_compression(command.compression()))
-      return make_error(ErrorCode::InvalidArgument, "a compression that is not known");
-    bucket.compression = static_cast<Compression>(command.compression());
-  }
-  if (command.has_rs()) {
-    if (command.data_shards() == 0 || command.data_shards() > kDataShardsMax ||
-        command.parity_shards() > kParityShardsMax)
-      return make_error(ErrorCode::InvalidArgument, "an RS scheme out of range");
-    bucket.rs = {static_cast<std::uint8_t>(command.data_shards()),
-                 static_cast<std::uint8_t>(command.parity_shards())};
-    const auto ring = state_.made_ring(RingEpoch{system_.ring_epoch()});
-    const std::size_t places = ring == nullptr ? 0 : ring->place_count();
-    if (places < bucket.rs.width())
-      return make_error(ErrorCode::Conflict,
-                        "the scheme needs " + std::to_string(bucket.rs.width()) +
-                            (ring != nullptr && ring->is_by_drive() ? " drives" : " nodes") +
-                            ", the ring has " + std::to_string(places));
-  }
-  if (command.has_quota()) bucket.quota_bytes = command.quota_bytes();
-  state_.put_bucket(bucket);
-  pb::Answer answer;
-  *answer.mutable_bucket() = to_message(bucket);
-  return answer;
-}
-
-Applier::Refusable Applier::set_bucket_document(const pb::SetBucketDocument& command) {
-  PREDA_TRY(const BucketRecord bucket, find_bucket(command.bucket()));
-  if (command.has_expected() && command.expected() != state_.document_changes(bucket.incarnation))
-    return make_error(ErrorCode::Conflict, "the settings of the bucket have changed");
-  if (command.name().empty())
-    return make_error(ErrorCode::InvalidArgument, "a bucket's document without a name");
-  if (command.has_value()) {
-    PREDA_CHECK(put_document(bucket.incarnation, command.name(), command.value()));
-  } else {
-    state_.view().erase(kTopology, keys::bucket_document(bucket.incarnation, command.name()));
-  }
-  count_document_change(bucket.incarnation);
-  return pb::Answer{};
-}
-
-Result<void> Applier::put_document(Incarnation incarnation, const std::string& name,
-                                   std::string value) {
-  if (name.empty() || name.size() > kDocumentNameMaxBytes || value.size() > kBucketDocumentMaxBytes)
-    return make_error(ErrorCode::InvalidArgument, "name or size of a bucket's document");
-  StateView& view = state_.view();
-  std::string key = keys::bucket_document(incarnation, name);
-  if (!view.has(kTopology, key)) {
-    const std::string first = keys::bucket_document(incarnation, {});
-    std::size_t count = 0;
-    Cursor cursor{view, kTopology};
-    for (cursor.seek(first + '\0'); cursor.valid_within(first); cursor.next()) ++count;
-    if (count >= kDocumentsMax)
-      return make_error(ErrorCode::InvalidArgument, "too many documents of a bucket");
-  }
-  view.put(kTopology, std::move(key), std::move(value));
-  return {};
-}
-
-void Applier::count_document_change(Incarnation incarnation) {
-  const std::uint64_t changes = state_.document_changes(incarnation) + 1;
-  state_.view().put(kTopology, keys::bucket_document(incarnation, {}), keys::be64(changes));
-}
-
-void Applier::erase_documents(Incarnation incarnation) {
-  std::vector<std::string> found;
-  {
-    const std::string first = keys::bucket_document(incarnation, {});
-    Cursor cursor{state_.view(), kTopology};
-    for (cursor.seek(first); cursor.valid_within(first); cursor.next())
-      found.emplace_back(cursor.key());
-  }
-  for (std::string& key : found) state_.view().erase(kTopology, std::move(key));
-}
-
-Applier::Refusable Applier::set_cluster_options(const pb::SetClusterOptions& command) {
-  if (command.has_compression()) {
-    if (!is_known_compression(command.compression()) || command.compression() == 0)
-      return make_error(ErrorCode::InvalidArgument, "a compression that is not known");
-    system_.set_compression(command.compression());
-  }
-  if (command.has_sweep()) system_.set_is_sweep_off(command.is_sweep_off());
-  if (command.has_heal()) system_.set_is_heal_paused(command.is_heal_paused());
-  if (command.has_inline()) {
-    if (command.inline_max_bytes() > kInlineMaxBytes)
-      return make_error(ErrorCode::InvalidArgument, "more than may lie with the metadata");
-    system_.mutable_limits()->set_inline_max_bytes(command.inline_max_bytes());
-  }
-  return pb::Answer{};
-}
-
-Applier::Refusable Applier::report_drives(const pb::ReportDrives& command) {
-  const NodeId node{command.node()};
-  if (node.value() == 0 || command.marks_size() > static_cast<int>(kDrivesMax))
-    return make_error(ErrorCode::InvalidArgument, "marks of drives");
-  StateView& view = state_.view();
-  for (const pb::DriveMark& mark : command.marks()) {
-    if (mark.drive().size() != sizeof(DriveId))
-      return make_error(ErrorCode::InvalidArgument, "the id of a drive");
-    const std::string key = keys::drive_mark(node, DriveId::from(as_bytes(mark.drive())));
-    auto stored = view.get_record<pb::StoredDriveMark>(kTopology, key);
-    if (!stored) stored.emplace();
-    stored->set_drive(mark.drive());
-    stored->set_sequence(mark.is_reconciled() ? mark.sequence()
-                                              : std::max(stored->sequence(), mark.sequence()));
-    stored->set_reported(system_.write_epoch());
-    view.put(kTopology, key, encode_record(*std::move(stored)));
-  }
-  forget_oldest_drives(node);
-  return pb::Answer{};
-}
-
 // Drives that were taken out or replaced are reported no more; what is kept of them is bounded.
-void Applier::forget_oldest_drives(NodeId node) {
-  StateView& view = state_.view();
+void forget_oldest_drives(Transaction& txn, NodeId node) {
+  StateView& view = txn.state.view();
   std::vector<std::pair<std::uint64_t, std::string>> marks;
   {
     const std::string prefix = keys::drive_mark_prefix(node);
@@ -143,6 +27,121 @@ void Applier::forget_oldest_drives(NodeId node) {
   std::ranges::sort(marks);
   for (std::size_t i = 0; i + kDrivesMax < marks.size(); ++i)
     view.erase(kTopology, std::move(marks[i].second));
+}
+
+}  // namespace
+
+Result<pb::Bucket> apply_set_bucket_options(Transaction& txn, pb::SetBucketOptions& command) {
+  PREDA_TRY(BucketRecord bucket, find_bucket(txn.state, command.bucket()));
+  if (command.has_compression()) {
+    if (!is_known_compression(command.compression()))
+      return make_error(ErrorCode::InvalidArgument, "a compression that is not known");
+    bucket.compression = static_cast<Compression>(command.compression());
+  }
+  if (command.has_rs()) {
+    if (command.data_shards() == 0 || command.data_shards() > kDataShardsMax ||
+        command.parity_shards() > kParityShardsMax)
+      return make_error(ErrorCode::InvalidArgument, "an RS scheme out of range");
+    bucket.rs = {static_cast<std::uint8_t>(command.data_shards()),
+                 static_cast<std::uint8_t>(command.parity_shards())};
+    const auto ring = txn.state.made_ring(RingEpoch{txn.system.ring_epoch()});
+    const std::size_t places = ring == nullptr ? 0 : ring->place_count();
+    if (places < bucket.rs.width())
+      return make_error(ErrorCode::Conflict,
+                        "the scheme needs " + std::to_string(bucket.rs.width()) +
+                            (ring != nullptr && ring->is_by_drive() ? " drives" : " nodes") +
+                            ", the ring has " + std::to_string(places));
+  }
+  if (command.has_quota()) bucket.quota_bytes = command.quota_bytes();
+  txn.state.put_bucket(bucket);
+  return to_message(bucket);
+}
+
+Result<void> apply_set_bucket_document(Transaction& txn, pb::SetBucketDocument& command) {
+  PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket()));
+  if (command.has_expected() &&
+      command.expected() != txn.state.document_changes(bucket.incarnation))
+    return make_error(ErrorCode::Conflict, "the settings of the bucket have changed");
+  if (command.name().empty())
+    return make_error(ErrorCode::InvalidArgument, "a bucket's document without a name");
+  if (command.has_value()) {
+    PREDA_CHECK(put_document(txn, bucket.incarnation, command.name(), command.value()));
+  } else {
+    txn.state.view().erase(kTopology, keys::bucket_document(bucket.incarnation, command.name()));
+  }
+  count_document_change(txn, bucket.incarnation);
+  return {};
+}
+
+Result<void> put_document(Transaction& txn, Incarnation incarnation, const std::string& name,
+                          std::string value) {
+  if (name.empty() || name.size() > kDocumentNameMaxBytes || value.size() > kBucketDocumentMaxBytes)
+    return make_error(ErrorCode::InvalidArgument, "name or size of a bucket's document");
+  StateView& view = txn.state.view();
+  std::string key = keys::bucket_document(incarnation, name);
+  if (!view.has(kTopology, key)) {
+    const std::string first = keys::bucket_document(incarnation, {});
+    std::size_t count = 0;
+    Cursor cursor{view, kTopology};
+    for (cursor.seek(first + '\0'); cursor.valid_within(first); cursor.next()) ++count;
+    if (count >= kDocumentsMax)
+      return make_error(ErrorCode::InvalidArgument, "too many documents of a bucket");
+  }
+  view.put(kTopology, std::move(key), std::move(value));
+  return {};
+}
+
+void count_document_change(Transaction& txn, Incarnation incarnation) {
+  const std::uint64_t changes = txn.state.document_changes(incarnation) + 1;
+  txn.state.view().put(kTopology, keys::bucket_document(incarnation, {}), keys::be64(changes));
+}
+
+void erase_documents(Transaction& txn, Incarnation incarnation) {
+  std::vector<std::string> found;
+  {
+    const std::string first = keys::bucket_document(incarnation, {});
+    Cursor cursor{txn.state.view(), kTopology};
+    for (cursor.seek(first); cursor.valid_within(first); cursor.next())
+      found.emplace_back(cursor.key());
+  }
+  for (std::string& key : found) txn.state.view().erase(kTopology, std::move(key));
+}
+
+Result<void> apply_set_cluster_options(Transaction& txn, pb::SetClusterOptions& command) {
+  if (command.has_compression()) {
+    if (!is_known_compression(command.compression()) || command.compression() == 0)
+      return make_error(ErrorCode::InvalidArgument, "a compression that is not known");
+    txn.system.set_compression(command.compression());
+  }
+  if (command.has_sweep()) txn.system.set_is_sweep_off(command.is_sweep_off());
+  if (command.has_heal()) txn.system.set_is_heal_paused(command.is_heal_paused());
+  if (command.has_inline()) {
+    if (command.inline_max_bytes() > kInlineMaxBytes)
+      return make_error(ErrorCode::InvalidArgument, "more than may lie with the metadata");
+    txn.system.mutable_limits()->set_inline_max_bytes(command.inline_max_bytes());
+  }
+  return {};
+}
+
+Result<void> apply_report_drives(Transaction& txn, pb::ReportDrives& command) {
+  const NodeId node{command.node()};
+  if (node.value() == 0 || command.marks_size() > static_cast<int>(kDrivesMax))
+    return make_error(ErrorCode::InvalidArgument, "marks of drives");
+  StateView& view = txn.state.view();
+  for (const pb::DriveMark& mark : command.marks()) {
+    if (mark.drive().size() != sizeof(DriveId))
+      return make_error(ErrorCode::InvalidArgument, "the id of a drive");
+    const std::string key = keys::drive_mark(node, DriveId::from(as_bytes(mark.drive())));
+    auto stored = view.get_record<pb::StoredDriveMark>(kTopology, key);
+    if (!stored) stored.emplace();
+    stored->set_drive(mark.drive());
+    stored->set_sequence(mark.is_reconciled() ? mark.sequence()
+                                              : std::max(stored->sequence(), mark.sequence()));
+    stored->set_reported(txn.system.write_epoch());
+    view.put(kTopology, key, encode_record(*std::move(stored)));
+  }
+  forget_oldest_drives(txn, node);
+  return {};
 }
 
 }  // namespace predastore::meta

@@ -1,63 +1,66 @@
 #include <algorithm>
 
-#include "meta/state/applier.h"
+#include "meta/state/transaction.h"
 
 namespace predastore::meta {
+namespace {
+
+Result<void> take_staged(Transaction& txn, const std::string& staged) {
+  const std::string key = keys::setting(kStagedRing);
+  const auto current = txn.state.view().get(kTopology, key);
+  if (!current || *current != staged)
+    return make_error(ErrorCode::Conflict, "another change of the ring was staged meanwhile");
+  txn.state.view().put(kTopology, key, {});
+  return {};
+}
+
+Result<void> change_node(Transaction& txn, const pb::NodeChange& change) {
+  const NodeId id{change.node()};
+  const auto from = static_cast<NodeState>(change.from());
+  const NodeState current = is_closed(txn, id) ? NodeState::draining : NodeState::active;
+  if (from != current)
+    return make_error(ErrorCode::Conflict, "the state of a node has changed meanwhile; look again");
+  pb::SetNodeState command;
+  command.set_node(change.node());
+  command.set_state(change.to());
+  return apply_set_node_state(txn, command);
+}
+
+}  // namespace
 
 // All of it or nothing. Nodes that come are open before the ring names them, and those that go are
 // closed when it does not any more. The job is there from the same entry on, so that no failure
 // leaves a ring, or a node that is gone, without the work that follows from it.
-Applier::Refusable Applier::change_shape(const pb::ChangeShape& command) {
-  if (!has_reached(feature::kAtomicTopology))
+Result<pb::Job> apply_change_shape(Transaction& txn, pb::ChangeShape& command) {
+  if (!txn.has_reached(feature::kAtomicTopology))
     return make_error(ErrorCode::Conflict, "the cluster is below feature level 3");
-  if (command.from() != system_.ring_epoch())
+  if (command.from() != txn.system.ring_epoch())
     return make_error(ErrorCode::Conflict, "the ring has changed meanwhile; look at it again");
   const auto departed = std::ranges::count_if(
-      state_.nodes(), [](const NodeRecord& node) { return node.is_departed; });
+      txn.state.nodes(), [](const NodeRecord& node) { return node.is_departed; });
   if (departed != static_cast<std::ptrdiff_t>(command.departed_count()))
     return make_error(ErrorCode::Conflict, "another node was removed meanwhile; look again");
   if (!command.staged().empty()) {
-    PREDA_CHECK(take_staged(command.staged()));
+    PREDA_CHECK(take_staged(txn, command.staged()));
   }
   const auto opens = [](const pb::NodeChange& change) {
     return static_cast<NodeState>(change.to()) == NodeState::active;
   };
   for (const pb::NodeChange& change : command.nodes()) {
     if (!opens(change)) continue;
-    PREDA_CHECK(change_node(change));
+    PREDA_CHECK(change_node(txn, change));
   }
   if (command.has_ring()) {
     pb::NewRing ring;
     ring.set_from(command.from());
     *ring.mutable_ring() = command.ring();
-    PREDA_CHECK(new_ring(ring));
+    PREDA_CHECK(apply_new_ring(txn, ring));
   }
   for (const pb::NodeChange& change : command.nodes()) {
     if (opens(change)) continue;
-    PREDA_CHECK(change_node(change));
+    PREDA_CHECK(change_node(txn, change));
   }
-  return jobs_.ensure(JobKind::rebalance, time_ms_);
-}
-
-Result<void> Applier::take_staged(const std::string& staged) {
-  const std::string key = keys::setting(kStagedRing);
-  const auto current = state_.view().get(kTopology, key);
-  if (!current || *current != staged)
-    return make_error(ErrorCode::Conflict, "another change of the ring was staged meanwhile");
-  state_.view().put(kTopology, key, {});
-  return {};
-}
-
-Applier::Refusable Applier::change_node(const pb::NodeChange& change) {
-  const NodeId id{change.node()};
-  const auto from = static_cast<NodeState>(change.from());
-  const NodeState current = is_closed(id) ? NodeState::draining : NodeState::active;
-  if (from != current)
-    return make_error(ErrorCode::Conflict, "the state of a node has changed meanwhile; look again");
-  pb::SetNodeState command;
-  command.set_node(change.node());
-  command.set_state(change.to());
-  return set_node_state(command);
+  return ensure_job(txn, JobKind::rebalance);
 }
 
 }  // namespace predastore::meta

@@ -3,7 +3,7 @@
 
 #include "base/text.h"
 #include "digest/hash.h"
-#include "meta/state/applier.h"
+#include "meta/state/transaction.h"
 
 namespace predastore::meta {
 namespace {
@@ -20,67 +20,10 @@ std::string hash_of(const pb::CompleteUpload& command) {
   return hash.finish();
 }
 
-}  // namespace
-
-Applier::Refusable Applier::create_upload(const pb::CreateUpload& command) {
-  PREDA_TRY(UploadRecord upload, from_message(command.upload()));
-  PREDA_TRY(const BucketRecord bucket, find_bucket(upload.bucket));
-  if (upload.incarnation.value() != 0 && upload.incarnation != bucket.incarnation)
-    return make_error(ErrorCode::NotFound, kNoBucket);
-  if (upload.key.empty() || upload.upload_id.empty() || upload.upload_id.size() > kUploadIdMaxBytes)
-    return make_error(ErrorCode::InvalidArgument, "key or id of an upload");
-  upload.incarnation = bucket.incarnation;
-  upload.initiated_ms = time_ms_;
-  if (state_.find_upload(upload.incarnation, upload.key, upload.upload_id))
-    return make_error(ErrorCode::AlreadyExists, kNoUpload);
-  state_.put_upload(upload);
-  pb::Answer answer;
-  *answer.mutable_upload() = to_message(upload);
-  return answer;
-}
-
-Applier::Refusable Applier::put_part(const pb::PutPart& command) {
-  PREDA_TRY(const BucketRecord bucket,
-            find_bucket(command.bucket(), Incarnation{command.incarnation()}));
-  if (!state_.find_upload(bucket.incarnation, command.key(), command.upload_id()))
-    return make_error(ErrorCode::NotFound, kNoUpload);
-  PREDA_CHECK(check_write_epoch(command.write_epoch()));
-  PartRecord record;
-  PREDA_TRY(record.part, from_message(command.part()));
-  if (record.part.part_number.value() == 0 || record.part.part_number.value() > kPartNumberMax)
-    return make_error(ErrorCode::InvalidArgument, "part number");
-  PREDA_TRY(const auto layouts,
-            new_layouts({record.part}, command.layouts(), command.write_epoch()));
-  record.last_modified_ms = time_ms_;
-  const auto current =
-      state_.find_part(bucket.incarnation, command.upload_id(), record.part.part_number);
-  BucketRecord allowance = bucket;
-  if (bucket.quota_bytes > 0 && has_reached(feature::kPartQuotaCredit)) {
-    // Completing the upload frees the object that it replaces, so its parts may use that space.
-    if (const auto replaced = state_.find_object(bucket.incarnation, command.key()))
-      allowance.quota_bytes += std::min(replaced->size_bytes, ~bucket.quota_bytes);  // saturates
-  }
-  PREDA_CHECK(
-      check_quota(allowance, record.part.size_bytes, current ? current->part.size_bytes : 0));
-  if (current) {
-    record.last_modified_ms = has_reached(feature::kExactOverwriteTime)
-                                  ? overwrite_time_ms(current->last_modified_ms)
-                                  : std::max(time_ms_, current->last_modified_ms);
-    release({current->part});
-  }
-  count_part(bucket.incarnation, command.upload_id(), current ? &current->part : nullptr,
-             record.part);
-  state_.put_part(bucket.incarnation, command.upload_id(), record);
-  put_new_layouts(layouts);
-  pb::Answer answer;
-  *answer.mutable_part() = to_message(record);
-  return answer;
-}
-
 // The object is what the request names, out of what is stored; no data moves. ETag as AWS makes it:
 // the MD5 of the parts' MD5s, and their number.
-Result<ObjectRecord> Applier::assemble(const pb::CompleteUpload& command,
-                                       const UploadRecord& upload) {
+Result<ObjectRecord> assemble(Transaction& txn, const pb::CompleteUpload& command,
+                              const UploadRecord& upload) {
   if (command.parts().empty()) return make_error(ErrorCode::InvalidArgument, "no parts");
   ObjectRecord record;
   record.incarnation = upload.incarnation;
@@ -94,12 +37,12 @@ Result<ObjectRecord> Applier::assemble(const pb::CompleteUpload& command,
       return make_error(ErrorCode::InvalidArgument, kPartOrder);
     last_number = named.part_number();
     if (last_number > kPartNumberMax) return make_error(ErrorCode::NotFound, kNoPart);
-    auto stored = state_.find_part(upload.incarnation, upload.upload_id,
-                                   PartNumber{static_cast<PartNumber::raw_type>(last_number)});
+    auto stored = txn.state.find_part(upload.incarnation, upload.upload_id,
+                                      PartNumber{static_cast<PartNumber::raw_type>(last_number)});
     if (!stored || to_hex(as_bytes(stored->part.etag_md5)) != named.etag())
       return make_error(ErrorCode::NotFound, kNoPart);
     if (!record.parts.empty() &&
-        record.parts.back().size_bytes < system_.limits().part_size_min_bytes())
+        record.parts.back().size_bytes < txn.system.limits().part_size_min_bytes())
       return make_error(ErrorCode::InvalidArgument, kPartTooSmall);
     md5.update(stored->part.etag_md5);
     record.size_bytes += stored->part.size_bytes;
@@ -109,95 +52,147 @@ Result<ObjectRecord> Applier::assemble(const pb::CompleteUpload& command,
   return record;
 }
 
-Applier::Refusable Applier::complete_upload(const pb::CompleteUpload& command) {
+Result<pb::Object> repeat_completed(Transaction& txn, const pb::CompleteUpload& command,
+                                    const BucketRecord& bucket) {
+  auto completed = txn.state.view().get_record<pb::CompletedUpload>(
+      kCompleted, keys::completed(bucket.incarnation, command.upload_id()));
+  if (!completed || completed->request_hash() != hash_of(command))
+    return make_error(ErrorCode::NotFound, kNoUpload);
+  return std::move(*completed->mutable_object());
+}
+
+}  // namespace
+
+Result<pb::Upload> apply_create_upload(Transaction& txn, pb::CreateUpload& command) {
+  PREDA_TRY(UploadRecord upload, from_message(command.upload()));
+  PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, upload.bucket));
+  if (upload.incarnation.value() != 0 && upload.incarnation != bucket.incarnation)
+    return make_error(ErrorCode::NotFound, kNoBucket);
+  if (upload.key.empty() || upload.upload_id.empty() || upload.upload_id.size() > kUploadIdMaxBytes)
+    return make_error(ErrorCode::InvalidArgument, "key or id of an upload");
+  upload.incarnation = bucket.incarnation;
+  upload.initiated_ms = txn.time_ms;
+  if (txn.state.find_upload(upload.incarnation, upload.key, upload.upload_id))
+    return make_error(ErrorCode::AlreadyExists, kNoUpload);
+  txn.state.put_upload(upload);
+  return to_message(upload);
+}
+
+Result<pb::StoredPart> apply_put_part(Transaction& txn, pb::PutPart& command) {
   PREDA_TRY(const BucketRecord bucket,
-            find_bucket(command.bucket(), Incarnation{command.incarnation()}));
-  const auto upload = state_.find_upload(bucket.incarnation, command.key(), command.upload_id());
-  if (!upload) return repeat_completed(command, bucket);
-  PREDA_TRY(ObjectRecord record, assemble(command, *upload));
+            find_bucket(txn.state, command.bucket(), Incarnation{command.incarnation()}));
+  if (!txn.state.find_upload(bucket.incarnation, command.key(), command.upload_id()))
+    return make_error(ErrorCode::NotFound, kNoUpload);
+  PREDA_CHECK(check_write_epoch(txn, command.write_epoch()));
+  PartRecord record;
+  PREDA_TRY(record.part, from_message(command.part()));
+  if (record.part.part_number.value() == 0 || record.part.part_number.value() > kPartNumberMax)
+    return make_error(ErrorCode::InvalidArgument, "part number");
+  PREDA_TRY(const auto layouts,
+            new_layouts(txn, {record.part}, command.layouts(), command.write_epoch()));
+  record.last_modified_ms = txn.time_ms;
+  const auto current =
+      txn.state.find_part(bucket.incarnation, command.upload_id(), record.part.part_number);
+  BucketRecord allowance = bucket;
+  if (bucket.quota_bytes > 0 && txn.has_reached(feature::kPartQuotaCredit)) {
+    // Completing the upload frees the object that it replaces, so its parts may use that space.
+    if (const auto replaced = txn.state.find_object(bucket.incarnation, command.key()))
+      allowance.quota_bytes += std::min(replaced->size_bytes, ~bucket.quota_bytes);  // saturates
+  }
+  PREDA_CHECK(
+      check_quota(txn, allowance, record.part.size_bytes, current ? current->part.size_bytes : 0));
+  if (current) {
+    record.last_modified_ms = txn.has_reached(feature::kExactOverwriteTime)
+                                  ? overwrite_time_ms(txn, current->last_modified_ms)
+                                  : std::max(txn.time_ms, current->last_modified_ms);
+    release(txn, {current->part});
+  }
+  count_part(txn, bucket.incarnation, command.upload_id(), current ? &current->part : nullptr,
+             record.part);
+  txn.state.put_part(bucket.incarnation, command.upload_id(), record);
+  put_new_layouts(txn, layouts);
+  return to_message(record);
+}
+
+Result<pb::Object> apply_complete_upload(Transaction& txn, pb::CompleteUpload& command) {
+  PREDA_TRY(const BucketRecord bucket,
+            find_bucket(txn.state, command.bucket(), Incarnation{command.incarnation()}));
+  const auto upload = txn.state.find_upload(bucket.incarnation, command.key(), command.upload_id());
+  if (!upload) return repeat_completed(txn, command, bucket);
+  PREDA_TRY(ObjectRecord record, assemble(txn, command, *upload));
 
   std::set<PartNumber> named;
   for (const ObjectPart& part : record.parts) named.insert(part.part_number);
-  uncount_parts(*upload, record.parts);
+  uncount_parts(txn, *upload, record.parts);
   std::vector<ObjectPart> left_over;
   for (PartRecord& part :
-       state_.parts_after(bucket.incarnation, upload->upload_id, 0, kPartNumberMax)) {
+       txn.state.parts_after(bucket.incarnation, upload->upload_id, 0, kPartNumberMax)) {
     if (!named.contains(part.part.part_number)) left_over.push_back(std::move(part.part));
   }
-  PREDA_TRY(pb::Answer answer,
-            store_object(command.key(), std::move(record), from_message(command.precondition())));
-  state_.erase_upload(*upload);
-  uncount_parts(*upload, left_over);
-  release(left_over);
+  PREDA_TRY(pb::Object stored, store_object(txn, command.key(), std::move(record),
+                                            from_message(command.precondition())));
+  txn.state.erase_upload(*upload);
+  uncount_parts(txn, *upload, left_over);
+  release(txn, left_over);
 
-  answer.mutable_object()->clear_parts();
+  stored.clear_parts();
   pb::CompletedUpload completed;
   completed.set_request_hash(hash_of(command));
-  *completed.mutable_object() = answer.object();
-  keep_completed(keys::completed(bucket.incarnation, upload->upload_id), std::move(completed));
-  return answer;
+  *completed.mutable_object() = stored;
+  keep_completed(txn, keys::completed(bucket.incarnation, upload->upload_id), std::move(completed));
+  return stored;
 }
 
 // A repeat of Complete is recognised for as long as a commit of that time would be accepted. Each
 // new record takes some of the expired ones away, so that they never pile up, however many come.
-void Applier::keep_completed(std::string key, pb::CompletedUpload completed) {
-  state_.view().put(kCompleted, keys::completed_expiry(WriteEpoch{system_.write_epoch()}, key), {});
-  state_.view().put(kCompleted, std::move(key), encode_record(std::move(completed)));
-  if (has_reached(feature::kUploadExpiry)) expire_completed_uploads(kExpiredPerNewOne);
+void keep_completed(Transaction& txn, std::string key, pb::CompletedUpload completed) {
+  txn.state.view().put(kCompleted,
+                       keys::completed_expiry(WriteEpoch{txn.system.write_epoch()}, key), {});
+  txn.state.view().put(kCompleted, std::move(key), encode_record(std::move(completed)));
+  if (txn.has_reached(feature::kUploadExpiry)) expire_completed_uploads(txn, kExpiredPerNewOne);
 }
 
-void Applier::expire_completed_uploads(std::size_t count_max) {
-  if (system_.write_epoch() <= system_.limits().write_epochs()) return;
-  StateView& view = state_.view();
-  const WriteEpoch oldest_kept{system_.write_epoch() - system_.limits().write_epochs()};
+void expire_completed_uploads(Transaction& txn, std::size_t count_max) {
+  if (txn.system.write_epoch() <= txn.system.limits().write_epochs()) return;
+  StateView& view = txn.state.view();
+  const WriteEpoch oldest_kept{txn.system.write_epoch() - txn.system.limits().write_epochs()};
   const std::string end = keys::completed_expiry(oldest_kept, {});
   const std::size_t head_size = end.size();
   std::vector<std::string> expired;
   {
     Cursor cursor{view, kCompleted};
     // Behind what is gone: the store passes over every key that was deleted a moment ago.
-    const std::string& gone = system_.completed_expired();
+    const std::string& gone = txn.system.completed_expired();
     for (cursor.seek(gone.empty() ? "t" : gone); cursor.valid() && cursor.key() < end;
          cursor.next()) {
       if (expired.size() == count_max) break;
       expired.emplace_back(cursor.key());
     }
   }
-  if (!expired.empty() && has_reached(feature::kUploadExpiry))
-    system_.set_completed_expired(expired.back());
+  if (!expired.empty() && txn.has_reached(feature::kUploadExpiry))
+    txn.system.set_completed_expired(expired.back());
   for (std::string& key : expired) {
     view.erase(kCompleted, key.substr(head_size));
     view.erase(kCompleted, std::move(key));
   }
 }
 
-Applier::Refusable Applier::repeat_completed(const pb::CompleteUpload& command,
-                                             const BucketRecord& bucket) {
-  auto completed = state_.view().get_record<pb::CompletedUpload>(
-      kCompleted, keys::completed(bucket.incarnation, command.upload_id()));
-  if (!completed || completed->request_hash() != hash_of(command))
-    return make_error(ErrorCode::NotFound, kNoUpload);
-  pb::Answer answer;
-  *answer.mutable_object() = std::move(*completed->mutable_object());
-  return answer;
-}
-
-Applier::Refusable Applier::abort_upload(const pb::AbortUpload& command) {
-  PREDA_TRY(const BucketRecord bucket, find_bucket(command.bucket()));
-  const auto upload = state_.find_upload(bucket.incarnation, command.key(), command.upload_id());
+Result<void> apply_abort_upload(Transaction& txn, pb::AbortUpload& command) {
+  PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket()));
+  const auto upload = txn.state.find_upload(bucket.incarnation, command.key(), command.upload_id());
   if (!upload) return make_error(ErrorCode::NotFound, kNoUpload);
-  erase_upload(*upload);
-  return pb::Answer{};
+  erase_upload(txn, *upload);
+  return {};
 }
 
-std::size_t Applier::erase_upload(const UploadRecord& upload) {
+std::size_t erase_upload(Transaction& txn, const UploadRecord& upload) {
   std::vector<ObjectPart> parts;
   for (PartRecord& part :
-       state_.parts_after(upload.incarnation, upload.upload_id, 0, kPartNumberMax))
+       txn.state.parts_after(upload.incarnation, upload.upload_id, 0, kPartNumberMax))
     parts.push_back(std::move(part.part));
-  state_.erase_upload(upload);
-  uncount_parts(upload, parts);
-  release(parts);
+  txn.state.erase_upload(upload);
+  uncount_parts(txn, upload, parts);
+  release(txn, parts);
   return parts.size();
 }
 

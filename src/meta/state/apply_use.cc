@@ -1,6 +1,6 @@
 #include <algorithm>
 
-#include "meta/state/applier.h"
+#include "meta/state/transaction.h"
 
 namespace predastore::meta {
 namespace {
@@ -12,55 +12,104 @@ std::uint64_t changed(std::uint64_t now, std::uint64_t added, std::uint64_t remo
   return now + added - std::min(removed, now + added);
 }
 
+std::optional<BucketRecord> bucket_after(Transaction& txn, const std::string& name) {
+  Cursor cursor{txn.state.view(), kBuckets};
+  cursor.seek(name.empty() ? std::string{} : name + '\0');
+  if (!cursor.valid()) return std::nullopt;
+  const auto message = txn.state.view().decode<pb::Bucket>(cursor.value());
+  if (!message) return std::nullopt;
+  return txn.state.view().kept(from_message(*message));
+}
+
+// True when all of it is counted. Takes what it looks at off `left`.
+bool count_bucket(Transaction& txn, Incarnation incarnation, std::size_t& left) {
+  auto use = txn.state.find_use(incarnation);
+  if (use && !use->is_counting()) return true;
+  if (!use) {
+    use.emplace();
+    use->set_is_counting(true);
+  }
+  const std::string prefix = keys::object_prefix(incarnation, {});
+  const auto next = [&](kv::Family family, const std::string& counted, auto&& add) {
+    std::string last = counted;
+    Cursor cursor{txn.state.view(), family};
+    cursor.seek(counted.empty() ? prefix : counted + '\0');
+    for (; cursor.valid_within(prefix) && left > 0; cursor.next(), --left) {
+      add(cursor.value());
+      last = cursor.key();
+    }
+    return last;
+  };
+  use->set_counted_objects(next(kObjects, use->counted_objects(), [&](std::string_view value) {
+    pb::Object object;
+    if (!txn.state.parse_listed(value, object)) return;
+    use->set_objects(use->objects() + 1);
+    use->set_object_bytes(use->object_bytes() + object.size_bytes());
+  }));
+  use->set_counted_parts(next(kParts, use->counted_parts(), [&](std::string_view value) {
+    const auto part = txn.state.view().decode<pb::StoredPart>(value);
+    if (part) use->set_part_bytes(use->part_bytes() + part->part().size_bytes());
+  }));
+  const bool is_done = left > 0;
+  if (is_done) {
+    use->clear_is_counting();
+    use->clear_counted_objects();
+    use->clear_counted_parts();
+  }
+  txn.state.put_use(incarnation, *std::move(use));
+  return is_done;
+}
+
 }  // namespace
 
-void Applier::begin_use(Incarnation incarnation) {
-  if (has_reached(feature::kBucketUsage)) state_.put_use(incarnation, pb::BucketUse{});
+void begin_use(Transaction& txn, Incarnation incarnation) {
+  if (txn.has_reached(feature::kBucketUsage)) txn.state.put_use(incarnation, pb::BucketUse{});
 }
 
 // While what was there before is being counted, only what lies up to the last record that was
 // looked at is in the count; the rest is found when it is its turn.
-void Applier::count_object(const std::string& key, const ObjectRecord* before,
-                           const ObjectRecord* after) {
+void count_object(Transaction& txn, const std::string& key, const ObjectRecord* before,
+                  const ObjectRecord* after) {
   const Incarnation incarnation = after != nullptr ? after->incarnation : before->incarnation;
-  auto use = state_.find_use(incarnation);
+  auto use = txn.state.find_use(incarnation);
   if (!use) return;
   if (use->is_counting() && keys::object(incarnation, key) > use->counted_objects()) return;
   use->set_objects(changed(use->objects(), after != nullptr ? 1 : 0, before != nullptr ? 1 : 0));
   use->set_object_bytes(changed(use->object_bytes(), after != nullptr ? after->size_bytes : 0,
                                 before != nullptr ? before->size_bytes : 0));
-  state_.put_use(incarnation, *std::move(use));
+  txn.state.put_use(incarnation, *std::move(use));
 }
 
-void Applier::count_part(Incarnation incarnation, const std::string& upload_id,
-                         const ObjectPart* before, const ObjectPart& after) {
-  auto use = state_.find_use(incarnation);
+void count_part(Transaction& txn, Incarnation incarnation, const std::string& upload_id,
+                const ObjectPart* before, const ObjectPart& after) {
+  auto use = txn.state.find_use(incarnation);
   if (!use) return;
   if (use->is_counting() &&
       keys::part(incarnation, upload_id, after.part_number) > use->counted_parts())
     return;
   use->set_part_bytes(
       changed(use->part_bytes(), after.size_bytes, before != nullptr ? before->size_bytes : 0));
-  state_.put_use(incarnation, *std::move(use));
+  txn.state.put_use(incarnation, *std::move(use));
 }
 
-void Applier::uncount_parts(const UploadRecord& upload, const std::vector<ObjectPart>& parts) {
+void uncount_parts(Transaction& txn, const UploadRecord& upload,
+                   const std::vector<ObjectPart>& parts) {
   if (parts.empty()) return;
-  auto use = state_.find_use(upload.incarnation);
+  auto use = txn.state.find_use(upload.incarnation);
   if (!use) return;
   for (const ObjectPart& part : parts) {
     const std::string key = keys::part(upload.incarnation, upload.upload_id, part.part_number);
     if (use->is_counting() && key > use->counted_parts()) continue;
     use->set_part_bytes(changed(use->part_bytes(), 0, part.size_bytes));
   }
-  state_.put_use(upload.incarnation, *std::move(use));
+  txn.state.put_use(upload.incarnation, *std::move(use));
 }
 
 // A quota counts once the use is known, and refuses only what makes the bucket larger.
-Result<void> Applier::check_quota(const BucketRecord& bucket, std::uint64_t added_bytes,
-                                  std::uint64_t replaced_bytes) {
+Result<void> check_quota(Transaction& txn, const BucketRecord& bucket, std::uint64_t added_bytes,
+                         std::uint64_t replaced_bytes) {
   if (bucket.quota_bytes == 0 || added_bytes <= replaced_bytes) return {};
-  const auto use = state_.find_use(bucket.incarnation);
+  const auto use = txn.state.find_use(bucket.incarnation);
   if (!use || use->is_counting()) return {};
   const std::uint64_t grown =
       use->object_bytes() + use->part_bytes() + (added_bytes - replaced_bytes);
@@ -71,72 +120,24 @@ Result<void> Applier::check_quota(const BucketRecord& bucket, std::uint64_t adde
 // ---- what was there before the level that counts
 
 // Looks at the next records of the first bucket whose use is not known, and of those after it.
-Applier::Refusable Applier::count_use(const pb::CountUse& command) {
-  if (!has_reached(feature::kBucketUsage))
+Result<void> apply_count_use(Transaction& txn, pb::CountUse& command) {
+  if (!txn.has_reached(feature::kBucketUsage))
     return make_error(ErrorCode::Unsupported, "the use of buckets needs feature level 3");
-  if (system_.is_use_counted())
+  if (txn.system.is_use_counted())
     return make_error(ErrorCode::AlreadyExists, "the use of all buckets is known");
   std::size_t left = std::clamp<std::uint32_t>(command.records_max(), kCountedMin, kCountedMax);
   while (left > 0) {
-    const auto bucket = bucket_after(system_.use_counted_bucket());
+    const auto bucket = bucket_after(txn, txn.system.use_counted_bucket());
     if (!bucket) {
-      system_.set_is_use_counted(true);
-      system_.clear_use_counted_bucket();
+      txn.system.set_is_use_counted(true);
+      txn.system.clear_use_counted_bucket();
       break;
     }
     --left;
-    if (!count_bucket(bucket->incarnation, left)) break;
-    system_.set_use_counted_bucket(bucket->name);
+    if (!count_bucket(txn, bucket->incarnation, left)) break;
+    txn.system.set_use_counted_bucket(bucket->name);
   }
-  return pb::Answer{};
-}
-
-std::optional<BucketRecord> Applier::bucket_after(const std::string& name) {
-  Cursor cursor{state_.view(), kBuckets};
-  cursor.seek(name.empty() ? std::string{} : name + '\0');
-  if (!cursor.valid()) return std::nullopt;
-  const auto message = state_.view().decode<pb::Bucket>(cursor.value());
-  if (!message) return std::nullopt;
-  return state_.view().kept(from_message(*message));
-}
-
-// True when all of it is counted. Takes what it looks at off `left`.
-bool Applier::count_bucket(Incarnation incarnation, std::size_t& left) {
-  auto use = state_.find_use(incarnation);
-  if (use && !use->is_counting()) return true;
-  if (!use) {
-    use.emplace();
-    use->set_is_counting(true);
-  }
-  const std::string prefix = keys::object_prefix(incarnation, {});
-  const auto next = [&](kv::Family family, const std::string& counted, auto&& add) {
-    std::string last = counted;
-    Cursor cursor{state_.view(), family};
-    cursor.seek(counted.empty() ? prefix : counted + '\0');
-    for (; cursor.valid_within(prefix) && left > 0; cursor.next(), --left) {
-      add(cursor.value());
-      last = cursor.key();
-    }
-    return last;
-  };
-  use->set_counted_objects(next(kObjects, use->counted_objects(), [&](std::string_view value) {
-    pb::Object object;
-    if (!state_.parse_listed(value, object)) return;
-    use->set_objects(use->objects() + 1);
-    use->set_object_bytes(use->object_bytes() + object.size_bytes());
-  }));
-  use->set_counted_parts(next(kParts, use->counted_parts(), [&](std::string_view value) {
-    const auto part = state_.view().decode<pb::StoredPart>(value);
-    if (part) use->set_part_bytes(use->part_bytes() + part->part().size_bytes());
-  }));
-  const bool is_done = left > 0;
-  if (is_done) {
-    use->clear_is_counting();
-    use->clear_counted_objects();
-    use->clear_counted_parts();
-  }
-  state_.put_use(incarnation, *std::move(use));
-  return is_done;
+  return {};
 }
 
 }  // namespace predastore::meta

@@ -1,5 +1,7 @@
 #include "meta/state/bucket_cache.h"
 
+#include "meta/state/view.h"
+
 namespace predastore::meta {
 namespace {
 

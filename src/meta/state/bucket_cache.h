@@ -6,9 +6,11 @@
 #include <optional>
 #include <string>
 
-#include "meta/state/view.h"
+#include "model/layout.h"
 
 namespace predastore::meta {
+
+class StateView;
 
 // The records of buckets as they are in the store, for nearly every command and query asks for one.
 // Whoever writes one says so before, and again when it is written: meanwhile nothing is kept, and

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "kv/memory_store.h"
+#include "meta/state/view.h"
 
 namespace predastore::meta {
 namespace {

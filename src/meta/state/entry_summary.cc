@@ -2,19 +2,13 @@
 
 #include <algorithm>
 
-#include "meta/commands.pb.h"
+#include "meta/command_table.h"
 
 namespace predastore::meta {
 namespace {
 
-// Aborted uploads are left out, because the node also aborts expired uploads itself.
 bool is_client_proposal(const pb::Proposal& proposal) {
-  const pb::Command& command = proposal.command();
-  return command.has_create_bucket() || command.has_delete_bucket() || command.has_put_object() ||
-         command.has_delete_objects() || command.has_create_upload() || command.has_put_part() ||
-         command.has_complete_upload() || command.has_set_tagging() ||
-         command.has_rename_object() || command.has_set_bucket_options() ||
-         command.has_set_bucket_document();
+  return command_info(proposal.command()).origin == CommandInfo::Origin::client;
 }
 
 }  // namespace

@@ -5,7 +5,6 @@
 #include <mutex>
 
 #include "meta/state/bucket_cache.h"
-#include "meta/state/view.h"
 #include "ring/ring.h"
 
 namespace predastore::meta {

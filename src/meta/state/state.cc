@@ -251,4 +251,12 @@ void State::put_job(const JobRecord& record) {
 }
 void State::erase_job(JobId id) { view_.erase(kTopology, keys::job(id.value())); }
 
+Result<BucketRecord> find_bucket(State& state, const std::string& name,
+                                 std::optional<Incarnation> incarnation) {
+  auto bucket = state.find_bucket(name);
+  if (!bucket || (incarnation && bucket->incarnation != *incarnation))
+    return make_error(ErrorCode::NotFound, kNoBucket);
+  return *std::move(bucket);
+}
+
 }  // namespace predastore::meta

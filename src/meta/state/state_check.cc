@@ -57,23 +57,15 @@ std::optional<std::string> answer_state_hash(const StateHashes& hashes,
 
 StateCheck::StateCheck(Environment env, NodeId self, Duration interval, StateMachine& state,
                        rpc::Client* client)
-    : env_(env),
+    : PeriodicTask(env.clock, {"metadata comparison", interval}),
+      env_(env),
       self_(self),
-      interval_(interval),
       state_(state),
-      client_(client),
-      stopping_(env.clock) {}
+      client_(client) {}
 
-Task<void> StateCheck::run() {
-  while (!is_stopping_) {
-    (void)co_await stopping_.wait_until(env_.clock.now() + interval_);
-    if (!is_stopping_) (void)co_await compare();
-  }
-}
-
-void StateCheck::stop() {
-  is_stopping_ = true;
-  stopping_.notify_all();
+Task<Result<void>> StateCheck::run_once() {
+  (void)co_await compare();  // logs a difference
+  co_return Result<void>{};
 }
 
 Task<bool> StateCheck::compare() {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "env/environment.h"
-#include "env/sync.h"
+#include "env/periodic_task.h"
 #include "rpc/rpc.h"
 
 namespace predastore::meta {
@@ -46,13 +46,12 @@ std::optional<std::string> answer_state_hash(const StateHashes& hashes, const st
 // Compares the own state with those of the other replicas, every now and then. One that differs
 // from more of them than it agrees with stops: it has lost or damaged something, or applied
 // something else. With nobody to decide it only says so. Used on the loop of `env`.
-class StateCheck {
+class StateCheck final : public PeriodicTask {
  public:
   // `client` may be null: then there is nobody to compare with. All outlive this.
   StateCheck(Environment env, NodeId self, Duration interval, StateMachine& state,
              rpc::Client* client);
-  Task<void> run();  // until stop()
-  void stop();
+
   // Once, now. True when the states that could be compared are equal.
   Task<bool> compare();
 
@@ -61,17 +60,15 @@ class StateCheck {
     NodeId node;
     StateHash hash;
   };
+  Task<Result<void>> run_once() override;
   Task<std::vector<NodeId>> others();
   Task<std::vector<Answer>> ask_all(std::uint64_t index);
   Task<void> ask(NodeId node, std::uint64_t index, std::vector<Answer>* answers);
 
   Environment env_;
   NodeId self_;
-  Duration interval_;
   StateMachine& state_;
   rpc::Client* client_;
-  bool is_stopping_ = false;
-  Signal stopping_;
 };
 
 }  // namespace predastore::meta

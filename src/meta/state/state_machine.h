@@ -12,6 +12,8 @@
 #include "env/environment.h"
 #include "env/sync.h"
 #include "kv/kv.h"
+#include "meta/client/client.h"
+#include "meta/state/keys.h"
 #include "meta/state/log_clock.h"
 #include "meta/state/ring_cache.h"
 #include "meta/state/state_check.h"

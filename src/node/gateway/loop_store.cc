@@ -15,8 +15,7 @@ chunk::ChunkService::OnDamage at_home(const LoopStore::Node& node) {
 }  // namespace
 
 LoopStore::LoopStore(Environment env, Node node, std::unique_ptr<net::Transport> transport)
-    : queries_(env, node.shards.home, node.meta.reads(), node.state),
-      meta_(node.shards.home, node.meta, queries_),
+    : meta_(env, node.shards.home, node.meta, node.state),
       shards_(env, node.shards, std::move(transport)),
       chunks_(env, shards_, node.chunk_options, at_home(node)),
       objects_(env, meta_, chunks_, node.object_options, node.shared),

@@ -4,7 +4,6 @@
 
 #include "access/access_keys.h"
 #include "chunk/chunk_service.h"
-#include "meta/service/loop_queries.h"
 #include "meta/service/meta_proxy.h"
 #include "meta/service/replicated_meta_service.h"
 #include "node/gateway/loop_shards.h"
@@ -44,7 +43,6 @@ class LoopStore {
   Task<void> stop();
 
  private:
-  meta::LoopQueries queries_;
   meta::MetaProxy meta_;
   LoopShards shards_;
   chunk::ChunkService chunks_;

@@ -79,27 +79,8 @@ class MeteredObjects final : public object::ObjectStore {
   Task<Result<ObjectRecord>> head_without_parts(std::string bucket, std::string key) override;
   Task<Result<meta::PartRecord>> put_part(object::PutPartRequest request) override;
 
-  // These wait for nothing but the metadata, and are not counted.
-  Task<Result<meta::ListPage>> list(meta::ListQuery query, Instant deadline) override;
-  Task<Result<void>> remove(std::string bucket, std::vector<std::string> keys,
-                            meta::Precondition precondition, meta::WriteDeadline deadline) override;
-  Task<Result<void>> rename(meta::RenameObject request, meta::WriteDeadline deadline) override;
-  Task<Result<void>> set_tagging(std::string bucket, std::string key, std::string tagging,
-                                 meta::WriteDeadline deadline) override;
-  Task<Result<meta::UploadRecord>> create_upload(meta::UploadRecord upload,
-                                                 meta::WriteDeadline deadline) override;
-  Task<Result<meta::UploadRecord>> get_upload(std::string bucket, std::string key,
-                                              std::string upload_id, Instant deadline) override;
-  Task<Result<meta::ListPartsPage>> list_parts(std::string bucket, std::string key,
-                                               std::string upload_id, std::uint32_t after_part,
-                                               std::uint32_t max_entries,
-                                               Instant deadline) override;
-  Task<Result<ObjectRecord>> complete_upload(meta::CompleteUpload request,
-                                             meta::WriteDeadline deadline) override;
-  Task<Result<void>> abort_upload(std::string bucket, std::string key, std::string upload_id,
-                                  meta::WriteDeadline deadline) override;
-  Task<Result<meta::ListUploadsPage>> list_uploads(meta::ListUploadsQuery query,
-                                                   Instant deadline) override;
+  // Requests without a body are not counted.
+  meta::ObjectService& metadata() override { return objects_.metadata(); }
 
  private:
   Result<void> check_room() const;

@@ -23,7 +23,7 @@ struct TestStore {
   explicit TestStore(std::uint32_t node_count, RsConfig rs = {2, 1},
                      ObjectOptions object_options = small(), std::uint64_t seed = 1)
       : cluster(node_count, seed),
-        meta(cluster.ring_record(), rs),
+        meta(cluster.env(), cluster.ring_record(), rs),
         chunks(cluster.env(), cluster, chunk::ChunkOptions{}),
         options(object_options),
         store(cluster.env(), meta, chunks, object_options) {}

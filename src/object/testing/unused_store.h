@@ -1,9 +1,8 @@
 #pragma once
 
-#include <cstdint>
+#include <cstdlib>
 #include <memory>
 #include <string>
-#include <vector>
 
 #include "object/object_store.h"
 
@@ -22,41 +21,7 @@ class UnusedStore : public ObjectStore {
   Task<Result<meta::PartRecord>> put_part(PutPartRequest) override {
     return none<meta::PartRecord>();
   }
-  Task<Result<meta::ListPage>> list(meta::ListQuery, Instant) override {
-    return none<meta::ListPage>();
-  }
-  Task<Result<void>> remove(std::string, std::vector<std::string>, meta::Precondition,
-                            meta::WriteDeadline) override {
-    return none<void>();
-  }
-  Task<Result<void>> rename(meta::RenameObject, meta::WriteDeadline) override {
-    return none<void>();
-  }
-  Task<Result<void>> set_tagging(std::string, std::string, std::string,
-                                 meta::WriteDeadline) override {
-    return none<void>();
-  }
-  Task<Result<meta::UploadRecord>> create_upload(meta::UploadRecord, meta::WriteDeadline) override {
-    return none<meta::UploadRecord>();
-  }
-  Task<Result<meta::UploadRecord>> get_upload(std::string, std::string, std::string,
-                                              Instant) override {
-    return none<meta::UploadRecord>();
-  }
-  Task<Result<meta::ListPartsPage>> list_parts(std::string, std::string, std::string, std::uint32_t,
-                                               std::uint32_t, Instant) override {
-    return none<meta::ListPartsPage>();
-  }
-  Task<Result<ObjectRecord>> complete_upload(meta::CompleteUpload, meta::WriteDeadline) override {
-    return none<ObjectRecord>();
-  }
-  Task<Result<void>> abort_upload(std::string, std::string, std::string,
-                                  meta::WriteDeadline) override {
-    return none<void>();
-  }
-  Task<Result<meta::ListUploadsPage>> list_uploads(meta::ListUploadsQuery, Instant) override {
-    return none<meta::ListUploadsPage>();
-  }
+  meta::ObjectService& metadata() override { std::abort(); }
 
  private:
   template <class T>

@@ -12,7 +12,7 @@
 #include "digest/hash.h"
 #include "env/environment.h"
 #include "meta/testing/test_objects.h"
-#include "object/meta_object_store.h"
+#include "object/object_store.h"
 
 // Only for tests: objects whose bytes are in a map and whose records are in real metadata.
 namespace predastore::s3::testing {
@@ -32,9 +32,11 @@ class MemoryReader final : public object::ObjectReader {
   std::string bytes_;
 };
 
-class MemoryObjects final : public object::MetaObjectStore {
+class MemoryObjects final : public object::ObjectStore {
  public:
-  MemoryObjects(Environment env, meta::ObjectService& meta) : MetaObjectStore(meta), env_(env) {}
+  MemoryObjects(Environment env, meta::ObjectService& meta) : meta_(meta), env_(env) {}
+
+  meta::ObjectService& metadata() override { return meta_; }
 
   Task<Result<ObjectRecord>> put(object::PutRequest request) override {
     PREDA_CO_TRY(meta::WriteContext context,
@@ -127,6 +129,7 @@ class MemoryObjects final : public object::MetaObjectStore {
     co_return part;
   }
 
+  meta::ObjectService& meta_;
   Environment env_;
   meta::TestObjects ids_{1 << 20};
   std::map<ObjectId, std::string> bytes_;

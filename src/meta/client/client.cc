@@ -1,0 +1,33 @@
+#include "meta/client/client.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "meta/client/requests.h"
+#include "meta/client/write_contexts.h"
+#include "meta/state/records.h"
+
+namespace predastore::meta {
+
+Client::Client(Environment env, Duration write_context_cache)
+    : env_(std::move(env)), contexts_(std::make_shared<WriteContexts>(write_context_cache)) {}
+
+Task<Result<bool>> Client::has_reached(FeatureLevel level, Instant deadline) {
+  if (known_level_ >= level) co_return true;
+  pb::GetClusterState request;
+  PREDA_CO_TRY(const auto state, co_await fetch(std::move(request), deadline));
+  known_level_ = std::max(known_level_, feature_level_from(state.feature_level()));
+  co_return known_level_ >= level;
+}
+
+Task<Result<void>> Client::require_level(FeatureLevel level, const char* operation,
+                                         Instant deadline) {
+  PREDA_CO_TRY(const bool is_reached, co_await has_reached(level, deadline));
+  if (is_reached) co_return Result<void>{};
+  co_return make_error(ErrorCode::Unsupported,
+                       fmt::format("{} requires feature level {}; finish the cluster upgrade first",
+                                   operation, static_cast<std::uint32_t>(level)));
+}
+
+}  // namespace predastore::meta

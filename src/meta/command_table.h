@@ -1,0 +1,119 @@
+#pragma once
+
+#include <cstdint>
+
+#include "base/result.h"
+#include "meta/commands.pb.h"
+#include "model/feature_level.h"
+
+// One row per metadata command. The handler's declaration, the dispatch in apply, the proposer's
+// feature check and the types of Client::submit() all derive from it.
+//
+// Columns: request message, its field in pb::Command, handler, response, required feature, Origin.
+#define PREDA_META_COMMANDS(ROW)                                                                 \
+  /* Cluster state and sessions */                                                               \
+  ROW(Initialise, initialise, apply_initialise, void, kBase, leader)                             \
+  ROW(RaiseFeatureLevel, raise_feature_level, apply_raise_feature_level, void, kBase, leader)    \
+  ROW(Recover, recover, apply_recover, void, kBase, leader)                                      \
+  ROW(Tick, tick, apply_tick, void, kBase, leader)                                               \
+  ROW(OpenSession, open_session, apply_open_session, pb::Answer, kBase, leader)                  \
+  ROW(KeepAlive, keep_alive, apply_keep_alive, void, kBase, internal)                            \
+  ROW(SetClusterOptions, set_cluster_options, apply_set_cluster_options, void, kBase, internal)  \
+  ROW(PutSetting, put_setting, apply_put_setting, void, kBase, internal)                         \
+  ROW(ChangeSetting, change_setting, apply_change_setting, void, kBase, internal)                \
+  /* Buckets */                                                                                  \
+  ROW(CreateBucket, create_bucket, apply_create_bucket, pb::Bucket, kBase, client)               \
+  ROW(DeleteBucket, delete_bucket, apply_delete_bucket, void, kBase, client)                     \
+  ROW(SetBucketOptions, set_bucket_options, apply_set_bucket_options, pb::Bucket, kBase, client) \
+  ROW(SetBucketDocument, set_bucket_document, apply_set_bucket_document, void, kBucketDocuments, \
+      client)                                                                                    \
+  ROW(CountUse, count_use, apply_count_use, void, kBucketUsage, leader)                          \
+  /* Objects */                                                                                  \
+  ROW(PutObject, put_object, apply_put_object, pb::Object, kBase, client)                        \
+  ROW(DeleteObjects, delete_objects, apply_delete_objects, void, kBase, client)                  \
+  ROW(SetTagging, set_tagging, apply_set_tagging, void, kBase, client)                           \
+  ROW(RenameObject, rename_object, apply_rename_object, void, kBase, client)                     \
+  ROW(MoveParts, move_parts, apply_move_parts, void, kBase, internal)                            \
+  /* Multipart uploads. Nodes also abort expired uploads themselves. */                          \
+  ROW(CreateUpload, create_upload, apply_create_upload, pb::Upload, kBase, client)               \
+  ROW(PutPart, put_part, apply_put_part, pb::StoredPart, kBase, client)                          \
+  ROW(CompleteUpload, complete_upload, apply_complete_upload, pb::Object, kBase, client)         \
+  ROW(AbortUpload, abort_upload, apply_abort_upload, void, kBase, internal)                      \
+  /* Repair and garbage */                                                                       \
+  ROW(ReportDamage, report_damage, apply_report_damage, void, kBase, internal)                   \
+  ROW(SwapLayout, swap_layout, apply_swap_layout, void, kBase, internal)                         \
+  ROW(ReportDrives, report_drives, apply_report_drives, void, kBase, internal)                   \
+  ROW(HoldGarbage, hold_garbage, apply_hold_garbage, void, kStrictRepair, internal)              \
+  ROW(GarbageDone, garbage_done, apply_garbage_done, void, kBase, internal)                      \
+  /* Topology */                                                                                 \
+  ROW(PutNode, put_node, apply_put_node, void, kBase, internal)                                  \
+  ROW(SetNodeState, set_node_state, apply_set_node_state, void, kBase, internal)                 \
+  ROW(SetVoters, set_voters, apply_set_voters, void, kBase, leader)                              \
+  ROW(NewRing, new_ring, apply_new_ring, void, kBase, internal)                                  \
+  ROW(DropRing, drop_ring, apply_drop_ring, void, kBase, internal)                               \
+  ROW(ChangeShape, change_shape, apply_change_shape, pb::Job, kAtomicTopology, internal)         \
+  /* Jobs */                                                                                     \
+  ROW(StartJob, start_job, apply_start_job, pb::Job, kBase, internal)                            \
+  ROW(ClaimJob, claim_job, apply_claim_job, pb::Job, kBase, internal)                            \
+  ROW(ReportJob, report_job, apply_report_job, pb::Job, kBase, internal)                         \
+  ROW(SetJobState, set_job_state, apply_set_job_state, pb::Job, kBase, internal)
+
+namespace predastore::meta {
+
+// The field of pb::Answer that carries each response type.
+template <class Response>
+inline constexpr auto kAnswerField = nullptr;
+template <>
+inline constexpr auto kAnswerField<pb::Bucket> = &pb::Answer::mutable_bucket;
+template <>
+inline constexpr auto kAnswerField<pb::Object> = &pb::Answer::mutable_object;
+template <>
+inline constexpr auto kAnswerField<pb::Upload> = &pb::Answer::mutable_upload;
+template <>
+inline constexpr auto kAnswerField<pb::StoredPart> = &pb::Answer::mutable_part;
+template <>
+inline constexpr auto kAnswerField<pb::Job> = &pb::Answer::mutable_job;
+
+struct CommandInfo {
+  enum class Origin : std::uint8_t {
+    client,    // changes user data; executed exactly once
+    internal,  // executed exactly once
+    leader,    // has no session, so it must be safe to repeat; submit() does not forward it
+  };
+  const char* name = "";
+  FeatureLevel required_level = feature::kBase;
+  Origin origin = Origin::internal;
+};
+
+struct Transaction;
+
+template <class Request>
+struct CommandRow;
+
+// A handler may move large fields out of its command. An error rejects the command and rolls back
+// its changes.
+// NOLINTBEGIN(bugprone-macro-parentheses)
+#define PREDA_ROW(Request, field, handler, ResponseType, ...)           \
+  Result<ResponseType> handler(Transaction& txn, pb::Request& command); \
+  template <>                                                           \
+  struct CommandRow<pb::Request> {                                      \
+    using Response = ResponseType;                                      \
+    static constexpr auto kField = &pb::Command::mutable_##field;       \
+  };
+PREDA_META_COMMANDS(PREDA_ROW)
+#undef PREDA_ROW
+
+// The switch has no default, so a command without a row does not compile.
+inline CommandInfo command_info(const pb::Command& command) {
+  switch (command.body_case()) {
+#define PREDA_ROW(Request, field, handler, Response, required, origin) \
+  case pb::Command::k##Request: return {#Request, feature::required, CommandInfo::Origin::origin};
+    PREDA_META_COMMANDS(PREDA_ROW)
+#undef PREDA_ROW
+    case pb::Command::BODY_NOT_SET: break;
+  }
+  return {};
+}
+// NOLINTEND(bugprone-macro-parentheses)
+
+}  // namespace predastore::meta

@@ -1,0 +1,97 @@
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "meta/queries/queries.h"
+
+namespace predastore::meta {
+namespace {
+
+// 0 unless the voters tolerate as many node failures as the scheme.
+std::uint32_t inline_max_bytes(State& state, const pb::System& system, RsConfig rs) {
+  const std::vector<NodeRecord> nodes = state.nodes();
+  const auto voters = std::ranges::count_if(
+      nodes, [](const NodeRecord& node) { return node.is_voter && !node.is_departed; });
+  if (voters == 0 || (voters - 1) / 2 < rs.parity_shards) return 0;
+  return static_cast<std::uint32_t>(system.limits().inline_max_bytes());
+}
+
+}  // namespace
+
+Result<void> answer_bucket(State& state, const pb::GetBucket& query, pb::BucketList& out) {
+  PREDA_TRY(const BucketRecord found, find_bucket(state, query.bucket()));
+  *out.add_buckets() = to_message(found);
+  return {};
+}
+
+Result<void> answer_buckets(State& state, const pb::ListBuckets& query, pb::BucketList& out) {
+  const std::uint32_t count_max = query.max_entries() == 0 ? ~0U : query.max_entries();
+  Cursor cursor{state.view(), kBuckets};
+  for (cursor.seek(std::max(query.prefix(), query.after()));
+       cursor.valid_within(query.prefix()) &&
+       static_cast<std::uint32_t>(out.buckets_size()) < count_max;
+       cursor.next()) {
+    if (!query.after().empty() && cursor.key() <= query.after()) continue;
+    auto found = state.view().decode<pb::Bucket>(cursor.value());
+    if (found && (query.region().empty() || found->region() == query.region()))
+      *out.add_buckets() = *std::move(found);
+  }
+  return {};
+}
+
+Result<void> answer_bucket_document(State& state, const pb::GetBucketDocument& query,
+                                    pb::BucketDocument& out) {
+  PREDA_TRY(const BucketRecord found, find_bucket(state, query.bucket()));
+  out.set_incarnation(found.incarnation.value());
+  out.set_changes(state.document_changes(found.incarnation));
+  auto value = state.view().get(kTopology, keys::bucket_document(found.incarnation, query.name()));
+  out.set_is_set(value.has_value());
+  if (value) out.set_value(*std::move(value));
+  return {};
+}
+
+Result<void> answer_write_context(State& state, const pb::GetWriteContext& query,
+                                  pb::WriteContextAnswer& out) {
+  PREDA_TRY(const BucketRecord found, find_bucket(state, query.bucket()));
+  const pb::System system = state.system();
+  const auto current = state.find_ring(RingEpoch{system.ring_epoch()});
+  if (!current) return make_error(ErrorCode::NotFound, "ring");
+  *out.mutable_bucket() = to_message(found);
+  *out.mutable_ring() = to_message(*current);
+  out.set_write_epoch(system.write_epoch());
+  const Compression compression = found.compression == Compression::by_default
+                                      ? default_compression(system)
+                                      : found.compression;
+  out.set_compression(static_cast<std::uint32_t>(compression));
+  out.set_inline_max_bytes(inline_max_bytes(state, system, found.rs));
+  out.set_feature_level(system.feature_level());
+  return {};
+}
+
+Result<void> answer_bucket_uses(State& state, const pb::GetBucketUses& query, pb::BucketUses& out) {
+  std::vector<pb::NamedUse> found;
+  Cursor cursor{state.view(), kBuckets};
+  for (cursor.seek({}); cursor.valid(); cursor.next()) {
+    const auto bucket = state.view().decode<pb::Bucket>(cursor.value());
+    if (!bucket) break;
+    auto use = state.find_use(Incarnation{bucket->incarnation()});
+    if (!use) continue;
+    pb::NamedUse& named = found.emplace_back();
+    named.set_bucket(bucket->name());
+    named.set_quota_bytes(bucket->quota_bytes());
+    *named.mutable_use() = *std::move(use);
+  }
+  if (query.largest() > 0) {
+    const std::size_t count = std::min<std::size_t>(query.largest(), found.size());
+    const auto bytes = [](const pb::NamedUse& named) {
+      return named.use().object_bytes() + named.use().part_bytes();
+    };
+    const auto middle = found.begin() + static_cast<std::ptrdiff_t>(count);
+    std::ranges::partial_sort(found, middle, std::ranges::greater{}, bytes);
+    found.resize(count);
+  }
+  for (pb::NamedUse& named : found) *out.add_uses() = std::move(named);
+  return {};
+}
+
+}  // namespace predastore::meta

@@ -1,0 +1,178 @@
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "meta/queries/queries.h"
+
+namespace predastore::meta {
+namespace {
+
+// False when they are not there.
+bool add_inline(State& state, const ObjectPart& part, const pb::GetObject& query,
+                pb::ObjectAnswer& answer) {
+  if (query.first_byte() > query.last_byte()) return true;
+  auto bytes = state.find_inline(part.object_id);
+  if (!bytes || bytes->size() != part.size_bytes) return false;
+  answer.set_inline_bytes(*std::move(bytes));
+  return true;
+}
+
+// Those of the part's chunks that overlap the range; false when one is not there.
+bool add_layouts(State& state, const ObjectPart& part, std::uint64_t begin,
+                 const pb::GetObject& query, pb::ObjectAnswer& answer) {
+  const std::uint64_t end = begin + part.size_bytes;
+  if (part.size_bytes == 0 || part.chunk_size_bytes == 0 || query.last_byte() < begin ||
+      query.first_byte() >= end || query.first_byte() > query.last_byte())
+    return true;
+  const std::uint64_t first = std::max(query.first_byte(), begin) - begin;
+  const std::uint64_t last = std::min(query.last_byte(), end - 1) - begin;
+  const auto base = static_cast<std::uint32_t>(part.part_number.value()) * kChunksPerPartMax;
+  const auto first_chunk = static_cast<std::uint32_t>(first / part.chunk_size_bytes);
+  const auto last_chunk = static_cast<std::uint32_t>(last / part.chunk_size_bytes);
+  Cursor cursor{state.view(), kLayouts};
+  cursor.seek(chunk_key(part.object_id, ChunkIndex{base + first_chunk}));
+  for (std::uint32_t chunk = first_chunk; chunk <= last_chunk; ++chunk) {
+    if (answer.layouts_size() == static_cast<int>(kLayoutsMax)) {
+      answer.set_is_truncated(true);
+      return true;
+    }
+    const std::string key = chunk_key(part.object_id, ChunkIndex{base + chunk});
+    if (!cursor.valid() || cursor.key() != key) return false;
+    const auto found = state.decode_layout(key, cursor.value());
+    if (!found) return false;
+    *answer.add_layouts() = to_message(*found);
+    cursor.next();
+  }
+  return true;
+}
+
+// The bytes of the part that is asked for; none if the object has no such part.
+pb::GetObject bytes_of_part(pb::GetObject query, const pb::ObjectAnswer& found) {
+  std::uint64_t begin = found.parts_begin();
+  const auto& parts = found.object().parts();
+  const auto part = std::ranges::find(parts, query.part_number(), &pb::Part::part_number);
+  for (auto before = parts.begin(); before != part; ++before) begin += before->size_bytes();
+  const std::uint64_t size = part == parts.end() ? 0 : part->size_bytes();
+  query.set_first_byte(size == 0 ? 1 : begin);
+  query.set_last_byte(size == 0 ? 0 : begin + size - 1);
+  return query;
+}
+
+Result<void> all_of_object(State& state, const pb::GetObject& query, Incarnation incarnation,
+                           pb::ObjectAnswer& out) {
+  const auto record = state.find_object(incarnation, query.key());
+  if (!record) return make_error(ErrorCode::NotFound, kNoKey);
+  *out.mutable_object() = to_message(*record);
+  std::uint64_t begin = 0;  // of the part within the object
+  for (const ObjectPart& part : record->parts) {
+    const bool is_whole = part.is_inline() ? add_inline(state, part, query, out)
+                                           : add_layouts(state, part, begin, query, out);
+    if (!is_whole) {
+      // Replaced and its garbage collected while we read, or there is something wrong with it.
+      if (state.find_object(incarnation, query.key()) == record)
+        state.view().fail(make_error(ErrorCode::Corruption, "a chunk has no layout"));
+      return make_error(ErrorCode::Unavailable, "the object changed while it was looked up");
+    }
+    begin += part.size_bytes;
+  }
+  return {};
+}
+
+// Where an object has many parts, reading all of them takes longer than all the rest.
+Result<void> object_with_some_parts(State& state, pb::GetObject query, Incarnation incarnation,
+                                    pb::ObjectAnswer& out) {
+  if (!state.find_some_parts(incarnation, query, out))
+    return make_error(ErrorCode::NotFound, kNoKey);
+  if (query.part_number() > 0 && out.has_some_parts()) query = bytes_of_part(query, out);
+  std::uint64_t begin = out.parts_begin();
+  for (const pb::Part& message : out.object().parts()) {
+    PREDA_TRY(const ObjectPart part, from_message(message));
+    const bool is_whole = part.is_inline() ? add_inline(state, part, query, out)
+                                           : add_layouts(state, part, begin, query, out);
+    // Replaced a moment ago, perhaps; the whole record tells.
+    if (!is_whole) {
+      out.Clear();
+      return all_of_object(state, query, incarnation, out);
+    }
+    begin += part.size_bytes;
+  }
+  return {};
+}
+
+template <class Query>
+Result<UploadRecord> find_upload(State& state, const Query& query) {
+  PREDA_TRY(const BucketRecord found, find_bucket(state, query.bucket()));
+  auto record = state.find_upload(found.incarnation, query.key(), query.upload_id());
+  if (!record) return make_error(ErrorCode::NotFound, kNoUpload);
+  return *std::move(record);
+}
+
+}  // namespace
+
+Result<void> answer_object(State& state, const pb::GetObject& query, pb::ObjectAnswer& out) {
+  PREDA_TRY(const BucketRecord found, find_bucket(state, query.bucket()));
+  return query.some_parts() ? object_with_some_parts(state, query, found.incarnation, out)
+                            : all_of_object(state, query, found.incarnation, out);
+}
+
+Result<void> answer_object_page(State& state, const pb::ListObjects& query, pb::ObjectPage& out) {
+  PREDA_TRY(const BucketRecord found, find_bucket(state, query.bucket()));
+  list_objects(state, found.incarnation, query, out);
+  return {};
+}
+
+Result<void> answer_upload(State& state, const pb::GetUpload& query, pb::Upload& out) {
+  PREDA_TRY(const UploadRecord record, find_upload(state, query));
+  out = to_message(record);
+  return {};
+}
+
+Result<void> answer_part_page(State& state, const pb::ListParts& query, pb::PartPage& out) {
+  PREDA_TRY(const UploadRecord record, find_upload(state, query));
+  *out.mutable_upload() = to_message(record);
+  const std::size_t count_max = std::min<std::size_t>(query.max_entries(), 10000);
+  const auto parts =
+      state.parts_after(record.incarnation, record.upload_id, query.after_part(), count_max + 1);
+  for (std::size_t i = 0; i < std::min(count_max, parts.size()); ++i)
+    *out.add_parts() = to_message(parts[i]);
+  out.set_is_truncated(count_max > 0 && parts.size() > count_max);
+  return {};
+}
+
+Result<void> answer_upload_page(State& state, const pb::ListUploads& query, pb::UploadPage& out) {
+  PREDA_TRY(const BucketRecord found, find_bucket(state, query.bucket()));
+  out = list_uploads(state, found.incarnation, query);
+  return {};
+}
+
+Result<void> answer_open_uploads(State& state, const pb::GetOpenUploads& query,
+                                 pb::OpenUploads& out) {
+  constexpr std::size_t kCountedMax = 200'000;  // records of each kind
+  Cursor uploads{state.view(), kUploads};
+  for (uploads.seek({}); uploads.valid(); uploads.next()) {
+    const auto upload = state.view().decode<pb::Upload>(uploads.value());
+    if (!upload) break;
+    if (out.count() == kCountedMax) {
+      out.set_is_partial(true);
+      break;
+    }
+    out.set_count(out.count() + 1);
+    if (upload->initiated_ms() < query.old_before_ms()) out.set_old_count(out.old_count() + 1);
+    if (out.count() == 1 || upload->initiated_ms() < out.oldest_ms())
+      out.set_oldest_ms(upload->initiated_ms());
+  }
+  std::size_t counted = 0;
+  Cursor parts{state.view(), kParts};
+  for (parts.seek({}); parts.valid(); parts.next()) {
+    const auto part = state.view().decode<pb::StoredPart>(parts.value());
+    if (!part) break;
+    if (++counted > kCountedMax) {
+      out.set_is_partial(true);
+      break;
+    }
+    out.set_bytes(out.bytes() + part->part().size_bytes());
+  }
+  return {};
+}
+
+}  // namespace predastore::meta

@@ -1,0 +1,74 @@
+#pragma once
+
+#include <cstdint>
+
+#include "base/result.h"
+#include "meta/queries.pb.h"
+#include "model/feature_level.h"
+
+// One row per metadata query. GetStateHash has none: it describes a replica, not the state.
+//
+// Columns: request message, its field in pb::Query, handler, response message, its field in
+// pb::QueryAnswer, required feature, QueryCost.
+#define PREDA_META_QUERIES(ROW)                                                                    \
+  /* queries/bucket_queries.cc */                                                                  \
+  ROW(GetBucket, get_bucket, answer_bucket, BucketList, buckets, kBase, lookup)                    \
+  ROW(ListBuckets, list_buckets, answer_buckets, BucketList, buckets, kBase, scan)                 \
+  ROW(GetBucketDocument, bucket_document, answer_bucket_document, BucketDocument, bucket_document, \
+      kBucketDocuments, lookup)                                                                    \
+  ROW(GetWriteContext, write_context, answer_write_context, WriteContextAnswer, write_context,     \
+      kBase, lookup)                                                                               \
+  ROW(GetBucketUses, bucket_uses, answer_bucket_uses, BucketUses, bucket_uses, kBucketUsage, scan) \
+  /* queries/object_queries.cc */                                                                  \
+  ROW(GetObject, get_object, answer_object, ObjectAnswer, object, kBase, lookup)                   \
+  ROW(ListObjects, list_objects, answer_object_page, ObjectPage, object_page, kBase, scan)         \
+  ROW(GetUpload, get_upload, answer_upload, Upload, upload, kBase, lookup)                         \
+  ROW(ListParts, list_parts, answer_part_page, PartPage, part_page, kBase, scan)                   \
+  ROW(ListUploads, list_uploads, answer_upload_page, UploadPage, upload_page, kBase, scan)         \
+  ROW(GetOpenUploads, open_uploads, answer_open_uploads, OpenUploads, open_uploads, kBase, scan)   \
+  /* queries/upkeep_queries.cc */                                                                  \
+  ROW(GetLayout, get_layout, answer_layout, LayoutList, layouts, kBase, scan)                      \
+  ROW(LayoutsAfter, layouts_after, answer_layouts_after, LayoutList, layouts, kBase, scan)         \
+  ROW(LayoutsOf, layouts_of, answer_layouts_of, NamedLayouts, named_layouts, kBase, scan)          \
+  ROW(LayoutsOn, layouts_on, answer_layouts_on, LayoutPage, layout_page, kBase, scan)              \
+  ROW(RepairQueue, repair_queue, answer_repair_queue, RepairItems, repair_items, kBase, scan)      \
+  ROW(GarbageQueue, garbage_queue, answer_garbage_queue, GarbageItems, garbage_items, kBase, scan) \
+  ROW(GetDriveMarks, drive_marks, answer_drive_marks, DriveMarks, drive_marks, kBase, scan)        \
+  ROW(GetOldRings, old_rings, answer_old_rings, OldRings, old_rings, kOldRingQuery, scan)          \
+  /* queries/cluster_queries.cc */                                                                 \
+  ROW(GetClusterState, cluster_state, answer_cluster_state, ClusterStateAnswer, cluster_state,     \
+      kBase, scan)                                                                                 \
+  ROW(GetTopology, topology, answer_topology, TopologyAnswer, topology, kBase, scan)               \
+  ROW(GetRing, ring, answer_ring, Ring, ring, kBase, scan)                                         \
+  ROW(ListJobs, list_jobs, answer_jobs, JobList, jobs, kBase, scan)                                \
+  ROW(GetSetting, setting, answer_setting, SettingAnswer, setting, kBase, scan)                    \
+  ROW(ListSettings, list_settings, answer_setting_page, SettingPage, setting_page, kBase, scan)
+
+namespace predastore::meta {
+
+enum class QueryCost : std::uint8_t {
+  lookup,  // reads a few records; runs on the event loop if they are in memory
+  scan,    // runs in the blocking pool
+};
+
+class State;
+
+template <class Request>
+struct QueryRow;
+
+// NOLINTBEGIN(bugprone-macro-parentheses)
+#define PREDA_ROW(Request, field, handler, ResponseType, response_field, required, cost) \
+  Result<void> handler(State& state, const pb::Request& query, pb::ResponseType& out);   \
+  template <>                                                                            \
+  struct QueryRow<pb::Request> {                                                         \
+    using Response = pb::ResponseType;                                                   \
+    static constexpr const char* kName = #Request;                                       \
+    static constexpr auto kField = &pb::Query::mutable_##field;                          \
+    static constexpr auto kResponseField = &pb::QueryAnswer::mutable_##response_field;   \
+    static constexpr FeatureLevel kRequiredLevel = feature::required;                    \
+  };
+PREDA_META_QUERIES(PREDA_ROW)
+#undef PREDA_ROW
+// NOLINTEND(bugprone-macro-parentheses)
+
+}  // namespace predastore::meta

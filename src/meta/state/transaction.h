@@ -1,0 +1,88 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "meta/command_table.h"
+#include "meta/state/sessions.h"
+#include "meta/state/state.h"
+
+namespace predastore::meta {
+
+// Everything that a command handler may read and change. It has no clock, configuration or random
+// numbers, so all replicas compute the same state. Used on one thread.
+struct Transaction {
+  explicit Transaction(State& records)
+      : state(records), system(records.system()), sessions(records, system) {}
+
+  // Gates changed rules, so that old log entries replay as before.
+  bool has_reached(FeatureLevel level) const { return feature_level_of(system) >= level; }
+
+  State& state;
+  pb::System system;
+  Sessions sessions;
+  std::int64_t time_ms = 0;          // set by the leader that proposed the entry
+  std::optional<Error> fatal_error;  // stops the replica
+};
+
+// Rules that the handlers of several features share.
+
+// ---- apply_options.cc
+Result<void> put_document(Transaction& txn, Incarnation incarnation, const std::string& name,
+                          std::string value);
+void count_document_change(Transaction& txn, Incarnation incarnation);
+void erase_documents(Transaction& txn, Incarnation incarnation);
+
+// ---- apply_objects.cc
+// LastModified for an object that replaces one with the time `replaced_ms`.
+std::int64_t overwrite_time_ms(const Transaction& txn, std::int64_t replaced_ms);
+// Checks the precondition, stores the record, and releases the ids of the replaced object.
+Result<pb::Object> store_object(Transaction& txn, const std::string& key, ObjectRecord record,
+                                const Precondition& precondition);
+
+// ---- apply_use.cc
+void begin_use(Transaction& txn, Incarnation incarnation);
+// Either `before` or `after` may be null.
+void count_object(Transaction& txn, const std::string& key, const ObjectRecord* before,
+                  const ObjectRecord* after);
+void count_part(Transaction& txn, Incarnation incarnation, const std::string& upload_id,
+                const ObjectPart* before, const ObjectPart& after);
+void uncount_parts(Transaction& txn, const UploadRecord& upload,
+                   const std::vector<ObjectPart>& parts);
+Result<void> check_quota(Transaction& txn, const BucketRecord& bucket, std::uint64_t added_bytes,
+                         std::uint64_t replaced_bytes);
+
+// ---- apply_uploads.cc
+void keep_completed(Transaction& txn, std::string key, pb::CompletedUpload completed);
+void expire_completed_uploads(Transaction& txn, std::size_t count_max);
+// Returns the number of parts.
+std::size_t erase_upload(Transaction& txn, const UploadRecord& upload);
+
+// ---- apply_topology.cc
+void count_layout(Transaction& txn, const ChunkLayout& layout, bool is_added);
+bool is_closed(const Transaction& txn, NodeId node);
+Result<void> check_ring_epoch(Transaction& txn, RingEpoch epoch);
+void open_places(Transaction& txn, ChunkLayout& layout);
+
+// ---- apply_drives.cc
+// Keeps drive ids only for shards that share a node, and rejects two shards on one drive.
+Result<void> settle_drives(const Transaction& txn, ChunkLayout& layout);
+void count_shared_node(Transaction& txn, const ChunkLayout& layout, bool is_added);
+Result<void> check_algorithm(const RingRecord& ring, FeatureLevel level);
+
+// ---- apply_chunks.cc
+Result<void> check_write_epoch(const Transaction& txn, std::uint64_t epoch);
+// The layouts of `parts`, in order. They must be complete, new, of `epoch`, and reach the quorum.
+Result<std::vector<ChunkLayout>> new_layouts(
+    Transaction& txn, const std::vector<ObjectPart>& parts,
+    const google::protobuf::RepeatedPtrField<pb::Layout>& messages, std::uint64_t epoch);
+void put_new_layouts(Transaction& txn, const std::vector<ChunkLayout>& layouts);
+void release(Transaction& txn, const std::vector<ObjectPart>& parts);
+
+// ---- jobs.cc
+// Starts the job without an argument, or resumes the active one.
+Result<pb::Job> ensure_job(Transaction& txn, JobKind kind);
+
+}  // namespace predastore::meta
