@@ -421,12 +421,5 @@ TEST_F(AuthMatrix, bodies_that_were_changed_change_nothing) {
   EXPECT_EQ(send("GET", "/bucket/key").body, "body");
 }
 
-TEST_F(AuthMatrix, the_table_has_every_operation_that_is_built) {
-  std::set<Operation> in_table;
-  for (const OperationInfo& info : operation_table()) in_table.insert(info.operation);
-  for (int i = 0; i <= static_cast<int>(Operation::list_parts); ++i)
-    EXPECT_TRUE(in_table.contains(static_cast<Operation>(i))) << i;
-}
-
 }  // namespace
 }  // namespace predastore::s3

@@ -13,7 +13,6 @@
 #include "s3/logging/access_record.h"
 #include "s3/logging/redaction.h"
 #include "s3/names.h"
-#include "s3/operations/operations.h"
 #include "s3/range.h"
 #include "s3/refusals.h"
 #include "s3/xml_writer.h"
@@ -21,53 +20,6 @@
 
 namespace predastore::s3 {
 namespace {
-
-Task<S3Result<Reply>> not_built(Call& call) {
-  // The SDKs print the element; the log has the operation.
-  co_return S3Error{S3Code::NotImplemented}.with("Header", std::string(call.operation.name));
-}
-
-Task<S3Result<Reply>> dispatch(Call& call) {
-  switch (call.operation.operation) {
-    case Operation::not_built:
-    case Operation::preflight: break;  // answered before, without a signature
-    case Operation::list_buckets: return list_buckets(call);
-    case Operation::create_bucket: return create_bucket(call);
-    case Operation::delete_bucket: return delete_bucket(call);
-    case Operation::head_bucket: return head_bucket(call);
-    case Operation::get_bucket_location: return get_bucket_location(call);
-    case Operation::unset: return get_unset_setting(call);
-    case Operation::get_setting: return get_setting(call);
-    case Operation::put_setting: return put_setting(call);
-    case Operation::delete_setting: return delete_setting(call);
-    case Operation::list_tags_for_resource: return list_tags_for_resource(call);
-    case Operation::tag_resource: return tag_resource(call);
-    case Operation::untag_resource: return untag_resource(call);
-    case Operation::list_objects:
-    case Operation::list_objects_v2: return list_objects(call);
-    case Operation::list_object_versions: return list_object_versions(call);
-    case Operation::list_multipart_uploads: return list_multipart_uploads(call);
-    case Operation::delete_objects: return delete_objects(call);
-    case Operation::put_object: return put_object(call);
-    case Operation::post_object: return post_object(call);
-    case Operation::copy_object: return copy_object(call);
-    case Operation::get_object: return get_object(call);
-    case Operation::head_object: return head_object(call);
-    case Operation::get_object_attributes: return get_object_attributes(call);
-    case Operation::get_object_tagging: return get_object_tagging(call);
-    case Operation::put_object_tagging: return put_object_tagging(call);
-    case Operation::delete_object_tagging: return delete_object_tagging(call);
-    case Operation::rename_object: return rename_object(call);
-    case Operation::delete_object: return delete_object(call);
-    case Operation::create_multipart_upload: return create_multipart_upload(call);
-    case Operation::upload_part: return upload_part(call);
-    case Operation::upload_part_copy: return upload_part_copy(call);
-    case Operation::complete_multipart_upload: return complete_multipart_upload(call);
-    case Operation::abort_multipart_upload: return abort_multipart_upload(call);
-    case Operation::list_parts: return list_parts(call);
-  }
-  return not_built(call);
-}
 
 TurnLimits turn_limits(const GatewayOptions& options) {
   TurnLimits limits;
@@ -90,7 +42,7 @@ std::optional<std::string> boundary_of_form(const ParsedRequest& request) {
   if (head.method != "POST") return std::nullopt;
   const S3Result<const OperationInfo*> info =
       route(head.method, Level::bucket, request.query(), head.headers);
-  if (!info || (*info)->operation != Operation::post_object) return std::nullopt;
+  if (!info || (*info)->name != "PostObject") return std::nullopt;
   return form_boundary(head.headers.get("content-type"));
 }
 
@@ -240,7 +192,7 @@ Task<S3Result<Reply>> Gateway::serve_form(http::Exchange& exchange, std::string 
   PREDA_CO_TRY(Address address, address_of(exchange.request()));
   Query query;
   PREDA_CO_TRY(const OperationInfo* operation, route("POST", address.level, query, {}));
-  if (operation->operation != Operation::post_object) co_return S3Code::AccessDenied;
+  if (operation->name != "PostObject") co_return S3Code::AccessDenied;
   trace.bucket = address.bucket;
   FormUpload form{exchange, boundary};
   PREDA_CO_CHECK(co_await form.read_fields());
@@ -311,6 +263,8 @@ Task<S3Result<Reply>> Gateway::run(http::Exchange& exchange, const ParsedRequest
 Task<S3Result<Reply>> Gateway::operate(http::Exchange& exchange, AuthenticatedRequest& request,
                                        const OperationInfo& operation, Address address, Query query,
                                        Trace& trace) {
+  if (operation.handler == nullptr)
+    co_return S3Error{S3Code::NotImplemented}.with("Header", std::string(operation.name));
   Call call{services_,
             exchange,
             request,
@@ -330,10 +284,8 @@ Task<S3Result<Reply>> Gateway::operate(http::Exchange& exchange, AuthenticatedRe
             0,
             {}};
   note_work(operation.name);
-  S3Result<Reply> outcome = co_await dispatch(call);
-  if (operation.operation == Operation::put_setting ||
-      operation.operation == Operation::delete_setting)
-    cors_.forget(call.bucket());
+  S3Result<Reply> outcome = co_await operation.handler(call);
+  if (operation.selector == "cors" && operation.method != "GET") cors_.forget(call.bucket());
   trace.bytes_in = call.bytes_in;
   trace.bytes_out = call.bytes_out;
   trace.object_bytes = call.object_bytes;

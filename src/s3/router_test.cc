@@ -55,7 +55,7 @@ TEST(Router, does_not_leave_a_sub_resource_out_of_account) {
       const auto parsed = Query::parse(query);
       ASSERT_TRUE(parsed.has_value());
       const auto info = route(built.method, built.level, *parsed, headers_of(built));
-      EXPECT_TRUE(!info || (*info)->operation != built.operation) << built.name << " " << query;
+      EXPECT_TRUE(!info || *info != &built) << built.name << " " << query;
     }
   }
 }

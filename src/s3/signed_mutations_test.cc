@@ -169,8 +169,7 @@ class SignedMutations : public testing::GatewayTest, public ::testing::WithParam
     }
     for (const OperationInfo& info : operation_table()) {
       if (GetParam() == Signing::v2_header) break;  // may leave newer sub-resources unsigned
-      const bool is_sub_resource =
-          !info.selector.empty() && info.operation != Operation::list_objects_v2;
+      const bool is_sub_resource = !info.selector.empty() && info.name != "ListObjectsV2";
       if (!is_sub_resource || info.method != original.method) continue;
       mutants.emplace_back(original).query.push_back({std::string(info.selector), ""});
     }

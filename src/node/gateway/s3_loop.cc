@@ -37,7 +37,7 @@ void S3Loop::run() { tasks_.spawn(server_->run()); }
 
 Task<void> S3Loop::stop(Instant deadline) {
   co_await server_->stop(deadline);
-  co_await access_log_.stop();
+  access_log_.stop();
   (void)co_await tasks_.join();
 }
 

@@ -29,7 +29,9 @@ bool is_final(const Error& error) {
 }  // namespace
 
 AccessLog::AccessLog(Services services, AccessLogOptions options)
-    : services_(std::move(services)), options_(std::move(options)), changed_(services_.env.clock) {}
+    : PeriodicTask(services.env.clock, {"access log", kLookInterval}),
+      services_(std::move(services)),
+      options_(std::move(options)) {}
 
 bool AccessLog::wants(const std::string& bucket, bool is_trusted) {
   auto found = sources_.find(bucket);
@@ -37,7 +39,7 @@ bool AccessLog::wants(const std::string& bucket, bool is_trusted) {
       found == sources_.end() || (!found->second.is_known && !found->second.is_asking);
   if (is_unknown && !is_trusted && !admit_untrusted_lookup()) return false;
   if (found == sources_.end()) {
-    if (is_stopping_) return false;
+    if (is_stopping()) return false;
     if (sources_.size() >= kSourcesMax) forget_idle();
     if (sources_.size() >= kSourcesMax) return false;
     found = sources_.emplace(bucket, Source{}).first;
@@ -48,7 +50,7 @@ bool AccessLog::wants(const std::string& bucket, bool is_trusted) {
   if (is_old && !source.is_asking) {
     source.is_asking = true;
     to_ask_.push_back(bucket);
-    changed_.notify_all();
+    wake();
   }
   return source.is_asking || source.target.has_value();
 }
@@ -106,23 +108,15 @@ void AccessLog::append(Source& source, const std::string& line) {
 }
 
 Task<void> AccessLog::run() {
-  is_running_ = true;
-  while (!is_stopping_) {
-    if (to_ask_.empty())
-      (void)co_await changed_.wait_until(services_.env.clock.now() + kLookInterval);
-    co_await ask_all();
-    co_await write_due(false);
-  }
+  co_await PeriodicTask::run();
   co_await ask_all();
   co_await write_due(true);
-  is_running_ = false;
-  changed_.notify_all();
 }
 
-Task<void> AccessLog::stop() {
-  is_stopping_ = true;
-  changed_.notify_all();
-  while (is_running_) co_await changed_.wait();
+Task<Result<void>> AccessLog::run_once() {
+  co_await ask_all();
+  co_await write_due(false);
+  co_return Result<void>{};
 }
 
 Task<void> AccessLog::ask_all() {
@@ -179,7 +173,7 @@ Task<void> AccessLog::write(std::string bucket, Batch batch) {
   put.body = &body;
   const auto stored = co_await services_.objects.put(std::move(put));
   const auto source = sources_.find(bucket);
-  const bool is_kept = !stored && !is_final(stored.error()) && !is_stopping_ &&
+  const bool is_kept = !stored && !is_final(stored.error()) && !is_stopping() &&
                        source != sources_.end() && !is_memory_low();
   if (is_kept) {
     batch.due_at = services_.env.clock.now() + kRetryDelay;

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "env/environment.h"
-#include "env/sync.h"
+#include "env/periodic_task.h"
 #include "s3/call.h"
 #include "s3/settings/logging.h"
 
@@ -31,7 +31,7 @@ struct AccessLogOptions {
 // that the settings name. Best effort, as at AWS: a line may be late, and is lost with its process
 // or when its target cannot be written. What is written here is not logged itself. Used on one
 // loop.
-class AccessLog {
+class AccessLog : private PeriodicTask {
  public:
   // What `services` refers to outlives this.
   AccessLog(Services services, AccessLogOptions options);
@@ -41,8 +41,8 @@ class AccessLog {
   bool wants(const std::string& bucket, bool is_trusted);
   void add(const std::string& bucket, std::string line);
 
-  Task<void> run();                                         // until stop()
-  Task<void> stop();                                        // writes what there is
+  Task<void> run();  // until stop(); then it writes the remaining lines
+  using PeriodicTask::stop;
   std::uint64_t lost_lines() const { return lost_lines_; }  // any thread
 
  private:
@@ -62,6 +62,7 @@ class AccessLog {
     std::vector<Batch> batches;
   };
 
+  Task<Result<void>> run_once() override;
   Task<void> ask_all();
   Task<void> ask(std::string bucket);
   Task<void> write_due(bool is_last);
@@ -79,9 +80,6 @@ class AccessLog {
   Instant untrusted_window_end_{};
   std::size_t untrusted_lookups_ = 0;  // in that window
   std::atomic<std::uint64_t> lost_lines_ = 0;
-  bool is_running_ = false;
-  bool is_stopping_ = false;
-  Signal changed_;
 };
 
 }  // namespace predastore::s3

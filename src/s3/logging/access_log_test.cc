@@ -70,7 +70,7 @@ class AccessLogTest : public GatewayTest {
   }
   void end() {
     wait_for_reports();
-    run_until_done(host_.loop, log_->stop());
+    log_->stop();
     (void)run_until_done(host_.loop, writing_.join());
   }
   void TearDown() override {

@@ -1,3 +1,5 @@
+#include <algorithm>
+
 #include "s3/testing/gateway_fixture.h"
 
 namespace predastore::s3 {
@@ -68,9 +70,11 @@ TEST_F(BucketsTest, with_names_or_settings_that_we_cannot_give_are_refused) {
 TEST_F(BucketsTest, say_of_settings_that_nobody_made_what_aws_says) {
   make_bucket();
   put("/bucket/key", "body");
+  Handler* const unset =
+      std::ranges::find(operation_table(), "GetBucketAbac", &OperationInfo::name)->handler;
   std::size_t asked = 0;
   for (const OperationInfo& info : operation_table()) {
-    if (info.operation != Operation::unset) continue;
+    if (info.handler != unset) continue;
     const std::string path = info.level == Level::object ? "/bucket/key" : "/bucket";
     const std::string more = info.selector2.empty() ? "" : "&" + std::string(info.selector2) + "=1";
     const Answer answer = send("GET", path + "?" + std::string(info.selector) + more);

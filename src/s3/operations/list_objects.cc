@@ -19,7 +19,7 @@ Task<S3Result<meta::ListPage>> read_page(Call& call, meta::ListQuery query) {
 }  // namespace
 
 Task<S3Result<Reply>> list_objects(Call& call) {
-  const bool is_v2 = call.operation.operation == Operation::list_objects_v2;
+  const bool is_v2 = call.operation.name == "ListObjectsV2";
   PREDA_CO_TRY(ObjectListing listing, parse_object_listing(call.bucket(), call.query, is_v2));
   PREDA_CO_TRY(const meta::ListPage page, co_await read_page(call, listing.query()));
   Reply reply = xml_reply(object_listing_xml(listing, page, call.owner));
