@@ -132,7 +132,7 @@ if(commit)
 endif()
 set_source_files_properties(${CMAKE_CURRENT_SOURCE_DIR}/base/build_name.cc PROPERTIES COMPILE_DEFINITIONS
                             "PREDASTORE_VERSION=\"${PROJECT_VERSION}\";PREDASTORE_COMMIT=\"${commit}\"")
-predastore_folder(base LINKS fmt::fmt)
+predastore_folder(base LINKS fmt::fmt Boost::json)
 predastore_folder(digest USES base LINKS OpenSSL::Crypto PkgConfig::ISAL PkgConfig::XXHASH)
 predastore_folder(env USES base digest LINKS PkgConfig::URING)
 predastore_folder(telemetry READS_TIMES USES base)

@@ -1,0 +1,64 @@
+#pragma once
+
+#include "admin/api/endpoint.h"
+
+namespace predastore::admin::api {
+
+struct RedundancyLevel {
+  std::int64_t shards_to_spare = 0;  // Negative if the chunks are unreadable now.
+  std::uint64_t chunks = 0;
+};
+BOOST_DESCRIBE_STRUCT(RedundancyLevel, (), (shards_to_spare, chunks))
+
+struct DamagedChunk {
+  std::string object_id{};
+  // Absent for parts of uploads, and until the search finds the object. Each request continues the
+  // search.
+  std::optional<std::string> bucket{};
+  std::optional<std::string> key{};
+  std::uint64_t chunk = 0;
+  std::uint64_t shards_good = 0;
+  std::uint64_t shards_needed = 0;
+};
+BOOST_DESCRIBE_STRUCT(DamagedChunk, (), (object_id, bucket, key, chunk, shards_good, shards_needed))
+
+struct HealingNode {
+  std::string name{};
+  std::uint64_t chunks_repaired = 0;  // Since the process started.
+  std::uint64_t bytes_repaired = 0;
+  std::uint64_t client_requests = 0;  // Data requests in flight or in the last second.
+  std::uint64_t client_requests_late = 0;
+};
+BOOST_DESCRIBE_STRUCT(HealingNode, (),
+                      (name, chunks_repaired, bytes_repaired, client_requests,
+                       client_requests_late))
+
+struct Heal {
+  // One of: idle, healing, waiting, paused, unknown. `waiting`: the remaining chunks wait for nodes
+  // or are unrepairable. `unknown`: a leader has just been elected.
+  std::string state{};
+  double percent = 0;  // Of the bytes queued under this leader.
+  std::uint64_t chunks_done = 0;
+  std::uint64_t chunks_left = 0;
+  std::uint64_t chunks_waiting = 0;       // Remaining chunks that wait for a node or a retry.
+  std::uint64_t chunks_unrepairable = 0;  // Remaining chunks with too few intact shards.
+  std::uint64_t bytes_done = 0;
+  std::uint64_t bytes_left = 0;
+  std::uint64_t bytes_per_second = 0;        // Over the last few seconds.
+  std::uint64_t limit_bytes_per_second = 0;  // 0 is unlimited.
+  double elapsed_seconds = 0;
+  std::optional<double> seconds_left{};          // Absent while there is no progress.
+  std::vector<RedundancyLevel> by_redundancy{};  // The remaining chunks.
+  std::vector<DamagedChunk> damaged{};           // The first 100 unrepairable chunks.
+  std::vector<HealingNode> nodes{};
+};
+BOOST_DESCRIBE_STRUCT(Heal, (),
+                      (state, percent, chunks_done, chunks_left, chunks_waiting,
+                       chunks_unrepairable, bytes_done, bytes_left, bytes_per_second,
+                       limit_bytes_per_second, elapsed_seconds, seconds_left, by_redundancy,
+                       damaged, nodes))
+
+inline constexpr Endpoint<Empty, Heal> kGetHeal{"GET", "/v1/heal"};
+inline constexpr Endpoint<Empty, Heal> kChangeHeal{"POST", "/v1/heal/{verb}", "start/pause/resume"};
+
+}  // namespace predastore::admin::api

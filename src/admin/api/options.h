@@ -1,0 +1,71 @@
+#pragma once
+
+#include "admin/api/endpoint.h"
+
+namespace predastore::admin::api {
+
+struct Bucket {
+  std::string name{};
+  std::int64_t created_ms = 0;
+  std::string region{};
+  std::string rs{};                        // DATA+PARITY, such as 2+1.
+  std::string compression{};               // One of: default, none, lz4, snappy, zstd.
+  std::uint64_t quota_bytes = 0;           // For objects and parts together; 0 is unlimited.
+  std::optional<std::uint64_t> objects{};  // Usage is absent until it is counted after an upgrade.
+  std::optional<std::uint64_t> object_bytes{};  // Without parity.
+  std::optional<std::uint64_t> part_bytes{};    // Of incomplete multipart uploads.
+};
+BOOST_DESCRIBE_STRUCT(Bucket, (),
+                      (name, created_ms, region, rs, compression, quota_bytes, objects,
+                       object_bytes, part_bytes))
+
+struct BucketList {
+  std::vector<Bucket> buckets{};  // Sorted by name.
+};
+BOOST_DESCRIBE_STRUCT(BucketList, (), (buckets))
+
+// At least one field must be present.
+struct SetBucket {
+  std::optional<std::string> compression{};  // One of: default, none, lz4, snappy, zstd.
+  std::optional<std::string> rs{};           // Such as 3+2. Rejected if the ring is too small.
+  std::optional<std::string> quota{};        // Such as 10GiB, or `none`. Existing objects are kept.
+};
+BOOST_DESCRIBE_STRUCT(SetBucket, (), (compression, rs, quota))
+
+struct Cluster {
+  // One of: operators, nodes. Whose certificates may administer; `nodes` includes operators.
+  std::string admin{};
+  std::string compression{};           // One of: none, lz4, snappy, zstd. The default for buckets.
+  bool sweep = false;                  // Whether orphaned shards are deleted.
+  std::uint64_t inline_max_bytes = 0;  // Objects up to this size are stored in the metadata.
+  std::uint64_t write_epoch = 0;
+  std::uint64_t commit_epochs = 0;   // A commit that is this many write epochs old is rejected.
+  std::uint64_t garbage_epochs = 0;  // How long garbage is kept for readers.
+  std::uint32_t feature_level = 0;
+};
+BOOST_DESCRIBE_STRUCT(Cluster, (),
+                      (admin, compression, sweep, inline_max_bytes, write_epoch, commit_epochs,
+                       garbage_epochs, feature_level))
+
+// At least one field must be present.
+struct SetCluster {
+  std::optional<std::string> compression{};  // One of: none, lz4, snappy, zstd.
+  std::optional<bool> reconcile{};  // Makes every node compare its drives with the layouts once.
+  std::optional<std::int64_t> inline_max_bytes{};  // From 0 to 65536.
+  std::optional<bool> sweep{};
+  // One of: auto, now, hold. When the feature level rises: a day after all nodes support it, as
+  // soon as they do, or never.
+  std::optional<std::string> upgrade{};
+  // One of: operators, nodes. Only an operator can set `operators`.
+  std::optional<std::string> admin{};
+};
+BOOST_DESCRIBE_STRUCT(SetCluster, (),
+                      (compression, reconcile, inline_max_bytes, sweep, upgrade, admin))
+
+inline constexpr Endpoint<Empty, BucketList> kListBuckets{"GET", "/v1/buckets"};
+inline constexpr Endpoint<Empty, Bucket> kGetBucket{"GET", "/v1/buckets/{name}"};
+inline constexpr Endpoint<SetBucket, Bucket> kSetBucket{"POST", "/v1/buckets/{name}"};
+inline constexpr Endpoint<Empty, Cluster> kGetCluster{"GET", "/v1/cluster"};
+inline constexpr Endpoint<SetCluster, Cluster> kSetCluster{"POST", "/v1/cluster"};
+
+}  // namespace predastore::admin::api

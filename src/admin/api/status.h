@@ -1,0 +1,125 @@
+#pragma once
+
+#include "admin/api/endpoint.h"
+
+namespace predastore::admin::api {
+
+struct DriveStatus {
+  std::string id{};
+  std::string place{};      // The path in the configuration.
+  std::string state{};      // One of: ok, near_full, full, failed, rebuilding.
+  bool reconciled = false;  // False while a new or failed drive may be missing shards.
+  std::uint64_t capacity_bytes = 0;
+  std::uint64_t used_bytes = 0;
+  std::uint64_t live_bytes = 0;
+  std::uint64_t damage_count = 0;
+  std::uint64_t error_count = 0;  // I/O errors since the node started.
+  bool given_up = false;          // The drive failed, and its shards are rebuilt elsewhere.
+  bool leaving = false;           // Its shards are moving to the other drives.
+  std::optional<std::uint64_t> rebuilt_per_cent{};  // The progress of an index rebuild.
+  std::optional<std::string> problem{};
+};
+BOOST_DESCRIBE_STRUCT(DriveStatus, (),
+                      (id, place, state, reconciled, capacity_bytes, used_bytes, live_bytes,
+                       damage_count, error_count, given_up, leaving, rebuilt_per_cent, problem))
+
+// Drive maintenance since the process started.
+struct Upkeep {
+  std::uint64_t swept_shards = 0;  // Orphaned shards deleted.
+  std::uint64_t swept_bytes = 0;
+  std::uint64_t sweeps = 0;      // Completed passes.
+  std::uint64_t reconciles = 0;  // Completed passes.
+  bool reconciling = false;
+  std::uint64_t reconciled_chunks = 0;          // In the current or last pass.
+  std::uint64_t reconcile_expected_chunks = 0;  // From the previous pass; 0 if unknown.
+  std::uint64_t missing_shards = 0;             // Queued for repair by the current or last pass.
+  std::uint64_t rolled_back_drives = 0;         // Stale drives, unreadable until reconciled.
+};
+BOOST_DESCRIBE_STRUCT(Upkeep, (),
+                      (swept_shards, swept_bytes, sweeps, reconciles, reconciling,
+                       reconciled_chunks, reconcile_expected_chunks, missing_shards,
+                       rolled_back_drives))
+
+struct NodeStatus {
+  std::string id{};
+  std::string name{};
+  std::string state{};           // One of: up, down.
+  std::optional<bool> unused{};  // The node is down, but holds no data and does not vote.
+  bool drive_ok = false;         // The shards of all its drives are accounted for.
+  std::optional<std::int64_t> clock_ahead_ms{};  // Relative to most nodes. Absent if unknown.
+  bool voter = false;
+  bool leader = false;
+  std::string cluster_address{};
+  std::string s3_address{};
+  std::string admin_address{};
+  std::string version{};
+  std::uint64_t capacity_bytes = 0;
+  std::uint64_t used_bytes = 0;
+  std::uint64_t damage_count = 0;
+  std::uint64_t applied_index = 0;
+  std::vector<DriveStatus> drives{};
+  std::optional<Upkeep> upkeep{};              // Absent while the node is down.
+  std::optional<std::string> problem{};        // Why the node is down.
+  std::optional<std::string> voter_failure{};  // Why it no longer takes part in Raft.
+  std::optional<std::string> clone{};          // Where a second process recently used its identity.
+};
+BOOST_DESCRIBE_STRUCT(NodeStatus, (),
+                      (id, name, state, unused, drive_ok, clock_ahead_ms, voter, leader,
+                       cluster_address, s3_address, admin_address, version, capacity_bytes,
+                       used_bytes, damage_count, applied_index, drives, upkeep, problem,
+                       voter_failure, clone))
+
+struct Upgrade {
+  std::optional<std::uint32_t> next_level{};   // A higher level that all nodes support.
+  std::optional<std::int64_t> seconds_left{};  // Until the level rises automatically.
+  std::vector<std::string> waits_for{};        // Nodes that do not support the next level.
+  bool held = false;                           // By an operator.
+};
+BOOST_DESCRIBE_STRUCT(Upgrade, (), (next_level, seconds_left, waits_for, held))
+
+struct Status {
+  std::string cluster_id{};
+  // One of: healthy, degraded, unavailable. `degraded`: the cluster serves, but needs repair or
+  // attention. `unavailable`: some data, or the metadata, cannot be read.
+  std::string state{};
+  std::vector<std::string> reasons{};   // Why the cluster is not healthy.
+  std::vector<std::string> warnings{};  // Developing problems, such as a nearly full drive.
+  bool readable = false;                // Every object is readable through this node.
+  // How many more nodes may fail, whichever they are, with all data still readable.
+  std::optional<std::uint32_t> failures_left{};
+  // The same for drives, apart from a metadata drive that `may_fail` names as an exception.
+  std::optional<std::uint32_t> drive_failures_left{};
+  std::string may_fail{};            // The same in words, such as "any 1 node".
+  std::uint64_t repair_pending = 0;  // Chunks with a missing shard.
+  std::uint64_t garbage_pending = 0;
+  std::uint64_t objects = 0;
+  std::uint64_t ring_epoch = 0;
+  std::uint64_t write_epoch = 0;
+  std::optional<std::uint32_t> feature_level{};
+  std::optional<Upgrade> upgrade{};
+  std::string rs{};                // DATA+PARITY, such as 2+1.
+  Nullable<std::string> leader{};  // The name of the Raft leader.
+  std::uint64_t term = 0;
+  std::uint32_t nodes_up = 0;
+  std::vector<NodeStatus> nodes{};
+  // Why the responding node cannot renew its certificate; empty if it can, or if no renewal is due.
+  std::optional<std::string> certificate_renewal_problem{};
+  // The expiry of the responding node's S3 certificate, since 1970. Absent without HTTPS.
+  std::optional<std::int64_t> s3_certificate_ends_ms{};
+};
+BOOST_DESCRIBE_STRUCT(Status, (),
+                      (cluster_id, state, reasons, warnings, readable, failures_left,
+                       drive_failures_left, may_fail, repair_pending, garbage_pending, objects,
+                       ring_epoch, write_epoch, feature_level, upgrade, rs, leader, term, nodes_up,
+                       nodes, certificate_renewal_problem, s3_certificate_ends_ms))
+
+struct Health {
+  bool serving = false;
+};
+BOOST_DESCRIBE_STRUCT(Health, (), (serving))
+
+inline constexpr Endpoint<Empty, Status> kGetStatus{"GET", "/v1/status"};
+inline constexpr Endpoint<Empty, Empty> kGetMetrics{"GET", "/metrics"};
+inline constexpr Endpoint<Empty, Health> kGetHealth{"GET", "/health"};
+
+}  // namespace predastore::admin::api

@@ -1,0 +1,124 @@
+#pragma once
+
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <vector>
+
+#include "admin/api/endpoint.h"
+#include "admin/services.h"
+#include "crypto/holder.h"
+#include "model/feature_level.h"
+
+namespace predastore::admin {
+
+// The authenticated sender of a request.
+struct Caller {
+  crypto::Holder holder{};
+  std::string address{};
+};
+
+// The context of a handler. It outlives the handler's task.
+struct Call : Services {
+  Caller caller;
+  std::vector<std::string> parameters;  // the values of the path's {placeholders}, in order
+
+  Instant deadline(Duration timeout = 10s) const { return env.clock.now() + timeout; }
+};
+
+struct Response {
+  unsigned status = 0;  // 0: the route's status
+  std::string body{};
+  std::unique_ptr<BackupStream> stream{};  // replaces `body`; the receiver must close it
+};
+
+inline constexpr std::string_view kJsonContentType = "application/json";
+
+struct RouteOptions {
+  FeatureLevel feature = feature::kBase;  // the dispatcher returns Conflict below this level
+  unsigned status = 200;
+  std::string_view content_type = kJsonContentType;
+  std::size_t body_bytes_max = 16 * 1024;
+  bool is_strict = true;  // see JsonOptions
+};
+// For released routes that ignore unknown and mistyped fields. New routes are strict.
+inline constexpr RouteOptions kLenient{.body_bytes_max = 64 * 1024, .is_strict = false};
+
+struct Route {
+  std::string_view method;
+  std::string_view path;
+  std::string_view verbs;
+  Audience audience;
+  std::string_view action;   // for IAM policies
+  std::string_view summary;  // one sentence, optionally followed by details
+  RouteOptions options;
+  const JsonType* request;
+  const JsonType* response;
+  Task<Result<Response>> (*invoke)(const Route& route, const Call& call, std::string body);
+};
+
+template <class Body>
+Result<Response> to_response(Result<Body> result) {
+  if (!result) return std::move(result).error();
+  if constexpr (std::is_void_v<Body>)
+    return Response{};
+  else if constexpr (std::is_same_v<Body, Response>)
+    return result;
+  else
+    return Response{.body = encode_json(*result) + "\n"};
+}
+
+template <auto kHandler, class Request>
+Task<Result<Response>> invoke_handler([[maybe_unused]] const Route& route, const Call& call,
+                                      [[maybe_unused]] std::string body) {
+  if constexpr (std::is_same_v<Request, api::Empty>) {
+    auto result = co_await kHandler(call);
+    co_return to_response(std::move(result));
+  } else {
+    Request request;
+    if (body.empty()) body = "{}";
+    PREDA_CO_CHECK(decode_json(body, request, {.is_strict = route.options.is_strict}));
+    auto result = co_await kHandler(call, std::move(request));
+    co_return to_response(std::move(result));
+  }
+}
+
+template <class Body, class... Parameters>
+Body handler_result(Task<Result<Body>> (*handler)(Parameters...));
+
+// One row of the route table. The handler is `Task<Result<Body>> (const Call&, Request)`. It omits
+// an Empty request and returns void for an Empty body. To stream, or to choose the status, it
+// returns a Response.
+template <auto kHandler, class Request, class Body>
+constexpr Route route(api::Endpoint<Request, Body> endpoint, Audience audience,
+                      std::string_view action, std::string_view summary,
+                      RouteOptions options = {}) {
+  using Returned = decltype(handler_result(kHandler));
+  using Expected = std::conditional_t<std::is_same_v<Body, api::Empty>, void, Body>;
+  static_assert(std::is_same_v<Returned, Expected> || std::is_same_v<Returned, Response>);
+  return {endpoint.method,
+          endpoint.path,
+          endpoint.verbs,
+          audience,
+          action,
+          summary,
+          options,
+          &JsonTypeOf<Request>::kType,
+          &JsonTypeOf<Body>::kType,
+          invoke_handler<kHandler, Request>};
+}
+
+// The sections of the table, each defined next to its handlers in handlers/.
+std::span<const Route> status_routes();
+std::span<const Route> key_routes();
+std::span<const Route> job_routes();
+std::span<const Route> heal_routes();
+std::span<const Route> topology_routes();
+std::span<const Route> drive_routes();
+std::span<const Route> metadata_routes();
+std::span<const Route> certificate_routes();
+std::span<const Route> option_routes();
+
+}  // namespace predastore::admin
