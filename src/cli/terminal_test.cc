@@ -4,7 +4,7 @@
 
 #include <boost/json.hpp>
 
-#include "cli/cluster/answer_fields.h"
+#include "cli/cluster/admin_call.h"
 
 namespace predastore::cli {
 namespace {
@@ -34,8 +34,9 @@ TEST(Terminal, json_means_what_it_meant) {
 
 TEST(Terminal, fields_of_answers_are_printable) {
   boost::json::object object;
-  object["key"] = "x\x1b]0;title\x07";
-  EXPECT_EQ(text_of(object, "key"), "x\\x1b]0;title\\x07");
+  object["error"] = "x\x1b]0;title\x07";
+  EXPECT_EQ(decode_response<api::ErrorBody>(boost::json::serialize(object)).error,
+            "x\\x1b]0;title\\x07");
 }
 
 }  // namespace

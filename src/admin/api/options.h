@@ -62,6 +62,8 @@ struct SetCluster {
 BOOST_DESCRIBE_STRUCT(SetCluster, (),
                       (compression, reconcile, inline_max_bytes, sweep, upgrade, admin))
 
+bool has_no_fields(const auto& request) { return encode_json(request) == "{}"; }
+
 inline constexpr Endpoint<Empty, BucketList> kListBuckets{"GET", "/v1/buckets"};
 inline constexpr Endpoint<Empty, Bucket> kGetBucket{"GET", "/v1/buckets/{name}"};
 inline constexpr Endpoint<SetBucket, Bucket> kSetBucket{"POST", "/v1/buckets/{name}"};

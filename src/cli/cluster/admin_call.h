@@ -54,7 +54,7 @@ Result<AdminAnswer> call_admin(ProductionHost& host, const node::Config& config,
 
 struct RawReply {
   int exit_code = kExitOk;  // otherwise the error has been printed
-  std::string json{};       // as received; empty after an error
+  std::string json{};       // safe to print; empty after an error
 
   // Prints the response, including fields that this build does not know. Returns the exit code.
   int print_json() const;

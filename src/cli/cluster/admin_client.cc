@@ -3,19 +3,19 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/json.hpp>
 #include <charconv>
 #include <filesystem>
 #include <list>
 #include <memory>
 #include <set>
 
+#include "admin/api/status.h"
+#include "cli/cluster/admin_call.h"
 #include "cli/cluster/certificate_report.h"
 #include "cli/cluster/identity.h"
 #include "cli/cluster/status_view.h"
 #include "cli/demo/demo_layout.h"
 #include "cli/installed.h"
-#include "cli/terminal.h"
 #include "env/run_task.h"
 #include "env/sync.h"
 #include "http/client.h"
@@ -96,7 +96,7 @@ class Questions {
     clients_.push_back(client.get());
     const auto entry = std::prev(clients_.end());
     http::RequestHead head;
-    head.target = "/v1/status";
+    head.target = api::kGetStatus.path;
     Buffer none;
     auto response = co_await client->fetch(std::move(head), std::move(none), kAnswerMaxBytes);
     clients_.erase(entry);
@@ -263,13 +263,8 @@ Result<StatusAnswer> ask_status(ProductionHost& host, const node::Config& config
 }
 
 std::string AdminAnswer::error() const {
-  boost::system::error_code failure;
-  const boost::json::value parsed = boost::json::parse(body, failure);
-  if (!failure && parsed.is_object()) {
-    const auto* text = parsed.as_object().if_contains("error");
-    if (text != nullptr && text->is_string()) return printable(std::string_view{text->as_string()});
-  }
-  return fmt::format("it answered {}", status);
+  const std::string message = decode_response<api::ErrorBody>(body).error;
+  return message.empty() ? fmt::format("it answered {}", status) : message;
 }
 
 Result<AdminAnswer> call_admin(ProductionHost& host, const node::Config& config, std::string method,

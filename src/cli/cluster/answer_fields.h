@@ -1,6 +1,7 @@
 #pragma once
 
 #include <boost/json.hpp>
+#include <concepts>
 #include <cstdint>
 #include <string>
 
@@ -15,7 +16,8 @@ bool flag_of(const boost::json::object& object, const char* key);
 const boost::json::array* list_of(const boost::json::object& object, const char* key);
 
 // For people.
-std::string size_text(double bytes);                // 1.5 MiB
+std::string size_text(double bytes);  // 1.5 MiB
+std::string size_text(std::integral auto bytes) { return size_text(static_cast<double>(bytes)); }
 std::string time_text(std::int64_t ms_since_1970);  // 2026-01-31 23:59:59, UTC; "-" for zero
 
 }  // namespace predastore::cli

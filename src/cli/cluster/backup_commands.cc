@@ -5,9 +5,11 @@
 #include <memory>
 #include <string>
 
+#include "admin/api/metadata.h"
+#include "cli/cluster/admin_call.h"
 #include "cli/cluster/admin_client.h"
+#include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_options.h"
-#include "cli/cluster/growth_client.h"
 #include "cli/commands.h"
 #include "cli/exit_codes.h"
 #include "env/host.h"
@@ -18,8 +20,6 @@
 
 namespace predastore::cli {
 
-namespace json = boost::json;
-
 namespace {
 
 struct Parsed {
@@ -28,14 +28,9 @@ struct Parsed {
   std::string file;
   bool is_sure = false;
   // of the schedule
-  std::string endpoint;
-  std::string bucket;
-  std::string prefix;
-  std::string region = "us-east-1";
+  api::SetBackupSchedule schedule;
   std::string key_file;
   std::string ca_file;
-  std::int64_t every_hours = 24;
-  std::int64_t keep = 7;
   bool is_off = false;
 };
 using Shared = std::shared_ptr<Parsed>;
@@ -58,7 +53,8 @@ int backup(const Parsed& parsed) {
   const auto config = config_of_cluster(parsed.cluster.config_file, parsed.cluster.directory);
   if (!config) return fail(kExitConfig, config.error().detail);
   ProductionHost host{2};
-  const auto fetched = download_admin(host, *config, "/v1/meta/backup", parsed.file);
+  const auto fetched =
+      download_admin(host, *config, std::string{api::kGetBackup.path}, parsed.file);
   if (!fetched) return fail(exit_code_of(fetched.error()), fetched.error().detail);
   FileSystem* files = &host.files;
   const auto checked = run_until_done(host.loop, node::check_backup(files, parsed.file));
@@ -113,78 +109,62 @@ int restore(const Parsed& parsed) {
   return kExitOk;
 }
 
-int show_schedule(const Parsed& parsed, const GrowthAnswer& answer) {
-  if (answer.exit_code != 0) return answer.exit_code;
-  if (parsed.cluster.is_json()) {
-    fmt::print("{}", answer.text);
-    return kExitOk;
-  }
-  const json::value* set = answer.body.if_contains("schedule");
-  if (set == nullptr || !set->is_object()) {
+void print_schedule(const api::BackupState& state) {
+  if (!state.schedule) {
     fmt::print("no backups are scheduled\n");
-    return kExitOk;
+    return;
   }
-  const json::object& schedule = set->as_object();
-  fmt::print("every {} h to {}/{}/{}, the newest {} are kept\n",
-             integer_of(schedule, "every_hours"), text_of(schedule, "endpoint"),
-             text_of(schedule, "bucket"), text_of(schedule, "prefix"),
-             integer_of(schedule, "keep"));
-  const json::value* done = answer.body.if_contains("last");
-  if (done == nullptr || !done->is_object()) return kExitOk;
-  const json::object& last = done->as_object();
-  const std::string problem = text_of(last, "problem");
-  if (integer_of(last, "made_ms") != 0) {
-    fmt::print("last: {}  {}  {}\n", time_text(integer_of(last, "made_ms")),
-               size_text(number_of(last, "bytes")), text_of(last, "key"));
-  } else if (problem.empty()) {
+  const api::BackupSchedule& plan = *state.schedule;
+  fmt::print("every {} h to {}/{}/{}, the newest {} are kept\n", plan.every_hours, plan.endpoint,
+             plan.bucket, plan.prefix, plan.keep);
+  const api::LastBackup& last = state.last;
+  if (last.made_ms != 0) {
+    fmt::print("last: {}  {}  {}\n", time_text(static_cast<std::int64_t>(last.made_ms)),
+               size_text(last.bytes), last.key);
+  } else if (last.problem.empty()) {
     fmt::print(
         "the first backup is pending, so the target is not verified yet. To see the result, run "
         "`predastore meta schedule` without --endpoint in a minute\n");
   }
-  if (!problem.empty()) fmt::print("the last try failed: {}\n", problem);
-  return kExitOk;
+  if (!last.problem.empty()) fmt::print("the last try failed: {}\n", last.problem);
 }
 
-int schedule(const Parsed& parsed) {
-  constexpr const char* kTarget = "/v1/meta/backup/schedule";
-  if (parsed.is_off) return show_schedule(parsed, ask_cluster(parsed.cluster, "DELETE", kTarget));
-  if (parsed.endpoint.empty())
-    return show_schedule(parsed, ask_cluster(parsed.cluster, "GET", kTarget));
-  if (parsed.bucket.empty() || parsed.key_file.empty())
+int run_schedule(const Parsed& parsed) {
+  const ClusterChoice& cluster = parsed.cluster;
+  api::SetBackupSchedule request = parsed.schedule;
+  if (parsed.is_off) return call_cluster(cluster, api::kEndSchedule).print(cluster, print_schedule);
+  if (request.endpoint.empty())
+    return call_cluster(cluster, api::kGetSchedule).print(cluster, print_schedule);
+  if (request.bucket.empty() || parsed.key_file.empty())
     return fail(kExitUsage, "--endpoint needs --bucket and --key-file");
   const auto key = node::load_root_key(parsed.key_file);
   if (!key) return fail(kExitConfig, key.error().detail);
-  json::object wanted;
-  wanted["endpoint"] = parsed.endpoint;
-  wanted["bucket"] = parsed.bucket;
-  wanted["prefix"] = parsed.prefix;
-  wanted["region"] = parsed.region;
-  wanted["access_key_id"] = key->access_key_id;
-  wanted["secret_access_key"] = key->secret_access_key;
-  wanted["every_hours"] = parsed.every_hours;
-  wanted["keep"] = parsed.keep;
+  request.access_key_id = key->access_key_id;
+  request.secret_access_key = key->secret_access_key;
   if (!parsed.ca_file.empty()) {
     const auto ca = node::load_text(parsed.ca_file);
     if (!ca) return fail(kExitNotFound, ca.error().detail);
-    wanted["ca_pem"] = *ca;
+    request.ca_pem = *ca;
   }
-  return show_schedule(parsed, ask_cluster(parsed.cluster, "PUT", kTarget, wanted));
+  return call_cluster(cluster, api::kSetSchedule, {}, request).print(cluster, print_schedule);
 }
 
 void add_schedule(CLI::App& meta, const Shared& parsed) {
-  CLI::App* app = add_asking_command(
-      meta, parsed, "schedule", "Store backups in a bucket of another store, regularly", schedule);
-  app->add_option("--endpoint", parsed->endpoint, "http://HOST[:PORT] or https:// of that store");
-  app->add_option("--bucket", parsed->bucket, "Where they go");
-  app->add_option("--prefix", parsed->prefix, "Of their keys, such as predastore/");
-  app->add_option("--region", parsed->region, "Of the bucket")->capture_default_str();
+  CLI::App* app =
+      add_asking_command(meta, parsed, "schedule",
+                         "Store backups in a bucket of another store, regularly", run_schedule);
+  app->add_option("--endpoint", parsed->schedule.endpoint,
+                  "http://HOST[:PORT] or https:// of that store");
+  app->add_option("--bucket", parsed->schedule.bucket, "Where they go");
+  app->add_option("--prefix", parsed->schedule.prefix, "Of their keys, such as predastore/");
+  app->add_option("--region", parsed->schedule.region, "Of the bucket")->capture_default_str();
   app->add_option("--key-file", parsed->key_file,
                   "TOML of access_key_id and secret_access_key for that store");
   app->add_option("--ca", parsed->ca_file, "PEM of its authority, if the system does not know it");
-  app->add_option("--every-hours", parsed->every_hours, "Between backups")
+  app->add_option("--every-hours", parsed->schedule.every_hours, "Between backups")
       ->check(CLI::Range(1, 24 * 365))
       ->capture_default_str();
-  app->add_option("--keep", parsed->keep, "How many, the newest ones")
+  app->add_option("--keep", parsed->schedule.keep, "How many, the newest ones")
       ->check(CLI::Range(1, 500))
       ->capture_default_str();
   app->add_flag("--off", parsed->is_off, "No more");

@@ -3,10 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/json.hpp>
 #include <utility>
 
+#include "admin/api/status.h"
+#include "cli/cluster/admin_call.h"
 #include "cli/cluster/answer_fields.h"
+#include "cli/cluster/status_view.h"
 #include "model/feature_level.h"
 
 namespace predastore::cli {
@@ -16,33 +18,24 @@ constexpr std::int64_t kExpiryNoticeMs = std::int64_t{30} * 86'400'000;
 // ACME clients renew 30 days before expiry, which must not cause a warning.
 constexpr std::int64_t kS3ExpiryNoticeMs = std::int64_t{14} * 86'400'000;
 
-boost::json::object parse_status_object(const std::string& text) {
-  boost::system::error_code error;
-  boost::json::value parsed = boost::json::parse(text, error);
-  if (error || !parsed.is_object()) return {};
-  return std::move(parsed.as_object());
-}
-
 // Empty if the node will renew its certificate automatically.
-std::string renewal_obstacle(const boost::json::object& status) {
-  if (!status.contains("certificate_renewal_problem"))
+std::string renewal_obstacle(const api::Status& status) {
+  if (!status.certificate_renewal_problem)
     return "the node runs a release without automatic renewal";
   // The level that all nodes support, even if the cluster has not raised it yet. 0: unknown.
-  std::int64_t level = integer_of(status, "feature_level");
-  if (const auto* upgrade = status.if_contains("upgrade");
-      upgrade != nullptr && upgrade->is_object())
-    level = std::max(level, integer_of(upgrade->as_object(), "next_level"));
-  if (level != 0 && level < static_cast<std::int64_t>(feature::kSelfRenewal))
+  std::uint32_t level = status.feature_level.value_or(0);
+  if (status.upgrade) level = std::max(level, status.upgrade->next_level.value_or(0));
+  if (level != 0 && level < static_cast<std::uint32_t>(feature::kSelfRenewal))
     return "automatic renewal requires that all nodes are upgraded";
-  return text_of(status, "certificate_renewal_problem");
+  return *status.certificate_renewal_problem;
 }
 
 }  // namespace
 
 void CertificateReport::add_node(const std::string& name, const crypto::Holder& presented,
                                  const std::string& status_json) {
-  const boost::json::object status = parse_status_object(status_json);
-  add_s3(name, integer_of(status, "s3_certificate_ends_ms"));
+  const auto status = decode_response<api::Status>(status_json);
+  add_s3(name, status.s3_certificate_ends_ms.value_or(0));
   if (presented.ends_ms - now_ms_ > kExpiryNoticeMs) return;
   const std::string expiry = fmt::format("the certificate of node {} (serial {}) ends at {} UTC",
                                          name, presented.serial, time_text(presented.ends_ms));
@@ -80,12 +73,10 @@ void CertificateReport::apply_to(StatusAnswer& answer) const {
   answer.warnings.insert(answer.warnings.end(), warnings_.begin(), warnings_.end());
   if (overdue_.empty() || answer.json.empty()) return;
   if (answer.state == "healthy") answer.state = "degraded";
-  boost::json::object status = parse_status_object(answer.json);
-  status["state"] = answer.state;
-  boost::json::value& reasons = status["reasons"];
-  if (!reasons.is_array()) reasons.emplace_array();
-  for (const std::string& reason : overdue_) reasons.as_array().emplace_back(reason);
-  answer.json = boost::json::serialize(status);
+  StatusPatch patch = StatusPatch::from(answer.json);
+  patch.state = answer.state;
+  for (const std::string& reason : overdue_) patch.add_reason(reason);
+  answer.json = patch_json(answer.json, patch);
 }
 
 }  // namespace predastore::cli

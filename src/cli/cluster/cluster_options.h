@@ -6,7 +6,7 @@
 #include <string>
 #include <type_traits>
 
-#include "cli/cluster/growth_client.h"
+#include "cli/cluster/admin_call.h"
 #include "cli/joining/node_files.h"
 
 namespace predastore::cli {

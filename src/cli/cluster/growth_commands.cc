@@ -3,19 +3,21 @@
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
+#include <boost/json.hpp>
+#include <charconv>
 #include <chrono>
 #include <cstdio>
 #include <memory>
 #include <thread>
 
+#include "cli/cluster/admin_call.h"
+#include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_options.h"
-#include "cli/cluster/growth_client.h"
 #include "cli/commands.h"
 #include "cli/exit_codes.h"
 
 namespace predastore::cli {
-
-namespace json = boost::json;
 
 namespace {
 
@@ -35,94 +37,60 @@ using Shared = std::shared_ptr<Parsed>;
 
 // ---- jobs
 
-std::string job_line(const json::object& job) {
-  std::string left = "-";
-  if (job.if_contains("seconds_left") != nullptr)
-    left = fmt::format("{:.0f} s", number_of(job, "seconds_left"));
-  std::string argument = text_of(job, "argument");
-  if (argument.empty()) argument = "-";
-  std::string by = text_of(job, "started_by");
-  if (by.empty()) by = "-";
+std::string job_line(const api::Job& job) {
   return fmt::format(
-      "{:>4.0f}  {:<11}  {:<20}  {:<9}  {:>5.1f} %  {:>9.0f}  {:>10}  {:>12}  {:>8}  {:<16}  {}\n",
-      number_of(job, "id"), text_of(job, "kind"), argument, text_of(job, "state"),
-      number_of(job, "percent"), number_of(job, "items_done"),
-      size_text(number_of(job, "bytes_done")), size_text(number_of(job, "bytes_per_second")) + "/s",
-      left, by, text_of(job, "detail"));
+      "{:>4}  {:<11}  {:<20}  {:<9}  {:>5.1f} %  {:>9}  {:>10}  {:>12}  {:>8}  {:<16}  {}\n",
+      job.id, job.kind, job.argument.empty() ? "-" : job.argument, job.state, job.percent,
+      job.items_done, size_text(job.bytes_done), size_text(job.bytes_per_second) + "/s",
+      job.seconds_left ? fmt::format("{:.0f} s", *job.seconds_left) : "-",
+      job.started_by.value_or("-"), job.detail);
 }
 
-void print_jobs(const json::array& jobs) {
+void print_jobs(const api::JobList& list) {
   fmt::print("{:>4}  {:<11}  {:<20}  {:<9}  {:>7}  {:>9}  {:>10}  {:>12}  {:>8}  {:<16}  {}\n",
              "ID", "KIND", "OF", "STATE", "DONE", "CHANGED", "BYTES", "RATE", "LEFT", "BY",
              "DETAIL");
-  for (const json::value& job : jobs) {
-    if (job.is_object()) fmt::print("{}", job_line(job.as_object()));
-  }
+  for (const api::Job& job : list.jobs) fmt::print("{}", job_line(job));
 }
 
-int show_job(const Parsed& parsed, const GrowthAnswer& answer) {
-  if (answer.exit_code != 0) return answer.exit_code;
-  if (parsed.cluster.is_json()) {
-    fmt::print("{}", answer.text);
-  } else {
-    print_jobs(json::array{answer.body});
-  }
-  return kExitOk;
-}
+void print_job(const api::Job& job) { print_jobs({.jobs = {job}}); }
 
 int job_ls(const Parsed& parsed) {
-  const GrowthAnswer answer = ask_cluster(parsed.cluster, "GET", "/v1/jobs");
-  if (answer.exit_code != 0) return answer.exit_code;
-  if (parsed.cluster.is_json()) {
-    fmt::print("{}", answer.text);
-    return kExitOk;
-  }
-  if (const json::array* jobs = list_of(answer.body, "jobs")) print_jobs(*jobs);
-  return kExitOk;
+  return call_cluster(parsed.cluster, api::kListJobs).print(parsed.cluster, print_jobs);
+}
+
+// Taken from the response text, to keep the fields that this build does not know.
+std::string job_json(const RawReply& reply, std::ptrdiff_t index) {
+  const boost::json::value list = boost::json::parse(reply.json);
+  return boost::json::serialize(list.at("jobs").at(static_cast<std::size_t>(index))) + "\n";
 }
 
 // Until the job has ended; one that failed or was cancelled is exit code 1.
 int watch(const Parsed& parsed, std::uint64_t id) {
-  std::string last;
-  for (;;) {
-    const GrowthAnswer answer = ask_cluster(parsed.cluster, "GET", "/v1/jobs");
-    if (answer.exit_code != 0 && answer.exit_code != kExitUnreachable) return answer.exit_code;
-    const json::array* jobs = list_of(answer.body, "jobs");
-    const json::object* found = nullptr;
-    if (jobs != nullptr) {
-      for (const json::value& job : *jobs) {
-        if (job.is_object() && number_of(job.as_object(), "id") == static_cast<double>(id))
-          found = &job.as_object();
-      }
-      if (found == nullptr) return fail(kExitNotFound, fmt::format("there is no job {}", id));
-    }
-    if (found != nullptr) {
-      const std::string line =
-          parsed.cluster.is_json() ? json::serialize(*found) + "\n" : job_line(*found);
-      if (line != last) fmt::print("{}", line);
-      std::fflush(stdout);
-      last = line;
-      const std::string state = text_of(*found, "state");
-      if (state == "done") return kExitOk;
-      if (state == "failed" || state == "cancelled") return kExitFailed;
-    }
-    std::this_thread::sleep_for(kWatchInterval);
+  for (std::string last;; std::this_thread::sleep_for(kWatchInterval)) {
+    const auto reply = call_cluster(parsed.cluster, api::kListJobs);
+    if (reply.exit_code == kExitUnreachable) continue;
+    if (reply.exit_code != kExitOk) return reply.exit_code;
+    const std::vector<api::Job>& jobs = reply.body.jobs;
+    const auto job = std::ranges::find(jobs, id, &api::Job::id);
+    if (job == jobs.end()) return fail(kExitNotFound, fmt::format("there is no job {}", id));
+    const std::string line =
+        parsed.cluster.is_json() ? job_json(reply, job - jobs.begin()) : job_line(*job);
+    if (line != last) fmt::print("{}", line);
+    std::fflush(stdout);
+    last = line;
+    if (job->state == "done") return kExitOk;
+    if (job->state == "failed" || job->state == "cancelled") return kExitFailed;
   }
 }
 
 int change_job(const Parsed& parsed, const std::string& verb) {
-  return show_job(
-      parsed, ask_cluster(parsed.cluster, "POST", fmt::format("/v1/jobs/{}/{}", parsed.job, verb)));
+  return call_cluster(parsed.cluster, api::kChangeJob, {std::to_string(parsed.job), verb})
+      .print(parsed.cluster, print_job);
 }
 
-int start_job(const Parsed& parsed, const json::object& wanted) {
-  const GrowthAnswer answer = ask_cluster(parsed.cluster, "POST", "/v1/jobs", wanted);
-  if (answer.exit_code != 0 || !parsed.is_watched) return show_job(parsed, answer);
-  return watch(parsed, static_cast<std::uint64_t>(number_of(answer.body, "id")));
-}
-
-int set_rate(const Parsed& parsed) {
-  return set_cluster_rate(parsed.cluster, "/v1/jobs/rate", parsed.rate);
+int set_job_rate(const Parsed& parsed) {
+  return set_rate_limit(parsed.cluster, api::kSetJobRate, parsed.rate);
 }
 
 void add_jobs(CLI::App& root, const Shared& parsed) {
@@ -141,7 +109,7 @@ void add_jobs(CLI::App& root, const Shared& parsed) {
   with_id(add_asking_command(*job, parsed, "retry", "Have a job that failed go on at once",
                              [](const Parsed& p) { return change_job(p, "retry"); }));
   add_asking_command(*job, parsed, "rate", "How many bytes a second all jobs may move together",
-                     set_rate)
+                     set_job_rate)
       ->add_option("BYTES", parsed->rate, "0: without a limit")
       ->required();
   job->footer(
@@ -158,10 +126,10 @@ void add_jobs(CLI::App& root, const Shared& parsed) {
 int migrate(const Parsed& parsed) {
   if (parsed.is_all == !parsed.name.empty())
     return fail(kExitUsage, "either a bucket or --all is to be named");
-  json::object wanted;
-  wanted["kind"] = "rs-migrate";
-  wanted["bucket"] = parsed.name;
-  return start_job(parsed, wanted);
+  const auto reply = call_cluster(parsed.cluster, api::kStartJob, {},
+                                  {.kind = "rs-migrate", .bucket = parsed.name});
+  if (reply.exit_code == kExitOk && parsed.is_watched) return watch(parsed, reply.body.id);
+  return reply.print(parsed.cluster, print_job);
 }
 
 void add_rs(CLI::App& root, const Shared& parsed) {
@@ -181,6 +149,17 @@ void add_rs(CLI::App& root, const Shared& parsed) {
 }
 
 }  // namespace
+
+int set_rate_limit(const ClusterChoice& cluster,
+                   api::Endpoint<api::RateLimit, api::RateLimit> endpoint,
+                   const std::string& rate) {
+  std::uint64_t bytes = 0;
+  const char* end = rate.data() + rate.size();
+  const auto parsed = std::from_chars(rate.data(), end, bytes);
+  if (parsed.ec != std::errc{} || parsed.ptr != end)
+    return fail(kExitUsage, fmt::format("\"{}\" is no number of bytes a second", rate));
+  return call_cluster(cluster, endpoint, {}, {static_cast<std::int64_t>(bytes)}).print_json();
+}
 
 void add_growth_commands(CLI::App& root, std::function<int()>* command) {
   auto parsed = std::make_shared<Parsed>();

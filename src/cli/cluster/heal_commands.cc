@@ -5,14 +5,13 @@
 #include <CLI/CLI.hpp>
 #include <memory>
 
+#include "admin/api/heal.h"
+#include "cli/cluster/admin_call.h"
+#include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_options.h"
-#include "cli/cluster/growth_client.h"
-#include "cli/commands.h"
-#include "cli/exit_codes.h"
+#include "cli/cluster/growth_commands.h"
 
 namespace predastore::cli {
-
-namespace json = boost::json;
 
 namespace {
 
@@ -23,74 +22,49 @@ struct Parsed {
 };
 using Shared = std::shared_ptr<Parsed>;
 
-void print_nodes(const json::object& heal) {
-  const json::array* nodes = list_of(heal, "nodes");
-  if (nodes == nullptr || nodes->empty()) return;
-  fmt::print("{:<8}  {:>10}  {:>10}  {:>15}  {:>5}\n", "NODE", "REPAIRED", "BYTES",
-             "CLIENT REQUESTS", "LATE");
-  for (const json::value& value : *nodes) {
-    if (!value.is_object()) continue;
-    const json::object& node = value.as_object();
-    fmt::print("{:<8}  {:>10.0f}  {:>10}  {:>15.0f}  {:>5.0f}\n", text_of(node, "name"),
-               number_of(node, "chunks_repaired"), size_text(number_of(node, "bytes_repaired")),
-               number_of(node, "client_requests"), number_of(node, "client_requests_late"));
+void print_nodes(const api::Heal& heal) {
+  if (heal.nodes.empty()) return;
+  constexpr const char* kLine = "{:<8}  {:>10}  {:>10}  {:>15}  {:>5}\n";
+  fmt::print(kLine, "NODE", "REPAIRED", "BYTES", "CLIENT REQUESTS", "LATE");
+  for (const api::HealingNode& node : heal.nodes)
+    fmt::print(kLine, node.name, node.chunks_repaired, size_text(node.bytes_repaired),
+               node.client_requests, node.client_requests_late);
+}
+
+void print_damaged(const api::Heal& heal) {
+  if (heal.chunks_unrepairable == 0) return;
+  fmt::print("{} chunks are damaged beyond their parity; nothing of them is deleted:\n",
+             heal.chunks_unrepairable);
+  for (const api::DamagedChunk& chunk : heal.damaged) {
+    if (chunk.key) fmt::print("  {}/{}\n  ", chunk.bucket.value_or(""), *chunk.key);
+    fmt::print("  object id {}  chunk {}  {} good shards of the {} it needs\n", chunk.object_id,
+               chunk.chunk, chunk.shards_good, chunk.shards_needed);
   }
 }
 
-void print_damaged(const json::object& heal) {
-  const double count = number_of(heal, "chunks_unrepairable");
-  if (count == 0) return;
-  fmt::print("{:.0f} chunks are damaged beyond their parity; nothing of them is deleted:\n", count);
-  const json::array* damaged = list_of(heal, "damaged");
-  if (damaged == nullptr) return;
-  for (const json::value& value : *damaged) {
-    if (!value.is_object()) continue;
-    const json::object& chunk = value.as_object();
-    const std::string key = text_of(chunk, "key");
-    if (!key.empty()) fmt::print("  {}/{}\n  ", text_of(chunk, "bucket"), key);
-    fmt::print("  object id {}  chunk {:.0f}  {:.0f} good shards of the {:.0f} it needs\n",
-               text_of(chunk, "object_id"), number_of(chunk, "chunk"),
-               number_of(chunk, "shards_good"), number_of(chunk, "shards_needed"));
-  }
-}
-
-void print_heal(const json::object& heal) {
-  std::string left = "-";
-  if (heal.if_contains("seconds_left") != nullptr)
-    left = fmt::format("{:.0f} s", number_of(heal, "seconds_left"));
-  const double limit = number_of(heal, "limit_bytes_per_second");
-  fmt::print("state      {}\n", text_of(heal, "state"));
-  fmt::print("done       {:.1f} %, {:.0f} chunks, {}\n", number_of(heal, "percent"),
-             number_of(heal, "chunks_done"), size_text(number_of(heal, "bytes_done")));
-  fmt::print("left       {:.0f} chunks, {}; {:.0f} of them wait\n", number_of(heal, "chunks_left"),
-             size_text(number_of(heal, "bytes_left")), number_of(heal, "chunks_waiting"));
-  fmt::print("rate       {}/s of at most {}\n", size_text(number_of(heal, "bytes_per_second")),
+void print_heal(const api::Heal& heal) {
+  const std::uint64_t limit = heal.limit_bytes_per_second;
+  fmt::print("state      {}\n", heal.state);
+  fmt::print("done       {:.1f} %, {} chunks, {}\n", heal.percent, heal.chunks_done,
+             size_text(heal.bytes_done));
+  fmt::print("left       {} chunks, {}; {} of them wait\n", heal.chunks_left,
+             size_text(heal.bytes_left), heal.chunks_waiting);
+  fmt::print("rate       {}/s of at most {}\n", size_text(heal.bytes_per_second),
              limit == 0 ? "any" : size_text(limit) + "/s");
-  fmt::print("time left  {}\n", left);
-  if (const json::array* levels = list_of(heal, "by_redundancy")) {
-    for (const json::value& value : *levels) {
-      if (!value.is_object()) continue;
-      fmt::print("  {:.0f} chunks have {:.0f} shards to spare\n",
-                 number_of(value.as_object(), "chunks"),
-                 number_of(value.as_object(), "shards_to_spare"));
-    }
-  }
+  fmt::print("time left  {}\n",
+             heal.seconds_left ? fmt::format("{:.0f} s", *heal.seconds_left) : "-");
+  for (const api::RedundancyLevel& level : heal.by_redundancy)
+    fmt::print("  {} chunks have {} shards to spare\n", level.chunks, level.shards_to_spare);
   print_damaged(heal);
   print_nodes(heal);
 }
 
-int show(const Parsed& parsed, const GrowthAnswer& answer) {
-  if (answer.exit_code != 0) return answer.exit_code;
-  if (parsed.cluster.is_json()) {
-    fmt::print("{}", answer.text);
-  } else {
-    print_heal(answer.body);
-  }
-  return kExitOk;
+int heal_status(const Parsed& parsed) {
+  return call_cluster(parsed.cluster, api::kGetHeal).print(parsed.cluster, print_heal);
 }
 
 int set_rate(const Parsed& parsed) {
-  return set_cluster_rate(parsed.cluster, "/v1/heal/rate", parsed.rate);
+  return set_rate_limit(parsed.cluster, api::kSetHealRate, parsed.rate);
 }
 
 }  // namespace
@@ -101,18 +75,16 @@ void add_heal_commands(CLI::App& root, std::function<int()>* command) {
   parsed->cluster.directory = "predastore-demo";
   CLI::App* heal = root.add_subcommand("heal", "The repair of what is missing or damaged");
   heal->require_subcommand(1);
-  add_asking_command(
-      *heal, parsed, "status", "How far it is, what is left, what cannot be repaired",
-      [](const Parsed& p) { return show(p, ask_cluster(p.cluster, "GET", "/v1/heal")); });
-  add_asking_command(
-      *heal, parsed, "start", "Look on all drives for what is missing, and heal it",
-      [](const Parsed& p) { return show(p, ask_cluster(p.cluster, "POST", "/v1/heal/start")); });
-  add_asking_command(
-      *heal, parsed, "pause", "Repair nothing until it is resumed",
-      [](const Parsed& p) { return show(p, ask_cluster(p.cluster, "POST", "/v1/heal/pause")); });
-  add_asking_command(*heal, parsed, "resume", "Go on", [](const Parsed& p) {
-    return show(p, ask_cluster(p.cluster, "POST", "/v1/heal/resume"));
-  });
+  add_asking_command(*heal, parsed, "status",
+                     "How far it is, what is left, what cannot be repaired", heal_status);
+  const auto add_verb = [&](const std::string& verb, const char* help) {
+    add_asking_command(*heal, parsed, verb, help, [verb](const Parsed& p) {
+      return call_cluster(p.cluster, api::kChangeHeal, {verb}).print(p.cluster, print_heal);
+    });
+  };
+  add_verb("start", "Look on all drives for what is missing, and heal it");
+  add_verb("pause", "Repair nothing until it is resumed");
+  add_verb("resume", "Go on");
   add_asking_command(*heal, parsed, "rate",
                      "How many bytes of chunks a second all nodes may repair together", set_rate)
       ->add_option("BYTES", parsed->rate, "0: without a limit")

@@ -1,72 +1,33 @@
 #include <fmt/format.h>
 
-#include <boost/json.hpp>
-
 #include "access/access_keys.h"
-#include "cli/cluster/admin_client.h"
+#include "admin/api/keys.h"
+#include "cli/cluster/admin_call.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/commands.h"
 #include "cli/exit_codes.h"
-#include "cli/terminal.h"
-#include "env/host.h"
 
 namespace predastore::cli {
 
 namespace {
 
-namespace json = boost::json;
-
-std::string list_text(const json::object& all) {
-  std::string out = fmt::format("{:<20}  {:<8}  {:<19}  {:<19}  {}\n", "ID", "STATE",
-                                "CREATED (UTC)", "SECRET SINCE (UTC)", "DESCRIPTION");
-  const json::value* list = all.if_contains("keys");
-  if (list == nullptr || !list->is_array()) return out;
-  for (const json::value& entry : list->as_array()) {
-    if (!entry.is_object()) continue;
-    const json::object& key = entry.as_object();
-    out += fmt::format(
-        "{:<20}  {:<8}  {:<19}  {:<19}  {}\n", text_of(key, "access_key_id"),
-        flag_of(key, "enabled") ? "enabled" : "disabled", time_text(integer_of(key, "created_ms")),
-        time_text(integer_of(key, "secret_changed_ms")), text_of(key, "description"));
-  }
-  return out;
+void print_keys(const api::KeyList& list) {
+  constexpr const char* kLine = "{:<20}  {:<8}  {:<19}  {:<19}  {}\n";
+  fmt::print(kLine, "ID", "STATE", "CREATED (UTC)", "SECRET SINCE (UTC)", "DESCRIPTION");
+  for (const api::Key& key : list.keys)
+    fmt::print(kLine, key.access_key_id, key.enabled ? "enabled" : "disabled",
+               time_text(key.created_ms), time_text(key.secret_changed_ms), key.description);
 }
 
-// The secret goes to standard output and nowhere else; what is to be known about it does not.
-std::string secret_text(const json::object& key) {
+// The notice goes to standard error, so that scripts can parse standard output.
+void print_secret(const api::KeyWithSecret& key) {
   fmt::print(stderr, "The secret is shown this once.\n");
-  return fmt::format("access_key_id     {}\nsecret_access_key {}\n", text_of(key, "access_key_id"),
-                     text_of(key, "secret_access_key"));
+  fmt::print("access_key_id     {}\nsecret_access_key {}\n", key.access_key_id,
+             key.secret_access_key);
 }
 
-struct Request {
-  std::string method;
-  std::string target;
-  std::string body;
-};
-
-Request request_of(const KeyCommand& command) {
-  if (command.action == "ls") return {"GET", "/v1/keys", {}};
-  if (command.action == "create") {
-    json::object body;
-    body["description"] = command.description;
-    return {"POST", "/v1/keys", json::serialize(body)};
-  }
-  const std::string target = "/v1/keys/" + command.id;
-  if (command.action == "rm") return {"DELETE", target, {}};
-  return {"POST", target + "/" + command.action, {}};
-}
-
-std::string answer_text(const KeyCommand& command, const json::object& answer) {
-  if (command.action == "ls") return list_text(answer);
-  if (command.action == "create" || command.action == "rotate") return secret_text(answer);
-  return fmt::format("{} is {}\n", text_of(answer, "access_key_id"),
-                     flag_of(answer, "enabled") ? "enabled" : "disabled");
-}
-
-int exit_code_of(unsigned status) {
-  if (status == 400) return kExitUsage;
-  return status == 404 ? kExitNotFound : kExitFailed;
+void print_key_state(const api::Key& key) {
+  fmt::print("{} is {}\n", key.access_key_id, key.enabled ? "enabled" : "disabled");
 }
 
 }  // namespace
@@ -74,32 +35,22 @@ int exit_code_of(unsigned status) {
 int key(const KeyCommand& command) {
   if (!command.id.empty() && !access::is_access_key_id(command.id))
     return fail(kExitUsage, fmt::format("\"{}\" is no access key id", command.id));
-  const auto config = config_of_cluster(command.config_file, command.directory);
-  if (!config) {
-    const bool is_absent = config.error().code == ErrorCode::NotFound;
-    return fail(is_absent ? kExitNotFound : kExitConfig, config.error().detail);
+  const ClusterChoice cluster{command.config_file, command.directory,
+                              command.is_json ? "json" : "table"};
+  if (command.action == "ls")
+    return call_cluster(cluster, api::kListKeys).print(cluster, print_keys);
+  if (command.action == "create")
+    return call_cluster(cluster, api::kCreateKey, {}, {command.description})
+        .print(cluster, print_secret);
+  if (command.action == "rotate")
+    return call_cluster(cluster, api::kRotateKey, {command.id}).print(cluster, print_secret);
+  if (command.action == "rm") {
+    return call_cluster(cluster, api::kRemoveKey, {command.id}).print(cluster, [&](api::Empty) {
+      fmt::print("{} is removed\n", command.id);
+    });
   }
-  ProductionHost host{1};
-  Request request = request_of(command);
-  const auto answer = call_admin(host, *config, std::move(request.method),
-                                 std::move(request.target), std::move(request.body));
-  if (!answer) {
-    const bool is_unreachable = answer.error().code == ErrorCode::Unavailable;
-    return fail(is_unreachable ? kExitUnreachable : kExitFailed, answer.error().detail);
-  }
-  if (answer->status >= 400) return fail(exit_code_of(answer->status), answer->error());
-  if (answer->status == 204) {
-    if (!command.is_json) fmt::print("{} is removed\n", command.id);
-    return kExitOk;
-  }
-  boost::system::error_code error;
-  const json::value parsed = json::parse(answer->body, error);
-  if (error || !parsed.is_object()) return fail(kExitFailed, "the answer is no JSON object");
-  if (command.is_json)
-    fmt::print("{}\n", printable_json(json::serialize(parsed)));
-  else
-    fmt::print("{}", answer_text(command, parsed.as_object()));
-  return kExitOk;
+  const auto endpoint = command.action == "enable" ? api::kEnableKey : api::kDisableKey;
+  return call_cluster(cluster, endpoint, {command.id}).print(cluster, print_key_state);
 }
 
 }  // namespace predastore::cli

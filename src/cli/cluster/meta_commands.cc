@@ -10,9 +10,10 @@
 #include <string>
 #include <thread>
 
+#include "admin/api/metadata.h"
+#include "cli/cluster/admin_call.h"
 #include "cli/cluster/backup_commands.h"
 #include "cli/cluster/cluster_options.h"
-#include "cli/cluster/growth_client.h"
 #include "cli/commands.h"
 #include "cli/exit_codes.h"
 #include "env/host.h"
@@ -22,8 +23,6 @@
 #include "node/members/recovery.h"
 
 namespace predastore::cli {
-
-namespace json = boost::json;
 
 namespace {
 
@@ -38,68 +37,50 @@ struct Parsed {
 };
 using Shared = std::shared_ptr<Parsed>;
 
-const json::array& members_of(const GrowthAnswer& answer) {
-  static const json::array kNone;
-  const json::array* members = list_of(answer.body, "members");
-  return members != nullptr ? *members : kNone;
+std::int64_t lag_of(const api::Member& member, const api::Members& group) {
+  return static_cast<std::int64_t>(group.last_index - member.stored_index);
 }
 
-int show(const Parsed& parsed, const GrowthAnswer& answer) {
-  if (answer.exit_code != 0) return answer.exit_code;
-  if (parsed.cluster.is_json()) {
-    fmt::print("{}", answer.text);
-    return kExitOk;
-  }
-  fmt::print("{:<8}  {:<16}  {:<16}  {:<7}  {:<5}  {:>12}  {}\n", "NAME", "NODE", "REPLICA", "ROLE",
-             "HEARD", "LACKS", "");
-  for (const json::value& value : members_of(answer)) {
-    if (!value.is_object()) continue;
-    const json::object& member = value.as_object();
-    const char* role = flag_of(member, "leads")   ? "leader"
-                       : flag_of(member, "votes") ? "voter"
-                                                  : "learner";
-    const double lacks = number_of(answer.body, "last_index") - number_of(member, "stored_index");
-    fmt::print("{:<8}  {:<16}  {:<16}  {:<7}  {:<5}  {:>12.0f}  {}\n", text_of(member, "name"),
-               text_of(member, "node"), text_of(member, "replica"), role,
-               flag_of(member, "heard") ? "yes" : "no", lacks,
-               flag_of(member, "needs_snapshot") ? "needs a snapshot" : "");
-  }
-  return kExitOk;
+int show(const Parsed& parsed, const Reply<api::Members>& reply) {
+  return reply.print(parsed.cluster, [](const api::Members& group) {
+    constexpr const char* kLine = "{:<8}  {:<16}  {:<16}  {:<7}  {:<5}  {:>12}  {}\n";
+    fmt::print(kLine, "NAME", "NODE", "REPLICA", "ROLE", "HEARD", "LACKS", "");
+    for (const api::Member& member : group.members) {
+      const char* role = member.leads ? "leader" : member.votes ? "voter" : "learner";
+      fmt::print(kLine, member.name, member.node, member.replica, role, member.heard ? "yes" : "no",
+                 lag_of(member, group), member.needs_snapshot ? "needs a snapshot" : "");
+    }
+  });
 }
 
-GrowthAnswer change(const Parsed& parsed, const std::string& verb) {
-  return ask_cluster(parsed.cluster, "POST", fmt::format("/v1/meta/{}/{}", parsed.name, verb));
+Reply<api::Members> change(const Parsed& parsed, const std::string& verb) {
+  return call_cluster(parsed.cluster, api::kChangeMember, {parsed.name, verb});
 }
 
-bool is_meant(const Parsed& parsed, const json::object& member) {
-  return text_of(member, "name") == parsed.name || text_of(member, "node") == parsed.name;
+bool is_meant(const Parsed& parsed, const api::Member& member) {
+  return member.name == parsed.name || member.node == parsed.name;
 }
 
 bool has_replica(const Parsed& parsed) {
-  const GrowthAnswer listed = ask_cluster(parsed.cluster, "GET", "/v1/meta");
-  return std::ranges::any_of(members_of(listed), [&parsed](const json::value& value) {
-    return value.is_object() && is_meant(parsed, value.as_object());
-  });
+  return std::ranges::any_of(call_cluster(parsed.cluster, api::kListMembers).body.members,
+                             [&](const api::Member& member) { return is_meant(parsed, member); });
 }
 
 // A learner first; it votes when it has caught up, which may take its time.
 int add_member(const Parsed& parsed) {
-  const GrowthAnswer added = change(parsed, "add");
+  const auto added = change(parsed, "add");
   // The leader may have been faster: it gives nodes votes by itself.
   const bool is_there = added.exit_code != 0 && has_replica(parsed);
   if ((added.exit_code != 0 && !is_there) || parsed.is_learner) return show(parsed, added);
   fmt::print(stderr, "{} learns; it votes when it has caught up\n", parsed.name);
   for (;;) {
-    const GrowthAnswer listed = ask_cluster(parsed.cluster, "GET", "/v1/meta");
+    const auto listed = call_cluster(parsed.cluster, api::kListMembers);
     if (listed.exit_code != 0 && listed.exit_code != kExitUnreachable) return listed.exit_code;
-    for (const json::value& value : members_of(listed)) {
-      if (!value.is_object()) continue;
-      const json::object& member = value.as_object();
+    for (const api::Member& member : listed.body.members) {
       if (!is_meant(parsed, member)) continue;
-      if (flag_of(member, "votes")) return show(parsed, listed);
-      const double lacks = number_of(listed.body, "last_index") - number_of(member, "stored_index");
-      if (flag_of(member, "heard") && lacks <= 64) {
-        const GrowthAnswer promoted = change(parsed, "promote");
+      if (member.votes) return show(parsed, listed);
+      if (member.heard && lag_of(member, listed.body) <= 64) {
+        const auto promoted = change(parsed, "promote");
         if (promoted.exit_code == 0) return show(parsed, promoted);
       }
     }
@@ -152,7 +133,7 @@ void add_meta_commands(CLI::App& root, std::function<int()>* command) {
   meta->require_subcommand(1);
   add_asking_command(
       *meta, parsed, "ls", "List them, as the leader sees them",
-      [](const Parsed& p) { return show(p, ask_cluster(p.cluster, "GET", "/v1/meta")); });
+      [](const Parsed& p) { return show(p, call_cluster(p.cluster, api::kListMembers)); });
   const auto named = [&](CLI::App* app) {
     app->add_option("NODE", parsed->name, "Its name, or its id")->required();
     return app;

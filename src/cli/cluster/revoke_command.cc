@@ -6,13 +6,11 @@
 #include <memory>
 #include <string>
 
+#include "admin/api/certificates.h"
+#include "cli/cluster/admin_call.h"
 #include "cli/cluster/cluster_options.h"
-#include "cli/cluster/growth_client.h"
-#include "cli/exit_codes.h"
 
 namespace predastore::cli {
-
-namespace json = boost::json;
 
 namespace {
 
@@ -22,25 +20,17 @@ struct Parsed {
   std::string serial;
 };
 
-int revoke(const Parsed& parsed) {
-  const GrowthAnswer answer =
-      parsed.serial.empty()
-          ? ask_cluster(parsed.cluster, "GET", "/v1/certificates")
-          : ask_cluster(parsed.cluster, "POST", "/v1/certificates/" + parsed.serial + "/revoke");
-  if (answer.exit_code != 0) return answer.exit_code;
-  if (parsed.cluster.is_json()) {
-    fmt::print("{}", answer.text);
-    return kExitOk;
-  }
+void print_revoked(const api::RevokedCertificates& list) {
   fmt::print("{:<40}  {}\n", "REVOKED", "BY");
-  if (const json::array* revoked = list_of(answer.body, "revoked")) {
-    for (const json::value& value : *revoked) {
-      if (!value.is_object()) continue;
-      fmt::print("{:<40}  {}\n", text_of(value.as_object(), "serial"),
-                 text_of(value.as_object(), "revoked_by"));
-    }
-  }
-  return kExitOk;
+  for (const api::RevokedCertificate& certificate : list.revoked)
+    fmt::print("{:<40}  {}\n", certificate.serial, certificate.revoked_by);
+}
+
+int revoke(const Parsed& parsed) {
+  const auto reply = parsed.serial.empty()
+                         ? call_cluster(parsed.cluster, api::kListRevoked)
+                         : call_cluster(parsed.cluster, api::kRevoke, {parsed.serial});
+  return reply.print(parsed.cluster, print_revoked);
 }
 
 }  // namespace

@@ -6,11 +6,8 @@
 
 #include "cli/cluster/answer_fields.h"
 #include "cli/exit_codes.h"
-#include "cli/terminal.h"
 
 namespace predastore::cli {
-
-namespace json = boost::json;
 
 namespace {
 
@@ -20,71 +17,53 @@ std::string duration_text(double seconds) {
   return fmt::format("{:.1f} h", seconds / 3600);
 }
 
-void print_moves(const json::object& moves) {
-  fmt::print("moves {}{:.0f} shards of {:.0f} chunks, {}",
-             flag_of(moves, "estimated") ? "about " : "", number_of(moves, "shards"),
-             number_of(moves, "chunks"), size_text(number_of(moves, "bytes")));
-  if (moves.contains("seconds"))
-    fmt::print(", in {} at the present rate", duration_text(number_of(moves, "seconds")));
+void print_moves(const api::Moves& moves) {
+  fmt::print("moves {}{} shards of {} chunks, {}", moves.estimated ? "about " : "", moves.shards,
+             moves.chunks, size_text(moves.bytes));
+  if (moves.seconds) fmt::print(", in {} at the present rate", duration_text(*moves.seconds));
   fmt::print("\n");
-  const json::value* into = moves.if_contains("into");
-  if (into == nullptr || !into->is_object()) return;
-  for (const auto& [name, value] : into->as_object()) {
-    if (!value.is_object()) continue;
-    fmt::print("  {:<8}  gets {}, has room for {}\n", printable(std::string_view{name}),
-               size_text(number_of(value.as_object(), "bytes")),
-               size_text(number_of(value.as_object(), "room_bytes")));
-  }
+  for (const auto& [name, incoming] : moves.into)
+    fmt::print("  {:<8}  gets {}, has room for {}\n", name, size_text(incoming.bytes),
+               size_text(incoming.room_bytes));
 }
 
-void print_notes(const json::object& answer) {
-  const json::array* notes = list_of(answer, "notes");
-  if (notes == nullptr) return;
-  for (const json::value& note : *notes) {
-    if (note.is_string()) fmt::print("note: {}\n", printable(std::string_view{note.as_string()}));
-  }
+void print_notes(const api::TopologyChange& result) {
+  if (!result.notes) return;
+  for (const std::string& note : *result.notes) fmt::print("note: {}\n", note);
+}
+
+void print_plan(const api::TopologyChange& plan) {
+  if (plan.moves) print_moves(*plan.moves);
+  fmt::print("nodes that may fail: {} meanwhile, {} afterwards\n", plan.failures_during.value_or(0),
+             plan.failures_after.value_or(0));
+  for (const api::Objection& objection : plan.objections.value_or(std::vector<api::Objection>{}))
+    fmt::print("refused without {}: {}\n",
+               objection.consent == "lose_data" ? "--lose-data" : "--force", objection.reason);
+  print_notes(plan);
+  fmt::print("nothing was changed\n");
+}
+
+void print_completed(const api::TopologyChange& result) {
+  if (result.node)
+    fmt::print("node {} is {}\n", *result.node, result.state.value_or(""));
+  else
+    fmt::print("the ring is at epoch {}\n", result.epoch.value_or(0));
+  print_notes(result);
+  if (result.job) fmt::print("next: predastore job watch {}\n", *result.job);
 }
 
 }  // namespace
 
-void add_consent_options(CLI::App& app, ShapeConsent& consent) {
-  app.add_flag("--dry-run", consent.is_dry_run, "Say what it moves and costs, and change nothing");
-  app.add_flag("--force", consent.is_forced,
+void add_consent_options(CLI::App& app, api::Consent& consent) {
+  app.add_flag("--dry-run", consent.dry_run, "Say what it moves and costs, and change nothing");
+  app.add_flag("--force", consent.force,
                "Even if writes stop or nodes get full by it, which is refused otherwise");
 }
 
-void add_consent(const ShapeConsent& consent, json::object& body) {
-  if (consent.is_dry_run) body["dry_run"] = true;
-  if (consent.is_forced) body["force"] = true;
-  if (consent.may_lose_data) body["lose_data"] = true;
-}
-
-int plan_exit_code(const json::object& answer) {
-  return flag_of(answer, "refused") ? kExitFailed : kExitOk;
-}
-
-int print_plan(const json::object& plan) {
-  if (const json::value* moves = plan.if_contains("moves"); moves != nullptr && moves->is_object())
-    print_moves(moves->as_object());
-  fmt::print("nodes that may fail: {:.0f} meanwhile, {:.0f} afterwards\n",
-             number_of(plan, "failures_during"), number_of(plan, "failures_after"));
-  if (const json::array* objections = list_of(plan, "objections")) {
-    for (const json::value& value : *objections) {
-      if (!value.is_object()) continue;
-      const bool is_loss = text_of(value.as_object(), "consent") == "lose_data";
-      fmt::print("refused without {}: {}\n", is_loss ? "--lose-data" : "--force",
-                 text_of(value.as_object(), "reason"));
-    }
-  }
-  print_notes(plan);
-  fmt::print("nothing was changed\n");
-  return plan_exit_code(plan);
-}
-
-void print_next(const json::object& answer) {
-  print_notes(answer);
-  if (answer.contains("job"))
-    fmt::print("next: predastore job watch {:.0f}\n", number_of(answer, "job"));
+int print_topology_change(const ClusterChoice& cluster, const api::Consent& consent,
+                          const Reply<api::TopologyChange>& reply) {
+  const int exit_code = reply.print(cluster, consent.dry_run ? print_plan : print_completed);
+  return reply.body.refused.value_or(false) ? kExitFailed : exit_code;
 }
 
 }  // namespace predastore::cli

@@ -1,6 +1,7 @@
 #pragma once
 
-#include <boost/json.hpp>
+#include "admin/api/topology.h"
+#include "cli/cluster/admin_call.h"
 
 namespace CLI {
 class App;
@@ -8,20 +9,11 @@ class App;
 
 namespace predastore::cli {
 
-// What an operator says beside the change of shape itself.
-struct ShapeConsent {
-  bool is_dry_run = false;
-  bool is_forced = false;
-  bool may_lose_data = false;
-};
-void add_consent_options(CLI::App& app, ShapeConsent& consent);  // --dry-run and --force
-void add_consent(const ShapeConsent& consent, boost::json::object& body);
+void add_consent_options(CLI::App& app, api::Consent& consent);  // --dry-run and --force
 
-// Whether a change that was only planned would be refused.
-int plan_exit_code(const boost::json::object& answer);
-// What it would cost, for people. Returns that exit code.
-int print_plan(const boost::json::object& plan);
-// After a change that was made: its notes, and its job.
-void print_next(const boost::json::object& answer);
+// Prints a completed change or a plan. Returns the exit code, which is nonzero for a plan that
+// would be rejected.
+int print_topology_change(const ClusterChoice& cluster, const api::Consent& consent,
+                          const Reply<api::TopologyChange>& reply);
 
 }  // namespace predastore::cli

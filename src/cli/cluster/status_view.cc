@@ -3,45 +3,32 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/json.hpp>
 #include <cstdlib>
 #include <map>
 #include <set>
 
-#include "cli/cluster/answer_fields.h"
+#include "admin/api/status.h"
+#include "cli/cluster/admin_call.h"
 
 namespace predastore::cli {
 namespace {
 
-namespace json = boost::json;
-
 struct View {
   std::string node;  // its id, as answers write it
-  json::object all;
+  std::string json;
+  api::Status all;
 };
 
-std::vector<json::object> nodes_of(const json::object& all) {
-  std::vector<json::object> result;
-  const json::array* list = list_of(all, "nodes");
-  if (list == nullptr) return result;
-  for (const json::value& node : *list) {
-    if (node.is_object()) result.push_back(node.as_object());
-  }
-  return result;
-}
-
 bool knows(const View& view, const std::string& node) {
-  const auto nodes = nodes_of(view.all);
-  return std::ranges::any_of(nodes, [&](const auto& each) { return text_of(each, "id") == node; });
+  return std::ranges::count(view.all.nodes, node, &api::NodeStatus::id) > 0;
 }
 
 std::vector<View> parse_all(const std::vector<NodeView>& views) {
   std::vector<View> result;
   for (const NodeView& view : views) {
-    boost::system::error_code error;
-    json::value parsed = json::parse(view.json, error);
-    if (error || !parsed.is_object()) continue;
-    result.push_back({fmt::format("{:016x}", view.node.value()), std::move(parsed.as_object())});
+    View parsed{fmt::format("{:016x}", view.node.value()), view.json, {}};
+    if (decode_json(view.json, parsed.all, {.filter = printable}))
+      result.push_back(std::move(parsed));
   }
   return result;
 }
@@ -49,7 +36,7 @@ std::vector<View> parse_all(const std::vector<NodeView>& views) {
 // Whoever reads the metadata knows who belongs to the cluster; among those, the latest term.
 const View* best_informed(const std::vector<View>& views) {
   const auto rank = [](const View& view) {
-    return std::pair{text_of(view.all, "state") != "unavailable", integer_of(view.all, "term")};
+    return std::pair{view.all.state != "unavailable", view.all.term};
   };
   const auto best = std::ranges::max_element(views, {}, rank);
   return best == views.end() ? nullptr : &*best;
@@ -58,7 +45,7 @@ const View* best_informed(const std::vector<View>& views) {
 // The best informed of those whose state most others share. Between as many, the worse state.
 const View* of_majority(const std::vector<View>& views) {
   std::map<std::string, std::vector<View>> by_state;
-  for (const View& view : views) by_state[text_of(view.all, "state")].push_back(view);
+  for (const View& view : views) by_state[view.all.state].push_back(view);
   std::string most;
   for (const std::string state : {"unavailable", "degraded", "healthy"}) {
     if (by_state[state].size() > by_state[most].size()) most = state;
@@ -70,59 +57,61 @@ const View* of_majority(const std::vector<View>& views) {
 }
 
 // Both ends answer here, and one does not reach the other.
-json::array failing_paths(const std::vector<View>& views) {
+std::vector<FailingPath> find_failing_paths(const std::vector<View>& views) {
   std::map<std::string, std::string> names;
   for (const View& view : views) {
-    for (const json::object& node : nodes_of(view.all))
-      names[text_of(node, "id")] = text_of(node, "name");
+    for (const api::NodeStatus& node : view.all.nodes) names[node.id] = node.name;
   }
-  json::array paths;
+  std::vector<FailingPath> paths;
   for (const View& view : views) {
-    for (const json::object& node : nodes_of(view.all)) {
-      const std::string id = text_of(node, "id");
+    for (const api::NodeStatus& node : view.all.nodes) {
+      const std::string& id = node.id;
       const bool answers = std::ranges::find(views, id, &View::node) != views.end();
-      if (!answers || text_of(node, "state") == "up") continue;
-      json::object path;
-      path["from"] = names[view.node];
-      path["to"] = names[id];
-      path["problem"] = text_of(node, "problem");
-      paths.push_back(std::move(path));
+      if (!answers || node.state == "up") continue;
+      paths.push_back({names[view.node], names[id], node.problem.value_or("")});
     }
   }
   return paths;
 }
 
-void add_reason(json::object& all, std::string reason) {
-  json::value& reasons = all["reasons"];
-  if (!reasons.is_array()) reasons = json::array{};
-  reasons.as_array().push_back(json::string(reason));
-}
-
 // Clients use every node, so redundancy is claimed only as far as every node confirms it.
-void take_lowest_redundancy(const std::vector<View>& views, json::object& answer) {
+void take_lowest_redundancy(const std::vector<View>& views, StatusPatch& answer) {
   for (const View& view : views) {
-    for (const char* key : {"failures_left", "drive_failures_left"}) {
-      if (!view.all.contains(key) || integer_of(view.all, key) >= integer_of(answer, key)) continue;
-      answer[key] = integer_of(view.all, key);
-      answer["may_fail"] = text_of(view.all, "may_fail");
-    }
+    const auto lower = [&](std::optional<std::uint32_t> seen, std::optional<std::uint32_t>& shown) {
+      if (!seen || *seen >= shown.value_or(0)) return;
+      shown = seen;
+      answer.may_fail = view.all.may_fail;
+    };
+    lower(view.all.failures_left, answer.failures_left);
+    lower(view.all.drive_failures_left, answer.drive_failures_left);
   }
 }
 
 // Some problems are known only to the node that has them.
-void add_minority_reasons(const std::vector<View>& views, json::object& answer) {
+void add_minority_reasons(const std::vector<View>& views, StatusPatch& answer) {
   std::set<std::string> found;
   for (const View& view : views) {
-    const json::array* reasons = list_of(view.all, "reasons");
-    if (reasons == nullptr || text_of(view.all, "state") != "degraded") continue;
-    for (const json::value& reason : *reasons) {
-      if (reason.is_string()) found.emplace(reason.as_string());
-    }
+    if (view.all.state == "degraded")
+      found.insert(view.all.reasons.begin(), view.all.reasons.end());
   }
-  for (const std::string& reason : found) add_reason(answer, reason);
+  for (const std::string& reason : found) answer.add_reason(reason);
 }
 
 }  // namespace
+
+StatusPatch StatusPatch::from(const std::string& json) {
+  StatusPatch patch;
+  (void)decode_json(json, patch);
+  return patch;
+}
+
+void StatusPatch::add_reason(std::string reason) {
+  (reasons ? *reasons : reasons.emplace()).push_back(std::move(reason));
+}
+
+void StatusPatch::add_warning(std::string warning) {
+  (warnings ? *warnings : warnings.emplace()).push_back(std::move(warning));
+}
 
 CombinedView combine_views(const std::vector<NodeView>& views) {
   std::vector<View> all = parse_all(views);
@@ -132,34 +121,33 @@ CombinedView combine_views(const std::vector<NodeView>& views) {
   }
   const View* shown = of_majority(all);
   if (shown == nullptr) return {};
-  json::object answer = shown->all;
-  std::string state = text_of(answer, "state");
-  const bool is_disputed = std::ranges::any_of(
-      all, [&state](const View& view) { return text_of(view.all, "state") != state; });
-  json::array paths = failing_paths(all);
+  StatusPatch answer = StatusPatch::from(shown->json);
+  std::string state = shown->all.state;
+  const bool is_disputed =
+      std::ranges::any_of(all, [&state](const View& view) { return view.all.state != state; });
+  std::vector<FailingPath> paths = find_failing_paths(all);
   take_lowest_redundancy(all, answer);
   if (state == "healthy" && paths.empty()) add_minority_reasons(all, answer);
   if (state == "healthy" && (is_disputed || !paths.empty())) state = "degraded";
-  for (const json::value& value : paths) {
-    const json::object& path = value.as_object();
-    add_reason(answer, fmt::format("node {} does not reach node {}: {}", text_of(path, "from"),
-                                   text_of(path, "to"), text_of(path, "problem")));
+  for (const FailingPath& path : paths) {
+    answer.add_reason(
+        fmt::format("node {} does not reach node {}: {}", path.from, path.to, path.problem));
   }
   if (is_disputed && paths.empty())
-    add_reason(answer, "the nodes do not agree on the state of the cluster");
-  answer["state"] = state;
-  answer["failing_paths"] = std::move(paths);
-  return {state, json::serialize(answer)};
+    answer.add_reason("the nodes do not agree on the state of the cluster");
+  answer.state = state;
+  answer.failing_paths = std::move(paths);
+  return {state, patch_json(shown->json, answer)};
 }
 
 std::vector<node::NodeEntry> nodes_in(const std::string& text) {
   std::vector<node::NodeEntry> result;
   for (const View& view : parse_all({{NodeId{}, text}})) {
-    for (const json::object& node : nodes_of(view.all)) {
+    for (const api::NodeStatus& node : view.all.nodes) {
       node::NodeEntry entry;
-      entry.id = NodeId{std::strtoull(text_of(node, "id").c_str(), nullptr, 16)};
-      entry.name = text_of(node, "name");
-      entry.admin_address = text_of(node, "admin_address");
+      entry.id = NodeId{std::strtoull(node.id.c_str(), nullptr, 16)};
+      entry.name = node.name;
+      entry.admin_address = node.admin_address;
       result.push_back(std::move(entry));
     }
   }

@@ -6,19 +6,19 @@
 #include <memory>
 #include <optional>
 
+#include "admin/api/jobs.h"
+#include "admin/api/topology.h"
+#include "cli/cluster/admin_call.h"
+#include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_options.h"
-#include "cli/cluster/growth_client.h"
 #include "cli/cluster/shape_plan_view.h"
 #include "cli/commands.h"
 #include "cli/demo/demo_layout.h"
 #include "cli/exit_codes.h"
 #include "cli/joining/node_add.h"
 #include "cli/joining/node_join.h"
-#include "cli/terminal.h"
 
 namespace predastore::cli {
-
-namespace json = boost::json;
 
 namespace {
 
@@ -33,7 +33,7 @@ struct Parsed {
   std::string sum;
   bool is_removed = false;
   bool is_dead = false;
-  ShapeConsent consent;
+  api::Consent consent;
   NodeAddOptions added;
   NodeTokenOptions token;
   NodeJoinOptions joined;
@@ -42,41 +42,22 @@ using Shared = std::shared_ptr<Parsed>;
 
 // ---- nodes
 
-int node_ls(const Parsed& parsed) {
-  const GrowthAnswer answer = ask_cluster(parsed.cluster, "GET", "/v1/nodes");
-  if (answer.exit_code != 0) return answer.exit_code;
-  if (parsed.cluster.is_json()) {
-    fmt::print("{}", answer.text);
-    return kExitOk;
-  }
-  fmt::print("{:<8}  {:<16}  {:<9}  {:<5}  {:>6}  {:<21}  {:<21}  {}\n", "NAME", "ID", "STATE",
-             "UP", "WEIGHT", "CLUSTER", "S3", "VOTER");
-  const json::array* nodes = list_of(answer.body, "nodes");
-  if (nodes == nullptr) return kExitOk;
-  for (const json::value& value : *nodes) {
-    if (!value.is_object()) continue;
-    const json::object& node = value.as_object();
-    const auto flag = [&](const char* key) { return flag_of(node, key) ? "yes" : "no"; };
-    fmt::print("{:<8}  {:<16}  {:<9}  {:<5}  {:>6.0f}  {:<21}  {:<21}  {}\n", text_of(node, "name"),
-               text_of(node, "id"), text_of(node, "state"), flag("up"), number_of(node, "weight"),
-               text_of(node, "cluster_address"), text_of(node, "s3_address"), flag("voter"));
-  }
-  return kExitOk;
+void print_node_list(const api::NodeList& list) {
+  constexpr const char* kLine = "{:<8}  {:<16}  {:<9}  {:<5}  {:>6}  {:<21}  {:<21}  {}\n";
+  fmt::print(kLine, "NAME", "ID", "STATE", "UP", "WEIGHT", "CLUSTER", "S3", "VOTER");
+  for (const api::RegisteredNode& node : list.nodes)
+    fmt::print(kLine, node.name, node.id, node.state, node.up.value_or(false) ? "yes" : "no",
+               node.weight, node.cluster_address, node.s3_address, node.voter ? "yes" : "no");
 }
 
-int change_node(const Parsed& parsed, const std::string& verb, json::object body) {
-  add_consent(parsed.consent, body);
-  const GrowthAnswer answer =
-      ask_cluster(parsed.cluster, "POST", fmt::format("/v1/nodes/{}/{}", parsed.name, verb), body);
-  if (answer.exit_code != 0) return answer.exit_code;
-  if (parsed.cluster.is_json()) {
-    fmt::print("{}", answer.text);
-    return plan_exit_code(answer.body);
-  }
-  if (parsed.consent.is_dry_run) return print_plan(answer.body);
-  fmt::print("node {} is {}\n", text_of(answer.body, "node"), text_of(answer.body, "state"));
-  print_next(answer.body);
-  return kExitOk;
+int node_ls(const Parsed& parsed) {
+  return call_cluster(parsed.cluster, api::kListNodes).print(parsed.cluster, print_node_list);
+}
+
+int change_node(const Parsed& parsed, const std::string& verb) {
+  const api::ChangeNode request{parsed.consent, parsed.is_dead, parsed.with};
+  const auto reply = call_cluster(parsed.cluster, api::kChangeNode, {parsed.name, verb}, request);
+  return print_topology_change(parsed.cluster, parsed.consent, reply);
 }
 
 // A local cluster does not start the node again.
@@ -91,19 +72,12 @@ void note_departed(const Parsed& parsed) {
 }
 
 int remove_node(const Parsed& parsed) {
-  json::object body;
-  body["dead"] = parsed.is_dead;
-  const int exit_code = change_node(parsed, "remove", body);
-  if (exit_code == kExitOk && !parsed.consent.is_dry_run) note_departed(parsed);
+  const int exit_code = change_node(parsed, "remove");
+  if (exit_code == kExitOk && !parsed.consent.dry_run) note_departed(parsed);
   return exit_code;
 }
 
-int replace_node(const Parsed& parsed) {
-  json::object body;
-  body["with"] = parsed.with;
-  body["dead"] = parsed.is_dead;
-  return change_node(parsed, "replace", body);
-}
+int replace_node(const Parsed& parsed) { return change_node(parsed, "replace"); }
 
 // The three ways into the cluster.
 void add_joining(CLI::App& node, const Shared& parsed) {
@@ -159,15 +133,15 @@ void add_nodes(CLI::App& root, const Shared& parsed) {
   const auto consent = [&](CLI::App* app) { add_consent_options(*app, parsed->consent); };
   const auto dead = [&](CLI::App* app, const char* help) {
     app->add_flag("--dead", parsed->is_dead, help);
-    app->add_flag("--lose-data", parsed->consent.may_lose_data,
+    app->add_flag("--lose-data", parsed->consent.lose_data,
                   "Even if chunks have too few shards without it");
   };
   consent(named(add_asking_command(*node, parsed, "drain",
                                    "Move everything off a node, and place nothing there any more",
-                                   [](const Parsed& p) { return change_node(p, "drain", {}); })));
-  consent(named(add_asking_command(
-      *node, parsed, "activate", "Take a drain back: the node gets its place again",
-      [](const Parsed& p) { return change_node(p, "activate", {}); })));
+                                   [](const Parsed& p) { return change_node(p, "drain"); })));
+  consent(named(add_asking_command(*node, parsed, "activate",
+                                   "Take a drain back: the node gets its place again",
+                                   [](const Parsed& p) { return change_node(p, "activate"); })));
   CLI::App* removed = named(
       add_asking_command(*node, parsed, "remove",
                          "Take a drained node, or one that is dead, out for good", remove_node));
@@ -193,94 +167,56 @@ void add_nodes(CLI::App& root, const Shared& parsed) {
 
 // ---- the ring
 
-void print_slots(const json::object& ring) {
-  const json::array* slots = list_of(ring, "slots");
-  if (slots == nullptr) return;
-  for (const json::value& value : *slots) {
-    if (!value.is_object()) continue;
-    const json::object& slot = value.as_object();
-    fmt::print("  slot {:>3.0f}  {:<8}  weight {:>3.0f}  zone {}\n", number_of(slot, "slot"),
-               text_of(slot, "name"), number_of(slot, "weight"),
-               text_of(slot, "zone").empty() ? "-" : text_of(slot, "zone"));
-  }
+void print_slots(const api::Ring& ring) {
+  for (const api::Slot& slot : ring.slots)
+    fmt::print("  slot {:>3}  {:<8}  weight {:>3}  zone {}\n", slot.slot, slot.name, slot.weight,
+               slot.zone.empty() ? "-" : slot.zone);
 }
 
-void print_preview(const json::object& preview, bool is_staged) {
-  fmt::print("{:.0f} chunks; {} {:.0f} shards of {:.0f} chunks, {}\n", number_of(preview, "chunks"),
-             is_staged ? "the change moves" : "still to move:", number_of(preview, "shards_moving"),
-             number_of(preview, "chunks_moving"), size_text(number_of(preview, "bytes_moving")));
-  const json::value* shards = preview.if_contains("shards");
-  if (shards == nullptr || !shards->is_object()) return;
-  for (const auto& [name, value] : shards->as_object()) {
-    if (!value.is_object()) continue;
-    fmt::print("  {:<8}  {:>9.0f} shards now, {:>9.0f} after\n", printable(std::string_view{name}),
-               number_of(value.as_object(), "before"), number_of(value.as_object(), "after"));
-  }
+void print_preview(const api::RingPreview& preview, bool is_staged) {
+  fmt::print("{} chunks; {} {} shards of {} chunks, {}\n", preview.chunks,
+             is_staged ? "the change moves" : "still to move:", preview.shards_moving,
+             preview.chunks_moving, size_text(preview.bytes_moving));
+  for (const auto& [name, shards] : preview.shards)
+    fmt::print("  {:<8}  {:>9} shards now, {:>9} after\n", name, shards.before, shards.after);
 }
 
-int show_ring(const Parsed& parsed, const GrowthAnswer& answer) {
-  if (answer.exit_code != 0) return answer.exit_code;
-  if (parsed.cluster.is_json()) {
-    fmt::print("{}", answer.text);
-    return kExitOk;
-  }
-  const auto part = [&](const char* key) -> const json::object* {
-    const json::value* value = answer.body.if_contains(key);
-    return value != nullptr && value->is_object() ? &value->as_object() : nullptr;
-  };
-  if (const json::object* current = part("current")) {
-    fmt::print("epoch {:.0f}\n", number_of(*current, "epoch"));
-    print_slots(*current);
-  }
-  const json::object* staged = part("staged");
-  if (staged != nullptr) {
-    fmt::print("{} version {:.0f}, sum {}\n",
-               parsed.consent.is_dry_run ? "would be staged as" : "staged as",
-               number_of(*staged, "version"), text_of(*staged, "sum"));
-    print_slots(*staged);
-  }
-  if (const json::object* preview = part("preview")) print_preview(*preview, staged != nullptr);
-  if (staged != nullptr && !parsed.consent.is_dry_run)
-    fmt::print("next: predastore ring apply --sum {}   or   predastore ring revert\n",
-               text_of(*staged, "sum"));
-  return kExitOk;
+int show_ring(const Parsed& parsed, const Reply<api::RingState>& reply) {
+  return reply.print(parsed.cluster, [&parsed](const api::RingState& ring) {
+    fmt::print("epoch {}\n", ring.current.epoch);
+    print_slots(ring.current);
+    if (ring.staged) {
+      fmt::print("{} version {}, sum {}\n",
+                 parsed.consent.dry_run ? "would be staged as" : "staged as", ring.staged->version,
+                 ring.staged->sum);
+      print_slots(*ring.staged);
+    }
+    print_preview(ring.preview, ring.staged.has_value());
+    if (ring.staged && !parsed.consent.dry_run)
+      fmt::print("next: predastore ring apply --sum {}   or   predastore ring revert\n",
+                 ring.staged->sum);
+  });
 }
 
 int assign(const Parsed& parsed) {
-  json::object body;
-  body["node"] = parsed.name;
-  if (parsed.weight) body["weight"] = static_cast<std::int64_t>(*parsed.weight);
-  if (parsed.zone) body["zone"] = *parsed.zone;
-  body["remove"] = parsed.is_removed;
-  body["dry_run"] = parsed.consent.is_dry_run;
-  return show_ring(parsed, ask_cluster(parsed.cluster, "POST", "/v1/ring/assign", body));
+  const api::AssignNode request{.node = parsed.name,
+                                .weight = parsed.weight,
+                                .zone = parsed.zone,
+                                .remove = parsed.is_removed,
+                                .dry_run = parsed.consent.dry_run};
+  return show_ring(parsed, call_cluster(parsed.cluster, api::kAssignNode, {}, request));
 }
 
 int apply(const Parsed& parsed) {
   if (parsed.version == 0 && parsed.sum.empty())
     return fail(kExitUsage, "say what is to be applied: --sum, as `ring show` prints it");
-  json::object body;
-  if (parsed.version != 0) body["version"] = static_cast<std::int64_t>(parsed.version);
-  if (!parsed.sum.empty()) body["sum"] = parsed.sum;
-  add_consent(parsed.consent, body);
-  const GrowthAnswer answer = ask_cluster(parsed.cluster, "POST", "/v1/ring/apply", body);
-  if (answer.exit_code != 0) return answer.exit_code;
-  if (parsed.cluster.is_json()) {
-    fmt::print("{}", answer.text);
-    return plan_exit_code(answer.body);
-  }
-  if (parsed.consent.is_dry_run) return print_plan(answer.body);
-  fmt::print("the ring is at epoch {:.0f}\n", number_of(answer.body, "epoch"));
-  print_next(answer.body);
-  return kExitOk;
+  const api::ApplyRing request{parsed.consent, parsed.sum, parsed.version};
+  const auto reply = call_cluster(parsed.cluster, api::kApplyRing, {}, request);
+  return print_topology_change(parsed.cluster, parsed.consent, reply);
 }
 
 int rebalance(const Parsed& parsed) {
-  json::object body;
-  body["kind"] = "rebalance";
-  const GrowthAnswer answer = ask_cluster(parsed.cluster, "POST", "/v1/jobs", body);
-  if (answer.exit_code == 0) fmt::print("{}", answer.text);
-  return answer.exit_code;
+  return call_cluster(parsed.cluster, api::kStartJob, {}, {.kind = "rebalance"}).print_json();
 }
 
 void add_ring(CLI::App& root, const Shared& parsed) {
@@ -288,7 +224,7 @@ void add_ring(CLI::App& root, const Shared& parsed) {
   ring->require_subcommand(1);
   add_asking_command(
       *ring, parsed, "show", "The ring, a change that is staged, and what moves",
-      [](const Parsed& p) { return show_ring(p, ask_cluster(p.cluster, "GET", "/v1/ring")); });
+      [](const Parsed& p) { return show_ring(p, call_cluster(p.cluster, api::kShowRing)); });
   CLI::App* staged = add_asking_command(
       *ring, parsed, "assign", "Stage a change: a node in, out, or of another weight", assign);
   staged->add_option("NODE", parsed->name, "Its name, or its id")->required();
@@ -299,14 +235,14 @@ void add_ring(CLI::App& root, const Shared& parsed) {
       "--zone", [parsed](const std::string& zone) { parsed->zone = zone; },
       "No zone holds more shards of a chunk than it must (default: as it is)");
   staged->add_flag("--remove", parsed->is_removed, "Take it out of the ring");
-  staged->add_flag("--dry-run", parsed->consent.is_dry_run, "Show it, and stage nothing");
+  staged->add_flag("--dry-run", parsed->consent.dry_run, "Show it, and stage nothing");
   CLI::App* applied = add_asking_command(
       *ring, parsed, "apply", "Make the staged change the ring, and move what it moves", apply);
   applied->add_option("--sum", parsed->sum, "Of the change that you mean, as `ring show` says");
   applied->add_option("--version", parsed->version, "Instead of the sum: the version alone");
   add_consent_options(*applied, parsed->consent);
   add_asking_command(*ring, parsed, "revert", "Forget what is staged", [](const Parsed& p) {
-    return show_ring(p, ask_cluster(p.cluster, "POST", "/v1/ring/revert"));
+    return show_ring(p, call_cluster(p.cluster, api::kRevertRing));
   });
   add_asking_command(*ring, parsed, "rebalance",
                      "Start the job that moves what is not where it belongs", rebalance);

@@ -3,7 +3,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <boost/json.hpp>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
@@ -11,9 +10,10 @@
 #include <thread>
 #include <utility>
 
+#include "admin/api/status.h"
 #include "base/build_name.h"
+#include "cli/cluster/admin_call.h"
 #include "cli/cluster/admin_client.h"
-#include "cli/cluster/answer_fields.h"
 #include "cli/commands.h"
 #include "cli/demo/demo_layout.h"
 #include "cli/demo/demo_process.h"
@@ -143,11 +143,8 @@ void wait_until_verified(const DemoLayout& layout) {
   while (host.environment().clock.now() < deadline) {
     const auto answer = ask_status(host, layout.nodes.front());
     if (!answer || answer->state == "healthy") return;
-    boost::system::error_code error;
-    const boost::json::value status = boost::json::parse(answer->json, error);
-    if (!status.is_object() || integer_of(status.as_object(), "repair_pending") > 0 ||
-        std::cmp_less(integer_of(status.as_object(), "nodes_up"), layout.nodes.size()))
-      return;
+    const auto status = decode_response<api::Status>(answer->json);
+    if (status.repair_pending > 0 || status.nodes_up < layout.nodes.size()) return;
     std::this_thread::sleep_for(kLookAgainAfter);
   }
 }

@@ -17,8 +17,6 @@ namespace predastore::cli {
 
 namespace {
 
-namespace json = boost::json;
-
 constexpr Duration kReadyPatience = 60s;
 constexpr std::chrono::milliseconds kLookAgainAfter{100};
 
@@ -38,12 +36,9 @@ bool wait_until_it_answers(const DemoLayout& layout, std::uint32_t number) {
 // As seen by a node of the cluster, so that the ring may name it.
 bool wait_until_it_is_up(const ClusterChoice& cluster, const std::string& name) {
   for (int i = 0; i < 300; ++i) {
-    const GrowthAnswer answer = ask_cluster(cluster, "GET", "/v1/nodes");
-    if (const json::array* list = list_of(answer.body, "nodes")) {
-      for (const json::value& value : *list) {
-        const json::object& object = value.as_object();
-        if (text_of(object, "name") == name && flag_of(object, "up")) return true;
-      }
+    const auto reply = call_cluster(cluster, api::kListNodes);
+    for (const api::RegisteredNode& node : reply.body.nodes) {
+      if (node.name == name && node.up.value_or(false)) return true;
     }
     std::this_thread::sleep_for(kLookAgainAfter);
   }
@@ -51,36 +46,23 @@ bool wait_until_it_is_up(const ClusterChoice& cluster, const std::string& name) 
 }
 
 int put_into_ring(const ClusterChoice& cluster, const std::string& name) {
-  json::object wanted;
-  wanted["node"] = name;
-  const GrowthAnswer staged = ask_cluster(cluster, "POST", "/v1/ring/assign", wanted);
-  if (staged.exit_code != 0) return staged.exit_code;
-  const json::value* change = staged.body.if_contains("staged");
-  if (change == nullptr || !change->is_object())
-    return fail(kExitFailed, "the ring names the node already");
-  json::object body;
-  body["version"] = static_cast<std::int64_t>(number_of(change->as_object(), "version"));
-  body["sum"] = text_of(change->as_object(), "sum");
-  const GrowthAnswer applied = ask_cluster(cluster, "POST", "/v1/ring/apply", body);
+  const auto assigned = call_cluster(cluster, api::kAssignNode, {}, {.node = name});
+  if (assigned.exit_code != 0) return assigned.exit_code;
+  const std::optional<api::StagedRing>& staged = assigned.body.staged;
+  if (!staged) return fail(kExitFailed, "the ring names the node already");
+  const api::ApplyRing request{api::Consent{}, staged->sum, staged->version};
+  const auto applied = call_cluster(cluster, api::kApplyRing, {}, request);
   if (applied.exit_code != 0) return applied.exit_code;
-  fmt::print("node {} is in the ring, epoch {:.0f}\nnext: predastore job watch {:.0f} --dir {}\n",
-             name, number_of(applied.body, "epoch"), number_of(applied.body, "job"),
-             cluster.directory);
+  fmt::print("node {} is in the ring, epoch {}\nnext: predastore job watch {} --dir {}\n", name,
+             applied.body.epoch.value_or(0), applied.body.job.value_or(0), cluster.directory);
   return kExitOk;
 }
 
 // Clusters whose scheme nobody chose give their second and third node a place by themselves.
 int wait_until_taken_in(const ClusterChoice& cluster, const std::string& name) {
   for (int i = 0; i < 600; ++i) {
-    const GrowthAnswer answer = ask_cluster(cluster, "GET", "/v1/ring");
-    const json::value* current = answer.body.if_contains("current");
-    const json::array* slots = current != nullptr && current->is_object()
-                                   ? list_of(current->as_object(), "slots")
-                                   : nullptr;
-    const auto is_it = [&name](const json::value& slot) {
-      return slot.is_object() && text_of(slot.as_object(), "name") == name;
-    };
-    if (slots != nullptr && std::ranges::any_of(*slots, is_it)) {
+    const auto reply = call_cluster(cluster, api::kShowRing);
+    if (std::ranges::count(reply.body.current.slots, name, &api::Slot::name) > 0) {
       fmt::print("node {} is in the ring\nnext: predastore job ls --dir {}\n", name,
                  cluster.directory);
       return kExitOk;
@@ -92,33 +74,30 @@ int wait_until_taken_in(const ClusterChoice& cluster, const std::string& name) {
 
 }  // namespace
 
-int register_node(const ClusterChoice& cluster, const node::NodeEntry& entry, json::object body) {
-  body["id"] = fmt::format("{:016x}", entry.id.value());
-  body["name"] = entry.name;
-  body["cluster"] = entry.cluster_address;
-  body["s3"] = entry.s3_address;
-  body["admin"] = entry.admin_address;
-  return ask_cluster(cluster, "POST", "/v1/nodes", body).exit_code;
+int register_node(const ClusterChoice& cluster, const node::NodeEntry& entry, api::PutNode body) {
+  body.id = fmt::format("{:016x}", entry.id.value());
+  body.name = entry.name;
+  body.cluster = entry.cluster_address;
+  body.s3 = entry.s3_address;
+  body.admin = entry.admin_address;
+  return call_cluster(cluster, api::kPutNode, {}, body).exit_code;
 }
 
-Result<std::vector<node::NodeEntry>> current_nodes(const GrowthAnswer& answer) {
+Result<std::vector<node::NodeEntry>> current_nodes(const api::NodeList& answer) {
   std::vector<node::NodeEntry> nodes;
-  const json::array* list = list_of(answer.body, "nodes");
-  if (list == nullptr) return make_error(ErrorCode::Internal, "the answer names no nodes");
-  for (const json::value& value : *list) {
-    const json::object& object = value.as_object();
-    if (text_of(object, "state") == "departed") continue;
+  if (answer.nodes.empty()) return make_error(ErrorCode::Internal, "the answer names no nodes");
+  for (const api::RegisteredNode& listed : answer.nodes) {
+    if (listed.state == "departed") continue;
     node::NodeEntry entry;
     std::uint64_t id = 0;
-    const std::string hex = text_of(object, "id");
+    const std::string& hex = listed.id;
     (void)std::from_chars(hex.data(), hex.data() + hex.size(), id, 16);
     entry.id = NodeId{id};
-    entry.name = text_of(object, "name");
-    entry.cluster_address = text_of(object, "cluster_address");
-    entry.s3_address = text_of(object, "s3_address");
-    entry.admin_address = text_of(object, "admin_address");
-    const json::value* voter = object.if_contains("voter");
-    entry.has_meta = voter == nullptr || !voter->is_bool() || voter->as_bool();
+    entry.name = listed.name;
+    entry.cluster_address = listed.cluster_address;
+    entry.s3_address = listed.s3_address;
+    entry.admin_address = listed.admin_address;
+    entry.has_meta = listed.voter;
     nodes.push_back(std::move(entry));
   }
   return nodes;
@@ -155,7 +134,7 @@ NodeFiles files_like(const node::Config& like, node::NodeEntry entry,
 }
 
 Result<NodeFiles> files_of_new_node(const node::Config& like, const NodeAddOptions& options,
-                                    const GrowthAnswer& answer) {
+                                    const api::NodeList& answer) {
   PREDA_TRY(auto nodes, current_nodes(answer));
   PREDA_TRY(const auto authority, load_authority(options.ca_directory));
   NodeFiles files = files_like(like, entry_at(options.address, options.name), std::move(nodes));
@@ -169,7 +148,7 @@ Result<NodeFiles> files_of_new_node(const node::Config& like, const NodeAddOptio
 
 // In a local cluster everybody is 127.0.0.1: the first node's certificate of S3 is good for all.
 Result<NodeFiles> files_of_demo_node(const DemoLayout& layout, std::uint32_t number,
-                                     const GrowthAnswer& answer) {
+                                     const api::NodeList& answer) {
   const node::Config& first = layout.nodes.front();
   PREDA_TRY(auto nodes, current_nodes(answer));
   PREDA_TRY(const HostPort at, parse_host_port(first.s3_address));
@@ -210,9 +189,9 @@ int start_demo_node(const std::string& directory, std::uint32_t number,
 int node_add(const ClusterChoice& cluster, const NodeAddOptions& options) {
   const auto like = config_of_cluster(cluster.config_file, cluster.directory);
   if (!like) return fail(kExitConfig, like.error().detail);
-  const GrowthAnswer answer = ask_cluster(cluster, "GET", "/v1/nodes");
+  const auto answer = call_cluster(cluster, api::kListNodes);
   if (answer.exit_code != 0) return answer.exit_code;
-  const auto files = files_of_new_node(*like, options, answer);
+  const auto files = files_of_new_node(*like, options, answer.body);
   if (!files) return fail(kExitFailed, files.error().detail);
   const auto written = make_node_directory(options.out, *files);
   if (!written) return fail(kExitFailed, written.error().detail);
@@ -236,9 +215,9 @@ int demo_add(const std::string& directory, bool is_spare) {
     return fail(kExitUsage, "a cluster of fewer than three nodes has no spare ones");
   ClusterChoice cluster;
   cluster.directory = layout->directory;
-  const GrowthAnswer answer = ask_cluster(cluster, "GET", "/v1/nodes");
+  const auto answer = call_cluster(cluster, api::kListNodes);
   if (answer.exit_code != 0) return answer.exit_code;
-  const auto files = files_of_demo_node(*layout, number, answer);
+  const auto files = files_of_demo_node(*layout, number, answer.body);
   if (!files) return fail(kExitFailed, files.error().detail);
   const auto written = make_node_directory(layout->node_directory(number), *files);
   if (!written) return fail(kExitFailed, written.error().detail);

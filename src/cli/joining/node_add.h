@@ -2,7 +2,8 @@
 
 #include <string>
 
-#include "cli/cluster/growth_client.h"
+#include "admin/api/topology.h"
+#include "cli/cluster/admin_call.h"
 #include "cli/joining/node_files.h"
 
 namespace predastore::cli {
@@ -23,10 +24,9 @@ int demo_add(const std::string& directory, bool is_spare);
 
 // The nodes that the metadata name now (the answer to GET /v1/nodes), as a configuration lists
 // them.
-Result<std::vector<node::NodeEntry>> current_nodes(const GrowthAnswer& answer);
+Result<std::vector<node::NodeEntry>> current_nodes(const api::NodeList& answer);
 // `body` may have more to say of it. The exit code.
-int register_node(const ClusterChoice& cluster, const node::NodeEntry& entry,
-                  boost::json::object body);
+int register_node(const ClusterChoice& cluster, const node::NodeEntry& entry, api::PutNode body);
 // The nodes to list in the configuration of `own`. A replacement machine can reuse the address of a
 // node that is still registered, and a configuration must not list an address twice.
 std::vector<node::NodeEntry> peers_of(const node::NodeEntry& own,

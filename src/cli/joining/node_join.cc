@@ -11,7 +11,9 @@
 #include <iostream>
 #include <iterator>
 
+#include "admin/api/options.h"
 #include "base/text.h"
+#include "cli/cluster/answer_fields.h"
 #include "cli/commands.h"
 #include "cli/demo/demo_layout.h"
 #include "cli/exit_codes.h"
@@ -29,7 +31,6 @@ namespace predastore::cli {
 namespace {
 
 namespace fs = std::filesystem;
-namespace json = boost::json;
 
 constexpr std::int64_t kMillisecondsAnHour = 3'600'000;
 constexpr std::size_t kNumberBytes = 8;
@@ -90,7 +91,7 @@ Result<void> check_reachable(const std::vector<node::NodeEntry>& peers, const st
 }
 
 Result<JoinToken> make_token(const node::Config& like, const NodeTokenOptions& options,
-                             const GrowthAnswer& answer, const GrowthAnswer& cluster) {
+                             const api::NodeList& answer, const api::Cluster& cluster) {
   JoinToken token;
   PREDA_TRY(token.peers, current_nodes(answer));
   PREDA_CHECK(check_reachable(token.peers, options.address.host));
@@ -106,7 +107,7 @@ Result<JoinToken> make_token(const node::Config& like, const NodeTokenOptions& o
   token.has_https = !like.s3_tls_certificate_file.empty();
   token.ca_pem = authority.cert_pem();
   // Of the second version nothing is good for longer than the token.
-  const bool is_second = number_of(cluster.body, "feature_level") >= 2;
+  const bool is_second = cluster.feature_level >= 2;
   if (is_second) authority.set_end(token.expires_ms);
   PREDA_TRY(token.certificate, authority.issue(token.node.id, {options.address.host, "localhost"}));
   if (is_second) {
@@ -120,13 +121,13 @@ Result<JoinToken> make_token(const node::Config& like, const NodeTokenOptions& o
 // The node's own certificate and key, which the cluster keeps until the node has joined; only the
 // token opens them.
 Result<void> add_identity(const node::Config& like, const JoinToken& token,
-                          const NodeTokenOptions& options, json::object& body) {
+                          const NodeTokenOptions& options, api::PutNode& body) {
   PREDA_TRY(const auto authority, load_authority(authority_of(like, options.ca_directory)));
   PREDA_TRY(const auto own, authority.issue(token.node.id, {options.address.host, "localhost"}));
   PREDA_TRY(const std::string sealed, crypto::seal(token.seal_key, own.cert_pem + own.key_pem));
   PREDA_TRY(const crypto::Holder holder, crypto::holder_of(token.certificate.cert_pem));
-  body["identity"] = to_base64(as_bytes(sealed));
-  body["serial"] = holder.serial;
+  body.identity = to_base64(as_bytes(sealed));
+  body.serial = holder.serial;
   return {};
 }
 
@@ -184,9 +185,7 @@ void keep_owner(const std::string& drive) {
 // When the cluster knows that they come: before, it might take their shards for leftovers. A drive
 // that is broken holds up no other one.
 Result<void> take_drives(const OldDrives& old, const JoinToken& token, const AdminAnswer& answer) {
-  boost::system::error_code error;
-  const json::value parsed = json::parse(answer.body, error);
-  if (error || !parsed.is_object() || text_of(parsed.as_object(), "drives_of").empty())
+  if (!decode_response<api::JoinedNode>(answer.body).drives_of)
     return make_error(ErrorCode::Unsupported,
                       "the node that answered is of a build that takes no drives of removed "
                       "nodes: upgrade the cluster, and repeat the command");
@@ -273,24 +272,16 @@ Result<AdminAnswer> claim(const std::string& config_file, const JoinToken& token
                           const std::string& machine, bool is_done, const std::string& drives_of) {
   PREDA_TRY(node::Config config, config_of_cluster(config_file, {}));
   config.nodes = token.peers;
-  json::object body;
-  body["token"] = token.number;
-  body["machine"] = machine;
-  if (is_done) body["done"] = true;
-  if (!drives_of.empty()) body["drives_of"] = drives_of;
   ProductionHost host{1};
-  return call_admin(host, config, "POST",
-                    fmt::format("/v1/nodes/{:016x}/join", token.node.id.value()),
-                    json::serialize(body));
+  return call_admin(
+      host, config, api::kJoinNode, {fmt::format("{:016x}", token.node.id.value())},
+      {.token = token.number, .machine = machine, .done = is_done, .drives_of = drives_of});
 }
 
 // The node's own certificate and key take the place of those of the token.
 Result<void> take_identity(const std::string& directory, const JoinToken& token,
                            const AdminAnswer& answer) {
-  boost::system::error_code error;
-  const json::value parsed = json::parse(answer.body, error);
-  const std::string text =
-      !error && parsed.is_object() ? text_of(parsed.as_object(), "identity") : std::string{};
+  const std::string text = decode_response<api::JoinedNode>(answer.body).identity.value_or("");
   const auto sealed = from_base64(text);
   if (text.empty() || !sealed)
     return make_error(ErrorCode::Internal, "the cluster has no certificate for this node");
@@ -401,11 +392,11 @@ int node_token(const ClusterChoice& cluster, const NodeTokenOptions& options) {
                 fmt::format("the cluster listens at {} only, where {} cannot reach it. Start its "
                             "node once with `predastore server DIR --host ADDRESS`",
                             like->cluster_address, options.address.host));
-  const GrowthAnswer answer = ask_cluster(cluster, "GET", "/v1/nodes");
+  const auto answer = call_cluster(cluster, api::kListNodes);
   if (answer.exit_code != 0) return answer.exit_code;
-  const GrowthAnswer settings = ask_cluster(cluster, "GET", "/v1/cluster");
+  const auto settings = call_cluster(cluster, api::kGetCluster);
   if (settings.exit_code != 0) return settings.exit_code;
-  const auto token = make_token(*like, options, answer, settings);
+  const auto token = make_token(*like, options, answer.body, settings.body);
   if (!token) return fail(kExitFailed, token.error().detail);
   const auto line = encode_join_token(*token);
   if (!line) return fail(kExitUsage, line.error().detail);
@@ -414,9 +405,9 @@ int node_token(const ClusterChoice& cluster, const NodeTokenOptions& options) {
     const auto written = write_new_file(options.out, *line + "\n", true);
     if (!written) return fail(kExitFailed, written.error().detail);
   }
-  json::object body;
-  body["token"] = token->number;
-  body["expires_ms"] = token->expires_ms;
+  api::PutNode body;
+  body.token = token->number;
+  body.expires_ms = token->expires_ms;
   if (!token->seal_key.empty()) {
     const auto added = add_identity(*like, *token, options, body);
     if (!added) return fail(kExitFailed, added.error().detail);

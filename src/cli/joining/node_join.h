@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string>
 
-#include "cli/cluster/growth_client.h"
+#include "cli/cluster/admin_call.h"
 #include "cli/installed.h"
 #include "cli/joining/node_files.h"
 

@@ -1,0 +1,59 @@
+#include "cli/cluster/admin_call.h"
+
+#include <fmt/format.h>
+
+#include "cli/commands.h"
+#include "cli/exit_codes.h"
+#include "cli/terminal.h"
+#include "env/host.h"
+
+namespace predastore::cli {
+
+namespace {
+
+int exit_code_of(unsigned status) {
+  if (status == 404) return kExitNotFound;
+  return status == 400 ? kExitUsage : kExitFailed;
+}
+
+}  // namespace
+
+std::string expand_path(std::string_view path, const std::vector<std::string>& parameters) {
+  std::string target;
+  for (const std::string& parameter : parameters) {
+    const std::size_t end = path.find('}');
+    PREDA_ASSERT(end != std::string_view::npos);
+    target.append(path.substr(0, path.find('{'))).append(parameter);
+    path.remove_prefix(end + 1);
+  }
+  PREDA_ASSERT(path.find('{') == std::string_view::npos);
+  return target.append(path);
+}
+
+int RawReply::print_json() const {
+  fmt::print("{}", json);
+  return exit_code;
+}
+
+RawReply call_cluster(const ClusterChoice& cluster, std::string_view method, std::string target,
+                      std::string body) {
+  const auto config = config_of_cluster(cluster.config_file, cluster.directory);
+  if (!config) {
+    const bool is_absent = config.error().code == ErrorCode::NotFound;
+    return {fail(is_absent ? kExitNotFound : kExitConfig, config.error().detail)};
+  }
+  ProductionHost host{1};
+  const auto response =
+      call_admin(host, *config, std::string{method}, std::move(target), std::move(body));
+  if (!response) {
+    const bool is_unreachable = response.error().code == ErrorCode::Unavailable;
+    return {fail(is_unreachable ? kExitUnreachable : kExitFailed, response.error().detail)};
+  }
+  if (response->status >= 400) return {fail(exit_code_of(response->status), response->error())};
+  std::string json = printable_json(response->body);
+  if (api::Empty any; response->status != 204 && !decode_json(json, any))
+    return {fail(kExitFailed, "the answer is no JSON object")};
+  return {kExitOk, std::move(json)};
+}
+
+}  // namespace predastore::cli
