@@ -1,124 +1,124 @@
 #include "admin/admin_api.h"
 
-#include <algorithm>
-#include <boost/json.hpp>
 #include <string>
 
-#include "admin/respond.h"
-#include "crypto/holder.h"
 #include "telemetry/log.h"
 
 namespace predastore::admin {
-
 namespace {
 
-constexpr Duration kLookTimeout = 1500ms;
-constexpr Duration kLookAgainAfter = 50ms;
-constexpr Duration kRulesTimeout = 10s;  // after the start of a node, as other answers take
+constexpr Duration kRulesPollInterval = 50ms;
+constexpr Duration kRulesTimeout = 10s;
+constexpr std::size_t kReadBytes = 16 * 1024;
 
-std::string with_certificates(const std::string& status, const LocalNumbers& local) {
-  boost::system::error_code error;
-  boost::json::value parsed = boost::json::parse(status, error);
-  if (error) return status;  // for example a drive path that is not UTF-8
-  boost::json::object& fields = parsed.as_object();
-  fields["certificate_renewal_problem"] = local.certificate_renewal_problem;
-  if (local.s3_certificate_ends_ms != 0)
-    fields["s3_certificate_ends_ms"] = local.s3_certificate_ends_ms;
-  return boost::json::serialize(parsed);
+unsigned http_status_of(ErrorCode code) {
+  switch (code) {
+    case ErrorCode::InvalidArgument: return 400;
+    case ErrorCode::Unauthorized: return 403;
+    case ErrorCode::NotFound: return 404;
+    case ErrorCode::AlreadyExists:
+    case ErrorCode::Conflict: return 409;
+    case ErrorCode::Unavailable: return 503;
+    default: return 500;
+  }
+}
+
+Response error_response(unsigned status, std::string message) {
+  return {.status = status, .body = encode_json(api::ErrorBody{std::move(message)}) + "\n"};
+}
+
+Task<Result<std::string>> read_body(http::Exchange& exchange, std::size_t bytes_max) {
+  std::string body;
+  PREDA_CO_CHECK(co_await exchange.send_continue());
+  for (;;) {
+    PREDA_CO_TRY(const Buffer piece, co_await exchange.body().read(kReadBytes));
+    if (piece.empty()) co_return body;
+    if (body.size() + piece.size() > bytes_max)
+      co_return make_error(ErrorCode::InvalidArgument, "the body is too large");
+    body += piece.text();
+  }
+}
+
+Task<Result<void>> send_stream(http::Exchange& exchange, backup::BackupSource& stream) {
+  for (;;) {
+    PREDA_CO_TRY(Buffer piece, co_await stream.read());
+    if (piece.empty()) co_return co_await exchange.finish();
+    BufferChain chain{std::move(piece)};
+    PREDA_CO_CHECK(co_await exchange.write(std::move(chain)));
+  }
+}
+
+Task<void> send_response(http::Exchange& exchange, Response& response,
+                         std::string_view content_type) {
+  http::ResponseHead head;
+  head.status = response.status;
+  if (response.status != 204) {
+    head.headers.add("Content-Type", std::string{content_type});
+    head.headers.add("Cache-Control", "no-store");
+  }
+  if (!response.stream) {
+    Buffer bytes = Buffer::take(std::move(response.body));
+    (void)co_await exchange.respond(std::move(head), std::move(bytes));
+    co_return;
+  }
+  exchange.begin(std::move(head), std::nullopt);
+  const Result<void> sent = co_await send_stream(exchange, *response.stream);
+  co_await response.stream->close();
+  if (sent) co_return;
+  telemetry::log_warn("a backup of the metadata ended early",
+                      {{"error", sent.error().to_string()}});
+  exchange.abort();  // so that the client cannot mistake the stream for complete
 }
 
 }  // namespace
 
 Task<void> AdminApi::handle(http::Exchange& exchange) {
+  const RouteMatch match = find_route(exchange.request().method, exchange.request().path());
+  Result<Response> response = co_await execute(exchange, match);
+  if (!response)
+    response = error_response(http_status_of(response.error().code), response.error().to_string());
+  const std::string_view content_type =
+      response->status < 400 ? match.route->options.content_type : kJsonContentType;
+  co_await send_response(exchange, *response, content_type);
+}
+
+// A node that has just started waits for the admission rules, instead of rejecting the request.
+Task<Result<void>> AdminApi::authorize(const crypto::Holder& holder, const RouteMatch& match) {
+  const Audience audience = match.route != nullptr ? match.route->audience : Audience::everyone;
+  const Instant deadline = clock_.now() + kRulesTimeout;
+  while (audience != Audience::everyone && admission_.is_waiting_for_rules() &&
+         clock_.now() < deadline)
+    co_await sleep_for(clock_, kRulesPollInterval);
+  const std::string node = match.parameters.empty() ? "" : match.parameters.front();
+  co_return admission_.admit(holder, audience, node);
+}
+
+Task<Result<Response>> AdminApi::execute(http::Exchange& exchange, RouteMatch match) {
   const std::string path{exchange.request().path()};
   const std::string& method = exchange.request().method;
   const auto holder = crypto::holder_of(exchange.peer_certificate_pem());
-  if (!holder) {
-    co_await refuse(exchange, 403, "this needs a certificate of the cluster");
-    co_return;
-  }
-  const RouteMatch match = find_route(method, path);
-  const bool is_for_all = match.route == nullptr || match.route->audience == Audience::everyone;
-  const Instant patience_ends = env_.clock.now() + kRulesTimeout;
-  while (!is_for_all && admission_.is_waiting_for_rules() && env_.clock.now() < patience_ends)
-    co_await sleep_for(env_.clock, kLookAgainAfter);
-  const Result<void> admitted = admission_.admit(*holder, match);
+  if (!holder) co_return error_response(403, "this needs a certificate of the cluster");
+  Caller caller{*holder, exchange.remote_address()};
+  const Result<void> admitted = co_await authorize(*holder, match);
   if (!admitted) {
     telemetry::log_warn("refuse administration", {{"by", holder->to_text()},
                                                   {"method", method},
                                                   {"path", path},
-                                                  {"remote", exchange.remote_address()},
+                                                  {"remote", caller.address},
                                                   {"reason", admitted.error().detail}});
-    co_await refuse(exchange, admitted.error());
-  } else if (match.route == nullptr && match.is_path_known) {
-    co_await refuse(exchange, 405, "this method is not understood here");
-  } else if (match.route == nullptr) {
-    co_await refuse(exchange, 404, "there is nothing at " + path);
-  } else {
-    if (match.route->method != "GET")
-      telemetry::log_info("administration", {{"by", holder->to_text()},
-                                             {"method", method},
-                                             {"path", path},
-                                             {"remote", exchange.remote_address()}});
-    co_await answer(exchange);
+    co_return admitted.error();
   }
-}
-
-// By the part of the administration that the path belongs to.
-Task<void> AdminApi::answer(http::Exchange& exchange) {
-  const std::string path{exchange.request().path()};
-  if (KeyApi::is_for(path)) {
-    co_await keys_.handle(exchange);
-  } else if (OptionsApi::is_for(path)) {
-    co_await options_.handle(exchange);
-  } else if (CertificateApi::is_for(path)) {
-    co_await certificates_.handle(exchange);
-  } else if (backups_ != nullptr && BackupApi::is_for(path)) {
-    co_await backups_->handle(exchange);
-  } else if (drives_ != nullptr && DriveApi::is_for(path)) {
-    co_await drives_->handle(exchange);
-  } else if (growth_ != nullptr && GrowthApi::is_for(path)) {
-    co_await growth_->handle(exchange);
-  } else if (path == "/v1/status") {
-    co_await status(exchange);
-  } else if (path == "/metrics") {
-    co_await metrics(exchange);
-  } else if (path == "/health") {
-    co_await health(exchange);
-  } else {
-    co_await refuse(exchange, 404, "there is nothing at " + path);
+  if (!match.is_path_known) co_return error_response(404, "there is nothing at " + path);
+  if (match.route == nullptr) co_return error_response(405, "this method is not understood here");
+  std::string body;
+  if (match.route->method != "GET") {
+    telemetry::log_info("administration", {{"by", holder->to_text()},
+                                           {"method", method},
+                                           {"path", path},
+                                           {"remote", caller.address}});
+    PREDA_CO_TRY(body, co_await read_body(exchange, match.route->options.body_bytes_max));
   }
-}
-
-Task<ClusterReport> AdminApi::look() {
-  const Instant deadline = env_.clock.now() + kLookTimeout;
-  co_return co_await view_.look(deadline);
-}
-
-Task<void> AdminApi::status(http::Exchange& exchange) {
-  const ClusterReport report = co_await look();
-  const Verdict verdict = judge(report);
-  const std::string body = with_certificates(status_json(report, verdict), local_());
-  co_await respond(exchange, 200, "application/json", body + "\n");
-}
-
-Task<void> AdminApi::metrics(http::Exchange& exchange) {
-  const ClusterReport report = co_await look();
-  const Verdict verdict = judge(report);
-  co_await respond(exchange, 200, "text/plain; version=0.0.4; charset=utf-8",
-                   metrics_text(report, verdict, local_()));
-}
-
-// For load balancers and service managers: whether this node can serve S3 now.
-Task<void> AdminApi::health(http::Exchange& exchange) {
-  const ClusterReport report = co_await look();
-  const auto self = std::ranges::find(report.nodes, report.self, &NodeReport::id);
-  const bool is_clock_right = self == report.nodes.end() || !is_clock_wrong(*self);
-  const bool is_serving = report.state.has_value() && is_clock_right;
-  boost::json::object body;
-  body["serving"] = is_serving;
-  co_await respond(exchange, is_serving ? 200 : 503, "application/json",
-                   boost::json::serialize(body) + "\n");
+  co_return co_await dispatcher_.dispatch(std::move(match), std::move(caller), std::move(body));
 }
 
 }  // namespace predastore::admin

@@ -1,61 +1,27 @@
 #pragma once
 
-#include <functional>
-
-#include "admin/admission.h"
-#include "admin/backup_api.h"
-#include "admin/certificate_api.h"
-#include "admin/drive_api.h"
-#include "admin/growth_api.h"
-#include "admin/key_api.h"
-#include "admin/metrics.h"
-#include "admin/options_api.h"
-#include "admin/status.h"
-#include "env/environment.h"
+#include "admin/dispatcher.h"
+#include "cluster/identity/admission.h"
 #include "http/server.h"
 
 namespace predastore::admin {
 
-// The administration port: HTTP and JSON, described by openapi.yaml beside this file. TLS with
-// certificates of the cluster on both sides says who asks, and `admission` whether they may. Used
-// on one loop; outlives the server whose handler it is.
+// The admin port: authorizes HTTP requests by their client certificate, and passes them to the
+// dispatcher. Used on one loop; outlives the server that calls it.
 class AdminApi {
  public:
-  using Local = std::function<LocalNumbers()>;
-  AdminApi(Environment env, ClusterView& view, Admission& admission, access::AccessKeys& keys,
-           meta::MetaService& meta, Local local)
-      : env_(env),
-        view_(view),
-        admission_(admission),
-        keys_(env, keys),
-        options_(env, meta),
-        certificates_(env, meta),
-        local_(std::move(local)) {}
-
-  // Before the first request; they outlive this.
-  void extend(GrowthApi& growth) { growth_ = &growth; }
-  void extend(BackupApi& backups) { backups_ = &backups; }
-  void extend(DriveApi& drives) { drives_ = &drives; }
+  AdminApi(Services services, cluster::Admission& admission)
+      : clock_(services.env.clock), admission_(admission), dispatcher_(std::move(services)) {}
 
   Task<void> handle(http::Exchange& exchange);
 
  private:
-  Task<void> answer(http::Exchange& exchange);
-  Task<ClusterReport> look();
-  Task<void> status(http::Exchange& exchange);
-  Task<void> metrics(http::Exchange& exchange);
-  Task<void> health(http::Exchange& exchange);
+  Task<Result<void>> authorize(const crypto::Holder& holder, const RouteMatch& match);
+  Task<Result<Response>> execute(http::Exchange& exchange, RouteMatch match);
 
-  Environment env_;
-  ClusterView& view_;
-  Admission& admission_;
-  KeyApi keys_;
-  OptionsApi options_;
-  CertificateApi certificates_;
-  Local local_;
-  GrowthApi* growth_ = nullptr;
-  BackupApi* backups_ = nullptr;
-  DriveApi* drives_ = nullptr;
+  Clock& clock_;
+  cluster::Admission& admission_;
+  Dispatcher dispatcher_;
 };
 
 }  // namespace predastore::admin

@@ -1,97 +1,84 @@
-#include "admin/routes.h"
+#include "admin/dispatcher.h"
+
+#include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <optional>
-#include <vector>
 
 namespace predastore::admin {
 namespace {
 
-using enum Audience;
-
-constexpr std::array kRoutes = {
-    Route{"GET", "/v1/status", everyone},
-    Route{"GET", "/metrics", everyone},
-    Route{"GET", "/health", everyone},
-    Route{"GET", "/v1/keys", operators},
-    Route{"POST", "/v1/keys", operators},
-    Route{"DELETE", "/v1/keys/{id}", operators},
-    Route{"POST", "/v1/keys/{id}/enable", operators},
-    Route{"POST", "/v1/keys/{id}/disable", operators},
-    Route{"POST", "/v1/keys/{id}/rotate", operators},
-    Route{"GET", "/v1/jobs", operators},
-    Route{"POST", "/v1/jobs", operators},
-    Route{"PUT", "/v1/jobs/rate", operators},
-    Route{"POST", "/v1/jobs/{id}/{verb}", operators},
-    Route{"GET", "/v1/heal", operators},
-    Route{"PUT", "/v1/heal/rate", operators},
-    Route{"POST", "/v1/heal/{verb}", operators},
-    Route{"GET", "/v1/nodes", operators},
-    Route{"POST", "/v1/nodes", operators},
-    Route{"POST", "/v1/nodes/{name}/join", its_node},
-    Route{"POST", "/v1/nodes/{name}/{verb}", operators},
-    Route{"GET", "/v1/ring", operators},
-    Route{"POST", "/v1/ring/{verb}", operators},
-    Route{"GET", "/v1/drives/{node}", serving_node},
-    Route{"POST", "/v1/drives/{node}", serving_node},
-    Route{"GET", "/v1/meta", operators},
-    Route{"GET", "/v1/meta/backup", operators},
-    Route{"GET", "/v1/meta/backup/schedule", operators},
-    Route{"PUT", "/v1/meta/backup/schedule", operators},
-    Route{"DELETE", "/v1/meta/backup/schedule", operators},
-    Route{"POST", "/v1/meta/{node}/{verb}", operators},
-    Route{"GET", "/v1/certificates", operators},
-    Route{"POST", "/v1/certificates/{serial}/revoke", operators},
-    Route{"GET", "/v1/buckets", operators},
-    Route{"GET", "/v1/buckets/{name}", operators},
-    Route{"POST", "/v1/buckets/{name}", operators},
-    Route{"GET", "/v1/cluster", operators},
-    Route{"POST", "/v1/cluster", operators},
-};
-
-std::vector<std::string_view> words_of(std::string_view path) {
-  std::vector<std::string_view> words;
-  while (!path.empty()) {
-    const std::size_t end = std::min(path.find('/'), path.size());
-    if (end > 0) words.push_back(path.substr(0, end));
-    path.remove_prefix(std::min(end + 1, path.size()));
+// The values of the pattern's placeholders, if the segments match it.
+std::optional<std::vector<std::string>> match_path(std::string_view pattern,
+                                                   const std::vector<std::string_view>& segments) {
+  const std::vector<std::string_view> expected = path_segments(pattern);
+  if (expected.size() != segments.size()) return std::nullopt;
+  std::vector<std::string> parameters;
+  for (std::size_t i = 0; i < segments.size(); ++i) {
+    if (expected[i].starts_with('{'))
+      parameters.emplace_back(segments[i]);
+    else if (expected[i] != segments[i])
+      return std::nullopt;
   }
-  return words;
-}
-
-// What stands for the first name in the pattern; none when the words do not fit.
-std::optional<std::string> fit(std::string_view pattern,
-                               const std::vector<std::string_view>& words) {
-  const std::vector<std::string_view> wanted = words_of(pattern);
-  if (wanted.size() != words.size()) return std::nullopt;
-  std::string name;
-  for (std::size_t i = 0; i < words.size(); ++i) {
-    const bool is_name = wanted[i].starts_with('{');
-    if (!is_name && wanted[i] != words[i]) return std::nullopt;
-    if (is_name && name.empty()) name = words[i];
-  }
-  return name;
+  return parameters;
 }
 
 }  // namespace
 
-std::span<const Route> routes() { return kRoutes; }
+std::span<const Route> routes() {
+  static const std::vector<Route> kTable = [] {
+    std::vector<Route> table;
+    for (const auto section :
+         {status_routes(), key_routes(), job_routes(), heal_routes(), topology_routes(),
+          drive_routes(), metadata_routes(), certificate_routes(), option_routes()})
+      table.insert(table.end(), section.begin(), section.end());
+    return table;
+  }();
+  return kTable;
+}
 
 RouteMatch find_route(std::string_view method, std::string_view path) {
-  const std::string_view wanted = method == "HEAD" ? "GET" : method;
-  const std::vector<std::string_view> words = words_of(path);
+  const std::vector<std::string_view> segments = path_segments(path);
   RouteMatch match;
-  for (const Route& route : kRoutes) {
-    auto name = fit(route.path, words);
-    if (!name) continue;
+  for (const Route& row : routes()) {
+    auto parameters = match_path(row.path, segments);
+    if (!parameters) continue;
+    // HEAD must not start a backup.
+    const bool is_get = method == "HEAD" && row.options.content_type != kBinaryContentType;
+    if (row.method == (is_get ? "GET" : method)) return {&row, true, *std::move(parameters)};
     match.is_path_known = true;
-    if (route.method != wanted) continue;
-    match.route = &route;
-    match.name = *std::move(name);
-    break;
   }
   return match;
+}
+
+std::vector<std::string_view> path_segments(std::string_view path) {
+  std::vector<std::string_view> segments;
+  while (!path.empty()) {
+    const std::size_t end = std::min(path.find('/'), path.size());
+    if (end > 0) segments.push_back(path.substr(0, end));
+    path.remove_prefix(std::min(end + 1, path.size()));
+  }
+  return segments;
+}
+
+Task<Result<Response>> Dispatcher::dispatch(RouteMatch match, Caller caller, std::string body) {
+  const Route& row = *match.route;
+  const Call call{services_, object_names_, std::move(caller), std::move(match.parameters)};
+  const std::vector<std::string_view> verbs = path_segments(row.verbs);
+  if (!verbs.empty() && std::ranges::count(verbs, call.parameters.back()) == 0)
+    co_return make_error(ErrorCode::NotFound, "there is nothing at this path");
+  if (row.options.feature > feature::kBase) {
+    PREDA_CO_TRY(const auto state, co_await call.meta.cluster_state(call.deadline()));
+    if (state.feature_level < row.options.feature)
+      co_return make_error(ErrorCode::Conflict,
+                           fmt::format("the cluster has feature level {}, but this request "
+                                       "requires level {}; see `predastore cluster set --upgrade`",
+                                       static_cast<std::uint32_t>(state.feature_level),
+                                       static_cast<std::uint32_t>(row.options.feature)));
+  }
+  auto response = co_await row.invoke(row, call, std::move(body));
+  if (response && response->status == 0) response->status = row.options.status;
+  co_return response;
 }
 
 }  // namespace predastore::admin

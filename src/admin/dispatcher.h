@@ -1,35 +1,38 @@
 #pragma once
 
-#include <cstdint>
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
+
+#include "admin/route.h"
 
 namespace predastore::admin {
 
-// Whose certificates may use a route. Operators may use all of them.
-enum class Audience : std::uint8_t {
-  everyone = 1,  // of the cluster: nodes and monitors too
-  its_node,      // the node that the path names by its id
-  serving_node,  // the node that serves the request
-  operators,     // and nodes, as long as the cluster is administered by nodes
-};
-
-struct Route {
-  std::string_view method;
-  std::string_view path;  // as in openapi.yaml: {name} stands for one word
-  Audience audience;
-};
-
-// All there are: a request that fits none of them reaches no handler. The first that fits counts.
+// The complete route table. The first matching row applies.
 std::span<const Route> routes();
 
 struct RouteMatch {
   const Route* route = nullptr;
-  bool is_path_known = false;  // perhaps with another method
-  std::string name;            // the first word that stands for something
+  bool is_path_known = false;  // possibly with another method
+  std::vector<std::string> parameters{};
 };
-// Empty words of the path do not count. HEAD is taken for GET.
+// Ignores empty path segments, and treats HEAD as GET.
 RouteMatch find_route(std::string_view method, std::string_view path);
+std::vector<std::string_view> path_segments(std::string_view path);
+
+// The single entry point for admin requests, independent of their transport. Used on one loop.
+class Dispatcher {
+ public:
+  explicit Dispatcher(Services services)
+      : services_(std::move(services)), object_names_(services_.env, services_.meta) {}
+
+  // `match` must have a route for which the transport has authorized `caller`.
+  Task<Result<Response>> dispatch(RouteMatch match, Caller caller, std::string body);
+
+ private:
+  Services services_;
+  repair::ObjectNames object_names_;
+};
 
 }  // namespace predastore::admin

@@ -9,10 +9,15 @@
 
 #include "admin/api/endpoint.h"
 #include "admin/services.h"
+#include "backup/backup_source.h"
+#include "cluster/identity/admission.h"
 #include "crypto/holder.h"
 #include "model/feature_level.h"
+#include "repair/healing/object_names.h"
 
 namespace predastore::admin {
+
+using cluster::Audience;
 
 // The authenticated sender of a request.
 struct Caller {
@@ -22,19 +27,22 @@ struct Caller {
 
 // The context of a handler. It outlives the handler's task.
 struct Call : Services {
+  repair::ObjectNames& object_names;  // continues its search across requests
   Caller caller;
   std::vector<std::string> parameters;  // the values of the path's {placeholders}, in order
 
   Instant deadline(Duration timeout = 10s) const { return env.clock.now() + timeout; }
+  Task<cluster::ClusterReport> poll_nodes() const { return view.look(deadline(1500ms)); }
 };
 
 struct Response {
   unsigned status = 0;  // 0: the route's status
   std::string body{};
-  std::unique_ptr<BackupStream> stream{};  // replaces `body`; the receiver must close it
+  std::unique_ptr<backup::BackupSource> stream{};  // replaces `body`; the receiver must close it
 };
 
 inline constexpr std::string_view kJsonContentType = "application/json";
+inline constexpr std::string_view kBinaryContentType = "application/octet-stream";
 
 struct RouteOptions {
   FeatureLevel feature = feature::kBase;  // the dispatcher returns Conflict below this level

@@ -1,11 +1,11 @@
-#include "admin/shape_api.h"
+#include "cluster/topology/topology_changes.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 
-#include "admin/growth_json.h"
+#include "cluster/topology/enrollment.h"
+#include "cluster/topology/staged_ring.h"
 #include "model/node_digest.h"
 #include "repair/jobs/empty_node.h"
 #include "repair/jobs/job_runner.h"
@@ -14,9 +14,8 @@
 #include "repair/shape/shape_steps.h"
 #include "shard/drives/move_room.h"
 
-namespace predastore::admin {
+namespace predastore::cluster {
 
-namespace json = boost::json;
 using repair::Consent;
 using repair::ShapeVerb;
 
@@ -30,11 +29,6 @@ constexpr Duration kAskAgainAfter = 200ms;
 constexpr int kDeadAfterLooks = 3;
 constexpr Duration kDeadLookInterval = 1s;
 constexpr std::size_t kOldRingsMax = 64;
-
-bool is_true(const json::object& wanted, const char* key) {
-  const json::value* value = wanted.if_contains(key);
-  return value != nullptr && value->is_bool() && value->as_bool();
-}
 
 std::uint64_t room_of(const NodeReport& node, const ClusterReport& report) {
   std::vector<shard::DriveInfo> drives = node.drives;
@@ -61,7 +55,7 @@ repair::ShapeNode node_of(const NodeReport& node, const ClusterReport& report) {
 }
 
 // What nobody has consented to, with the words that would.
-std::string refusal_of(const ShapeOrder& order, const repair::ShapePlan& plan) {
+std::string refusal_of(const TopologyRequest& order, const repair::ShapePlan& plan) {
   std::string text;
   bool needs_force = false;
   bool needs_loss = false;
@@ -78,23 +72,74 @@ std::string refusal_of(const ShapeOrder& order, const repair::ShapePlan& plan) {
 
 }  // namespace
 
-void take_consent(const json::object& wanted, ShapeOrder* order) {
-  order->is_dry_run = is_true(wanted, "dry_run");
-  order->is_forced = is_true(wanted, "force");
-  order->may_lose_data = is_true(wanted, "lose_data");
+Instant TopologyChanges::deadline() const { return env_.clock.now() + kTimeout; }
+
+Task<Result<TopologyOutcome>> TopologyChanges::change_node(TopologyRequest request) {
+  PREDA_CO_TRY(const meta::Topology topology, co_await meta_.topology(deadline()));
+  PREDA_CO_TRY(const NodeRecord node, find_node(topology, request.node));
+  request.wish.node = node.node;
+  request.node = node.name;
+  TopologyOutcome outcome;
+  if (!node.is_departed) {
+    if (request.wish.verb == ShapeVerb::replace) {
+      PREDA_CO_TRY(const NodeRecord other, find_node(topology, request.replacement));
+      if (other.is_departed)
+        co_return make_error(ErrorCode::Conflict, "node \"" + other.name + "\" was removed");
+      request.wish.with = other.node;
+    }
+    PREDA_CO_TRY(outcome, co_await change(std::move(request)));
+  } else if (!request.removes_node()) {
+    co_return make_error(ErrorCode::NotFound, "node \"" + node.name + "\" was removed");
+  } else if (!request.is_dry_run) {
+    PREDA_CO_TRY(outcome.job, co_await repeat_rebalance());
+  }
+  outcome.node_name = node.name;
+  co_return outcome;
 }
 
-Instant ShapeApi::deadline() const { return env_.clock.now() + kTimeout; }
+Task<Result<TopologyOutcome>> TopologyChanges::apply_staged(TopologyRequest request,
+                                                            std::string sum,
+                                                            std::uint64_t version) {
+  PREDA_CO_TRY(const RingView current, co_await fetch_ring(env_.clock, meta_));
+  const RingEpoch epoch = current.topology.ring.epoch;
+  if (!current.staged) {
+    const bool is_applied = epoch.value() > 1 && sum == ring_checksum(current.topology.ring,
+                                                                      RingEpoch{epoch.value() - 1});
+    if (!is_applied)
+      co_return make_error(ErrorCode::Conflict, "there is no change of the ring to be applied");
+    TopologyOutcome repeated{.epoch = epoch};
+    PREDA_CO_TRY(repeated.job, co_await repeat_rebalance());
+    co_return repeated;
+  }
+  const StagedRing& staged = *current.staged;
+  const std::string staged_sum = ring_checksum(staged.ring, epoch);
+  if (sum.empty() ? version != staged.version : sum != staged_sum)
+    co_return make_error(
+        ErrorCode::Conflict,
+        fmt::format(
+            "something else is staged, as version {} with the sum {}; see `predastore ring show`",
+            staged.version, staged_sum));
+  request.wish.verb = ShapeVerb::apply;
+  request.wish.ring = staged.ring;
+  request.wish.staged = staged.text;
+  auto outcome = co_await change(std::move(request));
+  if (outcome) outcome->epoch = next(epoch);
+  co_return outcome;
+}
 
-Task<Result<json::object>> ShapeApi::change(ShapeOrder order) {
+Task<Result<TopologyOutcome>> TopologyChanges::change(TopologyRequest order) {
   PREDA_CO_TRY(Look now, co_await look(order.wish));
   PREDA_CO_TRY(repair::ShapePlan plan, repair::plan_shape(now.facts, order.wish));
   repair::ShapeMoves moves;
   PREDA_CO_CHECK(co_await weigh(&order, &now, &plan, &moves));
-  if (order.is_dry_run)
-    co_return co_await describe(std::move(order), std::move(now), std::move(plan),
-                                std::move(moves));
   const std::string refusal = refusal_of(order, plan);
+  TopologyOutcome outcome{.notes = plan.notes};
+  if (order.is_dry_run) {
+    PREDA_CO_TRY(const double rate, co_await present_rate());
+    outcome.preview = TopologyPreview{std::move(now.facts), std::move(plan), std::move(moves), rate,
+                                      !refusal.empty()};
+    co_return outcome;
+  }
   if (!refusal.empty()) co_return make_error(ErrorCode::Conflict, refusal);
   const repair::ShapeWish& wish = order.wish;
   const bool names_more = wish.verb != ShapeVerb::drain && wish.verb != ShapeVerb::remove;
@@ -108,32 +153,23 @@ Task<Result<json::object>> ShapeApi::change(ShapeOrder order) {
   if (wish.verb == ShapeVerb::remove) {
     PREDA_CO_CHECK(co_await leave_group(wish.node));
   }
-  json::array notes;
-  for (const std::string& note : plan.notes) notes.emplace_back(note);
-  PREDA_CO_TRY(const JobId job,
+  PREDA_CO_TRY(outcome.job,
                co_await repair::make_change(env_.clock, meta_, std::move(plan.change)));
-  json::object done;
-  done["job"] = job.value();
-  if (!notes.empty()) done["notes"] = std::move(notes);
-  co_return done;
+  co_return outcome;
 }
 
-Task<Result<json::object>> ShapeApi::repeat() {
+Task<Result<JobId>> TopologyChanges::repeat_rebalance() {
   PREDA_CO_TRY(const meta::Topology topology, co_await meta_.topology(deadline()));
   meta::ShapeChange nothing;
   nothing.from = topology.ring.epoch;
   nothing.departed_count = static_cast<std::uint32_t>(std::ranges::count_if(
       topology.nodes, [](const NodeRecord& node) { return node.is_departed; }));
-  PREDA_CO_TRY(const JobId job,
-               co_await repair::make_change(env_.clock, meta_, std::move(nothing)));
-  json::object done;
-  done["job"] = job.value();
-  co_return done;
+  co_return co_await repair::make_change(env_.clock, meta_, std::move(nothing));
 }
 
 // ---- what is known
 
-Task<Result<ShapeApi::Look>> ShapeApi::look(repair::ShapeWish wish) {
+Task<Result<TopologyChanges::Look>> TopologyChanges::look(repair::ShapeWish wish) {
   Look now;
   PREDA_CO_TRY(now.facts.topology, co_await meta_.topology(deadline()));
   const meta::Topology& topology = now.facts.topology;
@@ -159,7 +195,7 @@ Task<Result<ShapeApi::Look>> ShapeApi::look(repair::ShapeWish wish) {
 }
 
 // All that are registered, which may have been a moment ago.
-Task<Result<ClusterReport>> ShapeApi::look_at_nodes(meta::Topology topology) {
+Task<Result<ClusterReport>> TopologyChanges::look_at_nodes(meta::Topology topology) {
   const Instant until = env_.clock.now() + kNodesLearn;
   for (;;) {
     ClusterReport report = co_await view_.look(env_.clock.now() + kLookTimeout);
@@ -175,7 +211,7 @@ Task<Result<ClusterReport>> ShapeApi::look_at_nodes(meta::Topology topology) {
   }
 }
 
-Task<Result<bool>> ShapeApi::answers_after_all(NodeId node) {
+Task<Result<bool>> TopologyChanges::answers_after_all(NodeId node) {
   for (int looks = 1; looks < kDeadAfterLooks; ++looks) {
     co_await sleep_for(env_.clock, kDeadLookInterval);
     const ClusterReport report = co_await view_.look(env_.clock.now() + kLookTimeout);
@@ -185,7 +221,7 @@ Task<Result<bool>> ShapeApi::answers_after_all(NodeId node) {
   co_return false;
 }
 
-Task<Result<std::vector<RingRecord>>> ShapeApi::old_rings(meta::Topology topology) {
+Task<Result<std::vector<RingRecord>>> TopologyChanges::old_rings(meta::Topology topology) {
   std::vector<RingRecord> rings;
   for (auto epoch = topology.layouts_by_epoch.rbegin();
        epoch != topology.layouts_by_epoch.rend() && rings.size() < kOldRingsMax; ++epoch) {
@@ -200,8 +236,8 @@ Task<Result<std::vector<RingRecord>>> ShapeApi::old_rings(meta::Topology topolog
 
 // ---- what it costs. All pointers are the caller's, which waits.
 
-Task<Result<void>> ShapeApi::weigh(const ShapeOrder* order, const Look* now,
-                                   repair::ShapePlan* plan, repair::ShapeMoves* moves) {
+Task<Result<void>> TopologyChanges::weigh(const TopologyRequest* order, const Look* now,
+                                          repair::ShapePlan* plan, repair::ShapeMoves* moves) {
   const repair::ShapeWish& wish = order->wish;
   const bool leaves = wish.verb == ShapeVerb::remove || wish.verb == ShapeVerb::replace;
   if (leaves && wish.is_dead) {
@@ -220,7 +256,7 @@ Task<Result<void>> ShapeApi::weigh(const ShapeOrder* order, const Look* now,
 }
 
 // What a rebalance that runs does, else what it may do. 0: there is no limit.
-Task<Result<double>> ShapeApi::present_rate() {
+Task<Result<double>> TopologyChanges::present_rate() {
   PREDA_CO_TRY(const std::vector<JobRecord> jobs, co_await meta_.jobs(deadline()));
   for (const JobRecord& job : jobs) {
     const std::int64_t taken_ms = job.updated_ms - job.started_ms;
@@ -229,61 +265,15 @@ Task<Result<double>> ShapeApi::present_rate() {
       co_return static_cast<double>(job.progress.bytes_done) * 1000.0 /
           static_cast<double>(taken_ms);
   }
-  std::uint64_t rate = repair::JobRunnerOptions{}.bytes_per_second;
-  PREDA_CO_TRY(const auto setting, co_await meta_.get_setting(repair::kJobRateSetting, deadline()));
-  if (setting) (void)std::from_chars(setting->data(), setting->data() + setting->size(), rate);
-  co_return static_cast<double>(rate);
-}
-
-Task<Result<json::object>> ShapeApi::describe(ShapeOrder order, Look now, repair::ShapePlan plan,
-                                              repair::ShapeMoves moves) {
-  PREDA_CO_TRY(const double rate, co_await present_rate());
-  json::object body;
-  body["dry_run"] = true;
-  json::object moving;
-  moving["chunks"] = moves.chunks;
-  moving["shards"] = moves.shards;
-  moving["bytes"] = moves.bytes;
-  moving["estimated"] = moves.is_estimate;
-  if (rate > 0) moving["seconds"] = static_cast<double>(moves.bytes) / rate;
-  json::object into;
-  for (const repair::ShapeNode& node : now.facts.nodes) {
-    const auto bytes = moves.bytes_into.find(node.id);
-    if (bytes == moves.bytes_into.end()) continue;
-    json::object one;
-    one["bytes"] = bytes->second;
-    one["room_bytes"] = node.room_bytes;
-    into[node.name] = std::move(one);
-  }
-  moving["into"] = std::move(into);
-  body["moves"] = std::move(moving);
-  body["failures_during"] = plan.failures_during;
-  body["failures_after"] = plan.failures_after;
-  if (plan.change.ring) {
-    json::object ring = ring_json(*plan.change.ring, now.facts.topology.nodes);
-    ring["epoch"] = next(now.facts.topology.ring.epoch).value();
-    body["ring"] = std::move(ring);
-  }
-  json::array objections;
-  for (const repair::Objection& objection : plan.objections) {
-    json::object one;
-    one["reason"] = objection.why;
-    one["consent"] = objection.consent == Consent::lose_data ? "lose_data" : "force";
-    objections.push_back(std::move(one));
-  }
-  body["objections"] = std::move(objections);
-  body["refused"] = !refusal_of(order, plan).empty();
-  json::array notes;
-  for (const std::string& note : plan.notes) notes.emplace_back(note);
-  body["notes"] = std::move(notes);
-  co_return body;
+  PREDA_CO_TRY(const auto rate, co_await meta::settings::kJobRate.get(meta_, deadline()));
+  co_return static_cast<double>(rate.value_or(repair::JobRunnerOptions{}.bytes_per_second));
 }
 
 // ---- steps that are no part of the command
 
 // Every node that is up has the address of a new one before it is to write there. One that does not
 // tell is of a version that looked every second as well.
-Task<Result<void>> ShapeApi::wait_until_known() {
+Task<Result<void>> TopologyChanges::wait_until_known() {
   const Instant until = env_.clock.now() + kNodesLearn;
   for (;;) {
     PREDA_CO_TRY(const meta::Topology topology, co_await meta_.topology(deadline()));
@@ -301,7 +291,7 @@ Task<Result<void>> ShapeApi::wait_until_known() {
 }
 
 // Its replica of the metadata goes with it, if it has one; refused when that costs the majority.
-Task<Result<void>> ShapeApi::leave_group(NodeId node) {
+Task<Result<void>> TopologyChanges::leave_group(NodeId node) {
   auto left = co_await membership_.change(MemberVerb::remove, node, deadline());
   if (!left && left.error().code == ErrorCode::NotFound) co_return Result<void>{};
   co_return left;
@@ -309,7 +299,7 @@ Task<Result<void>> ShapeApi::leave_group(NodeId node) {
 
 // A voter that goes leaves a vote for the new node, which learns from then on, and votes when it
 // has caught up. That it is to is written down before the old one goes.
-Task<Result<void>> ShapeApi::give_vote(NodeId from, NodeId to) {
+Task<Result<void>> TopologyChanges::give_vote(NodeId from, NodeId to) {
   PREDA_CO_TRY(const GroupReport group, co_await membership_.group(deadline()));
   const auto replica_of = [&](NodeId node) {
     return std::ranges::find(group.members, node, &MemberReport::node) != group.members.end();
@@ -322,9 +312,10 @@ Task<Result<void>> ShapeApi::give_vote(NodeId from, NodeId to) {
     PREDA_CO_CHECK(co_await membership_.change(MemberVerb::add, to, deadline()));
   }
   if (votes) {
-    PREDA_CO_CHECK(co_await meta_.put_setting(promotion_of(to), "1", deadline()));
+    PREDA_CO_CHECK(
+        co_await meta::settings::kPromotion.put(meta_, 1, deadline(), meta::settings::id_of(to)));
   }
   co_return co_await leave_group(from);
 }
 
-}  // namespace predastore::admin
+}  // namespace predastore::cluster

@@ -1,57 +1,77 @@
 #pragma once
 
-#include <boost/json.hpp>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
-#include "admin/growth_request.h"
-#include "admin/member_api.h"
-#include "admin/status.h"
+#include "cluster/health/cluster_view.h"
+#include "cluster/members/membership.h"
 #include "env/environment.h"
 #include "meta/meta_service.h"
 #include "repair/shape/shape_plan.h"
 
-namespace predastore::admin {
+namespace predastore::cluster {
 
-// One change of the cluster's shape, as an operator asks for it.
-struct ShapeOrder {
-  repair::ShapeWish wish;
-  std::string node;   // its name, for people; empty: of the ring as a whole
-  std::string state;  // of the node afterwards
+struct TopologyRequest {
+  repair::ShapeWish wish{};
+  std::string node{};         // a name or an id; empty for a change of the ring
+  std::string replacement{};  // a name or an id
   bool is_dry_run = false;
   bool is_forced = false;
   bool may_lose_data = false;
+
+  bool removes_node() const {
+    return wish.verb == repair::ShapeVerb::remove ||
+           (wish.verb == repair::ShapeVerb::replace && wish.is_dead);
+  }
 };
-// dry_run, force and lose_data of a request.
-void take_consent(const boost::json::object& wanted, ShapeOrder* order);
 
-// Looks at the cluster, plans the change, and makes it or says what it would be. Used on one loop.
-class ShapeApi {
+struct TopologyPreview {
+  repair::ShapeFacts facts;
+  repair::ShapePlan plan;
+  repair::ShapeMoves moves;
+  double bytes_per_second = 0;  // 0: unlimited
+  bool is_refused = false;
+};
+
+struct TopologyOutcome {
+  std::optional<JobId> job{};                // moves the data
+  std::optional<TopologyPreview> preview{};  // of a dry run
+  std::vector<std::string> notes{};
+  std::string node_name{};  // set by change_node()
+  RingEpoch epoch{};        // set by apply_staged()
+};
+
+// Plans changes of nodes and of the ring against the live state of the cluster, and applies them.
+// A change that needs more consent fails with Conflict. Repeating a completed change is harmless,
+// because its response may have been lost. Used on one loop.
+class TopologyChanges {
  public:
-  // All outlive this.
-  ShapeApi(Environment env, ClusterView& view, meta::MetaService& meta, Membership& membership)
-      : env_(env), view_(view), meta_(meta), membership_(membership) {}
+  TopologyChanges(Environment env, ClusterView& view, meta::MetaService& meta,
+                  Membership& membership)
+      : env_(std::move(env)), view_(view), meta_(meta), membership_(membership) {}
 
-  // What was done: the job, and notes. Or the plan. Conflict: refused, with the reasons.
-  Task<Result<boost::json::object>> change(ShapeOrder order);
-  // The rebalance of a change that was made before, which is asked for again.
-  Task<Result<boost::json::object>> repeat();
+  // Drains, activates, replaces or removes a node.
+  Task<Result<TopologyOutcome>> change_node(TopologyRequest request);
+  // Applies the staged ring if it has the checksum `sum` or, if that is empty, `version`.
+  Task<Result<TopologyOutcome>> apply_staged(TopologyRequest request, std::string sum,
+                                             std::uint64_t version);
 
  private:
   struct Look {
     repair::ShapeFacts facts;
-    std::set<NodeId> away;  // their shards cannot be had now
+    std::set<NodeId> away;  // their shards are unavailable
     std::uint64_t used_bytes = 0;
   };
+  Task<Result<TopologyOutcome>> change(TopologyRequest order);
+  Task<Result<JobId>> repeat_rebalance();
   Task<Result<Look>> look(repair::ShapeWish wish);
   Task<Result<ClusterReport>> look_at_nodes(meta::Topology topology);
   Task<Result<bool>> answers_after_all(NodeId node);
   Task<Result<std::vector<RingRecord>>> old_rings(meta::Topology topology);
-  Task<Result<void>> weigh(const ShapeOrder* order, const Look* now, repair::ShapePlan* plan,
+  Task<Result<void>> weigh(const TopologyRequest* order, const Look* now, repair::ShapePlan* plan,
                            repair::ShapeMoves* moves);
-  Task<Result<boost::json::object>> describe(ShapeOrder order, Look now, repair::ShapePlan plan,
-                                             repair::ShapeMoves moves);
   Task<Result<double>> present_rate();
   Task<Result<void>> wait_until_known();
   Task<Result<void>> leave_group(NodeId node);
@@ -64,4 +84,4 @@ class ShapeApi {
   Membership& membership_;
 };
 
-}  // namespace predastore::admin
+}  // namespace predastore::cluster

@@ -1,0 +1,45 @@
+#include "admin/api/certificates.h"
+
+#include "admin/route.h"
+#include "meta/settings.h"
+
+namespace predastore::admin {
+namespace {
+
+using meta::settings::kRevokedBy;
+
+Task<Result<api::RevokedCertificates>> list_revoked(const Call& call) {
+  PREDA_CO_TRY(const auto revoked, co_await kRevokedBy.list(call.meta, call.deadline()));
+  api::RevokedCertificates list;
+  for (const auto& [serial, revoked_by] : revoked) list.revoked.push_back({serial, revoked_by});
+  co_return list;
+}
+
+Task<Result<api::RevokedCertificates>> revoke_certificate(const Call& call) {
+  const std::string& serial = call.parameters[0];
+  if (serial.size() > 40 || serial.find_first_not_of("0123456789abcdef") != std::string::npos)
+    co_return make_error(ErrorCode::InvalidArgument,
+                         "a serial number is up to 40 hexadecimal digits, as `cert show` has it");
+  if (call.caller.holder.serial == serial)
+    co_return make_error(ErrorCode::Conflict,
+                         "that is the certificate you ask with; ask with another one");
+  PREDA_CO_CHECK(
+      co_await kRevokedBy.put(call.meta, call.caller.holder.to_text(), call.deadline(), serial));
+  co_return co_await list_revoked(call);
+}
+
+}  // namespace
+
+std::span<const Route> certificate_routes() {
+  static constexpr std::array kRoutes{
+      route<list_revoked>(api::kListRevoked, Audience::operators,
+                          "predastore:ListRevokedCertificates", "List the revoked certificates."),
+      route<revoke_certificate>(api::kRevoke, Audience::operators, "predastore:RevokeCertificate",
+                                "Revoke a certificate permanently. All nodes reject it within a "
+                                "second. Revoking the caller's own certificate returns 409.",
+                                {.feature = feature::kOperators}),
+  };
+  return kRoutes;
+}
+
+}  // namespace predastore::admin

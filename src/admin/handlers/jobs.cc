@@ -1,0 +1,187 @@
+#include "admin/api/jobs.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+#include <map>
+
+#include "admin/handlers/jobs.h"
+#include "admin/route.h"
+#include "meta/settings.h"
+#include "telemetry/log.h"
+
+namespace predastore::admin {
+namespace {
+
+constexpr std::size_t kStartersMax = 200;  // more than the jobs that the metadata keeps
+constexpr int kStarterAttemptsMax = 5;
+
+// Stored as one line "ID CALLER" per job.
+struct JobStarters {
+  std::map<JobId, std::string> by_job;
+
+  std::string encode() const {
+    std::string text;
+    for (const auto& [job, caller] : by_job) text += fmt::format("{} {}\n", job.value(), caller);
+    return text;
+  }
+
+  static std::optional<JobStarters> decode(std::string_view text) {
+    JobStarters starters;
+    while (!text.empty()) {
+      const std::string_view line = text.substr(0, text.find('\n'));
+      text.remove_prefix(std::min(line.size() + 1, text.size()));
+      std::uint64_t id = 0;
+      const auto parsed = std::from_chars(line.data(), line.data() + line.size(), id);
+      const auto digits = static_cast<std::size_t>(parsed.ptr - line.data());
+      if (parsed.ec == std::errc{} && digits < line.size())
+        starters.by_job[JobId{id}] = line.substr(digits + 1);
+    }
+    return starters;
+  }
+};
+constexpr meta::Setting<JobStarters> kJobStarters{meta::settings::kJobStartersName};
+
+const char* job_kind_name(JobKind kind) {
+  switch (kind) {
+    case JobKind::rs_migrate: return "rs-migrate";
+    case JobKind::rebalance: return "rebalance";
+  }
+  return "unknown";
+}
+
+const char* job_state_name(JobState state) {
+  switch (state) {
+    case JobState::running: return "running";
+    case JobState::paused: return "paused";
+    case JobState::done: return "done";
+    case JobState::failed: return "failed";
+    case JobState::cancelled: return "cancelled";
+  }
+  return "unknown";
+}
+
+api::Job job_body(const JobRecord& job) {
+  const JobProgress& progress = job.progress;
+  api::Job body{.id = job.id.value(),
+                .kind = job_kind_name(job.kind),
+                .argument = job.argument,
+                .state = job_state_name(job.state),
+                .worker = meta::settings::id_of(job.worker),
+                .claims = job.claim,
+                .started_ms = job.started_ms,
+                .updated_ms = job.updated_ms,
+                .items_done = progress.items_done,
+                .items_seen = progress.items_seen,
+                .items_total = progress.items_total,
+                .bytes_done = progress.bytes_done,
+                .bytes_total = progress.bytes_total,
+                .errors = progress.errors,
+                .detail = progress.detail};
+  double share = job.state == JobState::done ? 1.0 : 0.0;
+  if (job.state != JobState::done && progress.items_total > 0)
+    share = std::min(
+        1.0, static_cast<double>(progress.items_seen) / static_cast<double>(progress.items_total));
+  body.percent = share * 100.0;
+  const double seconds = static_cast<double>(job.updated_ms - job.started_ms) / 1000.0;
+  if (seconds > 0) body.bytes_per_second = static_cast<double>(progress.bytes_done) / seconds;
+  if (is_active(job.state) && share > 0) body.seconds_left = seconds * (1 - share) / share;
+  return body;
+}
+
+Task<Result<api::JobList>> list_jobs(const Call& call) {
+  PREDA_CO_TRY(const auto jobs, co_await call.meta.jobs(call.deadline()));
+  PREDA_CO_TRY(const auto starters, co_await kJobStarters.get(call.meta, call.deadline()));
+  PREDA_CO_TRY(const auto rate, co_await meta::settings::kJobRate.get(call.meta, call.deadline()));
+  api::JobList list;
+  for (const JobRecord& job : jobs) {
+    api::Job& body = list.jobs.emplace_back(job_body(job));
+    if (starters && starters->by_job.contains(job.id))
+      body.started_by = starters->by_job.at(job.id);
+  }
+  if (rate) list.bytes_per_second = std::to_string(*rate);
+  co_return list;
+}
+
+Task<Result<api::Job>> create_job(const Call& call, api::StartJob request) {
+  const std::array kinds{JobKind::rs_migrate, JobKind::rebalance};
+  const auto kind = std::ranges::find(kinds, request.kind, job_kind_name);
+  if (kind == kinds.end())
+    co_return make_error(ErrorCode::InvalidArgument, "\"kind\" is none that can be started");
+  if (*kind == JobKind::rs_migrate && !request.bucket.empty()) {
+    PREDA_CO_CHECK(co_await call.meta.get_bucket(request.bucket, call.deadline()));
+  }
+  PREDA_CO_TRY(const auto job,
+               co_await call.meta.start_job(*kind, request.bucket, call.deadline()));
+  co_await record_job_starter(call, job.id);
+  co_return job_body(job);
+}
+
+Task<Result<api::Job>> change_job(const Call& call) {
+  const std::string& text = call.parameters[0];
+  const std::string& verb = call.parameters[1];
+  std::uint64_t number = 0;
+  const auto parsed = std::from_chars(text.data(), text.data() + text.size(), number);
+  if (parsed.ec != std::errc{} || parsed.ptr != text.data() + text.size())
+    co_return make_error(ErrorCode::InvalidArgument, "\"" + text + "\" is no number");
+  const JobState state = verb == "pause"    ? JobState::paused
+                         : verb == "cancel" ? JobState::cancelled
+                                            : JobState::running;
+  PREDA_CO_TRY(const auto job,
+               co_await call.meta.set_job_state(JobId{number}, state, call.deadline()));
+  co_return job_body(job);
+}
+
+Task<Result<api::RateLimit>> put_rate(const Call& call, meta::Setting<std::uint64_t> setting,
+                                      api::RateLimit request) {
+  if (request.bytes_per_second.value_or(-1) < 0)
+    co_return make_error(ErrorCode::InvalidArgument, "\"bytes_per_second\" is to be a number");
+  const auto rate = static_cast<std::uint64_t>(*request.bytes_per_second);
+  PREDA_CO_CHECK(co_await setting.put(call.meta, rate, call.deadline()));
+  co_return request;
+}
+Task<Result<api::RateLimit>> set_job_rate(const Call& call, api::RateLimit request) {
+  return put_rate(call, meta::settings::kJobRate, request);
+}
+Task<Result<api::RateLimit>> set_heal_rate(const Call& call, api::RateLimit request) {
+  return put_rate(call, meta::settings::kHealRate, request);
+}
+
+}  // namespace
+
+Task<void> record_job_starter(const Call& call, JobId job) {
+  const auto add = [&](std::optional<JobStarters> starters) {
+    auto& by_job = (starters ? *starters : starters.emplace()).by_job;
+    by_job.emplace(job, call.caller.holder.to_text());
+    while (by_job.size() > kStartersMax) by_job.erase(by_job.begin());
+    return starters;
+  };
+  const Instant deadline = call.deadline();
+  Result<void> stored;
+  for (int attempt = 0; attempt < kStarterAttemptsMax; ++attempt) {
+    stored = co_await kJobStarters.update(call.meta, add, deadline);
+    if (stored) co_return;
+    if (stored.error().code != ErrorCode::Conflict) break;
+  }
+  telemetry::log_warn("cannot store who started a job",
+                      {{"job", job.value()}, {"error", stored.error().to_string()}});
+}
+
+std::span<const Route> job_routes() {
+  static constexpr std::array kRoutes{
+      route<list_jobs>(api::kListJobs, Audience::operators, "predastore:ListJobs",
+                       "List the background jobs."),
+      route<create_job>(api::kStartJob, Audience::operators, "predastore:StartJob", "Start a job.",
+                        kLenient),
+      route<change_job>(api::kChangeJob, Audience::operators, "predastore:ChangeJob",
+                        "Pause, resume, cancel or retry a job."),
+      route<set_job_rate>(api::kSetJobRate, Audience::operators, "predastore:SetJobRate",
+                          "Limit the combined rate of all jobs.", kLenient),
+      route<set_heal_rate>(api::kSetHealRate, Audience::operators, "predastore:SetHealRate",
+                           "Limit the combined repair rate of all nodes.", kLenient),
+  };
+  return kRoutes;
+}
+
+}  // namespace predastore::admin

@@ -1,0 +1,11 @@
+#pragma once
+
+#include "admin/route.h"
+#include "model/job.h"
+
+namespace predastore::admin {
+
+// Records the caller as the job's starter, unless it has one. A failure is only logged.
+Task<void> record_job_starter(const Call& call, JobId job);
+
+}  // namespace predastore::admin

@@ -1,0 +1,184 @@
+#include "admin/api/options.h"
+
+#include <algorithm>
+
+#include "admin/route.h"
+#include "base/text.h"
+#include "meta/administration.h"
+#include "meta/service/upgrade.h"
+#include "meta/settings.h"
+#include "model/compression.h"
+#include "model/limits.h"
+#include "model/rs_scheme.h"
+#include "repair/maintenance/reconciler.h"
+#include "telemetry/log.h"
+
+namespace predastore::admin {
+namespace {
+
+using meta::settings::kAdministeredBy;
+
+Error invalid_option(std::string why) {
+  return make_error(ErrorCode::InvalidArgument, std::move(why));
+}
+
+Result<std::optional<Compression>> compression_option(const std::optional<std::string>& text) {
+  if (!text) return std::optional<Compression>{};
+  if (const auto compression = parse_compression(*text)) return std::optional{*compression};
+  return invalid_option("\"compression\" is none, lz4, snappy, zstd, or (of a bucket) default");
+}
+
+// `uses` is sorted by bucket name.
+api::Bucket bucket_body(const BucketRecord& bucket, std::span<const meta::BucketUse> uses) {
+  api::Bucket body{.name = bucket.name,
+                   .created_ms = bucket.created_ms,
+                   .region = bucket.region,
+                   .rs = to_text(bucket.rs),
+                   .compression = std::string{name_of(bucket.compression)},
+                   .quota_bytes = bucket.quota_bytes};
+  const auto use = std::ranges::lower_bound(uses, bucket.name, {}, &meta::BucketUse::bucket);
+  if (use == uses.end() || use->bucket != bucket.name || use->is_counting) return body;
+  body.objects = use->objects;
+  body.object_bytes = use->object_bytes;
+  body.part_bytes = use->part_bytes;
+  return body;
+}
+
+Task<Result<api::Bucket>> with_usage(const Call& call, BucketRecord bucket) {
+  const auto uses = co_await call.meta.bucket_uses(0, call.deadline());
+  if (!uses) co_return bucket_body(bucket, {});
+  co_return bucket_body(bucket, *uses);
+}
+
+Task<Result<api::BucketList>> show_buckets(const Call& call) {
+  PREDA_CO_TRY(const auto buckets, co_await call.meta.list_buckets(call.deadline()));
+  PREDA_CO_TRY(const auto uses, co_await call.meta.bucket_uses(0, call.deadline()));
+  api::BucketList list;
+  for (const BucketRecord& bucket : buckets) list.buckets.push_back(bucket_body(bucket, uses));
+  co_return list;
+}
+
+Task<Result<api::Bucket>> show_bucket(const Call& call) {
+  PREDA_CO_TRY(auto bucket, co_await call.meta.get_bucket(call.parameters[0], call.deadline()));
+  co_return co_await with_usage(call, std::move(bucket));
+}
+
+// Marks an explicit scheme as chosen before setting it, so that automatic growth cannot replace it.
+Task<Result<BucketRecord>> store_bucket_options(const Call& call, meta::BucketOptions options) {
+  if (!options.rs) co_return co_await call.meta.set_bucket_options(options, call.deadline());
+  PREDA_CO_TRY(const auto state, co_await call.meta.cluster_state(call.deadline()));
+  if (state.feature_level < feature::kShardsByDrive)
+    co_return co_await call.meta.set_bucket_options(options, call.deadline());
+  PREDA_CO_TRY(
+      const meta::BucketDocument before,
+      co_await call.meta.get_bucket_document(options.bucket, meta::kChosenRs, call.deadline()));
+  meta::BucketDocumentChange choice;
+  choice.bucket = options.bucket;
+  choice.name = meta::kChosenRs;
+  choice.value = to_text(*options.rs);
+  PREDA_CO_CHECK(co_await call.meta.set_bucket_document(choice, call.deadline()));
+  auto changed = co_await call.meta.set_bucket_options(options, call.deadline());
+  if (changed || changed.error().code != ErrorCode::Conflict) co_return changed;
+  choice.value = before.value;
+  PREDA_CO_CHECK(co_await call.meta.set_bucket_document(choice, call.deadline()));
+  co_return changed;
+}
+
+Task<Result<api::Bucket>> change_bucket(const Call& call, api::SetBucket request) {
+  if (api::has_no_fields(request)) co_return invalid_option("the body changes nothing");
+  meta::BucketOptions options;
+  options.bucket = call.parameters[0];
+  PREDA_CO_TRY(options.compression, compression_option(request.compression));
+  if (request.rs) {
+    PREDA_CO_TRY(options.rs, parse_rs(*request.rs));
+  }
+  if (request.quota) {
+    options.quota_bytes = parse_size(*request.quota).value_or(0);
+    if (*options.quota_bytes == 0 && *request.quota != "none")
+      co_return invalid_option("\"quota\" is a size such as 10GiB, or none");
+  }
+  PREDA_CO_TRY(auto bucket, co_await store_bucket_options(call, std::move(options)));
+  telemetry::log_info("change the options of a bucket",
+                      {{"bucket", bucket.name}, {"compression", name_of(bucket.compression)}});
+  co_return co_await with_usage(call, std::move(bucket));
+}
+
+Task<Result<api::Cluster>> show_cluster(const Call& call) {
+  PREDA_CO_TRY(const auto state, co_await call.meta.cluster_state(call.deadline()));
+  PREDA_CO_TRY(const auto admins, co_await kAdministeredBy.get(call.meta, call.deadline()));
+  api::Cluster body{.admin = admins.value_or(meta::kByNodes),
+                    .compression = std::string{name_of(state.compression)},
+                    .sweep = !state.is_sweep_off,
+                    .inline_max_bytes = state.inline_max_bytes,
+                    .write_epoch = state.write_epoch.value(),
+                    .commit_epochs = state.write_epochs,
+                    .garbage_epochs = state.garbage_epochs,
+                    .feature_level = static_cast<std::uint32_t>(state.feature_level)};
+  co_return body;
+}
+
+// Only an operator may exclude the nodes, which proves that an administrator remains.
+Task<Result<void>> set_administrators(const Call& call, std::string admins) {
+  if (admins != meta::kByOperators && admins != meta::kByNodes)
+    co_return invalid_option("\"admin\" is operators or nodes");
+  PREDA_CO_TRY(const auto state, co_await call.meta.cluster_state(call.deadline()));
+  if (state.feature_level < feature::kOperators)
+    co_return make_error(ErrorCode::Conflict,
+                         "the cluster has feature level 1, whose builds know no operators; see "
+                         "`predastore cluster set --upgrade`");
+  if (admins == meta::kByOperators && call.caller.holder.role != crypto::Role::operating)
+    co_return make_error(ErrorCode::Conflict,
+                         "ask for this with an operator's certificate, or nobody could administer "
+                         "the cluster any more; `predastore cert operator NAME` makes one");
+  co_return co_await kAdministeredBy.put(call.meta, admins, call.deadline());
+}
+
+Task<Result<api::Cluster>> change_cluster(const Call& call, api::SetCluster request) {
+  if (api::has_no_fields(request)) co_return invalid_option("the body changes nothing");
+  meta::ClusterOptions options;
+  PREDA_CO_TRY(options.compression, compression_option(request.compression));
+  if (request.sweep) options.is_sweep_off = !*request.sweep;
+  if (const auto bytes = request.inline_max_bytes) {
+    if (*bytes < 0 || std::cmp_greater(*bytes, kInlineMaxBytes))
+      co_return invalid_option("\"inline_max_bytes\" is a number from 0 to " +
+                               std::to_string(kInlineMaxBytes));
+    options.inline_max_bytes = static_cast<std::uint32_t>(*bytes);
+  }
+  std::optional<meta::UpgradeWish> upgrade;
+  if (request.upgrade) upgrade = meta::parse_upgrade_wish(*request.upgrade);
+  if (request.upgrade && !upgrade) co_return invalid_option("\"upgrade\" is auto, now or hold");
+
+  if (request.admin) {
+    PREDA_CO_CHECK(co_await set_administrators(call, *request.admin));
+  }
+  PREDA_CO_CHECK(co_await call.meta.set_cluster_options(options, call.deadline()));
+  if (request.reconcile.value_or(false)) {
+    PREDA_CO_CHECK(co_await repair::request_reconcile(call.meta, call.deadline()));
+  }
+  if (upgrade) {
+    PREDA_CO_CHECK(co_await meta::wish_upgrade(&call.meta, *upgrade, call.deadline()));
+  }
+  telemetry::log_info("change the options of the cluster", {{"options", encode_json(request)}});
+  co_return co_await show_cluster(call);
+}
+
+}  // namespace
+
+std::span<const Route> option_routes() {
+  static constexpr std::array kRoutes{
+      route<show_buckets>(api::kListBuckets, Audience::operators, "predastore:ListBuckets",
+                          "List the storage options and usage of all buckets."),
+      route<show_bucket>(api::kGetBucket, Audience::operators, "predastore:GetBucket",
+                         "Show the storage options and usage of a bucket."),
+      route<change_bucket>(
+          api::kSetBucket, Audience::operators, "predastore:SetBucket",
+          "Change how a bucket stores new objects. All nodes apply the change within a second."),
+      route<show_cluster>(api::kGetCluster, Audience::operators, "predastore:GetCluster",
+                          "Show the cluster settings."),
+      route<change_cluster>(api::kSetCluster, Audience::operators, "predastore:SetCluster",
+                            "Change the cluster settings."),
+  };
+  return kRoutes;
+}
+
+}  // namespace predastore::admin

@@ -1,0 +1,52 @@
+#include "admin/api/status.h"
+
+#include <algorithm>
+
+#include "admin/route.h"
+#include "admin/status.h"
+
+namespace predastore::admin {
+namespace {
+
+Task<Result<api::Status>> get_status(const Call& call) {
+  const cluster::ClusterReport report = co_await call.poll_nodes();
+  api::Status body = status_body(report, cluster::judge(report));
+  const LocalNumbers local = call.local_numbers();
+  body.certificate_renewal_problem = local.certificate_renewal_problem;
+  if (local.s3_certificate_ends_ms != 0) body.s3_certificate_ends_ms = local.s3_certificate_ends_ms;
+  co_return body;
+}
+
+Task<Result<Response>> get_metrics(const Call& call) {
+  const cluster::ClusterReport report = co_await call.poll_nodes();
+  Response response{.body = metrics_text(report, cluster::judge(report), call.local_numbers())};
+  co_return response;
+}
+
+Task<Result<Response>> get_health(const Call& call) {
+  const cluster::ClusterReport report = co_await call.poll_nodes();
+  const auto self = std::ranges::find(report.nodes, report.self, &cluster::NodeReport::id);
+  const bool is_clock_right = self == report.nodes.end() || !cluster::is_clock_wrong(*self);
+  const api::Health health{.serving = report.state && is_clock_right};
+  Response response{.status = health.serving ? 200U : 503U, .body = encode_json(health) + "\n"};
+  co_return response;
+}
+
+}  // namespace
+
+std::span<const Route> status_routes() {
+  static constexpr std::array kRoutes{
+      route<get_status>(
+          api::kGetStatus, Audience::everyone, "predastore:GetStatus",
+          "Show the state of the cluster. Also returns 200 while it is degraded or unavailable."),
+      route<get_metrics>(api::kGetMetrics, Audience::everyone, "predastore:GetMetrics",
+                         "Export the metrics of this node and the cluster for Prometheus.",
+                         {.content_type = "text/plain; version=0.0.4; charset=utf-8"}),
+      route<get_health>(api::kGetHealth, Audience::everyone, "predastore:GetHealth",
+                        "Check whether this node can serve S3. Returns 503, with the same schema, "
+                        "if it reaches no leader or its clock is wrong."),
+  };
+  return kRoutes;
+}
+
+}  // namespace predastore::admin

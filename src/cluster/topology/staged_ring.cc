@@ -1,0 +1,140 @@
+#include "cluster/topology/staged_ring.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/json/codec.h"
+#include "base/text.h"
+#include "cluster/topology/enrollment.h"
+#include "digest/hash.h"
+
+namespace predastore::cluster {
+
+struct StoredSlot {
+  std::uint32_t slot = 0;
+  std::string node{};
+  std::string name{};
+  std::uint32_t weight = 0;
+  std::string zone{};
+};
+BOOST_DESCRIBE_STRUCT(StoredSlot, (), (slot, node, name, weight, zone))
+
+struct StoredRing {
+  std::uint32_t epoch = 0;
+  std::uint32_t algorithm = 0;
+  std::uint32_t vnodes = 0;
+  std::optional<std::vector<StoredSlot>> slots{};
+  std::optional<std::uint32_t> version{};  // older releases omit it, and imply the next epoch
+};
+BOOST_DESCRIBE_STRUCT(StoredRing, (), (epoch, algorithm, vnodes, slots, version))
+
+namespace {
+
+constexpr Duration kRingTimeout = 10s;
+constexpr std::uint32_t kLayoutsPerPage = 1000;
+constexpr std::uint64_t kPreviewChunksMax = 5'000'000;
+
+std::string stored_form(const StagedRing& staged, const std::vector<NodeRecord>& nodes) {
+  const RingRecord& ring = staged.ring;
+  std::vector<StoredSlot> slots;
+  for (const RingSlot& slot : ring.slots) {
+    const auto node = std::ranges::find(nodes, slot.node, &NodeRecord::node);
+    slots.push_back({slot.slot.value(), meta::settings::id_of(slot.node),
+                     node == nodes.end() ? "" : node->name, slot.weight, slot.zone});
+  }
+  return encode_json(StoredRing{ring.epoch.value(), ring.algorithm_version, ring.vnodes_per_slot,
+                                std::move(slots), staged.version});
+}
+
+Result<RingRecord> with_assignment(RingRecord ring, NodeId node, const RingAssignment& assignment) {
+  if (assignment.is_removed) return repair::without_node(std::move(ring), node);
+  const auto slot = std::ranges::find(ring.slots, node, &RingSlot::node);
+  const RingSlot before = slot == ring.slots.end() ? RingSlot{} : *slot;
+  const auto weight = static_cast<std::uint32_t>(assignment.weight.value_or(before.weight));
+  return repair::with_node(std::move(ring), node, weight, assignment.zone.value_or(before.zone));
+}
+
+}  // namespace
+
+std::optional<StagedRing> StagedRing::decode(std::string_view stored_text) {
+  StoredRing stored;
+  if (!decode_json(stored_text, stored) || !stored.slots) return std::nullopt;
+  StagedRing staged{.version = stored.version.value_or(stored.epoch + 1),
+                    .text = std::string{stored_text}};
+  staged.ring.epoch = RingEpoch{stored.epoch};
+  staged.ring.algorithm_version = stored.algorithm;
+  staged.ring.vnodes_per_slot = stored.vnodes;
+  for (const StoredSlot& slot : *stored.slots) {
+    const auto node = parse_node_id(slot.node);
+    if (!node || node->value() == 0) return std::nullopt;
+    staged.ring.slots.push_back({SlotId{slot.slot}, *node, slot.weight, slot.zone});
+  }
+  return staged;
+}
+
+std::string ring_checksum(const RingRecord& ring, RingEpoch from) {
+  std::string text =
+      fmt::format("{} {} {}", from.value(), ring.algorithm_version, ring.vnodes_per_slot);
+  for (const RingSlot& slot : ring.slots)
+    text +=
+        fmt::format("\n{} {} {} {}", slot.slot.value(), slot.node.value(), slot.weight, slot.zone);
+  return to_hex(as_bytes(digest::sha256(text)).first(6));
+}
+
+Task<Result<RingView>> fetch_ring(Clock& clock, meta::MetaService& meta) {
+  RingView view;
+  PREDA_CO_TRY(view.topology, co_await meta.topology(clock.now() + kRingTimeout));
+  PREDA_CO_TRY(view.staged, co_await kStagedRing.get(meta, clock.now() + kRingTimeout));
+  if (view.staged && view.staged->ring.epoch != view.topology.ring.epoch) view.staged.reset();
+  co_return view;
+}
+
+Task<Result<RingView>> stage_assignment(Clock& clock, meta::MetaService& meta,
+                                        RingAssignment assignment) {
+  using meta::settings::kStagedRingVersion;
+  const auto deadline = [&clock] { return clock.now() + kRingTimeout; };
+  RingView view;
+  PREDA_CO_TRY(view.topology, co_await meta.topology(deadline()));
+  PREDA_CO_TRY(const NodeRecord node, find_node(view.topology, assignment.node));
+  if (node.is_departed)
+    co_return make_error(ErrorCode::NotFound, "node \"" + node.name + "\" was removed");
+  PREDA_CO_TRY(const auto before, co_await kStagedRing.get(meta, deadline()));
+  const RingRecord& current = view.topology.ring;
+  const RingRecord& base = before && before->ring.epoch == current.epoch ? before->ring : current;
+  StagedRing& staged = view.staged.emplace();
+  PREDA_CO_TRY(staged.ring, with_assignment(base, node.node, assignment));
+  staged.version = next(current.epoch).value();
+  if (assignment.is_dry_run) co_return view;
+
+  // Concurrent requests can draw the same version, but only one of them passes the comparison.
+  PREDA_CO_TRY(const auto last, co_await kStagedRingVersion.get(meta, deadline()));
+  const std::uint64_t version = std::max<std::uint64_t>(staged.version, last.value_or(0) + 1);
+  PREDA_CO_CHECK(co_await kStagedRingVersion.put(meta, version, deadline()));
+  staged.version = static_cast<std::uint32_t>(version);
+  staged.text = stored_form(staged, view.topology.nodes);
+  const auto replace =
+      [&](const std::optional<StagedRing>& now) -> Result<std::optional<StagedRing>> {
+    if ((now ? now->text : "") == (before ? before->text : "")) return view.staged;
+    return make_error(ErrorCode::Conflict, "another change of the ring was staged meanwhile");
+  };
+  PREDA_CO_CHECK(co_await kStagedRing.update(meta, replace, deadline()));
+  co_return view;
+}
+
+Task<Result<repair::RingPreview::Counts>> preview_ring(Clock& clock, meta::MetaService& meta,
+                                                       RingRecord record) {
+  PREDA_CO_TRY(ring::Ring ring, ring::Ring::make(record));
+  repair::RingPreview preview{std::move(ring)};
+  std::string after;
+  while (preview.counts().chunks < kPreviewChunksMax) {
+    PREDA_CO_TRY(const std::vector<ChunkLayout> page,
+                 co_await meta.layouts_after(after, kLayoutsPerPage, clock.now() + kRingTimeout));
+    if (page.empty()) break;
+    for (const ChunkLayout& layout : page) preview.add(layout);
+    after = chunk_key(page.back().object_id, page.back().chunk_index);
+  }
+  co_return preview.counts();
+}
+
+}  // namespace predastore::cluster
