@@ -1,0 +1,109 @@
+#include "cluster/members/registry.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "telemetry/log.h"
+#include "telemetry/node_names.h"
+
+namespace predastore::cluster {
+namespace {
+
+constexpr Duration kLookInterval = 1s;
+constexpr Duration kLookTimeout = 5s;
+constexpr Duration kUnreachedPatience = 5s;  // others look for a node that is back every second
+
+}  // namespace
+
+Registry::Registry(Environment env, const LocalNode& local, net::Transport& transport,
+                   meta::TopologyService& topology, Refuse refuse,
+                   std::function<bool()> was_reached)
+    : PeriodicTask(env.clock,
+                   {.name = "node-registry", .interval = kLookInterval, .runs_at_start = true}),
+      env_(env),
+      self_(local.node_id),
+      transport_(transport),
+      topology_(topology),
+      refuse_(std::move(refuse)),
+      was_reached_(std::move(was_reached)),
+      began_at_(env.clock.now()) {
+  for (const NodeEntry& entry : local.nodes) {
+    NodeRecord record = to_node_record(entry);
+    if (record.node == self_) own_ = record;
+    telemetry::remember_node_name(record.node, record.name);
+    nodes_.push_back(std::move(record));
+  }
+}
+
+Task<Result<void>> Registry::run_once() {
+  const auto topology = co_await topology_.topology(env_.clock.now() + kLookTimeout);
+  if (!topology) co_return topology.error();
+  if (is_stopping()) co_return Result<void>{};
+  std::vector<NodeRecord> nodes;
+  std::set<NodeId> departed;
+  for (const NodeRecord& node : topology->nodes) {
+    if (node.is_departed) {
+      departed.insert(node.node);
+      continue;
+    }
+    if (node.node != self_) transport_.set_address(node.node, node.cluster_address);
+    telemetry::remember_node_name(node.node, node.name);
+    nodes.push_back(node);
+  }
+  nodes_ = std::move(nodes);
+  draining_ = topology->draining;
+  if (departed.erase(self_) > 0 && removed_) std::exchange(removed_, {})();
+  // Others are refused with the second look, so that they have learned why.
+  std::set<NodeId> refused;
+  std::ranges::set_intersection(departed, was_read_ ? departed_ : departed,
+                                std::inserter(refused, refused.end()));
+  if (refuse_) refuse_(std::move(refused));
+  departed_ = std::move(departed);
+  was_read_ = true;
+  co_await tell_own_address(&*topology);
+  co_await look_at_rings(&*topology);
+  co_return Result<void>{};
+}
+
+// The configuration's word counts only where the cluster's has failed: as long as others reach this
+// node, what its own file says of it may as well be wrong.
+Task<void> Registry::tell_own_address(const meta::Topology* topology) {
+  if (was_reached_() || env_.clock.now() - began_at_ < kUnreachedPatience) co_return;
+  const auto known = std::ranges::find(topology->nodes, self_, &NodeRecord::node);
+  if (known == topology->nodes.end() || known->is_departed) co_return;
+  if (own_.cluster_address.empty() || own_.cluster_address == known->cluster_address) co_return;
+  NodeRecord changed = *known;
+  changed.cluster_address = own_.cluster_address;
+  changed.s3_address = own_.s3_address;
+  changed.admin_address = own_.admin_address;
+  const auto told = co_await topology_.put_node(changed, env_.clock.now() + kLookTimeout);
+  telemetry::log_info("tell the cluster the new address of this node",
+                      {{"from", known->cluster_address},
+                       {"to", own_.cluster_address},
+                       {"error", told ? std::string{} : told.error().to_string()}});
+}
+
+// `topology` is the caller's, which waits for this.
+Task<void> Registry::look_at_rings(const meta::Topology* topology) {
+  std::erase_if(rings_, [topology](const auto& ring) {
+    return !topology->layouts_by_epoch.contains(ring.first);
+  });
+  std::set<NodeId> named;
+  for (const RingSlot& slot : topology->ring.slots) named.insert(slot.node);
+  for (const auto& [epoch, count] : topology->layouts_by_epoch) {
+    if (!rings_.contains(epoch)) {
+      const auto ring = co_await topology_.ring(epoch, env_.clock.now() + kLookTimeout);
+      if (!ring) {
+        named_.reset();
+        co_return;
+      }
+      std::set<NodeId>& nodes = rings_[epoch];
+      for (const RingSlot& slot : ring->slots) nodes.insert(slot.node);
+    }
+    named.insert(rings_[epoch].begin(), rings_[epoch].end());
+  }
+  named_ = std::move(named);
+}
+
+}  // namespace predastore::cluster
