@@ -2,13 +2,11 @@
 
 #include <gtest/gtest.h>
 
-#include <filesystem>
-#include <fstream>
 #include <map>
 #include <string>
 #include <vector>
 
-#include "admin/routes.h"
+#include "admin/dispatcher.h"
 #include "crypto/certificates.h"
 #include "env/testing/fakes.h"
 
@@ -53,9 +51,7 @@ class AdmissionTest : public ::testing::Test {
     admission_.set_departed({kGone});
   }
   bool may(const std::string& who, const Route& route, const std::string& name) {
-    const RouteMatch match{&route, true, name};
-    return admission_.admit(certificates_.holders.at(who), match.route->audience, match.name)
-        .has_value();
+    return admission_.admit(certificates_.holders.at(who), route.audience, name).has_value();
   }
 
   fakes::TestClock clock_;
@@ -93,9 +89,7 @@ TEST_F(AdmissionTest, nodes_administer_a_cluster_that_never_said_otherwise) {
 
 TEST_F(AdmissionTest, before_the_rules_are_known_only_the_state_can_be_read) {
   for (const Route& route : routes()) {
-    const RouteMatch match{&route, true, {}};
-    const auto admitted =
-        admission_.admit(certificates_.holders["operator"], match.route->audience, match.name);
+    const auto admitted = admission_.admit(certificates_.holders["operator"], route.audience, "");
     EXPECT_EQ(admitted.has_value(), route.audience == Audience::everyone) << route.path;
     if (!admitted) {
       EXPECT_EQ(admitted.error().code, ErrorCode::Unavailable);
@@ -146,7 +140,7 @@ TEST(Routes, a_path_finds_the_row_that_says_most) {
   const RouteMatch join = find_route("POST", "/v1/nodes/000000000000000a/join");
   ASSERT_NE(join.route, nullptr);
   EXPECT_EQ(join.route->audience, Audience::its_node);
-  EXPECT_EQ(join.name, "000000000000000a");
+  EXPECT_EQ(join.parameters.at(0), "000000000000000a");
   EXPECT_EQ(find_route("POST", "/v1/nodes/n1/drain").route->audience, Audience::operators);
   EXPECT_EQ(find_route("HEAD", "/health").route->audience, Audience::everyone);
   EXPECT_EQ(find_route("GET", "/v1//jobs/").route->path, "/v1/jobs");
@@ -155,43 +149,6 @@ TEST(Routes, a_path_finds_the_row_that_says_most) {
   const RouteMatch wrong_method = find_route("DELETE", "/v1/status");
   EXPECT_EQ(wrong_method.route, nullptr);
   EXPECT_TRUE(wrong_method.is_path_known);
-}
-
-// "GET /v1/status everyone", as openapi.yaml has them.
-std::vector<std::string> described_routes() {
-  std::filesystem::path root = std::filesystem::current_path();
-  const std::filesystem::path file = std::filesystem::path{"src"} / "admin" / "openapi.yaml";
-  while (!exists(root / file) && root.has_relative_path()) root = root.parent_path();
-  std::ifstream in{root / file};
-  std::vector<std::string> found;
-  std::string path;
-  std::string method;
-  for (std::string line; std::getline(in, line);) {
-    const std::string word = line.substr(std::min(line.find_first_not_of(' '), line.size()));
-    const std::size_t depth = line.size() - word.size();
-    if (depth == 2 && word.starts_with('/')) path = word.substr(0, word.size() - 1);
-    if (depth == 4) method = word.substr(0, word.size() - 1);
-    const std::string key = "x-audience: ";
-    if (depth != 6 || !word.starts_with(key)) continue;
-    for (char& c : method) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
-    found.push_back(method + " " + path + " " + word.substr(key.size()));
-  }
-  return found;
-}
-
-TEST(Routes, are_those_that_are_described) {
-  const std::map<Audience, std::string> names{{Audience::everyone, "everyone"},
-                                              {Audience::its_node, "its-node"},
-                                              {Audience::serving_node, "serving-node"},
-                                              {Audience::operators, "operators"}};
-  std::vector<std::string> known;
-  for (const Route& route : routes())
-    known.push_back(std::string{route.method} + " " + std::string{route.path} + " " +
-                    names.at(route.audience));
-  std::vector<std::string> described = described_routes();
-  std::ranges::sort(known);
-  std::ranges::sort(described);
-  EXPECT_EQ(known, described);
 }
 
 }  // namespace

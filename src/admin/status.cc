@@ -2,143 +2,106 @@
 
 #include <fmt/format.h>
 
-#include <boost/json.hpp>
-
 #include "base/text.h"
 #include "cluster/health/may_fail.h"
 
 namespace predastore::admin {
-
 namespace {
 
-namespace json = boost::json;
-
-json::object to_json(const repair::UpkeepStatus& upkeep) {
-  json::object out;
-  out["swept_shards"] = upkeep.sweep.removed;
-  out["swept_bytes"] = upkeep.sweep.removed_bytes;
-  out["sweeps"] = upkeep.sweep.passes;
-  out["reconciles"] = upkeep.reconcile.passes;
-  out["reconciling"] = upkeep.reconcile.is_running;
-  out["reconciled_chunks"] = upkeep.reconcile.chunks_compared;
-  out["reconcile_expected_chunks"] = upkeep.reconcile.chunks_expected;
-  out["missing_shards"] = upkeep.reconcile.shards_missing;
-  out["rolled_back_drives"] = upkeep.drives_rolled_back;
-  return out;
+std::optional<std::string> unless_empty(const std::string& text) {
+  return text.empty() ? std::nullopt : std::optional{text};
 }
 
-std::string hex_id(NodeId id) { return fmt::format("{:016x}", id.value()); }
-
-json::array drives_json(const cluster::NodeReport& node) {
-  json::array drives;
-  for (const shard::DriveInfo& drive : node.drives) {
-    json::object entry;
-    entry["id"] = to_hex(drive.id.span());
-    entry["place"] = drive.place;
-    entry["state"] = shard::name_of(drive.state);
-    entry["reconciled"] = !drive.is_unreconciled;
-    entry["capacity_bytes"] = drive.status.capacity_bytes;
-    entry["used_bytes"] = drive.status.used_bytes;
-    entry["live_bytes"] = drive.status.live_bytes;
-    entry["damage_count"] = drive.status.damage_count;
-    entry["error_count"] = drive.status.read_error_count + drive.status.write_error_count;
-    entry["given_up"] = drive.is_given_up;
-    entry["leaving"] = drive.is_leaving;
-    if (drive.state == shard::DriveState::rebuilding)
-      entry["rebuilt_per_cent"] = shard::per_cent(drive.rebuild);
-    if (!drive.problem.empty()) entry["problem"] = drive.problem;
-    drives.push_back(std::move(entry));
-  }
-  return drives;
+api::DriveStatus drive_status(const shard::DriveInfo& drive) {
+  api::DriveStatus body{
+      .id = to_hex(drive.id.span()),
+      .place = drive.place,
+      .state = std::string{shard::name_of(drive.state)},
+      .reconciled = !drive.is_unreconciled,
+      .capacity_bytes = drive.status.capacity_bytes,
+      .used_bytes = drive.status.used_bytes,
+      .live_bytes = drive.status.live_bytes,
+      .damage_count = drive.status.damage_count,
+      .error_count = drive.status.read_error_count + drive.status.write_error_count,
+      .given_up = drive.is_given_up,
+      .leaving = drive.is_leaving,
+      .problem = unless_empty(drive.problem)};
+  if (drive.state == shard::DriveState::rebuilding)
+    body.rebuilt_per_cent = shard::per_cent(drive.rebuild);
+  return body;
 }
 
-json::object upgrade_json(const cluster::UpgradeReport& upgrade, FeatureLevel level) {
-  json::object out;
-  if (upgrade.next > level) {
-    out["next_level"] = static_cast<std::uint32_t>(upgrade.next);
-    out["seconds_left"] = upgrade.seconds_left;
-  }
-  out["waits_for"] = json::array(upgrade.lacking.begin(), upgrade.lacking.end());
-  out["held"] = upgrade.is_held;
-  return out;
+api::Upkeep upkeep_status(const repair::UpkeepStatus& upkeep) {
+  return {.swept_shards = upkeep.sweep.removed,
+          .swept_bytes = upkeep.sweep.removed_bytes,
+          .sweeps = upkeep.sweep.passes,
+          .reconciles = upkeep.reconcile.passes,
+          .reconciling = upkeep.reconcile.is_running,
+          .reconciled_chunks = upkeep.reconcile.chunks_compared,
+          .reconcile_expected_chunks = upkeep.reconcile.chunks_expected,
+          .missing_shards = upkeep.reconcile.shards_missing,
+          .rolled_back_drives = upkeep.drives_rolled_back};
 }
 
-json::array tasks_json(const cluster::ClusterReport& report) {
-  json::array tasks;
-  for (const cluster::TaskReport& task : report.tasks) {
-    json::object entry{
-        {"name", task.name}, {"interval_ms", task.interval / 1ms}, {"enabled", task.is_enabled}};
-    if (!task.last_error.empty()) entry["last_error"] = task.last_error;
-    tasks.push_back(std::move(entry));
-  }
-  return tasks;
+api::NodeStatus node_status(const cluster::NodeReport& node, const cluster::ClusterReport& report) {
+  api::NodeStatus body{.id = fmt::format("{:016x}", node.id.value()),
+                       .name = node.name,
+                       .state = node.is_up ? "up" : "down",
+                       .drive_ok = node.is_drive_good,
+                       .voter = node.is_voter,
+                       .leader = report.leader == node.id,
+                       .cluster_address = node.cluster_address,
+                       .s3_address = node.s3_address,
+                       .admin_address = node.admin_address,
+                       .version = node.version,
+                       .capacity_bytes = node.capacity_bytes,
+                       .used_bytes = node.used_bytes,
+                       .damage_count = node.damage_count,
+                       .applied_index = node.applied_index,
+                       .voter_failure = unless_empty(node.voter_failure)};
+  if (!cluster::is_missed(node)) body.unused = true;
+  if (node.clock_ahead) body.clock_ahead_ms = *node.clock_ahead / 1ms;
+  for (const shard::DriveInfo& drive : node.drives) body.drives.push_back(drive_status(drive));
+  if (node.is_up) body.upkeep = upkeep_status(node.upkeep);
+  if (!node.is_up) body.problem = node.problem;
+  if (report.clones.contains(node.id)) body.clone = report.clones.at(node.id);
+  return body;
 }
 
 }  // namespace
 
-std::string status_json(const cluster::ClusterReport& report, const cluster::Verdict& verdict) {
-  json::array nodes;
+api::Status status_body(const cluster::ClusterReport& report, const cluster::Verdict& verdict) {
+  api::Status body{.cluster_id = to_hex(report.cluster_id.span()),
+                   .state = std::string{name_of(verdict.state)},
+                   .reasons = verdict.reasons,
+                   .warnings = verdict.warnings,
+                   .readable = verdict.is_readable,
+                   .failures_left = verdict.failures_left,
+                   .drive_failures_left = verdict.drive_failures_left,
+                   .may_fail = verdict.may_fail,
+                   .repair_pending = verdict.repair_pending,
+                   .rs = fmt::format("{}+{}", report.rs.data_shards, report.rs.parity_shards),
+                   .term = report.term,
+                   .nodes_up = verdict.nodes_up};
   for (const cluster::NodeReport& node : report.nodes) {
-    json::object entry;
-    entry["id"] = hex_id(node.id);
-    entry["name"] = node.name;
-    entry["state"] = node.is_up ? "up" : "down";
-    if (!is_missed(node)) entry["unused"] = true;
-    entry["drive_ok"] = node.is_drive_good;
-    if (node.clock_ahead)
-      entry["clock_ahead_ms"] =
-          std::chrono::duration_cast<std::chrono::milliseconds>(*node.clock_ahead).count();
-    entry["voter"] = node.is_voter;
-    entry["leader"] = report.leader == node.id;
-    entry["cluster_address"] = node.cluster_address;
-    entry["s3_address"] = node.s3_address;
-    entry["admin_address"] = node.admin_address;
-    entry["version"] = node.version;
-    entry["capacity_bytes"] = node.capacity_bytes;
-    entry["used_bytes"] = node.used_bytes;
-    entry["damage_count"] = node.damage_count;
-    entry["applied_index"] = node.applied_index;
-    entry["drives"] = drives_json(node);
-    if (node.is_up) entry["upkeep"] = to_json(node.upkeep);
-    if (!node.is_up) entry["problem"] = node.problem;
-    if (!node.voter_failure.empty()) entry["voter_failure"] = node.voter_failure;
-    const auto clone = report.clones.find(node.id);
-    if (clone != report.clones.end()) entry["clone"] = clone->second;
-    nodes.push_back(std::move(entry));
+    body.nodes.push_back(node_status(node, report));
+    if (report.leader == node.id) body.leader = node.name;
   }
-  std::string leader_name;
-  for (const cluster::NodeReport& node : report.nodes) {
-    if (report.leader == node.id) leader_name = node.name;
+  for (const cluster::TaskReport& task : report.tasks)
+    body.tasks.push_back(
+        {task.name, task.interval / 1ms, task.is_enabled, unless_empty(task.last_error)});
+  if (!report.state) return body;
+  body.garbage_pending = report.state->garbage_pending;
+  body.objects = report.state->object_count;
+  body.ring_epoch = report.state->ring.epoch.value();
+  body.write_epoch = report.state->write_epoch.value();
+  body.feature_level = static_cast<std::uint32_t>(report.state->feature_level);
+  body.upgrade = api::Upgrade{.waits_for = report.upgrade.lacking, .held = report.upgrade.is_held};
+  if (report.upgrade.next > report.state->feature_level) {
+    body.upgrade->next_level = static_cast<std::uint32_t>(report.upgrade.next);
+    body.upgrade->seconds_left = report.upgrade.seconds_left;
   }
-  json::object out;
-  out["cluster_id"] = to_hex(report.cluster_id.span());
-  out["state"] = name_of(verdict.state);
-  out["reasons"] = json::array(verdict.reasons.begin(), verdict.reasons.end());
-  out["warnings"] = json::array(verdict.warnings.begin(), verdict.warnings.end());
-  out["readable"] = verdict.is_readable;
-  out["failures_left"] = verdict.failures_left;
-  out["drive_failures_left"] = verdict.drive_failures_left;
-  out["may_fail"] = verdict.may_fail;
-  out["repair_pending"] = verdict.repair_pending;
-  out["garbage_pending"] = report.state ? report.state->garbage_pending : 0;
-  out["objects"] = report.state ? report.state->object_count : 0;
-  out["ring_epoch"] = report.state ? report.state->ring.epoch.value() : 0;
-  out["write_epoch"] = report.state ? report.state->write_epoch.value() : 0;
-  if (report.state) {
-    out["feature_level"] = static_cast<std::uint32_t>(report.state->feature_level);
-    out["upgrade"] = upgrade_json(report.upgrade, report.state->feature_level);
-  }
-  out["rs"] = fmt::format("{}+{}", report.rs.data_shards, report.rs.parity_shards);
-  if (leader_name.empty()) {
-    out["leader"] = nullptr;
-  } else {
-    out["leader"] = leader_name;
-  }
-  out["term"] = report.term;
-  out["nodes_up"] = verdict.nodes_up;
-  out["nodes"] = std::move(nodes);
-  out["tasks"] = tasks_json(report);
-  return json::serialize(out);
+  return body;
 }
 
 }  // namespace predastore::admin

@@ -1,12 +1,11 @@
 #pragma once
 
-#include <string>
-
+#include "admin/api/status.h"
 #include "cluster/health/verdict.h"
 
 namespace predastore::admin {
 
-// The answer of GET /v1/status; see src/admin/openapi.yaml.
-std::string status_json(const cluster::ClusterReport& report, const cluster::Verdict& verdict);
+// The part of GET /v1/status that describes the cluster.
+api::Status status_body(const cluster::ClusterReport& report, const cluster::Verdict& verdict);
 
 }  // namespace predastore::admin

@@ -14,6 +14,10 @@ namespace {
 using cluster::ClusterReport;
 using cluster::three_nodes;
 
+std::string status_json(const cluster::ClusterReport& report, const cluster::Verdict& verdict) {
+  return encode_json(admin::status_body(report, verdict));
+}
+
 TEST(Status, the_json_has_what_the_design_promises) {
   const ClusterReport report = three_nodes();
   const auto parsed = boost::json::parse(status_json(report, judge(report))).as_object();

@@ -1,14 +1,16 @@
 #include "backup/schedule.h"
 
 #include <algorithm>
-#include <boost/json.hpp>
 
+#include "base/json/codec.h"
 #include "model/bucket_name.h"
 #include "s3client/transport.h"
 
 namespace predastore::backup {
 
-namespace json = boost::json;
+BOOST_DESCRIBE_STRUCT(BackupSchedule, (),
+                      (endpoint, region, bucket, prefix, access_key_id, secret_access_key, ca_pem,
+                       every_hours, keep))
 
 namespace {
 
@@ -43,50 +45,11 @@ Result<void> check(const BackupSchedule& schedule) {
 
 }  // namespace
 
-std::string to_json(const BackupSchedule& schedule, bool with_secret) {
-  json::object out;
-  out["endpoint"] = schedule.endpoint;
-  out["region"] = schedule.region;
-  out["bucket"] = schedule.bucket;
-  out["prefix"] = schedule.prefix;
-  out["access_key_id"] = schedule.access_key_id;
-  if (with_secret) out["secret_access_key"] = schedule.secret_access_key;
-  out["ca_pem"] = schedule.ca_pem;
-  out["every_hours"] = schedule.every_hours;
-  out["keep"] = schedule.keep;
-  return json::serialize(out);
-}
+std::string to_json(const BackupSchedule& schedule) { return encode_json(schedule); }
 
 Result<BackupSchedule> parse_schedule(const std::string& text) {
-  boost::system::error_code error;
-  const json::value parsed = json::parse(text, error);
-  if (error || !parsed.is_object()) return bad("the schedule is no JSON object");
   BackupSchedule schedule;
-  const std::pair<std::string_view, std::string*> texts[] = {
-      {"endpoint", &schedule.endpoint},
-      {"region", &schedule.region},
-      {"bucket", &schedule.bucket},
-      {"prefix", &schedule.prefix},
-      {"access_key_id", &schedule.access_key_id},
-      {"secret_access_key", &schedule.secret_access_key},
-      {"ca_pem", &schedule.ca_pem}};
-  const std::pair<std::string_view, std::uint32_t*> numbers[] = {
-      {"every_hours", &schedule.every_hours}, {"keep", &schedule.keep}};
-  for (const auto& [name, value] : parsed.as_object()) {
-    const std::string_view called{name};
-    const auto text_field = std::ranges::find(texts, called, [](const auto& f) { return f.first; });
-    const auto number_field =
-        std::ranges::find(numbers, called, [](const auto& f) { return f.first; });
-    if (text_field != std::end(texts) && value.is_string()) {
-      *text_field->second = std::string{value.as_string()};
-    } else if (number_field != std::end(numbers) && value.is_number()) {
-      boost::system::error_code problem;
-      *number_field->second = value.to_number<std::uint32_t>(problem);
-      if (problem) return bad("\"" + std::string{called} + "\" is out of range");
-    } else {
-      return bad("\"" + std::string{called} + "\" is not known here, or not of that type");
-    }
-  }
+  PREDA_CHECK(decode_json(text, schedule, {.is_strict = true}));
   PREDA_CHECK(check(schedule));
   return schedule;
 }

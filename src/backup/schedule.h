@@ -20,7 +20,7 @@ struct BackupSchedule {
   std::uint32_t every_hours = 24;
   std::uint32_t keep = 7;  // the newest ones
 };
-std::string to_json(const BackupSchedule& schedule, bool with_secret);
+std::string to_json(const BackupSchedule& schedule);  // includes the secret key
 // InvalidArgument: what is wrong with it.
 Result<BackupSchedule> parse_schedule(const std::string& json);
 

@@ -2,16 +2,17 @@
 
 #include <fmt/format.h>
 
-#include <boost/json.hpp>
 #include <utility>
 
 #include "backup/backup_target.h"
+#include "base/json/codec.h"
 #include "meta/settings.h"
 #include "telemetry/log.h"
 
 namespace predastore::backup {
 
-namespace json = boost::json;
+BOOST_DESCRIBE_STRUCT(BackupResult, (),
+                      (made_ms, tried_ms, key, bytes, problem, scheduled_ms, ring_epoch))
 
 namespace {
 
@@ -26,28 +27,8 @@ constexpr std::uint64_t kRetryMs = 5 * 60'000;
 
 // What cannot be read is as none.
 BackupResult parse_result(std::string_view text) {
-  boost::system::error_code error;
-  const json::value parsed = json::parse(text, error);
   BackupResult result;
-  if (error || !parsed.is_object()) return result;
-  const json::object& object = parsed.as_object();
-  const auto number = [&object](const char* name) -> std::uint64_t {
-    const json::value* value = object.if_contains(name);
-    if (value == nullptr || !value->is_number()) return 0;
-    boost::system::error_code problem;
-    return value->to_number<std::uint64_t>(problem);
-  };
-  const auto text_of = [&object](const char* name) {
-    const json::value* value = object.if_contains(name);
-    return value != nullptr && value->is_string() ? std::string{value->as_string()} : std::string{};
-  };
-  result.made_ms = number("made_ms");
-  result.tried_ms = number("tried_ms");
-  result.key = text_of("key");
-  result.size_bytes = number("bytes");
-  result.problem = text_of("problem");
-  result.scheduled_ms = number("scheduled_ms");
-  result.ring_epoch = number("ring_epoch");
+  (void)decode_json(text, result);
   return result;
 }
 
@@ -66,17 +47,7 @@ bool is_due(const BackupSchedule& schedule, const BackupResult& last, RingEpoch 
 
 }  // namespace
 
-std::string BackupResult::encode() const {
-  json::object out;
-  out["made_ms"] = made_ms;
-  out["tried_ms"] = tried_ms;
-  out["key"] = key;
-  out["bytes"] = size_bytes;
-  out["problem"] = problem;
-  out["scheduled_ms"] = scheduled_ms;
-  out["ring_epoch"] = ring_epoch;
-  return json::serialize(out);
-}
+std::string BackupResult::encode() const { return encode_json(*this); }
 
 std::optional<BackupResult> BackupResult::decode(std::string_view text) {
   return parse_result(text);
@@ -138,23 +109,21 @@ Task<Result<std::unique_ptr<BackupSource>>> ScheduledBackups::begin(Instant dead
   co_return make_error(is_passing ? ErrorCode::Unavailable : code, source.error().detail);
 }
 
-Task<Result<std::string>> ScheduledBackups::schedule(Instant deadline) {
+Task<Result<BackupState>> ScheduledBackups::state(Instant deadline) {
   PREDA_CO_TRY(const auto text, co_await kScheduleSetting.get(parts_.meta, deadline));
   PREDA_CO_TRY(const auto last, co_await kResultSetting.get(parts_.meta, deadline));
-  json::object out;
-  out["schedule"] = nullptr;
+  BackupState found{std::nullopt, last.value_or(BackupResult{})};
   if (text) {
-    PREDA_CO_TRY(const BackupSchedule schedule, parse_schedule(*text));
-    out["schedule"] = json::parse(to_json(schedule, false));
+    PREDA_CO_TRY(found.schedule, parse_schedule(*text));
   }
-  out["last"] = json::parse(last.value_or(BackupResult{}).encode());
-  co_return json::serialize(out);
+  co_return found;
 }
 
-Task<Result<void>> ScheduledBackups::set_schedule(std::string text, Instant deadline) {
-  if (!text.empty()) {
-    PREDA_CO_TRY(const BackupSchedule schedule, parse_schedule(text));
-    text = to_json(schedule, true);
+Task<Result<void>> ScheduledBackups::set_schedule(std::optional<BackupSchedule> schedule,
+                                                  Instant deadline) {
+  const std::string text = schedule ? to_json(*schedule) : "";
+  if (schedule) {
+    PREDA_CO_CHECK(parse_schedule(text));
   }
   BackupResult none;
   none.scheduled_ms = text.empty() ? 0 : now_ms();
@@ -208,7 +177,7 @@ Task<Result<void>> ScheduledBackups::send(BackupSchedule schedule, BackupResult*
   if (!size_bytes) co_return size_bytes.error();
   result->made_ms = source->head().made_ms;
   result->key = key;
-  result->size_bytes = *size_bytes;
+  result->bytes = *size_bytes;
   telemetry::log_info("stored a backup of the metadata",
                       {{"key", key}, {"bytes", *size_bytes}, {"index", source->head().index}});
   // The sweep is off until a restore is verified. Until then, any earlier backup may be needed.

@@ -20,13 +20,18 @@ struct BackupResult {
   std::uint64_t made_ms = 0;   // of the last good one, since 1970; 0: none
   std::uint64_t tried_ms = 0;  // of the last try
   std::string key;             // of the last good one
-  std::uint64_t size_bytes = 0;
+  std::uint64_t bytes = 0;
   std::string problem;             // of the last try; empty: it was good
   std::uint64_t scheduled_ms = 0;  // when the schedule was set; 0: unknown
   std::uint64_t ring_epoch = 0;    // at the last good backup; 0: unknown
 
   std::string encode() const;
   static std::optional<BackupResult> decode(std::string_view text);
+};
+
+struct BackupState {
+  std::optional<BackupSchedule> schedule;
+  BackupResult last;
 };
 
 // Backups of the metadata: when somebody asks, and by the schedule that is set, into a bucket of
@@ -50,10 +55,9 @@ class ScheduledBackups final : public PeriodicTask {
 
   // Includes every write acknowledged before the call. Unavailable: try another node.
   Task<Result<std::unique_ptr<BackupSource>>> begin(Instant deadline);
-  // The schedule and the last result as JSON, without the secret key.
-  Task<Result<std::string>> schedule(Instant deadline);
-  // Empty text deletes the schedule. InvalidArgument if it is invalid.
-  Task<Result<void>> set_schedule(std::string text, Instant deadline);
+  Task<Result<BackupState>> state(Instant deadline);
+  // nullopt deletes the schedule. InvalidArgument if it is invalid.
+  Task<Result<void>> set_schedule(std::optional<BackupSchedule> schedule, Instant deadline);
   // None if no backups are scheduled or the metadata is unavailable.
   Task<std::optional<cluster::BackupHealth>> fetch_health(Instant deadline);
 

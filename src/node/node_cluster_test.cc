@@ -210,7 +210,8 @@ TEST_F(NodeCluster,
     EXPECT_EQ(third->drives[0].state, shard::DriveState::rebuilding);
     EXPECT_GT(third->drives[0].rebuild.files_total, 2U);
     EXPECT_EQ(third->drives[0].rebuild.files_done, 0U);
-    EXPECT_NE(admin::status_json(report, cluster::judge(report)).find("\"rebuilt_per_cent\":0"),
+    EXPECT_NE(encode_json(admin::status_body(report, cluster::judge(report)))
+                  .find("\"rebuilt_per_cent\":0"),
               std::string::npos);
     const auto asked = co_await test->nodes_[0]->shards().stat(NodeId{3}, key, test->now() + 5s);
     EXPECT_EQ(asked.error().code, ErrorCode::Unavailable);  // never NotFound

@@ -15,7 +15,6 @@
 #include <set>
 
 #include "admin/admin_api.h"
-#include "admin/growth_api.h"
 #include "backup/scheduled_backups.h"
 #include "base/build_name.h"
 #include "base/last_words.h"
@@ -271,21 +270,16 @@ class Process {
   }
 
   Result<void> listen_admin(const ListenAddress& at) {
-    admin_api_ =
-        std::make_unique<admin::AdminApi>(env_, node_->view(), admission_, node_->keys(),
-                                          node_->meta(), [this] { return local_numbers(); });
     admission_rules_ = std::make_unique<cluster::AdmissionRules>(env_, node_->meta(), admission_);
     node_->tasks().start(*admission_rules_);
-    growth_api_ =
-        std::make_unique<admin::GrowthApi>(env_, node_->view(), node_->meta(), node_->membership());
-    admin_api_->extend(*growth_api_);
-    backup_api_ = std::make_unique<admin::BackupApi>(env_, node_->backups());
-    admin_api_->extend(*backup_api_);
-    drive_api_ = std::make_unique<admin::DriveApi>(admin::DriveApi::Access{
+    admin::Services services{env_,          node_->meta(),   node_->view(), node_->membership(),
+                             node_->keys(), node_->backups()};
+    services.local_numbers = [this] { return local_numbers(); };
+    services.drives = {
         config_.node_name, [this] { return node_->drives().drives(); },
         [this](const DriveId& drive) { return node_->balance().obstacle_of(drive); },
-        [this](std::string replaced) { return node_->change_drives(std::move(replaced)); }});
-    admin_api_->extend(*drive_api_);
+        [this](std::string replaced) { return node_->change_drives(std::move(replaced)); }};
+    admin_api_ = std::make_unique<admin::AdminApi>(std::move(services), admission_);
     http::ServerOptions options;
     options.address = at.host;
     options.port = at.port;
@@ -404,9 +398,6 @@ class Process {
   std::unique_ptr<MetadataCare> metadata_care_;
   std::unique_ptr<Node> node_;
   std::unique_ptr<cluster::AdmissionRules> admission_rules_;
-  std::unique_ptr<admin::GrowthApi> growth_api_;
-  std::unique_ptr<admin::BackupApi> backup_api_;
-  std::unique_ptr<admin::DriveApi> drive_api_;
   std::unique_ptr<admin::AdminApi> admin_api_;
   std::unique_ptr<cluster::CertificateFiles> s3_certificate_;
   std::unique_ptr<S3Service> s3_;

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "admin/topology_api.h"
+#include "admin/dispatcher.h"
 #include "cluster/health/cluster_view.h"
 #include "meta/bootstrap.h"
 #include "node/gateway/loop_store.h"
@@ -58,7 +58,7 @@ class NodeProgram final : public Program {
   // What serves clients on one of the other loops; used there.
   object::ObjectStore& objects_on(std::size_t loop) { return stores_[loop]->objects(); }
   // What its administration port would answer, without the port.
-  admin::TopologyApi& topology_api() { return *topology_api_; }
+  admin::Dispatcher& dispatcher() { return *dispatcher_; }
   cluster::ClusterView& view() { return node_->view(); }
 
   static constexpr const char* kDataDirectory = "/data";
@@ -70,7 +70,7 @@ class NodeProgram final : public Program {
   const bool loops_call_others_;
   std::unique_ptr<node::Node> node_;
   std::vector<node::LoopStore*> stores_;  // of the node, one for each other loop
-  std::unique_ptr<admin::TopologyApi> topology_api_;
+  std::unique_ptr<admin::Dispatcher> dispatcher_;
 };
 
 }  // namespace predastore::sim

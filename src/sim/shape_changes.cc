@@ -4,10 +4,9 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
-#include <sstream>
 #include <utility>
 
-#include "admin/topology_api.h"
+#include "admin/dispatcher.h"
 #include "cluster/health/verdict.h"
 #include "repair/maintenance/adopter.h"
 #include "shard/drives/drive_handover.h"
@@ -70,9 +69,14 @@ Task<void> ask_status(std::shared_ptr<Life> life, Answer<cluster::Verdict> answe
   answer->emplace(cluster::judge(report));
 }
 
-Task<void> ask_administration(std::shared_ptr<Life> life, admin::GrowthRequest request,
-                              Answer<std::string> answer) {
-  answer->emplace(co_await program_of(life).topology_api().answer(std::move(request)));
+Task<void> ask_administration(std::shared_ptr<Life> life, admin::RouteMatch match,
+                              admin::Caller caller, std::string body, Answer<std::string> answer) {
+  const auto response = co_await program_of(life).dispatcher().dispatch(
+      std::move(match), std::move(caller), std::move(body));
+  if (response)
+    answer->emplace(response->body);
+  else
+    answer->emplace(response.error());
 }
 
 }  // namespace
@@ -430,15 +434,12 @@ Task<Result<std::string>> ShapeChanges::send(std::string path, std::string body)
   const std::shared_ptr<Life> life = pick();
   if (life == nullptr) co_return make_error(ErrorCode::Unavailable, "no machine is up");
   const std::string text = path + " " + body;
-  admin::GrowthRequest request;
-  request.method = "POST";
-  std::istringstream parts{std::move(path)};
-  for (std::string* part : {&request.collection, &request.name, &request.action})
-    std::getline(parts, *part, '/');
-  request.body = std::move(body);
-  request.who = random_.below(2) == 0 ? "operator anna" : "operator ben";
+  admin::Caller caller;
+  caller.holder.role = crypto::Role::operating;
+  caller.holder.name = random_.below(2) == 0 ? "anna" : "ben";
   auto answer = std::make_shared<std::optional<Result<std::string>>>();
-  life->calls.spawn(ask_administration(life, std::move(request), answer));
+  life->calls.spawn(ask_administration(life, admin::find_route("POST", "/v1/" + path),
+                                       std::move(caller), std::move(body), answer));
   auto given = co_await wait_for(life, std::move(answer));
   say(text + ": " + (given ? "done" : given.error().to_string()));
   const bool is_open = !given && given.error().code == ErrorCode::TimedOut;

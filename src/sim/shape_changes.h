@@ -7,7 +7,6 @@
 #include <string>
 #include <vector>
 
-#include "admin/growth_request.h"
 #include "meta/topology_service.h"
 #include "sim/clients.h"
 #include "sim/cluster.h"

@@ -77,6 +77,14 @@ struct Upgrade {
 };
 BOOST_DESCRIBE_STRUCT(Upgrade, (), (next_level, seconds_left, waits_for, held))
 
+struct TaskStatus {
+  std::string name{};
+  std::int64_t interval_ms = 0;
+  bool enabled = false;  // Some tasks run only on the leader.
+  std::optional<std::string> last_error{};
+};
+BOOST_DESCRIBE_STRUCT(TaskStatus, (), (name, interval_ms, enabled, last_error))
+
 struct Status {
   std::string cluster_id{};
   // One of: healthy, degraded, unavailable. `degraded`: the cluster serves, but needs repair or
@@ -85,9 +93,10 @@ struct Status {
   std::vector<std::string> reasons{};   // Why the cluster is not healthy.
   std::vector<std::string> warnings{};  // Developing problems, such as a nearly full drive.
   bool readable = false;                // Every object is readable through this node.
-  // How many more nodes may fail, whichever they are, with all data still readable.
+  // Required. How many more nodes may fail, whichever they are, with all data still readable.
   std::optional<std::uint32_t> failures_left{};
-  // The same for drives, apart from a metadata drive that `may_fail` names as an exception.
+  // Required. The same for drives, apart from a metadata drive that `may_fail` names as an
+  // exception.
   std::optional<std::uint32_t> drive_failures_left{};
   std::string may_fail{};            // The same in words, such as "any 1 node".
   std::uint64_t repair_pending = 0;  // Chunks with a missing shard.
@@ -102,6 +111,7 @@ struct Status {
   std::uint64_t term = 0;
   std::uint32_t nodes_up = 0;
   std::vector<NodeStatus> nodes{};
+  std::vector<TaskStatus> tasks{};  // The periodic tasks of the responding node.
   // Why the responding node cannot renew its certificate; empty if it can, or if no renewal is due.
   std::optional<std::string> certificate_renewal_problem{};
   // The expiry of the responding node's S3 certificate, since 1970. Absent without HTTPS.
@@ -111,7 +121,7 @@ BOOST_DESCRIBE_STRUCT(Status, (),
                       (cluster_id, state, reasons, warnings, readable, failures_left,
                        drive_failures_left, may_fail, repair_pending, garbage_pending, objects,
                        ring_epoch, write_epoch, feature_level, upgrade, rs, leader, term, nodes_up,
-                       nodes, certificate_renewal_problem, s3_certificate_ends_ms))
+                       nodes, tasks, certificate_renewal_problem, s3_certificate_ends_ms))
 
 struct Health {
   bool serving = false;

@@ -31,14 +31,12 @@ std::vector<std::string_view> words_of(std::string_view text) {
 
 }  // namespace
 
-std::string join_setting(NodeId node) { return fmt::format("node.join.{:016x}", node.value()); }
-
-std::string encode_join_record(const JoinRecord& record) {
-  return fmt::format("{} {} {}", record.token, record.expires_ms,
-                     record.machine.empty() ? kNobody : std::string_view{record.machine});
+std::string JoinRecord::encode() const {
+  return fmt::format("{} {} {}", token, expires_ms,
+                     machine.empty() ? kNobody : std::string_view{machine});
 }
 
-Result<JoinRecord> decode_join_record(std::string_view text) {
+std::optional<JoinRecord> JoinRecord::decode(std::string_view text) {
   const auto words = words_of(text);
   JoinRecord record;
   bool is_good = words.size() == 3 && is_hex(words[0], kTokenDigits) &&
@@ -48,19 +46,19 @@ Result<JoinRecord> decode_join_record(std::string_view text) {
     const auto parsed = std::from_chars(words[1].data(), end, record.expires_ms);
     is_good = parsed.ec == std::errc{} && parsed.ptr == end;
   }
-  if (!is_good) return make_error(ErrorCode::Corruption, "what is stored of a token");
+  if (!is_good) return std::nullopt;
   record.token = words[0];
   if (words[2] != kNobody) record.machine = words[2];
   return record;
 }
 
-Result<JoinRecord> claim_join(const std::optional<std::string>& stored, const JoinClaim& claim,
+Result<JoinRecord> claim_join(const std::optional<JoinRecord>& stored, const JoinClaim& claim,
                               std::int64_t now_ms) {
   if (!is_hex(claim.token, kTokenDigits) || !is_hex(claim.machine, kMachineDigits))
     return make_error(ErrorCode::InvalidArgument,
                       "\"token\" and \"machine\" are to be 16 and 32 hexadecimal digits");
   if (!stored) return make_error(ErrorCode::NotFound, "no token was made for this node");
-  PREDA_TRY(JoinRecord record, decode_join_record(*stored));
+  JoinRecord record = *stored;
   if (record.token != claim.token)
     return make_error(ErrorCode::Conflict, "another token was made for this node");
   if (!record.machine.empty() && record.machine != claim.machine)

@@ -6,7 +6,6 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "model/ids.h"
 
 namespace predastore::cluster {
 
@@ -18,12 +17,11 @@ struct JoinRecord {
   std::string token;  // 16 hexadecimal digits
   std::int64_t expires_ms = 0;
   std::string machine;  // 32 hexadecimal digits that it made for itself; empty: nobody has joined
+
+  std::string encode() const;
+  static std::optional<JoinRecord> decode(std::string_view text);
   friend bool operator==(const JoinRecord&, const JoinRecord&) = default;
 };
-
-std::string join_setting(NodeId node);
-std::string encode_join_record(const JoinRecord& record);
-Result<JoinRecord> decode_join_record(std::string_view text);  // Corruption
 
 struct JoinClaim {
   std::string token;
@@ -32,7 +30,7 @@ struct JoinClaim {
 // What is to be stored so that the machine has joined. InvalidArgument: the claim is none;
 // NotFound: no token was made for the node; Conflict: another token, one that was used, or too
 // late.
-Result<JoinRecord> claim_join(const std::optional<std::string>& stored, const JoinClaim& claim,
+Result<JoinRecord> claim_join(const std::optional<JoinRecord>& stored, const JoinClaim& claim,
                               std::int64_t now_ms);
 // A record of a token that nobody has used yet. InvalidArgument.
 Result<JoinRecord> issued_token(std::string token, std::int64_t expires_ms, std::int64_t now_ms);

@@ -10,14 +10,12 @@ const std::string kToken = "0123456789abcdef";
 const std::string kMachine = "00112233445566778899aabbccddeeff";
 const std::string kOther = "ffeeddccbbaa99887766554433221100";
 
-std::string issued(std::int64_t expires_ms) {
-  return encode_join_record(JoinRecord{kToken, expires_ms, {}});
-}
+JoinRecord issued(std::int64_t expires_ms) { return {kToken, expires_ms, {}}; }
 
 TEST(JoinRecord, says_the_same_after_it_was_stored) {
   for (const std::string& machine : {std::string{}, kMachine}) {
     const JoinRecord record{kToken, kNow, machine};
-    const auto again = decode_join_record(encode_join_record(record));
+    const auto again = JoinRecord::decode(record.encode());
     ASSERT_TRUE(again.has_value());
     EXPECT_EQ(*again, record);
   }
@@ -28,14 +26,14 @@ TEST(JoinRecord, refuses_what_is_no_record) {
        {"", "-", "0123456789abcdef", "0123456789abcdef 5", "0123456789abcdef x -",
         "0123456789abcdef 5 -x", "0123456789abcdef 5 - ", "0123456789ABCDEF 5 -", "0123 5 -",
         "0123456789abcdef 5 00112233445566778899aabbccddeef"})
-    EXPECT_EQ(decode_join_record(text).error().code, ErrorCode::Corruption) << text;
+    EXPECT_FALSE(JoinRecord::decode(text)) << text;
 }
 
 TEST(JoinRecord, the_first_machine_joins_and_may_ask_again_and_no_other_one_does) {
   const auto joined = claim_join(issued(kNow + 1), {kToken, kMachine}, kNow);
   ASSERT_TRUE(joined.has_value());
   EXPECT_EQ(joined->machine, kMachine);
-  const std::string stored = encode_join_record(*joined);
+  const JoinRecord& stored = *joined;
   // Long after: whoever has joined has joined.
   const auto again = claim_join(stored, {kToken, kMachine}, kNow + 1'000'000);
   ASSERT_TRUE(again.has_value());

@@ -1,5 +1,9 @@
 #include "cluster/members/membership.h"
 
+#include <algorithm>
+
+#include "meta/settings.h"
+
 namespace predastore::cluster {
 
 Task<Result<GroupReport>> Membership::group(Instant deadline) {
@@ -33,6 +37,35 @@ Task<Result<void>> Membership::change(MemberVerb verb, NodeId node, Instant dead
     case MemberVerb::transfer: break;
   }
   co_return co_await replica_.lead_from(node, deadline);
+}
+
+// The new number is stored first; otherwise the leader could undo the change immediately.
+Task<Result<void>> Membership::change_by_operator(Clock& clock, meta::SettingsService& meta,
+                                                  MemberVerb verb, NodeId node) {
+  using meta::settings::kVoterCount;
+  const auto deadline = [&clock] { return clock.now() + 20s; };
+  PREDA_CO_TRY(const GroupReport report, co_await group(deadline()));
+  const auto voters =
+      static_cast<std::uint32_t>(std::ranges::count_if(report.members, &MemberReport::is_voter));
+  const bool is_voter = std::ranges::any_of(report.members, [node](const MemberReport& each) {
+    return each.node == node && each.is_voter;
+  });
+  const bool adds_vote = verb == MemberVerb::promote && !is_voter;
+  const bool removes_vote = (verb == MemberVerb::demote || verb == MemberVerb::remove) && is_voter;
+  if (!adds_vote && !removes_vote) co_return co_await change(verb, node, deadline());
+  PREDA_CO_TRY(const auto before, co_await kVoterCount.get(meta, deadline()));
+  // While nodes are down, there can be fewer voters than the stored number.
+  const std::uint32_t wanted =
+      adds_vote ? std::max(before.value_or(0), voters + 1) : std::max(voters - 1, 1U);
+  PREDA_CO_CHECK(co_await kVoterCount.put(meta, wanted, deadline()));
+  auto changed = co_await change(verb, node, deadline());
+  if (!changed && changed.error().code != ErrorCode::TimedOut) {
+    const auto restore = [&](std::optional<std::uint32_t> now) {
+      return now == wanted ? before : now;
+    };
+    (void)co_await kVoterCount.update(meta, restore, deadline());
+  }
+  co_return changed;
 }
 
 }  // namespace predastore::cluster

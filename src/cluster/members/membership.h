@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "cluster/members/member_replica.h"
+#include "meta/settings_service.h"
 
 namespace predastore::cluster {
 
@@ -32,6 +33,9 @@ class Membership {
   explicit Membership(MemberReplica& replica) : replica_(replica) {}
   Task<Result<GroupReport>> group(Instant deadline);
   Task<Result<void>> change(MemberVerb verb, NodeId node, Instant deadline);
+  // Like change(), and also makes the resulting number of voters the number that the leader keeps.
+  Task<Result<void>> change_by_operator(Clock& clock, meta::SettingsService& meta, MemberVerb verb,
+                                        NodeId node);
 
  private:
   MemberReplica& replica_;
