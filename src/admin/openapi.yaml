@@ -1,992 +1,818 @@
+# Generated from the route table and src/admin/api.
+# To update, run test_admin with PREDASTORE_UPDATE_OPENAPI=1.
 openapi: 3.1.0
 info:
-  title: Predastore administration
+  title: Predastore admin API
   version: "1"
   description: |
-    Every node serves this on its administration port (7800 by default), over TLS 1.2 or 1.3. Both sides show a certificate of
-    the cluster's authority; the handshake refuses a client without one. `x-audience` says whose certificates may use a route:
-    `everyone` of the cluster, `its-node` (the one that the path names by its id), `serving-node` (the node that serves the request),
-    or `operators`, who may use all. Others get 403,
-    but nodes may do what operators may as long as `admin` of /v1/cluster is `nodes`. Any node answers for the whole cluster, as it sees it
-    at that moment: it asks every other node, and one that does not answer within 1.5 s counts as down.
+    Every node serves this API on its admin port (7800 by default), over mutual TLS 1.2 or 1.3
+    with certificates from the cluster's CA. Any node responds for the whole cluster: it polls
+    the other nodes, and counts a node as down after 1.5 s.
+
+    `x-audience` specifies whose certificates may use a route: `everyone` in the cluster,
+    `its-node` (the node whose id is in the path), `serving-node`, or `operators`. Operators may
+    use all routes, and so may nodes while `admin` in /v1/cluster is `nodes`.
+    `x-action` is the route's IAM action, and `x-feature-level` the level that it requires.
 paths:
-  /v1/status:
+  /health:
     get:
+      operationId: getHealth
+      summary: "Check whether this node can serve S3"
+      description: "Returns 503, with the same schema, if it reaches no leader or its clock is wrong."
       x-audience: everyone
-      summary: The state of the cluster, its nodes, its data and its repair work
-      operationId: getStatus
+      x-action: predastore:GetHealth
       responses:
         "200":
-          description: Also while the cluster is degraded or unavailable; see `state`.
-          content:
-            application/json:
-              schema: { $ref: "#/components/schemas/Status" }
-  /v1/keys:
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/Health" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /metrics:
     get:
-      x-audience: operators
-      summary: The access keys of S3, without their secrets
-      operationId: listKeys
+      operationId: getMetrics
+      summary: "Export the metrics of this node and the cluster for Prometheus"
+      x-audience: everyone
+      x-action: predastore:GetMetrics
       responses:
         "200":
-          description: In order of ids.
-          content:
-            application/json:
-              schema:
-                type: object
-                required: [keys]
-                properties:
-                  keys: { type: array, items: { $ref: "#/components/schemas/Key" } }
+          description: Success
+          content: { text/plain: {} }
         default: { $ref: "#/components/responses/Error" }
-    post:
-      x-audience: operators
-      summary: Make an access key
-      operationId: createKey
-      requestBody:
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              properties:
-                description: { type: string, maxLength: 256 }
-      responses:
-        "201":
-          description: Durable, and good everywhere within 5 s. The secret is in this answer and in no other.
-          content: { application/json: { schema: { $ref: "#/components/schemas/KeyWithSecret" } } }
-        default: { $ref: "#/components/responses/Error" }
-  /v1/jobs:
+  /v1/buckets:
     get:
+      operationId: listBuckets
+      summary: "List the storage options and usage of all buckets"
       x-audience: operators
-      summary: The background jobs of the cluster, in order of ids
-      operationId: listJobs
+      x-action: predastore:ListBuckets
       responses:
         "200":
-          description: Those that are active, and the last that ended.
-          content: { application/json: { schema: { $ref: "#/components/schemas/Jobs" } } }
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/BucketList" } } }
         default: { $ref: "#/components/responses/Error" }
-    post:
-      x-audience: operators
-      summary: Start a job
-      operationId: startJob
-      requestBody:
-        content:
-          application/json:
-            schema:
-              type: object
-              properties:
-                kind: { type: string, enum: [rs-migrate, rebalance] }
-                bucket: { type: string, description: Empty means all of them. }
-      responses:
-        "200":
-          description: The job, which begins within a second or two.
-          content: { application/json: { schema: { $ref: "#/components/schemas/Job" } } }
-        default: { $ref: "#/components/responses/Error" }
-  /v1/jobs/rate:
-    put:
-      x-audience: operators
-      summary: How many bytes a second all jobs may move together
-      operationId: setJobRate
-      requestBody:
-        content:
-          application/json:
-            schema:
-              type: object
-              properties: { bytes_per_second: { type: integer, minimum: 0 } }
-      responses:
-        "200": { description: It is in force within a few seconds; 0 is without a limit. }
-        default: { $ref: "#/components/responses/Error" }
-  /v1/jobs/{id}/{verb}:
-    post:
-      x-audience: operators
-      summary: Pause, resume, cancel or retry a job
-      operationId: changeJob
-      parameters:
-        - { name: id, in: path, required: true, schema: { type: integer } }
-        - { name: verb, in: path, required: true, schema: { type: string, enum: [pause, resume, cancel, retry] } }
-      responses:
-        "200":
-          description: The job as it is now.
-          content: { application/json: { schema: { $ref: "#/components/schemas/Job" } } }
-        default: { $ref: "#/components/responses/Error" }
-  /v1/heal:
+  /v1/buckets/{name}:
     get:
+      operationId: getBucket
+      summary: "Show the storage options and usage of a bucket"
       x-audience: operators
-      summary: How the repair of what is missing or damaged goes
-      operationId: getHeal
-      responses:
-        "200":
-          description: As the node that leads knows it.
-          content: { application/json: { schema: { $ref: "#/components/schemas/Heal" } } }
-        default: { $ref: "#/components/responses/Error" }
-  /v1/heal/{verb}:
-    post:
-      x-audience: operators
-      summary: Pause or resume healing, or have all drives looked through and heal what they lack
-      operationId: changeHeal
-      parameters:
-        - { name: verb, in: path, required: true, schema: { type: string, enum: [start, pause, resume] } }
-      responses:
-        "200":
-          description: How it goes now. A pause is in force within a second or two.
-          content: { application/json: { schema: { $ref: "#/components/schemas/Heal" } } }
-        default: { $ref: "#/components/responses/Error" }
-  /v1/heal/rate:
-    put:
-      x-audience: operators
-      summary: How many bytes of chunks a second all nodes may repair together
-      operationId: setHealRate
-      requestBody:
-        content:
-          application/json:
-            schema:
-              type: object
-              properties: { bytes_per_second: { type: integer, minimum: 0 } }
-      responses:
-        "200": { description: It is in force within a few seconds; 0 is without a limit. }
-        default: { $ref: "#/components/responses/Error" }
-  /v1/nodes:
-    get:
-      x-audience: operators
-      summary: The nodes of the cluster, those that have departed included
-      operationId: listNodes
-      responses:
-        "200":
-          description: As the metadata have them, and whether each answers now.
-          content:
-            application/json:
-              schema:
-                type: object
-                properties:
-                  nodes: { type: array, items: { $ref: "#/components/schemas/RegisteredNode" } }
-        default: { $ref: "#/components/responses/Error" }
-    post:
-      x-audience: operators
-      summary: Register a node, or change its name or addresses
-      operationId: putNode
-      requestBody:
-        content:
-          application/json:
-            schema:
-              type: object
-              required: [id, name, cluster]
-              properties:
-                id: { type: string, description: 16 hexadecimal digits }
-                name: { type: string }
-                cluster: { type: string }
-                s3: { type: string }
-                admin: { type: string }
-                token:
-                  type: string
-                  description: >
-                    16 hexadecimal digits, the number of a token that was made for the node: whoever has it joins with it, once.
-                expires_ms: { type: integer, description: "With `token`: until when, in milliseconds since 1970." }
-                identity:
-                  type: string
-                  description: "With `token`: certificate and key of the node, sealed with a key that is in the token; base64."
-                serial: { type: string, description: "With `identity`: of the certificate that is in the token." }
-      responses:
-        "200": { description: It is registered; the others know its address within a second. }
-        default: { $ref: "#/components/responses/Error" }
-  /v1/nodes/{name}/join:
-    post:
-      x-audience: its-node
-      summary: Join as a node that has a token
-      operationId: joinNode
-      parameters:
-        - { name: name, in: path, required: true, schema: { type: string }, description: The id of the node. }
-      requestBody:
-        content:
-          application/json:
-            schema:
-              type: object
-              properties:
-                token: { type: string, description: "The token's number, as the node was registered with." }
-                machine:
-                  type: string
-                  description: >
-                    32 hexadecimal digits that the machine made for itself. The first one that asks has joined and may ask again;
-                    409 for every other one, after the token's time, and for another token.
-                done: { type: boolean, description: "It has its identity: that is forgotten, and the token's certificate revoked." }
-                drives_of:
-                  type: string
-                  description: >
-                    The id of a removed node whose drives the machine takes over, with what is on them. The answer repeats it. 409 when
-                    that node was not removed, and below feature level 4.
-      responses:
-        "200": { description: "The node, its state, and `identity` as it was registered with." }
-        default: { $ref: "#/components/responses/Error" }
-  /v1/nodes/{name}/{verb}:
-    post:
-      x-audience: operators
-      summary: Drain, activate, remove or replace a node
-      operationId: changeNode
+      x-action: predastore:GetBucket
       parameters:
         - { name: name, in: path, required: true, schema: { type: string } }
-        - { name: verb, in: path, required: true, schema: { type: string, enum: [drain, activate, remove, replace] } }
-      requestBody:
-        content:
-          application/json:
-            schema:
-              type: object
-              properties:
-                dead: { type: boolean, description: "Of remove and replace: it is down for good." }
-                with: { type: string, description: "Of replace: the node that takes its place." }
-                dry_run: { type: boolean, description: Answer with the plan and change nothing. }
-                force: { type: boolean, description: "Even if writes stop, or nodes get too full." }
-                lose_data: { type: boolean, description: "With dead: even if chunks have too few shards without it." }
       responses:
         "200":
-          description: The node, its state, and the job that moves its shards; or the plan.
-          content: { application/json: { schema: { $ref: "#/components/schemas/ShapeChange" } } }
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/Bucket" } } }
         default: { $ref: "#/components/responses/Error" }
-  /v1/ring:
-    get:
-      x-audience: operators
-      summary: The ring, the change that is staged, and what would move
-      operationId: showRing
-      responses:
-        "200":
-          description: As it is now.
-          content: { application/json: { schema: { $ref: "#/components/schemas/Ring" } } }
-        default: { $ref: "#/components/responses/Error" }
-  /v1/ring/{verb}:
     post:
+      operationId: setBucket
+      summary: "Change how a bucket stores new objects"
+      description: "All nodes apply the change within a second."
       x-audience: operators
-      summary: Stage a change of the ring, apply it, or forget it
-      operationId: changeRing
+      x-action: predastore:SetBucket
       parameters:
-        - { name: verb, in: path, required: true, schema: { type: string, enum: [assign, apply, revert] } }
+        - { name: name, in: path, required: true, schema: { type: string } }
       requestBody:
-        content:
-          application/json:
-            schema:
-              type: object
-              properties:
-                node: { type: string }
-                weight: { type: integer, minimum: 1, maximum: 1000, description: Without it the weight stays. }
-                zone: { type: string, description: Without it the zone stays. }
-                remove: { type: boolean }
-                sum: { type: string, description: "Of apply: the `sum` of what is staged; anything else is refused." }
-                version: { type: integer, description: "Of apply, instead of the sum: the `version` of what is staged." }
-                dry_run: { type: boolean, description: Show what would be staged or moved and change nothing. }
-                force: { type: boolean, description: "Of apply: even if writes stop, or nodes get too full." }
-      responses:
-        "200": { description: "As /v1/ring; of apply as `ShapeChange`, with the epoch." }
-        default: { $ref: "#/components/responses/Error" }
-  /v1/drives/{node}:
-    parameters:
-      - { name: node, in: path, required: true, schema: { type: string }, description: The name of the node that is asked }
-    get:
-      x-audience: serving-node
-      summary: The drives of the node that is asked
-      operationId: listDrives
+        content: { application/json: { schema: { $ref: "#/components/schemas/SetBucket" } } }
       responses:
         "200":
-          description: As the node has them now.
-          content: { application/json: { schema: { $ref: "#/components/schemas/OwnDrives" } } }
-        default: { $ref: "#/components/responses/Error" }
-    post:
-      x-audience: serving-node
-      summary: Make the drives of the node those that its configuration file has now
-      description: New ones are taken into use. One without a section is let go if it is empty or out of order.
-      operationId: changeDrives
-      requestBody:
-        content:
-          application/json:
-            schema:
-              type: object
-              properties:
-                replaced: { type: string, description: The path of a failed drive in whose place another one is now }
-      responses:
-        "200":
-          description: The drives afterwards.
-          content: { application/json: { schema: { $ref: "#/components/schemas/OwnDrives" } } }
-        default: { $ref: "#/components/responses/Error" }
-  /v1/meta:
-    get:
-      x-audience: operators
-      summary: The replicas of the metadata, as their leader sees them
-      operationId: listMembers
-      responses:
-        "200":
-          description: As the leader knows them.
-          content: { application/json: { schema: { $ref: "#/components/schemas/Members" } } }
-        default: { $ref: "#/components/responses/Error" }
-  /v1/meta/backup:
-    get:
-      x-audience: operators
-      summary: A consistent copy of the metadata
-      description: Everything that was acknowledged before the request is in it. It holds secret keys.
-      operationId: getBackup
-      responses:
-        "200":
-          description: The file; see docs/internals/formats/metadata_backup.md. Without a clean end it is not whole.
-          content: { application/octet-stream: { schema: { type: string, format: binary } } }
-        default: { $ref: "#/components/responses/Error" }
-  /v1/meta/backup/schedule:
-    get:
-      x-audience: operators
-      summary: How backups of the metadata go into a bucket of another store, and what became of the last one
-      operationId: getBackupSchedule
-      responses:
-        "200":
-          description: Without the secret key.
-          content: { application/json: { schema: { $ref: "#/components/schemas/BackupSchedule" } } }
-        default: { $ref: "#/components/responses/Error" }
-    put:
-      x-audience: operators
-      summary: Schedule backups; the first one is made at once
-      operationId: setBackupSchedule
-      requestBody:
-        content:
-          application/json:
-            schema:
-              type: object
-              required: [endpoint, bucket, access_key_id, secret_access_key]
-              properties:
-                endpoint: { type: string, description: "http://HOST[:PORT] or https://" }
-                bucket: { type: string }
-                prefix: { type: string, description: Of the keys. }
-                region: { type: string }
-                access_key_id: { type: string }
-                secret_access_key: { type: string }
-                every_hours: { type: integer, minimum: 1 }
-                keep: { type: integer, minimum: 1, description: How many backups are kept. }
-                ca_pem: { type: string, description: "The authority of that store, if the system does not know it." }
-      responses:
-        "200":
-          description: As it is now.
-          content: { application/json: { schema: { $ref: "#/components/schemas/BackupSchedule" } } }
-        default: { $ref: "#/components/responses/Error" }
-    delete:
-      x-audience: operators
-      summary: Make no more backups
-      operationId: endBackupSchedule
-      responses:
-        "200":
-          description: As it is now.
-          content: { application/json: { schema: { $ref: "#/components/schemas/BackupSchedule" } } }
-        default: { $ref: "#/components/responses/Error" }
-  /v1/meta/{node}/{verb}:
-    post:
-      x-audience: operators
-      summary: Take a node's replica in, let it vote, or take it out
-      description: One change at a time, committed when it is answered; refused with the reason when it would cost the majority.
-      operationId: changeMember
-      parameters:
-        - { name: node, in: path, required: true, schema: { type: string }, description: Its name or its id. }
-        - { name: verb, in: path, required: true, schema: { type: string, enum: [add, promote, demote, remove, transfer] } }
-      responses:
-        "200": { description: As /v1/meta. }
-        default: { $ref: "#/components/responses/Error" }
-  /v1/keys/{id}:
-    delete:
-      x-audience: operators
-      summary: Remove an access key
-      operationId: removeKey
-      parameters: [{ $ref: "#/components/parameters/KeyId" }]
-      responses:
-        "204": { description: It is removed; refused everywhere within 5 s. }
-        default: { $ref: "#/components/responses/Error" }
-  /v1/keys/{id}/enable:
-    post:
-      x-audience: operators
-      summary: Let a disabled key be used again
-      operationId: enableKey
-      parameters: [{ $ref: "#/components/parameters/KeyId" }]
-      responses:
-        "200":
-          description: The key as it is now.
-          content: { application/json: { schema: { $ref: "#/components/schemas/Key" } } }
-        default: { $ref: "#/components/responses/Error" }
-  /v1/keys/{id}/disable:
-    post:
-      x-audience: operators
-      summary: Refuse a key and keep it
-      operationId: disableKey
-      parameters: [{ $ref: "#/components/parameters/KeyId" }]
-      responses:
-        "200":
-          description: The key as it is now; refused everywhere within 5 s.
-          content: { application/json: { schema: { $ref: "#/components/schemas/Key" } } }
-        default: { $ref: "#/components/responses/Error" }
-  /v1/keys/{id}/rotate:
-    post:
-      x-audience: operators
-      summary: Give a key a new secret
-      operationId: rotateKey
-      parameters: [{ $ref: "#/components/parameters/KeyId" }]
-      responses:
-        "200":
-          description: The new secret is in this answer and in no other; the old one is refused everywhere within 5 s.
-          content: { application/json: { schema: { $ref: "#/components/schemas/KeyWithSecret" } } }
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/Bucket" } } }
         default: { $ref: "#/components/responses/Error" }
   /v1/certificates:
     get:
-      x-audience: operators
-      summary: The certificates that were revoked
       operationId: listRevokedCertificates
+      summary: "List the revoked certificates"
+      x-audience: operators
+      x-action: predastore:ListRevokedCertificates
       responses:
         "200":
-          description: In order of serial numbers.
+          description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/RevokedCertificates" } } }
         default: { $ref: "#/components/responses/Error" }
   /v1/certificates/{serial}/revoke:
     post:
-      x-audience: operators
-      summary: Revoke a certificate for good
       operationId: revokeCertificate
+      summary: "Revoke a certificate permanently"
+      description: "All nodes reject it within a second. Revoking the caller's own certificate returns 409."
+      x-audience: operators
+      x-action: predastore:RevokeCertificate
+      x-feature-level: 2
       parameters:
-        - { name: serial, in: path, required: true, schema: { type: string, pattern: "^[0-9a-f]{1,40}$" } }
+        - { name: serial, in: path, required: true, schema: { type: string } }
       responses:
         "200":
-          description: Replicated, and in force on every node within a second. 409 for the certificate that asks.
+          description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/RevokedCertificates" } } }
-        default: { $ref: "#/components/responses/Error" }
-  /v1/buckets:
-    get:
-      x-audience: operators
-      summary: How the objects of each bucket are stored
-      operationId: listBuckets
-      responses:
-        "200":
-          description: In order of names.
-          content:
-            application/json:
-              schema:
-                type: object
-                required: [buckets]
-                properties:
-                  buckets: { type: array, items: { $ref: "#/components/schemas/Bucket" } }
-        default: { $ref: "#/components/responses/Error" }
-  /v1/buckets/{name}:
-    parameters:
-      - { name: name, in: path, required: true, schema: { type: string } }
-    get:
-      x-audience: operators
-      summary: How the objects of a bucket are stored
-      operationId: getBucket
-      responses:
-        "200":
-          description: As it is now.
-          content: { application/json: { schema: { $ref: "#/components/schemas/Bucket" } } }
-        default: { $ref: "#/components/responses/Error" }
-    post:
-      x-audience: operators
-      summary: Change how new objects of a bucket are stored
-      operationId: setBucket
-      requestBody:
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              minProperties: 1
-              properties:
-                compression: { enum: [default, none, lz4, snappy, zstd] }
-                rs: { type: string, example: 3+2, description: Refused when the ring has fewer nodes. }
-                quota: { type: string, example: 10GiB, description: "Or `none`. What is above it is refused; what is there stays." }
-      responses:
-        "200":
-          description: Replicated; this node goes by it at once, the others within half a second.
-          content: { application/json: { schema: { $ref: "#/components/schemas/Bucket" } } }
         default: { $ref: "#/components/responses/Error" }
   /v1/cluster:
     get:
-      x-audience: operators
-      summary: What is set for the whole cluster
       operationId: getCluster
+      summary: "Show the cluster settings"
+      x-audience: operators
+      x-action: predastore:GetCluster
       responses:
         "200":
-          description: As it is now.
+          description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/Cluster" } } }
         default: { $ref: "#/components/responses/Error" }
     post:
-      x-audience: operators
-      summary: Change what is set for the whole cluster
       operationId: setCluster
+      summary: "Change the cluster settings"
+      x-audience: operators
+      x-action: predastore:SetCluster
       requestBody:
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              minProperties: 1
-              properties:
-                compression: { enum: [none, lz4, snappy, zstd] }
-                sweep: { type: boolean }
-                admin:
-                  enum: [operators, nodes]
-                  description: "Whose certificates may administer. `operators`: 409 unless an operator asks."
-                inline_max_bytes: { type: integer, minimum: 0, maximum: 65536 }
-                upgrade:
-                  enum: [auto, now, hold]
-                  description: >
-                    When the cluster rises to the next feature level: a day after all nodes know it, at once when they do, or not.
-                reconcile: { type: boolean, description: "true: every node compares its drives with the layouts, once" }
+        content: { application/json: { schema: { $ref: "#/components/schemas/SetCluster" } } }
       responses:
         "200":
-          description: As it is now.
+          description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/Cluster" } } }
         default: { $ref: "#/components/responses/Error" }
-  /metrics:
+  /v1/drives/{node}:
     get:
-      x-audience: everyone
-      summary: Metrics of this node, and of the cluster as it sees it
-      operationId: getMetrics
+      operationId: listDrives
+      summary: "List the drives of the serving node"
+      x-audience: serving-node
+      x-action: predastore:ListDrives
+      parameters:
+        - { name: node, in: path, required: true, schema: { type: string } }
       responses:
         "200":
-          description: Prometheus' text format, version 0.0.4
-          content:
-            text/plain: { schema: { type: string } }
-  /health:
-    get:
-      x-audience: everyone
-      summary: Whether this node can serve S3 now
-      operationId: getHealth
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/DriveList" } } }
+        default: { $ref: "#/components/responses/Error" }
+    post:
+      operationId: changeDrives
+      summary: "Reload the drives from the node's configuration file"
+      description: "New drives are opened. A drive that is no longer listed is released if it is empty or has failed."
+      x-audience: serving-node
+      x-action: predastore:ChangeDrives
+      parameters:
+        - { name: node, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/ReloadDrives" } } }
       responses:
         "200":
-          description: It can.
-          content: { application/json: { schema: { $ref: "#/components/schemas/Health" } } }
-        "503":
-          description: It cannot, because it reaches no leader of the metadata, or because its clock is wrong.
-          content: { application/json: { schema: { $ref: "#/components/schemas/Health" } } }
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/DriveList" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/heal:
+    get:
+      operationId: getHeal
+      summary: "Show the progress of repair, as the leader reports it"
+      x-audience: operators
+      x-action: predastore:GetHeal
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/Heal" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/heal/rate:
+    put:
+      operationId: setHealRate
+      summary: "Limit the combined repair rate of all nodes"
+      x-audience: operators
+      x-action: predastore:SetHealRate
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/RateLimit" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/RateLimit" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/heal/{verb}:
+    post:
+      operationId: changeHeal
+      summary: "Start, pause or resume repair"
+      description: "`start` also scans all drives for missing shards."
+      x-audience: operators
+      x-action: predastore:ChangeHeal
+      parameters:
+        - { name: verb, in: path, required: true, schema: { type: string, enum: [start, pause, resume] } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/Heal" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/jobs:
+    get:
+      operationId: listJobs
+      summary: "List the background jobs"
+      x-audience: operators
+      x-action: predastore:ListJobs
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/JobList" } } }
+        default: { $ref: "#/components/responses/Error" }
+    post:
+      operationId: startJob
+      summary: "Start a job"
+      x-audience: operators
+      x-action: predastore:StartJob
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/StartJob" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/Job" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/jobs/rate:
+    put:
+      operationId: setJobRate
+      summary: "Limit the combined rate of all jobs"
+      x-audience: operators
+      x-action: predastore:SetJobRate
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/RateLimit" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/RateLimit" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/jobs/{id}/{verb}:
+    post:
+      operationId: changeJob
+      summary: "Pause, resume, cancel or retry a job"
+      x-audience: operators
+      x-action: predastore:ChangeJob
+      parameters:
+        - { name: id, in: path, required: true, schema: { type: string } }
+        - { name: verb, in: path, required: true, schema: { type: string, enum: [pause, resume, cancel, retry] } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/Job" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/keys:
+    get:
+      operationId: listKeys
+      summary: "List the S3 access keys, without their secrets"
+      x-audience: operators
+      x-action: predastore:ListKeys
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/KeyList" } } }
+        default: { $ref: "#/components/responses/Error" }
+    post:
+      operationId: createKey
+      summary: "Create an access key"
+      description: "All nodes accept it within 5 s."
+      x-audience: operators
+      x-action: predastore:CreateKey
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/CreateKey" } } }
+      responses:
+        "201":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/KeyWithSecret" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/keys/{id}:
+    delete:
+      operationId: removeKey
+      summary: "Remove an access key"
+      description: "All nodes reject it within 5 s."
+      x-audience: operators
+      x-action: predastore:RemoveKey
+      parameters:
+        - { name: id, in: path, required: true, schema: { type: string } }
+      responses:
+        "204":
+          description: Success
+        default: { $ref: "#/components/responses/Error" }
+  /v1/keys/{id}/disable:
+    post:
+      operationId: disableKey
+      summary: "Disable an access key"
+      description: "All nodes reject it within 5 s."
+      x-audience: operators
+      x-action: predastore:DisableKey
+      parameters:
+        - { name: id, in: path, required: true, schema: { type: string } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/Key" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/keys/{id}/enable:
+    post:
+      operationId: enableKey
+      summary: "Enable a disabled access key"
+      x-audience: operators
+      x-action: predastore:EnableKey
+      parameters:
+        - { name: id, in: path, required: true, schema: { type: string } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/Key" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/keys/{id}/rotate:
+    post:
+      operationId: rotateKey
+      summary: "Generate a new secret"
+      description: "All nodes reject the old one within 5 s."
+      x-audience: operators
+      x-action: predastore:RotateKey
+      parameters:
+        - { name: id, in: path, required: true, schema: { type: string } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/KeyWithSecret" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/meta:
+    get:
+      operationId: listMembers
+      summary: "List the metadata replicas, as the leader sees them"
+      x-audience: operators
+      x-action: predastore:ListMembers
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/Members" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/meta/backup:
+    get:
+      operationId: getBackup
+      summary: "Download a consistent metadata backup"
+      description: "It contains all acknowledged writes, and the secret keys. An aborted response is incomplete."
+      x-audience: operators
+      x-action: predastore:GetBackup
+      responses:
+        "200":
+          description: Success
+          content: { application/octet-stream: {} }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/meta/backup/schedule:
+    get:
+      operationId: getBackupSchedule
+      summary: "Show the backup schedule and its last result"
+      x-audience: operators
+      x-action: predastore:GetBackupSchedule
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/BackupState" } } }
+        default: { $ref: "#/components/responses/Error" }
+    put:
+      operationId: setBackupSchedule
+      summary: "Schedule backups to another S3 store"
+      description: "The first one starts immediately."
+      x-audience: operators
+      x-action: predastore:SetBackupSchedule
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/SetBackupSchedule" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/BackupState" } } }
+        default: { $ref: "#/components/responses/Error" }
+    delete:
+      operationId: endBackupSchedule
+      summary: "Stop scheduled backups"
+      x-audience: operators
+      x-action: predastore:EndBackupSchedule
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/BackupState" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/meta/{node}/{verb}:
+    post:
+      operationId: changeMember
+      summary: "Change the metadata replica of a node, by name or id"
+      description: "Changes are committed one at a time, and rejected if they would lose the quorum."
+      x-audience: operators
+      x-action: predastore:ChangeMember
+      parameters:
+        - { name: node, in: path, required: true, schema: { type: string } }
+        - { name: verb, in: path, required: true, schema: { type: string, enum: [add, promote, demote, remove, transfer] } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/Members" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/nodes:
+    get:
+      operationId: listNodes
+      summary: "List the nodes, including removed ones"
+      x-audience: operators
+      x-action: predastore:ListNodes
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/NodeList" } } }
+        default: { $ref: "#/components/responses/Error" }
+    post:
+      operationId: putNode
+      summary: "Register a node, or change its name or addresses"
+      x-audience: operators
+      x-action: predastore:PutNode
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/PutNode" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/RegisteredNode" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/nodes/{name}/join:
+    post:
+      operationId: joinNode
+      summary: "Join with a token"
+      description: "`name` is the id of the node."
+      x-audience: its-node
+      x-action: predastore:JoinNode
+      parameters:
+        - { name: name, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/JoinNode" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/JoinedNode" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/nodes/{name}/{verb}:
+    post:
+      operationId: changeNode
+      summary: "Drain, activate, remove or replace a node"
+      x-audience: operators
+      x-action: predastore:ChangeNode
+      parameters:
+        - { name: name, in: path, required: true, schema: { type: string } }
+        - { name: verb, in: path, required: true, schema: { type: string, enum: [drain, activate, remove, replace] } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/ChangeNode" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/TopologyChange" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/ring:
+    get:
+      operationId: showRing
+      summary: "Show the ring, the staged change, and the data to move"
+      x-audience: operators
+      x-action: predastore:ShowRing
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/RingState" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/ring/apply:
+    post:
+      operationId: applyRing
+      summary: "Apply the staged ring"
+      x-audience: operators
+      x-action: predastore:ApplyRing
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/ApplyRing" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/TopologyChange" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/ring/assign:
+    post:
+      operationId: stageRing
+      summary: "Stage a change of the ring"
+      x-audience: operators
+      x-action: predastore:StageRing
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/AssignNode" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/RingState" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/ring/revert:
+    post:
+      operationId: revertRing
+      summary: "Discard the staged ring"
+      x-audience: operators
+      x-action: predastore:RevertRing
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/RingState" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/status:
+    get:
+      operationId: getStatus
+      summary: "Show the state of the cluster"
+      description: "Also returns 200 while it is degraded or unavailable."
+      x-audience: everyone
+      x-action: predastore:GetStatus
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/Status" } } }
+        default: { $ref: "#/components/responses/Error" }
 components:
-  parameters:
-    KeyId:
-      name: id
-      in: path
-      required: true
-      schema: { type: string, pattern: "^[A-Za-z0-9_]{16,128}$" }
   responses:
     Error:
       description: |
-        400: the request is not as described. 403: the certificate may not do this. 404: there is no such key. 409: the key was changed by somebody else just now.
-        503: nothing has happened, come again. 500: whether it was done is not known.
-      content:
-        application/json:
-          schema:
-            type: object
-            required: [error]
-            properties:
-              error: { type: string }
+        400: invalid request. 403: access denied. 404: not found. 409: conflict with the
+        cluster's state. 503: nothing was changed; retry. 500: the outcome is unknown.
+      content: { application/json: { schema: { $ref: "#/components/schemas/ErrorBody" } } }
   schemas:
-    OwnDrives:
-      type: object
-      required: [drives]
-      properties:
-        drives:
-          type: array
-          items:
-            type: object
-            required: [place, id, state, problem, given_up, leaving, obstacle, live_bytes, used_bytes, capacity_bytes]
-            properties:
-              place: { type: string, description: The path in the configuration }
-              id: { type: string }
-              state: { type: string, enum: [ok, near_full, full, failed, rebuilding] }
-              problem: { type: string, description: Why it failed }
-              given_up: { type: boolean, description: What it held is made again elsewhere }
-              leaving: { type: boolean, description: Its shards go to the other drives }
-              obstacle: { type: string, description: Why it does not get empty; empty as long as it does }
-              live_bytes: { type: integer }
-              used_bytes: { type: integer }
-              capacity_bytes: { type: integer }
-    Heal:
-      type: object
-      required: [state, percent, chunks_done, chunks_left, chunks_waiting, chunks_unrepairable, bytes_done, bytes_left,
-                 bytes_per_second, limit_bytes_per_second, elapsed_seconds, by_redundancy, damaged, nodes]
-      properties:
-        state:
-          type: string
-          enum: [idle, healing, waiting, paused, unknown]
-          description: |
-            `waiting`: what is left waits for nodes, or cannot be repaired. `unknown`: a leader was chosen just now.
-        percent: { type: number, description: Of the bytes since there was something to heal under this leader. }
-        chunks_done: { type: integer }
-        chunks_left: { type: integer }
-        chunks_waiting: { type: integer, description: "Of what is left: for a node, or for the next try." }
-        chunks_unrepairable: { type: integer, description: "Of what is left: damaged beyond what parity gives." }
-        bytes_done: { type: integer }
-        bytes_left: { type: integer }
-        bytes_per_second: { type: integer, description: In the last seconds. }
-        limit_bytes_per_second: { type: integer, description: 0 is without a limit. }
-        elapsed_seconds: { type: number }
-        seconds_left: { type: number, description: Not there as long as nothing moves. }
-        by_redundancy:
-          type: array
-          description: What is left, by how many more shards of a chunk may be lost; below 0 it cannot be read now.
-          items:
-            type: object
-            properties: { shards_to_spare: { type: integer }, chunks: { type: integer } }
-        damaged:
-          type: array
-          description: The first hundred of those that cannot be repaired. Nothing of them is deleted.
-          items:
-            type: object
-            properties:
-              object_id: { type: string, pattern: "^[0-9a-f]{64}$" }
-              bucket:
-                type: string
-                description: >
-                  With `key`, of the object, if it was found in the time there is for it: asked again, the search goes on. Not there
-                  for parts of uploads.
-              key: { type: string }
-              chunk: { type: integer }
-              shards_good: { type: integer }
-              shards_needed: { type: integer }
-        nodes:
-          type: array
-          items:
-            type: object
-            properties:
-              name: { type: string }
-              chunks_repaired: { type: integer, description: Since its process began. }
-              bytes_repaired: { type: integer }
-              client_requests: { type: integer, description: "For bytes, now or within the last second." }
-              client_requests_late: { type: integer }
-    Jobs:
+    ApplyRing:
       type: object
       properties:
-        jobs: { type: array, items: { $ref: "#/components/schemas/Job" } }
-        bytes_per_second: { type: string, description: The limit that was set, if one was. }
-    RegisteredNode:
+        dry_run: { type: boolean, description: "Return the plan and change nothing." }
+        force: { type: boolean, description: "Proceed even if writes stop or nodes become too full." }
+        lose_data: { type: boolean, description: "Remove a dead node even if chunks become unreadable." }
+        sum: { type: string, description: "Must match the staged ring." }
+        version: { type: integer, minimum: 0, description: "Must match the staged ring if `sum` is empty." }
+    AssignNode:
       type: object
+      required: [node]
       properties:
-        id: { type: string }
-        name: { type: string }
-        state: { type: string, enum: [active, draining, departed] }
-        up: { type: boolean }
-        voter: { type: boolean }
-        weight: { type: integer, description: In the current ring; 0 when it is not in it. }
-        cluster_address: { type: string }
-        s3_address: { type: string }
-        admin_address: { type: string }
-        used_bytes: { type: integer }
-        capacity_bytes: { type: integer }
-    Ring:
-      type: object
-      required: [current, epochs, preview]
+        node: { type: string, description: "A name or an id." }
+        weight: { type: integer, minimum: 0, description: "From 1 to 1000. Unchanged if absent." }
+        zone: { type: string, description: "Unchanged if absent." }
+        remove: { type: boolean }
+        dry_run: { type: boolean, description: "Return the result without staging it." }
+    BackupScheduleOrNull:
+      type: [object, "null"]
+      required: [endpoint, region, bucket, prefix, access_key_id, ca_pem, every_hours, keep]
       properties:
-        current: { $ref: "#/components/schemas/Slots" }
-        staged: { $ref: "#/components/schemas/Slots" }
-        epochs:
-          type: array
-          description: How many chunks name each ring epoch.
-          items:
-            type: object
-            properties: { epoch: { type: integer }, chunks: { type: integer } }
-        preview:
-          type: object
-          description: What the staged ring would move; without one, what remains to be moved. Counted over the chunks.
-          properties:
-            chunks: { type: integer }
-            chunks_moving: { type: integer }
-            shards_moving: { type: integer }
-            bytes_moving: { type: integer }
-            chunks_stuck: { type: integer, description: Chunks that need more nodes than the ring has. }
-            shards:
-              type: object
-              description: By name of the node.
-              additionalProperties:
-                type: object
-                properties: { before: { type: integer }, after: { type: integer } }
-    ShapeChange:
-      type: object
-      description: A change of the ring and of nodes that was made, or with `dry_run` what it would be.
-      properties:
-        node: { type: string }
-        state: { type: string, enum: [active, draining, departed] }
-        epoch: { type: integer, description: Of the ring. }
-        job: { type: integer, description: That moves the data. }
-        notes: { type: array, items: { type: string } }
-        dry_run: { type: boolean }
-        refused: { type: boolean, description: Whether it would be. }
-        moves:
-          type: object
-          properties:
-            chunks: { type: integer }
-            shards: { type: integer }
-            bytes: { type: integer }
-            estimated: { type: boolean, description: Only a part of the chunks was looked at. }
-            seconds: { type: number, description: At the present rate. }
-            into:
-              type: object
-              description: By name of the node.
-              additionalProperties:
-                type: object
-                properties: { bytes: { type: integer }, room_bytes: { type: integer } }
-        failures_during: { type: integer, description: So many more nodes may fail while it moves. }
-        failures_after: { type: integer }
-        ring: { $ref: "#/components/schemas/Slots" }
-        objections:
-          type: array
-          items:
-            type: object
-            properties:
-              reason: { type: string }
-              consent: { type: string, enum: [force, lose_data], description: What must be true for it to be made. }
-    Slots:
-      type: object
-      required: [epoch, algorithm, vnodes, slots]
-      properties:
-        epoch: { type: integer }
-        version: { type: integer, description: "Of a staged ring: its number, which no other one has, for `apply`." }
-        sum: { type: string, description: "Of a staged ring: its checksum, for `apply`." }
-        algorithm: { type: integer }
-        vnodes: { type: integer, description: For each slot of weight 100. }
-        slots:
-          type: array
-          items:
-            type: object
-            properties:
-              slot: { type: integer }
-              node: { type: string }
-              name: { type: string }
-              weight: { type: integer }
-              zone: { type: string }
-    Members:
-      type: object
-      required: [group, last_index, members]
-      properties:
-        group: { type: string }
-        last_index: { type: integer, description: Of the leader's log. }
-        members:
-          type: array
-          items:
-            type: object
-            required: [node, name, replica, votes, leads, heard, needs_snapshot, stored_index]
-            properties:
-              node: { type: string }
-              name: { type: string }
-              replica: { type: string }
-              votes: { type: boolean }
-              leads: { type: boolean }
-              heard: { type: boolean, description: The leader has heard of it lately. }
-              needs_snapshot: { type: boolean }
-              stored_index: { type: integer, description: The last entry that it is known to have stored. }
-    BackupSchedule:
+        endpoint: { type: string, description: "The S3 store, as http(s)://HOST[:PORT]." }
+        region: { type: string }
+        bucket: { type: string }
+        prefix: { type: string }
+        access_key_id: { type: string }
+        ca_pem: { type: string, description: "The store's CA, if the system does not trust it." }
+        every_hours: { type: integer, minimum: 0 }
+        keep: { type: integer, minimum: 0, description: "The number of backups to keep." }
+    BackupState:
       type: object
       required: [schedule, last]
       properties:
-        schedule:
-          type: [object, "null"]
-          properties:
-            endpoint: { type: string }
-            region: { type: string }
-            bucket: { type: string }
-            prefix: { type: string }
-            access_key_id: { type: string }
-            ca_pem: { type: string }
-            every_hours: { type: integer }
-            keep: { type: integer }
-        last:
-          type: object
-          description: The last backup; zeros before the first one.
-          properties:
-            made_ms: { type: integer, description: When the last good one was made. }
-            tried_ms: { type: integer }
-            key: { type: string, description: Where it is in the bucket. }
-            bytes: { type: integer }
-            problem: { type: string, description: Why the last try failed; empty if it did not. }
-            scheduled_ms: { type: integer, description: When the schedule was set. }
-            ring_epoch: { type: integer, description: The ring epoch at the last good backup. }
-    Job:
-      type: object
-      properties:
-        id: { type: integer }
-        kind: { type: string }
-        argument: { type: string }
-        state: { type: string, enum: [running, paused, done, failed, cancelled] }
-        worker: { type: string, description: The node that claimed it last. }
-        claims: { type: integer }
-        started_by: { type: string, description: "As `operator anna`; not there for work that began by itself." }
-        started_ms: { type: integer }
-        updated_ms: { type: integer }
-        items_done: { type: integer, description: That were changed. }
-        items_seen: { type: integer, description: That this pass has looked at. }
-        items_total: { type: integer, description: Of a pass; 0 when it is not known. }
-        bytes_done: { type: integer }
-        bytes_total: { type: integer }
-        errors: { type: integer }
-        detail: { type: string }
-        percent: { type: number }
-        bytes_per_second: { type: number }
-        seconds_left: { type: number }
-    Key:
-      type: object
-      required: [access_key_id, enabled, created_ms, secret_changed_ms, description]
-      properties: &key
-        access_key_id: { type: string }
-        enabled: { type: boolean }
-        created_ms: { type: integer, description: "Since 1970; 0 when it is not known" }
-        secret_changed_ms: { type: integer, description: Since when it has its secret }
-        description: { type: string }
-    KeyWithSecret:
-      type: object
-      required: [access_key_id, secret_access_key, enabled, created_ms, secret_changed_ms, description]
-      properties:
-        <<: *key
-        secret_access_key: { type: string }
-    RevokedCertificates:
-      type: object
-      required: [revoked]
-      properties:
-        revoked:
-          type: array
-          items:
-            type: object
-            required: [serial, revoked_by]
-            properties: { serial: { type: string }, revoked_by: { type: string } }
+        schedule: { $ref: "#/components/schemas/BackupScheduleOrNull" }
+        last: { $ref: "#/components/schemas/LastBackup" }
     Bucket:
       type: object
-      required: [name, created_ms, region, rs, compression]
+      required: [name, created_ms, region, rs, compression, quota_bytes]
       properties:
         name: { type: string }
         created_ms: { type: integer }
         region: { type: string }
-        rs: { type: string, description: "DATA+PARITY, such as 2+1" }
-        compression: { enum: [default, none, lz4, snappy, zstd] }
-        quota_bytes: { type: integer, description: "What objects and parts may have in all; 0: no limit" }
-        objects: { type: integer, description: "This and the next two are absent until the bucket is counted, after an upgrade." }
-        object_bytes: { type: integer, description: Without parity }
-        part_bytes: { type: integer, description: Of uploads under way }
+        rs: { type: string, description: "DATA+PARITY, such as 2+1." }
+        compression: { type: string, enum: [default, none, lz4, snappy, zstd] }
+        quota_bytes: { type: integer, minimum: 0, description: "For objects and parts together; 0 is unlimited." }
+        objects: { type: integer, minimum: 0, description: "Usage is absent until it is counted after an upgrade." }
+        object_bytes: { type: integer, minimum: 0, description: "Without parity." }
+        part_bytes: { type: integer, minimum: 0, description: "Of incomplete multipart uploads." }
+    BucketList:
+      type: object
+      required: [buckets]
+      properties:
+        buckets: { type: array, items: { $ref: "#/components/schemas/Bucket" }, description: "Sorted by name." }
+    ChangeNode:
+      type: object
+      properties:
+        dry_run: { type: boolean, description: "Return the plan and change nothing." }
+        force: { type: boolean, description: "Proceed even if writes stop or nodes become too full." }
+        lose_data: { type: boolean, description: "Remove a dead node even if chunks become unreadable." }
+        dead: { type: boolean, description: "For remove and replace: the node has failed permanently." }
+        with: { type: string, description: "For replace: the new node." }
     Cluster:
       type: object
-      required: [compression, sweep, inline_max_bytes, write_epoch, commit_epochs, garbage_epochs]
+      required: [admin, compression, sweep, inline_max_bytes, write_epoch, commit_epochs, garbage_epochs, feature_level]
       properties:
-        compression: { enum: [none, lz4, snappy, zstd], description: Of buckets that do not say }
-        admin: { enum: [operators, nodes], description: "Whose certificates may administer; `nodes`: operators and nodes." }
-        sweep: { type: boolean, description: Whether shards that nothing names are deleted }
-        inline_max_bytes: { type: integer, description: "Objects up to this size lie with the metadata; 0: none" }
-        write_epoch: { type: integer }
-        commit_epochs: { type: integer, description: A commit of this many write epochs ago is refused }
-        garbage_epochs: { type: integer, description: So long garbage waits for readers }
-        feature_level: { type: integer, minimum: 1, description: What the nodes may use with each other. }
+        admin: { type: string, enum: [operators, nodes], description: "Whose certificates may administer; `nodes` includes operators." }
+        compression: { type: string, enum: [none, lz4, snappy, zstd], description: "The default for buckets." }
+        sweep: { type: boolean, description: "Whether orphaned shards are deleted." }
+        inline_max_bytes: { type: integer, minimum: 0, description: "Objects up to this size are stored in the metadata." }
+        write_epoch: { type: integer, minimum: 0 }
+        commit_epochs: { type: integer, minimum: 0, description: "A commit that is this many write epochs old is rejected." }
+        garbage_epochs: { type: integer, minimum: 0, description: "How long garbage is kept for readers." }
+        feature_level: { type: integer, minimum: 0 }
+    CreateKey:
+      type: object
+      additionalProperties: false
+      properties:
+        description: { type: string, description: "At most 256 bytes." }
+    DamagedChunk:
+      type: object
+      required: [object_id, chunk, shards_good, shards_needed]
+      properties:
+        object_id: { type: string }
+        bucket: { type: string, description: "Absent for parts of uploads, and until the search finds the object. Each request continues the search." }
+        key: { type: string }
+        chunk: { type: integer, minimum: 0 }
+        shards_good: { type: integer, minimum: 0 }
+        shards_needed: { type: integer, minimum: 0 }
+    Drive:
+      type: object
+      required: [place, id, state, problem, given_up, leaving, obstacle, live_bytes, used_bytes, capacity_bytes]
+      properties:
+        place: { type: string, description: "The path in the configuration." }
+        id: { type: string }
+        state: { type: string, enum: [ok, near_full, full, failed, rebuilding] }
+        problem: { type: string, description: "Why the drive failed." }
+        given_up: { type: boolean, description: "Its shards are being rebuilt elsewhere." }
+        leaving: { type: boolean, description: "Its shards are moving to the other drives." }
+        obstacle: { type: string, description: "Why a leaving drive makes no progress." }
+        live_bytes: { type: integer, minimum: 0 }
+        used_bytes: { type: integer, minimum: 0 }
+        capacity_bytes: { type: integer, minimum: 0 }
+    DriveList:
+      type: object
+      required: [drives]
+      properties:
+        drives: { type: array, items: { $ref: "#/components/schemas/Drive" } }
+    DriveStatus:
+      type: object
+      required: [id, place, state, reconciled, capacity_bytes, used_bytes, live_bytes, damage_count, error_count, given_up, leaving]
+      properties:
+        id: { type: string }
+        place: { type: string, description: "The path in the configuration." }
+        state: { type: string, enum: [ok, near_full, full, failed, rebuilding] }
+        reconciled: { type: boolean, description: "False while a new or failed drive may be missing shards." }
+        capacity_bytes: { type: integer, minimum: 0 }
+        used_bytes: { type: integer, minimum: 0 }
+        live_bytes: { type: integer, minimum: 0 }
+        damage_count: { type: integer, minimum: 0 }
+        error_count: { type: integer, minimum: 0, description: "I/O errors since the node started." }
+        given_up: { type: boolean, description: "The drive failed, and its shards are rebuilt elsewhere." }
+        leaving: { type: boolean, description: "Its shards are moving to the other drives." }
+        rebuilt_per_cent: { type: integer, minimum: 0, description: "The progress of an index rebuild." }
+        problem: { type: string }
+    EpochUse:
+      type: object
+      required: [epoch, chunks]
+      properties:
+        epoch: { type: integer, minimum: 0 }
+        chunks: { type: integer, minimum: 0 }
+    ErrorBody:
+      type: object
+      required: [error]
+      properties:
+        error: { type: string }
+    Heal:
+      type: object
+      required: [state, percent, chunks_done, chunks_left, chunks_waiting, chunks_unrepairable, bytes_done, bytes_left, bytes_per_second, limit_bytes_per_second, elapsed_seconds, by_redundancy, damaged, nodes]
+      properties:
+        state: { type: string, enum: [idle, healing, waiting, paused, unknown], description: "`waiting`: the remaining chunks wait for nodes or are unrepairable. `unknown`: a leader has just been elected." }
+        percent: { type: number, description: "Of the bytes queued under this leader." }
+        chunks_done: { type: integer, minimum: 0 }
+        chunks_left: { type: integer, minimum: 0 }
+        chunks_waiting: { type: integer, minimum: 0, description: "Remaining chunks that wait for a node or a retry." }
+        chunks_unrepairable: { type: integer, minimum: 0, description: "Remaining chunks with too few intact shards." }
+        bytes_done: { type: integer, minimum: 0 }
+        bytes_left: { type: integer, minimum: 0 }
+        bytes_per_second: { type: integer, minimum: 0, description: "Over the last few seconds." }
+        limit_bytes_per_second: { type: integer, minimum: 0, description: "0 is unlimited." }
+        elapsed_seconds: { type: number }
+        seconds_left: { type: number, description: "Absent while there is no progress." }
+        by_redundancy: { type: array, items: { $ref: "#/components/schemas/RedundancyLevel" }, description: "The remaining chunks." }
+        damaged: { type: array, items: { $ref: "#/components/schemas/DamagedChunk" }, description: "The first 100 unrepairable chunks." }
+        nodes: { type: array, items: { $ref: "#/components/schemas/HealingNode" } }
+    HealingNode:
+      type: object
+      required: [name, chunks_repaired, bytes_repaired, client_requests, client_requests_late]
+      properties:
+        name: { type: string }
+        chunks_repaired: { type: integer, minimum: 0, description: "Since the process started." }
+        bytes_repaired: { type: integer, minimum: 0 }
+        client_requests: { type: integer, minimum: 0, description: "Data requests in flight or in the last second." }
+        client_requests_late: { type: integer, minimum: 0 }
     Health:
       type: object
       required: [serving]
       properties:
         serving: { type: boolean }
-    Status:
+    IncomingBytes:
       type: object
-      required: [cluster_id, state, reasons, warnings, readable, failures_left, drive_failures_left, may_fail, repair_pending,
-                 garbage_pending, objects, ring_epoch, write_epoch, rs, leader, term, nodes_up, nodes]
+      required: [bytes, room_bytes]
       properties:
-        cluster_id: { type: string, pattern: "^[0-9a-f]{32}$" }
-        state:
-          type: string
-          enum: [healthy, degraded, unavailable]
-          description: |
-            `healthy`: all nodes are up and all data has all of its shards. `degraded`: all data can be read and written, and
-            something of it is missing. `unavailable`: some data, or the metadata, cannot be read.
-        reasons:
-          type: array
-          items: { type: string }
-          description: Why it is not healthy, for people; empty when it is.
-        warnings:
-          type: array
-          items: { type: string }
-          description: What will become a reason if nobody acts, such as a drive that is nearly full.
-        certificate_renewal_problem:
-          type: string
-          description: Why the responding node cannot renew its certificate; empty if it can, or if no renewal is due.
-        s3_certificate_ends_ms:
-          type: integer
-          description: Expiry of the responding node's S3 certificate, in milliseconds since 1970. Absent without HTTPS.
-        readable:
-          type: boolean
-          description: Every object can be read through this node.
-        failures_left:
-          type: integer
-          minimum: 0
-          description: |
-            So many more nodes may fail, whichever they are, and all data can still be read. Data that waits for repair makes
-            it smaller.
-        drive_failures_left:
-          type: integer
-          minimum: 0
-          description: |
-            The same for drives. Where the metadata cannot do without a node, the drive with its metadata must not fail;
-            `may_fail` names it.
-        may_fail:
-          type: string
-          description: What may fail, for people, like "any 1 node".
-        repair_pending:
-          type: integer
-          minimum: 0
-          description: Chunks that lack a shard which is to be rebuilt.
-        garbage_pending: { type: integer, minimum: 0 }
-        objects: { type: integer, minimum: 0 }
-        ring_epoch: { type: integer, minimum: 0 }
-        write_epoch: { type: integer, minimum: 0 }
-        feature_level: { type: integer, minimum: 1, description: What the nodes may use with each other. }
-        upgrade:
-          type: object
-          properties:
-            next_level: { type: integer, description: "That all nodes know; not there when there is none to rise to." }
-            seconds_left: { type: integer, description: Until the cluster rises to it by itself. }
-            waits_for: { type: array, items: { type: string }, description: Nodes that do not know the level that others know. }
-            held: { type: boolean, description: By an operator. }
-        rs: { type: string, examples: ["2+1"] }
-        leader:
-          type: [string, "null"]
-          description: The name of the node that leads the metadata's Raft group.
-        term: { type: integer, minimum: 0 }
-        nodes_up: { type: integer, minimum: 0 }
-        nodes:
-          type: array
-          items: { $ref: "#/components/schemas/Node" }
-    Node:
+        bytes: { type: integer, minimum: 0 }
+        room_bytes: { type: integer, minimum: 0 }
+    Job:
       type: object
-      required: [id, name, state, drive_ok, voter, leader, cluster_address, s3_address, admin_address, version,
-                 capacity_bytes, used_bytes, damage_count, applied_index]
+      required: [id, kind, argument, state, worker, claims, started_ms, updated_ms, items_done, items_seen, items_total, bytes_done, bytes_total, errors, detail, percent, bytes_per_second]
       properties:
-        id: { type: string, pattern: "^[0-9a-f]{16}$" }
+        id: { type: integer, minimum: 0 }
+        kind: { type: string }
+        argument: { type: string }
+        state: { type: string, enum: [running, paused, done, failed, cancelled] }
+        worker: { type: string, description: "The node that last claimed the job." }
+        claims: { type: integer, minimum: 0 }
+        started_ms: { type: integer }
+        updated_ms: { type: integer }
+        items_done: { type: integer, minimum: 0, description: "Items changed." }
+        items_seen: { type: integer, minimum: 0, description: "Items scanned in this pass." }
+        items_total: { type: integer, minimum: 0, description: "Items per pass; 0 if unknown." }
+        bytes_done: { type: integer, minimum: 0 }
+        bytes_total: { type: integer, minimum: 0 }
+        errors: { type: integer, minimum: 0 }
+        detail: { type: string }
+        percent: { type: number }
+        bytes_per_second: { type: number }
+        seconds_left: { type: number }
+        started_by: { type: string, description: "Such as `operator anna`. Absent for automatic jobs." }
+    JobList:
+      type: object
+      required: [jobs]
+      properties:
+        jobs: { type: array, items: { $ref: "#/components/schemas/Job" }, description: "Active and recently finished jobs, sorted by id." }
+        bytes_per_second: { type: string, description: "The rate limit, if one is set." }
+    JoinNode:
+      type: object
+      required: [token, machine]
+      properties:
+        token: { type: string, description: "The id of the join token." }
+        machine: { type: string, description: "32 random hexadecimal digits. The first machine joins and may repeat the request. Other machines, expired tokens and other tokens get 409." }
+        done: { type: boolean, description: "Deletes the sealed identity and revokes the token's certificate." }
+        drives_of: { type: string, description: "The id of a removed node whose drives and shards the machine takes over. 409 if that node was not removed, or below feature level 4." }
+    JoinedNode:
+      type: object
+      required: [node, state]
+      properties:
+        node: { type: string }
+        state: { type: string }
+        drives_of: { type: string }
+        identity: { type: string, description: "As registered." }
+    Key:
+      type: object
+      required: [access_key_id, enabled, created_ms, secret_changed_ms, description]
+      properties:
+        access_key_id: { type: string }
+        enabled: { type: boolean }
+        created_ms: { type: integer, description: "Since 1970; 0 if unknown." }
+        secret_changed_ms: { type: integer }
+        description: { type: string }
+    KeyList:
+      type: object
+      required: [keys]
+      properties:
+        keys: { type: array, items: { $ref: "#/components/schemas/Key" }, description: "Sorted by id." }
+    KeyWithSecret:
+      type: object
+      required: [access_key_id, enabled, created_ms, secret_changed_ms, description, secret_access_key]
+      properties:
+        access_key_id: { type: string }
+        enabled: { type: boolean }
+        created_ms: { type: integer, description: "Since 1970; 0 if unknown." }
+        secret_changed_ms: { type: integer }
+        description: { type: string }
+        secret_access_key: { type: string, description: "No other response contains the secret." }
+    LastBackup:
+      type: object
+      description: "Zero or empty before the first backup."
+      required: [made_ms, tried_ms, key, bytes, problem, scheduled_ms, ring_epoch]
+      properties:
+        made_ms: { type: integer, minimum: 0, description: "The time of the last successful backup." }
+        tried_ms: { type: integer, minimum: 0 }
+        key: { type: string }
+        bytes: { type: integer, minimum: 0 }
+        problem: { type: string, description: "Why the last attempt failed; empty if it succeeded." }
+        scheduled_ms: { type: integer, minimum: 0, description: "When the schedule was set." }
+        ring_epoch: { type: integer, minimum: 0, description: "At the last successful backup." }
+    Member:
+      type: object
+      required: [node, name, replica, votes, leads, heard, needs_snapshot, stored_index]
+      properties:
+        node: { type: string }
+        name: { type: string }
+        replica: { type: string }
+        votes: { type: boolean }
+        leads: { type: boolean }
+        heard: { type: boolean, description: "The replica has recently responded to the leader." }
+        needs_snapshot: { type: boolean }
+        stored_index: { type: integer, minimum: 0, description: "The last log entry that it is known to have stored." }
+    Members:
+      type: object
+      required: [group, last_index, members]
+      properties:
+        group: { type: string }
+        last_index: { type: integer, minimum: 0, description: "Of the leader's log." }
+        members: { type: array, items: { $ref: "#/components/schemas/Member" } }
+    Moves:
+      type: object
+      required: [chunks, shards, bytes, estimated, into]
+      properties:
+        chunks: { type: integer, minimum: 0 }
+        shards: { type: integer, minimum: 0 }
+        bytes: { type: integer, minimum: 0 }
+        estimated: { type: boolean, description: "Only a sample of the chunks was scanned." }
+        seconds: { type: number, description: "At the current rate." }
+        into: { type: object, additionalProperties: { $ref: "#/components/schemas/IncomingBytes" }, description: "By node name." }
+    NodeList:
+      type: object
+      required: [nodes]
+      properties:
+        nodes: { type: array, items: { $ref: "#/components/schemas/RegisteredNode" } }
+    NodeStatus:
+      type: object
+      required: [id, name, state, drive_ok, voter, leader, cluster_address, s3_address, admin_address, version, capacity_bytes, used_bytes, damage_count, applied_index, drives]
+      properties:
+        id: { type: string }
         name: { type: string }
         state: { type: string, enum: [up, down] }
-        unused:
-          type: boolean
-          description: >
-            It is down and is not missed: no ring names it and it does not vote, for it has not joined yet, or is a spare one.
-        problem: { type: string, description: Why it counts as down. }
-        clock_ahead_ms: { type: integer, description: How far its clock is ahead of those of most nodes. Missing while that is not known. }
-        voter_failure: { type: string, description: Why it no longer takes part in Raft. }
-        clone: { type: string, description: Where a second process with its identity was heard in the last minutes. }
-        drive_ok: { type: boolean, description: All its drives have what should be on them, or were given up and what they held was looked for. }
-        drives:
-          type: array
-          items:
-            type: object
-            required: [id, place, state, reconciled, capacity_bytes, used_bytes, live_bytes, damage_count, error_count]
-            properties:
-              id: { type: string, pattern: "^[0-9a-f]{32}$" }
-              place: { type: string, description: Its path as it is configured. }
-              state: { type: string, enum: [ok, near_full, full, failed, rebuilding] }
-              given_up: { type: boolean, description: "It failed, and what it held is made again elsewhere." }
-              leaving: { type: boolean, description: "It takes no new shards, and its own go to the other drives." }
-              rebuilt_per_cent: { type: integer, description: "While its index is being rebuilt: of its files." }
-              reconciled: { type: boolean, description: False while shards may be missing because it is new or was given up. }
-              problem: { type: string }
-              capacity_bytes: { type: integer }
-              used_bytes: { type: integer }
-              live_bytes: { type: integer }
-              damage_count: { type: integer }
-              error_count: { type: integer, description: Input and output errors since the node was started. }
-        upkeep:
-          type: object
-          description: The maintenance of this node's drives, since its process began. Only while the node is up.
-          required: [swept_shards, swept_bytes, sweeps, reconciles, reconciling, reconciled_chunks, reconcile_expected_chunks,
-                     missing_shards, rolled_back_drives]
-          properties:
-            swept_shards: { type: integer, description: Orphaned shards that were deleted. }
-            swept_bytes: { type: integer }
-            sweeps: { type: integer, description: Complete passes. }
-            reconciles: { type: integer, description: Complete passes. }
-            reconciling: { type: boolean }
-            reconciled_chunks: { type: integer, description: Of the current or last pass. }
-            reconcile_expected_chunks: { type: integer, description: "Chunks of the pass before, to tell the progress; 0: not known." }
-            missing_shards: { type: integer, description: Found by the current or last pass and queued for repair. }
-            rolled_back_drives: { type: integer, description: Older copies of drives that readers cannot use until they are reconciled. }
+        unused: { type: boolean, description: "The node is down, but holds no data and does not vote." }
+        drive_ok: { type: boolean, description: "The shards of all its drives are accounted for." }
+        clock_ahead_ms: { type: integer, description: "Relative to most nodes. Absent if unknown." }
         voter: { type: boolean }
         leader: { type: boolean }
         cluster_address: { type: string }
@@ -997,3 +823,233 @@ components:
         used_bytes: { type: integer, minimum: 0 }
         damage_count: { type: integer, minimum: 0 }
         applied_index: { type: integer, minimum: 0 }
+        drives: { type: array, items: { $ref: "#/components/schemas/DriveStatus" } }
+        upkeep: { $ref: "#/components/schemas/Upkeep", description: "Absent while the node is down." }
+        problem: { type: string, description: "Why the node is down." }
+        voter_failure: { type: string, description: "Why it no longer takes part in Raft." }
+        clone: { type: string, description: "Where a second process recently used its identity." }
+    Objection:
+      type: object
+      required: [reason, consent]
+      properties:
+        reason: { type: string }
+        consent: { type: string, enum: [force, lose_data], description: "The field that overrides the objection." }
+    PutNode:
+      type: object
+      required: [id, name, cluster]
+      properties:
+        id: { type: string, description: "16 hexadecimal digits." }
+        name: { type: string }
+        cluster: { type: string, description: "The address of the cluster port." }
+        s3: { type: string }
+        admin: { type: string }
+        token: { type: string, description: "The id of a single-use join token: 16 hexadecimal digits." }
+        expires_ms: { type: integer, description: "The expiry of `token`, since 1970." }
+        identity: { type: string, description: "The node's certificate and key in base64, sealed with a key from the token." }
+        serial: { type: string, description: "With `identity`: the serial number of the token's certificate." }
+    RateLimit:
+      type: object
+      required: [bytes_per_second]
+      properties:
+        bytes_per_second: { type: integer, description: "0 is unlimited." }
+    RedundancyLevel:
+      type: object
+      required: [shards_to_spare, chunks]
+      properties:
+        shards_to_spare: { type: integer, description: "Negative if the chunks are unreadable now." }
+        chunks: { type: integer, minimum: 0 }
+    RegisteredNode:
+      type: object
+      required: [id, name, cluster_address, s3_address, admin_address, voter, state, weight]
+      properties:
+        id: { type: string }
+        name: { type: string }
+        cluster_address: { type: string }
+        s3_address: { type: string }
+        admin_address: { type: string }
+        voter: { type: boolean }
+        state: { type: string, enum: [active, draining, departed] }
+        weight: { type: integer, minimum: 0, description: "0 if the node is not in the current ring." }
+        up: { type: boolean }
+        used_bytes: { type: integer, minimum: 0 }
+        capacity_bytes: { type: integer, minimum: 0 }
+    ReloadDrives:
+      type: object
+      additionalProperties: false
+      properties:
+        replaced: { type: string, description: "The path of a failed drive that has been replaced." }
+    RevokedCertificate:
+      type: object
+      required: [serial, revoked_by]
+      properties:
+        serial: { type: string }
+        revoked_by: { type: string }
+    RevokedCertificates:
+      type: object
+      required: [revoked]
+      properties:
+        revoked: { type: array, items: { $ref: "#/components/schemas/RevokedCertificate" }, description: "Sorted by serial number." }
+    Ring:
+      type: object
+      required: [epoch, algorithm, vnodes, slots]
+      properties:
+        epoch: { type: integer, minimum: 0 }
+        algorithm: { type: integer, minimum: 0 }
+        vnodes: { type: integer, minimum: 0, description: "Per slot of weight 100." }
+        slots: { type: array, items: { $ref: "#/components/schemas/Slot" } }
+    RingPreview:
+      type: object
+      description: "What the staged ring would move or, without one, what remains to be moved."
+      required: [chunks, chunks_moving, shards_moving, bytes_moving, chunks_stuck, shards]
+      properties:
+        chunks: { type: integer, minimum: 0 }
+        chunks_moving: { type: integer, minimum: 0 }
+        shards_moving: { type: integer, minimum: 0 }
+        bytes_moving: { type: integer, minimum: 0 }
+        chunks_stuck: { type: integer, minimum: 0, description: "Chunks that need more nodes than the ring has." }
+        shards: { type: object, additionalProperties: { $ref: "#/components/schemas/ShardCounts" }, description: "By node name." }
+    RingState:
+      type: object
+      required: [current, epochs, preview]
+      properties:
+        current: { $ref: "#/components/schemas/Ring" }
+        epochs: { type: array, items: { $ref: "#/components/schemas/EpochUse" } }
+        staged: { $ref: "#/components/schemas/StagedRing" }
+        preview: { $ref: "#/components/schemas/RingPreview" }
+    SetBackupSchedule:
+      type: object
+      additionalProperties: false
+      required: [endpoint, bucket, access_key_id, secret_access_key]
+      properties:
+        endpoint: { type: string, description: "The S3 store, as http(s)://HOST[:PORT]." }
+        region: { type: string }
+        bucket: { type: string }
+        prefix: { type: string }
+        access_key_id: { type: string }
+        ca_pem: { type: string, description: "The store's CA, if the system does not trust it." }
+        every_hours: { type: integer, minimum: 0 }
+        keep: { type: integer, minimum: 0, description: "The number of backups to keep." }
+        secret_access_key: { type: string }
+    SetBucket:
+      type: object
+      description: "At least one field must be present."
+      additionalProperties: false
+      properties:
+        compression: { type: string, enum: [default, none, lz4, snappy, zstd] }
+        rs: { type: string, description: "Such as 3+2. Rejected if the ring is too small." }
+        quota: { type: string, description: "Such as 10GiB, or `none`. Existing objects are kept." }
+    SetCluster:
+      type: object
+      description: "At least one field must be present."
+      additionalProperties: false
+      properties:
+        compression: { type: string, enum: [none, lz4, snappy, zstd] }
+        reconcile: { type: boolean, description: "Makes every node compare its drives with the layouts once." }
+        inline_max_bytes: { type: integer, description: "From 0 to 65536." }
+        sweep: { type: boolean }
+        upgrade: { type: string, enum: [auto, now, hold], description: "When the feature level rises: a day after all nodes support it, as soon as they do, or never." }
+        admin: { type: string, enum: [operators, nodes], description: "Only an operator can set `operators`." }
+    ShardCounts:
+      type: object
+      required: [before, after]
+      properties:
+        before: { type: integer, minimum: 0 }
+        after: { type: integer, minimum: 0 }
+    Slot:
+      type: object
+      required: [slot, node, name, weight, zone]
+      properties:
+        slot: { type: integer, minimum: 0 }
+        node: { type: string }
+        name: { type: string }
+        weight: { type: integer, minimum: 0 }
+        zone: { type: string }
+    StagedRing:
+      type: object
+      required: [epoch, algorithm, vnodes, slots, version, sum]
+      properties:
+        epoch: { type: integer, minimum: 0 }
+        algorithm: { type: integer, minimum: 0 }
+        vnodes: { type: integer, minimum: 0, description: "Per slot of weight 100." }
+        slots: { type: array, items: { $ref: "#/components/schemas/Slot" } }
+        version: { type: integer, minimum: 0, description: "Unique among all staged rings." }
+        sum: { type: string, description: "A checksum of the change." }
+    StartJob:
+      type: object
+      required: [kind]
+      properties:
+        kind: { type: string, enum: [rs-migrate, rebalance] }
+        bucket: { type: string, description: "Empty for all buckets." }
+    Status:
+      type: object
+      required: [cluster_id, state, reasons, warnings, readable, failures_left, drive_failures_left, may_fail, repair_pending, garbage_pending, objects, ring_epoch, write_epoch, rs, leader, term, nodes_up, nodes, tasks]
+      properties:
+        cluster_id: { type: string }
+        state: { type: string, enum: [healthy, degraded, unavailable], description: "`degraded`: the cluster serves, but needs repair or attention. `unavailable`: some data, or the metadata, cannot be read." }
+        reasons: { type: array, items: { type: string }, description: "Why the cluster is not healthy." }
+        warnings: { type: array, items: { type: string }, description: "Developing problems, such as a nearly full drive." }
+        readable: { type: boolean, description: "Every object is readable through this node." }
+        failures_left: { type: integer, minimum: 0, description: "How many more nodes may fail, whichever they are, with all data still readable." }
+        drive_failures_left: { type: integer, minimum: 0, description: "The same for drives, apart from a metadata drive that `may_fail` names as an exception." }
+        may_fail: { type: string, description: "The same in words, such as \"any 1 node\"." }
+        repair_pending: { type: integer, minimum: 0, description: "Chunks with a missing shard." }
+        garbage_pending: { type: integer, minimum: 0 }
+        objects: { type: integer, minimum: 0 }
+        ring_epoch: { type: integer, minimum: 0 }
+        write_epoch: { type: integer, minimum: 0 }
+        feature_level: { type: integer, minimum: 0 }
+        upgrade: { $ref: "#/components/schemas/Upgrade" }
+        rs: { type: string, description: "DATA+PARITY, such as 2+1." }
+        leader: { type: [string, "null"], description: "The name of the Raft leader." }
+        term: { type: integer, minimum: 0 }
+        nodes_up: { type: integer, minimum: 0 }
+        nodes: { type: array, items: { $ref: "#/components/schemas/NodeStatus" } }
+        tasks: { type: array, items: { $ref: "#/components/schemas/TaskStatus" }, description: "The periodic tasks of the responding node." }
+        certificate_renewal_problem: { type: string, description: "Why the responding node cannot renew its certificate; empty if it can, or if no renewal is due." }
+        s3_certificate_ends_ms: { type: integer, description: "The expiry of the responding node's S3 certificate, since 1970. Absent without HTTPS." }
+    TaskStatus:
+      type: object
+      required: [name, interval_ms, enabled]
+      properties:
+        name: { type: string }
+        interval_ms: { type: integer }
+        enabled: { type: boolean, description: "Some tasks run only on the leader." }
+        last_error: { type: string }
+    TopologyChange:
+      type: object
+      description: "A completed change or, with `dry_run`, its plan."
+      properties:
+        job: { type: integer, minimum: 0, description: "The job that moves the data." }
+        dry_run: { type: boolean }
+        moves: { $ref: "#/components/schemas/Moves" }
+        failures_during: { type: integer, description: "Node failures tolerated while data moves." }
+        failures_after: { type: integer }
+        ring: { $ref: "#/components/schemas/Ring" }
+        objections: { type: array, items: { $ref: "#/components/schemas/Objection" } }
+        refused: { type: boolean, description: "Whether the change would be rejected." }
+        notes: { type: array, items: { type: string } }
+        node: { type: string }
+        state: { type: string, enum: [active, draining, departed] }
+        epoch: { type: integer, minimum: 0 }
+    Upgrade:
+      type: object
+      required: [waits_for, held]
+      properties:
+        next_level: { type: integer, minimum: 0, description: "A higher level that all nodes support." }
+        seconds_left: { type: integer, description: "Until the level rises automatically." }
+        waits_for: { type: array, items: { type: string }, description: "Nodes that do not support the next level." }
+        held: { type: boolean, description: "By an operator." }
+    Upkeep:
+      type: object
+      description: "Drive maintenance since the process started."
+      required: [swept_shards, swept_bytes, sweeps, reconciles, reconciling, reconciled_chunks, reconcile_expected_chunks, missing_shards, rolled_back_drives]
+      properties:
+        swept_shards: { type: integer, minimum: 0, description: "Orphaned shards deleted." }
+        swept_bytes: { type: integer, minimum: 0 }
+        sweeps: { type: integer, minimum: 0, description: "Completed passes." }
+        reconciles: { type: integer, minimum: 0, description: "Completed passes." }
+        reconciling: { type: boolean }
+        reconciled_chunks: { type: integer, minimum: 0, description: "In the current or last pass." }
+        reconcile_expected_chunks: { type: integer, minimum: 0, description: "From the previous pass; 0 if unknown." }
+        missing_shards: { type: integer, minimum: 0, description: "Queued for repair by the current or last pass." }
+        rolled_back_drives: { type: integer, minimum: 0, description: "Stale drives, unreadable until reconciled." }

@@ -24,7 +24,7 @@ Error invalid_option(std::string why) {
 
 Result<std::optional<Compression>> compression_option(const std::optional<std::string>& text) {
   if (!text) return std::optional<Compression>{};
-  if (const auto compression = parse_compression(*text)) return std::optional{*compression};
+  if (const auto compression = parse_compression(*text)) return compression;
   return invalid_option("\"compression\" is none, lz4, snappy, zstd, or (of a bucket) default");
 }
 
