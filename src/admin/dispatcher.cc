@@ -1,0 +1,84 @@
+#include "admin/dispatcher.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+
+namespace predastore::admin {
+namespace {
+
+// The values of the pattern's placeholders, if the segments match it.
+std::optional<std::vector<std::string>> match_path(std::string_view pattern,
+                                                   const std::vector<std::string_view>& segments) {
+  const std::vector<std::string_view> expected = path_segments(pattern);
+  if (expected.size() != segments.size()) return std::nullopt;
+  std::vector<std::string> parameters;
+  for (std::size_t i = 0; i < segments.size(); ++i) {
+    if (expected[i].starts_with('{'))
+      parameters.emplace_back(segments[i]);
+    else if (expected[i] != segments[i])
+      return std::nullopt;
+  }
+  return parameters;
+}
+
+}  // namespace
+
+std::span<const Route> routes() {
+  static const std::vector<Route> kTable = [] {
+    std::vector<Route> table;
+    for (const auto section :
+         {status_routes(), key_routes(), job_routes(), heal_routes(), topology_routes(),
+          drive_routes(), metadata_routes(), certificate_routes(), option_routes()})
+      table.insert(table.end(), section.begin(), section.end());
+    return table;
+  }();
+  return kTable;
+}
+
+RouteMatch find_route(std::string_view method, std::string_view path) {
+  const std::vector<std::string_view> segments = path_segments(path);
+  RouteMatch match;
+  for (const Route& row : routes()) {
+    auto parameters = match_path(row.path, segments);
+    if (!parameters) continue;
+    // HEAD must not start a backup.
+    const bool is_get = method == "HEAD" && row.options.content_type != kBinaryContentType;
+    if (row.method == (is_get ? "GET" : method)) return {&row, true, *std::move(parameters)};
+    match.is_path_known = true;
+  }
+  return match;
+}
+
+std::vector<std::string_view> path_segments(std::string_view path) {
+  std::vector<std::string_view> segments;
+  while (!path.empty()) {
+    const std::size_t end = std::min(path.find('/'), path.size());
+    if (end > 0) segments.push_back(path.substr(0, end));
+    path.remove_prefix(std::min(end + 1, path.size()));
+  }
+  return segments;
+}
+
+Task<Result<Response>> Dispatcher::dispatch(RouteMatch match, Caller caller, std::string body) {
+  const Route& row = *match.route;
+  const Call call{services_, object_names_, std::move(caller), std::move(match.parameters)};
+  const std::vector<std::string_view> verbs = path_segments(row.verbs);
+  if (!verbs.empty() && std::ranges::count(verbs, call.parameters.back()) == 0)
+    co_return make_error(ErrorCode::NotFound, "there is nothing at this path");
+  if (row.options.feature > feature::kBase) {
+    PREDA_CO_TRY(const auto state, co_await call.meta.cluster_state(call.deadline()));
+    if (state.feature_level < row.options.feature)
+      co_return make_error(ErrorCode::Conflict,
+                           fmt::format("the cluster has feature level {}, but this request "
+                                       "requires level {}; see `predastore cluster set --upgrade`",
+                                       static_cast<std::uint32_t>(state.feature_level),
+                                       static_cast<std::uint32_t>(row.options.feature)));
+  }
+  auto response = co_await row.invoke(row, call, std::move(body));
+  if (response && response->status == 0) response->status = row.options.status;
+  co_return response;
+}
+
+}  // namespace predastore::admin

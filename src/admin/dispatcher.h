@@ -1,0 +1,38 @@
+#pragma once
+
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "admin/route.h"
+
+namespace predastore::admin {
+
+// The complete route table. The first matching row applies.
+std::span<const Route> routes();
+
+struct RouteMatch {
+  const Route* route = nullptr;
+  bool is_path_known = false;  // possibly with another method
+  std::vector<std::string> parameters{};
+};
+// Ignores empty path segments, and treats HEAD as GET.
+RouteMatch find_route(std::string_view method, std::string_view path);
+std::vector<std::string_view> path_segments(std::string_view path);
+
+// The single entry point for admin requests, independent of their transport. Used on one loop.
+class Dispatcher {
+ public:
+  explicit Dispatcher(Services services)
+      : services_(std::move(services)), object_names_(services_.env, services_.meta) {}
+
+  // `match` must have a route for which the transport has authorized `caller`.
+  Task<Result<Response>> dispatch(RouteMatch match, Caller caller, std::string body);
+
+ private:
+  Services services_;
+  repair::ObjectNames object_names_;
+};
+
+}  // namespace predastore::admin
