@@ -12,15 +12,15 @@
 #include "cli/cluster/admin_client.h"
 #include "cli/commands.h"
 #include "cli/demo/demo_layout.h"
-#include "cli/drives/drive_sections.h"
-#include "cli/drives/new_drive.h"
 #include "cli/drives/start_checks.h"
 #include "cli/drives/start_plan.h"
 #include "cli/exit_codes.h"
 #include "cli/joining/first_node.h"
 #include "cli/joining/node_add.h"
 #include "model/rs_scheme.h"
+#include "node/drives/drive_sections.h"
 #include "node/drives/mount_points.h"
+#include "node/drives/new_drive.h"
 
 namespace predastore::cli {
 namespace {
@@ -50,7 +50,7 @@ Result<void> make_node(const ServerDirectoryOptions& options, DriveSurvey& surve
   wanted.directory = directory;
   wanted.more_drives.assign(directories.begin() + 1, directories.end());
   for (const std::string& drive : directories) {
-    PREDA_CHECK(check_fstab(drive));
+    PREDA_CHECK(node::check_fstab(drive));
     const std::string& problem = survey.at(drive).problem;
     if (!problem.empty()) return make_error(ErrorCode::Io, problem);
   }
@@ -129,7 +129,7 @@ Result<node::Config> apply_plan(const ServerDirectoryOptions& options, DriveSurv
     PREDA_CHECK(check_has_metadata(survey, config));
   }
   for (const std::string& directory : plan.new_drives) {
-    PREDA_CHECK(prepare_drive(config, directory));
+    PREDA_CHECK(node::prepare_drive(config, directory));
   }
   if (!plan.saved_on.empty()) {
     const Result<void> restored = node::restore_files(plan.files);

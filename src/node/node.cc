@@ -472,17 +472,17 @@ Task<Result<void>> Node::open_services() {
       AutomaticGrowth::Access{
           [this](NodeId node, Instant deadline) { return ping(node, deadline); },
           [this] { return is_leader(); }});
-  DriveCareOptions care = options_.care;
+  repair::DriveCareOptions care = options_.care;
   care.report_interval = options_.write_epoch_interval;
-  parts_->care = std::make_unique<DriveCare>(env_, config().node_id, care, *parts_->meta,
-                                             *parts_->drives, *parts_->gate);
-  DriveBalanceOptions balance = options_.balance;
+  parts_->care = std::make_unique<repair::DriveCare>(env_, config().node_id, care, *parts_->meta,
+                                                     *parts_->drives, *parts_->gate);
+  repair::DriveBalanceOptions balance = options_.balance;
   balance.self = config().node_id;
   balance.note_path = config().data_dir + "/drives.moving";
   balance.watermarks = {config().near_full_percent / 100.0, config().full_percent / 100.0};
   balance.load = [this] { return parts_->meter.load(); };
-  parts_->balance =
-      std::make_unique<DriveBalance>(env_, std::move(balance), *parts_->meta, *parts_->drives);
+  parts_->balance = std::make_unique<repair::DriveBalance>(env_, std::move(balance), *parts_->meta,
+                                                           *parts_->drives);
   repair::AdoptOptions adopt;
   adopt.self = config().node_id;
   adopt.configured_nodes = parts_->registry->nodes();
@@ -550,8 +550,8 @@ object::ObjectStore& Node::objects() { return *parts_->metered; }
 access::AccessKeys& Node::keys() { return *parts_->keys; }
 shard::ShardService& Node::shards() { return *parts_->shards; }
 shard::DriveSet& Node::drives() { return *parts_->drives; }
-DriveCare& Node::care() { return *parts_->care; }
-const DriveBalance& Node::balance() const { return *parts_->balance; }
+repair::DriveCare& Node::care() { return *parts_->care; }
+const repair::DriveBalance& Node::balance() const { return *parts_->balance; }
 raft::Replica& Node::replica() { return *parts_->replica; }
 MemberReplica& Node::members() { return *parts_->replica; }
 meta::StateMachine& Node::state() { return *parts_->state_machine; }

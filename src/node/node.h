@@ -17,14 +17,14 @@
 #include "meta/state/state_machine.h"
 #include "net/transport.h"
 #include "node/config/config.h"
-#include "node/drives/drive_balance.h"
-#include "node/drives/drive_care.h"
 #include "node/identity/presence.h"
 #include "node/identity/rollback_check.h"
 #include "node/status/node_status.h"
 #include "object/object_store.h"
 #include "object/options.h"
 #include "raft/replica.h"
+#include "repair/drives/drive_balance.h"
+#include "repair/drives/drive_care.h"
 #include "rpc/rpc.h"
 #include "shard/drives/drive_set.h"
 
@@ -74,11 +74,11 @@ struct NodeOptions {
   std::uint64_t raft_log_bytes = 256u << 20;
   meta::FlushPolicy flush;  // of the metadata
   Duration write_epoch_interval = 60s;
-  meta::Limits limits;                 // of a cluster that is made
-  DriveCareOptions care;               // of its own drives, with run_repair
-  DriveBalanceOptions balance;         // likewise
-  Duration repair_interval = 1s;       // between looks at the repair queue when it was empty
-  Duration drive_give_up_after = 30s;  // see DriveSetOptions
+  meta::Limits limits;                  // of a cluster that is made
+  repair::DriveCareOptions care;        // of its own drives, with run_repair
+  repair::DriveBalanceOptions balance;  // likewise
+  Duration repair_interval = 1s;        // between looks at the repair queue when it was empty
+  Duration drive_give_up_after = 30s;   // see DriveSetOptions
   // How this run makes itself known to other nodes, which tell a second live one of the same
   // identity. `refuse` gets the reason when this is the second: it must take part in nothing more.
   std::optional<Presence> presence;
@@ -125,11 +125,11 @@ class Node {
   access::AccessKeys& keys();
   shard::ShardService& shards();
   shard::DriveSet& drives();
-  DriveCare& care();
+  repair::DriveCare& care();
   // Makes the drives those that the configuration file has now (DriveSet::change_to). `replaced`:
   // the path, as it is written there, of one that is out of order and was replaced; may be empty.
   Task<Result<void>> change_drives(std::string replaced);
-  const DriveBalance& balance() const;
+  const repair::DriveBalance& balance() const;
   raft::Replica& replica();
   MemberReplica& members();
   const MembersFile& members_file() const;

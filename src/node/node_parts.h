@@ -12,7 +12,6 @@
 #include "meta/state/state_machine.h"
 #include "node/automatic_growth.h"
 #include "node/backup/scheduled_backups.h"
-#include "node/drives/drive_care.h"
 #include "node/drives/node_saver.h"
 #include "node/gateway/loop_store.h"
 #include "node/gateway/metered_objects.h"
@@ -29,6 +28,7 @@
 #include "node/status/registry.h"
 #include "node/upgrades.h"
 #include "object/chunked_object_store.h"
+#include "repair/drives/drive_care.h"
 #include "repair/healing/repairer.h"
 #include "repair/maintenance/adopter.h"
 #include "shard/drives/drive_set.h"
@@ -84,8 +84,8 @@ struct Node::Parts {
   std::vector<OtherLoop> other_loops;
   std::unique_ptr<HealPeers> peers;
   std::unique_ptr<repair::Repairer> repairer;
-  std::unique_ptr<DriveCare> care;
-  std::unique_ptr<DriveBalance> balance;
+  std::unique_ptr<repair::DriveCare> care;
+  std::unique_ptr<repair::DriveBalance> balance;
   std::unique_ptr<repair::Adopter> adopter;
   std::unique_ptr<access::AccessKeys> keys;
   std::unique_ptr<Growing> growing;

@@ -169,16 +169,6 @@ Result<DemoLayout> load_demo(const std::string& directory) {
   return layout;
 }
 
-bool is_unused(const std::string& directory) {
-  std::error_code error;
-  if (!fs::exists(directory, error)) return !error;
-  for (const fs::directory_entry& entry : fs::directory_iterator(directory, error)) {
-    const fs::path name = entry.path().filename();
-    if (name != "lost+found" && name != ".gitkeep" && name != ".keep") return false;
-  }
-  return !error;
-}
-
 Result<void> sync_directory(const std::string& directory) {
   const int fd = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   const bool is_good = fd >= 0 && ::fsync(fd) == 0;

@@ -9,6 +9,7 @@
 #include "crypto/certificates.h"
 #include "model/rs_scheme.h"
 #include "node/config/config.h"
+#include "node/drives/new_drive.h"
 
 namespace predastore::cli {
 
@@ -63,8 +64,7 @@ Result<DemoLayout> load_demo(const std::string& directory);
 // the first node last. AlreadyExists when there is something in the way.
 Result<void> make_demo(const DemoPlan& plan);
 
-// Not there, or empty: what a file system has in its root by itself does not count.
-bool is_unused(const std::string& directory);
+using node::is_unused;
 // Makes durable which files are in it.
 Result<void> sync_directory(const std::string& directory);
 // operator.pem and operator.key, where the commands look for them: beside ca.pem.

@@ -8,12 +8,12 @@
 
 #include "cli/cluster/answer_fields.h"
 #include "cli/demo/demo_layout.h"
-#include "cli/drives/drive_sections.h"
-#include "cli/drives/new_drive.h"
 #include "cli/drives/own_node.h"
 #include "cli/exit_codes.h"
 #include "cli/installed.h"
+#include "node/drives/drive_sections.h"
 #include "node/drives/mount_points.h"
+#include "node/drives/new_drive.h"
 #include "node/drives/saved_files.h"
 
 namespace predastore::cli {
@@ -93,7 +93,7 @@ const json::object* find_drive(const json::array& drives, const std::string& pla
 // The drive as the configuration has it. `path`: as it is there, or as the shell would have it.
 Result<node::DriveEntry> entry_of(const node::Config& config, const std::string& path) {
   for (const node::DriveEntry& drive : node::drives_of(config)) {
-    if (drive.place == path || is_same_place(drive.directory, path)) return drive;
+    if (drive.place == path || node::is_same_place(drive.directory, path)) return drive;
   }
   return make_error(ErrorCode::NotFound, fmt::format("{} has no drive {}", config.path, path));
 }
@@ -117,12 +117,12 @@ void warn_of_created_directory(const std::string& path) {
 Result<json::array> add_drive(OwnNode& node, const DriveCommand& command) {
   std::error_code error;
   const bool is_created = !fs::exists(command.path, error);
-  PREDA_CHECK(prepare_drive(node.config(), command.path));
+  PREDA_CHECK(node::prepare_drive(node.config(), command.path));
   if (is_created) warn_of_created_directory(command.path);
   fs::path path = fs::absolute(command.path, error).lexically_normal();
   if (!path.has_filename()) path = path.parent_path();
   PREDA_TRY(std::string text,
-            with_drive(node.text(), node.config(), path.string(), command.capacity_bytes));
+            node::with_drive(node.text(), node.config(), path.string(), command.capacity_bytes));
   return node.change(std::move(text));
 }
 
@@ -132,7 +132,7 @@ int add(OwnNode& node, const DriveCommand& command) {
   const auto there = entry_of(node.config(), command.path);
   if (!there) return report(add_drive(node, command), command);
   if (there->is_leaving) {
-    auto text = with_drain(node.text(), node.config(), there->directory, false);
+    auto text = node::with_drain(node.text(), node.config(), there->directory, false);
     if (!text) return fail_with(text.error());
     return report(node.change(*std::move(text)), command);
   }
@@ -147,8 +147,9 @@ int replace(OwnNode& node, const DriveCommand& command) {
   const auto there = entry_of(node.config(), command.path);
   if (!there) return fail_with(there.error());
   // Of what is not empty the node knows best whether it can be a drive.
-  const Result<void> prepared =
-      is_unused(there->directory) ? prepare_drive(node.config(), there->directory) : Result<void>{};
+  const Result<void> prepared = is_unused(there->directory)
+                                    ? node::prepare_drive(node.config(), there->directory)
+                                    : Result<void>{};
   if (!prepared) return fail_with(prepared.error());
   const auto answer = node.take_drives(there->place);
   if (answer || answer.error().code != ErrorCode::Unavailable) return report(answer, command);
@@ -175,20 +176,20 @@ Result<void> wait_until_empty(OwnNode& node, const std::string& place) {
 }
 
 Result<json::array> drain_and_remove(OwnNode& node, const std::string& directory) {
-  PREDA_TRY(std::string text, with_drain(node.text(), node.config(), directory, true));
+  PREDA_TRY(std::string text, node::with_drain(node.text(), node.config(), directory, true));
   PREDA_CHECK(node.change(std::move(text)));
   PREDA_TRY(const node::DriveEntry drive, entry_of(node.config(), directory));
   for (int tries = 1;; ++tries) {
     const Result<void> emptied = wait_until_empty(node, drive.place);
     PREDA_CHECK(node.reload());
     if (!emptied && emptied.error().code == ErrorCode::NoSpace) {
-      PREDA_TRY(text, with_drain(node.text(), node.config(), drive.directory, false));
+      PREDA_TRY(text, node::with_drain(node.text(), node.config(), drive.directory, false));
       PREDA_CHECK(node.change(std::move(text)));
       return make_error(ErrorCode::Conflict, fmt::format("{}. Add a drive first; {} stays in use",
                                                          emptied.error().detail, drive.place));
     }
     PREDA_CHECK(emptied);
-    PREDA_TRY(text, without_drive(node.text(), node.config(), drive.directory));
+    PREDA_TRY(text, node::without_drive(node.text(), node.config(), drive.directory));
     auto removed = node.change(std::move(text));
     const bool is_refused = !removed && removed.error().code == ErrorCode::Conflict;
     if (!is_refused || tries == kRemovalTries) return removed;
@@ -205,7 +206,7 @@ Result<json::array> remove_drive(OwnNode& node, const std::string& path) {
   const json::object* const now = find_drive(drives, drive.place);
   const bool is_dead = now == nullptr || text_of(*now, "state") == "failed";
   if (!is_dead) return drain_and_remove(node, drive.directory);
-  PREDA_TRY(std::string text, without_drive(node.text(), node.config(), drive.directory));
+  PREDA_TRY(std::string text, node::without_drive(node.text(), node.config(), drive.directory));
   return node.change(std::move(text));
 }
 

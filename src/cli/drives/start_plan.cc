@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "cli/drives/drive_matching.h"
-#include "cli/drives/drive_sections.h"
-#include "cli/drives/new_drive.h"
+#include "node/drives/drive_sections.h"
+#include "node/drives/new_drive.h"
 
 namespace predastore::cli {
 namespace {
@@ -191,17 +191,17 @@ class StartPlanner {
       const bool is_new_path =
           std::ranges::find(expected, path, &ExpectedDirectory::path) == expected.end();
       if (is_new_path && !is_own_drive(path) && survey_.at(path).problem.empty()) {
-        PREDA_CHECK(check_new_drive(config_, path));
+        PREDA_CHECK(node::check_new_drive(config_, path));
       }
     }
     if (!moves.empty()) {
-      PREDA_TRY(text(), with_moved_drives(text(), config_, moves));
+      PREDA_TRY(text(), node::with_moved_drives(text(), config_, moves));
     }
     plan_.files.home = match.paths.front();
     PREDA_CHECK(parse());
     for (const std::string& directory : match.added) {
-      PREDA_CHECK(check_new_drive(config_, directory));
-      PREDA_TRY(text(), with_drive(text(), config_, directory, 0));
+      PREDA_CHECK(node::check_new_drive(config_, directory));
+      PREDA_TRY(text(), node::with_drive(text(), config_, directory, 0));
       PREDA_CHECK(parse());
     }
     plan_.new_drives = match.added;
@@ -275,7 +275,7 @@ Result<std::string> with_newest_drives(DriveSurvey& survey, std::string text,
   const bool is_same = std::ranges::equal(saved.drives, config.drives, {}, &node::DriveEntry::place,
                                           &node::DriveEntry::place);
   if (is_same || saved.drives.empty()) return text;
-  return with_only_drives(std::move(text), config, saved.drives);
+  return node::with_only_drives(std::move(text), config, saved.drives);
 }
 
 }  // namespace predastore::cli

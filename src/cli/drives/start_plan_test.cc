@@ -7,8 +7,8 @@
 #include <filesystem>
 #include <fstream>
 
-#include "cli/drives/drive_sections.h"
 #include "cli/joining/first_node.h"
+#include "node/drives/drive_sections.h"
 
 namespace predastore::cli {
 namespace {
@@ -65,7 +65,7 @@ class StartPlanTest : public ::testing::Test {
   void add_drive_d() {
     const node::Config config = stored_config();
     const std::string text =
-        with_drive(node::load_text(config.path).value(), config, at('d'), 0).value();
+        node::with_drive(node::load_text(config.path).value(), config, at('d'), 0).value();
     std::ofstream(config.path) << text;
     save('a');
   }

@@ -11,7 +11,7 @@
 #include "meta/meta_service.h"
 #include "shard/drives/drive_set.h"
 
-namespace predastore::node {
+namespace predastore::repair {
 
 // Moves single shards between the drives of this node. What readers ask for is there all the time.
 // On the loop of `env`.
@@ -71,4 +71,4 @@ class ShardMoves {
   bool is_stopping_ = false;
 };
 
-}  // namespace predastore::node
+}  // namespace predastore::repair

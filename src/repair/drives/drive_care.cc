@@ -1,4 +1,4 @@
-#include "node/drives/drive_care.h"
+#include "repair/drives/drive_care.h"
 
 #include <algorithm>
 
@@ -6,24 +6,24 @@
 #include "shard/drives/drive_identity.h"
 #include "telemetry/log.h"
 
-namespace predastore::node {
+namespace predastore::repair {
 namespace {
 
 constexpr Duration kRetryAfter = 500ms;
 constexpr Duration kCallTimeout = 10s;
 
-repair::SweepOptions with_self(repair::SweepOptions options, NodeId self) {
+SweepOptions with_self(SweepOptions options, NodeId self) {
   options.self = self;
   return options;
 }
-repair::ReconcileOptions with_self(repair::ReconcileOptions options, NodeId self) {
+ReconcileOptions with_self(ReconcileOptions options, NodeId self) {
   options.self = self;
   return options;
 }
 
 }  // namespace
 
-class DriveCare::Shards final : public repair::OwnShards {
+class DriveCare::Shards final : public OwnShards {
  public:
   Shards(shard::DriveSet& drives, const std::function<bool()>& may_sweep)
       : drives_(drives), may_sweep_(may_sweep) {}
@@ -82,8 +82,8 @@ void DriveCare::stop() {
   changed_.notify_all();
 }
 
-repair::UpkeepStatus DriveCare::status() const {
-  repair::UpkeepStatus status;
+UpkeepStatus DriveCare::status() const {
+  UpkeepStatus status;
   status.sweep = sweeper_.status();
   status.reconcile = reconciler_.status();
   // The first pass counts as running from the start: no shard is verified until it has ended.
@@ -211,4 +211,4 @@ Task<Result<void>> DriveCare::finish_reconcile() {
   co_return Result<void>{};
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::repair

@@ -1,9 +1,9 @@
-#include "node/drives/balance_plan.h"
+#include "repair/drives/balance_plan.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace predastore::node {
+namespace predastore::repair {
 namespace {
 
 using ::testing::ElementsAre;
@@ -65,4 +65,4 @@ TEST(BalancePlan, drives_out_of_order_or_without_room_take_nothing) {
 }
 
 }  // namespace
-}  // namespace predastore::node
+}  // namespace predastore::repair

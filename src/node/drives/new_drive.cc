@@ -1,4 +1,4 @@
-#include "cli/drives/new_drive.h"
+#include "node/drives/new_drive.h"
 
 #include <fmt/format.h>
 #include <sys/stat.h>
@@ -9,11 +9,10 @@
 #include <filesystem>
 
 #include "base/text.h"
-#include "cli/demo/demo_layout.h"
 #include "node/drives/mount_points.h"
 #include "shard/drives/drive_identity.h"
 
-namespace predastore::cli {
+namespace predastore::node {
 namespace {
 
 namespace fs = std::filesystem;
@@ -30,8 +29,8 @@ bool is_within(const fs::path& path, const fs::path& directory) {
   return !relative.empty() && *relative.begin() != "..";
 }
 
-Result<void> check_identity(const node::Config& config, const std::string& path) {
-  PREDA_TRY(const std::string text, node::load_text(path + "/drive.id"));
+Result<void> check_identity(const Config& config, const std::string& path) {
+  PREDA_TRY(const std::string text, load_text(path + "/drive.id"));
   const auto identity = shard::decode_drive_identity(text);
   if (!identity)
     return make_error(ErrorCode::Conflict,
@@ -46,7 +45,7 @@ Result<void> check_identity(const node::Config& config, const std::string& path)
 }
 
 // The service does not run as root, who adds drives.
-Result<void> give_to_node(const node::Config& config, const std::string& path) {
+Result<void> give_to_node(const Config& config, const std::string& path) {
   struct stat owner{};
   struct stat now{};
   if (::geteuid() != 0 || ::stat(config.data_dir.c_str(), &owner) != 0) return {};
@@ -58,12 +57,22 @@ Result<void> give_to_node(const node::Config& config, const std::string& path) {
 
 }  // namespace
 
+bool is_unused(const std::string& directory) {
+  std::error_code error;
+  if (!fs::exists(directory, error)) return !error;
+  for (const fs::directory_entry& entry : fs::directory_iterator(directory, error)) {
+    const fs::path name = entry.path().filename();
+    if (name != "lost+found" && name != ".gitkeep" && name != ".keep") return false;
+  }
+  return !error;
+}
+
 bool is_same_place(const std::string& left, const std::string& right) {
   return canonical(left) == canonical(right);
 }
 
 Result<void> check_fstab(const std::string& path) {
-  if (const auto point = node::unmounted_point(path))
+  if (const auto point = unmounted_point(path))
     return make_error(ErrorCode::Conflict,
                       fmt::format("{} is to be a mount point (/etc/fstab), and nothing is mounted "
                                   "there: {} would lie beneath it. Mount it first",
@@ -71,10 +80,10 @@ Result<void> check_fstab(const std::string& path) {
   return {};
 }
 
-Result<void> check_new_drive(const node::Config& config, const std::string& path) {
+Result<void> check_new_drive(const Config& config, const std::string& path) {
   const fs::path place = canonical(path);
   PREDA_CHECK(check_fstab(place.string()));
-  for (const node::DriveEntry& drive : node::drives_of(config)) {
+  for (const DriveEntry& drive : drives_of(config)) {
     const fs::path other = canonical(drive.directory);
     if (place != other && is_within(place, other))
       return make_error(ErrorCode::Conflict,
@@ -90,7 +99,7 @@ Result<void> check_new_drive(const node::Config& config, const std::string& path
   return {};
 }
 
-Result<void> prepare_drive(const node::Config& config, const std::string& path) {
+Result<void> prepare_drive(const Config& config, const std::string& path) {
   PREDA_CHECK(check_new_drive(config, path));
   const fs::path place = canonical(path);
   std::error_code error;
@@ -101,4 +110,4 @@ Result<void> prepare_drive(const node::Config& config, const std::string& path) 
   return give_to_node(config, place.string());
 }
 
-}  // namespace predastore::cli
+}  // namespace predastore::node

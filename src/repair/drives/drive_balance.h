@@ -7,19 +7,19 @@
 
 #include "env/environment.h"
 #include "env/sync.h"
-#include "node/drives/balance_plan.h"
-#include "node/drives/shard_moves.h"
+#include "repair/drives/balance_plan.h"
+#include "repair/drives/shard_moves.h"
 #include "repair/throttle.h"
 
-namespace predastore::node {
+namespace predastore::repair {
 
 struct DriveBalanceOptions {
   NodeId self;
   std::string note_path;  // see ShardMoves
   Watermarks watermarks;
-  repair::Throttle::Load load;  // may be empty
-  Duration interval = 10s;      // between looks at the drives
-  Duration rest = 10min;        // after a pass that could move nothing, unless the drives change
+  Throttle::Load load;      // may be empty
+  Duration interval = 10s;  // between looks at the drives
+  Duration rest = 10min;    // after a pass that could move nothing, unless the drives change
   std::uint64_t bytes_per_second = 64u << 20;  // at most; 0: no limit
   std::size_t page_size = 200;                 // shards whose layouts are read together
   std::size_t moves_at_once = 4;
@@ -75,7 +75,7 @@ class DriveBalance {
   meta::MetaService& meta_;
   shard::DriveSet& drives_;
   ShardMoves moves_;
-  repair::Throttle throttle_;
+  Throttle throttle_;
   std::map<DriveId, std::string> obstacles_;
   Instant rests_until_{};
   Shape shape_at_rest_;
@@ -84,4 +84,4 @@ class DriveBalance {
   Signal changed_;
 };
 
-}  // namespace predastore::node
+}  // namespace predastore::repair

@@ -1,4 +1,4 @@
-#include "cli/drives/drive_sections.h"
+#include "node/drives/drive_sections.h"
 
 #include <fmt/format.h>
 
@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-namespace predastore::cli {
+namespace predastore::node {
 namespace {
 
 namespace fs = std::filesystem;
@@ -61,17 +61,17 @@ std::size_t end_of_section(const Lines& lines, std::size_t header) {
 }
 
 // The header of the drive's section: the sections are in the order of the configuration's drives.
-Result<std::size_t> find_section(const Lines& lines, const node::Config& config,
+Result<std::size_t> find_section(const Lines& lines, const Config& config,
                                  const std::string& directory) {
   std::vector<std::size_t> headers;
   for (std::size_t i = 0; i < lines.size(); ++i) {
     if (header_of(lines[i]) == "[[drive]]") headers.push_back(i);
   }
-  const std::vector<node::DriveEntry> drives = node::drives_of(config);
+  const std::vector<DriveEntry> drives = drives_of(config);
   if (headers.size() != drives.size())
     return make_error(ErrorCode::InvalidArgument,
                       "the drives in " + config.path + " are not in sections of their own");
-  const auto found = std::ranges::find(drives, directory, &node::DriveEntry::directory);
+  const auto found = std::ranges::find(drives, directory, &DriveEntry::directory);
   if (found == drives.end())
     return make_error(
         ErrorCode::NotFound,
@@ -94,8 +94,8 @@ std::string section_of(const std::string& path, std::uint64_t capacity_bytes) {
   return section;
 }
 
-Result<std::string> checked(std::string text, const node::Config& config) {
-  const node::ConfigCheck check = node::check_config(text, config.path);
+Result<std::string> checked(std::string text, const Config& config) {
+  const ConfigCheck check = check_config(text, config.path);
   if (!check.config) return make_error(ErrorCode::InvalidArgument, check.report(config.path));
   return text;
 }
@@ -119,24 +119,24 @@ void drop_counts(Lines& lines) {
 
 }  // namespace
 
-Result<std::string> with_sections(std::string text, const node::Config& config) {
+Result<std::string> with_sections(std::string text, const Config& config) {
   if (!config.drives.empty()) return text;
   Lines lines = lines_of(text);
   drop_counts(lines);
   std::string sections;
-  for (const node::DriveEntry& drive : node::drives_of(config))
+  for (const DriveEntry& drive : drives_of(config))
     sections += section_of(beside(config.path, drive.directory), drive.capacity_bytes);
   return checked(text_of(lines) + sections, config);
 }
 
-Result<std::string> with_drive(std::string text, const node::Config& config,
-                               const std::string& path, std::uint64_t capacity_bytes) {
+Result<std::string> with_drive(std::string text, const Config& config, const std::string& path,
+                               std::uint64_t capacity_bytes) {
   PREDA_TRY(text, with_sections(std::move(text), config));
   return checked(text_of(lines_of(text)) + section_of(path, capacity_bytes), config);
 }
 
-Result<std::string> with_drain(std::string text, const node::Config& config,
-                               const std::string& directory, bool drains) {
+Result<std::string> with_drain(std::string text, const Config& config, const std::string& directory,
+                               bool drains) {
   PREDA_TRY(text, with_sections(std::move(text), config));
   Lines lines = lines_of(text);
   PREDA_TRY(const std::size_t header, find_section(lines, config, directory));
@@ -148,7 +148,7 @@ Result<std::string> with_drain(std::string text, const node::Config& config,
   return checked(text_of(lines), config);
 }
 
-Result<std::string> without_drive(std::string text, const node::Config& config,
+Result<std::string> without_drive(std::string text, const Config& config,
                                   const std::string& directory) {
   PREDA_TRY(text, with_sections(std::move(text), config));
   Lines lines = lines_of(text);
@@ -166,7 +166,7 @@ Result<std::string> without_drive(std::string text, const node::Config& config,
   return checked(text_of(lines), config);
 }
 
-Result<std::string> with_moved_drives(std::string text, const node::Config& config,
+Result<std::string> with_moved_drives(std::string text, const Config& config,
                                       const std::map<std::string, std::string>& moves) {
   PREDA_TRY(text, with_sections(std::move(text), config));
   Lines lines = lines_of(text);
@@ -184,8 +184,8 @@ Result<std::string> with_moved_drives(std::string text, const node::Config& conf
   return checked(text_of(lines), config);
 }
 
-Result<std::string> with_only_drives(std::string text, const node::Config& config,
-                                     const std::vector<node::DriveEntry>& drives) {
+Result<std::string> with_only_drives(std::string text, const Config& config,
+                                     const std::vector<DriveEntry>& drives) {
   Lines lines = lines_of(text);
   drop_counts(lines);
   text.clear();
@@ -196,11 +196,11 @@ Result<std::string> with_only_drives(std::string text, const node::Config& confi
     if (section != "[[drive]]" || (first != std::string::npos && line[first] == '#'))
       text += line + "\n";
   }
-  for (const node::DriveEntry& drive : drives) {
+  for (const DriveEntry& drive : drives) {
     text += section_of(drive.place, drive.capacity_bytes);
     if (drive.is_leaving) text += "drain = true\n";
   }
   return checked(std::move(text), config);
 }
 
-}  // namespace predastore::cli
+}  // namespace predastore::node

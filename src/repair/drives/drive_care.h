@@ -12,12 +12,12 @@
 #include "shard/drives/drive_set.h"
 #include "shard/service/gated_shards.h"
 
-namespace predastore::node {
+namespace predastore::repair {
 
 struct DriveCareOptions {
   Duration report_interval = 60s;  // of how far the drives are: about a write epoch
-  repair::SweepOptions sweep;
-  repair::ReconcileOptions reconcile;
+  SweepOptions sweep;
+  ReconcileOptions reconcile;
 };
 
 // What a node does on its own drives: it tells the metadata how far they are, and when one of them
@@ -35,11 +35,11 @@ class DriveCare {
 
   Task<void> run();  // until stop()
   void stop();
-  repair::UpkeepStatus status() const;
+  UpkeepStatus status() const;
 
-  repair::Sweeper& sweeper() { return sweeper_; }
-  repair::Reconciler& reconciler() { return reconciler_; }
-  repair::OwnShards& own_shards() { return *shards_; }
+  Sweeper& sweeper() { return sweeper_; }
+  Reconciler& reconciler() { return reconciler_; }
+  OwnShards& own_shards() { return *shards_; }
   // Whether shards that no layout names may go; empty: always. Before run().
   std::function<bool()> may_sweep;
 
@@ -58,9 +58,9 @@ class DriveCare {
   meta::MetaService& meta_;
   shard::DriveSet& drives_;
   shard::GatedShards& gate_;
-  std::unique_ptr<repair::OwnShards> shards_;
-  repair::Sweeper sweeper_;
-  repair::Reconciler reconciler_;
+  std::unique_ptr<OwnShards> shards_;
+  Sweeper sweeper_;
+  Reconciler reconciler_;
   Signal changed_;
   bool is_stopping_ = false;
   bool is_reconciled_ = false;        // a pass has ended that is not yet made use of
@@ -69,4 +69,4 @@ class DriveCare {
   std::vector<DriveId> unreconciled_;
 };
 
-}  // namespace predastore::node
+}  // namespace predastore::repair

@@ -5,7 +5,7 @@
 #include "shard/drives/drive_set.h"
 
 // Between which drives of a node shards should move. Pure.
-namespace predastore::node {
+namespace predastore::repair {
 
 // Where new shards end and moves as well, as shares of a drive.
 struct Watermarks {
@@ -23,4 +23,4 @@ std::vector<DriveId> crowded_drives(const std::vector<shard::DriveInfo>& drives)
 std::vector<DriveId> takers_for(const std::vector<shard::DriveInfo>& drives, const DriveId& from,
                                 Watermarks watermarks);
 
-}  // namespace predastore::node
+}  // namespace predastore::repair

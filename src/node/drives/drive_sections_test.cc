@@ -1,9 +1,9 @@
-#include "cli/drives/drive_sections.h"
+#include "node/drives/drive_sections.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace predastore::cli {
+namespace predastore::node {
 namespace {
 
 using ::testing::HasSubstr;
@@ -35,15 +35,15 @@ data_dir = "/data"
   return text + end;
 }
 
-node::Config config_of(const std::string& text) {
-  node::ConfigCheck check = node::check_config(text, "/etc/p.toml");
+Config config_of(const std::string& text) {
+  ConfigCheck check = check_config(text, "/etc/p.toml");
   EXPECT_TRUE(check.config) << check.report("/etc/p.toml");
-  return check.config.value_or(node::Config{});
+  return check.config.value_or(Config{});
 }
 
 std::vector<std::string> directories(const std::string& text) {
   std::vector<std::string> all;
-  for (const node::DriveEntry& drive : node::drives_of(config_of(text)))
+  for (const DriveEntry& drive : drives_of(config_of(text)))
     all.push_back(drive.directory + (drive.is_leaving ? " leaves" : ""));
   return all;
 }
@@ -83,7 +83,7 @@ TEST(DriveSections, a_drive_leaves_and_goes_and_all_else_stays) {
 
 TEST(DriveSections, drives_beside_the_file_are_named_from_there) {
   const std::string text = file("", "");
-  node::Config config = config_of(text);
+  Config config = config_of(text);
   config.path = "/data/predastore.toml";
   EXPECT_THAT(with_sections(text, config).value(), HasSubstr("path = \"drives/0\""));
 }
@@ -98,4 +98,4 @@ TEST(DriveSections, what_cannot_be_is_refused) {
 }
 
 }  // namespace
-}  // namespace predastore::cli
+}  // namespace predastore::node

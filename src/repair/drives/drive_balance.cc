@@ -1,4 +1,4 @@
-#include "node/drives/drive_balance.h"
+#include "repair/drives/drive_balance.h"
 
 #include <fmt/format.h>
 
@@ -9,7 +9,7 @@
 #include "repair/maintenance/sweeper.h"
 #include "telemetry/log.h"
 
-namespace predastore::node {
+namespace predastore::repair {
 namespace {
 
 constexpr Duration kCallTimeout = 30s;
@@ -181,7 +181,7 @@ Task<void> DriveBalance::move_one(shard::ShardInfo shard, const Page* page, Pass
   order.from = pass->from;
   order.write_epoch = page->named.write_epoch;
   const auto layout = page->layouts.find({shard.key.object_id, shard.key.chunk_index});
-  if (layout != page->layouts.end() && repair::is_named(*layout->second, options_.self, shard))
+  if (layout != page->layouts.end() && is_named(*layout->second, options_.self, shard))
     order.layout = *layout->second;
   if (!order.layout) {
     if (!pass->is_leaving) co_return;
@@ -209,4 +209,4 @@ Task<void> DriveBalance::move_one(shard::ShardInfo shard, const Page* page, Pass
   }
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::repair

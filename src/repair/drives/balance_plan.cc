@@ -1,10 +1,10 @@
-#include "node/drives/balance_plan.h"
+#include "repair/drives/balance_plan.h"
 
 #include <algorithm>
 
 #include "shard/drives/move_room.h"
 
-namespace predastore::node {
+namespace predastore::repair {
 namespace {
 
 using Drives = std::vector<const shard::DriveInfo*>;
@@ -76,4 +76,4 @@ std::vector<DriveId> takers_for(const std::vector<shard::DriveInfo>& drives, con
   return takers;
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::repair
