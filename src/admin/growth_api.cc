@@ -9,6 +9,7 @@
 #include "admin/respond.h"
 #include "base/text.h"
 #include "crypto/holder.h"
+#include "meta/settings.h"
 #include "repair/jobs/job_runner.h"
 #include "telemetry/log.h"
 
@@ -141,7 +142,8 @@ Task<Result<std::string>> GrowthApi::list_jobs() {
   }
   json::object body;
   body["jobs"] = std::move(list);
-  PREDA_CO_TRY(const auto rate, co_await meta_.get_setting(repair::kJobRateSetting, deadline()));
+  PREDA_CO_TRY(const auto rate,
+               co_await meta_.get_setting(meta::settings::kJobRate.key(), deadline()));
   if (rate) body["bytes_per_second"] = *rate;
   co_return json::serialize(body);
 }
@@ -167,7 +169,7 @@ Task<Result<std::string>> GrowthApi::set_rate(std::string body) {
   if (value == nullptr || !value->is_int64() || value->as_int64() < 0)
     co_return make_error(ErrorCode::InvalidArgument, "\"bytes_per_second\" is to be a number");
   std::string rate = std::to_string(value->as_int64());
-  PREDA_CO_CHECK(co_await meta_.put_setting(repair::kJobRateSetting, rate, deadline()));
+  PREDA_CO_CHECK(co_await meta_.put_setting(meta::settings::kJobRate.key(), rate, deadline()));
   co_return "{\"bytes_per_second\":" + rate + "}";
 }
 

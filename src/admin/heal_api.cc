@@ -4,6 +4,7 @@
 #include <boost/json.hpp>
 
 #include "base/text.h"
+#include "meta/settings.h"
 #include "repair/healing/healer.h"
 #include "repair/maintenance/reconciler.h"
 
@@ -159,7 +160,7 @@ Task<Result<std::string>> HealApi::set_rate(std::string body) {
   if (value == nullptr || !value->is_int64() || value->as_int64() < 0)
     co_return make_error(ErrorCode::InvalidArgument, "\"bytes_per_second\" is to be a number");
   std::string rate = std::to_string(value->as_int64());
-  PREDA_CO_CHECK(co_await meta_.put_setting(repair::kHealRateSetting, rate, deadline()));
+  PREDA_CO_CHECK(co_await meta_.put_setting(meta::settings::kHealRate.key(), rate, deadline()));
   co_return "{\"bytes_per_second\":" + rate + "}";
 }
 

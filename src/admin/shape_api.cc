@@ -6,6 +6,7 @@
 #include <charconv>
 
 #include "admin/growth_json.h"
+#include "meta/settings.h"
 #include "model/node_digest.h"
 #include "repair/jobs/empty_node.h"
 #include "repair/jobs/job_runner.h"
@@ -230,7 +231,8 @@ Task<Result<double>> ShapeApi::present_rate() {
           static_cast<double>(taken_ms);
   }
   std::uint64_t rate = repair::JobRunnerOptions{}.bytes_per_second;
-  PREDA_CO_TRY(const auto setting, co_await meta_.get_setting(repair::kJobRateSetting, deadline()));
+  PREDA_CO_TRY(const auto setting,
+               co_await meta_.get_setting(meta::settings::kJobRate.key(), deadline()));
   if (setting) (void)std::from_chars(setting->data(), setting->data() + setting->size(), rate);
   co_return static_cast<double>(rate);
 }

@@ -10,6 +10,7 @@
 #include "admin/join_record.h"
 #include "base/text.h"
 #include "digest/hash.h"
+#include "meta/settings.h"
 #include "repair/maintenance/adopter.h"
 
 namespace predastore::admin {
@@ -207,7 +208,8 @@ Task<Result<void>> TopologyApi::take_drives(NodeId node, std::string removed) {
     co_return make_error(ErrorCode::Conflict, "node " + found->name +
                                                   " was not removed: start it as it is, and it has "
                                                   "its drives");
-  co_return co_await meta_.put_setting(repair::returned_setting(node), removed, deadline());
+  co_return co_await meta_.put_setting(repair::kReturnedNode.key(meta::settings::id_of(node)),
+                                       removed, deadline());
 }
 
 // Drain, activate, replace and remove. What was done already is done again without harm, for an

@@ -31,12 +31,7 @@ SnapshotFetch::SnapshotFetch(Environment env, const ReplicaOptions& options, std
       directory_(std::move(directory)),
       client_(client),
       on_begin_(std::move(on_begin)),
-      stopping_(env.clock) {}
-
-void SnapshotFetch::stop() {
-  is_stopping_ = true;
-  stopping_.notify_all();
-}
+      stop_(env.clock) {}
 
 Task<Result<void>> SnapshotFetch::discard() {
   co_return co_await env_.files.remove_tree(directory_);
@@ -47,7 +42,7 @@ Task<Result<FetchedSnapshot>> SnapshotFetch::run(NodeId from, std::uint64_t inde
   on_begin_(wanted);
   PREDA_CO_CHECK(co_await prepare(wanted));
   for (std::uint32_t i = 0; i < wanted.files.size(); ++i) {
-    if (is_stopping_) co_return make_error(ErrorCode::Cancelled);
+    if (stop_.is_stopping()) co_return make_error(ErrorCode::Cancelled);
     PREDA_CO_TRY(const bool is_there, co_await has_file(wanted.files[i]));
     if (is_there) continue;
     PREDA_CO_CHECK(co_await fetch_file(from, &wanted, i));
@@ -108,7 +103,7 @@ Task<Result<void>> SnapshotFetch::fetch_file(NodeId from, const SnapshotManifest
   request.file = index;
   std::uint64_t unsynced_bytes = 0;
   while (request.offset_bytes < wanted.size_bytes) {
-    if (is_stopping_) co_return make_error(ErrorCode::Cancelled);
+    if (stop_.is_stopping()) co_return make_error(ErrorCode::Cancelled);
     request.size_bytes = static_cast<std::uint32_t>(
         std::min<std::uint64_t>(piece_bytes_, wanted.size_bytes - request.offset_bytes));
     PREDA_CO_TRY(Buffer bytes, co_await fetch_piece(from, request));
@@ -135,9 +130,9 @@ Task<Result<Buffer>> SnapshotFetch::fetch_piece(NodeId from, SnapshotRequest req
     auto answer = co_await client_.call(from, rpc::MessageType::snapshot, std::move(body),
                                         env_.clock.now() + kPieceTimeout);
     Result<Buffer> piece = answer ? decode_piece(*answer) : Result<Buffer>{answer.error()};
-    if (piece || tries >= kTriesMax || is_stopping_ || !is_passing(piece.error().code))
+    if (piece || tries >= kTriesMax || stop_.is_stopping() || !is_passing(piece.error().code))
       co_return piece;
-    (void)co_await stopping_.wait_until(env_.clock.now() + kTryAgainAfter);
+    (void)co_await stop_.sleep_for(kTryAgainAfter);
   }
 }
 
@@ -145,9 +140,8 @@ Task<Result<void>> SnapshotFetch::keep_pace(std::size_t size_bytes) {
   const auto taken = Duration(static_cast<Duration::rep>(static_cast<double>(size_bytes) * 1e9 /
                                                          static_cast<double>(bytes_per_second_)));
   next_at_ = std::max(next_at_, env_.clock.now() - 100ms) + taken;
-  while (!is_stopping_ && env_.clock.now() < next_at_)
-    (void)co_await stopping_.wait_until(next_at_);
-  if (is_stopping_) co_return make_error(ErrorCode::Cancelled);
+  (void)co_await stop_.sleep_until(next_at_);
+  if (stop_.is_stopping()) co_return make_error(ErrorCode::Cancelled);
   co_return Result<void>{};
 }
 

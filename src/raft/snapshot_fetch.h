@@ -4,7 +4,7 @@
 #include <string>
 
 #include "env/environment.h"
-#include "env/sync.h"
+#include "env/periodic_task.h"
 #include "raft/replica.h"
 #include "raft/snapshot_messages.h"
 #include "rpc/rpc.h"
@@ -33,7 +33,7 @@ class SnapshotFetch {
   Task<Result<FetchedSnapshot>> run(NodeId from, std::uint64_t index_min);
   // What was fetched is of no use any more.
   Task<Result<void>> discard();
-  void stop();
+  void stop() { stop_.stop(); }
   std::uint64_t fetched_bytes() const { return fetched_bytes_; }  // by all runs
 
  private:
@@ -53,8 +53,7 @@ class SnapshotFetch {
   OnBegin on_begin_;
   Instant next_at_{};
   std::uint64_t fetched_bytes_ = 0;
-  bool is_stopping_ = false;
-  Signal stopping_;
+  StopSignal stop_;
 };
 
 }  // namespace predastore::raft

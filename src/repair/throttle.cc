@@ -15,18 +15,13 @@ double seconds_of(Duration duration) { return std::chrono::duration<double>(dura
 
 }  // namespace
 
-Throttle::Throttle(Environment env, std::uint64_t bytes_per_second, Load load)
+Throttle::Throttle(Environment env, StopSignal& stop, std::uint64_t bytes_per_second, Load load)
     : env_(env),
       bytes_per_second_(bytes_per_second),
       load_(std::move(load)),
       paid_at_(env.clock.now()),
       next_step_(env.clock.now()),
-      stopped_(env.clock) {}
-
-void Throttle::stop() {
-  is_stopping_ = true;
-  stopped_.notify_all();
-}
+      stop_(stop) {}
 
 double Throttle::current_rate() {
   if (bytes_per_second_ == 0) return 0;
@@ -52,7 +47,7 @@ Task<void> Throttle::pass(std::uint64_t bytes, Instant until) {
   pay();
   owed_bytes_ += static_cast<double>(bytes);
   const double goal = owed_bytes_;
-  while (!is_stopping_ && bytes_per_second_ != 0 && env_.clock.now() < until) {
+  while (!stop_.is_stopping() && bytes_per_second_ != 0 && env_.clock.now() < until) {
     pay();
     const double left = goal - paid_bytes_;
     if (left <= 0.5) co_return;
@@ -62,7 +57,7 @@ Task<void> Throttle::pass(std::uint64_t bytes, Instant until) {
             ? kSlice
             : std::chrono::duration_cast<Duration>(std::chrono::duration<double>(seconds)) +
                   Duration{1};
-    (void)co_await stopped_.wait_until(std::min(until, env_.clock.now() + wait));
+    (void)co_await stop_.sleep_until(std::min(until, env_.clock.now() + wait));
   }
   paid_bytes_ = std::max(paid_bytes_, goal);
 }

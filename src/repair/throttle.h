@@ -4,7 +4,7 @@
 #include <functional>
 
 #include "env/environment.h"
-#include "env/sync.h"
+#include "env/periodic_task.h"
 
 namespace predastore::repair {
 
@@ -23,14 +23,13 @@ class Throttle {
   using Load = std::function<ClientLoad()>;
 
   // 0 is without any limit, clients or no clients. `load` may be empty: nobody is at work.
-  Throttle(Environment env, std::uint64_t bytes_per_second, Load load = {});
+  Throttle(Environment env, StopSignal& stop, std::uint64_t bytes_per_second, Load load = {});
 
   void set_rate(std::uint64_t bytes_per_second) { bytes_per_second_ = bytes_per_second; }
   std::uint64_t rate() const { return bytes_per_second_; }
   // Returns when so many bytes more are within the rate, first come, first served; at `until` at
-  // the latest, and at once after stop().
+  // the latest, and immediately once `stop` is signalled.
   Task<void> pass(std::uint64_t bytes, Instant until = kNever);
-  void stop();
 
   bool has_clients() const { return load_ && load_().in_flight > 0; }
   // What it would let through at this moment, in bytes a second; 0: without a limit.
@@ -47,8 +46,7 @@ class Throttle {
   double share_ = 1;       // of the rate, for requests that are late
   Instant paid_at_;
   Instant next_step_;
-  Signal stopped_;
-  bool is_stopping_ = false;
+  StopSignal& stop_;
 };
 
 }  // namespace predastore::repair

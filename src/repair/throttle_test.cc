@@ -10,7 +10,7 @@ namespace {
 class ThrottleTest : public ::testing::Test {
  protected:
   Throttle make(std::uint64_t rate) {
-    return Throttle{cluster_.env(), rate, [this] { return load_; }};
+    return Throttle{cluster_.env(), stop_, rate, [this] { return load_; }};
   }
   // How long so many bytes take, one request after the other.
   Duration time_of(Throttle& throttle, int requests, std::uint64_t bytes) {
@@ -23,6 +23,7 @@ class ThrottleTest : public ::testing::Test {
   }
 
   chunk::testing::TestCluster cluster_{1};
+  StopSignal stop_{cluster_.clock()};
   ClientLoad load_;
 };
 
@@ -70,7 +71,7 @@ TEST_F(ThrottleTest, who_waits_goes_on_when_the_limit_is_lifted_or_it_is_stopped
   throttle.set_rate(1);
   tasks.spawn(throttle.pass(1'000'000));
   cluster_.advance(10s);
-  throttle.stop();
+  stop_.stop();
   cluster_.settle();
   EXPECT_EQ(tasks.running(), 0U);
   (void)cluster_.run(tasks.join());

@@ -9,6 +9,7 @@
 
 #include "admin/status.h"
 #include "admin/topology_api.h"
+#include "meta/settings.h"
 #include "repair/maintenance/adopter.h"
 #include "shard/drives/drive_handover.h"
 #include "sim/node_program.h"
@@ -55,7 +56,7 @@ Task<void> announce_drives(std::shared_ptr<Life> life, NodeId from, NodeId to,
   const auto state = co_await meta.cluster_state(deadline);
   Result<void> done = make_error(ErrorCode::Unavailable, "the feature level is too low");
   if (state && state->feature_level >= feature::kDriveReuse)
-    done = co_await meta.put_setting(repair::returned_setting(to),
+    done = co_await meta.put_setting(repair::kReturnedNode.key(meta::settings::id_of(to)),
                                      fmt::format("{:016x}", from.value()), deadline);
   if (done) {
     answer->emplace(true);

@@ -20,7 +20,7 @@ std::vector<std::string> notes_of(const meta::SettingPage& page) {
   for (const auto& [name, value] : page.settings) {
     if (name == meta::kRestoredFrom) {
       (void)std::from_chars(value.data(), value.data() + value.size(), made_ms);
-    } else if (const auto result = repair::parse_adopt_result(value)) {
+    } else if (const auto result = repair::AdoptResult::decode(value)) {
       ++looked;
       sum.adopted += result->adopted;
       sum.unnamed_chunks += result->unnamed_chunks;

@@ -1,41 +1,25 @@
 #include "node/drives/mount_points.h"
 
+#include <mntent.h>
+
+#include <cstdio>
 #include <fstream>
 #include <iterator>
 #include <set>
-#include <sstream>
 
 namespace predastore::node {
 namespace {
 
-constexpr std::size_t kDigits = 3;
-
-// Both files write a space, a tab, a line feed and a backslash as a backslash and three octal
-// digits.
-std::string unescaped(const std::string& text) {
-  std::string plain;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    const std::string digits = text.substr(at + 1, kDigits);
-    const bool is_escape = text[at] == '\\' && digits.size() == kDigits && digits[0] <= '3' &&
-                           digits.find_first_not_of("01234567") == std::string::npos;
-    plain.push_back(is_escape ? static_cast<char>(std::stoi(digits, nullptr, 8)) : text[at]);
-    if (is_escape) at += kDigits;
-  }
-  return plain;
-}
-
-// The n-th word of each line, counted from 0. Lines that begin with "#" are comments.
-std::set<std::string> column(std::string_view text, std::size_t number) {
+// `text` has the format of fstab(5).
+std::set<std::string> mount_points_in(std::string text) {
   std::set<std::string> found;
-  std::istringstream lines{std::string{text}};
-  for (std::string line; std::getline(lines, line);) {
-    std::istringstream words{line};
-    std::string word;
-    for (std::size_t i = 0; i <= number && words >> word; ++i) {
-      if (word.front() == '#') break;
-      if (i == number) found.insert(unescaped(word));
-    }
-  }
+  FILE* const stream = ::fmemopen(text.data(), text.size(), "r");
+  if (stream == nullptr) return found;
+  std::string line(text.size() + 2, '\0');
+  mntent entry{};
+  while (::getmntent_r(stream, &entry, line.data(), static_cast<int>(line.size())) != nullptr)
+    found.insert(entry.mnt_dir);
+  (void)std::fclose(stream);
   return found;
 }
 
@@ -46,10 +30,10 @@ std::string read_mount_file(const char* path) {
 
 }  // namespace
 
-MountTable MountTable::parse(std::string_view fstab, std::string_view mountinfo) {
+MountTable MountTable::parse(std::string_view fstab, std::string_view mounts) {
   MountTable table;
-  table.mounted = column(mountinfo, 4);
-  for (std::string point : column(fstab, 1)) {
+  table.mounted = mount_points_in(std::string{mounts});
+  for (std::string point : mount_points_in(std::string{fstab})) {
     while (point.size() > 1 && point.back() == '/') point.pop_back();
     if (point.size() > 1 && point.front() == '/') table.expected.insert(point);
   }
@@ -57,7 +41,7 @@ MountTable MountTable::parse(std::string_view fstab, std::string_view mountinfo)
 }
 
 MountTable MountTable::load() {
-  return parse(read_mount_file("/etc/fstab"), read_mount_file("/proc/self/mountinfo"));
+  return parse(read_mount_file("/etc/fstab"), read_mount_file("/proc/self/mounts"));
 }
 
 std::optional<std::string> MountTable::mount_point_of(std::string_view path) const {
@@ -74,8 +58,8 @@ bool is_beneath(std::string_view path, std::string_view directory) {
 }
 
 std::optional<std::string> unmounted_point(std::string_view path, std::string_view fstab,
-                                           std::string_view mountinfo) {
-  const MountTable table = MountTable::parse(fstab, mountinfo);
+                                           std::string_view mounts) {
+  const MountTable table = MountTable::parse(fstab, mounts);
   for (const std::string& point : table.expected) {
     if (is_beneath(path, point) && !table.mounted.contains(point)) return point;
   }
@@ -83,8 +67,7 @@ std::optional<std::string> unmounted_point(std::string_view path, std::string_vi
 }
 
 std::optional<std::string> unmounted_point(std::string_view path) {
-  return unmounted_point(path, read_mount_file("/etc/fstab"),
-                         read_mount_file("/proc/self/mountinfo"));
+  return unmounted_point(path, read_mount_file("/etc/fstab"), read_mount_file("/proc/self/mounts"));
 }
 
 }  // namespace predastore::node

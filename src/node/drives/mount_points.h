@@ -9,7 +9,7 @@ namespace predastore::node {
 
 // Paths are absolute and normal.
 struct MountTable {
-  static MountTable parse(std::string_view fstab, std::string_view mountinfo);
+  static MountTable parse(std::string_view fstab, std::string_view mounts);
   static MountTable load();  // of this machine
 
   // The innermost mount point that contains `path`; none for the root file system.
@@ -23,10 +23,10 @@ struct MountTable {
 bool is_beneath(std::string_view path, std::string_view directory);
 
 // The mount point of /etc/fstab in which `path` lies, when nothing is mounted there: what is
-// written would go beneath it, and vanish when it is. `mountinfo` is the text of
-// /proc/self/mountinfo, and `path` is absolute and normal.
+// written would go beneath it, and vanish when it is. `mounts` is the text of
+// /proc/self/mounts, and `path` is absolute and normal.
 std::optional<std::string> unmounted_point(std::string_view path, std::string_view fstab,
-                                           std::string_view mountinfo);
+                                           std::string_view mounts);
 // Of this machine.
 std::optional<std::string> unmounted_point(std::string_view path);
 

@@ -14,9 +14,9 @@ constexpr std::string_view kFstab =
     "#UUID=5 /srv/drive5 ext4 defaults 0 2\n"
     "UUID=6 /srv/my\\040drive ext4 defaults 0 2\n"
     "short\n";
-constexpr std::string_view kMounted = R"(21 1 8:1 / / rw,relatime shared:1 - ext4 /dev/sda1 rw
-30 21 8:17 / /srv/drive1 rw,relatime shared:2 - ext4 /dev/sdb1 rw
-)";
+constexpr std::string_view kMounted =
+    "/dev/sda1 / ext4 rw,relatime 0 0\n"
+    "/dev/sdb1 /srv/drive1 ext4 rw,relatime 0 0\n";
 
 TEST(MountPoints, what_lies_where_nothing_is_mounted_is_found) {
   const auto find = [](std::string_view path) { return unmounted_point(path, kFstab, kMounted); };

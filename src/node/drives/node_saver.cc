@@ -64,33 +64,28 @@ shard::DriveMap next_drive_map(const Config& config, const std::vector<shard::Dr
 }  // namespace
 
 NodeSaver::NodeSaver(Environment env, const Config& config, shard::DriveSet& drives)
-    : env_(env), config_(config), drives_(drives), changed_(env.clock) {}
+    : PeriodicTask(env.clock, {"save_configuration", kSaveInterval, true}),
+      env_(env),
+      config_(config),
+      drives_(drives),
+      saved_(env.clock) {}
 
-Task<void> NodeSaver::run() {
-  while (config_.is_saved_on_drives && !is_stopping_) {
-    const std::uint64_t request = requested_;
-    co_await erase_from_removed_drives();
-    co_await save();
-    completed_ = request;
-    changed_.notify_all();
-    const Instant next = env_.clock.now() + kSaveInterval;
-    while (!is_stopping_ && completed_ == requested_ && env_.clock.now() < next)
-      (void)co_await changed_.wait_until(next);
-  }
-}
-
-void NodeSaver::stop() {
-  is_stopping_ = true;
-  changed_.notify_all();
+Task<Result<void>> NodeSaver::run_once() {
+  const std::uint64_t request = requested_;
+  co_await erase_from_removed_drives();
+  co_await save();
+  completed_ = request;
+  saved_.notify_all();
+  co_return Result<void>{};
 }
 
 Task<void> NodeSaver::save_now() {
   if (!config_.is_saved_on_drives) co_return;
   const std::uint64_t request = ++requested_;
-  changed_.notify_all();
+  wake();
   const Instant deadline = env_.clock.now() + kSaveWaitMax;
-  while (!is_stopping_ && completed_ < request && env_.clock.now() < deadline)
-    (void)co_await changed_.wait_until(deadline);
+  while (!is_stopping() && completed_ < request && env_.clock.now() < deadline)
+    (void)co_await saved_.wait_until(deadline);
 }
 
 // The data directory gets the map too: it may be all that is left when no drive is mounted.

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "env/environment.h"
+#include "env/periodic_task.h"
 #include "env/sync.h"
 #include "node/config/config.h"
 #include "node/drives/saved_files.h"
@@ -18,13 +19,12 @@ namespace predastore::node {
 // node can start without any one of them. Writes only to drives that the node has claimed. Saves at
 // the start, on request, and every minute, which picks up edits and renewed certificates. Does
 // nothing unless Config::is_saved_on_drives is set.
-class NodeSaver {
+class NodeSaver final : public PeriodicTask {
  public:
   // `env` has the threads of the data directory. `config` and `drives` outlive this.
   NodeSaver(Environment env, const Config& config, shard::DriveSet& drives);
 
-  Task<void> run();  // until stop()
-  void stop();
+  bool is_enabled() const override { return config_.is_saved_on_drives; }
   // Returns when the drives are current, or after a few seconds if a drive is slow.
   Task<void> save_now();
 
@@ -34,6 +34,7 @@ class NodeSaver {
     std::string directory;
     std::shared_ptr<DriveAccess> access;
   };
+  Task<Result<void>> run_once() override;
   Task<void> save();
   std::vector<Target> targets() const;
   Blocking& threads_of(const Target& target) const;
@@ -43,11 +44,10 @@ class NodeSaver {
   Environment env_;
   const Config& config_;
   shard::DriveSet& drives_;
-  Signal changed_;
+  Signal saved_;
   std::vector<Target> key_holders_;  // the drives that the last pass saved the keys on
   std::uint64_t requested_ = 1;
   std::uint64_t completed_ = 0;
-  bool is_stopping_ = false;
 };
 
 }  // namespace predastore::node

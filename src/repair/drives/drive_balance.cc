@@ -23,31 +23,17 @@ constexpr std::size_t kHomelessMax = 1000;
 
 DriveBalance::DriveBalance(Environment env, DriveBalanceOptions options, meta::MetaService& meta,
                            shard::DriveSet& drives)
-    : env_(env),
+    : PeriodicTask(env.clock, {"drive_balance", options.interval}),
+      env_(env),
       options_(std::move(options)),
       meta_(meta),
       drives_(drives),
-      moves_(env, options_.self, options_.note_path, meta, drives),
-      throttle_(env, options_.bytes_per_second, options_.load),
-      changed_(env.clock) {}
-
-void DriveBalance::stop() {
-  is_stopping_ = true;
-  moves_.stop();
-  throttle_.stop();
-  changed_.notify_all();
-}
+      moves_(env, *this, options_.self, options_.note_path, meta, drives),
+      throttle_(env, *this, options_.bytes_per_second, options_.load) {}
 
 void DriveBalance::look_now() {
-  is_called_ = true;
-  changed_.notify_all();
-}
-
-Task<void> DriveBalance::wait() {
-  const Instant until = env_.clock.now() + options_.interval;
-  while (!is_stopping_ && !is_called_ && env_.clock.now() < until)
-    (void)co_await changed_.wait_until(until);
-  is_called_ = false;
+  rests_until_ = {};
+  wake();
 }
 
 std::string DriveBalance::obstacle_of(const DriveId& drive) const {
@@ -65,16 +51,10 @@ DriveBalance::Shape DriveBalance::shape() const {
   return shape;
 }
 
-Task<void> DriveBalance::run() {
-  while (!is_stopping_) {
-    co_await wait();
-    if (is_stopping_) break;
-    const auto settled = co_await moves_.settle();
-    if (!settled && !is_stopping_)
-      telemetry::log_debug("cannot end moves between drives yet",
-                           {{"error", settled.error().to_string()}});
-    if (!is_stopping_) co_await look();
-  }
+Task<Result<void>> DriveBalance::run_once() {
+  const Result<void> settled = co_await moves_.settle();
+  co_await look();
+  co_return settled;
 }
 
 Task<void> DriveBalance::look() {
@@ -92,7 +72,7 @@ Task<void> DriveBalance::look() {
   if (env_.clock.now() < rests_until_ && shape() == shape_at_rest_) co_return;
   bool is_at_work = false;
   for (const DriveId& from : crowded) {
-    if (is_stopping_) co_return;
+    if (is_stopping()) co_return;
     const Pass pass = co_await relieve(from);
     note(pass);
     is_at_work = is_at_work || pass.moved + pass.waiting + pass.failed > 0;
@@ -129,7 +109,7 @@ Task<DriveBalance::Pass> DriveBalance::relieve(DriveId from) {
     if (drive.id == from) pass.is_leaving = drive.is_leaving;
   }
   const auto ended = co_await move_all(&pass);
-  if (!ended && !is_stopping_) {
+  if (!ended && !is_stopping()) {
     ++pass.failed;
     telemetry::log_warn("moving shards between drives ended early",
                         {{"error", ended.error().to_string()}});
@@ -141,7 +121,7 @@ Task<DriveBalance::Pass> DriveBalance::relieve(DriveId from) {
 Task<Result<void>> DriveBalance::move_all(Pass* pass) {
   PREDA_CO_CHECK(co_await moves_.begin());
   std::optional<ShardKey> after;
-  while (!is_stopping_ && !pass->is_hopeless()) {
+  while (!is_stopping() && !pass->is_hopeless()) {
     const auto takers = takers_for(drives_.drives(), pass->from, options_.watermarks);
     if (takers.empty() && !pass->is_leaving) break;
     Page page;
@@ -170,7 +150,7 @@ Task<Result<void>> DriveBalance::read_layouts(Page* page) {
 }
 
 Task<void> DriveBalance::move_some(Page* page, Pass* pass) {
-  while (!is_stopping_ && page->next < page->shards.size()) {
+  while (!is_stopping() && page->next < page->shards.size()) {
     const shard::ShardInfo shard = page->shards[page->next++];
     co_await move_one(shard, page, pass);
   }

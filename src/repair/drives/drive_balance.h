@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "env/environment.h"
-#include "env/sync.h"
+#include "env/periodic_task.h"
 #include "repair/drives/balance_plan.h"
 #include "repair/drives/shard_moves.h"
 #include "repair/throttle.h"
@@ -27,14 +27,12 @@ struct DriveBalanceOptions {
 
 // Moves shards between the drives of this node, so that a new drive takes its share of the others,
 // and one that leaves gets empty. On the loop of `env`; run() has ended before it goes.
-class DriveBalance {
+class DriveBalance final : public PeriodicTask {
  public:
   // `meta` and `drives` outlive this.
   DriveBalance(Environment env, DriveBalanceOptions options, meta::MetaService& meta,
                shard::DriveSet& drives);
 
-  Task<void> run();  // until stop()
-  void stop();
   void look_now();  // the drives have changed
 
   // Why a drive that leaves does not get empty; empty as long as it does.
@@ -68,7 +66,8 @@ class DriveBalance {
   Task<void> move_one(shard::ShardInfo shard, const Page* page, Pass* pass);
   void note(const Pass& pass);
   Shape shape() const;
-  Task<void> wait();
+  Task<Result<void>> run_once() override;
+  Instant next_run(Instant now) override { return now + options_.interval; }
 
   Environment env_;
   DriveBalanceOptions options_;
@@ -79,9 +78,6 @@ class DriveBalance {
   std::map<DriveId, std::string> obstacles_;
   Instant rests_until_{};
   Shape shape_at_rest_;
-  bool is_called_ = false;
-  bool is_stopping_ = false;
-  Signal changed_;
 };
 
 }  // namespace predastore::repair

@@ -1,6 +1,7 @@
 #include "repair/drives/drive_care.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/text.h"
 #include "shard/drives/drive_identity.h"
@@ -49,7 +50,8 @@ class DriveCare::Shards final : public OwnShards {
 
 DriveCare::DriveCare(Environment env, NodeId self, DriveCareOptions options,
                      meta::MetaService& meta, shard::DriveSet& drives, shard::GatedShards& gate)
-    : env_(env),
+    : PeriodicTask(env.clock, {"drive_marks", options.report_interval, true}),
+      env_(env),
       self_(self),
       options_(std::move(options)),
       meta_(meta),
@@ -57,29 +59,23 @@ DriveCare::DriveCare(Environment env, NodeId self, DriveCareOptions options,
       gate_(gate),
       shards_(std::make_unique<Shards>(drives, may_sweep)),
       sweeper_(env, with_self(options_.sweep, self), meta, *shards_),
-      reconciler_(env, with_self(options_.reconcile, self), meta, *shards_),
-      changed_(env.clock) {
+      reconciler_(env, with_self(options_.reconcile, self), meta, *shards_) {
   reconciler_.on_done = [this] {
     is_reconciled_ = true;
-    changed_.notify_all();
+    wake();
   };
 }
 
 Task<void> DriveCare::run() {
-  drives_.on_change = [this] { changed_.notify_all(); };
+  drives_.on_change = [this] { wake(); };
   TaskGroup tasks{env_.executor, env_.clock};
-  tasks.spawn(watch());
   tasks.spawn(sweeper_.run());
   tasks.spawn(reconciler_.run());
-  (void)co_await tasks.join();
-}
-
-void DriveCare::stop() {
-  is_stopping_ = true;
+  co_await PeriodicTask::run();
   drives_.on_change = {};
   sweeper_.stop();
   reconciler_.stop();
-  changed_.notify_all();
+  (void)co_await tasks.join();
 }
 
 UpkeepStatus DriveCare::status() const {
@@ -92,27 +88,26 @@ UpkeepStatus DriveCare::status() const {
   return status;
 }
 
-Task<void> DriveCare::watch() {
-  Instant next_report = env_.clock.now();
-  while (!is_stopping_) {
-    bool is_owed = false;  // what could not be done is tried again soon
-    if (has_news()) {
-      const auto compared = co_await compare_with_marks();
-      is_owed = !compared.has_value();
+Task<Result<void>> DriveCare::run_once() {
+  Result<void> result;
+  if (has_news()) result = co_await compare_with_marks();
+  if (std::exchange(is_reconciled_, false)) {
+    const auto finished = co_await finish_reconcile();
+    if (!finished) {
+      is_reconciled_ = true;
+      result = finished;
     }
-    if (is_reconciled_) {
-      is_reconciled_ = false;
-      const auto finished = co_await finish_reconcile();
-      if (!finished) is_reconciled_ = is_owed = true;
-    }
-    if (env_.clock.now() >= next_report) {
-      const auto reported = co_await report();
-      next_report = env_.clock.now() + (reported ? options_.report_interval : kRetryAfter);
-    }
-    if (is_stopping_ || (!is_owed && (is_reconciled_ || has_news()))) continue;
-    (void)co_await changed_.wait_until(
-        is_owed ? std::min(next_report, env_.clock.now() + kRetryAfter) : next_report);
   }
+  if (env_.clock.now() >= next_report_) {
+    const auto reported = co_await report();
+    next_report_ = env_.clock.now() + (reported ? options_.report_interval : kRetryAfter);
+  }
+  co_return result;
+}
+
+Instant DriveCare::next_run(Instant now) {
+  if (last_error()) return std::min(next_report_, now + kRetryAfter);
+  return has_news() ? now : next_report_;
 }
 
 // A drive was opened that is not compared so far, or one was given up.

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "env/environment.h"
-#include "env/sync.h"
+#include "env/periodic_task.h"
 #include "meta/meta_service.h"
 #include "repair/maintenance/reconciler.h"
 #include "repair/maintenance/sweeper.h"
@@ -27,14 +27,13 @@ struct DriveCareOptions {
 //
 // Order of writes when a drive was behind: everything that it lacks is in the repair queue, then
 // the metadata takes the drive as it is, then the gate opens. A crash between does all of it again.
-class DriveCare {
+class DriveCare final : public PeriodicTask {
  public:
   // `meta`, `drives` and `gate` outlive this.
   DriveCare(Environment env, NodeId self, DriveCareOptions options, meta::MetaService& meta,
             shard::DriveSet& drives, shard::GatedShards& gate);
 
-  Task<void> run();  // until stop()
-  void stop();
+  Task<void> run();  // also runs the sweeper and the reconciler
   UpkeepStatus status() const;
 
   Sweeper& sweeper() { return sweeper_; }
@@ -45,7 +44,8 @@ class DriveCare {
 
  private:
   class Shards;
-  Task<void> watch();
+  Task<Result<void>> run_once() override;
+  Instant next_run(Instant now) override;
   bool has_news() const;
   Task<Result<void>> compare_with_marks();
   void request_reconcile(bool is_behind, bool was_rebuilt);
@@ -61,8 +61,7 @@ class DriveCare {
   std::unique_ptr<OwnShards> shards_;
   Sweeper sweeper_;
   Reconciler reconciler_;
-  Signal changed_;
-  bool is_stopping_ = false;
+  Instant next_report_{};
   bool is_reconciled_ = false;        // a pass has ended that is not yet made use of
   std::vector<DriveId> compared_;     // with what was told of them
   std::vector<DriveId> rolled_back_;  // until they are reconciled

@@ -28,9 +28,14 @@ bool is_unknown(const Error& error) {
 
 }  // namespace
 
-ShardMoves::ShardMoves(Environment env, NodeId self, std::string note_path, meta::MetaService& meta,
-                       shard::DriveSet& drives)
-    : env_(env), self_(self), note_path_(std::move(note_path)), meta_(meta), drives_(drives) {}
+ShardMoves::ShardMoves(Environment env, const StopSignal& stop, NodeId self, std::string note_path,
+                       meta::MetaService& meta, shard::DriveSet& drives)
+    : env_(env),
+      stop_(stop),
+      self_(self),
+      note_path_(std::move(note_path)),
+      meta_(meta),
+      drives_(drives) {}
 
 Instant ShardMoves::soon() const { return env_.clock.now() + kCallTimeout; }
 
@@ -115,7 +120,7 @@ Task<Result<void>> ShardMoves::settle() {
     if (at <= env_.clock.now()) due.push_back(moved);
   }
   for (const Moved& moved : due) {
-    if (is_stopping_) co_return Result<void>{};
+    if (stop_.is_stopping()) co_return Result<void>{};
     PREDA_CO_TRY(const bool is_settled, co_await settle_one(moved));
     if (is_settled) {
       open_.erase(moved);
@@ -165,7 +170,7 @@ Task<Result<bool>> ShardMoves::settle_one(Moved moved) {
 // What an earlier process has left on two drives, or on another one than the layout says.
 Task<Result<void>> ShardMoves::look_at_all() {
   std::optional<ShardKey> after;
-  while (!is_stopping_) {
+  while (!stop_.is_stopping()) {
     if (!drives_.is_whole())
       co_return make_error(ErrorCode::Unavailable, "a drive is out of order or being opened");
     PREDA_CO_TRY(auto page, co_await drives_.inventory(after, kPageSize));

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "env/environment.h"
+#include "env/periodic_task.h"
 #include "meta/meta_service.h"
 #include "shard/drives/drive_set.h"
 
@@ -24,8 +25,8 @@ namespace predastore::repair {
 class ShardMoves {
  public:
   // `note_path`: the file of the note. `meta` and `drives` outlive this.
-  ShardMoves(Environment env, NodeId self, std::string note_path, meta::MetaService& meta,
-             shard::DriveSet& drives);
+  ShardMoves(Environment env, const StopSignal& stop, NodeId self, std::string note_path,
+             meta::MetaService& meta, shard::DriveSet& drives);
 
   enum class Outcome : std::uint8_t {
     moved,
@@ -47,7 +48,6 @@ class ShardMoves {
   // Ends what earlier moves have left open, also those of an earlier process. Not beside move().
   // Unavailable: a drive that is out of order has to be waited for.
   Task<Result<void>> settle();
-  void stop() { is_stopping_ = true; }
 
  private:
   using Moved = std::pair<ShardKey, WriteId>;
@@ -60,6 +60,7 @@ class ShardMoves {
   Instant soon() const;
 
   Environment env_;
+  const StopSignal& stop_;
   NodeId self_;
   std::string note_path_;
   meta::MetaService& meta_;
@@ -68,7 +69,6 @@ class ShardMoves {
   bool is_first_look_ = true;
   bool is_noted_ = false;
   bool is_look_owed_ = false;  // at all shards
-  bool is_stopping_ = false;
 };
 
 }  // namespace predastore::repair

@@ -43,19 +43,12 @@ ChunkRepair::ChunkRepair(Environment env, ChunkRepairOptions options, meta::Repa
       load_(std::move(load)),
       slots_(env.clock, options.at_once) {}
 
-void ChunkRepair::stop() {
-  is_stopping_ = true;
-  for (Throttle* throttle : throttles_) throttle->stop();
-}
-
 Task<Result<RepairAnswer>> ChunkRepair::repair(RepairOrder order) {
   PREDA_CO_CHECK(co_await slots_.acquire(1, env_.clock.now() + options_.chunk_timeout));
   const SemaphoreHold slot{slots_, 1};
   const std::string name = to_hex(order.object_id.span().first(8));
-  Throttle throttle{env_, is_stopping_ ? 0 : order.bytes_per_second, load_};
-  throttles_.insert(&throttle);
+  Throttle throttle{env_, stop_, order.bytes_per_second, load_};
   auto answer = co_await repair_chunk(order, &throttle);
-  throttles_.erase(&throttle);
   if (!answer && !is_away(answer.error()) && answer.error().code != ErrorCode::Conflict) {
     telemetry::log_warn("repair of a chunk failed",
                         {{"object", name}, {"detail", answer.error().to_string()}});

@@ -9,6 +9,7 @@
 
 #include "chunk/chunk_service.h"
 #include "env/environment.h"
+#include "env/periodic_task.h"
 #include "env/sync.h"
 #include "meta/repair_service.h"
 #include "repair/healing/repair_order.h"
@@ -43,7 +44,7 @@ class ChunkRepair {
 
   // An error: try again later. The order's word may be old; what is changed is what is read here.
   Task<Result<RepairAnswer>> repair(RepairOrder order);
-  void stop();  // repairs that are under way go on without pauses
+  void stop() { stop_.stop(); }  // repairs that are under way go on without pauses
 
   std::uint64_t chunks_repaired() const { return chunks_repaired_; }
   std::uint64_t bytes_repaired() const { return bytes_repaired_; }  // of the chunks, logical
@@ -85,8 +86,7 @@ class ChunkRepair {
   OnDamage on_damage_;
   Throttle::Load load_;
   Semaphore slots_;
-  std::set<Throttle*> throttles_;  // of the repairs under way
-  bool is_stopping_ = false;
+  StopSignal stop_{env_.clock};
   bool is_room_told_ = false;  // that it is wanting, until there is some again
   std::uint64_t chunks_repaired_ = 0;
   std::uint64_t bytes_repaired_ = 0;

@@ -1,9 +1,8 @@
 #include "repair/healing/healer.h"
 
 #include <algorithm>
-#include <charconv>
 
-#include "env/beat.h"
+#include "meta/settings.h"
 #include "telemetry/log.h"
 
 namespace predastore::repair {
@@ -25,40 +24,28 @@ bool is_damaged(const meta::RepairItem& found, std::uint8_t role) {
 
 Healer::Healer(Environment env, HealOptions options, meta::MetaService& meta, HealNodes& nodes,
                std::function<bool()> is_active, Throttle::Load load)
-    : env_(env),
+    : PeriodicTask(env.clock, {"heal", options.interval, true}),
+      env_(env),
       options_(options),
       meta_(meta),
       nodes_(nodes),
       is_active_(std::move(is_active)),
-      throttle_(env, options.bytes_per_second, std::move(load)),
-      changed_(env.clock),
+      throttle_(env, *this, options.bytes_per_second, std::move(load)),
+      worker_freed_(env.clock),
       settings_read_(env.clock.now() - kSettingsFor) {}
 
-void Healer::stop() {
-  is_stopping_ = true;
-  throttle_.stop();
-  changed_.notify_all();
-}
-
-Task<void> Healer::wait_until(Instant until) {
-  while (!is_stopping_ && env_.clock.now() < until) (void)co_await changed_.wait_until(until);
-}
-
-Task<void> Healer::run() {
-  while (!is_stopping_) {
-    std::size_t repaired = 0;
-    if (is_active_()) {
-      progress_.is_leading = true;
-      const auto done = co_await round();
-      if (done) repaired = *done;
-    } else {
-      progress_ = {};
-      began_.reset();
-      trials_.clear();
-      lately_.clear();
-    }
-    if (repaired == 0) co_await wait_until(next_beat(env_.clock.now(), options_.interval));
+Task<Result<void>> Healer::run_once() {
+  if (is_active_()) {
+    progress_.is_leading = true;
+    PREDA_CO_TRY(const std::size_t repaired, co_await round());
+    if (repaired > 0) wake();
+  } else {
+    progress_ = {};
+    began_.reset();
+    trials_.clear();
+    lately_.clear();
   }
+  co_return Result<void>{};
 }
 
 Task<Result<std::size_t>> Healer::heal_once() {
@@ -83,18 +70,11 @@ Task<Result<std::size_t>> Healer::round() {
 
 Task<Result<void>> Healer::read_settings() {
   PREDA_CO_TRY(const meta::ClusterState state, co_await meta_.cluster_state(call_deadline()));
-  PREDA_CO_TRY(const auto setting, co_await meta_.get_setting(kHealRateSetting, call_deadline()));
+  PREDA_CO_TRY(const auto rate, co_await meta::settings::kHealRate.get(meta_, call_deadline()));
   settings_read_ = env_.clock.now();
   progress_.is_paused = state.is_heal_paused;
-  std::uint64_t rate = options_.bytes_per_second;
-  if (setting) {
-    const char* end = setting->data() + setting->size();
-    std::uint64_t wanted = 0;
-    const auto [parsed, error] = std::from_chars(setting->data(), end, wanted);
-    if (error == std::errc{} && parsed == end) rate = wanted;
-  }
-  throttle_.set_rate(rate);
-  progress_.limit_bytes_per_second = rate;
+  throttle_.set_rate(rate.value_or(options_.bytes_per_second));
+  progress_.limit_bytes_per_second = throttle_.rate();
   co_return Result<void>{};
 }
 
@@ -164,7 +144,7 @@ Task<Result<std::vector<Healer::Item>>> Healer::scan() {
   progress_.damaged.clear();
   std::vector<Item> items;
   std::string after;
-  while (!is_stopping_) {
+  while (!is_stopping()) {
     PREDA_CO_TRY(const std::vector<meta::RepairItem> page,
                  co_await meta_.repair_queue_after(after, options_.page_items, call_deadline()));
     if (page.empty()) break;
@@ -192,7 +172,7 @@ Task<Result<std::vector<Healer::Item>>> Healer::scan() {
 // ---- doing it
 
 Task<bool> Healer::is_round_over(Instant began) {
-  if (is_stopping_ || env_.clock.now() - began > options_.round_max) co_return true;
+  if (is_stopping() || env_.clock.now() - began > options_.round_max) co_return true;
   if (env_.clock.now() - settings_read_ < kSettingsFor) co_return false;
   if (progress_.is_leading && !is_active_()) co_return true;
   const auto read = co_await read_settings();
@@ -231,11 +211,11 @@ Task<std::size_t> Healer::work_off(std::vector<Item> items) {
     const bool is_over = co_await is_round_over(began);
     if (is_over) break;
     std::optional<NodeId> worker = free_worker(item);
-    while (!worker && !is_stopping_) {
-      co_await changed_.wait();
+    while (!worker && !busy_.empty()) {
+      co_await worker_freed_.wait();
       worker = free_worker(item);
     }
-    if (!worker) break;
+    if (!worker || is_stopping()) break;
     ++busy_[*worker];
     co_await throttle_.pass(item.size_bytes);
     item.order.bytes_per_second =
@@ -251,7 +231,7 @@ Task<void> Healer::work_on(Item item, NodeId worker, std::size_t* repaired) {
   const auto answer =
       co_await nodes_.repair(worker, item.order, env_.clock.now() + options_.chunk_timeout);
   if (--busy_[worker] == 0) busy_.erase(worker);
-  changed_.notify_all();
+  worker_freed_.notify_all();
   if (answer && answer->outcome == RepairOutcome::repaired) ++*repaired;
   note(item, worker, answer);
 }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "env/environment.h"
+#include "env/periodic_task.h"
 #include "env/sync.h"
 #include "meta/meta_service.h"
 #include "repair/healing/heal_status.h"
@@ -17,10 +18,6 @@
 #include "repair/throttle.h"
 
 namespace predastore::repair {
-
-// The setting of the cluster with the bytes a second of chunks that healing may read, in decimal; 0
-// is without a limit. None: HealOptions.
-inline constexpr const char* kHealRateSetting = "heal.bytes_per_second";
 
 struct HealOptions {
   Duration interval = 1s;                       // between looks at a queue that had nothing to do
@@ -51,14 +48,12 @@ class HealNodes {
 // of them. A round ends early when nodes come or go, so that the order is never old. What cannot be
 // repaired now is tried again, less and less often, and at once when nodes have come or gone.
 // Nothing is deleted here. On one loop.
-class Healer {
+class Healer final : public PeriodicTask {
  public:
   // Everything given by reference outlives this. `load`: what clients want of the whole cluster.
   Healer(Environment env, HealOptions options, meta::MetaService& meta, HealNodes& nodes,
          std::function<bool()> is_active, Throttle::Load load);
 
-  Task<void> run();  // until stop()
-  void stop();
   // One round, whoever is active; how many chunks were repaired. Everything is tried.
   Task<Result<std::size_t>> heal_once();
 
@@ -95,7 +90,7 @@ class Healer {
   void note(const Item& item, NodeId worker, const Result<RepairAnswer>& answer);
   void count_stuck(const Trial& trial);
   void try_all_again();
-  Task<void> wait_until(Instant until);
+  Task<Result<void>> run_once() override;
   Instant call_deadline() const { return env_.clock.now() + options_.call_timeout; }
 
   Environment env_;
@@ -104,8 +99,7 @@ class Healer {
   HealNodes& nodes_;
   std::function<bool()> is_active_;
   Throttle throttle_;
-  Signal changed_;  // stopped, or a worker has become free
-  bool is_stopping_ = false;
+  Signal worker_freed_;
   std::set<NodeId> up_;
   std::map<NodeId, std::size_t> busy_;   // chunks that a node repairs now
   std::map<std::string, Trial> trials_;  // by chunk key

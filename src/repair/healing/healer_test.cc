@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "meta/settings.h"
 #include "repair/testing/stored_chunks.h"
 
 namespace predastore::repair {
@@ -127,7 +128,7 @@ TEST_F(HealerTest, it_keeps_to_the_rate_that_was_set_and_gives_way_to_clients) {
     return std::chrono::duration<double>(cluster_.clock().now() - began).count();
   };
   EXPECT_LT(time_of_four(), 0.1);
-  ASSERT_TRUE(run(meta().put_setting(kHealRateSetting, std::to_string(kSize), soon())));
+  ASSERT_TRUE(run(meta::settings::kHealRate.put(meta(), kSize, soon())));
   // The last ones are under way when all were begun: each is repaired at a share of the rate.
   const double alone = time_of_four();
   EXPECT_GE(alone, 3.9);

@@ -38,7 +38,7 @@ Repairer::Repairer(Environment env, RepairOptions options, meta::MetaService& me
           env, options.chunk, meta, chunks, shards,
           [this](const ShardKey& key) { report_damage(key); }, loads_.node),
       healer_(env, options.heal, meta, nodes, is_active_, loads_.cluster),
-      stopped_(env.clock),
+      stop_(env.clock),
       reported_(env.clock) {}
 
 Task<void> Repairer::run() {
@@ -50,10 +50,9 @@ Task<void> Repairer::run() {
 }
 
 void Repairer::stop() {
-  is_stopping_ = true;
+  stop_.stop();
   chunk_repair_.stop();
   healer_.stop();
-  stopped_.notify_all();
   reported_.notify_all();
 }
 
@@ -67,13 +66,8 @@ HealStatus Repairer::status() const {
   return status;
 }
 
-Task<void> Repairer::wait(Duration duration) {
-  const Instant until = env_.clock.now() + duration;
-  while (!is_stopping_ && env_.clock.now() < until) (void)co_await stopped_.wait_until(until);
-}
-
 Task<void> Repairer::run_garbage() {
-  while (!is_stopping_) {
+  while (!stop_.is_stopping()) {
     std::size_t done = 0;
     const Instant begun = env_.clock.now();
     if (is_active_()) {
@@ -84,8 +78,8 @@ Task<void> Repairer::run_garbage() {
       garbage_stuck_since_.clear();
     }
     const Instant now = env_.clock.now();
-    co_await wait(done == 0 ? next_beat(now, options_.garbage_interval) - now
-                            : rest_after(now - begun));
+    (void)co_await stop_.sleep_for(done == 0 ? next_beat(now, options_.garbage_interval) - now
+                                             : rest_after(now - begun));
   }
 }
 
@@ -106,12 +100,13 @@ void Repairer::report_damage(const ShardKey& key) {
 }
 
 Task<void> Repairer::run_reports() {
-  while (!is_stopping_) {
+  while (!stop_.is_stopping()) {
     if (reports_.empty()) {
       co_await reported_.wait();
       continue;
     }
-    co_await wait(options_.report_interval);  // a damaged shard is met many times in a row
+    // Batch the reports: readers find the same damaged shard many times in a row.
+    (void)co_await stop_.sleep_for(options_.report_interval);
     // What is met from now on is told once more: it may be another shard of that key.
     reports_under_way_ = std::exchange(reports_, {});
     const std::vector<ShardKey> batch(reports_under_way_.begin(), reports_under_way_.end());
@@ -141,7 +136,7 @@ Task<Result<std::size_t>> Repairer::collect_once() {
     if (node.is_departed) departed_.insert(node.node);
   }
   GarbageRound round = share_out(items);
-  if (is_stopping_) co_return std::size_t{0};
+  if (stop_.is_stopping()) co_return std::size_t{0};
   TaskGroup tasks{env_.executor, env_.clock};
   for (auto& [node, share] : round.shares) tasks.spawn(remove_share(node, &share));
   (void)co_await tasks.join();

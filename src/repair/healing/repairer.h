@@ -7,6 +7,7 @@
 
 #include "chunk/chunk_service.h"
 #include "env/environment.h"
+#include "env/periodic_task.h"
 #include "env/sync.h"
 #include "meta/meta_service.h"
 #include "repair/healing/chunk_repair.h"
@@ -84,7 +85,6 @@ class Repairer {
   Task<void> remove_share(NodeId node, NodeShare* share);
   std::vector<std::uint64_t> settle(GarbageRound& round);
   void leave_to_sweeps(GarbageRound& round);
-  Task<void> wait(Duration duration);
 
   Environment env_;
   RepairOptions options_;
@@ -95,9 +95,8 @@ class Repairer {
   Loads loads_;
   ChunkRepair chunk_repair_;
   Healer healer_;
-  Signal stopped_;
+  StopSignal stop_;
   Signal reported_;
-  bool is_stopping_ = false;
   std::set<ShardKey> reports_;
   std::set<ShardKey> reports_under_way_;  // told, and not yet answered
   // Of items that wait for a node: the nodes that have done their part, so that it is asked once.

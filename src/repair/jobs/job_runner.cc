@@ -1,9 +1,8 @@
 #include "repair/jobs/job_runner.h"
 
 #include <algorithm>
-#include <charconv>
 
-#include "env/beat.h"
+#include "meta/settings.h"
 #include "telemetry/log.h"
 
 namespace predastore::repair {
@@ -23,7 +22,7 @@ constexpr std::size_t kDetailMaxBytes = 500;
 // ---- one claim
 
 bool JobControl::is_stopped() const {
-  return is_lost_ || runner_.is_stopping_ || !runner_.is_active_();
+  return is_lost_ || runner_.is_stopping() || !runner_.is_active_();
 }
 
 bool JobControl::has_clients() const { return runner_.throttle_.has_clients(); }
@@ -47,7 +46,7 @@ Task<Result<void>> JobControl::wait(Duration duration) {
     PREDA_CO_CHECK(co_await step(0));
     const Instant look =
         std::min(until, runner_.env_.clock.now() + runner_.options_.report_interval);
-    (void)co_await runner_.stopped_.wait_until(look);
+    (void)co_await runner_.sleep_until(look);
   }
   co_return Result<void>{};
 }
@@ -92,40 +91,29 @@ Task<Result<void>> JobControl::report(JobState state) {
 
 JobRunner::JobRunner(Environment env, JobRunnerOptions options, meta::MetaService& meta,
                      std::function<bool()> is_active, Throttle::Load load)
-    : env_(env),
+    : PeriodicTask(env.clock, {"jobs", options.look_interval, true}),
+      env_(env),
       options_(options),
       meta_(meta),
       is_active_(std::move(is_active)),
-      throttle_(env, options.bytes_per_second, std::move(load)),
-      stopped_(env.clock),
+      throttle_(env, *this, options.bytes_per_second, std::move(load)),
       tasks_(env.executor, env.clock) {}
 
 void JobRunner::handle(JobKind kind, Work work) { works_[kind] = std::move(work); }
 
-void JobRunner::stop() {
-  is_stopping_ = true;
-  throttle_.stop();
-  stopped_.notify_all();
-}
-
 Task<void> JobRunner::run() {
-  while (!is_stopping_) {
-    if (is_active_()) {
-      co_await look();
-    } else {
-      failed_.clear();
-    }
-    const Instant until = next_beat(env_.clock.now(), options_.look_interval);
-    while (!is_stopping_ && env_.clock.now() < until) (void)co_await stopped_.wait_until(until);
-  }
+  co_await PeriodicTask::run();
   (void)co_await tasks_.join();
 }
 
-Task<void> JobRunner::look() {
-  const auto jobs = co_await meta_.jobs(call_deadline());
-  if (!jobs) co_return;
+Task<Result<void>> JobRunner::run_once() {
+  if (!is_active_()) {
+    failed_.clear();
+    co_return Result<void>{};
+  }
+  PREDA_CO_TRY(const auto jobs, co_await meta_.jobs(call_deadline()));
   bool is_any = false;
-  for (const JobRecord& job : *jobs) {
+  for (const JobRecord& job : jobs) {
     if (job.state == JobState::failed && works_.contains(job.kind)) co_await try_again(job);
     if (job.state != JobState::running || !works_.contains(job.kind)) continue;
     is_any = true;
@@ -133,17 +121,10 @@ Task<void> JobRunner::look() {
     running_.insert(job.id);
     tasks_.spawn(run_job(job));
   }
-  if (!is_any) co_return;
-  const auto setting = co_await meta_.get_setting(kJobRateSetting, call_deadline());
-  if (!setting) co_return;
-  std::uint64_t rate = options_.bytes_per_second;
-  if (!setting->has_value()) {
-    throttle_.set_rate(rate);
-    co_return;
-  }
-  const std::string& text = **setting;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), rate);
-  if (error == std::errc{} && end == text.data() + text.size()) throttle_.set_rate(rate);
+  if (!is_any) co_return Result<void>{};
+  PREDA_CO_TRY(const auto rate, co_await meta::settings::kJobRate.get(meta_, call_deadline()));
+  throttle_.set_rate(rate.value_or(options_.bytes_per_second));
+  co_return Result<void>{};
 }
 
 // Whether it may run again is decided when the command is applied.
@@ -192,8 +173,7 @@ Task<void> JobRunner::run_job(JobRecord job) {
                          {"bytes", control.progress().bytes_done},
                          {"detail", result ? std::string{} : result.error().to_string()}});
     if (!result && is_passing(result.error().code)) {
-      const Instant until = env_.clock.now() + options_.retry_delay;
-      while (!is_stopping_ && env_.clock.now() < until) (void)co_await stopped_.wait_until(until);
+      (void)co_await sleep_for(options_.retry_delay);
     }
   }
   running_.erase(id);

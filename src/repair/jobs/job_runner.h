@@ -6,15 +6,12 @@
 #include <string>
 
 #include "env/environment.h"
+#include "env/periodic_task.h"
 #include "env/sync.h"
 #include "meta/meta_service.h"
 #include "repair/throttle.h"
 
 namespace predastore::repair {
-
-// The setting of the cluster with the bytes a second that all jobs of one worker may read, in
-// decimal; 0 is without a limit. None: JobRunnerOptions.
-inline constexpr const char* kJobRateSetting = "jobs.bytes_per_second";
 
 struct JobRunnerOptions {
   NodeId self;
@@ -76,7 +73,7 @@ class JobControl {
 // it and goes on from the cursor. A job that failed is tried again, less and less often, until it
 // is cancelled or a later one does the same. Two that work on one job for a moment (the old one has
 // not heard yet) do no harm: every change that a job makes is by comparison.
-class JobRunner {
+class JobRunner final : public PeriodicTask {
  public:
   // Goes on from the cursor of the job; called anew after an error that may pass (Unavailable,
   // TimedOut, StaleEpoch, Conflict). `control` lives until it returns.
@@ -87,12 +84,11 @@ class JobRunner {
             std::function<bool()> is_active, Throttle::Load load = {});
 
   void handle(JobKind kind, Work work);  // before run()
-  Task<void> run();                      // until stop()
-  void stop();
+  Task<void> run();                      // also waits for the running jobs after stop()
 
  private:
   friend class JobControl;
-  Task<void> look();
+  Task<Result<void>> run_once() override;
   Task<void> try_again(const JobRecord& job);
   Task<void> run_job(JobRecord job);
   Task<Result<JobRecord>> claim(const JobRecord& job);
@@ -111,8 +107,6 @@ class JobRunner {
   };
   std::map<JobId, Failed> failed_;  // while this node leads
   Throttle throttle_;               // of all jobs of this worker together
-  bool is_stopping_ = false;
-  Signal stopped_;
   TaskGroup tasks_;
 };
 

@@ -204,10 +204,10 @@ class RelinkTest : public RsMigrationTest, public OwnShards {
     }
   }
   std::uint64_t relink_on_all_nodes() {
-    const bool is_stopping = false;
+    const StopSignal stop{cluster_.env().clock};
     std::uint64_t relinked = 0;
     for (self_ = 1; self_ <= 6; ++self_) {
-      Relinker relinker{cluster_.env(), NodeId{self_}, meta(), *this, cluster_, is_stopping};
+      Relinker relinker{cluster_.env(), NodeId{self_}, meta(), *this, cluster_, stop};
       const RelinkResult result = run(relinker.run()).value();
       EXPECT_EQ(result.failed_objects, 0U);
       relinked += result.relinked_parts;

@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "chunk/shard_drives.h"
-#include "meta/state/restore.h"
 #include "repair/maintenance/reconciler.h"
 #include "repair/maintenance/relinker.h"
 #include "repair/maintenance/sweeper.h"
@@ -16,9 +15,6 @@
 
 namespace predastore::repair {
 namespace {
-
-constexpr const char* kResults = "restore/node/";
-constexpr std::uint32_t kNodesMax = 1000;
 
 // No node that could still have the shard has its place, and the chunk has none of its shards here.
 bool is_needed(const ChunkLayout& layout, ShardRole role, NodeId self,
@@ -34,11 +30,11 @@ bool is_needed(const ChunkLayout& layout, ShardRole role, NodeId self,
 
 }  // namespace
 
-std::string encode(const AdoptResult& result) {
-  return fmt::format("{} {} {}", result.adopted, result.unnamed_chunks, result.unnamed_bytes);
+std::string AdoptResult::encode() const {
+  return fmt::format("{} {} {}", adopted, unnamed_chunks, unnamed_bytes);
 }
 
-std::optional<AdoptResult> parse_adopt_result(std::string_view text) {
+std::optional<AdoptResult> AdoptResult::decode(std::string_view text) {
   AdoptResult result;
   const char* at = text.data();
   const char* end = text.data() + text.size();
@@ -52,28 +48,19 @@ std::optional<AdoptResult> parse_adopt_result(std::string_view text) {
   return result;
 }
 
-std::string returned_setting(NodeId node) {
-  return fmt::format("node/returned/{:016x}", node.value());
-}
-
 Adopter::Adopter(Environment env, AdoptOptions options, meta::MetaService& meta, OwnShards& own,
                  shard::ShardService& all)
-    : env_(env),
+    : StopSignal(env.clock),
+      env_(env),
       options_(options),
       meta_(meta),
       own_(own),
       all_(all),
-      own_setting_(fmt::format("{}{:016x}", kResults, options.self.value())),
-      late_at_(env.clock.now() + options.wait_for_nodes),
-      stopped_(env.clock) {}
-
-void Adopter::stop() {
-  is_stopping_ = true;
-  stopped_.notify_all();
-}
+      setting_id_(meta::settings::id_of(options.self)),
+      late_at_(env.clock.now() + options.wait_for_nodes) {}
 
 Task<void> Adopter::run() {
-  while (!is_stopping_) {
+  while (!is_stopping()) {
     const auto wanted = co_await is_wanted();
     is_done_ = wanted && !*wanted;
     if (is_done_) co_return;
@@ -91,8 +78,7 @@ Task<void> Adopter::run() {
         if (is_done_) co_return;
       }
     }
-    const Instant until = env_.clock.now() + options_.retry_interval;
-    while (!is_stopping_ && env_.clock.now() < until) (void)co_await stopped_.wait_until(until);
+    (void)co_await sleep_for(options_.retry_interval);
   }
 }
 
@@ -101,7 +87,7 @@ Task<void> Adopter::relink() {
   const Instant started = env_.clock.now();
   if (is_relinked_ || started < relink_at_) co_return;
   const bool had_all_drives = own_.is_whole();
-  Relinker relinker{env_, options_.self, meta_, own_, all_, is_stopping_};
+  Relinker relinker{env_, options_.self, meta_, own_, all_, *this};
   const Result<RelinkResult> pass = co_await relinker.run();
   relink_at_ = env_.clock.now() + (env_.clock.now() - started);
   if (!pass) co_return;
@@ -132,13 +118,12 @@ Task<ChunkLayout> Adopter::with_own_drives(ChunkLayout layout, Instant deadline)
 // Restoring needs all nodes to be started anew, so that a look at the start is enough.
 Task<Result<bool>> Adopter::is_wanted() {
   const Instant deadline = env_.clock.now() + options_.call_timeout;
-  const std::string setting = returned_setting(options_.self);
-  PREDA_CO_TRY(const auto returned, co_await meta_.get_setting(setting, deadline));
-  has_returned_ = returned && !returned->empty();
+  PREDA_CO_TRY(const auto returned, co_await kReturnedNode.get(meta_, deadline, setting_id_));
+  has_returned_ = returned.has_value();
   if (has_returned_) co_return true;
-  PREDA_CO_TRY(const auto restored, co_await meta_.get_setting(meta::kRestoredFrom, deadline));
+  PREDA_CO_TRY(const auto restored, co_await meta::settings::kRestoredFromMs.get(meta_, deadline));
   if (!restored) co_return false;
-  PREDA_CO_TRY(const auto done, co_await meta_.get_setting(own_setting_, deadline));
+  PREDA_CO_TRY(const auto done, co_await kAdoptionResult.get(meta_, deadline, setting_id_));
   if (done) co_return false;
   PREDA_CO_CHECK(co_await register_self());
   co_return true;
@@ -170,7 +155,7 @@ Task<Result<bool>> Adopter::look_through(AdoptResult* result) {
   if (!own_.is_whole()) co_return false;
   bool is_complete = true;
   std::optional<ShardKey> after;
-  while (!is_stopping_) {
+  while (!is_stopping()) {
     PREDA_CO_TRY(auto page, co_await own_.inventory(after, options_.page_size));
     if (page.empty()) co_return is_complete&& own_.is_whole();
     after = page.back().key;
@@ -259,22 +244,21 @@ Task<Result<void>> Adopter::finish(AdoptResult result) {
                       {{"adopted_shards", result.adopted},
                        {"unnamed_chunks", result.unnamed_chunks},
                        {"unnamed_bytes", result.unnamed_bytes}});
-  co_return co_await meta_.put_setting(returned_setting(options_.self), {}, deadline);
+  co_return co_await kReturnedNode.clear(meta_, deadline, setting_id_);
 }
 
 Task<Result<void>> Adopter::report(AdoptResult result) {
   const Instant deadline = env_.clock.now() + options_.call_timeout;
-  PREDA_CO_CHECK(co_await meta_.put_setting(own_setting_, encode(result), deadline));
+  PREDA_CO_CHECK(co_await kAdoptionResult.put(meta_, result, deadline, setting_id_));
   telemetry::log_info("looked through the drives after the metadata was restored",
                       {{"adopted_shards", result.adopted},
                        {"unnamed_chunks", result.unnamed_chunks},
                        {"unnamed_bytes", result.unnamed_bytes}});
   PREDA_CO_TRY(const meta::ClusterState cluster, co_await meta_.cluster_state(deadline));
-  PREDA_CO_TRY(const meta::SettingPage results,
-               co_await meta_.list_settings(kResults, "", kNodesMax, deadline));
+  PREDA_CO_TRY(const auto results, co_await kAdoptionResult.list(meta_, deadline));
   std::size_t nodes = 0;
   for (const NodeRecord& node : cluster.nodes) nodes += node.is_departed ? 0 : 1;
-  if (results.settings.size() < nodes) co_return Result<void>{};
+  if (results.size() < nodes) co_return Result<void>{};
   co_return co_await request_reconcile(meta_, deadline);
 }
 

@@ -6,8 +6,9 @@
 #include <vector>
 
 #include "env/environment.h"
-#include "env/sync.h"
+#include "env/periodic_task.h"
 #include "meta/meta_service.h"
+#include "meta/settings.h"
 #include "repair/maintenance/own_shards.h"
 
 namespace predastore::repair {
@@ -28,12 +29,13 @@ struct AdoptResult {
   std::uint64_t unnamed_chunks = 0;  // written since the backup; each is counted by one node
   std::uint64_t unnamed_bytes = 0;   // of all shards here without a name
   friend bool operator==(const AdoptResult&, const AdoptResult&) = default;
+  std::string encode() const;
+  static std::optional<AdoptResult> decode(std::string_view text);
 };
-std::string encode(const AdoptResult& result);
-std::optional<AdoptResult> parse_adopt_result(std::string_view text);
+inline constexpr meta::Setting<AdoptResult> kAdoptionResult{meta::settings::kAdoptionResultName};
 
-// The setting that says whose drives a new node has taken; empty when it has looked through them.
-std::string returned_setting(NodeId node);
+// By node: the removed node whose drives it has taken. Cleared once it has scanned them.
+inline constexpr meta::Setting<std::string> kReturnedNode{meta::settings::kReturnedNodeName};
 
 // After the metadata was restored, layouts name places as they were when the backup was made, while
 // repairs and moves have put shards elsewhere since. Each node looks once through its drives: a
@@ -42,17 +44,16 @@ std::string returned_setting(NodeId node);
 // an ObjectID is never written twice. Then, when all nodes have done so, every node reconciles.
 // Parts that a migration has rewritten since the backup are relinked first (relinker.h).
 //
-// A node that has taken the drives of a removed one (returned_setting) does the same, for shards
+// A node that has taken the drives of a removed one (kReturnedNode) does the same, for shards
 // that no current node has. Nothing may be swept from its drives before is_done().
 // Else it does nothing. On one loop.
-class Adopter {
+class Adopter : public StopSignal {
  public:
   // `meta`, `own` and `all` outlive this.
   Adopter(Environment env, AdoptOptions options, meta::MetaService& meta, OwnShards& own,
           shard::ShardService& all);
 
   Task<void> run();  // until it is done, or stop()
-  void stop();
   bool is_done() const { return is_done_; }
 
  private:
@@ -73,12 +74,10 @@ class Adopter {
   meta::MetaService& meta_;
   OwnShards& own_;
   shard::ShardService& all_;
-  std::string own_setting_;
+  std::string setting_id_;
   Instant late_at_;
   Instant relink_at_{};
   bool is_relinked_ = false;
-  Signal stopped_;
-  bool is_stopping_ = false;
   bool is_done_ = false;
   bool has_returned_ = false;  // the drives, from a removed node
 };

@@ -1,11 +1,10 @@
 #include "repair/maintenance/reconciler.h"
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <utility>
 
-#include "env/beat.h"
+#include "meta/settings.h"
 #include "repair/maintenance/sweeper.h"
 #include "telemetry/log.h"
 
@@ -13,6 +12,8 @@ namespace predastore::repair {
 namespace {
 
 constexpr std::size_t kSuspectsMax = 1000;  // looked at again, and reported, at a time
+// A counter. Every node reconciles once when it changes.
+constexpr meta::Setting<std::uint64_t> kReconcileRequests{meta::settings::kReconcileRequestName};
 
 bool names(const ShardPlace& place, NodeId node) {
   return place.is_stored && !place.is_missing && place.node == node;
@@ -22,60 +23,50 @@ bool names(const ShardPlace& place, NodeId node) {
 
 Reconciler::Reconciler(Environment env, ReconcileOptions options, meta::MetaService& meta,
                        OwnShards& shards)
-    : env_(env),
+    : PeriodicTask(env.clock, {"reconcile", options.look_interval, true}),
+      env_(env),
       options_(std::move(options)),
       meta_(meta),
       shards_(shards),
-      changed_(env.clock),
       next_pass_(env.clock.now() + options_.interval),
       next_again_(options_.again_after.size()) {}
-
-void Reconciler::stop() {
-  is_stopping_ = true;
-  changed_.notify_all();
-}
 
 void Reconciler::request(std::string reason) {
   telemetry::log_info("reconcile", {{"reason", reason}});
   is_requested_ = true;
-  changed_.notify_all();
+  wake();
 }
 
-Task<void> Reconciler::run() {
-  while (!is_stopping_) {
-    // What operators asked for from now on counts, so the first look comes at once.
-    if (!has_seen_setting_) co_await look_for_request();
-    if (!is_requested_ && env_.clock.now() < next_pass_) {
-      (void)co_await changed_.wait_until(
-          std::min(next_pass_, next_beat(env_.clock.now(), options_.look_interval)));
-      if (!is_stopping_ && !is_requested_) co_await look_for_request();
-      continue;
-    }
-    if (std::exchange(is_requested_, false)) next_again_ = 0;
-    const auto done = co_await reconcile_once();
-    if (is_stopping_) break;
-    if (!done) {
-      is_requested_ = true;
-      (void)co_await changed_.wait_until(env_.clock.now() + options_.retry_interval);
-      continue;
-    }
-    Duration pause = options_.interval;
-    if (next_again_ < options_.again_after.size())
-      pause = std::min(pause, options_.again_after[next_again_++]);
-    next_pass_ = env_.clock.now() + pause;
-    if (!is_requested_ && on_done) on_done();
+Task<Result<void>> Reconciler::run_once() {
+  if (!seen_requests_ || !is_requested_) co_await look_for_request();
+  if (!is_requested_ && env_.clock.now() < next_pass_) co_return Result<void>{};
+  if (std::exchange(is_requested_, false)) next_again_ = 0;
+  const auto done = co_await reconcile_once();
+  if (!done) {
+    is_requested_ = true;
+    co_return done.error();
   }
+  Duration pause = options_.interval;
+  if (next_again_ < options_.again_after.size())
+    pause = std::min(pause, options_.again_after[next_again_++]);
+  next_pass_ = env_.clock.now() + pause;
+  if (!is_requested_ && !is_stopping() && on_done) on_done();
+  co_return Result<void>{};
+}
+
+Instant Reconciler::next_run(Instant now) {
+  if (is_requested_) return now + options_.retry_interval;
+  return std::min(next_pass_, PeriodicTask::next_run(now));
 }
 
 // Operators ask through the metadata, so that every node hears of it.
 Task<void> Reconciler::look_for_request() {
   const auto found =
-      co_await meta_.get_setting(kReconcileSetting, env_.clock.now() + options_.call_timeout);
+      co_await kReconcileRequests.get(meta_, env_.clock.now() + options_.call_timeout);
   if (!found) co_return;
-  const std::string value = found->value_or("");
-  if (has_seen_setting_ && value != seen_setting_) request("an operator asked for it");
-  seen_setting_ = value;
-  has_seen_setting_ = true;
+  const std::uint64_t count = found->value_or(0);
+  if (seen_requests_.value_or(count) != count) request("an operator asked for it");
+  seen_requests_ = count;
 }
 
 Task<Result<std::size_t>> Reconciler::reconcile_once() {
@@ -87,7 +78,7 @@ Task<Result<std::size_t>> Reconciler::reconcile_once() {
     ++status_.passes;
     telemetry::log_info("reconciled", {{"chunks", status_.chunks_compared},
                                        {"missing_shards", status_.shards_missing}});
-  } else if (!is_stopping_) {
+  } else if (!is_stopping()) {
     telemetry::log_warn("reconcile ended early", {{"error", done.error().to_string()}});
   }
   co_return done;
@@ -100,7 +91,7 @@ Task<Result<std::size_t>> Reconciler::reconcile_pages() {
   InventoryWalk walk{shards_, options_.page_size};
   std::string after;
   do {
-    if (is_stopping_) co_return make_error(ErrorCode::Cancelled, "stopped");
+    if (is_stopping()) co_return make_error(ErrorCode::Cancelled, "stopped");
     if (!shards_.is_whole())
       co_return make_error(ErrorCode::Unavailable, "a drive is out of order or being opened");
     PREDA_CO_TRY(meta::LayoutPage page,
@@ -172,20 +163,14 @@ Task<void> Reconciler::pace(std::size_t chunks) {
   if (options_.chunks_per_second == 0) co_return;
   const auto pause = std::chrono::duration_cast<Duration>(std::chrono::duration<double>(
       static_cast<double>(chunks) / static_cast<double>(options_.chunks_per_second)));
-  const Instant until = env_.clock.now() + pause;
-  while (!is_stopping_ && env_.clock.now() < until) (void)co_await changed_.wait_until(until);
+  (void)co_await sleep_for(pause);
 }
 
-// Every node reconciles once when the value is another one.
 Task<Result<void>> request_reconcile(meta::SettingsService& meta, Instant deadline) {
-  PREDA_CO_TRY(auto before, co_await meta.get_setting(kReconcileSetting, deadline));
-  std::uint64_t count = 0;
-  if (before) std::from_chars(before->data(), before->data() + before->size(), count);
-  meta::SettingChange change;
-  change.name = kReconcileSetting;
-  change.expected = std::move(before);
-  change.value = std::to_string(count + 1);
-  co_return co_await meta.change_setting(std::move(change), deadline);
+  const auto increment = [](std::optional<std::uint64_t> count) {
+    return std::optional{count.value_or(0) + 1};
+  };
+  co_return co_await kReconcileRequests.update(meta, increment, deadline);
 }
 
 }  // namespace predastore::repair

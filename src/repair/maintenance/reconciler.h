@@ -1,19 +1,18 @@
 #pragma once
 
+#include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "env/environment.h"
-#include "env/sync.h"
+#include "env/periodic_task.h"
 #include "meta/meta_service.h"
 #include "repair/maintenance/own_shards.h"
 #include "repair/maintenance/upkeep_status.h"
 
 namespace predastore::repair {
-
-// The setting by which operators have every node reconcile, once for each change of its value.
-inline constexpr const char* kReconcileSetting = "upkeep/reconcile";
 
 struct ReconcileOptions {
   NodeId self;
@@ -32,13 +31,11 @@ struct ReconcileOptions {
 // there, or is there as another try, goes to the repair queue; what is there and not named is the
 // sweep's. Finds what no read has met: drives that were lost, replaced, or put back to an earlier
 // state. On one loop.
-class Reconciler {
+class Reconciler final : public PeriodicTask {
  public:
   // `meta` and `shards` outlive this.
   Reconciler(Environment env, ReconcileOptions options, meta::MetaService& meta, OwnShards& shards);
 
-  Task<void> run();  // until stop()
-  void stop();
   // Has a pass begin as soon as it can, anew when one is under way.
   void request(std::string reason);
   // One pass; how many shards it queued for repair. An error: it did not come to the end.
@@ -49,6 +46,8 @@ class Reconciler {
   const ReconcileStatus& status() const { return status_; }
 
  private:
+  Task<Result<void>> run_once() override;
+  Instant next_run(Instant now) override;
   Task<Result<std::size_t>> reconcile_pages();
   Task<Result<std::size_t>> compare(std::vector<ChunkLayout> layouts, InventoryWalk* walk);
   Task<Result<std::size_t>> queue_missing(std::vector<ShardKey> suspects);
@@ -59,13 +58,10 @@ class Reconciler {
   ReconcileOptions options_;
   meta::MetaService& meta_;
   OwnShards& shards_;
-  Signal changed_;
-  bool is_stopping_ = false;
   bool is_requested_ = false;
   Instant next_pass_;
-  std::size_t next_again_;    // of again_after; behind its end: none
-  std::string seen_setting_;  // the last value of kReconcileSetting
-  bool has_seen_setting_ = false;
+  std::size_t next_again_;  // of again_after; behind its end: none
+  std::optional<std::uint64_t> seen_requests_;
   ReconcileStatus status_;
 };
 

@@ -75,7 +75,7 @@ Task<Result<RelinkResult>> Relinker::run() {
 // Avoids reading every object record in the usual case, without a migration since the backup.
 Task<Result<bool>> Relinker::has_orphaned_migrated_shard() {
   std::optional<ShardKey> after;
-  while (!is_stopping_) {
+  while (!stop_.is_stopping()) {
     PREDA_CO_TRY(const auto page, co_await own_.inventory(after, meta::kLayoutsOfMax));
     if (page.empty()) co_return false;
     after = page.back().key;
@@ -98,7 +98,7 @@ Task<Result<void>> Relinker::relink_bucket(std::string bucket) {
   for (;;) {
     PREDA_CO_TRY(const meta::ListPage page, co_await meta_.list_objects(query, call_deadline()));
     for (const meta::ListedObject& object : page.objects) {
-      if (is_stopping_) co_return make_error(ErrorCode::Cancelled, "the node is stopping");
+      if (stop_.is_stopping()) co_return make_error(ErrorCode::Cancelled, "the node is stopping");
       const Result<void> done = co_await relink_object(bucket, object.key);
       if (done || done.error().code == ErrorCode::NotFound) continue;
       if (++result_.failed_objects > 1) continue;

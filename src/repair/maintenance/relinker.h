@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "env/environment.h"
+#include "env/periodic_task.h"
 #include "meta/meta_service.h"
 #include "repair/maintenance/own_shards.h"
 #include "ring/ring.h"
@@ -30,10 +31,10 @@ struct RelinkResult {
 // try at the same time, one wins. On one loop.
 class Relinker {
  public:
-  // All references outlive this. The pass ends with Cancelled once `is_stopping` is true.
+  // All references outlive this. The pass ends with Cancelled once `stop` is signalled.
   Relinker(Environment env, NodeId self, meta::MetaService& meta, OwnShards& own,
-           shard::ShardService& all, const bool& is_stopping)
-      : env_(env), self_(self), meta_(meta), own_(own), all_(all), is_stopping_(is_stopping) {}
+           shard::ShardService& all, const StopSignal& stop)
+      : env_(env), self_(self), meta_(meta), own_(own), all_(all), stop_(stop) {}
 
   Task<Result<RelinkResult>> run();
 
@@ -60,7 +61,7 @@ class Relinker {
   meta::MetaService& meta_;
   OwnShards& own_;
   shard::ShardService& all_;
-  const bool& is_stopping_;
+  const StopSignal& stop_;
   ring::Ring ring_;
   std::set<NodeId> nodes_;  // without those that have timed out in this pass
   bool has_lookup_failed_ = false;

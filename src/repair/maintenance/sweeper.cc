@@ -16,24 +16,20 @@ bool is_named(const ChunkLayout& layout, NodeId node, const shard::ShardInfo& in
 }
 
 Sweeper::Sweeper(Environment env, SweepOptions options, meta::LayoutReader& meta, OwnShards& shards)
-    : env_(env), options_(options), meta_(meta), shards_(shards), stopped_(env.clock) {
+    : PeriodicTask(env.clock, {"sweep", options.interval}),
+      env_(env),
+      options_(options),
+      meta_(meta),
+      shards_(shards) {
   PREDA_ASSERT(options_.page_size > 0 && options_.page_size <= meta::kLayoutsOfMax);
 }
 
-Task<void> Sweeper::run() {
-  while (!is_stopping_) {
-    const Instant until = env_.clock.now() + options_.interval;
-    while (!is_stopping_ && env_.clock.now() < until) (void)co_await stopped_.wait_until(until);
-    if (is_stopping_) break;
-    const auto swept = co_await sweep_once();
-    if (!swept && swept.error().code != ErrorCode::Unavailable)
-      telemetry::log_warn("sweep ended early", {{"error", swept.error().to_string()}});
-  }
-}
-
-void Sweeper::stop() {
-  is_stopping_ = true;
-  stopped_.notify_all();
+Task<Result<void>> Sweeper::run_once() {
+  const auto swept = co_await sweep_once();
+  if (swept) co_return Result<void>{};
+  if (swept.error().code != ErrorCode::Unavailable)
+    telemetry::log_warn("sweep ended early", {{"error", swept.error().to_string()}});
+  co_return swept.error();
 }
 
 Task<Result<std::size_t>> Sweeper::sweep_once() {
@@ -56,7 +52,7 @@ Task<Result<std::size_t>> Sweeper::sweep_pages() {
   status_.unnamed_young = 0;
   std::size_t removed = 0;
   std::optional<ShardKey> after;
-  while (!is_stopping_) {
+  while (!is_stopping()) {
     PREDA_CO_TRY(auto page, co_await shards_.inventory(after, options_.page_size));
     if (page.empty()) break;
     const std::size_t count = page.size();
@@ -67,7 +63,7 @@ Task<Result<std::size_t>> Sweeper::sweep_pages() {
     if (status_.is_off) co_return removed;
     co_await pace(count);
   }
-  if (!is_stopping_) ++status_.passes;
+  if (!is_stopping()) ++status_.passes;
   co_return removed;
 }
 
@@ -114,8 +110,7 @@ Task<void> Sweeper::pace(std::size_t shards) {
   if (options_.shards_per_second == 0) co_return;
   const auto pause = std::chrono::duration_cast<Duration>(std::chrono::duration<double>(
       static_cast<double>(shards) / static_cast<double>(options_.shards_per_second)));
-  const Instant until = env_.clock.now() + pause;
-  while (!is_stopping_ && env_.clock.now() < until) (void)co_await stopped_.wait_until(until);
+  (void)co_await sleep_for(pause);
 }
 
 }  // namespace predastore::repair

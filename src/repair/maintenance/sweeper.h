@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "env/environment.h"
-#include "env/sync.h"
+#include "env/periodic_task.h"
 #include "meta/layout_reader.h"
 #include "repair/maintenance/own_shards.h"
 #include "repair/maintenance/upkeep_status.h"
@@ -25,19 +25,19 @@ struct SweepOptions {
 // its stamp at least G write epochs old, both of the same read point: from then on no commit may
 // name it, because apply refuses commits of that age. It is deleted by its write id, so a later try
 // under the same key is not met. No clock decides anything. On one loop.
-class Sweeper {
+class Sweeper final : public PeriodicTask {
  public:
   // `meta` and `shards` outlive this.
   Sweeper(Environment env, SweepOptions options, meta::LayoutReader& meta, OwnShards& shards);
 
-  Task<void> run();  // until stop()
-  void stop();
   // One pass over all drives; how many shards it removed. None while the sweep is off.
   Task<Result<std::size_t>> sweep_once();
 
   const SweepStatus& status() const { return status_; }
 
  private:
+  Task<Result<void>> run_once() override;
+  Instant next_run(Instant now) override { return now + options_.interval; }
   Task<Result<std::size_t>> sweep_pages();
   Task<Result<std::size_t>> sweep_page(std::vector<shard::ShardInfo> page);
   Task<void> pace(std::size_t shards);
@@ -46,8 +46,6 @@ class Sweeper {
   SweepOptions options_;
   meta::LayoutReader& meta_;
   OwnShards& shards_;
-  Signal stopped_;
-  bool is_stopping_ = false;
   SweepStatus status_;
 };
 

@@ -426,7 +426,7 @@ TEST_F(UpkeepTest, drives_that_return_give_what_a_layout_misses_and_nothing_else
   StoreShards shards{*cluster_.node(3).store};
   AdoptOptions options;
   options.self = NodeId{3};
-  const std::string setting = returned_setting(options.self);
+  const std::string setting = kReturnedNode.key(meta::settings::id_of(options.self));
   ASSERT_TRUE(run(meta().put_setting(setting, "0000000000000009", soon())));
   Adopter adopter{cluster_.env(), options, meta(), shards, cluster_};
   EXPECT_FALSE(adopter.is_done());

@@ -1,5 +1,7 @@
 #include "repair/shape/shape_steps.h"
 
+#include "meta/settings.h"
+
 namespace predastore::repair {
 namespace {
 
@@ -44,7 +46,8 @@ Task<Result<JobId>> make_change(Clock& clock, meta::MetaService& meta, meta::Sha
     PREDA_CO_CHECK(co_await meta.set_node_state(node.node, node.to, clock.now() + kCallTimeout));
   }
   if (!change.staged.empty()) {
-    PREDA_CO_CHECK(co_await meta.put_setting(meta::kStagedRing, {}, clock.now() + kCallTimeout));
+    const meta::Setting<std::string> staged{meta::settings::kStagedRingName};
+    PREDA_CO_CHECK(co_await staged.clear(meta, clock.now() + kCallTimeout));
   }
   // It may have ended before there was anything to move.
   co_return co_await ensure_job(clock, meta);
