@@ -7,21 +7,20 @@
 #include <memory>
 
 #include "cli/cluster/answer_fields.h"
-#include "cli/demo/demo_layout.h"
-#include "cli/drives/own_node.h"
+#include "cli/drives/drive_client.h"
 #include "cli/exit_codes.h"
 #include "cli/installed.h"
-#include "node/drives/drive_sections.h"
+#include "cli/terminal.h"
+#include "node/drives/drive_edit.h"
 #include "node/drives/mount_points.h"
 #include "node/drives/new_drive.h"
 #include "node/drives/saved_files.h"
 
 namespace predastore::cli {
 
-namespace json = boost::json;
-namespace fs = std::filesystem;
-
 namespace {
+
+using admin::DriveVerb;
 
 constexpr Duration kLookInterval = 1s;
 // Shards that were on their way to a drive when it began to leave come after the last look.
@@ -30,6 +29,7 @@ constexpr int kRemovalTries = 5;
 struct DriveCommand {
   std::string config_file = kInstalledConfig;
   std::string output = "table";
+  std::string node;
   std::string path;
   std::uint64_t capacity_bytes = 0;
 };
@@ -45,191 +45,101 @@ int fail_with(const Error& error) {
   }
 }
 
-std::string note_on(const json::object& drive) {
-  if (const std::string obstacle = text_of(drive, "obstacle"); !obstacle.empty()) return obstacle;
-  if (flag_of(drive, "leaving")) return "leaves: its shards go to the other drives";
-  return text_of(drive, "problem");
+std::string note_on(const admin::api::Drive& drive) {
+  if (drive.removal_error) return *drive.removal_error;
+  if (!drive.obstacle.empty()) return drive.obstacle;
+  return drive.leaving ? "leaves: its shards go to the other drives" : drive.problem;
 }
 
-void print_drives(const json::array& drives, const DriveCommand& command) {
+void print_drives(admin::api::DriveList all, const DriveCommand& command) {
   if (command.output == "json") {
-    json::object all;
-    all["drives"] = drives;
-    fmt::print("{}\n", json::serialize(all));
+    all.changed.reset();
+    fmt::print("{}\n", printable_json(encode_json(all)));
     return;
   }
   fmt::print("{:<12}  {:>10}  {:>10}  {}\n", "STATE", "SHARDS", "CAPACITY", "DRIVE");
-  for (const json::value& value : drives) {
-    if (!value.is_object()) continue;
-    const json::object& drive = value.as_object();
+  for (const admin::api::Drive& drive : all.drives) {
     const std::string note = note_on(drive);
-    fmt::print("{:<12}  {:>10}  {:>10}  {}{}{}\n", text_of(drive, "state"),
-               size_text(number_of(drive, "live_bytes")),
-               size_text(number_of(drive, "capacity_bytes")), text_of(drive, "place"),
-               note.empty() ? "" : ": ", note);
+    fmt::print("{:<12}  {:>10}  {:>10}  {}{}{}\n", printable(drive.state),
+               size_text(static_cast<double>(drive.live_bytes)),
+               size_text(static_cast<double>(drive.capacity_bytes)), printable(drive.place),
+               note.empty() ? "" : ": ", printable(note));
   }
 }
 
-int report(const Result<json::array>& answer, const DriveCommand& command) {
-  if (answer) {
-    print_drives(*answer, command);
-    return kExitOk;
+// Resolves the path as the shell would, and creates a new drive's directory, which may need root.
+Result<std::string> prepare_local_path(const node::ConfigFile& file, const admin::DriveCall& call) {
+  const std::string path = node::absolute_path(call.path);
+  auto drive = file.find_drive(call.path);
+  if (!drive) drive = file.find_drive(path);
+  if (drive && call.verb == DriveVerb::replace && node::is_unused(drive->directory)) {
+    PREDA_CHECK(node::prepare_drive(file.config, drive->directory));
   }
-  if (answer.error().code != ErrorCode::Unavailable) return fail_with(answer.error());
-  fmt::print(stderr,
-             "predastore: the file is changed, but the node does not answer. It acts on the file "
-             "when it starts\n");
-  return kExitUnreachable;
-}
-
-const json::object* find_drive(const json::array& drives, const std::string& place) {
-  for (const json::value& value : drives) {
-    if (value.is_object() && text_of(value.as_object(), "place") == place)
-      return &value.as_object();
-  }
-  return nullptr;
-}
-
-// The drive as the configuration has it. `path`: as it is there, or as the shell would have it.
-Result<node::DriveEntry> entry_of(const node::Config& config, const std::string& path) {
-  for (const node::DriveEntry& drive : node::drives_of(config)) {
-    if (drive.place == path || node::is_same_place(drive.directory, path)) return drive;
-  }
-  return make_error(ErrorCode::NotFound, fmt::format("{} has no drive {}", config.path, path));
-}
-
-int list(OwnNode& node, const DriveCommand& command) {
-  const auto drives = node.drives();
-  if (!drives) return fail_with(drives.error());
-  print_drives(*drives, command);
-  return kExitOk;
-}
-
-// A typing error cannot be told from a new subdirectory of a mounted disk, so it is not rejected.
-void warn_of_created_directory(const std::string& path) {
-  const std::string directory = node::resolved_path(path);
-  fmt::print(stderr,
-             "predastore: warning: {0} did not exist and was created on the file system mounted at "
-             "{1}. If that is not the intended disk, run `predastore drive remove {0}`\n",
-             directory, node::MountTable::load().mount_point_of(directory).value_or("/"));
-}
-
-Result<json::array> add_drive(OwnNode& node, const DriveCommand& command) {
+  if (drive) return drive->place;
+  if (call.verb != DriveVerb::add) return call.path;
   std::error_code error;
-  const bool is_created = !fs::exists(command.path, error);
-  PREDA_CHECK(node::prepare_drive(node.config(), command.path));
-  if (is_created) warn_of_created_directory(command.path);
-  fs::path path = fs::absolute(command.path, error).lexically_normal();
-  if (!path.has_filename()) path = path.parent_path();
-  PREDA_TRY(std::string text,
-            node::with_drive(node.text(), node.config(), path.string(), command.capacity_bytes));
-  return node.change(std::move(text));
+  const bool existed = std::filesystem::exists(path, error);
+  PREDA_CHECK(node::prepare_drive(file.config, call.path));
+  // A typing error cannot be told from a new subdirectory of a mounted disk, so it is not rejected.
+  if (const std::string directory = node::resolved_path(path); !existed)
+    fmt::print(stderr,
+               "predastore: warning: {0} did not exist and was created on the file system mounted "
+               "at {1}. If that is not the intended disk, run `predastore drive remove {0}`\n",
+               directory, node::MountTable::load().mount_point_of(directory).value_or("/"));
+  return path;
 }
 
-// A drive that is there already, as after an interrupted command, is taken in if the node does not
-// have it, and stays if it was leaving.
-int add(OwnNode& node, const DriveCommand& command) {
-  const auto there = entry_of(node.config(), command.path);
-  if (!there) return report(add_drive(node, command), command);
-  if (there->is_leaving) {
-    auto text = node::with_drain(node.text(), node.config(), there->directory, false);
-    if (!text) return fail_with(text.error());
-    return report(node.change(*std::move(text)), command);
-  }
-  const auto drives = node.drives();
-  if (drives && find_drive(*drives, there->place) != nullptr)
-    return fail_with(make_error(ErrorCode::AlreadyExists,
-                                fmt::format("{} is a drive of this node already", command.path)));
-  return report(node.take_drives(), command);
-}
-
-int replace(OwnNode& node, const DriveCommand& command) {
-  const auto there = entry_of(node.config(), command.path);
-  if (!there) return fail_with(there.error());
-  // Of what is not empty the node knows best whether it can be a drive.
-  const Result<void> prepared = is_unused(there->directory)
-                                    ? node::prepare_drive(node.config(), there->directory)
-                                    : Result<void>{};
-  if (!prepared) return fail_with(prepared.error());
-  const auto answer = node.take_drives(there->place);
-  if (answer || answer.error().code != ErrorCode::Unavailable) return report(answer, command);
-  fmt::print(stderr, "predastore: the node does not answer. It takes the drive when it starts\n");
-  return kExitUnreachable;
-}
-
-// Until the drive has no shards, or is out of order. When this is interrupted, the node goes on,
-// and the command can be repeated.
-Result<void> wait_until_empty(OwnNode& node, const std::string& place) {
-  double least = -1;
-  for (;;) {
-    PREDA_TRY(const json::array drives, node.drives());
-    const json::object* const drive = find_drive(drives, place);
-    if (drive == nullptr || text_of(*drive, "state") == "failed") return {};
-    const double left = number_of(*drive, "live_bytes");
-    if (left == 0) return {};
-    if (least < 0 || left < least) fmt::print(stderr, "{} left on {}\n", size_text(left), place);
-    least = least < 0 ? left : std::min(left, least);
-    if (const std::string obstacle = text_of(*drive, "obstacle"); !obstacle.empty())
-      return make_error(ErrorCode::NoSpace, obstacle);
-    node.wait(kLookInterval);
-  }
-}
-
-Result<json::array> drain_and_remove(OwnNode& node, const std::string& directory) {
-  PREDA_TRY(std::string text, node::with_drain(node.text(), node.config(), directory, true));
-  PREDA_CHECK(node.change(std::move(text)));
-  PREDA_TRY(const node::DriveEntry drive, entry_of(node.config(), directory));
-  for (int tries = 1;; ++tries) {
-    const Result<void> emptied = wait_until_empty(node, drive.place);
-    PREDA_CHECK(node.reload());
-    if (!emptied && emptied.error().code == ErrorCode::NoSpace) {
-      PREDA_TRY(text, node::with_drain(node.text(), node.config(), drive.directory, false));
-      PREDA_CHECK(node.change(std::move(text)));
-      return make_error(ErrorCode::Conflict, fmt::format("{}. Add a drive first; {} stays in use",
-                                                         emptied.error().detail, drive.place));
+// Reports the progress. When the drain has ended, a repeated request returns the outcome.
+Result<admin::api::DriveList> wait_for_removal(DriveClient& client, const std::string& place) {
+  std::uint64_t least_bytes = UINT64_MAX;
+  for (int attempts = 0;; client.wait(kLookInterval)) {
+    PREDA_TRY(const admin::api::DriveList all, client.execute({DriveVerb::list}));
+    const admin::api::Drive* const drive = admin::drive_at(all, place);
+    if (drive != nullptr && !drive->leaving)
+      return make_error(ErrorCode::Conflict, printable(drive->removal_error.value_or(fmt::format(
+                                                 "the removal of {} was cancelled", place))));
+    if (drive == nullptr || node::has_drain_ended(*drive)) {
+      auto removed = client.execute({DriveVerb::remove, place});
+      if (removed && admin::drive_at(*removed, place) != nullptr) continue;
+      const bool may_retry = !removed && removed.error().code == ErrorCode::Conflict &&
+                             drive != nullptr && drive->obstacle.empty();
+      if (!may_retry || ++attempts == kRemovalTries) return removed;
+    } else if (drive->live_bytes > 0 && drive->live_bytes < least_bytes) {
+      least_bytes = drive->live_bytes;
+      fmt::print(stderr, "{} left on {}\n", size_text(static_cast<double>(least_bytes)),
+                 printable(place));
     }
-    PREDA_CHECK(emptied);
-    PREDA_TRY(text, node::without_drive(node.text(), node.config(), drive.directory));
-    auto removed = node.change(std::move(text));
-    const bool is_refused = !removed && removed.error().code == ErrorCode::Conflict;
-    if (!is_refused || tries == kRemovalTries) return removed;
-    node.wait(kLookInterval);
   }
 }
 
-// One that is out of order goes at once: it gives nothing away any more.
-Result<json::array> remove_drive(OwnNode& node, const std::string& path) {
-  PREDA_TRY(const node::DriveEntry drive, entry_of(node.config(), path));
-  if (node::drives_of(node.config()).size() == 1)
-    return make_error(ErrorCode::Conflict, "the node has no other drive. Add one first");
-  PREDA_TRY(const json::array drives, node.drives());  // before anything is changed
-  const json::object* const now = find_drive(drives, drive.place);
-  const bool is_dead = now == nullptr || text_of(*now, "state") == "failed";
-  if (!is_dead) return drain_and_remove(node, drive.directory);
-  PREDA_TRY(std::string text, node::without_drive(node.text(), node.config(), drive.directory));
-  return node.change(std::move(text));
-}
-
-int remove(OwnNode& node, const DriveCommand& command) {
-  const auto removed = remove_drive(node, command.path);
-  if (!removed) return fail_with(removed.error());
-  print_drives(*removed, command);
-  return kExitOk;
+Result<admin::api::DriveList> run_drive_command(DriveVerb verb, const DriveCommand& command) {
+  PREDA_TRY(const auto file, node::ConfigFile::load(node::resolved_path(command.config_file)));
+  admin::DriveCall call{verb, command.path, command.capacity_bytes};
+  if (command.node.empty() && verb != DriveVerb::list) {
+    PREDA_TRY(call.path, prepare_local_path(file, call));
+  }
+  DriveClient client{file.config, command.node};
+  PREDA_TRY(admin::api::DriveList drives, client.execute(call));
+  const std::string place = drives.changed.value_or(call.path);
+  if (verb != DriveVerb::remove || admin::drive_at(drives, place) == nullptr) return drives;
+  return wait_for_removal(client, place);
 }
 
 CLI::App* add_command(CLI::App& parent, const Shared& parsed, std::function<int()>* command,
-                      const std::string& name, const std::string& help,
-                      int (*run)(OwnNode&, const DriveCommand&)) {
+                      const std::string& name, const std::string& help, DriveVerb verb) {
   CLI::App* app = parent.add_subcommand(name, help);
   app->add_option("--config", parsed->config_file, "The node's TOML file, on its own machine")
       ->capture_default_str();
+  app->add_option("--node", parsed->node, "Manage the drives of this node, from any machine");
   app->add_option("--output", parsed->output, "table or json")
       ->check(CLI::IsMember({"table", "json"}))
       ->capture_default_str();
-  app->callback([parsed, command, run] {
-    *command = [parsed, run] {
-      const auto node = OwnNode::load(parsed->config_file);
-      return node ? run(**node, *parsed) : fail_with(node.error());
+  app->callback([parsed, command, verb] {
+    *command = [parsed, verb] {
+      const auto drives = run_drive_command(verb, *parsed);
+      if (!drives) return fail_with(drives.error());
+      print_drives(*drives, *parsed);
+      return int{kExitOk};
     };
   });
   return app;
@@ -241,20 +151,21 @@ void add_drive_commands(CLI::App& root, std::function<int()>* command) {
   auto parsed = std::make_shared<DriveCommand>();
   CLI::App* drive = root.add_subcommand("drive", "The drives of a node, while it runs");
   drive->require_subcommand(1);
-  add_command(*drive, parsed, command, "ls", "List the drives and what is on them", list);
-  CLI::App* adding =
-      add_command(*drive, parsed, command, "add", "Take an empty directory as a new drive", add);
+  add_command(*drive, parsed, command, "ls", "List the drives and what is on them",
+              DriveVerb::list);
+  CLI::App* adding = add_command(*drive, parsed, command, "add",
+                                 "Take an empty directory as a new drive", DriveVerb::add);
   adding->add_option("PATH", parsed->path, "A directory on the new drive")->required();
   adding->add_option("--capacity", parsed->capacity_bytes, "Bytes that it may fill; 0: all")
       ->transform(CLI::AsSizeValue(false));
   adding->footer("EXAMPLE\n    predastore drive add /mnt/d4");
   CLI::App* replacing =
       add_command(*drive, parsed, command, "replace",
-                  "Take the drive that is now in the place of a failed one", replace);
+                  "Take the drive that is now in the place of a failed one", DriveVerb::replace);
   replacing->add_option("PATH", parsed->path, "Where the failed one was")->required();
   CLI::App* removing =
       add_command(*drive, parsed, command, "remove",
-                  "Move all shards of a drive to the others, and let it go", remove);
+                  "Move all shards of a drive to the others, and let it go", DriveVerb::remove);
   removing->add_option("PATH", parsed->path, "The drive")->required();
 }
 

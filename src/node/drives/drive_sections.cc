@@ -7,12 +7,17 @@
 #include <utility>
 #include <vector>
 
+#include "node/drives/saved_files.h"
+
 namespace predastore::node {
 namespace {
 
 namespace fs = std::filesystem;
 
 using Lines = std::vector<std::string>;
+
+// The mark is a comment, because older releases reject unknown keys.
+constexpr const char* kRemovalLine = "drain = true  # remove when empty";
 
 Lines lines_of(const std::string& text) {
   Lines lines;
@@ -102,9 +107,12 @@ Result<std::string> checked(std::string text, const Config& config) {
 
 // As the file would name it: from its own directory on, if the drive lies there.
 std::string beside(const std::string& file, const std::string& directory) {
-  const fs::path relative = fs::path{directory}.lexically_relative(fs::path{file}.parent_path());
+  const fs::path relative = fs::path{absolute_path(directory)}.lexically_relative(
+      fs::path{absolute_path(file)}.parent_path());
   const bool is_inside = !relative.empty() && *relative.begin() != "..";
-  return is_inside ? relative.string() : directory;
+  const bool is_spelled_relative =
+      fs::path{file}.is_absolute() ? is_inside : fs::path{directory}.is_relative();
+  return is_spelled_relative ? relative.string() : directory;
 }
 
 // The two keys that count drives are for files without sections.
@@ -144,8 +152,21 @@ Result<std::string> with_drain(std::string text, const Config& config, const std
   const auto end = lines.begin() + static_cast<std::ptrdiff_t>(end_of_section(lines, header));
   lines.erase(
       std::remove_if(begin, end, [](const std::string& line) { return sets(line, "drain"); }), end);
-  if (drains) lines.insert(lines.begin() + static_cast<std::ptrdiff_t>(header) + 1, "drain = true");
+  if (drains) lines.insert(lines.begin() + static_cast<std::ptrdiff_t>(header) + 1, kRemovalLine);
   return checked(text_of(lines), config);
+}
+
+bool is_marked_for_removal(const std::string& text, const Config& config,
+                           const std::string& place) {
+  const auto drive = std::ranges::find(config.drives, place, &DriveEntry::place);
+  if (drive == config.drives.end()) return false;
+  const Lines lines = lines_of(text);
+  const auto header = find_section(lines, config, drive->directory);
+  if (!header) return false;
+  for (std::size_t i = *header, end = end_of_section(lines, i); i < end; ++i) {
+    if (lines[i].starts_with(kRemovalLine)) return true;
+  }
+  return false;
 }
 
 Result<std::string> without_drive(std::string text, const Config& config,

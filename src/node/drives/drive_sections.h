@@ -20,11 +20,13 @@ Result<std::string> with_sections(std::string text, const Config& config);
 Result<std::string> with_drive(std::string text, const Config& config, const std::string& path,
                                std::uint64_t capacity_bytes);
 // Drives are named by their directories as `config` has them. NotFound.
-// The first sets or removes `drain = true`.
+// The first sets or removes `drain = true`, which it marks as a removal.
 Result<std::string> with_drain(std::string text, const Config& config, const std::string& directory,
                                bool drains);
 Result<std::string> without_drive(std::string text, const Config& config,
                                   const std::string& directory);
+// False for a drive that an operator or an older CLI drains: the server must not release it.
+bool is_marked_for_removal(const std::string& text, const Config& config, const std::string& place);
 // `moves` maps directories of `config` to their new paths. Drives may exchange their paths.
 Result<std::string> with_moved_drives(std::string text, const Config& config,
                                       const std::map<std::string, std::string>& moves);

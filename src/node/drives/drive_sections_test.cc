@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "node/drives/drive_edit.h"
+
 namespace predastore::node {
 namespace {
 
@@ -95,6 +97,47 @@ TEST(DriveSections, what_cannot_be_is_refused) {
   EXPECT_EQ(without_drive(text, config_of(text), "/mnt/b").error().code, ErrorCode::NotFound);
   const std::string quoted = with_drive(text, config_of(text), "/mnt/\"x\\y", 0).value();
   EXPECT_EQ(config_of(quoted).drives[1].directory, "/mnt/\"x\\y");
+}
+
+TEST(DriveEdits, a_removal_releases_only_an_empty_or_failed_drive) {
+  const std::string sections = "[[drive]]\npath = \"/mnt/a\"\n[[drive]]\npath = \"/mnt/b\"\n";
+  const ConfigFile original = ConfigFile::parse(file("", sections), "/etc/p.toml").value();
+  admin::api::DriveList running;
+  admin::api::Drive& drive = running.drives.emplace_back();
+  drive.place = "/mnt/a";
+  drive.state = "ok";
+  const auto step = [&](const ConfigFile& from) {
+    return plan_drive_edit(from, {admin::DriveVerb::remove, "/mnt/a"}, running).value();
+  };
+  const ConfigFile draining = step(original).after;
+  EXPECT_TRUE(is_marked_for_removal(draining.text, draining.config, "/mnt/a"));
+  EXPECT_FALSE(is_marked_for_removal(draining.text, draining.config, "/mnt/b"));
+
+  drive.leaving = true;
+  EXPECT_EQ(step(draining).after.config.drives.size(), 1U);
+  drive.state = "rebuilding";
+  EXPECT_EQ(step(draining).after.text, draining.text);
+  drive.state = "ok";
+  drive.live_bytes = 1;
+  EXPECT_EQ(step(draining).after.text, draining.text);
+  drive.obstacle = "no space";
+  EXPECT_EQ(step(draining).after.text, original.text);
+  EXPECT_THAT(step(draining).removal_error, HasSubstr("no space. Add a drive first"));
+  drive.state = "failed";
+  EXPECT_EQ(step(draining).after.config.drives.size(), 1U);
+}
+
+TEST(DriveEdits, sections_preserve_the_directories_however_the_file_is_named) {
+  for (const char* const path : {"p.toml", "n1/p.toml", "../p.toml", "/etc/p.toml", "/p.toml"}) {
+    for (const char* const data : {"/data", "data", "../data"}) {
+      std::string text = file("", "");
+      text.replace(text.find("/data"), 5, data);
+      const Config before = ConfigFile::parse(text, path).value().config;
+      const Config after =
+          ConfigFile::parse(with_sections(text, before).value(), path).value().config;
+      EXPECT_EQ(after.drives.at(0).directory, drives_of(before).at(0).directory) << path << data;
+    }
+  }
 }
 
 }  // namespace

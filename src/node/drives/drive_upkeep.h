@@ -1,9 +1,18 @@
 #pragma once
 
+#include <vector>
+
 #include "node/config/config.h"
-#include "shard/store/shard_store.h"
+#include "shard/drives/drive_set.h"
 
 namespace predastore::node {
+
+inline std::vector<shard::DrivePart> drive_parts_of(const Config& config) {
+  std::vector<shard::DrivePart> parts;
+  for (const DriveEntry& entry : drives_of(config))
+    parts.push_back({{entry.directory, entry.place}, entry.capacity_bytes, entry.is_leaving});
+  return parts;
+}
 
 // What the configuration says of what a drive does by itself.
 inline void set_upkeep(shard::ShardStoreOptions& options, const Upkeep& upkeep) {

@@ -10,19 +10,13 @@
 
 #include "base/text.h"
 #include "node/drives/mount_points.h"
+#include "node/drives/saved_files.h"
 #include "shard/drives/drive_identity.h"
 
 namespace predastore::node {
 namespace {
 
 namespace fs = std::filesystem;
-
-fs::path canonical(const std::string& path) {
-  std::error_code error;
-  fs::path found = fs::weakly_canonical(fs::absolute(path, error), error);
-  if (error) return fs::path{path}.lexically_normal();
-  return found.has_filename() ? found : found.parent_path();
-}
 
 bool is_within(const fs::path& path, const fs::path& directory) {
   const fs::path relative = path.lexically_relative(directory);
@@ -60,15 +54,16 @@ Result<void> give_to_node(const Config& config, const std::string& path) {
 bool is_unused(const std::string& directory) {
   std::error_code error;
   if (!fs::exists(directory, error)) return !error;
-  for (const fs::directory_entry& entry : fs::directory_iterator(directory, error)) {
-    const fs::path name = entry.path().filename();
+  for (fs::directory_iterator entry{directory, error}, end; !error && entry != end;
+       entry.increment(error)) {
+    const fs::path name = entry->path().filename();
     if (name != "lost+found" && name != ".gitkeep" && name != ".keep") return false;
   }
   return !error;
 }
 
 bool is_same_place(const std::string& left, const std::string& right) {
-  return canonical(left) == canonical(right);
+  return resolved_path(left) == resolved_path(right);
 }
 
 Result<void> check_fstab(const std::string& path) {
@@ -81,10 +76,10 @@ Result<void> check_fstab(const std::string& path) {
 }
 
 Result<void> check_new_drive(const Config& config, const std::string& path) {
-  const fs::path place = canonical(path);
+  const fs::path place = resolved_path(path);
   PREDA_CHECK(check_fstab(place.string()));
   for (const DriveEntry& drive : drives_of(config)) {
-    const fs::path other = canonical(drive.directory);
+    const fs::path other = resolved_path(drive.directory);
     if (place != other && is_within(place, other))
       return make_error(ErrorCode::Conflict,
                         fmt::format("{} lies in the drive {}", path, drive.directory));
@@ -101,7 +96,7 @@ Result<void> check_new_drive(const Config& config, const std::string& path) {
 
 Result<void> prepare_drive(const Config& config, const std::string& path) {
   PREDA_CHECK(check_new_drive(config, path));
-  const fs::path place = canonical(path);
+  const fs::path place = resolved_path(path);
   std::error_code error;
   if (fs::exists(place / "drive.id", error)) return {};
   fs::create_directories(place, error);

@@ -65,15 +65,16 @@ Result<void> create_private_directory(const std::string& directory) {
   return {};
 }
 
-// Atomic and durable.
-Result<void> store_private_file(const std::string& directory, const std::string& name,
-                                std::string_view text) {
-  const std::string path = directory + "/" + name;
-  if (const auto stored = read_exactly(path); stored && *stored == text) return {};
+// Atomic. The file is private unless `like` specifies owner and mode.
+Result<void> write_and_rename(const std::string& path, std::string_view text,
+                              const struct stat* like = nullptr) {
   const std::string temporary = path + ".new";
   (void)::unlink(temporary.c_str());
   const ScopedFd file{temporary, O_WRONLY | O_CREAT | O_EXCL};
   if (file.fd < 0) return errno_failure("create", temporary);
+  if (like != nullptr && (::fchown(file.fd, like->st_uid, like->st_gid) != 0 ||
+                          ::fchmod(file.fd, like->st_mode & 07777) != 0))
+    return errno_failure("preserve the owner of", path);
   while (!text.empty()) {
     const ssize_t count = ::write(file.fd, text.data(), text.size());
     if (count < 0 && errno != EINTR) return errno_failure("write", temporary);
@@ -81,6 +82,15 @@ Result<void> store_private_file(const std::string& directory, const std::string&
   }
   if (::fsync(file.fd) != 0 || ::rename(temporary.c_str(), path.c_str()) != 0)
     return errno_failure("write", path);
+  return {};
+}
+
+// Atomic and durable.
+Result<void> store_private_file(const std::string& directory, const std::string& name,
+                                std::string_view text) {
+  const std::string path = directory + "/" + name;
+  if (const auto stored = read_exactly(path); stored && *stored == text) return {};
+  PREDA_CHECK(write_and_rename(path, text));
   return sync_names(directory);
 }
 
@@ -143,6 +153,25 @@ Result<void> delete_withdrawn_secrets(const StartupFiles& files, const std::stri
     if (::unlink(path.c_str()) != 0 && errno != ENOENT) return errno_failure("delete", path);
   }
   return {};
+}
+
+Result<void> rewrite_file(const std::string& path, const std::string& expected,
+                          const std::string& text) {
+  if (text == expected) return {};
+  const std::string target = resolved_path(path);
+  PREDA_TRY(const std::string stored, read_exactly(target));
+  if (stored != expected)
+    return make_error(ErrorCode::Conflict,
+                      path + " was changed at the same time. Repeat the command");
+  struct stat status{};
+  if (::stat(target.c_str(), &status) != 0) return errno_failure("read", path);
+  const Result<void> written = write_and_rename(target, text, &status);
+  if (written) return sync_names(std::filesystem::path{target}.parent_path().string());
+  (void)::unlink((target + ".new").c_str());
+  return make_error(
+      ErrorCode::Unsupported,
+      written.error().detail +
+          ". Run the command on the node's machine, as a user who can write that file");
 }
 
 std::optional<shard::DriveIdentity> load_drive_identity(const std::string& directory) {

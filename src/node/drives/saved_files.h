@@ -34,6 +34,11 @@ Result<void> restore_files(const StartupFiles& files);
 // Deletes the administrator's secrets from the drive if `files` no longer includes them.
 Result<void> delete_withdrawn_secrets(const StartupFiles& files, const std::string& drive);
 
+// Replaces the contents atomically and durably, and preserves owner and mode. Conflict if the file
+// no longer contains `expected`. Unsupported if this process cannot replace it.
+Result<void> rewrite_file(const std::string& path, const std::string& expected,
+                          const std::string& text);
+
 // None if the file is missing, unreadable or damaged.
 std::optional<shard::DriveIdentity> load_drive_identity(const std::string& directory);
 std::optional<shard::DriveMap> load_drive_map(const std::string& directory);

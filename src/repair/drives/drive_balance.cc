@@ -75,6 +75,9 @@ Task<void> DriveBalance::look() {
     if (is_stopping()) co_return;
     const Pass pass = co_await relieve(from);
     note(pass);
+    // A drive that is still opening, as after a restart, may take the shards later.
+    if (std::ranges::count(drives, shard::DriveState::rebuilding, &shard::DriveInfo::state) > 0)
+      obstacles_.erase(from);
     is_at_work = is_at_work || pass.moved + pass.waiting + pass.failed > 0;
   }
   if (is_at_work) co_return;

@@ -1,0 +1,122 @@
+#include "node/drives/drive_edit.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "node/drives/drive_sections.h"
+#include "node/drives/new_drive.h"
+#include "node/drives/saved_files.h"
+
+namespace predastore::node {
+namespace {
+
+// An edit can change the spelling of a drive, because numbered drives get sections first.
+Result<DriveEdit> edit_to(const ConfigFile& file, Result<std::string> text,
+                          const DriveEntry& drive) {
+  if (!text) return text.error();
+  PREDA_TRY(ConfigFile after, ConfigFile::parse(*std::move(text), file.config.path));
+  DriveEdit edit{file, std::move(after), drive.place};
+  for (const DriveEntry& entry : edit.after.config.drives) {
+    if (absolute_path(entry.directory) == absolute_path(drive.directory)) edit.place = entry.place;
+  }
+  return edit;
+}
+
+// The server never creates the directory: a remote caller cannot see on which disk it would be.
+Result<void> check_usable(const Config& config, const std::string& path) {
+  if (::access(path.c_str(), R_OK | W_OK) == 0) return check_new_drive(config, path);
+  const std::string reason = std::generic_category().message(errno);
+  return make_error(ErrorCode::Conflict,
+                    fmt::format("node {} cannot use {}: {}. Mount the disk, create the directory, "
+                                "and make the server's user its owner",
+                                config.node_name, path, reason));
+}
+
+Result<DriveEdit> plan_addition(const ConfigFile& file, const admin::DriveCall& call,
+                                const admin::api::DriveList& running) {
+  if (const auto drive = file.find_drive(call.path)) {
+    if (drive->is_leaving)
+      return edit_to(file, with_drain(file.text, file.config, drive->directory, false), *drive);
+    if (admin::drive_at(running, drive->place) == nullptr) return edit_to(file, file.text, *drive);
+    return make_error(ErrorCode::AlreadyExists, call.path + " is a drive of this node already");
+  }
+  if (!call.path.starts_with('/'))
+    return make_error(ErrorCode::InvalidArgument,
+                      fmt::format("cannot add {}: specify an absolute path", call.path));
+  const std::string path = absolute_path(call.path);
+  PREDA_CHECK(check_usable(file.config, path));
+  return edit_to(file, with_drive(file.text, file.config, path, call.capacity_bytes), {path, path});
+}
+
+Result<DriveEdit> plan_removal(const ConfigFile& file, const DriveEntry& drive,
+                               const admin::api::Drive* running) {
+  const auto& [text, config] = file;
+  if (drives_of(config).size() == 1)
+    return make_error(ErrorCode::Conflict, "the node has no other drive. Add one first");
+  const bool is_dead = running == nullptr || running->state == "failed";
+  if (!is_dead && !(running->leaving && has_drain_ended(*running)))
+    return edit_to(file, with_drain(text, config, drive.directory, true), drive);
+  if (is_dead || running->live_bytes == 0)
+    return edit_to(file, without_drive(text, config, drive.directory), drive);
+  PREDA_TRY(DriveEdit edit, edit_to(file, with_drain(text, config, drive.directory, false), drive));
+  edit.removal_error =
+      fmt::format("{}. Add a drive first; {} stays in use", running->obstacle, drive.place);
+  return edit;
+}
+
+}  // namespace
+
+Result<ConfigFile> ConfigFile::load(const std::string& path) {
+  PREDA_TRY(std::string contents, load_text(path));
+  return parse(std::move(contents), path);
+}
+
+Result<ConfigFile> ConfigFile::parse(std::string text, const std::string& path) {
+  ConfigCheck check = check_config(text, path);
+  if (!check.config) return make_error(ErrorCode::InvalidArgument, check.report(path));
+  return ConfigFile{std::move(text), *std::move(check.config)};
+}
+
+// Spellings are compared first, because resolving a path on a failed disk can hang.
+Result<DriveEntry> ConfigFile::find_drive(const std::string& path) const {
+  const std::vector<DriveEntry> drives = drives_of(config);
+  for (const DriveEntry& drive : drives) {
+    if (drive.place == path) return drive;
+  }
+  for (const DriveEntry& drive : drives) {
+    if (path.starts_with('/') && is_same_place(drive.directory, path)) return drive;
+  }
+  return make_error(ErrorCode::NotFound, fmt::format("{} has no drive {}", config.path, path));
+}
+
+Result<DriveEdit> plan_drive_edit(const ConfigFile& file, const admin::DriveCall& call,
+                                  const admin::api::DriveList& running) {
+  using admin::DriveVerb;
+  if (call.verb == DriveVerb::reload && call.path.empty()) return DriveEdit{file, file};
+  const auto is_control = [](unsigned char c) { return c < ' ' && c != '\t'; };
+  if (call.path.empty() || std::ranges::any_of(call.path, is_control))
+    return make_error(ErrorCode::InvalidArgument,
+                      "the drive path is empty or contains a control character");
+  if (call.verb == DriveVerb::add) return plan_addition(file, call, running);
+  PREDA_TRY(const DriveEntry drive, file.find_drive(call.path));
+  if (call.verb == DriveVerb::remove)
+    return plan_removal(file, drive, admin::drive_at(running, drive.place));
+  // DriveSet decides whether a directory with files is a drive of this node.
+  if (call.verb == DriveVerb::replace && is_unused(drive.directory)) {
+    PREDA_CHECK(check_usable(file.config, drive.directory));
+  }
+  return DriveEdit{file, file, drive.place};
+}
+
+bool has_drain_ended(const admin::api::Drive& drive) {
+  if (drive.state == "rebuilding") return false;  // its usage is not known yet
+  return drive.state == "failed" || drive.live_bytes == 0 || !drive.obstacle.empty();
+}
+
+}  // namespace predastore::node

@@ -1,0 +1,231 @@
+#include "node/drives/drive_manager.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "base/text.h"
+#include "model/rs_scheme.h"
+#include "node/drives/drive_sections.h"
+#include "node/drives/drive_upkeep.h"
+#include "raft/copies/copies.h"
+#include "ring/ring.h"
+#include "telemetry/log.h"
+
+namespace predastore::node {
+namespace {
+
+using admin::DriveVerb;
+
+constexpr Duration kRemovalInterval = 1s;
+constexpr Duration kDriveStepTimeout = 15s;
+
+// The active metadata copy cannot move while the node runs.
+Result<void> check_metadata_stays(const Config& running, const Config& wanted) {
+  for (const DriveEntry& drive : drives_of(running)) {
+    if (!running.data_dir.starts_with(drive.directory + "/metadata/")) continue;
+    const bool stays = std::ranges::any_of(drives_of(wanted), [&drive](const DriveEntry& entry) {
+      return entry.directory == drive.directory && !entry.is_leaving;
+    });
+    if (!stays)
+      return make_error(ErrorCode::Conflict,
+                        fmt::format("the metadata of this node is in use on this drive. Stop the "
+                                    "node, rename {}, and start the node: it goes on with another "
+                                    "copy. Then remove the drive",
+                                    running.data_dir));
+  }
+  return {};
+}
+
+}  // namespace
+
+DriveManager::DriveManager(Environment env, Parts parts)
+    : PeriodicTask(env.clock, {"drive_removal", kRemovalInterval}),
+      env_(env),
+      parts_(std::move(parts)),
+      changes_(env.clock, 1) {}
+
+Task<Result<admin::api::DriveList>> DriveManager::execute(admin::DriveCall call) {
+  if (call.verb == DriveVerb::list) co_return list();
+  const auto acquired = co_await changes_.acquire(1, env_.clock.now() + kDriveStepTimeout);
+  if (!acquired)
+    co_return make_error(ErrorCode::Conflict,
+                         "another drive change is in progress on this node. Retry later");
+  const SemaphoreHold hold{changes_, 1};
+  PREDA_CO_TRY(ConfigFile file, co_await load_file());
+  const Result<std::string> place = co_await change(std::move(file), call);
+  admin::api::DriveList drives = list();
+  drives.changed = place ? *place : call.path;
+  if (place) co_return drives;
+  // A caller that repeats a removal cannot know whether it has finished in the meantime.
+  const bool is_removed = place.error().code == ErrorCode::NotFound && drained_.contains(call.path);
+  if (call.verb == DriveVerb::remove && is_removed && admin::drive_at(drives, call.path) == nullptr)
+    co_return drives;
+  co_return place.error();
+}
+
+admin::api::DriveList DriveManager::list() const {
+  admin::api::DriveList all;
+  for (const shard::DriveInfo& drive : parts_.node.drives().drives()) {
+    admin::api::Drive& one = all.drives.emplace_back();
+    one.place = drive.place;
+    one.id = to_hex(drive.id.span());
+    one.state = shard::name_of(drive.state);
+    one.problem = drive.problem;
+    one.given_up = drive.is_given_up;
+    one.leaving = drive.is_leaving;
+    one.obstacle = parts_.balance.obstacle_of(drive.id);
+    one.live_bytes = drive.status.live_bytes;
+    one.used_bytes = drive.status.used_bytes;
+    one.capacity_bytes = drive.status.capacity_bytes;
+    if (removal_errors_.contains(drive.place)) one.removal_error = removal_errors_.at(drive.place);
+  }
+  return all;
+}
+
+bool DriveManager::is_enabled() const {
+  return parts_.node.config().is_saved_on_drives &&
+         std::ranges::any_of(parts_.node.drives().drives(), &shard::DriveInfo::is_leaving);
+}
+
+Task<Result<void>> DriveManager::run_once() {
+  (void)co_await changes_.acquire(1, kNever);
+  const SemaphoreHold hold{changes_, 1};
+  Result<void> result;
+  const admin::api::DriveList running = list();
+  for (const admin::api::Drive& drive : running.drives) {
+    if (!drive.leaving || is_stopping()) continue;
+    if (drive.state != "failed") drained_.insert(drive.place);
+    if (!has_drain_ended(drive)) continue;
+    const Result<void> finished = co_await finish_removal(drive);
+    if (finished) continue;
+    result = finished;
+    const std::string& reason = finished.error().detail;
+    removal_errors_[drive.place] = reason;
+    if (drive.removal_error != reason)
+      telemetry::log_warn("failed to remove a drive", {{"place", drive.place}, {"error", reason}});
+  }
+  co_return result;
+}
+
+Task<Result<void>> DriveManager::finish_removal(admin::api::Drive drive) {
+  PREDA_CO_TRY(ConfigFile file, co_await load_file());
+  if (!is_marked_for_removal(file.text, file.config, drive.place)) co_return Result<void>{};
+  // The disk may only be unmounted, and may hold shards that cannot be rebuilt.
+  if (!drained_.contains(drive.place))
+    co_return make_error(ErrorCode::Conflict,
+                         "the drive was unusable when the node started. Mount it and restart the "
+                         "node, or repeat `predastore drive remove` to discard its shards");
+  const admin::DriveCall call{DriveVerb::remove, drive.place};
+  PREDA_CO_CHECK(co_await change(std::move(file), call));
+  co_return Result<void>{};
+}
+
+// Returns the place of the affected drive.
+Task<Result<std::string>> DriveManager::change(ConfigFile file, admin::DriveCall call) {
+  std::function<Result<DriveEdit>()> plan = [file, call, running = list()] {
+    return plan_drive_edit(file, call, running);
+  };
+  PREDA_CO_TRY(const DriveEdit edit, co_await on_disk(std::move(plan)));
+  std::string replaced;
+  const bool replaces = call.verb == DriveVerb::replace || call.verb == DriveVerb::reload;
+  for (const DriveEntry& drive : drives_of(edit.after.config)) {
+    if (replaces && drive.place == edit.place) replaced = drive.directory;
+  }
+  removal_errors_.erase(edit.place);
+  if (!edit.removal_error.empty()) removal_errors_[edit.place] = edit.removal_error;
+  PREDA_CO_CHECK(co_await commit(edit, std::move(replaced)));
+  if (!edit.removal_error.empty()) co_return make_error(ErrorCode::Conflict, edit.removal_error);
+  if (call.verb == DriveVerb::remove) drained_.insert({call.path, edit.place});
+  co_return edit.place;
+}
+
+// Order of writes: the configuration file, the drive list, the metadata copies, the saved files.
+// After a crash in between, the next start applies the file.
+Task<Result<void>> DriveManager::commit(DriveEdit edit, std::string replaced) {
+  PREDA_CO_CHECK(check_metadata_stays(parts_.node.config(), edit.after.config));
+  PREDA_CO_CHECK(co_await check_enough_drives(edit.after.config));
+  PREDA_CO_CHECK(co_await store_file(edit.before, edit.after));
+  shard::DriveSet& drives = parts_.node.drives();
+  const std::size_t count = drives.drives().size();
+  auto changed = co_await drives.change_to(drive_parts_of(edit.after.config), std::move(replaced));
+  // A new drive that joined the set and then failed stays configured, so that it can be removed.
+  if (!changed && (changed.error().code != ErrorCode::Io || drives.drives().size() == count)) {
+    PREDA_CO_CHECK(co_await store_file(edit.after, edit.before));
+  }
+  if (changed && parts_.copies != nullptr) changed = co_await parts_.copies->apply_drive_changes();
+  parts_.balance.look_now();
+  co_await parts_.saver.save_now();
+  // A foreign drive or an unknown disk format is a fault of neither the request nor the file.
+  const bool is_foreign = !changed && (changed.error().code == ErrorCode::InvalidArgument ||
+                                       changed.error().code == ErrorCode::Unsupported);
+  if (is_foreign) co_return make_error(ErrorCode::Conflict, changed.error().detail);
+  co_return changed;
+}
+
+// Chunks with several shards on this node need as many drives. Otherwise new chunks would lack a
+// shard as soon as the drain starts.
+Task<Result<void>> DriveManager::check_enough_drives(Config wanted) {
+  const std::vector<shard::DriveInfo> drives = parts_.node.drives().drives();
+  std::size_t staying = 0;
+  bool is_any_new = false;
+  for (const shard::DrivePart& part : drive_parts_of(wanted)) {
+    const auto now = std::ranges::find(drives, part.at.directory, &shard::DriveInfo::directory);
+    const bool works = now == drives.end() || now->state != shard::DriveState::failed;
+    if (!part.is_leaving && works) ++staying;
+    is_any_new =
+        is_any_new || (part.is_leaving && works && now != drives.end() && !now->is_leaving);
+  }
+  if (!is_any_new) co_return Result<void>{};
+  const Instant deadline = env_.clock.now() + kDriveStepTimeout;
+  PREDA_CO_TRY(const meta::Topology topology, co_await parts_.node.meta().topology(deadline));
+  PREDA_CO_TRY(const std::vector<BucketRecord> buckets,
+               co_await parts_.node.meta().list_buckets(deadline));
+  PREDA_CO_TRY(const ring::Ring ring, ring::Ring::make(topology.ring));
+  std::set<RsConfig> schemes = topology.schemes;
+  for (const BucketRecord& bucket : buckets) schemes.insert(bucket.rs);
+  schemes.insert(parts_.node.rs());
+  for (const RsConfig scheme : schemes) {
+    const std::size_t needed = std::max<std::size_t>(1, ring.shards_on_one_node(scheme.width()));
+    if (staying >= needed) continue;
+    co_return make_error(
+        ErrorCode::Conflict,
+        fmt::format("chunks of {} need {} drives here, and {} would be left. Add a drive first",
+                    to_text(scheme), needed, staying));
+  }
+  co_return Result<void>{};
+}
+
+Task<Result<ConfigFile>> DriveManager::load_file() {
+  const std::string path = parts_.node.config().path;
+  if (is_saved_config(path))
+    co_return make_error(ErrorCode::Conflict,
+                         "cannot change drives while the disk with predastore.toml is missing. "
+                         "Replace that disk and restart the node");
+  std::function<Result<ConfigFile>()> load = [path] { return ConfigFile::load(path); };
+  co_return co_await on_disk(std::move(load));
+}
+
+Task<Result<void>> DriveManager::store_file(const ConfigFile& from, const ConfigFile& to) {
+  return on_disk<void>([from, to] { return rewrite_file(from.config.path, from.text, to.text); });
+}
+
+template <class T>
+Task<Result<T>> DriveManager::on_disk(std::function<Result<T>()> work) {
+  if (!parts_.make_drive) co_return co_await run_blocking(env_.blocking, std::move(work));
+  if (!threads_) threads_ = parts_.make_drive({});
+  const std::shared_ptr<DriveAccess> access = threads_;
+  const Clock::TimerId timer = env_.clock.call_at(env_.clock.now() + kDriveStepTimeout, [this] {
+    std::exchange(threads_, nullptr)->give_up();
+  });
+  Result<T> result = co_await run_blocking(access->threads(), std::move(work));
+  env_.clock.cancel(timer);
+  if (threads_ || result) co_return result;
+  co_return make_error(
+      ErrorCode::Io,
+      "cannot change drives: a disk of the node timed out. Remove failed drives first");
+}
+
+}  // namespace predastore::node

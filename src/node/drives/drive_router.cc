@@ -1,0 +1,74 @@
+#include "node/drives/drive_router.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "cluster/members/registry.h"
+#include "node/drives/drive_manager.h"
+
+namespace predastore::node {
+
+struct DriveCallMessage {
+  std::uint32_t verb = 0;
+  std::string path{};
+  std::uint64_t capacity_bytes = 0;
+};
+BOOST_DESCRIBE_STRUCT(DriveCallMessage, (), (verb, path, capacity_bytes))
+
+namespace {
+
+// Together shorter than the timeout of the CLI.
+constexpr Duration kOwnerPingTimeout = 3s;
+constexpr Duration kForwardTimeout = 20s;
+
+}  // namespace
+
+Task<Result<admin::api::DriveList>> DriveRouter::execute(std::string node_name,
+                                                         admin::DriveCall call) {
+  if (node_name == node_.config().node_name) co_return co_await local_.execute(std::move(call));
+  if (node_.state().feature_level() < FeatureLevel::seventh)
+    co_return make_error(ErrorCode::Conflict,
+                         fmt::format("cannot forward the request to node {} until the cluster "
+                                     "upgrade is finalized. Run the command on that node's machine",
+                                     node_name));
+  const std::vector<NodeRecord> nodes = node_.registry().nodes();
+  const auto owner = std::ranges::find(nodes, node_name, &NodeRecord::name);
+  if (owner == nodes.end())
+    co_return make_error(ErrorCode::NotFound, "the cluster has no node " + node_name);
+  const auto reached = co_await node_.ping(owner->node, clock_.now() + kOwnerPingTimeout);
+  if (!reached)
+    co_return make_error(ErrorCode::Unavailable, fmt::format("node {} is unreachable", node_name));
+
+  const DriveCallMessage message{static_cast<std::uint32_t>(call.verb), call.path,
+                                 call.capacity_bytes};
+  BufferChain body{Buffer::take(encode_json(message))};
+  PREDA_CO_TRY(const Buffer response,
+               co_await client_.call(owner->node, kDriveCall, std::move(body),
+                                     clock_.now() + kForwardTimeout));
+  admin::api::DriveList drives;
+  PREDA_CO_CHECK(decode_json(response.text(), drives));
+  co_return drives;
+}
+
+Task<void> DriveRouter::answer(rpc::Call call) {
+  DriveCallMessage message;
+  Result<admin::api::DriveList> drives =
+      make_error(ErrorCode::InvalidArgument, "cannot decode the forwarded drive command");
+  if (decode_json(call.body().text(), message, {.is_strict = true}) &&
+      message.verb <= static_cast<std::uint32_t>(admin::DriveVerb::remove)) {
+    const admin::DriveCall command{static_cast<admin::DriveVerb>(message.verb), message.path,
+                                   message.capacity_bytes};
+    drives = co_await local_.execute(command);
+  }
+  if (drives) {
+    BufferChain body{Buffer::take(encode_json(*drives))};
+    co_await call.answer(std::move(body));
+  } else {
+    co_await call.answer(drives.error());
+  }
+}
+
+}  // namespace predastore::node
