@@ -2,372 +2,106 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <boost/json.hpp>
-#include <map>
-
-#include "admin/may_fail.h"
 #include "base/text.h"
+#include "cluster/health/may_fail.h"
 
 namespace predastore::admin {
-
 namespace {
 
-namespace json = boost::json;
-
-json::object to_json(const repair::UpkeepStatus& upkeep) {
-  json::object out;
-  out["swept_shards"] = upkeep.sweep.removed;
-  out["swept_bytes"] = upkeep.sweep.removed_bytes;
-  out["sweeps"] = upkeep.sweep.passes;
-  out["reconciles"] = upkeep.reconcile.passes;
-  out["reconciling"] = upkeep.reconcile.is_running;
-  out["reconciled_chunks"] = upkeep.reconcile.chunks_compared;
-  out["reconcile_expected_chunks"] = upkeep.reconcile.chunks_expected;
-  out["missing_shards"] = upkeep.reconcile.shards_missing;
-  out["rolled_back_drives"] = upkeep.drives_rolled_back;
-  return out;
+std::optional<std::string> unless_empty(const std::string& text) {
+  return text.empty() ? std::nullopt : std::optional{text};
 }
 
-constexpr Duration kClockWarning = 10s;
-
-std::string duration_text(Duration duration) {
-  const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(duration).count();
-  if (seconds < 120) return fmt::format("{} s", seconds);
-  if (seconds < 2 * 3600) return fmt::format("{} min", seconds / 60);
-  return seconds < 2 * 86400 ? fmt::format("{} h", seconds / 3600)
-                             : fmt::format("{} days", seconds / 86400);
+api::DriveStatus drive_status(const shard::DriveInfo& drive) {
+  api::DriveStatus body{
+      .id = to_hex(drive.id.span()),
+      .place = drive.place,
+      .state = std::string{shard::name_of(drive.state)},
+      .reconciled = !drive.is_unreconciled,
+      .capacity_bytes = drive.status.capacity_bytes,
+      .used_bytes = drive.status.used_bytes,
+      .live_bytes = drive.status.live_bytes,
+      .damage_count = drive.status.damage_count,
+      .error_count = drive.status.read_error_count + drive.status.write_error_count,
+      .given_up = drive.is_given_up,
+      .leaving = drive.is_leaving,
+      .problem = unless_empty(drive.problem)};
+  if (drive.state == shard::DriveState::rebuilding)
+    body.rebuilt_per_cent = shard::per_cent(drive.rebuild);
+  return body;
 }
 
-std::string hex_id(NodeId id) { return fmt::format("{:016x}", id.value()); }
-
-void explain_drives(const NodeReport& node, Verdict& verdict) {
-  bool is_explained = false;
-  for (const shard::DriveInfo& drive : node.drives) {
-    const std::string name = fmt::format("drive {} of node {}", drive.place, node.name);
-    if (shard::is_accounted_for(drive) && drive.state == shard::DriveState::failed) {
-      verdict.warnings.push_back(
-          fmt::format("{} was given up, and is to be replaced: {}", name, drive.problem));
-    } else if (drive.state == shard::DriveState::failed) {
-      verdict.reasons.push_back(fmt::format(
-          "{} is out of order{}: {}", name,
-          drive.is_given_up ? ", and what it held is being looked for" : "", drive.problem));
-      is_explained = true;
-    } else if (drive.state == shard::DriveState::rebuilding) {
-      verdict.reasons.push_back(fmt::format("the index of {} is being rebuilt: {} %", name,
-                                            shard::per_cent(drive.rebuild)));
-      is_explained = true;
-    } else if (drive.is_unreconciled) {
-      verdict.reasons.push_back(fmt::format(
-          "{} is new: what the one before it held is being looked for and rebuilt", name));
-      is_explained = true;
-    }
-    if (drive.state == shard::DriveState::full) {
-      verdict.warnings.push_back(fmt::format("{} is full: it takes no new data", name));
-    } else if (drive.state == shard::DriveState::near_full) {
-      verdict.warnings.push_back(fmt::format("{} is near full", name));
-    }
-  }
-  if (!node.is_drive_good && !is_explained)
-    verdict.reasons.push_back(fmt::format("the drive of node {} is out of order", node.name));
+api::Upkeep upkeep_status(const repair::UpkeepStatus& upkeep) {
+  return {.swept_shards = upkeep.sweep.removed,
+          .swept_bytes = upkeep.sweep.removed_bytes,
+          .sweeps = upkeep.sweep.passes,
+          .reconciles = upkeep.reconcile.passes,
+          .reconciling = upkeep.reconcile.is_running,
+          .reconciled_chunks = upkeep.reconcile.chunks_compared,
+          .reconcile_expected_chunks = upkeep.reconcile.chunks_expected,
+          .missing_shards = upkeep.reconcile.shards_missing,
+          .rolled_back_drives = upkeep.drives_rolled_back};
 }
 
-// Drives that are not what they seem: with the file system all of them are gone.
-void warn_of_shared_file_systems(const NodeReport& node, Verdict& verdict) {
-  std::map<std::uint64_t, std::vector<std::string>> places;
-  for (const shard::DriveInfo& drive : node.drives) {
-    if (drive.status.file_system != 0) places[drive.status.file_system].push_back(drive.place);
-  }
-  for (const auto& [file_system, names] : places) {
-    if (names.size() < 2) continue;
-    verdict.warnings.push_back(
-        fmt::format("the drives {} of node {} lie on one file system, and fail together",
-                    fmt::join(names, ", "), node.name));
-  }
-}
-
-// Where new shards of one chunk can go: nodes that are up and have a drive with room left, or such
-// drives, where a node may have several of its shards.
-std::size_t places_with_room(const ClusterReport& report) {
-  const auto has_room = [](const shard::DriveInfo& drive) {
-    return drive.state == shard::DriveState::ok || drive.state == shard::DriveState::near_full;
-  };
-  std::size_t places = 0;
-  for (const NodeReport& node : report.nodes) {
-    if (!node.is_up || !node.may_hold_data) continue;
-    const auto drives = static_cast<std::size_t>(std::ranges::count_if(node.drives, has_room));
-    places += node.drives.empty() ? 1 : std::min<std::size_t>(drives, report.shards_on_one_node);
-  }
-  return places;
-}
-
-std::size_t drive_count(const ClusterReport& report) {
-  std::size_t count = 0;
-  for (const NodeReport& node : report.nodes) count += node.drives.size();
-  return count;
-}
-
-bool is_any_full(const ClusterReport& report) {
-  return std::ranges::any_of(report.nodes, [](const NodeReport& node) {
-    return std::ranges::any_of(node.drives, [](const shard::DriveInfo& drive) {
-      return drive.state == shard::DriveState::full;
-    });
-  });
-}
-
-// The leader gives nodes votes by itself, unless an operator has said how many are to vote.
-void warn_of_few_voters(const ClusterReport& report, Verdict& verdict) {
-  const auto up = std::ranges::count_if(report.nodes, &NodeReport::is_up);
-  const auto voters = std::ranges::count_if(report.nodes, &NodeReport::is_voter);
-  if (!report.state || up < 3 || voters >= 3) return;
-  verdict.warnings.push_back(fmt::format(
-      "only {} of {} nodes {} for the metadata, and nothing works without a majority of "
-      "them: see `meta ls`, and `meta add` for more",
-      voters, report.nodes.size(), voters == 1 ? "votes" : "vote"));
-}
-
-void explain_clocks(const ClusterReport& report, Verdict& verdict) {
-  for (const NodeReport& node : report.nodes) {
-    if (!node.is_up || !node.clock_ahead) continue;
-    const auto difference = std::chrono::abs(*node.clock_ahead);
-    if (difference <= kClockWarning) continue;
-    const std::string text =
-        fmt::format("the clock of node {} is {} {} those of most nodes", node.name,
-                    duration_text(difference), *node.clock_ahead > 0s ? "ahead of" : "behind");
-    if (is_clock_wrong(node)) {
-      verdict.reasons.push_back(text + ": it refuses signed requests. Set it right");
-    } else {
-      verdict.warnings.push_back(text);
-    }
-  }
-}
-
-void explain(const ClusterReport& report, int data_spare, Verdict& verdict) {
-  for (const NodeReport& node : report.nodes) {
-    if (!is_missed(node)) {
-      verdict.warnings.push_back(fmt::format(
-          "node {} holds nothing and is not up: it is to join, or a spare one", node.name));
-    } else if (!node.is_up) {
-      verdict.reasons.push_back(fmt::format("node {} is down: {}", node.name, node.problem));
-    } else {
-      explain_drives(node, verdict);
-      warn_of_shared_file_systems(node, verdict);
-    }
-    const auto clone = report.clones.find(node.id);
-    if (clone != report.clones.end())
-      verdict.warnings.push_back(
-          fmt::format("a second process with the identity of node {} was refused: {}. A copy of a "
-                      "machine is to join as a new node",
-                      node.name, clone->second));
-  }
-  for (const NodeReport& node : report.nodes) {
-    if (node.is_up && !node.voter_failure.empty())
-      verdict.reasons.push_back(
-          fmt::format("node {} cannot vote: {}", node.name, node.voter_failure));
-  }
-  explain_clocks(report, verdict);
-  if (!verdict.is_writable)
-    verdict.reasons.push_back(fmt::format(
-        "new objects are refused: {} of {} {} have room, and {} are needed. Delete objects, "
-        "or add drives or nodes",
-        places_with_room(report),
-        report.shards_on_one_node > 1 ? drive_count(report) : report.nodes.size(),
-        report.shards_on_one_node > 1 ? "drives" : "nodes", report.write_quorum));
-  if (!report.state) verdict.reasons.emplace_back("the metadata has no leader with a majority");
-  if (data_spare < 0)
-    verdict.reasons.emplace_back("some data has too few shards on nodes that are up");
-  warn_of_few_voters(report, verdict);
-  if (report.copies.whole < report.copies.wanted)
-    verdict.reasons.push_back(
-        fmt::format("{} of {} copies of the metadata {} in order{}{}", report.copies.whole,
-                    report.copies.wanted, report.copies.whole == 1 ? "is" : "are",
-                    report.copies.problem.empty() ? "" : ": ", report.copies.problem));
-  if (report.rs.parity_shards == 0 || has_unprotected_chunks(report))
-    verdict.warnings.emplace_back("nothing may fail: 1+0 has no redundancy");
-  if (!report.state) return;
-  for (const NodeRecord& node : report.state->nodes) {
-    if (!report.state->unsettled_nodes.contains(node.node)) continue;
-    verdict.reasons.push_back(fmt::format(
-        "what node {} held, which is gone, is being looked for: see `job ls` for the rebalance",
-        node.name));
-  }
-  verdict.warnings.insert(verdict.warnings.end(), report.notes.begin(), report.notes.end());
-  for (const std::string& node : report.upgrade.refused) {
-    verdict.warnings.push_back(fmt::format(
-        "node {} is refused: its build does not know feature level {} of the cluster; "
-        "install {} or "
-        "a later one",
-        node, static_cast<std::uint32_t>(report.state->feature_level), report.upgrade.build));
-  }
-  for (const NodeReport& node : report.nodes) {
-    if (node.is_up && node.heal.reports_waiting > 0)
-      verdict.reasons.push_back(
-          fmt::format("node {} has met {} damaged shards and is reporting them", node.name,
-                      node.heal.reports_waiting));
-  }
-  if (verdict.repair_pending > 0) {
-    verdict.reasons.push_back(fmt::format("{} chunks wait for repair", verdict.repair_pending));
-  }
-}
-
-// Repair has read these chunks and found too few shards. The rest of the cluster keeps serving.
-void explain_lost_chunks(const ClusterReport& report, Verdict& verdict) {
-  const auto leader = std::ranges::find_if(
-      report.nodes, [&report](const NodeReport& node) { return report.leader == node.id; });
-  if (leader == report.nodes.end()) return;
-  const std::uint64_t lost =
-      std::min(leader->heal.progress.chunks_unrepairable, verdict.repair_pending);
-  if (lost == 0) return;
-  verdict.is_readable = false;
-  verdict.failures_left = verdict.drive_failures_left = 0;
-  verdict.reasons.push_back(fmt::format(
-      "{} chunks are damaged beyond repair; `predastore heal status` lists their objects", lost));
+api::NodeStatus node_status(const cluster::NodeReport& node, const cluster::ClusterReport& report) {
+  api::NodeStatus body{.id = fmt::format("{:016x}", node.id.value()),
+                       .name = node.name,
+                       .state = node.is_up ? "up" : "down",
+                       .drive_ok = node.is_drive_good,
+                       .voter = node.is_voter,
+                       .leader = report.leader == node.id,
+                       .cluster_address = node.cluster_address,
+                       .s3_address = node.s3_address,
+                       .admin_address = node.admin_address,
+                       .version = node.version,
+                       .capacity_bytes = node.capacity_bytes,
+                       .used_bytes = node.used_bytes,
+                       .damage_count = node.damage_count,
+                       .applied_index = node.applied_index,
+                       .voter_failure = unless_empty(node.voter_failure)};
+  if (!cluster::is_missed(node)) body.unused = true;
+  if (node.clock_ahead) body.clock_ahead_ms = *node.clock_ahead / 1ms;
+  for (const shard::DriveInfo& drive : node.drives) body.drives.push_back(drive_status(drive));
+  if (node.is_up) body.upkeep = upkeep_status(node.upkeep);
+  if (!node.is_up) body.problem = node.problem;
+  if (report.clones.contains(node.id)) body.clone = report.clones.at(node.id);
+  return body;
 }
 
 }  // namespace
 
-bool is_clock_wrong(const NodeReport& node) {
-  return node.is_up && node.clock_ahead && std::chrono::abs(*node.clock_ahead) > kClockToleranceMax;
-}
-
-std::string_view name_of(State state) {
-  switch (state) {
-    case State::healthy: return "healthy";
-    case State::degraded: return "degraded";
-    case State::unavailable: break;
+api::Status status_body(const cluster::ClusterReport& report, const cluster::Verdict& verdict) {
+  api::Status body{.cluster_id = to_hex(report.cluster_id.span()),
+                   .state = std::string{name_of(verdict.state)},
+                   .reasons = verdict.reasons,
+                   .warnings = verdict.warnings,
+                   .readable = verdict.is_readable,
+                   .failures_left = verdict.failures_left,
+                   .drive_failures_left = verdict.drive_failures_left,
+                   .may_fail = verdict.may_fail,
+                   .repair_pending = verdict.repair_pending,
+                   .rs = fmt::format("{}+{}", report.rs.data_shards, report.rs.parity_shards),
+                   .term = report.term,
+                   .nodes_up = verdict.nodes_up};
+  for (const cluster::NodeReport& node : report.nodes) {
+    body.nodes.push_back(node_status(node, report));
+    if (report.leader == node.id) body.leader = node.name;
   }
-  return "unavailable";
-}
-
-Verdict judge(const ClusterReport& report) {
-  Verdict verdict;
-  for (const NodeReport& node : report.nodes) {
-    if (node.is_up) ++verdict.nodes_up;
+  for (const cluster::TaskReport& task : report.tasks)
+    body.tasks.push_back(
+        {task.name, task.interval / 1ms, task.is_enabled, unless_empty(task.last_error)});
+  if (!report.state) return body;
+  body.garbage_pending = report.state->garbage_pending;
+  body.objects = report.state->object_count;
+  body.ring_epoch = report.state->ring.epoch.value();
+  body.write_epoch = report.state->write_epoch.value();
+  body.feature_level = static_cast<std::uint32_t>(report.state->feature_level);
+  body.upgrade = api::Upgrade{.waits_for = report.upgrade.lacking, .held = report.upgrade.is_held};
+  if (report.upgrade.next > report.state->feature_level) {
+    body.upgrade->next_level = static_cast<std::uint32_t>(report.upgrade.next);
+    body.upgrade->seconds_left = report.upgrade.seconds_left;
   }
-  if (report.state) verdict.repair_pending = report.state->repair_pending;
-  const Tolerance data = data_tolerance(report);
-  const int voters = voters_to_spare(report);
-  verdict.is_readable = report.state.has_value() && data.shards >= 0;
-  if (verdict.is_readable) {
-    verdict.failures_left = static_cast<std::uint32_t>(std::max(0, std::min(data.nodes, voters)));
-    // A drive with metadata takes a voter along, or a copy. Where none can be spared, may_fail
-    // names it.
-    const int spare = voters > 0 ? voters : copied_drives_to_spare(report);
-    verdict.drive_failures_left =
-        static_cast<std::uint32_t>(spare > 0 ? std::min(data.shards, spare) : data.shards);
-  }
-  verdict.is_writable = !is_any_full(report) || places_with_room(report) >= report.write_quorum;
-  verdict.state = verdict.is_readable ? State::healthy : State::unavailable;
-  explain(report, data.shards, verdict);
-  explain_lost_chunks(report, verdict);
-  for (const std::string& check : report.unverified)
-    verdict.reasons.push_back("redundancy is not verified: " + check);
-  verdict.may_fail = may_fail(report, verdict);
-  verdict.reasons.insert(verdict.reasons.end(), report.alerts.begin(), report.alerts.end());
-  if (verdict.state == State::healthy && !verdict.reasons.empty()) verdict.state = State::degraded;
-  return verdict;
-}
-
-namespace {
-
-json::array drives_json(const NodeReport& node) {
-  json::array drives;
-  for (const shard::DriveInfo& drive : node.drives) {
-    json::object entry;
-    entry["id"] = to_hex(drive.id.span());
-    entry["place"] = drive.place;
-    entry["state"] = shard::name_of(drive.state);
-    entry["reconciled"] = !drive.is_unreconciled;
-    entry["capacity_bytes"] = drive.status.capacity_bytes;
-    entry["used_bytes"] = drive.status.used_bytes;
-    entry["live_bytes"] = drive.status.live_bytes;
-    entry["damage_count"] = drive.status.damage_count;
-    entry["error_count"] = drive.status.read_error_count + drive.status.write_error_count;
-    entry["given_up"] = drive.is_given_up;
-    entry["leaving"] = drive.is_leaving;
-    if (drive.state == shard::DriveState::rebuilding)
-      entry["rebuilt_per_cent"] = shard::per_cent(drive.rebuild);
-    if (!drive.problem.empty()) entry["problem"] = drive.problem;
-    drives.push_back(std::move(entry));
-  }
-  return drives;
-}
-
-json::object upgrade_json(const UpgradeReport& upgrade, FeatureLevel level) {
-  json::object out;
-  if (upgrade.next > level) {
-    out["next_level"] = static_cast<std::uint32_t>(upgrade.next);
-    out["seconds_left"] = upgrade.seconds_left;
-  }
-  out["waits_for"] = json::array(upgrade.lacking.begin(), upgrade.lacking.end());
-  out["held"] = upgrade.is_held;
-  return out;
-}
-
-}  // namespace
-
-std::string status_json(const ClusterReport& report, const Verdict& verdict) {
-  json::array nodes;
-  for (const NodeReport& node : report.nodes) {
-    json::object entry;
-    entry["id"] = hex_id(node.id);
-    entry["name"] = node.name;
-    entry["state"] = node.is_up ? "up" : "down";
-    if (!is_missed(node)) entry["unused"] = true;
-    entry["drive_ok"] = node.is_drive_good;
-    if (node.clock_ahead)
-      entry["clock_ahead_ms"] =
-          std::chrono::duration_cast<std::chrono::milliseconds>(*node.clock_ahead).count();
-    entry["voter"] = node.is_voter;
-    entry["leader"] = report.leader == node.id;
-    entry["cluster_address"] = node.cluster_address;
-    entry["s3_address"] = node.s3_address;
-    entry["admin_address"] = node.admin_address;
-    entry["version"] = node.version;
-    entry["capacity_bytes"] = node.capacity_bytes;
-    entry["used_bytes"] = node.used_bytes;
-    entry["damage_count"] = node.damage_count;
-    entry["applied_index"] = node.applied_index;
-    entry["drives"] = drives_json(node);
-    if (node.is_up) entry["upkeep"] = to_json(node.upkeep);
-    if (!node.is_up) entry["problem"] = node.problem;
-    if (!node.voter_failure.empty()) entry["voter_failure"] = node.voter_failure;
-    const auto clone = report.clones.find(node.id);
-    if (clone != report.clones.end()) entry["clone"] = clone->second;
-    nodes.push_back(std::move(entry));
-  }
-  std::string leader_name;
-  for (const NodeReport& node : report.nodes) {
-    if (report.leader == node.id) leader_name = node.name;
-  }
-  json::object out;
-  out["cluster_id"] = to_hex(report.cluster_id.span());
-  out["state"] = name_of(verdict.state);
-  out["reasons"] = json::array(verdict.reasons.begin(), verdict.reasons.end());
-  out["warnings"] = json::array(verdict.warnings.begin(), verdict.warnings.end());
-  out["readable"] = verdict.is_readable;
-  out["failures_left"] = verdict.failures_left;
-  out["drive_failures_left"] = verdict.drive_failures_left;
-  out["may_fail"] = verdict.may_fail;
-  out["repair_pending"] = verdict.repair_pending;
-  out["garbage_pending"] = report.state ? report.state->garbage_pending : 0;
-  out["objects"] = report.state ? report.state->object_count : 0;
-  out["ring_epoch"] = report.state ? report.state->ring.epoch.value() : 0;
-  out["write_epoch"] = report.state ? report.state->write_epoch.value() : 0;
-  if (report.state) {
-    out["feature_level"] = static_cast<std::uint32_t>(report.state->feature_level);
-    out["upgrade"] = upgrade_json(report.upgrade, report.state->feature_level);
-  }
-  out["rs"] = fmt::format("{}+{}", report.rs.data_shards, report.rs.parity_shards);
-  if (leader_name.empty()) {
-    out["leader"] = nullptr;
-  } else {
-    out["leader"] = leader_name;
-  }
-  out["term"] = report.term;
-  out["nodes_up"] = verdict.nodes_up;
-  out["nodes"] = std::move(nodes);
-  return json::serialize(out);
+  return body;
 }
 
 }  // namespace predastore::admin

@@ -4,12 +4,10 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
-#include <sstream>
 #include <utility>
 
-#include "admin/status.h"
-#include "admin/topology_api.h"
-#include "meta/settings.h"
+#include "admin/dispatcher.h"
+#include "cluster/health/verdict.h"
 #include "repair/maintenance/adopter.h"
 #include "shard/drives/drive_handover.h"
 #include "sim/node_program.h"
@@ -65,15 +63,20 @@ Task<void> announce_drives(std::shared_ptr<Life> life, NodeId from, NodeId to,
   }
 }
 
-Task<void> ask_status(std::shared_ptr<Life> life, Answer<admin::Verdict> answer) {
+Task<void> ask_status(std::shared_ptr<Life> life, Answer<cluster::Verdict> answer) {
   const Instant deadline = life->host.clock.now() + 1500ms;
-  const admin::ClusterReport report = co_await program_of(life).view().look(deadline);
-  answer->emplace(admin::judge(report));
+  const cluster::ClusterReport report = co_await program_of(life).view().look(deadline);
+  answer->emplace(cluster::judge(report));
 }
 
-Task<void> ask_administration(std::shared_ptr<Life> life, admin::GrowthRequest request,
-                              Answer<std::string> answer) {
-  answer->emplace(co_await program_of(life).topology_api().answer(std::move(request)));
+Task<void> ask_administration(std::shared_ptr<Life> life, admin::RouteMatch match,
+                              admin::Caller caller, std::string body, Answer<std::string> answer) {
+  const auto response = co_await program_of(life).dispatcher().dispatch(
+      std::move(match), std::move(caller), std::move(body));
+  if (response)
+    answer->emplace(response->body);
+  else
+    answer->emplace(response.error());
 }
 
 }  // namespace
@@ -417,10 +420,10 @@ void ShapeChanges::dismiss(const meta::Topology& topology) {
 Task<Result<void>> ShapeChanges::ask_health() {
   const std::shared_ptr<Life> life = pick();
   if (life == nullptr) co_return make_error(ErrorCode::Unavailable, "no machine is up");
-  auto answer = std::make_shared<std::optional<Result<admin::Verdict>>>();
+  auto answer = std::make_shared<std::optional<Result<cluster::Verdict>>>();
   life->calls.spawn(ask_status(life, answer));
-  PREDA_CO_TRY(const admin::Verdict verdict, co_await wait_for(life, std::move(answer)));
-  if (verdict.state == admin::State::healthy && verdict.failures_left >= options_.tolerated)
+  PREDA_CO_TRY(const cluster::Verdict verdict, co_await wait_for(life, std::move(answer)));
+  if (verdict.state == cluster::State::healthy && verdict.failures_left >= options_.tolerated)
     co_return Result<void>{};
   std::string why = fmt::format("{} failures left", verdict.failures_left);
   for (const std::string& reason : verdict.reasons) why += "; " + reason;
@@ -431,15 +434,12 @@ Task<Result<std::string>> ShapeChanges::send(std::string path, std::string body)
   const std::shared_ptr<Life> life = pick();
   if (life == nullptr) co_return make_error(ErrorCode::Unavailable, "no machine is up");
   const std::string text = path + " " + body;
-  admin::GrowthRequest request;
-  request.method = "POST";
-  std::istringstream parts{std::move(path)};
-  for (std::string* part : {&request.collection, &request.name, &request.action})
-    std::getline(parts, *part, '/');
-  request.body = std::move(body);
-  request.who = random_.below(2) == 0 ? "operator anna" : "operator ben";
+  admin::Caller caller;
+  caller.holder.role = crypto::Role::operating;
+  caller.holder.name = random_.below(2) == 0 ? "anna" : "ben";
   auto answer = std::make_shared<std::optional<Result<std::string>>>();
-  life->calls.spawn(ask_administration(life, std::move(request), answer));
+  life->calls.spawn(ask_administration(life, admin::find_route("POST", "/v1/" + path),
+                                       std::move(caller), std::move(body), answer));
   auto given = co_await wait_for(life, std::move(answer));
   say(text + ": " + (given ? "done" : given.error().to_string()));
   const bool is_open = !given && given.error().code == ErrorCode::TimedOut;

@@ -1,0 +1,55 @@
+#pragma once
+
+#include <functional>
+#include <set>
+
+#include "cluster/health/peers.h"
+#include "cluster/members/registry.h"
+#include "env/environment.h"
+#include "env/periodic_task.h"
+#include "repair/healing/healer.h"
+#include "rpc/rpc.h"
+
+namespace predastore::cluster {
+
+// A chunk that is to be repaired. The numbers of the messages of the parts of a node are in
+// rpc/rpc.h, those of the node itself begin with 32.
+inline constexpr rpc::MessageType kRepairChunk{32};
+
+// The nodes of the cluster for whoever leads the background work: who answers, what clients want of
+// all of them together, and how one is asked to repair a chunk. On one loop.
+class HealPeers final : public PeriodicTask, public repair::HealNodes {
+ public:
+  struct Access {
+    Peers& peers;
+    const Registry& registry;
+    // What this node does when it asks itself.
+    std::function<Task<Result<repair::RepairAnswer>>(repair::RepairOrder order)> repair_here;
+  };
+  // `client` outlives this, and what `access` refers to.
+  HealPeers(Environment env, rpc::Client& client, Access access);
+
+  bool is_enabled() const override { return access_.peers.self().is_leader(); }
+
+  Task<std::set<NodeId>> up(Instant deadline) override;
+  Task<Result<repair::RepairAnswer>> repair(NodeId worker, repair::RepairOrder order,
+                                            Instant deadline) override;
+  // Of the last look; of this node alone as long as it does not lead.
+  repair::ClientLoad load() const { return load_; }
+
+  // Answers an order of another node.
+  Task<void> answer(rpc::Call call);
+
+ private:
+  Task<Result<void>> run_once() override;
+  Task<void> look(Instant deadline);
+
+  Environment env_;
+  rpc::Client& client_;
+  Access access_;
+  std::set<NodeId> up_;
+  repair::ClientLoad load_;
+  Instant looked_{};
+};
+
+}  // namespace predastore::cluster

@@ -1,0 +1,227 @@
+#include "cluster/health/may_fail.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <functional>
+#include <map>
+
+#include "base/codec.h"
+
+namespace predastore::cluster {
+namespace {
+
+// Chunks of one scheme, of which a node has so many shards at most.
+struct Spread {
+  RsConfig rs;
+  int shards_on_one_node = 1;
+};
+
+std::vector<Spread> spreads_of(const ClusterReport& report) {
+  std::vector<Spread> spreads{{report.rs, static_cast<int>(report.shards_on_one_node)}};
+  for (const RsConfig rs : report.stored_schemes) spreads.push_back({rs, 1});
+  if (!report.state) return spreads;
+  for (const meta::SharedNodes& shared : report.state->shared_nodes)
+    spreads.push_back({shared.rs, static_cast<int>(shared.shards)});
+  return spreads;
+}
+
+bool is_out(const shard::DriveInfo& drive) { return !shard::is_accounted_for(drive); }
+
+// Shards of one chunk that cannot be had from the node now, in the worst case.
+int shards_away(const NodeReport& node, int shards_on_it) {
+  if (!is_missed(node) || (node.is_up && node.is_drive_good)) return 0;
+  const auto drives = static_cast<int>(std::ranges::count_if(node.drives, is_out));
+  return node.is_up && drives > 0 ? std::min(drives, shards_on_it) : shards_on_it;
+}
+
+// Of chunks that are not in the repair queue: all their shards were made durable. Departed nodes
+// have them still, as long as nobody has looked.
+Tolerance whole_chunks(const ClusterReport& report, const Spread& spread) {
+  int away = 0;
+  for (const NodeReport& node : report.nodes) away += shards_away(node, spread.shards_on_one_node);
+  int spare = static_cast<int>(spread.rs.parity_shards) -
+              std::min(away, static_cast<int>(spread.rs.width()));
+  // Whether a chunk with shards on nodes that are gone is still readable is not for a guess to
+  // deny: reads find out.
+  const int gone = report.state ? static_cast<int>(report.state->unsettled_nodes.size()) : 0;
+  int worst = spare;
+  if (gone > 0) worst = std::min(worst, std::max(0, spare - gone * spread.shards_on_one_node));
+  return {worst, std::max(0, worst) / spread.shards_on_one_node};
+}
+
+bool is_there(const ShardPlace& place, const std::map<NodeId, const NodeReport*>& nodes) {
+  const auto found = nodes.find(place.node);
+  if (found == nodes.end() || !found->second->is_up) return false;
+  const NodeReport& node = *found->second;
+  // Where the drive is not known, it may be the one that is out of order.
+  if (place.drive == ShortDriveId{} || node.drives.empty()) return node.is_drive_good;
+  // One that was replaced or given up has nothing any more, however good the others are.
+  const auto has_it = [&place](const shard::DriveInfo& drive) {
+    return drive.state != shard::DriveState::failed && !is_out(drive) &&
+           ShortDriveId{Decoder{drive.id.span()}.be<std::uint64_t>()} == place.drive;
+  };
+  return std::ranges::any_of(node.drives, has_it) && node.upkeep.drives_rolled_back == 0;
+}
+
+// Of a shard whose drive the layout does not name: it may be on one that works, or on one that is
+// out of order.
+bool may_be_there(const ShardPlace& place, const std::map<NodeId, const NodeReport*>& nodes) {
+  const auto found = nodes.find(place.node);
+  return found != nodes.end() && found->second->is_up && place.drive == ShortDriveId{} &&
+         !std::ranges::all_of(found->second->drives, is_out);
+}
+
+// Chunks that were not examined may have lost any number of shards.
+bool is_redundancy_unknown(const ClusterReport& report) {
+  return !report.unverified.empty() ||
+         (report.state && report.state->repair_pending > report.waiting.size()) ||
+         std::ranges::any_of(report.nodes,
+                             [](const NodeReport& node) { return node.heal.reports_waiting > 0; });
+}
+
+Tolerance waiting_chunk(const meta::RepairItem& item,
+                        const std::map<NodeId, const NodeReport*>& nodes) {
+  const ChunkLayout& layout = item.layout;
+  int present = 0;
+  int unsure = 0;
+  std::map<NodeId, int> by_node;
+  for (std::size_t role = 0; role < layout.places.size(); ++role) {
+    const ShardPlace& place = layout.places[role];
+    // A damaged shard may be partly readable, but it provides no redundancy.
+    const bool is_damaged =
+        std::ranges::count(item.damaged, ShardRole{static_cast<std::uint8_t>(role)}) > 0;
+    if (!place.is_stored) {
+      ++present;  // a role without bytes is known to be zero, wherever it would be
+    } else if (!place.is_missing && !is_damaged && is_there(place, nodes)) {
+      ++present;
+      ++by_node[place.node];
+    } else if (!place.is_missing && (is_there(place, nodes) || may_be_there(place, nodes))) {
+      ++unsure;
+    }
+  }
+  // It waits for a reason: where all seems to be there, one shard is not.
+  const auto width = static_cast<int>(layout.places.size());
+  Tolerance left{std::min(present, width - 1) - static_cast<int>(layout.rs.data_shards), 0};
+  // Whether such a chunk is readable is not for a guess to deny: reads find out.
+  if (left.shards < 0)
+    left.shards = std::min({0, left.shards + unsure, layout.rs.parity_shards - 1});
+  std::vector<int> held;
+  for (const auto& [node, count] : by_node) held.push_back(count);
+  std::ranges::sort(held, std::greater{});
+  int spare = left.shards;
+  for (const int count : held) {
+    spare -= count;
+    if (spare < 0) break;
+    ++left.nodes;
+  }
+  return left;
+}
+
+std::string count_of(int count, const char* what) {
+  return fmt::format("any {} {}{}", count, what, count == 1 ? "" : "s");
+}
+
+// Where the group of the metadata cannot do without a node, the drive with the node's part of it
+// must not fail, unless others have copies.
+std::string but_the_metadata(const ClusterReport& report) {
+  if (voters_to_spare(report) > 0 || copied_drives_to_spare(report) > 0) return {};
+  std::string names;
+  int voters = 0;
+  bool is_own = false;
+  for (const NodeReport& node : report.nodes) {
+    if (!node.is_voter || !node.is_up) continue;
+    ++voters;
+    is_own = node.is_self;
+    names += (names.empty() ? "" : ", ") + node.name;
+  }
+  if (voters == 1 && is_own && !report.metadata_dir.empty())
+    return fmt::format(" but the one with {}, which has the metadata", report.metadata_dir);
+  return fmt::format(" but those with the metadata of {}", names);
+}
+
+// Why no node may fail although the ring has enough of them.
+std::string shared_text(const ClusterReport& report) {
+  if (report.shards_on_one_node > 1 || report.state->shared_nodes.empty()) return "no node";
+  std::uint64_t chunks = 0;
+  std::uint32_t shards = 0;
+  for (const meta::SharedNodes& shared : report.state->shared_nodes) {
+    chunks += shared.chunks;
+    shards = std::max(shards, shared.shards);
+  }
+  return fmt::format("no node yet: {} of {} chunks have {}{} shards on one node", chunks,
+                     report.state->layout_count, shards > 2 ? "up to " : "", shards);
+}
+
+// The schemes in use include those of garbage, such as the chunks that a migration has replaced.
+std::string unprotected_text(const ClusterReport& report) {
+  std::string text = "nothing: some chunks use 1+0, which has no redundancy";
+  if (report.state && report.state->garbage_pending > 0)
+    text +=
+        ". Migrated and deleted chunks count until garbage collection, normally 2 to 3 minutes "
+        "after `predastore job ls` shows all jobs as done";
+  return text;
+}
+
+}  // namespace
+
+bool has_unprotected_chunks(const ClusterReport& report) {
+  return std::ranges::any_of(report.stored_schemes,
+                             [](RsConfig rs) { return rs.parity_shards == 0; });
+}
+
+int voters_to_spare(const ClusterReport& report) {
+  int voters = 0;
+  int up = 0;
+  for (const NodeReport& node : report.nodes) {
+    if (!node.is_voter) continue;
+    ++voters;
+    if (node.is_up && node.voter_failure.empty()) ++up;
+  }
+  return up - (voters / 2 + 1);
+}
+
+int copied_drives_to_spare(const ClusterReport& report) {
+  int voters = 0;
+  bool is_own = false;
+  for (const NodeReport& node : report.nodes) {
+    if (!node.is_voter) continue;
+    ++voters;
+    is_own = node.is_self;
+  }
+  return voters == 1 && is_own ? static_cast<int>(report.copies.drives_to_spare) : 0;
+}
+
+Tolerance data_tolerance(const ClusterReport& report) {
+  std::map<NodeId, const NodeReport*> nodes;
+  for (const NodeReport& node : report.nodes) nodes[node.id] = &node;
+  Tolerance worst{static_cast<int>(report.rs.parity_shards), static_cast<int>(nodes.size())};
+  const auto take = [&worst](const Tolerance& one) {
+    worst.shards = std::min(worst.shards, one.shards);
+    worst.nodes = std::min(worst.nodes, one.nodes);
+  };
+  for (const Spread& spread : spreads_of(report)) take(whole_chunks(report, spread));
+  for (const meta::RepairItem& item : report.waiting) take(waiting_chunk(item, nodes));
+  if (is_redundancy_unknown(report)) take({0, 0});
+  return worst;
+}
+
+std::string may_fail(const ClusterReport& report, const Verdict& verdict) {
+  const auto nodes = static_cast<int>(verdict.failures_left);
+  const auto drives = static_cast<int>(verdict.drive_failures_left);
+  if (drives == 0) {
+    if (report.rs.parity_shards == 0)
+      return fmt::format("nothing: {}+0 has no redundancy", report.rs.data_shards);
+    if (has_unprotected_chunks(report)) return unprotected_text(report);
+    if (verdict.reasons.empty()) return "nothing more";
+    return "nothing more: " + verdict.reasons.front();
+  }
+  const bool is_shared =
+      report.state && (report.shards_on_one_node > 1 || !report.state->shared_nodes.empty());
+  if (nodes > 0 && !is_shared) return count_of(nodes, "node");
+  std::string text = count_of(drives, "drive") + but_the_metadata(report);
+  if (nodes > 0) return text + ", or " + count_of(nodes, "node");
+  return text + "; " + (is_shared ? shared_text(report) : "no node");
+}
+
+}  // namespace predastore::cluster

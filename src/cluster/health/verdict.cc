@@ -1,0 +1,251 @@
+#include "cluster/health/verdict.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+#include "cluster/health/may_fail.h"
+
+namespace predastore::cluster {
+
+namespace {
+
+constexpr Duration kClockWarning = 10s;
+
+std::string duration_text(Duration duration) {
+  const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(duration).count();
+  if (seconds < 120) return fmt::format("{} s", seconds);
+  if (seconds < 2 * 3600) return fmt::format("{} min", seconds / 60);
+  return seconds < 2 * 86400 ? fmt::format("{} h", seconds / 3600)
+                             : fmt::format("{} days", seconds / 86400);
+}
+
+void explain_drives(const NodeReport& node, Verdict& verdict) {
+  bool is_explained = false;
+  for (const shard::DriveInfo& drive : node.drives) {
+    const std::string name = fmt::format("drive {} of node {}", drive.place, node.name);
+    if (shard::is_accounted_for(drive) && drive.state == shard::DriveState::failed) {
+      verdict.warnings.push_back(
+          fmt::format("{} was given up, and is to be replaced: {}", name, drive.problem));
+    } else if (drive.state == shard::DriveState::failed) {
+      verdict.reasons.push_back(fmt::format(
+          "{} is out of order{}: {}", name,
+          drive.is_given_up ? ", and what it held is being looked for" : "", drive.problem));
+      is_explained = true;
+    } else if (drive.state == shard::DriveState::rebuilding) {
+      verdict.reasons.push_back(fmt::format("the index of {} is being rebuilt: {} %", name,
+                                            shard::per_cent(drive.rebuild)));
+      is_explained = true;
+    } else if (drive.is_unreconciled) {
+      verdict.reasons.push_back(fmt::format(
+          "{} is new: what the one before it held is being looked for and rebuilt", name));
+      is_explained = true;
+    }
+    if (drive.state == shard::DriveState::full) {
+      verdict.warnings.push_back(fmt::format("{} is full: it takes no new data", name));
+    } else if (drive.state == shard::DriveState::near_full) {
+      verdict.warnings.push_back(fmt::format("{} is near full", name));
+    }
+  }
+  if (!node.is_drive_good && !is_explained)
+    verdict.reasons.push_back(fmt::format("the drive of node {} is out of order", node.name));
+}
+
+// Drives that are not what they seem: with the file system all of them are gone.
+void warn_of_shared_file_systems(const NodeReport& node, Verdict& verdict) {
+  std::map<std::uint64_t, std::vector<std::string>> places;
+  for (const shard::DriveInfo& drive : node.drives) {
+    if (drive.status.file_system != 0) places[drive.status.file_system].push_back(drive.place);
+  }
+  for (const auto& [file_system, names] : places) {
+    if (names.size() < 2) continue;
+    verdict.warnings.push_back(
+        fmt::format("the drives {} of node {} lie on one file system, and fail together",
+                    fmt::join(names, ", "), node.name));
+  }
+}
+
+// Where new shards of one chunk can go: nodes that are up and have a drive with room left, or such
+// drives, where a node may have several of its shards.
+std::size_t places_with_room(const ClusterReport& report) {
+  const auto has_room = [](const shard::DriveInfo& drive) {
+    return drive.state == shard::DriveState::ok || drive.state == shard::DriveState::near_full;
+  };
+  std::size_t places = 0;
+  for (const NodeReport& node : report.nodes) {
+    if (!node.is_up || !node.may_hold_data) continue;
+    const auto drives = static_cast<std::size_t>(std::ranges::count_if(node.drives, has_room));
+    places += node.drives.empty() ? 1 : std::min<std::size_t>(drives, report.shards_on_one_node);
+  }
+  return places;
+}
+
+std::size_t drive_count(const ClusterReport& report) {
+  std::size_t count = 0;
+  for (const NodeReport& node : report.nodes) count += node.drives.size();
+  return count;
+}
+
+bool is_any_full(const ClusterReport& report) {
+  return std::ranges::any_of(report.nodes, [](const NodeReport& node) {
+    return std::ranges::any_of(node.drives, [](const shard::DriveInfo& drive) {
+      return drive.state == shard::DriveState::full;
+    });
+  });
+}
+
+// The leader gives nodes votes by itself, unless an operator has said how many are to vote.
+void warn_of_few_voters(const ClusterReport& report, Verdict& verdict) {
+  const auto up = std::ranges::count_if(report.nodes, &NodeReport::is_up);
+  const auto voters = std::ranges::count_if(report.nodes, &NodeReport::is_voter);
+  if (!report.state || up < 3 || voters >= 3) return;
+  verdict.warnings.push_back(fmt::format(
+      "only {} of {} nodes {} for the metadata, and nothing works without a majority of "
+      "them: see `meta ls`, and `meta add` for more",
+      voters, report.nodes.size(), voters == 1 ? "votes" : "vote"));
+}
+
+void explain_clocks(const ClusterReport& report, Verdict& verdict) {
+  for (const NodeReport& node : report.nodes) {
+    if (!node.is_up || !node.clock_ahead) continue;
+    const auto difference = std::chrono::abs(*node.clock_ahead);
+    if (difference <= kClockWarning) continue;
+    const std::string text =
+        fmt::format("the clock of node {} is {} {} those of most nodes", node.name,
+                    duration_text(difference), *node.clock_ahead > 0s ? "ahead of" : "behind");
+    if (is_clock_wrong(node)) {
+      verdict.reasons.push_back(text + ": it refuses signed requests. Set it right");
+    } else {
+      verdict.warnings.push_back(text);
+    }
+  }
+}
+
+void explain(const ClusterReport& report, int data_spare, Verdict& verdict) {
+  for (const NodeReport& node : report.nodes) {
+    if (!is_missed(node)) {
+      verdict.warnings.push_back(fmt::format(
+          "node {} holds nothing and is not up: it is to join, or a spare one", node.name));
+    } else if (!node.is_up) {
+      verdict.reasons.push_back(fmt::format("node {} is down: {}", node.name, node.problem));
+    } else {
+      explain_drives(node, verdict);
+      warn_of_shared_file_systems(node, verdict);
+    }
+    const auto clone = report.clones.find(node.id);
+    if (clone != report.clones.end())
+      verdict.warnings.push_back(
+          fmt::format("a second process with the identity of node {} was refused: {}. A copy of a "
+                      "machine is to join as a new node",
+                      node.name, clone->second));
+  }
+  for (const NodeReport& node : report.nodes) {
+    if (node.is_up && !node.voter_failure.empty())
+      verdict.reasons.push_back(
+          fmt::format("node {} cannot vote: {}", node.name, node.voter_failure));
+  }
+  explain_clocks(report, verdict);
+  if (!verdict.is_writable)
+    verdict.reasons.push_back(fmt::format(
+        "new objects are refused: {} of {} {} have room, and {} are needed. Delete objects, "
+        "or add drives or nodes",
+        places_with_room(report),
+        report.shards_on_one_node > 1 ? drive_count(report) : report.nodes.size(),
+        report.shards_on_one_node > 1 ? "drives" : "nodes", report.write_quorum));
+  if (!report.state) verdict.reasons.emplace_back("the metadata has no leader with a majority");
+  if (data_spare < 0)
+    verdict.reasons.emplace_back("some data has too few shards on nodes that are up");
+  warn_of_few_voters(report, verdict);
+  if (report.copies.whole < report.copies.wanted)
+    verdict.reasons.push_back(
+        fmt::format("{} of {} copies of the metadata {} in order{}{}", report.copies.whole,
+                    report.copies.wanted, report.copies.whole == 1 ? "is" : "are",
+                    report.copies.problem.empty() ? "" : ": ", report.copies.problem));
+  if (report.rs.parity_shards == 0 || has_unprotected_chunks(report))
+    verdict.warnings.emplace_back("nothing may fail: 1+0 has no redundancy");
+  if (!report.state) return;
+  for (const NodeRecord& node : report.state->nodes) {
+    if (!report.state->unsettled_nodes.contains(node.node)) continue;
+    verdict.reasons.push_back(fmt::format(
+        "what node {} held, which is gone, is being looked for: see `job ls` for the rebalance",
+        node.name));
+  }
+  verdict.warnings.insert(verdict.warnings.end(), report.notes.begin(), report.notes.end());
+  for (const std::string& node : report.upgrade.refused) {
+    verdict.warnings.push_back(fmt::format(
+        "node {} is refused: its build does not know feature level {} of the cluster; "
+        "install {} or "
+        "a later one",
+        node, static_cast<std::uint32_t>(report.state->feature_level), report.upgrade.build));
+  }
+  for (const NodeReport& node : report.nodes) {
+    if (node.is_up && node.heal.reports_waiting > 0)
+      verdict.reasons.push_back(
+          fmt::format("node {} has met {} damaged shards and is reporting them", node.name,
+                      node.heal.reports_waiting));
+  }
+  if (verdict.repair_pending > 0) {
+    verdict.reasons.push_back(fmt::format("{} chunks wait for repair", verdict.repair_pending));
+  }
+}
+
+// Repair has read these chunks and found too few shards. The rest of the cluster keeps serving.
+void explain_lost_chunks(const ClusterReport& report, Verdict& verdict) {
+  const auto leader = std::ranges::find_if(
+      report.nodes, [&report](const NodeReport& node) { return report.leader == node.id; });
+  if (leader == report.nodes.end()) return;
+  const std::uint64_t lost =
+      std::min(leader->heal.progress.chunks_unrepairable, verdict.repair_pending);
+  if (lost == 0) return;
+  verdict.is_readable = false;
+  verdict.failures_left = verdict.drive_failures_left = 0;
+  verdict.reasons.push_back(fmt::format(
+      "{} chunks are damaged beyond repair; `predastore heal status` lists their objects", lost));
+}
+
+}  // namespace
+
+bool is_clock_wrong(const NodeReport& node) {
+  return node.is_up && node.clock_ahead && std::chrono::abs(*node.clock_ahead) > kClockToleranceMax;
+}
+
+std::string_view name_of(State state) {
+  switch (state) {
+    case State::healthy: return "healthy";
+    case State::degraded: return "degraded";
+    case State::unavailable: break;
+  }
+  return "unavailable";
+}
+
+Verdict judge(const ClusterReport& report) {
+  Verdict verdict;
+  for (const NodeReport& node : report.nodes) {
+    if (node.is_up) ++verdict.nodes_up;
+  }
+  if (report.state) verdict.repair_pending = report.state->repair_pending;
+  const Tolerance data = data_tolerance(report);
+  const int voters = voters_to_spare(report);
+  verdict.is_readable = report.state.has_value() && data.shards >= 0;
+  if (verdict.is_readable) {
+    verdict.failures_left = static_cast<std::uint32_t>(std::max(0, std::min(data.nodes, voters)));
+    // A drive with metadata takes a voter along, or a copy. Where none can be spared, may_fail
+    // names it.
+    const int spare = voters > 0 ? voters : copied_drives_to_spare(report);
+    verdict.drive_failures_left =
+        static_cast<std::uint32_t>(spare > 0 ? std::min(data.shards, spare) : data.shards);
+  }
+  verdict.is_writable = !is_any_full(report) || places_with_room(report) >= report.write_quorum;
+  verdict.state = verdict.is_readable ? State::healthy : State::unavailable;
+  explain(report, data.shards, verdict);
+  explain_lost_chunks(report, verdict);
+  for (const std::string& check : report.unverified)
+    verdict.reasons.push_back("redundancy is not verified: " + check);
+  verdict.may_fail = may_fail(report, verdict);
+  verdict.reasons.insert(verdict.reasons.end(), report.alerts.begin(), report.alerts.end());
+  if (verdict.state == State::healthy && !verdict.reasons.empty()) verdict.state = State::degraded;
+  return verdict;
+}
+
+}  // namespace predastore::cluster
