@@ -1,11 +1,11 @@
-#include "node/drives/shard_moves.h"
+#include "repair/drives/shard_moves.h"
 
 #include <algorithm>
 
 #include "chunk/shard_drives.h"
 #include "repair/maintenance/sweeper.h"
 
-namespace predastore::node {
+namespace predastore::repair {
 namespace {
 
 constexpr Duration kCallTimeout = 30s;
@@ -28,9 +28,14 @@ bool is_unknown(const Error& error) {
 
 }  // namespace
 
-ShardMoves::ShardMoves(Environment env, NodeId self, std::string note_path, meta::MetaService& meta,
-                       shard::DriveSet& drives)
-    : env_(env), self_(self), note_path_(std::move(note_path)), meta_(meta), drives_(drives) {}
+ShardMoves::ShardMoves(Environment env, const StopSignal& stop, NodeId self, std::string note_path,
+                       meta::MetaService& meta, shard::DriveSet& drives)
+    : env_(env),
+      stop_(stop),
+      self_(self),
+      note_path_(std::move(note_path)),
+      meta_(meta),
+      drives_(drives) {}
 
 Instant ShardMoves::soon() const { return env_.clock.now() + kCallTimeout; }
 
@@ -115,7 +120,7 @@ Task<Result<void>> ShardMoves::settle() {
     if (at <= env_.clock.now()) due.push_back(moved);
   }
   for (const Moved& moved : due) {
-    if (is_stopping_) co_return Result<void>{};
+    if (stop_.is_stopping()) co_return Result<void>{};
     PREDA_CO_TRY(const bool is_settled, co_await settle_one(moved));
     if (is_settled) {
       open_.erase(moved);
@@ -140,8 +145,7 @@ Task<Result<bool>> ShardMoves::settle_one(Moved moved) {
   shard::ShardInfo info;
   info.key = key;
   info.stamp.write_id = write_id;
-  const bool is_named =
-      !found.layouts.empty() && repair::is_named(found.layouts.front(), self_, info);
+  const bool is_named = !found.layouts.empty() && is_named(found.layouts.front(), self_, info);
   DriveId kept = holders.back();
   if (is_named) {
     ChunkLayout& layout = found.layouts.front();
@@ -166,7 +170,7 @@ Task<Result<bool>> ShardMoves::settle_one(Moved moved) {
 // What an earlier process has left on two drives, or on another one than the layout says.
 Task<Result<void>> ShardMoves::look_at_all() {
   std::optional<ShardKey> after;
-  while (!is_stopping_) {
+  while (!stop_.is_stopping()) {
     if (!drives_.is_whole())
       co_return make_error(ErrorCode::Unavailable, "a drive is out of order or being opened");
     PREDA_CO_TRY(auto page, co_await drives_.inventory(after, kPageSize));
@@ -192,7 +196,7 @@ Task<Result<void>> ShardMoves::look_at(std::vector<shard::ShardInfo> page) {
     const bool is_double =
         i > 0 && page[i - 1].key == info.key && page[i - 1].stamp.write_id == info.stamp.write_id;
     const auto layout = layouts.find({info.key.object_id, info.key.chunk_index});
-    const bool is_named = layout != layouts.end() && repair::is_named(*layout->second, self_, info);
+    const bool is_named = layout != layouts.end() && is_named(*layout->second, self_, info);
     const bool names_drive =
         is_named && layout->second->places[info.key.role.value()].drive != ShortDriveId{};
     if (is_named && !is_double && !names_drive) continue;
@@ -203,4 +207,4 @@ Task<Result<void>> ShardMoves::look_at(std::vector<shard::ShardInfo> page) {
   co_return Result<void>{};
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::repair

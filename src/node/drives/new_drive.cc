@@ -1,4 +1,4 @@
-#include "cli/drives/new_drive.h"
+#include "node/drives/new_drive.h"
 
 #include <fmt/format.h>
 #include <sys/stat.h>
@@ -9,29 +9,22 @@
 #include <filesystem>
 
 #include "base/text.h"
-#include "cli/demo/demo_layout.h"
 #include "node/drives/mount_points.h"
+#include "node/drives/saved_files.h"
 #include "shard/drives/drive_identity.h"
 
-namespace predastore::cli {
+namespace predastore::node {
 namespace {
 
 namespace fs = std::filesystem;
-
-fs::path canonical(const std::string& path) {
-  std::error_code error;
-  fs::path found = fs::weakly_canonical(fs::absolute(path, error), error);
-  if (error) return fs::path{path}.lexically_normal();
-  return found.has_filename() ? found : found.parent_path();
-}
 
 bool is_within(const fs::path& path, const fs::path& directory) {
   const fs::path relative = path.lexically_relative(directory);
   return !relative.empty() && *relative.begin() != "..";
 }
 
-Result<void> check_identity(const node::Config& config, const std::string& path) {
-  PREDA_TRY(const std::string text, node::load_text(path + "/drive.id"));
+Result<void> check_identity(const Config& config, const std::string& path) {
+  PREDA_TRY(const std::string text, load_text(path + "/drive.id"));
   const auto identity = shard::decode_drive_identity(text);
   if (!identity)
     return make_error(ErrorCode::Conflict,
@@ -46,7 +39,7 @@ Result<void> check_identity(const node::Config& config, const std::string& path)
 }
 
 // The service does not run as root, who adds drives.
-Result<void> give_to_node(const node::Config& config, const std::string& path) {
+Result<void> give_to_node(const Config& config, const std::string& path) {
   struct stat owner{};
   struct stat now{};
   if (::geteuid() != 0 || ::stat(config.data_dir.c_str(), &owner) != 0) return {};
@@ -58,12 +51,23 @@ Result<void> give_to_node(const node::Config& config, const std::string& path) {
 
 }  // namespace
 
+bool is_unused(const std::string& directory) {
+  std::error_code error;
+  if (!fs::exists(directory, error)) return !error;
+  for (fs::directory_iterator entry{directory, error}, end; !error && entry != end;
+       entry.increment(error)) {
+    const fs::path name = entry->path().filename();
+    if (name != "lost+found" && name != ".gitkeep" && name != ".keep") return false;
+  }
+  return !error;
+}
+
 bool is_same_place(const std::string& left, const std::string& right) {
-  return canonical(left) == canonical(right);
+  return resolved_path(left) == resolved_path(right);
 }
 
 Result<void> check_fstab(const std::string& path) {
-  if (const auto point = node::unmounted_point(path))
+  if (const auto point = unmounted_point(path))
     return make_error(ErrorCode::Conflict,
                       fmt::format("{} is to be a mount point (/etc/fstab), and nothing is mounted "
                                   "there: {} would lie beneath it. Mount it first",
@@ -71,11 +75,11 @@ Result<void> check_fstab(const std::string& path) {
   return {};
 }
 
-Result<void> check_new_drive(const node::Config& config, const std::string& path) {
-  const fs::path place = canonical(path);
+Result<void> check_new_drive(const Config& config, const std::string& path) {
+  const fs::path place = resolved_path(path);
   PREDA_CHECK(check_fstab(place.string()));
-  for (const node::DriveEntry& drive : node::drives_of(config)) {
-    const fs::path other = canonical(drive.directory);
+  for (const DriveEntry& drive : drives_of(config)) {
+    const fs::path other = resolved_path(drive.directory);
     if (place != other && is_within(place, other))
       return make_error(ErrorCode::Conflict,
                         fmt::format("{} lies in the drive {}", path, drive.directory));
@@ -90,9 +94,9 @@ Result<void> check_new_drive(const node::Config& config, const std::string& path
   return {};
 }
 
-Result<void> prepare_drive(const node::Config& config, const std::string& path) {
+Result<void> prepare_drive(const Config& config, const std::string& path) {
   PREDA_CHECK(check_new_drive(config, path));
-  const fs::path place = canonical(path);
+  const fs::path place = resolved_path(path);
   std::error_code error;
   if (fs::exists(place / "drive.id", error)) return {};
   fs::create_directories(place, error);
@@ -101,4 +105,4 @@ Result<void> prepare_drive(const node::Config& config, const std::string& path) 
   return give_to_node(config, place.string());
 }
 
-}  // namespace predastore::cli
+}  // namespace predastore::node

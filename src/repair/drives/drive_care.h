@@ -5,19 +5,19 @@
 #include <vector>
 
 #include "env/environment.h"
-#include "env/sync.h"
+#include "env/periodic_task.h"
 #include "meta/meta_service.h"
 #include "repair/maintenance/reconciler.h"
 #include "repair/maintenance/sweeper.h"
 #include "shard/drives/drive_set.h"
 #include "shard/service/gated_shards.h"
 
-namespace predastore::node {
+namespace predastore::repair {
 
 struct DriveCareOptions {
   Duration report_interval = 60s;  // of how far the drives are: about a write epoch
-  repair::SweepOptions sweep;
-  repair::ReconcileOptions reconcile;
+  SweepOptions sweep;
+  ReconcileOptions reconcile;
 };
 
 // What a node does on its own drives: it tells the metadata how far they are, and when one of them
@@ -27,25 +27,25 @@ struct DriveCareOptions {
 //
 // Order of writes when a drive was behind: everything that it lacks is in the repair queue, then
 // the metadata takes the drive as it is, then the gate opens. A crash between does all of it again.
-class DriveCare {
+class DriveCare final : public PeriodicTask {
  public:
   // `meta`, `drives` and `gate` outlive this.
   DriveCare(Environment env, NodeId self, DriveCareOptions options, meta::MetaService& meta,
             shard::DriveSet& drives, shard::GatedShards& gate);
 
-  Task<void> run();  // until stop()
-  void stop();
-  repair::UpkeepStatus status() const;
+  Task<void> run();  // also runs the sweeper and the reconciler
+  UpkeepStatus status() const;
 
-  repair::Sweeper& sweeper() { return sweeper_; }
-  repair::Reconciler& reconciler() { return reconciler_; }
-  repair::OwnShards& own_shards() { return *shards_; }
+  Sweeper& sweeper() { return sweeper_; }
+  Reconciler& reconciler() { return reconciler_; }
+  OwnShards& own_shards() { return *shards_; }
   // Whether shards that no layout names may go; empty: always. Before run().
   std::function<bool()> may_sweep;
 
  private:
   class Shards;
-  Task<void> watch();
+  Task<Result<void>> run_once() override;
+  Instant next_run(Instant now) override;
   bool has_news() const;
   Task<Result<void>> compare_with_marks();
   void request_reconcile(bool is_behind, bool was_rebuilt);
@@ -58,15 +58,14 @@ class DriveCare {
   meta::MetaService& meta_;
   shard::DriveSet& drives_;
   shard::GatedShards& gate_;
-  std::unique_ptr<repair::OwnShards> shards_;
-  repair::Sweeper sweeper_;
-  repair::Reconciler reconciler_;
-  Signal changed_;
-  bool is_stopping_ = false;
+  std::unique_ptr<OwnShards> shards_;
+  Sweeper sweeper_;
+  Reconciler reconciler_;
+  Instant next_report_{};
   bool is_reconciled_ = false;        // a pass has ended that is not yet made use of
   std::vector<DriveId> compared_;     // with what was told of them
   std::vector<DriveId> rolled_back_;  // until they are reconciled
   std::vector<DriveId> unreconciled_;
 };
 
-}  // namespace predastore::node
+}  // namespace predastore::repair
