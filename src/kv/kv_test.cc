@@ -128,9 +128,10 @@ class LargeValues : public ::testing::Test {
   void write_round(std::size_t round, int replaced_count) {
     Batch batch;
     for (const char* small : {"a", "z"}) batch.put(0, small, "so that what is flushed overlaps");
-    batch.put(0, "stays " + std::to_string(round), std::string(10'000, 's'));
+    batch.put(0, "stays " + std::to_string(round),
+              std::string(replaced_count > 0 ? 120'000 : 1'200'000, 's'));
     for (int i = 0; i < replaced_count; ++i)
-      batch.put(0, "replaced " + std::to_string(i), std::string(10'000, 'r'));
+      batch.put(0, "replaced " + std::to_string(i), std::string(120'000, 'r'));
     ASSERT_TRUE(store_->write(batch));
     ASSERT_TRUE(store_->flush());
   }
@@ -153,6 +154,23 @@ TEST_F(LargeValues, the_space_of_those_that_were_replaced_comes_back) {
   for (; round < 40 || (round < kRoundsMax && file_count(".blob") > round / 2); ++round)
     write_round(round, 9);
   EXPECT_LT(round, kRoundsMax);
+}
+
+TEST_F(LargeValues, small_flushes_of_ascending_keys_leave_few_files) {
+  write_round(0, 0);  // a large flush
+  const std::string value(1024, 'v');
+  const auto key_of = [](int i) { return "zz" + std::to_string(100'000 + i); };
+  // Continues while background compactions lag.
+  int count = 0;
+  for (; count < 60 || (count < 500 && file_count(".sst") > 20); ++count) {
+    Batch batch;
+    batch.put(0, key_of(count), value);
+    ASSERT_TRUE(store_->write(batch));
+    ASSERT_TRUE(store_->flush());
+  }
+  EXPECT_LT(count, 500);
+  EXPECT_EQ(file_count(".blob"), 1U);
+  for (int i = 0; i < count; ++i) EXPECT_EQ(store_->get(0, key_of(i)).value(), value);
 }
 
 TEST_F(LargeValues, are_not_copied_while_nothing_is_garbage) {

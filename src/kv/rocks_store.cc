@@ -9,9 +9,11 @@
 #include <algorithm>
 #include <atomic>
 #include <chrono>
+#include <mutex>
 #include <utility>
 
 #include "kv/checkpoint.h"
+#include "kv/file_count.h"
 #include "kv/kv.h"
 #include "kv/rocks_env.h"
 #include "kv/rocks_log.h"
@@ -40,6 +42,8 @@ constexpr std::uint64_t kGarbageShare = 4;  // a quarter
 // A flush writes no more than the buffers, so that a slow disk needs seconds for it.
 constexpr std::chrono::seconds kFlushesWithin{45};
 constexpr std::uint64_t kFlushFreeMinBytes = 64u << 10;
+// Optional writes need this much free space, so that they never wait for more.
+constexpr std::uint64_t kSpareSpaceBytes = 128u << 20;
 constexpr int kTableCacheShardBits = 4;
 // What RocksDB writes of an operation besides its key and value, at most.
 constexpr std::size_t kOperationHeadBytes = 16;
@@ -132,6 +136,8 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
     for (const Operation& operation : batch.operations()) {
       const rocksdb::Status status = add(changes, operation);
       if (!status.ok()) return damage_.error_of(status, "batch");
+      if (large_values_ == operation.family && operation.value.size() >= kLargeValueBytes)
+        unflushed_large_bytes_ += operation.value.size();
     }
     rocksdb::WriteOptions options;
     options.disableWAL = !use_wal_;
@@ -152,6 +158,7 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
   Result<void> flush() override {
     const IoMonitor::Call call{*monitor_, "flush of an index", kFlushesWithin};
     PREDA_CHECK(check_can_flush());
+    PREDA_CHECK(choose_blob_level());
     rocksdb::FlushOptions options;
     options.wait = true;
     options.allow_write_stall = true;
@@ -161,6 +168,7 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
     // released. Names that come and go between two flushes leave nothing else, and each scan passes
     // them all.
     db_->ReleaseSnapshot(db_->GetSnapshot());
+    PREDA_CHECK(merge_tables());
     return choose_collecting();
   }
 
@@ -185,6 +193,7 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
   // It flushes first, so that no log is needed with the files.
   Result<void> checkpoint(const std::string& directory) override {
     PREDA_CHECK(check_can_flush());
+    PREDA_CHECK(choose_blob_level());
     rocksdb::Checkpoint* made = nullptr;
     rocksdb::Status status = rocksdb::Checkpoint::Create(db_.get(), &made);
     const std::unique_ptr<rocksdb::Checkpoint> owned(made);
@@ -242,6 +251,32 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
     return std::any_of(tables.begin(), tables.end(),
                        [](const auto& table) { return table.second->num_range_deletions > 0; });
   }
+  bool has_spare_space() {
+    std::uint64_t free_bytes = 0;
+    return env_->GetFreeSpace(db_->GetName(), &free_bytes).ok() && free_bytes >= kSpareSpaceBytes;
+  }
+  // A large flush writes a blob file directly, so that compaction never copies its values.
+  Result<void> choose_blob_level() {
+    const std::lock_guard lock(blob_level_mutex_);
+    const std::uint64_t bytes = unflushed_large_bytes_.exchange(0);
+    const int level = bytes < kSmallFileBytes ? kDeferredBlobLevel : 0;
+    if (bytes == 0 || level == blob_level_ || !has_spare_space()) return {};
+    const rocksdb::Status status = db_->SetOptions(
+        handle_of(*large_values_), {{"blob_file_starting_level", std::to_string(level)}});
+    if (!status.ok()) return damage_.error_of(status, "flush");
+    blob_level_ = level;
+    return {};
+  }
+  // Only a store without a WAL is flushed on a timer. A merge fails if a background compaction
+  // takes its tables first; the next flush tries again.
+  Result<void> merge_tables() {
+    if (use_wal_ || !has_spare_space()) return {};
+    for (Family family = 0; family < family_count_; ++family) {
+      const rocksdb::Status status = merge_small_tables(*db_, handle_of(family));
+      if (status.IsCorruption()) return damage_.error_of(status, "compact");
+    }
+    return {};
+  }
   Result<void> choose_collecting() {
     if (!large_values_) return {};
     rocksdb::ColumnFamilyHandle* family = handle_of(*large_values_);
@@ -282,6 +317,9 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
   bool use_wal_;
   std::optional<Family> large_values_;
   std::atomic<bool> is_collecting_ = false;  // garbage among them
+  std::atomic<std::uint64_t> unflushed_large_bytes_ = 0;
+  std::mutex blob_level_mutex_;
+  int blob_level_ = kDeferredBlobLevel;
   bool has_range_deletions_ = false;
 };
 
@@ -345,6 +383,8 @@ Result<std::unique_ptr<KeyValueStore>> open_rocks(RocksOptions options) {
   if (options.large_values) {
     rocksdb::ColumnFamilyOptions& large = descriptors[*options.large_values].options;
     large.enable_blob_files = true;
+    large.blob_file_starting_level = kDeferredBlobLevel;
+    large.compression = rocksdb::kNoCompression;  // as in blob files
     large.blob_cache = table.block_cache;
     large.min_blob_size = kLargeValueBytes;
     large.blob_file_size = kBlobFileBytes;

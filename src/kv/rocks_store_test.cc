@@ -121,6 +121,7 @@ TEST_F(RocksFaults, a_flush_waits_for_descriptors_and_does_not_fail) {
 // RocksDB then says OK and gives an empty value.
 TEST_F(RocksFaults, memory_does_not_tell_of_a_table_that_is_not_open) {
   constexpr int kTables = 150;
+  options_.use_wal = true;  // keeps small tables separate
   open();
   write_tables(kTables);
   options_.open_files_max = 20;  // the least that RocksDB takes
