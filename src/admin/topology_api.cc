@@ -290,8 +290,8 @@ Task<Result<repair::RingPreview::Counts>> TopologyApi::count(RingRecord record) 
   while (preview.counts().chunks < kCountedMax) {
     PREDA_CO_TRY(const std::vector<ChunkLayout> page,
                  co_await meta_.layouts_after(after, kPage, deadline()));
-    if (page.empty()) break;
     for (const ChunkLayout& layout : page) preview.add(layout);
+    if (page.size() < kPage) break;
     after = chunk_key(page.back().object_id, page.back().chunk_index);
   }
   co_return preview.counts();

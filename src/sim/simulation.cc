@@ -364,7 +364,7 @@ Task<Result<void>> Simulation::check_chunk(ChunkLayout layout, Instant deadline)
     if (!place.is_stored) continue;
     const std::string name = "role " + std::to_string(role) + " of chunk " +
                              std::to_string(layout.chunk_index.value()) + " of " +
-                             to_hex(layout.object_id.span().first(4));
+                             to_hex(layout.object_id.span().last(4));
     if (place.is_missing) co_return make_error(ErrorCode::NotFound, name + " is missing");
     const auto life = cluster_.life(place.node.value() - 1);
     if (life == nullptr || !life->is_ready) co_return make_error(ErrorCode::Unavailable, "down");

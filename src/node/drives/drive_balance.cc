@@ -152,6 +152,7 @@ Task<Result<void>> DriveBalance::move_all(Pass* pass) {
     TaskGroup workers{env_.executor, env_.clock};
     for (std::size_t i = 0; i < options_.moves_at_once; ++i) workers.spawn(move_some(&page, pass));
     (void)co_await workers.join();
+    if (page.shards.size() < options_.page_size) break;
   }
   co_return Result<void>{};
 }

@@ -102,6 +102,7 @@ Task<Result<void>> CatchUp::check_repair_queue(Instant deadline) {
           "shards of this node are waiting for repair; see `predastore heal status`");
     }
     scanned_to_ = chunk_key(page.back().layout.object_id, page.back().layout.chunk_index);
+    if (page.size() < kQueuePageItems) co_return Result<void>{};
   }
   co_return make_error(ErrorCode::TimedOut, "the repair queue is being checked");
 }

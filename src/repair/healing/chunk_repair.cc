@@ -51,7 +51,7 @@ void ChunkRepair::stop() {
 Task<Result<RepairAnswer>> ChunkRepair::repair(RepairOrder order) {
   PREDA_CO_CHECK(co_await slots_.acquire(1, env_.clock.now() + options_.chunk_timeout));
   const SemaphoreHold slot{slots_, 1};
-  const std::string name = to_hex(order.object_id.span().first(8));
+  const std::string name = to_hex(order.object_id.span().last(8));
   Throttle throttle{env_, is_stopping_ ? 0 : order.bytes_per_second, load_};
   throttles_.insert(&throttle);
   auto answer = co_await repair_chunk(order, &throttle);
@@ -257,7 +257,7 @@ Result<RepairAnswer> ChunkRepair::not_rebuilt(const ChunkLayout& layout, const E
   if (!is_hopeless || error.code == ErrorCode::Conflict) return error;
   if (found.is_thorough) {
     telemetry::log_error("a chunk is damaged beyond its parity",
-                         {{"object", to_hex(layout.object_id.span().first(8))}});
+                         {{"object", to_hex(layout.object_id.span().last(8))}});
   }
   answer.outcome = RepairOutcome::unrepairable;
   return answer;

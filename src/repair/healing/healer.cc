@@ -177,6 +177,7 @@ Task<Result<std::vector<Healer::Item>>> Healer::scan() {
       if (is_workable(found, item, key_of(item.order))) items.push_back(std::move(item));
     }
     if (items.size() >= 2 * options_.list_max) keep_most_urgent(&items);
+    if (page.size() < options_.page_items) break;
   }
   keep_most_urgent(&items);
   std::erase_if(trials_, [this](const auto& entry) { return entry.second.seen_round != round_; });
@@ -215,7 +216,7 @@ std::optional<NodeId> Healer::free_worker(const Item& item) const {
     best = node;
     best_busy = busy;
   };
-  const std::size_t start = static_cast<std::size_t>(item.order.object_id.bytes[0]);
+  const std::size_t start = static_cast<std::size_t>(item.order.object_id.bytes.back());
   for (std::size_t i = 0; i < item.nodes.size(); ++i)
     consider(item.nodes[(start + i) % item.nodes.size()]);
   if (best) return best;

@@ -43,13 +43,14 @@ Task<Result<void>> Rebalancer::run_pass(JobControl* control, Pass* pass) {
   pass->write_epoch = topology.write_epoch;
   take_nodes(topology, pass);
   control->progress().items_total = topology.layout_count;
-  for (;;) {
+  for (bool is_last = false; !is_last;) {
     // What is copied is stamped with an epoch that was taken before.
     std::string after = control->progress().cursor;
     PREDA_CO_TRY(
         std::vector<ChunkLayout> layouts,
         co_await meta_.layouts_after(std::move(after), options_.page_layouts, call_deadline()));
     if (layouts.empty()) co_return Result<void>{};
+    is_last = layouts.size() < options_.page_layouts;
     std::string cursor = cursor_of(layouts.back());
     PREDA_CO_CHECK(co_await run_page(control, pass, std::move(layouts)));
     control->progress().cursor = std::move(cursor);
@@ -61,6 +62,7 @@ Task<Result<void>> Rebalancer::run_pass(JobControl* control, Pass* pass) {
     PREDA_CO_TRY(pass->ring, ring::Ring::make(now.ring));
     ++pass->changed;  // what was passed may have to move now: another pass
   }
+  co_return Result<void>{};
 }
 
 void Rebalancer::take_nodes(const meta::Topology& topology, Pass* pass) {
@@ -104,7 +106,7 @@ Task<Result<void>> Rebalancer::run_page(JobControl* control, Pass* pass,
 Task<void> Rebalancer::move_chunk(JobControl* control, Pass* pass, Semaphore* slots,
                                   ChunkLayout layout) {
   const SemaphoreHold slot{*slots, 1};
-  const std::string name = to_hex(layout.object_id.span().first(8));
+  const std::string name = to_hex(layout.object_id.span().last(8));
   const auto moved = co_await try_chunk(control, pass, std::move(layout));
   if (moved) {
     ++pass->changed;

@@ -174,8 +174,10 @@ Task<Result<bool>> Adopter::look_through(AdoptResult* result) {
     PREDA_CO_TRY(auto page, co_await own_.inventory(after, options_.page_size));
     if (page.empty()) co_return is_complete&& own_.is_whole();
     after = page.back().key;
+    const bool is_last = page.size() < options_.page_size;
     PREDA_CO_TRY(const bool is_done, co_await look_at(std::move(page), result));
     is_complete = is_complete && is_done;
+    if (is_last) co_return (is_complete && own_.is_whole());
   }
   co_return false;
 }

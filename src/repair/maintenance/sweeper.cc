@@ -66,6 +66,7 @@ Task<Result<std::size_t>> Sweeper::sweep_pages() {
     removed += swept;
     if (status_.is_off) co_return removed;
     co_await pace(count);
+    if (count < options_.page_size) break;
   }
   if (!is_stopping_) ++status_.passes;
   co_return removed;

@@ -70,11 +70,11 @@ Task<Result<void>> look_at_queue(Clock* clock, meta::MetaService* meta, const Ho
     }
     PREDA_CO_TRY(const std::vector<meta::RepairItem> items,
                  co_await meta->repair_queue_after(after, page_items, clock->now() + kCallTimeout));
-    if (items.empty()) co_return Result<void>{};
     for (const meta::RepairItem& item : items) {
       if (is_all_seen && falls_short(item.layout, {}, *holders)) continue;
       if (falls_short(item.layout, item.damaged, *holders)) ++left->chunks_short;
     }
+    if (items.size() < page_items) co_return Result<void>{};
     after = chunk_key(items.back().layout.object_id, items.back().layout.chunk_index);
   }
 }
@@ -93,7 +93,7 @@ Task<Result<ShapeMoves>> count_moves(Clock& clock, meta::MetaService& meta, Ring
     PREDA_CO_TRY(
         const std::vector<ChunkLayout> page,
         co_await meta.layouts_after(after, options.page_layouts, clock.now() + kCallTimeout));
-    is_whole = page.empty();
+    is_whole = page.size() < options.page_layouts;
     for (const ChunkLayout& layout : page) preview.add(layout);
     if (!is_whole) after = chunk_key(page.back().object_id, page.back().chunk_index);
   }
@@ -108,7 +108,10 @@ Task<Result<ShapeMoves>> count_moves(Clock& clock, meta::MetaService& meta, Ring
     return static_cast<std::uint64_t>(static_cast<double>(count) * by);
   };
   const double held = std::max(1.0, static_cast<double>(counts.bytes_held) * scale);
-  const double stored = scale * std::min(1.0, static_cast<double>(used_bytes) / held);
+  // A sample holds the oldest chunks of a few buckets. Placement does not depend on the id, so the
+  // share that moves is representative, but the chunk sizes are not.
+  const double used_share = static_cast<double>(used_bytes) / held;
+  const double stored = scale * (is_whole ? std::min(1.0, used_share) : used_share);
   moves.is_estimate = !is_whole;
   moves.chunks = all(counts.chunks_moving, scale);
   moves.shards = all(counts.shards_moving, scale);

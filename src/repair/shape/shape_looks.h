@@ -17,7 +17,7 @@ struct ShapeLookOptions {
   Duration loss_for = 4s;
 };
 
-// ObjectIDs are random, so that the first chunks by key stand for all. `used_bytes`: what drives
+// Estimates from the first chunks by key if there are too many to count. `used_bytes`: what drives
 // hold now; less than the chunks' bytes where these are compressed.
 Task<Result<ShapeMoves>> count_moves(Clock& clock, meta::MetaService& meta, RingRecord ring,
                                      std::uint64_t used_bytes, ShapeLookOptions options = {});

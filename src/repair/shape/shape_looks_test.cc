@@ -74,6 +74,8 @@ TEST_F(ShapeLooksTest, a_part_of_the_chunks_tells_for_all_what_moves) {
   const ShapeMoves part = count(1 << 20);
   EXPECT_TRUE(part.is_estimate);
   EXPECT_LE(part.chunks, 40U);
+  // The chunks outside the sample may be much larger, so bytes follow the used space.
+  EXPECT_EQ(count(600'000).bytes, count(60'000).bytes * 10);
 }
 
 TEST_F(ShapeLooksTest, below_the_third_level_the_same_change_is_made_in_steps) {
