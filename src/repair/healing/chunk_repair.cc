@@ -46,7 +46,7 @@ ChunkRepair::ChunkRepair(Environment env, ChunkRepairOptions options, meta::Repa
 Task<Result<RepairAnswer>> ChunkRepair::repair(RepairOrder order) {
   PREDA_CO_CHECK(co_await slots_.acquire(1, env_.clock.now() + options_.chunk_timeout));
   const SemaphoreHold slot{slots_, 1};
-  const std::string name = to_hex(order.object_id.span().first(8));
+  const std::string name = to_hex(order.object_id.span().last(8));
   Throttle throttle{env_, stop_, order.bytes_per_second, load_};
   auto answer = co_await repair_chunk(order, &throttle);
   if (!answer && !is_away(answer.error()) && answer.error().code != ErrorCode::Conflict) {
@@ -250,7 +250,7 @@ Result<RepairAnswer> ChunkRepair::not_rebuilt(const ChunkLayout& layout, const E
   if (!is_hopeless || error.code == ErrorCode::Conflict) return error;
   if (found.is_thorough) {
     telemetry::log_error("a chunk is damaged beyond its parity",
-                         {{"object", to_hex(layout.object_id.span().first(8))}});
+                         {{"object", to_hex(layout.object_id.span().last(8))}});
   }
   answer.outcome = RepairOutcome::unrepairable;
   return answer;
