@@ -55,7 +55,7 @@ Result<AccessKey> decode(std::string id, const std::string& value) {
 Result<void> check(const AccessKey& key) {
   if (!is_access_key_id(key.id))
     return make_error(ErrorCode::InvalidArgument,
-                      "an access key id has 16 to 128 characters of A-Z a-z 0-9 _");
+                      "an access key id has 3 to 128 characters of A-Z a-z 0-9 _ . @ + -");
   if (key.secret.reveal().size() < 8 || key.secret.reveal().size() > 256)
     return make_error(ErrorCode::InvalidArgument, "a secret access key has 8 to 256 characters");
   const bool has_control = std::ranges::any_of(
@@ -69,9 +69,9 @@ Result<void> check(const AccessKey& key) {
 }  // namespace
 
 bool is_access_key_id(std::string_view id) {
-  return id.size() >= 16 && id.size() <= 128 && std::ranges::all_of(id, [](char c) {
+  return id.size() >= 3 && id.size() <= 128 && std::ranges::all_of(id, [](char c) {
            return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') ||
-                  c == '_';
+                  std::string_view{"_.@+-"}.find(c) != std::string_view::npos;
          });
 }
 

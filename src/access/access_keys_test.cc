@@ -122,7 +122,7 @@ TEST_F(AccessKeysTest, bad_ones_are_refused) {
     change(key);
     EXPECT_EQ(code_of(run(here_.create(key, soon()))), ErrorCode::InvalidArgument);
   };
-  refuse([](AccessKey& key) { key.id = "short"; });
+  refuse([](AccessKey& key) { key.id = "ab"; });
   refuse([](AccessKey& key) { key.id = "WITH/A/SLASH/IN/THE/ID"; });
   refuse([](AccessKey& key) { key.secret = crypto::Secret{"short"}; });
   refuse([](AccessKey& key) { key.description = "two\nlines"; });
