@@ -23,6 +23,7 @@ inline constexpr Setting<int> kPromotion{"meta/promote/"};  // by node
 inline constexpr Setting<std::uint32_t> kVoterCount{"meta/voters"};
 inline constexpr Setting<std::uint64_t> kStagedRingVersion{"ring.staged.version"};
 inline constexpr Setting<std::int64_t> kRestoredFromMs{"restore/from"};
+inline constexpr Setting<std::string> kDeclaredRootKey{"startup/root_key_id"};
 
 // Names of settings whose Setting<T> is declared next to its value type.
 inline constexpr std::string_view kAccessKeyName = "access_key/";  // by key id

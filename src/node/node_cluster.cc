@@ -180,7 +180,8 @@ void Node::open_control_plane() {
   parts.upgrades = std::make_unique<cluster::Upgrades>(env_, upgrade, meta(), parts.peers);
 
   const cluster::AutomaticGrowth::Options growth{config().rs, config().is_rs_automatic,
-                                                 config().near_full_percent / 100.0};
+                                                 config().near_full_percent / 100.0,
+                                                 config().startup.peer_count > 0};
   parts.automatic_growth =
       std::make_unique<cluster::AutomaticGrowth>(env_, growth, meta(), parts.peers);
 

@@ -44,6 +44,7 @@ AutomaticGrowth::AutomaticGrowth(Environment env, Options options, meta::MetaSer
       env_(env),
       is_automatic_(options.is_rs_automatic),
       near_full_share_(options.near_full_share),
+      nodes_max_(options.takes_all_nodes ? SIZE_MAX : kAutomaticNodes),
       meta_(meta),
       peers_(peers),
       rs_(options.rs) {
@@ -70,7 +71,7 @@ Task<Result<void>> AutomaticGrowth::run_once() {
     co_return Result<void>{};
   }
   Result<void> done;
-  if (is_automatic_ && !waiting_nodes(*topology).empty()) {
+  if (is_automatic_ && !waiting_nodes(*topology, nodes_max_).empty()) {
     done = co_await take_in(*topology, deadline);
   } else {
     done = co_await follow_drives(topology->ring, topology->nodes, deadline);
@@ -121,10 +122,10 @@ Task<Result<void>> AutomaticGrowth::take_in(meta::Topology topology, Instant dea
   if (!is_known) co_return Result<void>{};
   RingRecord ring = topology.ring;
   std::size_t holders = holder_count(ring);
-  for (const NodeId node : waiting_nodes(topology)) {
+  for (const NodeId node : waiting_nodes(topology, nodes_max_)) {
     const auto answer = answers.find(node);
     if (answer == answers.end() || !answer->second.drive.is_available) continue;
-    if (holders++ == kAutomaticNodes) break;
+    if (holders++ == nodes_max_) break;
     PREDA_CO_TRY(ring, repair::with_node(std::move(ring), node, kUsualWeight, {}));
   }
   if (ring.slots.size() == topology.ring.slots.size()) co_return Result<void>{};

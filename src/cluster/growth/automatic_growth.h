@@ -32,6 +32,7 @@ class AutomaticGrowth final : public PeriodicTask {
     RsConfig rs;
     bool is_rs_automatic = false;
     double near_full_share = 0;
+    bool takes_all_nodes = false;  // a peer list declares the ring, so there are no spare nodes
   };
   // All outlive this.
   AutomaticGrowth(Environment env, Options options, meta::MetaService& meta, Peers& peers);
@@ -57,6 +58,7 @@ class AutomaticGrowth final : public PeriodicTask {
   Environment env_;
   const bool is_automatic_;
   const double near_full_share_;
+  const std::size_t nodes_max_;  // that enter the ring automatically
   meta::MetaService& meta_;
   Peers& peers_;
   std::atomic<RsConfig> rs_;

@@ -127,9 +127,9 @@ RingRecord by_node(RingRecord ring) {
   return ring;
 }
 
-std::vector<NodeId> waiting_nodes(const meta::Topology& topology) {
+std::vector<NodeId> waiting_nodes(const meta::Topology& topology, std::size_t nodes_max) {
   std::vector<NodeId> waiting;
-  if (holder_count(topology.ring) >= kAutomaticNodes) return waiting;
+  if (holder_count(topology.ring) >= nodes_max) return waiting;
   for (const NodeRecord& node : topology.nodes) {
     if (!node.is_departed && !topology.draining.contains(node.node) &&
         !repair::names(topology.ring, node.node))

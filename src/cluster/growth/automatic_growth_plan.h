@@ -33,7 +33,8 @@ RingRecord by_node(RingRecord ring);
 
 // Nodes that wait for a place in the ring: they are registered, and nobody drains them. None when
 // the ring has enough.
-std::vector<NodeId> waiting_nodes(const meta::Topology& topology);
+std::vector<NodeId> waiting_nodes(const meta::Topology& topology,
+                                  std::size_t nodes_max = kAutomaticNodes);
 
 // Whether a bucket (or a chunk) has an automatic scheme of a smaller cluster than the one that
 // `now` is of.

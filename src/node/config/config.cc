@@ -32,16 +32,6 @@ namespace {
 
 bool is_address(std::string_view text) { return parse_host_port(text).has_value(); }
 
-// A host name that a bucket's name may stand before.
-bool is_domain(std::string_view text) {
-  const bool has_letter = std::ranges::any_of(text, [](char c) { return c >= 'a' && c <= 'z'; });
-  const bool is_clean = std::ranges::all_of(text, [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-' || c == '.';
-  });
-  return has_letter && is_clean && text.front() != '.' && text.back() != '.' &&
-         text.find("..") == std::string_view::npos;
-}
-
 // Collects problems while it takes the keys of one file apart.
 class Checker {
  public:
@@ -549,6 +539,16 @@ class Checker {
 };
 
 }  // namespace
+
+// A host name that a bucket's name may stand before.
+bool is_domain(std::string_view text) {
+  const bool has_letter = std::ranges::any_of(text, [](char c) { return c >= 'a' && c <= 'z'; });
+  const bool is_clean = std::ranges::all_of(text, [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-' || c == '.';
+  });
+  return has_letter && is_clean && text.front() != '.' && text.back() != '.' &&
+         text.find("..") == std::string_view::npos;
+}
 
 ConfigCheck check_config(std::string_view text, const std::string& path) {
   if (const std::string_view problem = encoding_problem(text); !problem.empty())

@@ -68,6 +68,19 @@ struct RepairTimes {
   std::uint32_t reconcile_seconds = 7 * 24 * 3600;
 };
 
+struct RootKey {
+  std::string access_key_id;
+  std::string secret_access_key;
+};
+
+// Settings from the environment of `predastore server`: docs/reference/environment.md.
+struct StartupOptions {
+  std::optional<RootKey> root_key{};
+  std::vector<std::string> buckets{};
+  std::size_t peer_count = 0;     // of PREDASTORE_PEERS
+  std::string metrics_address{};  // empty: only the admin port serves metrics
+};
+
 inline constexpr std::uint32_t kLoopsMax = 16;
 
 // One node's configuration, checked. Paths are absolute or relative to the directory the process
@@ -113,6 +126,7 @@ struct Config {
   std::vector<std::string>
       absent_mounts;                // nothing is written beneath these until they are mounted
   bool is_saved_on_drives = false;  // see NodeSaver
+  StartupOptions startup{};
 };
 
 struct ConfigProblem {
@@ -137,15 +151,12 @@ std::vector<DriveEntry> drives_of(const Config& config);
 // The file of the drives that the node knows.
 std::string drive_list_of(const Config& config);
 
+bool is_domain(std::string_view text);  // valid in s3.domains
 ConfigCheck check_config(std::string_view text, const std::string& path);
 // What is wrong with a text file as a whole, for people; empty: nothing.
 std::string_view encoding_problem(std::string_view text);
 
 // The first access key: a TOML file of two strings that only its owner can read.
-struct RootKey {
-  std::string access_key_id;
-  std::string secret_access_key;
-};
 Result<RootKey> load_root_key(const std::string& path);
 
 // The known word that is nearest to `word`, if any is near enough to be meant.
