@@ -23,7 +23,7 @@
 #include "cli/installed.h"
 #include "cli/joining/first_node.h"
 #include "cli/joining/node_add.h"
-#include "cli/server_directory.h"
+#include "cli/server/server_commands.h"
 #include "cli/terminal.h"
 
 namespace predastore::cli {
@@ -38,8 +38,6 @@ struct Parsed {
   std::uint32_t number = 0;
   bool is_spare = false;
   std::string config_file;
-  std::string log_file;
-  ServerDirectoryOptions own;
   ClusterInitOptions init;
   StatusOptions status;
   std::string output = "table";
@@ -131,46 +129,6 @@ void add_demo(CLI::App& root, Parsed& parsed) {
   choose(*add, parsed, [&parsed] { return demo_add(parsed.directory, parsed.is_spare); });
   add_cluster_command(*demo, parsed, "check", "Store an object and read it through every node",
                       demo_check);
-}
-
-int serve_chosen(Parsed& parsed) {
-  const bool has_directory = !parsed.own.directories.empty();
-  const bool has_address = !parsed.own.host.empty() || parsed.own.s3_port != 0;
-  if (has_directory && !parsed.config_file.empty())
-    return fail(kExitUsage, fmt::format("DIR and a configuration ({}, from --config or "
-                                        "PREDASTORE_CONFIG) exclude each other",
-                                        parsed.config_file));
-  if (!has_directory && parsed.config_file.empty())
-    return fail(kExitUsage, "say what is to be served: a DIR, or --config FILE");
-  if (!has_directory && has_address)
-    return fail(kExitUsage, "--host and --s3-port go with DIR; a configuration has [listen]");
-  if (!has_directory) return serve(parsed.config_file, parsed.log_file);
-  parsed.own.log_file = parsed.log_file;
-  return serve_directories(parsed.own);
-}
-
-void add_server(CLI::App& root, Parsed& parsed) {
-  CLI::App* app = root.add_subcommand("server", "Run one node");
-  app->add_option("DIR", parsed.own.directories,
-                  "Its directory. A new cluster of one node is made there if there is none. "
-                  "Further ones are more drives of the node");
-  app->add_option("--config", parsed.config_file, "Instead of DIR: its TOML file")
-      ->envname("PREDASTORE_CONFIG");
-  app->add_option("--host", parsed.own.host,
-                  "With DIR: the address at which it listens from now on (at first 127.0.0.1)");
-  app->add_option("--s3-port", parsed.own.s3_port,
-                  "With DIR: its S3 port from now on (at first 9000). The cluster's and the "
-                  "administration's ports lie 1300 and 1200 below");
-  app->add_option(
-      "--log-file", parsed.log_file,
-      "Write the log there; from 64 MiB on it becomes FILE.1 (default: standard error)");
-  app->footer(
-      "EXAMPLES\n"
-      "    predastore server /tmp/s3      an S3 server for this machine; prints its access key\n"
-      "    predastore server /mnt/a /mnt/b /mnt/c      with three drives, of which one may fail\n"
-      "    predastore server --config /etc/predastore/predastore.toml\n\n"
-      "SEE ALSO\n  predastore cluster init, predastore config check, predastore demo");
-  choose(*app, parsed, [&parsed] { return serve_chosen(parsed); });
 }
 
 void add_status(CLI::App& root, Parsed& parsed) {
@@ -465,7 +423,7 @@ int run(int argc, const char* const* argv) {
       "Exit codes: 0 ok, 1 failed, 2 usage, 3 configuration, 4 not found, 6 unreachable,\n"
       "10 degraded, 11 unavailable, 130 interrupted.");
   Parsed parsed;
-  add_server(root, parsed);
+  add_server_commands(root, &parsed.command);
   add_demo(root, parsed);
   add_status(root, parsed);
   add_key(root, parsed);

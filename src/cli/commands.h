@@ -7,7 +7,8 @@
 
 namespace predastore::node {
 struct Config;
-}
+struct StartupOptions;
+}  // namespace predastore::node
 
 // One function a command; each returns the exit code (exit_codes.h) and has said everything that
 // is to be said. Messages for people go to standard error, results to standard output.
@@ -39,7 +40,8 @@ int demo_stop(const std::string& directory);
 int demo_check(const std::string& directory);  // an object there and back, through every node
 
 // The log goes to a file, or to standard error where there is no name.
-int serve(const std::string& config_file, const std::string& log_file);
+int serve(const std::string& config_file, const node::StartupOptions& startup,
+          const std::string& log_file);
 int serve(node::Config config, const std::string& log_file);
 int config_check(const std::string& config_file);
 

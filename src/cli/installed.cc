@@ -11,10 +11,14 @@
 #include <array>
 #include <cerrno>
 #include <cstdio>
+#include <cstdlib>
 #include <cstring>
 #include <filesystem>
 
+#include "cli/server/ranges.h"
+#include "cli/server/variables.h"
 #include "node/listen_address.h"
+#include "shard/drives/drive_identity.h"
 
 namespace predastore::cli {
 namespace {
@@ -57,6 +61,15 @@ Result<void> restore_package_owner(const std::string& directory) {
 }
 
 }  // namespace
+
+std::optional<std::string> config_from_environment() {
+  const char* const file = std::getenv("PREDASTORE_CONFIG");
+  if (file != nullptr && *file != '\0') return file;
+  const auto directory = Variables::of_process().load({"PREDASTORE_DIR"});
+  if (!directory || directory->text.empty()) return std::nullopt;
+  const auto drives = expand_ranges(directory->text, shard::kDrivesMax);
+  return (drives ? drives->front() : directory->text) + "/predastore.toml";
+}
 
 Result<void> give_to_service(const std::string& directory) {
   PREDA_CHECK(restore_package_owner(directory));

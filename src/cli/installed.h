@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "base/result.h"
@@ -10,6 +11,9 @@ namespace predastore::cli {
 inline constexpr const char* kInstalledDirectory = "/etc/predastore";
 inline constexpr const char* kInstalledConfig = "/etc/predastore/predastore.toml";
 inline constexpr const char* kInstalledData = "/var/lib/predastore";
+
+// The configuration file that PREDASTORE_CONFIG or PREDASTORE_DIR selects.
+std::optional<std::string> config_from_environment();
 
 // The service does not run as root, who configures it. So the files of a node get the owner of
 // their directory; but what only operators need stays with root: ca.key and operator.key.

@@ -67,7 +67,8 @@ int serve(node::Config config, const std::string& log_file) {
   return kExitOk;
 }
 
-int serve(const std::string& config_file, const std::string& log_file) {
+int serve(const std::string& config_file, const node::StartupOptions& startup,
+          const std::string& log_file) {
   const auto text = node::load_text(config_file);
   if (!text) return fail(kExitNotFound, text.error().detail);
   node::ConfigCheck check = node::check_config(*text, config_file);
@@ -77,6 +78,7 @@ int serve(const std::string& config_file, const std::string& log_file) {
   }
   auto config = survey_drives(*std::move(check.config), *text);
   if (!config) return fail(kExitFailed, config.error().detail);
+  config->startup = startup;
   return serve(*std::move(config), log_file);
 }
 

@@ -5,11 +5,9 @@
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
-#include <map>
 #include <optional>
 #include <vector>
 
-#include "cli/cluster/admin_client.h"
 #include "cli/commands.h"
 #include "cli/demo/demo_layout.h"
 #include "cli/drives/drive_sections.h"
@@ -17,70 +15,16 @@
 #include "cli/drives/start_checks.h"
 #include "cli/drives/start_plan.h"
 #include "cli/exit_codes.h"
-#include "cli/joining/first_node.h"
 #include "cli/joining/node_add.h"
-#include "model/rs_scheme.h"
+#include "cli/server/cluster_secret.h"
+#include "cli/server/config_update.h"
+#include "cli/server/new_node.h"
 #include "node/drives/mount_points.h"
 
 namespace predastore::cli {
 namespace {
 
 namespace fs = std::filesystem;
-
-constexpr const char* kHost = "127.0.0.1";
-constexpr std::uint16_t kS3Port = 9000;
-
-NodeAddress address_at(const std::string& host, std::uint16_t s3_port) {
-  return {host, s3_port, static_cast<std::uint16_t>(s3_port - kClusterPortBelow),
-          static_cast<std::uint16_t>(s3_port - kAdminPortBelow)};
-}
-
-Result<node::Config> load(const std::string& config_file) {
-  PREDA_TRY(const std::string text, node::load_text(config_file));
-  node::ConfigCheck check = node::check_config(text, config_file);
-  if (!check.config) return make_error(ErrorCode::InvalidArgument, check.report(config_file));
-  return *std::move(check.config);
-}
-
-// In the first directory; the others are drives. Nothing is made before all of them are looked at.
-Result<void> make_node(const ServerDirectoryOptions& options, DriveSurvey& survey,
-                       std::vector<std::string> directories) {
-  FirstNode wanted;
-  const std::string directory = directories.front();
-  wanted.directory = directory;
-  wanted.more_drives.assign(directories.begin() + 1, directories.end());
-  for (const std::string& drive : directories) {
-    PREDA_CHECK(check_fstab(drive));
-    const std::string& problem = survey.at(drive).problem;
-    if (!problem.empty()) return make_error(ErrorCode::Io, problem);
-  }
-  for (const std::string& drive : wanted.more_drives) {
-    if (!is_unused(drive))
-      return make_error(ErrorCode::AlreadyExists,
-                        fmt::format("{} has other files; an empty directory, or one that is not "
-                                    "there, becomes a drive",
-                                    drive));
-  }
-  wanted.address = address_at(options.host.empty() ? kHost : options.host,
-                              options.s3_port == 0 ? kS3Port : options.s3_port);
-  const auto key = make_first_node(wanted);
-  if (!key && key.error().code == ErrorCode::AlreadyExists)
-    return make_error(ErrorCode::AlreadyExists,
-                      fmt::format("{} has other files and no node's predastore.toml; choose an "
-                                  "empty directory, or one that is not there",
-                                  directory));
-  PREDA_CHECK(key);
-  PREDA_TRY(const node::Config config, load(directory + "/predastore.toml"));
-  fmt::print(
-      "a new cluster of one node in {0}{3}, S3 at http://{1}\n"
-      "its access key is shown this once (and kept in {0}/root_key.toml):\n"
-      "  {2}\n",
-      directory, config.s3_address, client_environment(config, *key),
-      directories.size() == 1
-          ? ""
-          : fmt::format(" with {} drives ({})", directories.size(), to_text(config.rs)));
-  return {};
-}
 
 // A certificate that was lost is made again, as long as the authority's key is there.
 Result<void> mend(const node::Config& config) {
@@ -111,12 +55,23 @@ node::Config with_saved_keys(node::Config config, const StartPlan& plan) {
   return config;
 }
 
+Result<void> check_cluster_secret(const ServerSettings& settings, const node::Config& config) {
+  if (settings.peers.empty() || derive_cluster_id(settings.cluster_secret) == config.cluster_id)
+    return {};
+  return make_error(
+      ErrorCode::InvalidArgument,
+      fmt::format("the node of {} was not created with this PREDASTORE_CLUSTER_SECRET. Restore the "
+                  "original secret; if there was none, unset it and PREDASTORE_PEERS",
+                  config.path));
+}
+
 // Makes the first writes of a start, after all checks.
-Result<node::Config> apply_plan(const ServerDirectoryOptions& options, DriveSurvey& survey,
+Result<node::Config> apply_plan(const ServerSettings& settings, DriveSurvey& survey,
                                 StartPlan plan) {
   std::string& text = plan.files.contents.at(node::kHomeConfigFile);
   PREDA_TRY(const node::Config planned, parse_startup_files(plan.files));
-  text = with_address(text, planned, options.host, options.s3_port);
+  PREDA_CHECK(check_cluster_secret(settings, planned));
+  PREDA_TRY(text, with_settings(text, planned, settings));
   PREDA_TRY(node::Config config, parse_startup_files(plan.files));
   if (!plan.home_problem.empty()) return with_saved_keys(std::move(config), plan);
   const std::optional<node::StartupFiles>& stored = survey.at(plan.files.home).home_files;
@@ -153,20 +108,14 @@ Result<node::Config> apply_plan(const ServerDirectoryOptions& options, DriveSurv
   return config;
 }
 
-Result<std::vector<std::string>> find_directories(const ServerDirectoryOptions& options,
+Result<std::vector<std::string>> find_directories(const ServerSettings& settings,
                                                   DriveSurvey& survey) {
-  if (options.s3_port != 0 && options.s3_port <= kClusterPortBelow)
+  if (!settings.listen && settings.s3_port != 0 && settings.s3_port <= kClusterPortBelow)
     return make_error(ErrorCode::InvalidArgument,
                       fmt::format("--s3-port is to be above {}, since other ports lie below it",
                                   kClusterPortBelow));
   std::vector<std::string> found;
-  for (const std::string& name : options.directories) {
-    const bool is_range = name.find('}', name.find("...", name.find('{'))) != std::string::npos;
-    if (name.empty() || (is_range && !survey.at(name).exists))
-      return make_error(ErrorCode::InvalidArgument,
-                        fmt::format("\"{}\" is not a valid directory. List each directory, or let "
-                                    "the shell expand a range with two dots: disk{{1..4}}",
-                                    name));
+  for (const std::string& name : settings.directories) {
     std::string directory = survey.at(name).path;
     for (const std::string& other : found) {
       const bool is_within =
@@ -182,15 +131,12 @@ Result<std::vector<std::string>> find_directories(const ServerDirectoryOptions& 
   return found;
 }
 
-Result<node::Config> prepare_node(const ServerDirectoryOptions& options) {
+Result<node::Config> prepare_node(const ServerSettings& settings) {
   DriveSurvey survey;
-  PREDA_TRY(const std::vector<std::string> directories, find_directories(options, survey));
+  PREDA_TRY(const std::vector<std::string> directories, find_directories(settings, survey));
   PREDA_TRY(std::optional<StartPlan> plan, plan_start(survey, directories));
-  if (!plan) {
-    PREDA_CHECK(make_node(options, survey, directories));
-    return load(directories.front() + "/predastore.toml");
-  }
-  PREDA_TRY(node::Config config, apply_plan(options, survey, *std::move(plan)));
+  if (!plan) return create_node(settings, survey, directories);
+  PREDA_TRY(node::Config config, apply_plan(settings, survey, *std::move(plan)));
   config.absent_mounts = survey.absent_mounts(config);
   return config;
 }
@@ -203,37 +149,12 @@ int exit_code_of(const Error& error) {
 
 }  // namespace
 
-std::string with_address(std::string text, const node::Config& config, const std::string& host,
-                         std::uint16_t s3_port) {
-  const auto s3 = parse_host_port(config.s3_address);
-  if (!s3) return text;
-  const int shift = s3_port == 0 ? 0 : s3_port - s3->port;
-  std::map<std::string, std::string> changes;
-  for (const std::string& address :
-       {config.s3_address, config.cluster_address, config.admin_address}) {
-    const auto at = parse_host_port(address);
-    if (!at) continue;
-    const std::string own_host = url_host(at->host);
-    changes["\"" + address + "\""] =
-        fmt::format("\"{}:{}\"", host.empty() ? own_host : host, at->port + shift);
-  }
-  // In one pass: a new address may be an old one of another port.
-  for (std::size_t at = text.find('"'); at != std::string::npos; at = text.find('"', at + 1)) {
-    for (const auto& [before, after] : changes) {
-      if (text.compare(at, before.size(), before) != 0) continue;
-      text.replace(at, before.size(), after);
-      at += after.size() - 1;
-      break;
-    }
-  }
-  return text;
-}
-
-int serve_directories(const ServerDirectoryOptions& options) {
-  auto config = prepare_node(options);
+int serve_directories(const ServerSettings& settings, const std::string& log_file) {
+  auto config = prepare_node(settings);
   if (!config) return fail(exit_code_of(config.error()), config.error().detail);
+  config->startup = settings.startup;
   std::fflush(stdout);
-  return serve(*std::move(config), options.log_file);
+  return serve(*std::move(config), log_file);
 }
 
 }  // namespace predastore::cli

@@ -7,6 +7,7 @@
 #include <fstream>
 
 #include "cli/joining/first_node.h"
+#include "cli/server/config_update.h"
 
 namespace predastore::cli {
 namespace {

@@ -13,6 +13,7 @@
 #include <array>
 
 #include "base/text.h"
+#include "crypto/derived_authority.h"
 #include "crypto/x509.h"
 
 namespace predastore::crypto {
@@ -92,7 +93,43 @@ bool is_plain_host(std::string_view host) {
              std::string_view::npos;
 }
 
+Result<CertificatePair> self_sign(const ClusterId& cluster_id, const KeyPtr& key,
+                                  ClusterSetup setup) {
+  PREDA_TRY(CertPtr cert,
+            new_certificate(key.get(), "predastore-" + to_hex(cluster_id.span()), kNeverEndsMs));
+  X509* raw = cert.get();
+  if (X509_set_issuer_name(raw, X509_get_subject_name(raw)) != 1 ||
+      !add_extension(raw, raw, NID_basic_constraints, "critical,CA:TRUE,pathlen:0") ||
+      !add_extension(raw, raw, NID_key_usage, "critical,keyCertSign,cRLSign") ||
+      !add_extension(raw, raw, NID_subject_key_identifier, "hash") ||
+      (setup == ClusterSetup::manual &&
+       !add_extension(raw, PrivateExtension::manual_setup, kDerNull)) ||
+      X509_sign(raw, key.get(), EVP_sha256()) == 0) {
+    return openssl_error("making the cluster's certificate authority");
+  }
+  return to_pem(raw, key.get());
+}
+
+// Decodes an ECPrivateKey (RFC 5915) without its optional public key, which OpenSSL then computes.
+Result<KeyPtr> key_from_seed(std::string_view seed) {
+  constexpr std::string_view kVersionAndLength = "\x30\x31\x02\x01\x01\x04\x20";
+  constexpr std::string_view kCurveP256 = "\xa0\x0a\x06\x08\x2a\x86\x48\xce\x3d\x03\x01\x07";
+  PREDA_ASSERT(seed.size() == 32);
+  const auto first = static_cast<char>(seed.front() & 0x7F);  // stay below the order of the curve
+  const Secret der{fmt::format("{}{}{}{}", kVersionAndLength, first, seed.substr(1), kCurveP256)};
+  const auto* at = reinterpret_cast<const unsigned char*>(der.reveal().data());
+  KeyPtr key{d2i_PrivateKey(EVP_PKEY_EC, nullptr, &at, static_cast<long>(der.reveal().size()))};
+  if (!key) return openssl_error("failed to derive the CA key");
+  return key;
+}
+
 }  // namespace
+
+Result<CertificateAuthority> derive_authority(const ClusterId& cluster_id, const Secret& seed) {
+  PREDA_TRY(const KeyPtr key, key_from_seed(seed.reveal()));
+  PREDA_TRY(const CertificatePair pair, self_sign(cluster_id, key, ClusterSetup::generated));
+  return CertificateAuthority::load(pair.cert_pem, pair.key_pem);
+}
 
 Result<void> check_private_key(std::string_view key_pem) {
   PREDA_CHECK(read_key(key_pem));
@@ -117,19 +154,7 @@ Result<CertificateAuthority> CertificateAuthority::create(const ClusterId& clust
                                                           ClusterSetup setup) {
   KeyPtr key{EVP_EC_gen("P-256")};
   if (!key) return openssl_error("making a key");
-  PREDA_TRY(CertPtr cert,
-            new_certificate(key.get(), "predastore-" + to_hex(cluster_id.span()), kNeverEndsMs));
-  X509* raw = cert.get();
-  if (X509_set_issuer_name(raw, X509_get_subject_name(raw)) != 1 ||
-      !add_extension(raw, raw, NID_basic_constraints, "critical,CA:TRUE,pathlen:0") ||
-      !add_extension(raw, raw, NID_key_usage, "critical,keyCertSign,cRLSign") ||
-      !add_extension(raw, raw, NID_subject_key_identifier, "hash") ||
-      (setup == ClusterSetup::manual &&
-       !add_extension(raw, PrivateExtension::manual_setup, kDerNull)) ||
-      X509_sign(raw, key.get(), EVP_sha256()) == 0) {
-    return openssl_error("making the cluster's certificate authority");
-  }
-  PREDA_TRY(CertificatePair pair, to_pem(raw, key.get()));
+  PREDA_TRY(CertificatePair pair, self_sign(cluster_id, key, setup));
   return CertificateAuthority{std::move(pair)};
 }
 

@@ -43,6 +43,9 @@
 #include "node/process_numbers.h"
 #include "node/process_setup.h"
 #include "node/service_manager.h"
+#include "node/startup/metrics_port.h"
+#include "node/startup/provisioning.h"
+#include "node/startup/side_server.h"
 #include "telemetry/log.h"
 #include "telemetry/log_output.h"
 #include "telemetry/node_names.h"
@@ -167,6 +170,12 @@ class Process {
     });
     node_certificate_.start(node_->tasks(), [this](const auto& pair) { return use(pair); });
     co_await node_->wait_until_running();
+    if (!config_.startup.metrics_address.empty()) {
+      metrics_server_.emplace(
+          env_, answer_metrics(env_.clock, *node_, [this] { return local_numbers(); }));
+      PREDA_CO_CHECK(
+          co_await metrics_server_->start(config_.startup.metrics_address, std::nullopt));
+    }
     co_return co_await open_s3();
   }
 
@@ -183,6 +192,7 @@ class Process {
       options.tls.emplace();
       PREDA_CO_TRY(options.tls->certificate, co_await s3_certificate_->load());
     }
+    PREDA_CO_CHECK(co_await provision(env_, node_.get(), options.tls));
     options.at = co_await find_listen_address(env_, config_.s3_address);
     co_await wait_for_port(env_, options.at, PortKind::Tcp);
     loop_transports_ = std::vector<std::atomic<net::QuicTransport*>>(other_loops_.size());
@@ -340,6 +350,7 @@ class Process {
     if (s3_) co_await s3_->stop(deadline);
     loop_transports_.clear();
     if (admin_server_) co_await admin_server_->stop(deadline);
+    if (metrics_server_) co_await metrics_server_->stop();
     if (node_) {
       co_await node_->stop();
     } else if (transport_) {
@@ -412,6 +423,7 @@ class Process {
   std::unique_ptr<S3Service> s3_;
   bool is_s3_open_ = false;
   std::unique_ptr<http::Server> admin_server_;
+  std::optional<SideServer> metrics_server_;
   Clock::TimerId ready_timer_ = 0;
   TaskGroup tasks_;
 };

@@ -29,9 +29,7 @@ constexpr std::array kFiles = {"ca.pem",        "ca.key",   "operator.pem", "ope
 
 Result<void> prepare(const std::string& directory) {
   std::error_code error;
-  const bool was_begun =
-      fs::exists(directory + kMark, error) && !fs::exists(directory + "/predastore.toml", error);
-  if (was_begun) {
+  if (is_incomplete_node(directory)) {
     for (const char* const name : kFiles) fs::remove(directory + "/" + name, error);
     return {};
   }
@@ -69,11 +67,18 @@ bool wait_until_it_leads(const node::Config& config) {
 
 }  // namespace
 
+bool is_incomplete_node(const std::string& directory) {
+  std::error_code error;
+  return fs::exists(directory + kMark, error) && !fs::exists(directory + "/predastore.toml", error);
+}
+
 Result<node::RootKey> make_first_node(const FirstNode& wanted) {
   PREDA_CHECK(check(wanted));
   PREDA_CHECK(prepare(wanted.directory));
   NodeFiles files;
   files.node = entry_at(wanted.address, wanted.name);
+  if (wanted.id) files.node.id = *wanted.id;
+  files.needs_root_key = wanted.generates_key;
   files.data_dir = wanted.data_dir;
   files.is_rs_automatic = !wanted.rs;
   files.node.drives = static_cast<std::uint32_t>(1 + wanted.more_drives.size());
@@ -84,7 +89,7 @@ Result<node::RootKey> make_first_node(const FirstNode& wanted) {
   files.region = wanted.region;
   PREDA_TRY(const HostPort at, parse_host_port(files.node.cluster_address));
   const Founder founder{wanted.directory, at.host, std::move(files)};
-  PREDA_TRY(node::RootKey key, write_new_cluster(wanted.directory, {founder}));
+  PREDA_TRY(node::RootKey key, write_new_cluster(wanted.directory, {founder}, wanted.cluster));
   std::error_code error;
   fs::remove(wanted.directory + kMark, error);
   return key;

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/joining/new_cluster.h"
 #include "cli/joining/node_files.h"
 #include "model/layout.h"
 #include "node/config/config.h"
@@ -19,6 +20,10 @@ struct FirstNode {
   NodeAddress address;
   std::optional<RsConfig> rs;  // none: nobody chose it, and it follows the cluster
   std::string region = "us-east-1";
+  bool generates_key = true;  // false: the root key comes from the environment
+  // Set for a node that was started with a peer list.
+  std::optional<KnownCluster> cluster;
+  std::optional<NodeId> id;
 };
 
 // Makes certificates, keys and the configuration of the first node, into a directory that is not
@@ -29,6 +34,8 @@ struct FirstNode {
 // without a configuration are what a crash has left, and are made anew. AlreadyExists: the
 // directory holds something else.
 Result<node::RootKey> make_first_node(const FirstNode& wanted);
+// Whether make_first_node() was interrupted in this directory.
+bool is_incomplete_node(const std::string& directory);
 
 struct ClusterInitOptions {
   FirstNode node;

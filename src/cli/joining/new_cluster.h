@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,10 +14,18 @@ struct Founder {
   NodeFiles files{};        // without cluster id, peers and credentials
 };
 
+// A cluster whose id and CA are derived from a shared secret.
+struct KnownCluster {
+  ClusterId id;
+  crypto::CertificateAuthority authority;
+  std::vector<node::NodeEntry> members{};  // not empty: the cluster exists, and the nodes join it
+};
+
 // Creates a cluster for `demo`, `server DIR` and `cluster init`. Writes the CA, the operator
 // certificate and the first access key to `directory`, then the files of each founder, in the same
-// way as for a node that joins. Returns the access key.
-Result<node::RootKey> write_new_cluster(const std::string& directory,
-                                        std::vector<Founder> founders);
+// way as for a node that joins. Returns the access key, which is stored only if the first founder
+// has `needs_root_key`.
+Result<node::RootKey> write_new_cluster(const std::string& directory, std::vector<Founder> founders,
+                                        const std::optional<KnownCluster>& known = {});
 
 }  // namespace predastore::cli

@@ -14,11 +14,30 @@ namespace {
 constexpr Duration kLooksApart = 500ms;
 constexpr Duration kLookTimeout = 1500ms;  // load balancers wait for 2 s or more
 
-std::optional<Probe> probe_at(std::string_view path) {
+std::optional<Probe> probe_at(const http::RequestHead& request) {
+  const std::string_view path = request.path();
   if (path == "/-/live") return Probe::live;
   if (path == "/-/health") return Probe::health;
   if (path == "/-/ready") return Probe::ready;
+  if (!path.starts_with("/minio/health/")) return std::nullopt;
+  // A signed request addresses an object in a bucket named "minio".
+  if (request.headers.find("Authorization") != nullptr ||
+      request.target.find("Signature=") != std::string::npos)
+    return std::nullopt;
+  if (path == "/minio/health/live") return Probe::live;
+  if (path == "/minio/health/ready" || path == "/minio/health/cluster" ||
+      path == "/minio/health/cluster/read")
+    return Probe::health;
   return std::nullopt;
+}
+
+Task<void> respond_to_probe(http::Exchange* exchange, unsigned status) {
+  http::ResponseHead head;
+  head.status = status;
+  head.headers.add("Content-Type", "text/plain");
+  head.headers.add("Cache-Control", "no-store");
+  Buffer body = Buffer::copy_of(status == 200 ? "ok\n" : "not now\n");
+  (void)co_await exchange->respond(std::move(head), std::move(body));
 }
 
 // The handler, which holds `problem`, outlives the exchange.
@@ -27,12 +46,8 @@ Task<void> answer(const ProbeCheck* problem, Probe probe, http::Exchange* exchan
   const bool is_read = method == "GET" || method == "HEAD";
   std::string wrong;
   if (is_read) wrong = co_await (*problem)(probe);
-  http::ResponseHead head;
-  head.status = !is_read ? 405 : wrong.empty() ? 200 : 503;
-  head.headers.add("Content-Type", "text/plain");
-  head.headers.add("Cache-Control", "no-store");
-  Buffer body = Buffer::copy_of(head.status == 200 ? "ok\n" : "not now\n");
-  (void)co_await exchange->respond(std::move(head), std::move(body));
+  const unsigned status = !is_read ? 405 : wrong.empty() ? 200 : 503;
+  co_await respond_to_probe(exchange, status);
 }
 
 }  // namespace
@@ -40,10 +55,14 @@ Task<void> answer(const ProbeCheck* problem, Probe probe, http::Exchange* exchan
 http::Handler answer_health(ProbeCheck problem, http::Handler next) {
   auto held = std::make_shared<const ProbeCheck>(std::move(problem));
   return [held, next = std::move(next)](http::Exchange& exchange) -> Task<void> {
-    const std::string_view target = exchange.request().target;
-    const auto probe = probe_at(target.substr(0, target.find('?')));
+    const auto probe = probe_at(exchange.request());
     return probe ? answer(held.get(), *probe, &exchange) : next(exchange);
   };
+}
+
+// MinIO's liveness path fails too, because Compose files use it to wait for a usable server.
+Task<void> answer_starting(http::Exchange& exchange) {
+  return respond_to_probe(&exchange, exchange.request().path() == "/-/live" ? 200 : 503);
 }
 
 Health::Health(Environment env, Sources sources)

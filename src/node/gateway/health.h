@@ -25,6 +25,9 @@ using ProbeCheck = std::function<Task<std::string>(Probe)>;
 // Responds to probes, and passes all other requests to `next`.
 http::Handler answer_health(ProbeCheck problem, http::Handler next);
 
+// The handler of the S3 port until the S3 service opens: only /-/live succeeds.
+Task<void> answer_starting(http::Exchange& exchange);
+
 // Whether this node serves: it can read the metadata, its clock agrees with those of most nodes
 // (signatures carry a time), and it is not about to stop. The answer tells no details, which
 // anybody could read; the log has the reason of each change. Used on one loop; outlives its

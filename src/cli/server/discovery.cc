@@ -1,0 +1,224 @@
+#include "cli/server/discovery.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/json.hpp>
+#include <charconv>
+#include <string>
+#include <utility>
+
+#include "cli/server/cluster_secret.h"
+#include "env/host.h"
+#include "env/run_task.h"
+#include "http/client.h"
+#include "node/gateway/health.h"
+#include "node/startup/side_server.h"
+#include "telemetry/log.h"
+
+namespace predastore::cli {
+namespace {
+
+constexpr Duration kDiscoveryInterval = 500ms;
+constexpr Duration kDiscoveryLogInterval = 10s;
+constexpr std::size_t kNodeListMaxBytes = std::size_t{4} << 20U;
+constexpr unsigned kUninitializedStatus = 503;
+
+std::string string_field(const boost::json::value& object, const char* name) {
+  const auto* value = object.is_object() ? object.get_object().if_contains(name) : nullptr;
+  return value != nullptr && value->is_string() ? std::string{value->get_string()} : std::string{};
+}
+
+// Null if the body is not JSON.
+boost::json::value parse_body(const http::ClientResponse& response) {
+  boost::system::error_code ignored;
+  return boost::json::parse(response.body.text(), ignored);
+}
+
+// The nodes of a response to GET /v1/nodes that were not removed.
+std::vector<node::NodeEntry> registered_nodes(const boost::json::value& body) {
+  std::vector<node::NodeEntry> nodes;
+  const auto* list = body.is_object() ? body.get_object().if_contains("nodes") : nullptr;
+  if (list == nullptr || !list->is_array()) return nodes;
+  for (const boost::json::value& item : list->get_array()) {
+    if (string_field(item, "state") == "departed") continue;
+    const std::string hex = string_field(item, "id");
+    std::uint64_t id = 0;
+    if (std::from_chars(hex.data(), hex.data() + hex.size(), id, 16).ec != std::errc{}) return {};
+    const boost::json::value* voter = item.get_object().if_contains("voter");
+    nodes.push_back({NodeId{id}, string_field(item, "name"), string_field(item, "cluster_address"),
+                     string_field(item, "s3_address"), string_field(item, "admin_address"),
+                     voter != nullptr && voter->is_bool() && voter->get_bool()});
+  }
+  return nodes;
+}
+
+Error peer_error(const http::ClientResponse& response) {
+  return make_error(ErrorCode::Unavailable,
+                    fmt::format("HTTP {}: {}", response.head.status,
+                                string_field(parse_body(response), "error")));
+}
+
+Task<void> report_uninitialized(http::Exchange* exchange, std::string body) {
+  http::ResponseHead head;
+  head.status = kUninitializedStatus;
+  head.headers.add("Content-Type", "application/json");
+  Buffer bytes = Buffer::take(std::move(body));
+  (void)co_await exchange->respond(std::move(head), std::move(bytes));
+}
+
+class Discovery {
+ public:
+  Discovery(Environment env, const ServerSettings& settings, node::NodeEntry candidate,
+            http::TlsClientOptions tls)
+      : env_(env),
+        settings_(settings),
+        candidate_(std::move(candidate)),
+        admin_port_(parse_host_port(candidate_.admin_address).value().port) {
+    client_.connect_timeout = 3s;
+    client_.idle_timeout = 5s;
+    client_.tls = std::move(tls);
+  }
+
+  Task<Result<DiscoveredRole>> run(std::optional<http::TlsServerOptions> tls) {
+    const HostPort s3_at =
+        settings_.listen.value_or(parse_host_port(candidate_.s3_address).value());
+    const HostPort admin_at{s3_at.host, admin_port_};
+    node::SideServer probes{env_, node::answer_starting};
+    node::SideServer admin{env_, [body = uninitialized_body()](http::Exchange& exchange) {
+                             return report_uninitialized(&exchange, body);
+                           }};
+    Result<void> started = co_await probes.start(s3_at.to_string(), std::nullopt);
+    if (started) started = co_await admin.start(admin_at.to_string(), std::move(tls));
+    DiscoveredRole role;
+    if (started) role = co_await wait_for_role();
+    co_await admin.stop();
+    co_await probes.stop();
+    PREDA_CO_CHECK(started);
+    co_return role;
+  }
+
+ private:
+  // Includes the host, because a stale DNS record can lead to a different peer.
+  std::string claim_of(const std::string& host) const {
+    return fmt::format("{} of {}", host, fmt::join(settings_.peers, ","));
+  }
+
+  std::string uninitialized_body() const {
+    boost::json::object body;
+    body["error"] = fmt::format("peer {} has not joined a cluster yet", claim_of(settings_.host));
+    body["uninitialized"] = claim_of(settings_.host);
+    return boost::json::serialize(body);
+  }
+
+  Task<DiscoveredRole> wait_for_role() {
+    for (Instant log_at = env_.clock.now();;) {
+      auto role = co_await query_peers();
+      if (role) co_return *std::move(role);
+      if (env_.clock.now() >= log_at) {
+        telemetry::log_info("waiting for peers", {{"reason", role.error().detail}});
+        log_at = env_.clock.now() + kDiscoveryLogInterval;
+      }
+      co_await sleep_for(env_.clock, kDiscoveryInterval);
+    }
+  }
+
+  // A peer that does not respond may hold the cluster's data, so it prevents a founding.
+  Task<Result<DiscoveredRole>> query_peers() {
+    std::vector<std::string> problems;
+    for (const std::string& peer : settings_.peers) {
+      if (peer == settings_.host) continue;
+      auto role = co_await join_through(peer);
+      if (!role) {
+        problems.push_back(fmt::format("{}: {}", peer, role.error().detail));
+      } else if (!role->members.empty()) {
+        co_return role;
+      }
+    }
+    if (problems.empty() && settings_.host != settings_.peers.front())
+      problems.push_back(settings_.peers.front() + " has not created the cluster yet");
+    if (!problems.empty())
+      co_return make_error(ErrorCode::Unavailable, fmt::format("{}", fmt::join(problems, "; ")));
+    DiscoveredRole founder{candidate_, {}};
+    founder.self.id = derive_founder_id(settings_.cluster_secret);
+    co_return founder;
+  }
+
+  // Returns no members if the peer is uninitialized too.
+  Task<Result<DiscoveredRole>> join_through(std::string peer) {
+    DiscoveredRole role{candidate_, {}};
+    PREDA_CO_TRY(const auto listed, co_await call_nodes(peer, false));
+    const boost::json::value body = parse_body(listed);
+    if (string_field(body, "uninitialized") == claim_of(peer)) co_return role;
+    role.members = registered_nodes(body);
+    const auto own = std::ranges::find(role.members, candidate_.cluster_address,
+                                       &node::NodeEntry::cluster_address);
+    const bool is_registered = own != role.members.end();
+    if (is_registered) {
+      role.self.id = own->id;
+      role.self.name = own->name;
+      role.members.erase(own);
+    }
+    if (role.members.empty()) co_return peer_error(listed);
+    if (is_registered) co_return role;
+    PREDA_CO_TRY(const auto registered, co_await call_nodes(peer, true));
+    if (registered.head.status != 200) co_return peer_error(registered);
+    co_return role;
+  }
+
+  // Lists the nodes, or registers the candidate.
+  Task<Result<http::ClientResponse>> call_nodes(std::string peer, bool is_registration) {
+    std::string host{host_part(peer)};
+    http::ClientOptions options = client_;
+    auto client =
+        co_await http::Client::connect(env_, std::move(host), admin_port_, std::move(options));
+    if (!client && client.error().code == ErrorCode::Unauthorized)
+      co_return make_error(
+          ErrorCode::Unauthorized,
+          client.error().detail + ". Check that all peers have the same PREDASTORE_CLUSTER_SECRET");
+    if (!client) co_return client.error();
+    http::RequestHead head;
+    head.target = "/v1/nodes";
+    Buffer body;
+    if (is_registration) {
+      head.method = "POST";
+      body = Buffer::take(registration());
+    }
+    co_return co_await (*client)->fetch(std::move(head), std::move(body), kNodeListMaxBytes);
+  }
+
+  std::string registration() const {
+    boost::json::object body;
+    body["id"] = fmt::format("{:016x}", candidate_.id.value());
+    body["name"] = candidate_.name;
+    body["cluster"] = candidate_.cluster_address;
+    body["s3"] = candidate_.s3_address;
+    body["admin"] = candidate_.admin_address;
+    return boost::json::serialize(body);
+  }
+
+  Environment env_;
+  const ServerSettings& settings_;
+  node::NodeEntry candidate_;
+  std::uint16_t admin_port_;
+  http::ClientOptions client_;
+};
+
+}  // namespace
+
+Result<DiscoveredRole> discover_role(const ServerSettings& settings,
+                                     const crypto::CertificateAuthority& authority,
+                                     const node::NodeEntry& candidate) {
+  http::TlsClientOptions client;
+  client.ca_pem = authority.cert_pem();
+  client.verify_name = false;  // only holders of the secret have a certificate of this CA
+  PREDA_TRY(client.identity, authority.issue(crypto::Role::operating, "bootstrap"));
+  http::TlsServerOptions server;
+  server.client_ca_pem = authority.cert_pem();
+  PREDA_TRY(server.certificate, authority.issue(candidate.id, {"localhost"}));
+  ProductionHost host{1};
+  Discovery discovery{host.environment(), settings, candidate, std::move(client)};
+  return run_until_done(host.loop, discovery.run(std::move(server)));
+}
+
+}  // namespace predastore::cli

@@ -1,0 +1,110 @@
+#include "cli/server/health_check.h"
+
+#include <fmt/format.h>
+
+#include <string_view>
+#include <utility>
+
+#include "cli/cluster/admin_client.h"
+#include "cli/commands.h"
+#include "cli/demo/demo_layout.h"
+#include "cli/exit_codes.h"
+#include "cli/joining/host_check.h"
+#include "cli/server/server_settings.h"
+#include "env/host.h"
+#include "env/run_task.h"
+#include "env/sync.h"
+#include "http/client.h"
+
+namespace predastore::cli {
+namespace {
+
+struct HealthProbe {
+  HostPort at;
+  std::string path = "/-/health";
+  http::ClientOptions client;
+};
+
+Result<std::string> local_s3_url(const HealthOptions& options) {
+  const auto config = config_of_cluster(options.config_file, options.directory);
+  if (config)
+    return (config->s3_tls_certificate_file.empty() ? "" : "https://") + config->s3_address;
+  if (!options.config_file.empty() || options.directory != kDemoDirectory) return config.error();
+  // A node that is waiting for its peers has no configuration yet.
+  Variables variables = Variables::of_process();
+  PREDA_TRY(const auto listen, load_listen_address({}, variables));
+  return listen ? listen->to_string() : std::string{"127.0.0.1"};
+}
+
+Result<HealthProbe> plan_probe(const HealthOptions& options) {
+  std::string url = options.address;
+  if (url.empty()) {
+    PREDA_TRY(url, local_s3_url(options));
+  }
+  HealthProbe probe;
+  std::uint16_t default_port = kDefaultS3Port;
+  const bool is_https = url.starts_with("https://");
+  if (is_https || url.starts_with("http://")) {
+    url.erase(0, url.find("//") + 2);
+    default_port = is_https ? 443 : 80;
+  }
+  if (url.ends_with('/')) url.pop_back();
+  if (url.starts_with(':')) url.insert(0, "127.0.0.1");
+  PREDA_TRY(probe.at, parse_host_port(url, default_port));
+  if (is_wildcard_host(probe.at.host)) probe.at.host = "127.0.0.1";
+  if (options.checks_live) probe.path = "/-/live";
+  if (options.checks_ready) probe.path = "/-/ready";
+  probe.client.connect_timeout = 2s;
+  probe.client.idle_timeout = 4s;
+  if (!is_https) return probe;
+  http::TlsClientOptions& tls = probe.client.tls.emplace();
+  tls.verify_name = !options.address.empty();  // a certificate rarely names the listen address
+  if (!options.ca_file.empty()) {
+    PREDA_TRY(tls.ca_pem, node::load_text(options.ca_file));
+  }
+  return probe;
+}
+
+Task<Result<void>> send_probe(Environment env, HealthProbe probe) {
+  constexpr std::size_t kBodyMaxBytes = 65'536;
+  PREDA_CO_TRY(const auto client, co_await http::Client::connect(env, probe.at.host, probe.at.port,
+                                                                 std::move(probe.client)));
+  http::RequestHead head;
+  head.target = probe.path;
+  Buffer none;
+  PREDA_CO_TRY(const auto response,
+               co_await client->fetch(std::move(head), std::move(none), kBodyMaxBytes));
+  if (response.head.status == 200) co_return Result<void>{};
+  co_return make_error(
+      ErrorCode::Unavailable,
+      fmt::format("HTTP {}. The server's log has the reason", response.head.status));
+}
+
+// Plans each attempt again, because a starting server may not have written its configuration yet.
+Result<void> probe_once(ProductionHost& host, const HealthOptions& options) {
+  PREDA_TRY(const HealthProbe probe, plan_probe(options));
+  const auto sent = run_until_done(host.loop, send_probe(host.environment(), probe));
+  if (sent) return {};
+  return make_error(ErrorCode::Unavailable,
+                    fmt::format("health check {}{} failed: {}", probe.at.to_string(), probe.path,
+                                sent.error().detail));
+}
+
+}  // namespace
+
+int check_health(const HealthOptions& options) {
+  ProductionHost host{1};
+  Clock& clock = host.environment().clock;
+  const Instant deadline = clock.now() + std::chrono::seconds{options.wait_seconds};
+  for (;;) {
+    const Result<void> probed = probe_once(host, options);
+    if (probed) break;
+    if (probed.error().code == ErrorCode::InvalidArgument || clock.now() >= deadline)
+      return fail(kExitFailed, probed.error().detail);
+    run_until_done(host.loop, sleep_for(clock, 100ms));
+  }
+  fmt::print("ok\n");
+  return kExitOk;
+}
+
+}  // namespace predastore::cli

@@ -1,0 +1,21 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+namespace predastore::cli {
+
+struct HealthOptions {
+  std::string address;  // [http[s]://][HOST]:PORT; empty: the local node
+  std::string config_file;
+  std::string directory;
+  std::string ca_file;
+  bool checks_live = false;
+  bool checks_ready = false;
+  std::uint32_t wait_seconds = 0;
+};
+
+// `predastore health`. Returns only 0 or 1, as container runtimes require.
+int check_health(const HealthOptions& options);
+
+}  // namespace predastore::cli

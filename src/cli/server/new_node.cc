@@ -1,0 +1,132 @@
+#include "cli/server/new_node.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+#include "cli/demo/demo_layout.h"
+#include "cli/drives/new_drive.h"
+#include "cli/joining/first_node.h"
+#include "cli/server/cluster_secret.h"
+#include "cli/server/config_update.h"
+#include "cli/server/discovery.h"
+#include "model/rs_scheme.h"
+
+namespace predastore::cli {
+namespace {
+
+Result<void> check_writable(const std::string& directory) {
+  std::filesystem::path existing{directory};
+  std::error_code error;
+  while (!std::filesystem::exists(existing, error) && existing.has_relative_path())
+    existing = existing.parent_path();
+  if (::access(existing.c_str(), W_OK | X_OK) == 0) return {};
+  const std::string reason = std::generic_category().message(errno);
+  return make_error(
+      ErrorCode::Io,
+      fmt::format("cannot write to {}: {}. Use a directory that is writable for uid {}", directory,
+                  reason, ::getuid()));
+}
+
+Result<void> check_empty(DriveSurvey& survey, const std::string& directory, bool is_first) {
+  PREDA_CHECK(check_fstab(directory));
+  const DirectoryContents& contents = survey.at(directory);
+  if (!contents.problem.empty()) return make_error(ErrorCode::Io, contents.problem);
+  if (contents.names.contains(".minio.sys"))
+    return make_error(
+        ErrorCode::AlreadyExists,
+        fmt::format("{} contains MinIO data, which Predastore cannot read. Use an empty directory, "
+                    "and copy the objects from MinIO with an S3 client such as rclone",
+                    directory));
+  const bool is_resumable = is_first && is_incomplete_node(directory);
+  if (!is_resumable && !is_unused(directory))
+    return make_error(
+        ErrorCode::AlreadyExists,
+        fmt::format("{} has other files and no predastore.toml. Use an empty or new directory",
+                    directory));
+  return check_writable(directory);
+}
+
+NodeAddress first_address(const ServerSettings& settings) {
+  NodeAddress address;
+  address.host = settings.host.empty() ? "127.0.0.1" : settings.host;
+  if (settings.s3_port != 0) address.s3_port = settings.s3_port;
+  if (settings.peers.empty() && address.s3_port > kClusterPortBelow) {
+    address.cluster_port = static_cast<std::uint16_t>(address.s3_port - kClusterPortBelow);
+    address.admin_port = static_cast<std::uint16_t>(address.s3_port - kAdminPortBelow);
+  }
+  return address;
+}
+
+Result<void> find_cluster(const ServerSettings& settings, FirstNode& wanted) {
+  PREDA_TRY(auto authority, derive_authority(settings.cluster_secret));
+  const node::NodeEntry candidate =
+      entry_at(wanted.address, peer_name(settings.host, settings.peers));
+  PREDA_TRY(DiscoveredRole role, discover_role(settings, authority, candidate));
+  wanted.id = role.self.id;
+  wanted.name = role.self.name;
+  wanted.cluster = KnownCluster{derive_cluster_id(settings.cluster_secret), std::move(authority),
+                                std::move(role.members)};
+  return {};
+}
+
+Result<node::Config> parse_node_config(const std::string& text, const std::string& path) {
+  node::ConfigCheck check = node::check_config(text, path);
+  if (!check.config) return make_error(ErrorCode::InvalidArgument, check.report(path));
+  return *std::move(check.config);
+}
+
+// Every start applies the settings, so a crash before this step is harmless.
+Result<node::Config> store_settings(const ServerSettings& settings, const std::string& path) {
+  PREDA_TRY(const std::string text, node::load_text(path));
+  PREDA_TRY(const node::Config config, parse_node_config(text, path));
+  PREDA_TRY(const std::string updated, with_settings(text, config, settings));
+  if (updated != text) {
+    PREDA_CHECK(replace_file(path, updated));
+  }
+  return parse_node_config(updated, path);
+}
+
+void print_new_node(const FirstNode& created, node::Config config, const node::RootKey& key) {
+  if (created.cluster) {
+    fmt::print("{} the cluster as node {} in {}\n",
+               created.cluster->members.empty() ? "created" : "joined", created.name,
+               created.directory);
+    return;
+  }
+  config.s3_address = config.nodes.front().s3_address;  // clients cannot use a wildcard address
+  const std::size_t drives = created.more_drives.size() + 1;
+  fmt::print("a new cluster of one node in {}{}, S3 at http://{}\n", created.directory,
+             drives == 1 ? "" : fmt::format(" with {} drives ({})", drives, to_text(config.rs)),
+             config.s3_address);
+  if (created.generates_key)
+    fmt::print("its access key is shown this once (and kept in {}/root_key.toml):\n  {}\n",
+               created.directory, client_environment(config, key));
+}
+
+}  // namespace
+
+Result<node::Config> create_node(const ServerSettings& settings, DriveSurvey& survey,
+                                 const std::vector<std::string>& directories) {
+  for (const std::string& directory : directories) {
+    PREDA_CHECK(check_empty(survey, directory, directory == directories.front()));
+  }
+  FirstNode wanted;
+  wanted.directory = directories.front();
+  wanted.more_drives.assign(directories.begin() + 1, directories.end());
+  wanted.address = first_address(settings);
+  wanted.generates_key = !settings.startup.root_key;
+  if (!settings.peers.empty()) {
+    PREDA_CHECK(find_cluster(settings, wanted));
+  }
+  PREDA_TRY(const node::RootKey key, make_first_node(wanted));
+  PREDA_TRY(node::Config config, store_settings(settings, wanted.directory + "/predastore.toml"));
+  print_new_node(wanted, config, key);
+  return config;
+}
+
+}  // namespace predastore::cli

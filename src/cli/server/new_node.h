@@ -1,0 +1,16 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/drives/drive_survey.h"
+#include "cli/server/server_settings.h"
+
+namespace predastore::cli {
+
+// Creates a node in the first directory, with the others as further drives. Checks all directories
+// before it writes or contacts a peer.
+Result<node::Config> create_node(const ServerSettings& settings, DriveSurvey& survey,
+                                 const std::vector<std::string>& directories);
+
+}  // namespace predastore::cli

@@ -1,0 +1,107 @@
+#include "cli/server/server_commands.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <array>
+#include <memory>
+
+#include "cli/commands.h"
+#include "cli/demo/demo_layout.h"
+#include "cli/exit_codes.h"
+#include "cli/server/health_check.h"
+#include "cli/server/server_settings.h"
+#include "cli/server_directory.h"
+#include "node/process_end.h"
+#include "telemetry/log.h"
+
+namespace predastore::cli {
+namespace {
+
+int start_server_process(const ServerFlags& flags) {
+  node::end_at_once_on_signals();  // PID 1 would ignore SIGTERM while it waits for peers
+  std::array<char, 256> hostname{};
+  (void)::gethostname(hostname.data(), hostname.size() - 1);
+  Variables variables = Variables::of_process();
+  const auto settings = load_server_settings(flags, variables, hostname.data());
+  if (!settings) return fail(kExitUsage, settings.error().detail);
+  if (settings->directories.empty())
+    return serve(flags.config_file, settings->startup, flags.log_file);
+  if (const auto ignored = variables.discard("MINIO_"); !ignored.empty())
+    telemetry::log_warn("ignored MinIO variables",
+                        {{"names", fmt::format("{}", fmt::join(ignored, ", "))}});
+  return serve_directories(*settings, flags.log_file);
+}
+
+void add_server_command(CLI::App& root, std::function<int()>* command) {
+  const auto flags = std::make_shared<ServerFlags>();
+  CLI::App* app = root.add_subcommand("server", "Run one node");
+  app->add_option("DIR", flags->directories,
+                  "Store the node here, and initialize it on first start. Further directories are "
+                  "further drives; disk{1...4} is expanded");
+  app->add_option("--config", flags->config_file, "Use this TOML file instead of DIR")
+      ->envname("PREDASTORE_CONFIG");
+  app->add_option("--listen", flags->listen,
+                  "With DIR: serve S3 on HOST:PORT, or on all addresses with :PORT");
+  app->add_option("--host", flags->host,
+                  "With DIR: advertise this address, and listen on it unless --listen is given "
+                  "(initially 127.0.0.1)");
+  app->add_option("--s3-port", flags->s3_port,
+                  "With DIR: set the S3 port (initially 9000). The cluster and admin ports are "
+                  "1300 and 1200 lower");
+  app->add_option(
+      "--log-file", flags->log_file,
+      "Write the log to this file, and rotate it to FILE.1 at 64 MiB (default: standard error)");
+  app->add_option("--address", flags->listen, "Same as --listen");
+  // MinIO's flags for its console and log format are hidden and have no effect.
+  app->add_option("--console-address")->group("");
+  app->add_flag("--quiet,--json,--anonymous")->group("");
+  app->footer(
+      "ENVIRONMENT (each also as NAME_FILE)\n"
+      "    PREDASTORE_ROOT_ACCESS_KEY, PREDASTORE_ROOT_SECRET_KEY   the root key\n"
+      "    PREDASTORE_BUCKETS                                       buckets to create\n"
+      "    PREDASTORE_REGION, PREDASTORE_DOMAINS                    s3.region, s3.domains\n"
+      "    PREDASTORE_DIR, PREDASTORE_LISTEN, PREDASTORE_HOST       DIR, --listen, --host\n"
+      "    PREDASTORE_PEERS, PREDASTORE_CLUSTER_SECRET              form a cluster\n"
+      "    PREDASTORE_METRICS_LISTEN                                serve /metrics over HTTP\n\n"
+      "EXAMPLES\n"
+      "    predastore server /tmp/s3      an S3 server for this machine; prints its access key\n"
+      "    predastore server /mnt/a /mnt/b /mnt/c      with three drives, of which one may fail\n"
+      "    predastore server --config /etc/predastore/predastore.toml\n\n"
+      "SEE ALSO\n  predastore cluster init, predastore config check, predastore demo");
+  app->callback([flags, command] { *command = [flags] { return start_server_process(*flags); }; });
+}
+
+void add_health_command(CLI::App& root, std::function<int()>* command) {
+  const auto options = std::make_shared<HealthOptions>();
+  options->directory = kDemoDirectory;
+  CLI::App* app = root.add_subcommand("health", "Check whether a node serves S3 requests");
+  app->add_option("ADDRESS", options->address,
+                  "Check this HOST:PORT or URL (default: the local node)");
+  CLI::Option* live =
+      app->add_flag("--live", options->checks_live, "Check only that the process responds");
+  app->add_flag("--ready", options->checks_ready,
+                "Also check that the node has caught up since its start")
+      ->excludes(live);
+  app->add_option("--wait", options->wait_seconds, "Retry for up to this many seconds");
+  app->add_option("--ca-file", options->ca_file, "Trust this CA for HTTPS");
+  app->add_option("--config", options->config_file, "Check the node with this TOML file");
+  app->add_option("--dir", options->directory, "Check the node in this directory")
+      ->envname("PREDASTORE_DEMO_DIR");
+  app->footer(
+      "Needs no credentials. Exit codes: 0 healthy, 1 not healthy.\n\n"
+      "EXAMPLES\n"
+      "    predastore health\n"
+      "    predastore health --wait 30 localhost:9100\n\n"
+      "SEE ALSO\n  predastore status");
+  app->callback([options, command] { *command = [options] { return check_health(*options); }; });
+}
+
+}  // namespace
+
+void add_server_commands(CLI::App& root, std::function<int()>* command) {
+  add_server_command(root, command);
+  add_health_command(root, command);
+}
+
+}  // namespace predastore::cli

@@ -1,0 +1,250 @@
+#include "cli/server/server_settings.h"
+
+#include <arpa/inet.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <string_view>
+#include <utility>
+
+#include "access/access_keys.h"
+#include "cli/joining/host_check.h"
+#include "cli/server/ranges.h"
+#include "model/bucket_name.h"
+#include "shard/drives/drive_identity.h"
+
+namespace predastore::cli {
+namespace {
+
+constexpr std::size_t kPeersMax = 256;
+constexpr std::size_t kHostMaxBytes = 249;  // an address in the metadata has at most 255 bytes
+// The cluster id is public and derived from the secret, so a short secret could be guessed offline.
+constexpr std::size_t kClusterSecretMinBytes = 32;
+
+bool is_plain_name(std::string_view text) {
+  constexpr std::string_view kAllowed =
+      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789.-_";
+  return !text.empty() && text.size() <= kHostMaxBytes &&
+         text.find_first_not_of(kAllowed) == std::string_view::npos;
+}
+
+bool is_ip_address(int family, const std::string& text) {
+  in6_addr address{};
+  return text.find('\0') == std::string::npos && ::inet_pton(family, text.c_str(), &address) == 1;
+}
+
+bool is_single_line(std::string_view text) {
+  return std::ranges::none_of(text, [](unsigned char c) { return c < ' '; });
+}
+
+std::string_view first_label(std::string_view host) { return host.substr(0, host.find('.')); }
+
+Result<std::string> parse_host(const NamedValue& source, const std::string& text) {
+  const bool has_brackets = text.starts_with('[') && text.ends_with(']');
+  const std::string bare = has_brackets ? text.substr(1, text.size() - 2) : text;
+  if (is_plain_name(text) || is_ip_address(AF_INET6, bare)) return url_host(bare);
+  return source.invalid(fmt::format(
+      "invalid host \"{}\". Use a name or an IP address, without scheme or port", text));
+}
+
+Result<std::optional<HostPort>> parse_listen(const NamedValue& value) {
+  if (value.text.empty()) return std::optional<HostPort>{};
+  std::string text = value.text;
+  if (text.rfind(':') == 0) text.insert(0, is_foreign_host("::") ? "0.0.0.0" : "[::]");
+  const auto address = parse_host_port(text);
+  if (!address || !parse_host(value, address->host))
+    return value.invalid(fmt::format("invalid address \"{}\". Use HOST:PORT or :PORT", value.text));
+  return std::optional{*address};
+}
+
+Result<std::optional<node::RootKey>> load_declared_key(Variables& variables) {
+  constexpr std::array kPairs = {
+      std::pair{"PREDASTORE_ROOT_ACCESS_KEY", "PREDASTORE_ROOT_SECRET_KEY"},
+      std::pair{"MINIO_ROOT_USER", "MINIO_ROOT_PASSWORD"},
+      std::pair{"MINIO_ACCESS_KEY", "MINIO_SECRET_KEY"}};
+  for (const auto& [id_name, secret_name] : kPairs) {
+    PREDA_TRY(const NamedValue id, variables.load({id_name}));
+    PREDA_TRY(const NamedValue secret, variables.load({secret_name}));
+    if (id.text.empty() && secret.text.empty()) continue;
+    if (id.text.empty()) return secret.invalid(id.name + " must be set too");
+    if (secret.text.empty()) return id.invalid(secret.name + " must be set too");
+    if (!access::is_access_key_id(id.text))
+      return id.invalid("an access key id must have 3 to 128 characters of A-Z a-z 0-9 _ . @ + -");
+    if (secret.text.size() < 8 || secret.text.size() > 256 || !is_single_line(secret.text))
+      return secret.invalid("a secret key must be one line of 8 to 256 characters");
+    return std::optional{node::RootKey{id.text, secret.text}};
+  }
+  return std::optional<node::RootKey>{};
+}
+
+Result<node::StartupOptions> load_startup_options(Variables& variables) {
+  node::StartupOptions startup;
+  PREDA_TRY(startup.root_key, load_declared_key(variables));
+  PREDA_TRY(const NamedValue buckets,
+            variables.load({"PREDASTORE_BUCKETS", "MINIO_DEFAULT_BUCKETS"}));
+  startup.buckets = buckets.items();
+  for (const std::string& name : startup.buckets) {
+    if (!is_bucket_name(name))
+      return buckets.invalid(
+          fmt::format("invalid bucket name \"{}\". Use 3 to 63 lowercase letters, digits, dots and "
+                      "hyphens, with a letter or digit at each end",
+                      name));
+  }
+  PREDA_TRY(const NamedValue metrics, variables.load({"PREDASTORE_METRICS_LISTEN"}));
+  PREDA_TRY(const auto metrics_at, parse_listen(metrics));
+  if (metrics_at) startup.metrics_address = metrics_at->to_string();
+  return startup;
+}
+
+Result<std::vector<std::string>> load_directories(std::vector<std::string> patterns,
+                                                  Variables& variables) {
+  if (patterns.empty()) {
+    // The container image sets PREDASTORE_DIR, so the user's MINIO_VOLUMES takes precedence.
+    PREDA_TRY(const NamedValue value, variables.load({"MINIO_VOLUMES", "PREDASTORE_DIR"}));
+    patterns = value.name.starts_with("MINIO") ? value.items() : std::vector{value.text};
+  }
+  if (patterns.empty())
+    return make_error(ErrorCode::InvalidArgument, "specify what to serve: a DIR, or --config FILE");
+  std::vector<std::string> directories;
+  for (const std::string& pattern : patterns) {
+    if (pattern.empty() || pattern.find("://") != std::string::npos)
+      return make_error(ErrorCode::InvalidArgument,
+                        fmt::format("\"{}\" is not a valid directory. Specify local directories, "
+                                    "and list the hosts of a cluster in PREDASTORE_PEERS",
+                                    pattern));
+    std::error_code error;
+    if (std::filesystem::exists(pattern, error)) {
+      directories.push_back(pattern);
+      continue;
+    }
+    PREDA_TRY(const auto expanded, expand_ranges(pattern, shard::kDrivesMax));
+    directories.insert(directories.end(), expanded.begin(), expanded.end());
+  }
+  if (directories.size() > shard::kDrivesMax)
+    return make_error(ErrorCode::InvalidArgument,
+                      fmt::format("a node can have at most {} directories", shard::kDrivesMax));
+  return directories;
+}
+
+Result<void> load_endpoint(const ServerFlags& flags, Variables& variables,
+                           ServerSettings& settings) {
+  PREDA_TRY(NamedValue host, variables.load({"PREDASTORE_HOST"}));
+  if (!flags.host.empty()) host = {"--host", flags.host};
+  if (!host.text.empty()) {
+    PREDA_TRY(settings.host, parse_host(host, host.text));
+  }
+  PREDA_TRY(settings.listen, load_listen_address(flags.listen, variables));
+  if (settings.listen && flags.s3_port != 0) settings.listen->port = flags.s3_port;
+  settings.s3_port = settings.listen ? settings.listen->port : flags.s3_port;
+
+  PREDA_TRY(const NamedValue region, variables.load({"PREDASTORE_REGION", "MINIO_SITE_REGION",
+                                                     "MINIO_REGION", "MINIO_REGION_NAME"}));
+  if (!region.text.empty() && !is_plain_name(region.text))
+    return region.invalid(
+        fmt::format("invalid region \"{}\". Use a name such as eu-west-1", region.text));
+  settings.region = region.text;
+  PREDA_TRY(const NamedValue domains, variables.load({"PREDASTORE_DOMAINS", "MINIO_DOMAIN"}));
+  settings.domains = domains.items();
+  for (const std::string& domain : settings.domains) {
+    if (!node::is_domain(domain))
+      return domains.invalid(
+          fmt::format("invalid domain \"{}\". Use a lowercase host name without a port", domain));
+  }
+  return {};
+}
+
+Result<std::vector<std::string>> parse_peers(const NamedValue& list) {
+  std::vector<std::string> peers;
+  for (const std::string& pattern : list.items()) {
+    const auto hosts = expand_ranges(pattern, kPeersMax);
+    if (!hosts) return list.invalid(hosts.error().detail);
+    for (const std::string& text : *hosts) {
+      PREDA_TRY(std::string host, parse_host(list, text));
+      if (is_wildcard_host(host)) return list.invalid("other nodes cannot connect to " + host);
+      peers.push_back(std::move(host));
+    }
+    if (peers.size() > kPeersMax)
+      return list.invalid(fmt::format("at most {} hosts are supported", kPeersMax));
+  }
+  std::ranges::sort(peers);
+  const auto repeated = std::ranges::adjacent_find(peers);
+  if (repeated != peers.end()) return list.invalid(*repeated + " is listed twice");
+  return peers;
+}
+
+Result<void> load_peers(Variables& variables, const std::string& hostname,
+                        ServerSettings& settings) {
+  PREDA_TRY(const NamedValue list, variables.load({"PREDASTORE_PEERS"}));
+  PREDA_TRY(const NamedValue secret, variables.load({"PREDASTORE_CLUSTER_SECRET"}));
+  if (list.text.empty() && secret.text.empty()) return {};
+  if (list.text.empty()) return secret.invalid(list.name + " must be set too");
+  if (settings.directories.empty()) return list.invalid("requires a DIR instead of --config");
+  if (secret.text.size() < kClusterSecretMinBytes || !is_single_line(secret.text))
+    return secret.invalid(
+        fmt::format("must be one line of at least {} random characters, the same on all peers. "
+                    "Generate it with `openssl rand -hex 32`",
+                    kClusterSecretMinBytes));
+  if (!settings.startup.root_key)
+    return list.invalid(
+        "PREDASTORE_ROOT_ACCESS_KEY and PREDASTORE_ROOT_SECRET_KEY must be set too");
+  PREDA_TRY(settings.peers, parse_peers(list));
+  const auto own = std::ranges::find_if(settings.peers, [&](const std::string& peer) {
+    if (!settings.host.empty()) return peer == settings.host;
+    return peer == hostname || peer_name(peer, settings.peers) == first_label(hostname);
+  });
+  if (own == settings.peers.end())
+    return list.invalid(
+        fmt::format("this host ({}) is not listed. Set PREDASTORE_HOST to its entry",
+                    settings.host.empty() ? hostname : settings.host));
+  settings.host = *own;
+  settings.cluster_secret = crypto::Secret{secret.text};
+  settings.startup.peer_count = settings.peers.size();
+  return {};
+}
+
+Result<void> check_config_flags(const ServerFlags& flags) {
+  if (!flags.directories.empty())
+    return make_error(
+        ErrorCode::InvalidArgument,
+        fmt::format(
+            "DIR and a configuration ({}, from --config or PREDASTORE_CONFIG) exclude each other",
+            flags.config_file));
+  if (!flags.host.empty() || !flags.listen.empty() || flags.s3_port != 0)
+    return make_error(ErrorCode::InvalidArgument,
+                      "--listen, --host and --s3-port go with DIR; a configuration has [listen]");
+  return {};
+}
+
+}  // namespace
+
+Result<ServerSettings> load_server_settings(const ServerFlags& flags, Variables& variables,
+                                            const std::string& hostname) {
+  ServerSettings settings;
+  if (flags.config_file.empty()) {
+    PREDA_TRY(settings.directories, load_directories(flags.directories, variables));
+    PREDA_CHECK(load_endpoint(flags, variables, settings));
+  } else {
+    PREDA_CHECK(check_config_flags(flags));
+    variables.discard("MINIO_");  // they belong to another server on this machine
+  }
+  PREDA_TRY(settings.startup, load_startup_options(variables));
+  PREDA_CHECK(load_peers(variables, hostname, settings));
+  return settings;
+}
+
+Result<std::optional<HostPort>> load_listen_address(const std::string& flag, Variables& variables) {
+  if (!flag.empty()) return parse_listen({"--listen (--address)", flag});
+  // The container image sets PREDASTORE_LISTEN, so the user's MINIO_ADDRESS takes precedence.
+  PREDA_TRY(const NamedValue value, variables.load({"MINIO_ADDRESS", "PREDASTORE_LISTEN"}));
+  return parse_listen(value);
+}
+
+std::string peer_name(const std::string& host, const std::vector<std::string>& peers) {
+  const std::string_view label = first_label(host);
+  const bool is_unique = std::ranges::count(peers, label, first_label) == 1;
+  return is_unique && !is_ip_address(AF_INET, host) ? std::string{label} : host;
+}
+
+}  // namespace predastore::cli

@@ -1,0 +1,51 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/host_port.h"
+#include "cli/server/variables.h"
+#include "crypto/secret.h"
+#include "node/config/config.h"
+
+namespace predastore::cli {
+
+inline constexpr std::uint16_t kDefaultS3Port = 9000;
+
+// The command line of `predastore server`.
+struct ServerFlags {
+  std::vector<std::string> directories{};
+  std::string config_file{};
+  std::string host{};
+  std::string listen{};
+  std::uint16_t s3_port = 0;
+  std::string log_file{};
+};
+
+// Flags and environment variables, combined and validated: docs/reference/environment.md. An empty
+// member leaves the node's configuration unchanged.
+struct ServerSettings {
+  std::vector<std::string> directories;  // empty with --config
+  std::string host;                      // advertised, as in a URL; also bound without `listen`
+  std::optional<HostPort> listen;
+  std::uint16_t s3_port = 0;  // equals the port of `listen`, if that is set
+  std::string region;
+  std::vector<std::string> domains;
+  std::vector<std::string> peers;  // sorted hosts, including `host`
+  crypto::Secret cluster_secret;   // set together with `peers`
+  node::StartupOptions startup;
+};
+
+// Writes nothing. InvalidArgument, with a message that never contains a secret.
+Result<ServerSettings> load_server_settings(const ServerFlags& flags, Variables& variables,
+                                            const std::string& hostname);
+
+// The S3 listen address from `flag` or the environment. ":PORT" means all addresses.
+Result<std::optional<HostPort>> load_listen_address(const std::string& flag, Variables& variables);
+
+// The node name of a peer: the first label of its host name if that is unique, or else the host.
+std::string peer_name(const std::string& host, const std::vector<std::string>& peers);
+
+}  // namespace predastore::cli

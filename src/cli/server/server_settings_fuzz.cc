@@ -1,0 +1,29 @@
+#include <algorithm>
+
+#include "cli/server/ranges.h"
+#include "cli/server/server_settings.h"
+
+// Accepted values must be safe to write between quotes in a configuration file.
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  namespace cli = predastore::cli;
+  const std::string text{reinterpret_cast<const char*>(data), size};
+  const auto expanded = cli::expand_ranges(text, 16);
+  PREDA_ASSERT(!expanded || (!expanded->empty() && expanded->size() <= 16));
+  for (const char* name : {"PREDASTORE_PEERS", "PREDASTORE_LISTEN", "PREDASTORE_REGION",
+                           "PREDASTORE_DOMAINS", "PREDASTORE_BUCKETS"}) {
+    std::map<std::string, std::string> values{{"PREDASTORE_PEERS", "n1"},
+                                              {"PREDASTORE_CLUSTER_SECRET", std::string(32, 'x')},
+                                              {"MINIO_ROOT_USER", "abc"},
+                                              {"MINIO_ROOT_PASSWORD", "password"}};
+    values[name] = text;
+    cli::Variables variables{std::move(values)};
+    const auto settings = cli::load_server_settings({{"data"}}, variables, "n1");
+    if (!settings) continue;
+    PREDA_ASSERT(std::ranges::count(settings->peers, settings->host) == 1);
+    std::string written = settings->host + settings->region;
+    if (settings->listen) written += settings->listen->host;
+    for (const std::string& domain : settings->domains) written += domain;
+    PREDA_ASSERT(written.find_first_of("\"\\\n") == std::string::npos);
+  }
+  return 0;
+}

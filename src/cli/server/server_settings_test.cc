@@ -1,0 +1,169 @@
+#include "cli/server/server_settings.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "base/text.h"
+#include "cli/joining/first_node.h"
+#include "cli/server/cluster_secret.h"
+#include "cli/server/config_update.h"
+#include "cli/server/ranges.h"
+
+namespace predastore::cli {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using VariableMap = std::map<std::string, std::string>;
+
+constexpr const char* kSharedSecret = "0123456789abcdef0123456789abcdef";
+
+Result<ServerSettings> settings_from(VariableMap values, const ServerFlags& flags = {{"/data"}}) {
+  Variables variables{std::move(values)};
+  return load_server_settings(flags, variables, "pod-1");
+}
+
+VariableMap peer_variables(VariableMap values = {}) {
+  values.insert({{"PREDASTORE_PEERS", "pod-{0...2}.s3"},
+                 {"PREDASTORE_CLUSTER_SECRET", kSharedSecret},
+                 {"PREDASTORE_ROOT_ACCESS_KEY", "abc"},
+                 {"PREDASTORE_ROOT_SECRET_KEY", "password"}});
+  return values;
+}
+
+class ServerSettingsTest : public ::testing::Test {
+ protected:
+  void SetUp() override { ASSERT_NE(::mkdtemp(base_.data()), nullptr); }
+  void TearDown() override { std::filesystem::remove_all(base_); }
+
+  Result<ServerSettings> with_secret_file(const std::string& contents) const {
+    std::ofstream(base_ + "/secret") << contents;
+    return settings_from(
+        {{"MINIO_ROOT_USER", "abc"}, {"MINIO_ROOT_PASSWORD_FILE", base_ + "/secret"}});
+  }
+
+  // Applies the variables to a new node's configuration, and checks that this is idempotent.
+  node::Config configured(VariableMap values) const {
+    FirstNode wanted;
+    wanted.directory = base_;
+    wanted.address.host = "127.0.0.1";
+    EXPECT_TRUE(make_first_node(wanted));
+    const std::string path = base_ + "/predastore.toml";
+    const ServerSettings settings = settings_from(std::move(values)).value();
+    std::string text = node::load_text(path).value();
+    text = with_settings(text, node::check_config(text, path).config.value(), settings).value();
+    node::Config config = node::check_config(text, path).config.value();
+    EXPECT_EQ(with_settings(text, config, settings).value(), text);
+    return config;
+  }
+
+  std::string base_ = (std::filesystem::temp_directory_path() / "predastore-XXXXXX").string();
+};
+
+TEST(Ranges, expand_in_order_and_keep_leading_zeros) {
+  EXPECT_THAT(expand_ranges("d{9...10}", 4).value(), ElementsAre("d9", "d10"));
+  EXPECT_THAT(expand_ranges("{09...10}/{1...2}x", 4).value(),
+              ElementsAre("09/1x", "09/2x", "10/1x", "10/2x"));
+  EXPECT_THAT(expand_ranges("{a}{{0...0}...", 1).value(), ElementsAre("{a}{0..."));
+  for (const char* pattern :
+       {"{2...1}", "{a...c}", "{...}", "{1...5}", "{0...4294967295}", "{1...3}{1...2}"})
+    EXPECT_FALSE(expand_ranges(pattern, 4)) << pattern;
+}
+
+TEST_F(ServerSettingsTest, a_value_file_may_have_line_ends_and_a_byte_order_mark) {
+  for (const char* text :
+       {"pass word", "pass word\n", "pass word \r\n\r\n", "\xef\xbb\xbfpass word"})
+    EXPECT_EQ(with_secret_file(text).value().startup.root_key->secret_access_key, "pass word");
+  EXPECT_THAT(with_secret_file("\n").error().detail, HasSubstr("is empty"));
+  EXPECT_THAT(with_secret_file("\xff\xfepassword").error().detail, HasSubstr("UTF-8"));
+  EXPECT_THAT(with_secret_file("password\nmore").error().detail, HasSubstr("one line"));
+  EXPECT_THAT(with_secret_file(std::string(70'000, 'x')).error().detail, HasSubstr("64 KiB"));
+  EXPECT_THAT(settings_from({{"PREDASTORE_REGION_FILE", base_}}).error().detail,
+              HasSubstr("cannot read"));
+}
+
+TEST_F(ServerSettingsTest, an_error_names_the_invalid_variable) {
+  const std::multimap<std::string, std::string> cases{{"PREDASTORE_ROOT_ACCESS_KEY", ""},
+                                                      {"PREDASTORE_ROOT_ACCESS_KEY", "ab"},
+                                                      {"PREDASTORE_ROOT_SECRET_KEY", "short"},
+                                                      {"PREDASTORE_ROOT_SECRET_KEY_FILE", "both"},
+                                                      {"PREDASTORE_BUCKETS", "good,Bad"},
+                                                      {"PREDASTORE_REGION", "a\"b"},
+                                                      {"PREDASTORE_DOMAINS", "s3.test:9000"},
+                                                      {"PREDASTORE_LISTEN", "9000"},
+                                                      {"PREDASTORE_LISTEN", "http://a:1"},
+                                                      {"PREDASTORE_METRICS_LISTEN", ":70000"},
+                                                      {"PREDASTORE_HOST", "other"},
+                                                      {"PREDASTORE_PEERS", ""},
+                                                      {"PREDASTORE_PEERS", "pod-1,a,a"},
+                                                      {"PREDASTORE_PEERS", "pod-1,a:9000"},
+                                                      {"PREDASTORE_PEERS", "pod-1,0.0.0.0"},
+                                                      {"PREDASTORE_PEERS", "pod-{0...999}"},
+                                                      {"PREDASTORE_CLUSTER_SECRET", "short"}};
+  for (const auto& [name, value] : cases) {
+    const auto settings = settings_from(peer_variables({{name, value}}));
+    ASSERT_FALSE(settings) << name << "=" << value;
+    EXPECT_THAT(settings.error().detail, HasSubstr(name));
+  }
+}
+
+TEST_F(ServerSettingsTest, minio_variables_override_the_image_defaults_but_not_a_config_file) {
+  const VariableMap values{{"PREDASTORE_DIR", "/data"},    {"PREDASTORE_LISTEN", ":9000"},
+                           {"MINIO_VOLUMES", "/d{1...2}"}, {"MINIO_ADDRESS", ":80"},
+                           {"MINIO_ACCESS_KEY", "abc"},    {"MINIO_SECRET_KEY", "password"}};
+  const ServerSettings settings = settings_from(values, {}).value();
+  EXPECT_THAT(settings.directories, ElementsAre("/d1", "/d2"));
+  EXPECT_EQ(settings.s3_port, 80);
+  EXPECT_TRUE(settings.startup.root_key);
+  EXPECT_FALSE(settings_from(values, {.config_file = "node.toml"}).value().startup.root_key);
+}
+
+TEST_F(ServerSettingsTest, a_listen_address_alone_exposes_only_s3) {
+  const node::Config config = configured({{"PREDASTORE_LISTEN", "0.0.0.0:80"},
+                                          {"PREDASTORE_REGION", "eu-1"},
+                                          {"PREDASTORE_DOMAINS", "a.test, b.test"}});
+  EXPECT_EQ(config.s3_address, "0.0.0.0:80");
+  EXPECT_EQ(config.admin_address, "127.0.0.1:7800");
+  EXPECT_EQ(config.nodes.front().s3_address, "127.0.0.1:80");
+  EXPECT_EQ(config.region, "eu-1");
+  EXPECT_THAT(config.s3_domains, ElementsAre("a.test", "b.test"));
+}
+
+TEST_F(ServerSettingsTest, a_peer_advertises_the_entry_that_matches_its_hostname) {
+  const node::Config config = configured(peer_variables({{"PREDASTORE_LISTEN", "[::]:9100"}}));
+  EXPECT_EQ(config.cluster_address, "[::]:7700");
+  EXPECT_EQ(config.nodes.front().cluster_address, "pod-1.s3:7700");
+  EXPECT_EQ(config.nodes.front().s3_address, "pod-1.s3:9100");
+}
+
+TEST(PeerName, is_the_first_label_only_if_that_identifies_the_host) {
+  const std::vector<std::string> peers{"a.test", "s3.east", "s3.west", "10.0.0.1"};
+  EXPECT_EQ(peer_name("a.test", peers), "a");
+  EXPECT_EQ(peer_name("s3.east", peers), "s3.east");
+  EXPECT_EQ(peer_name("10.0.0.1", peers), "10.0.0.1");
+}
+
+// The expected values were computed independently, from the description of the format.
+TEST(ClusterSecret, derived_values_never_change) {
+  const crypto::Secret secret{kSharedSecret};
+  EXPECT_EQ(to_hex(derive_cluster_id(secret).span()), "fb4db0cfa7265475bd853321df2b2de3");
+  EXPECT_EQ(derive_founder_id(secret), NodeId{0x607f6409fbff83c3U});
+  const std::string certificate = R"(-----BEGIN CERTIFICATE-----
+MIIBGDCBvwIUHV9Ynvel8uf4ugehEwOPTg0gWAAwCgYIKoZIzj0EAwIwDzENMAsG
+A1UEAwwEdGVzdDAeFw0yNjEyMjUxMTAyMDlaFw0yNzAxMjQxMTAyMDlaMA8xDTAL
+BgNVBAMMBHRlc3QwWTATBgcqhkjOPQIBBggqhkjOPQMBBwNCAASOQVmkRESE7ZsE
+NBm/IKiKXjlMdsx22XKvd9vgtqLQLV9lLFPpCwK3b+MB+Fp1UyUkxrnN1V1vwMcs
+0o7vsmX5MAoGCCqGSM49BAMCA0gAMEUCIA+um7c/T42SiyX0WmfpEM+Bt4GwoCmd
+Ul32wIFw8J+NAiEA2ydrl8WlNGCxv76lD01bgAx2FeKlPyxKnHhEMObU/lk=
+-----END CERTIFICATE-----
+)";
+  EXPECT_TRUE(crypto::check_pair({certificate, derive_authority(secret).value().key_pem()}));
+  EXPECT_FALSE(crypto::check_pair(
+      {certificate, derive_authority(crypto::Secret{"other"}).value().key_pem()}));
+}
+
+}  // namespace
+}  // namespace predastore::cli

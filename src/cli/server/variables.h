@@ -1,0 +1,43 @@
+#pragma once
+
+#include <initializer_list>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/result.h"
+
+namespace predastore::cli {
+
+// A value, and the variable or flag that supplied it.
+struct NamedValue {
+  std::string name{};
+  std::string text{};  // empty: not set
+
+  std::vector<std::string> items() const;  // separated by commas or white space
+  Error invalid(std::string_view reason) const;
+};
+
+// Environment variables. Each NAME can also be given as NAME_FILE, the path of a file with the
+// value.
+class Variables {
+ public:
+  explicit Variables(std::map<std::string, std::string> values) : values_(std::move(values)) {}
+  static Variables of_process();
+
+  // The first of `names` that is set, without surrounding white space.
+  Result<NamedValue> load(std::initializer_list<const char*> names);
+  // Removes the variables with this prefix, and returns the names of those that were never loaded.
+  std::vector<std::string> discard(std::string_view prefix);
+
+ private:
+  std::string get(const std::string& name);
+
+  std::map<std::string, std::string> values_;
+  std::set<std::string> loaded_;
+};
+
+}  // namespace predastore::cli

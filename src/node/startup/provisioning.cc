@@ -1,0 +1,130 @@
+#include "node/startup/provisioning.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "access/access_keys.h"
+#include "cluster/growth/automatic_growth_plan.h"
+#include "cluster/members/founders.h"
+#include "meta/settings.h"
+#include "node/gateway/health.h"
+#include "node/node.h"
+#include "node/startup/side_server.h"
+#include "s3/gateway.h"
+#include "telemetry/log.h"
+
+namespace predastore::node {
+namespace {
+
+// Until then the port stays closed, so a client that only waits for the port finds a usable server.
+constexpr Duration kAnswerProbesAfter = 2s;
+constexpr Duration kProvisionTimeout = 3s;
+constexpr Duration kProvisionLogInterval = 10s;
+
+// Every step is idempotent, because all nodes run it at every start. A step writes only if
+// something is missing, so that a node with a full disk still starts.
+class Provisioner {
+ public:
+  Provisioner(Environment env, Node& node)
+      : env_(env), node_(node), wanted_(node.config().startup) {}
+
+  Task<Result<void>> apply() {
+    if (wanted_.root_key) {
+      PREDA_CO_CHECK(co_await store_root_key(&*wanted_.root_key));
+    }
+    for (const std::string& name : wanted_.buckets) {
+      PREDA_CO_CHECK(co_await create_bucket(name));
+    }
+    co_return Result<void>{};
+  }
+
+ private:
+  Instant deadline() const { return env_.clock.now() + kProvisionTimeout; }
+
+  // Order of writes: the new key, the removal of the key that it replaces, the record of its id.
+  Task<Result<void>> store_root_key(const RootKey* root) {
+    const auto& declared_id = meta::settings::kDeclaredRootKey;
+    const std::string& id = root->access_key_id;
+    PREDA_CO_TRY(const auto previous, co_await declared_id.get(node_.meta(), deadline()));
+    if (!previous && wanted_.peer_count > 1) {
+      PREDA_CO_CHECK(co_await check_cluster_formed());
+    }
+    access::AccessKey key{id, crypto::Secret{root->secret_access_key}};
+    PREDA_CO_TRY(const auto stored, co_await node_.keys().secret_of(id, deadline()));
+    if (stored != key.secret) {
+      PREDA_CO_CHECK(co_await node_.keys().put(std::move(key), deadline()));
+      telemetry::log_info("stored the root key from the environment");
+    }
+    if (previous == id) co_return Result<void>{};
+    if (previous) {
+      Result<void> removed = co_await node_.keys().remove(*previous, deadline());
+      if (!removed && removed.error().code != ErrorCode::NotFound) co_return removed;
+    }
+    co_return co_await declared_id.put(node_.meta(), id, deadline());
+  }
+
+  // A cluster starts as one node without redundancy. It gets its first key, and so its first write,
+  // only after it has grown.
+  Task<Result<void>> check_cluster_formed() {
+    const std::size_t nodes = std::min(wanted_.peer_count, cluster::kAutomaticNodes);
+    const std::size_t voters = nodes == cluster::kAutomaticNodes ? nodes : 1;
+    PREDA_CO_TRY(const meta::Topology topology, co_await node_.meta().topology(deadline()));
+    if (cluster::holder_count(topology.ring) < nodes || node_.rs().parity_shards == 0 ||
+        cluster::count_voters(node_.replica().group()) < voters)
+      co_return make_error(ErrorCode::Unavailable, "the peers are still joining the new cluster");
+    co_return Result<void>{};
+  }
+
+  Task<Result<void>> create_bucket(std::string name) {
+    const auto found = co_await node_.meta().get_bucket(name, deadline());
+    if (found) co_return Result<void>{};
+    if (found.error().code != ErrorCode::NotFound) co_return found.error();
+    BucketRecord bucket;
+    bucket.name = name;
+    bucket.incarnation = Incarnation{env_.random.next_u64() | 1U};  // never zero
+    bucket.created_ms = env_.clock.wall_now().time_since_epoch().count();
+    bucket.owner = s3::GatewayOptions{}.owner;
+    bucket.rs = node_.rs();
+    bucket.region = node_.config().region;
+    meta::WriteDeadline until{deadline()};
+    const auto created = co_await node_.meta().create_bucket(std::move(bucket), std::move(until));
+    if (!created && created.error().code != ErrorCode::AlreadyExists) co_return created.error();
+    if (created) telemetry::log_info("created a bucket", {{"bucket", name}});
+    co_return Result<void>{};
+  }
+
+  Environment env_;
+  Node& node_;
+  const StartupOptions& wanted_;
+};
+
+}  // namespace
+
+Task<Result<void>> provision(Environment env, Node* node,
+                             std::optional<http::TlsServerOptions> s3_tls) {
+  Provisioner provisioner{env, *node};
+  SideServer probes{env, answer_starting};
+  // A peer always answers probes, because its liveness must not depend on the other peers.
+  const bool is_peer = node->config().startup.peer_count > 1;
+  Instant log_at = env.clock.now() + kAnswerProbesAfter;
+  for (bool is_slow = false;;) {
+    if ((is_peer || is_slow) && !probes.is_started()) {
+      PREDA_CO_CHECK(co_await probes.start(node->config().s3_address, s3_tls));
+    }
+    const Result<void> applied = co_await provisioner.apply();
+    if (applied) break;
+    if (env.clock.now() >= log_at) {
+      telemetry::log_warn("waiting to create the root key and buckets",
+                          {{"reason", applied.error().to_string()}});
+      log_at = env.clock.now() + kProvisionLogInterval;
+      is_slow = true;
+    }
+    const Duration pause = is_slow ? 200ms : 20ms;
+    co_await sleep_for(env.clock, pause);
+  }
+  co_await probes.stop();
+  co_return Result<void>{};
+}
+
+}  // namespace predastore::node

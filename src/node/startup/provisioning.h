@@ -1,0 +1,18 @@
+#pragma once
+
+#include <optional>
+
+#include "env/environment.h"
+#include "http/tls.h"
+
+namespace predastore::node {
+
+class Node;
+
+// Stores the root key and creates the buckets of Config::startup. Runs before the S3 service opens,
+// and retries until the cluster is available. If that takes long, the S3 port answers liveness
+// probes meanwhile, and everything else with 503.
+Task<Result<void>> provision(Environment env, Node* node,
+                             std::optional<http::TlsServerOptions> s3_tls);
+
+}  // namespace predastore::node
