@@ -301,6 +301,9 @@ Result<void> download_admin(ProductionHost& host, const node::Config& config, st
 
 Result<node::Config> config_of_cluster(const std::string& config_file,
                                        const std::string& directory) {
+  if (config_file.empty() && directory == kDemoDirectory) {
+    if (const auto selected = config_from_environment()) return config_of_cluster(*selected, {});
+  }
   std::error_code error;
   const bool is_installed = config_file.empty() && directory == kDemoDirectory &&
                             !demo_exists(directory) &&

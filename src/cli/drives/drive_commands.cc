@@ -28,7 +28,7 @@ constexpr Duration kLookInterval = 1s;
 constexpr int kRemovalTries = 5;
 
 struct DriveCommand {
-  std::string config_file = kInstalledConfig;
+  std::string config_file = config_from_environment().value_or(kInstalledConfig);
   std::string output = "table";
   std::string path;
   std::uint64_t capacity_bytes = 0;
