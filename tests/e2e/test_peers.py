@@ -1,0 +1,158 @@
+#!/usr/bin/env python3
+"""Clusters whose nodes all run the same command with a peer list and a shared secret.
+
+Like a pod, each node has its own network, hostname and volume. Its name resolves only once it has
+been started.
+"""
+import json
+import os
+import shutil
+import unittest
+
+import harness
+import hosts
+from declared_server import ROOT_KEY, DeclaredServerTest, fetch, kill, s3_client
+from harness import BINARY, KIB, Ledger, Pattern
+
+POD = """
+    hostname "$0"
+    mount --bind hosts /etc/hosts; mount --bind nsswitch.conf /etc/nsswitch.conf
+    exec "$@"
+"""
+
+
+@unittest.skipIf(os.geteuid() != 0, "namespaces need root")
+class Peers(DeclaredServerTest):
+    def setUp(self):
+        super().setUp()
+        self.pods = {}
+        self.replicas = 3
+        self.secret = "0123456789abcdef" * 2
+        self.ledger = Ledger()
+        (self.base / "nsswitch.conf").write_text("hosts: files\n")
+
+    @classmethod
+    def setUpClass(cls):
+        cls.network = hosts.Network(4)
+        cls.addClassCleanup(cls.network.close)
+
+    def in_pod(self, i, *words):
+        command = self.network.command(i, "unshare", "--mount", "--uts", "sh", "-ec", POD,
+                                       f"pod-{i}", BINARY, *words)
+        return command, ROOT_KEY | {
+            "PREDASTORE_DIR": f"volume-{i}", "PREDASTORE_LISTEN": ":9000",
+            "PREDASTORE_PEERS": f"pod-{{1...{self.replicas}}}.s3.test",
+            "PREDASTORE_CLUSTER_SECRET": self.secret, "PREDASTORE_BUCKETS": "files"}
+
+    def start(self, *numbers):
+        (self.base / "hosts").write_text("".join(
+            f"{self.network.addresses[i]} pod-{i}.s3.test\n" for i in {*self.pods, *numbers}))
+        for i in numbers:
+            self.pods[i] = self.spawn(*self.in_pod(i, "server"), f"pod-{i}")
+
+    def wipe(self, i):
+        kill(self.pods[i])
+        shutil.rmtree(self.base / f"volume-{i}")
+
+    def address(self, i):
+        return f"{self.network.addresses[i]}:9000"
+
+    def query(self, *words):
+        done = self.execute(*self.in_pod(1, *words, "--output", "json"))
+        return json.loads(done.stdout or "{}")
+
+    def node_ids(self):
+        return {node["name"]: node["id"] for node in self.query("node", "ls")["nodes"]
+                if node["state"] != "departed"}
+
+    def wait_probe(self, path, *numbers):
+        self.wait_for(f"{path} succeeds on {numbers}", lambda: all(
+            fetch(self.address(i), path)[0] == 200 for i in numbers))
+
+    def assert_waits(self, i):
+        self.wait_for(f"pod-{i} waits", lambda: "waiting for peers" in self.log(f"pod-{i}"))
+        self.assertEqual(self.execute(*self.in_pod(i, "health", "--live")).returncode, 0)
+        self.assertEqual(fetch(self.address(i), "/-/ready")[0], 503)
+        self.assertFalse((self.base / f"volume-{i}").exists())
+
+    def write_objects(self):
+        client = s3_client(self.address(1))
+        for number in range(12):
+            self.ledger.put(client, "files", f"k{number}", Pattern(number, 200 * KIB))
+
+    def wait_holds_data(self, i):
+        def is_balanced():
+            preview = self.query("ring", "show").get("preview", {"shards": {}})
+            return preview["shards"].get(f"pod-{i}", {}).get("before", 0) > 0 and all(
+                job["state"] == "done" for job in self.query("job", "ls")["jobs"])
+        self.wait_for(f"pod-{i} holds data", is_balanced)
+
+    def test_the_first_node_is_rebuilt_and_never_founds_a_second_cluster(self):
+        self.start(1, 2)
+        self.assert_waits(1)
+        self.start(3)
+        self.wait_probe("/-/health", 1)
+        self.assertEqual([node["voter"] for node in self.query("node", "ls")["nodes"]], [True] * 3)
+        self.wait_probe("/-/health", 2, 3)
+        self.write_objects()
+        ids = self.node_ids()
+
+        kill(self.pods[2])
+        kill(self.pods[3])
+        self.wipe(1)
+        self.network.change_address(1, "10.77.0.101")
+        self.start(1)
+        self.assert_waits(1)
+        self.start(2, 3)
+        self.wait_probe("/-/ready", 1)
+        self.assertEqual(self.node_ids(), ids)
+
+        # Reads now need the vote and the shards of the rebuilt node.
+        kill(self.pods[2])
+        self.wait_probe("/-/health", 1, 3)
+        self.ledger.verify(s3_client(self.address(1)))
+
+    def test_one_replica_scales_to_four(self):
+        self.replicas = 1
+        self.start(1)
+        self.wait_probe("/-/ready", 1)
+        self.write_objects()
+        self.replicas = 4
+        self.start(2, 3, 4)
+        self.wait_for("all nodes are in the ring", lambda: len(
+            self.query("ring", "show")["current"]["slots"]) == 4)
+        self.wait_probe("/-/health", 4)
+        self.ledger.verify(s3_client(self.address(4)))
+
+    def test_a_node_with_another_secret_neither_joins_nor_starts(self):
+        self.replicas = 1
+        self.start(1)
+        self.wait_probe("/-/ready", 1)
+        self.replicas, self.secret = 2, "x" * 32
+        self.start(2)
+        self.assert_waits(2)
+        self.wait_for("the log names the cause", lambda: "CLUSTER_SECRET" in self.log("pod-2"))
+        kill(self.pods[1])
+        self.assertIn("Restore the original secret", self.execute(*self.in_pod(1, "server")).stderr)
+
+    @unittest.skipUnless(os.environ.get("PREDASTORE_SOAK"), "slow; scripts/soak runs it")
+    def test_scales_up_and_down_and_survives_the_loss_of_each_volume(self):
+        self.test_one_replica_scales_to_four()
+        self.wait_holds_data(4)
+        removed = self.node_ids()["pod-4"]
+        job = self.query("node", "drain", "pod-4")["job"]
+        self.assertEqual(self.execute(*self.in_pod(1, "job", "watch", job)).returncode, 0)
+        self.wait_for("pod-4 is removed", lambda: self.query("node", "remove", "pod-4"))
+        self.wipe(4)
+        self.start(4)
+        self.wait_holds_data(4)
+        self.assertNotEqual(self.node_ids()["pod-4"], removed)
+        for i in (4, 3, 2, 1):
+            self.wipe(i)
+            self.start(i)
+            self.wait_probe("/-/ready", i)
+            self.ledger.verify(s3_client(self.address(i)))
+
+
+if __name__ == "__main__":
+    harness.main()
