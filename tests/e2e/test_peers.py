@@ -92,9 +92,10 @@ class Peers(DeclaredServerTest):
         self.assert_waits(1)
         self.start(3)
         self.wait_probe("/-/health", 1)
-        self.assertEqual([node["voter"] for node in self.query("node", "ls")["nodes"]], [True] * 3)
+        self.assertEqual(len(self.query("ring", "show")["current"]["slots"]), 3)
         self.wait_probe("/-/health", 2, 3)
         self.write_objects()
+        self.wait_for("the cluster is healthy", lambda: self.query("status")["state"] == "healthy")
         ids = self.node_ids()
 
         kill(self.pods[2])

@@ -184,7 +184,12 @@ class Discovery {
       head.method = "POST";
       body = Buffer::take(registration());
     }
-    co_return co_await (*client)->fetch(std::move(head), std::move(body), kNodeListMaxBytes);
+    auto response = co_await (*client)->fetch(std::move(head), std::move(body), kNodeListMaxBytes);
+    if (!response && response.error().code == ErrorCode::TimedOut)
+      co_return make_error(ErrorCode::TimedOut,
+                           "the request timed out. The cluster may have no quorum: run `predastore "
+                           "status` on that peer");
+    co_return response;
   }
 
   std::string registration() const {

@@ -49,7 +49,7 @@ Result<HealthProbe> plan_probe(const HealthOptions& options) {
     default_port = is_https ? 443 : 80;
   }
   if (url.ends_with('/')) url.pop_back();
-  if (url.starts_with(':')) url.insert(0, "127.0.0.1");
+  if (url.starts_with(':')) url = fmt::format("127.0.0.1{}", url);
   PREDA_TRY(probe.at, parse_host_port(url, default_port));
   if (is_wildcard_host(probe.at.host)) probe.at.host = "127.0.0.1";
   if (options.checks_live) probe.path = "/-/live";

@@ -57,7 +57,8 @@ void add_server_command(CLI::App& root, std::function<int()>* command) {
   app->add_option("--console-address")->group("");
   app->add_flag("--quiet,--json,--anonymous")->group("");
   app->footer(
-      "ENVIRONMENT (each also as NAME_FILE)\n"
+      "ENVIRONMENT\n"
+      "  Each variable can also be given as NAME_FILE.\n"
       "    PREDASTORE_ROOT_ACCESS_KEY, PREDASTORE_ROOT_SECRET_KEY   the root key\n"
       "    PREDASTORE_BUCKETS                                       buckets to create\n"
       "    PREDASTORE_REGION, PREDASTORE_DOMAINS                    s3.region, s3.domains\n"

@@ -51,9 +51,9 @@ Result<std::string> parse_host(const NamedValue& source, const std::string& text
 
 Result<std::optional<HostPort>> parse_listen(const NamedValue& value) {
   if (value.text.empty()) return std::optional<HostPort>{};
-  std::string text = value.text;
-  if (text.rfind(':') == 0) text.insert(0, is_foreign_host("::") ? "0.0.0.0" : "[::]");
-  const auto address = parse_host_port(text);
+  std::string_view any_host;
+  if (value.text.rfind(':') == 0) any_host = is_foreign_host("::") ? "0.0.0.0" : "[::]";
+  const auto address = parse_host_port(fmt::format("{}{}", any_host, value.text));
   if (!address || !parse_host(value, address->host))
     return value.invalid(fmt::format("invalid address \"{}\". Use HOST:PORT or :PORT", value.text));
   return std::optional{*address};
