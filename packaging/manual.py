@@ -12,7 +12,7 @@ import subprocess
 import sys
 
 SECTIONS = {"Positionals:": "arguments", "Options:": "options", "Subcommands:": "commands"}
-TITLES = ("EXAMPLES\n", "SEE ALSO\n")
+TITLES = ("ENVIRONMENT\n", "EXAMPLES\n", "SEE ALSO\n")
 
 
 class Command:
