@@ -27,7 +27,7 @@ constexpr Duration kLookInterval = 1s;
 constexpr int kRemovalTries = 5;
 
 struct DriveCommand {
-  std::string config_file = kInstalledConfig;
+  std::string config_file = config_from_environment().value_or(kInstalledConfig);
   std::string output = "table";
   std::string node;
   std::string path;
