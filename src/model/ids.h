@@ -43,8 +43,7 @@ struct FixedId {
     return id;
   }
 };
-using ObjectId = FixedId<32, struct ObjectIdTag>;  // SHA-256(bucket/path ‖ 0 ‖ 16 random bytes),
-                                                   // new for every write
+using ObjectId = FixedId<32, struct ObjectIdTag>;  // new for every write; see object_id.h
 using ClusterId = FixedId<16, struct ClusterIdTag>;
 using DriveId = FixedId<16, struct DriveIdTag>;
 // The first eight bytes of a DriveId, big-endian, which tell the drives of one node apart. 0: none.

@@ -6,8 +6,8 @@
 #include "meta/records.pb.h"
 #include "model/feature_level.h"
 
-// Between the plain structs of model/ and meta_service.h and the protobuf messages, which do not
-// leave this folder. From a message that came over the wire or from a disk nothing is believed:
+// Between the plain structs of model/ and meta_service.h and the protobuf messages.
+// From a message that came over the wire or from a disk nothing is believed:
 // Corruption when a field cannot be what it should.
 namespace predastore::meta {
 
