@@ -43,15 +43,15 @@ inline Error make_error(ErrorCode code, std::string detail = {}) {
 }
 
 // A value or an Error; member names are those of std::expected, which gcc 12 lacks in C++20.
-template <class T>
+template <class T, class E = Error>
 class [[nodiscard]] Result {
  public:
   using value_type = T;
 
   Result(T value)
       : state_(std::in_place_index<0>, std::move(value)) {}  // NOLINT: implicit by design
-  Result(Error error) : state_(std::in_place_index<1>, std::move(error)) {}    // NOLINT
-  Result(ErrorCode code) : state_(std::in_place_index<1>, Error{code, {}}) {}  // NOLINT
+  Result(E error) : state_(std::in_place_index<1>, std::move(error)) {}            // NOLINT
+  Result(decltype(E::code) code) : state_(std::in_place_index<1>, E{code, {}}) {}  // NOLINT
 
   bool has_value() const { return state_.index() == 0; }
   explicit operator bool() const { return has_value(); }
@@ -74,52 +74,52 @@ class [[nodiscard]] Result {
   T* operator->() { return &value(); }
   const T* operator->() const { return &value(); }
 
-  Error& error() & {
+  E& error() & {
     PREDA_ASSERT(!has_value());
     return *std::get_if<1>(&state_);
   }
-  const Error& error() const& {
+  const E& error() const& {
     PREDA_ASSERT(!has_value());
     return *std::get_if<1>(&state_);
   }
-  Error&& error() && {
+  E&& error() && {
     PREDA_ASSERT(!has_value());
     return std::move(*std::get_if<1>(&state_));
   }
 
  private:
-  std::variant<T, Error> state_;
+  std::variant<T, E> state_;
 };
 
-template <>
-class [[nodiscard]] Result<void> {
+template <class E>
+class [[nodiscard]] Result<void, E> {
  public:
   using value_type = void;
 
   Result() = default;
-  Result(Error error) : state_(std::move(error)) {}    // NOLINT: implicit by design
-  Result(ErrorCode code) : state_(Error{code, {}}) {}  // NOLINT
+  Result(E error) : state_(std::move(error)) {}            // NOLINT: implicit by design
+  Result(decltype(E::code) code) : state_(E{code, {}}) {}  // NOLINT
 
   bool has_value() const { return state_.index() == 0; }
   explicit operator bool() const { return has_value(); }
   void value() const { PREDA_ASSERT(has_value()); }
   void operator*() const { value(); }
 
-  Error& error() & {
+  E& error() & {
     PREDA_ASSERT(!has_value());
     return *std::get_if<1>(&state_);
   }
-  const Error& error() const& {
+  const E& error() const& {
     PREDA_ASSERT(!has_value());
     return *std::get_if<1>(&state_);
   }
-  Error&& error() && {
+  E&& error() && {
     PREDA_ASSERT(!has_value());
     return std::move(*std::get_if<1>(&state_));
   }
 
  private:
-  std::variant<std::monostate, Error> state_;
+  std::variant<std::monostate, E> state_;
 };
 
 }  // namespace predastore

@@ -15,6 +15,9 @@ std::string to_base64(ByteSpan bytes);                       // RFC 4648 with pa
 std::optional<std::string> from_base64(
     std::string_view text);  // strict: padding required, nothing else accepted
 
+// Removes leading and trailing spaces and tabs.
+std::string_view trim_blanks(std::string_view text);
+
 // A whole number of bytes, with one of the units B, KiB, MiB, GiB, TiB and PiB or none: "512MiB".
 std::optional<std::uint64_t> parse_size(std::string_view text);
 

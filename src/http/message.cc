@@ -5,16 +5,12 @@
 #include <chrono>
 #include <iterator>
 
+#include "base/text.h"
+
 namespace predastore::http {
 namespace {
 
 char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
-
-std::string_view trim(std::string_view text) {
-  const auto first = text.find_first_not_of(" \t");
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(" \t") - first + 1);
-}
 
 struct Reason {
   unsigned status;
@@ -120,7 +116,7 @@ bool Headers::has_token(std::string_view name, std::string_view token) const {
     std::string_view value = header.value;
     while (!value.empty()) {
       const auto comma = std::min(value.find(','), value.size());
-      if (equal_ignoring_case(trim(value.substr(0, comma)), token)) return true;
+      if (equal_ignoring_case(trim_blanks(value.substr(0, comma)), token)) return true;
       value.remove_prefix(std::min(comma + 1, value.size()));
     }
   }

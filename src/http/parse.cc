@@ -2,6 +2,7 @@
 #include <array>
 #include <limits>
 
+#include "base/text.h"
 #include "http/message.h"
 
 namespace predastore::http {
@@ -47,13 +48,6 @@ ParseFailure bad(std::string reason, unsigned status = 400) {
   return ParseFailure{status, std::move(reason)};
 }
 
-std::string_view trim(std::string_view text) {
-  const auto is_blank = [](char c) { return c == ' ' || c == '\t'; };
-  while (!text.empty() && is_blank(text.front())) text.remove_prefix(1);
-  while (!text.empty() && is_blank(text.back())) text.remove_suffix(1);
-  return text;
-}
-
 // Takes one line that ends with CRLF and holds no other CR or LF.
 std::optional<std::string_view> take_line(std::string_view& text) {
   const auto end = text.find('\n');
@@ -86,7 +80,7 @@ std::optional<ParseFailure> parse_fields(std::string_view text, const HeadLimits
     const std::string_view name = line->substr(0, colon);
     // Also refuses folded lines and white space before the colon.
     if (!is_token(name)) return bad("a header field's name is no token");
-    const std::string_view value = trim(line->substr(colon + 1));
+    const std::string_view value = trim_blanks(line->substr(colon + 1));
     if (!is_field_value(value)) return bad("a control character in a header field");
     headers.add(std::string(name), std::string(value));
   }

@@ -8,10 +8,8 @@ inline constexpr const char* kAdministeredBy = "admin.by";
 inline constexpr const char* kByNodes = "nodes";          // nodes as well as operators
 inline constexpr const char* kByOperators = "operators";  // and nobody else
 
-// One setting for each certificate that was revoked: this and its serial number. Its value says by
-// whom.
-inline constexpr const char* kRevoked = "admin.revoked.";
-inline constexpr const char* kAllOfAdministration = "admin.";  // the prefix of both
+// The common prefix of that setting and of settings::kRevokedBy.
+inline constexpr const char* kAllOfAdministration = "admin.";
 
 // The document of a bucket whose Reed-Solomon scheme somebody chose: an automatic one does not
 // change it.

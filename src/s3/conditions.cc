@@ -4,16 +4,11 @@
 #include <optional>
 #include <string>
 
+#include "base/text.h"
 #include "s3/dates.h"
 
 namespace predastore::s3 {
 namespace {
-
-std::string_view trimmed(std::string_view text) {
-  while (!text.empty() && (text.front() == ' ' || text.front() == '\t')) text.remove_prefix(1);
-  while (!text.empty() && (text.back() == ' ' || text.back() == '\t')) text.remove_suffix(1);
-  return text;
-}
 
 S3Error failed(std::string_view condition) {
   return S3Error{S3Code::PreconditionFailed}.with("Condition", std::string(condition));
@@ -31,7 +26,7 @@ S3Error refused_on_write(std::string_view header) {
 }  // namespace
 
 std::string_view unquoted_etag(std::string_view etag) {
-  etag = trimmed(etag);
+  etag = trim_blanks(etag);
   if (etag.starts_with("W/")) etag.remove_prefix(2);
   if (etag.size() >= 2 && etag.front() == '"' && etag.back() == '"')
     etag = etag.substr(1, etag.size() - 2);

@@ -152,89 +152,11 @@ enum class ErrorContext : std::uint8_t { other, create_bucket, delete_bucket, wr
 S3Error to_s3_error(const Error& error, ErrorContext context = ErrorContext::other);
 
 template <class T>
-class S3Result;
-// The same for what a call returned.
+using S3Result = Result<T, S3Error>;
+
+// Applies to_s3_error() to the result of a call.
 template <class T>
-S3Result<T> as_s3(Result<T> result, ErrorContext context = ErrorContext::other);
-
-// A value or an S3Error; the members are those of Result, so that PREDA_TRY and its kin work.
-template <class T>
-class [[nodiscard]] S3Result {
- public:
-  using value_type = T;
-
-  S3Result(T value) : state_(std::in_place_index<0>, std::move(value)) {}        // NOLINT: implicit
-  S3Result(S3Error error) : state_(std::in_place_index<1>, std::move(error)) {}  // NOLINT
-  S3Result(S3Code code) : state_(std::in_place_index<1>, S3Error{code}) {}       // NOLINT
-
-  bool has_value() const { return state_.index() == 0; }
-  explicit operator bool() const { return has_value(); }
-
-  T& operator*() & {
-    PREDA_ASSERT(has_value());
-    return *std::get_if<0>(&state_);
-  }
-  const T& operator*() const& {
-    PREDA_ASSERT(has_value());
-    return *std::get_if<0>(&state_);
-  }
-  T&& operator*() && {
-    PREDA_ASSERT(has_value());
-    return std::move(*std::get_if<0>(&state_));
-  }
-  T& value() & { return **this; }
-  const T& value() const& { return **this; }
-  T* operator->() { return &**this; }
-  const T* operator->() const { return &**this; }
-
-  S3Error& error() & {
-    PREDA_ASSERT(!has_value());
-    return *std::get_if<1>(&state_);
-  }
-  const S3Error& error() const& {
-    PREDA_ASSERT(!has_value());
-    return *std::get_if<1>(&state_);
-  }
-  S3Error&& error() && {
-    PREDA_ASSERT(!has_value());
-    return std::move(*std::get_if<1>(&state_));
-  }
-
- private:
-  std::variant<T, S3Error> state_;
-};
-
-template <>
-class [[nodiscard]] S3Result<void> {
- public:
-  using value_type = void;
-
-  S3Result() = default;
-  S3Result(S3Error error) : state_(std::move(error)) {}  // NOLINT: implicit by design
-  S3Result(S3Code code) : state_(S3Error{code}) {}       // NOLINT
-
-  bool has_value() const { return state_.index() == 0; }
-  explicit operator bool() const { return has_value(); }
-
-  S3Error& error() & {
-    PREDA_ASSERT(!has_value());
-    return *std::get_if<1>(&state_);
-  }
-  const S3Error& error() const& {
-    PREDA_ASSERT(!has_value());
-    return *std::get_if<1>(&state_);
-  }
-  S3Error&& error() && {
-    PREDA_ASSERT(!has_value());
-    return std::move(*std::get_if<1>(&state_));
-  }
-
- private:
-  std::variant<std::monostate, S3Error> state_;
-};
-
-template <class T>
-S3Result<T> as_s3(Result<T> result, ErrorContext context) {
+S3Result<T> as_s3(Result<T> result, ErrorContext context = ErrorContext::other) {
   if (!result) return to_s3_error(result.error(), context);
   if constexpr (std::is_void_v<T>) {
     return {};

@@ -4,16 +4,11 @@
 #include <limits>
 #include <string>
 
+#include "base/text.h"
 #include "http/message.h"
 
 namespace predastore::s3 {
 namespace {
-
-std::string_view trimmed(std::string_view text) {
-  while (!text.empty() && (text.front() == ' ' || text.front() == '\t')) text.remove_prefix(1);
-  while (!text.empty() && (text.back() == ' ' || text.back() == '\t')) text.remove_suffix(1);
-  return text;
-}
 
 bool is_all_digits(std::string_view text) {
   return !text.empty() && std::ranges::all_of(text, [](char c) { return c >= '0' && c <= '9'; });
@@ -47,15 +42,15 @@ std::optional<std::uint64_t> parse_decimal(std::string_view text) {
 S3Result<std::optional<object::ByteRange>> parse_range(std::string_view header,
                                                        std::uint64_t size_bytes) {
   const std::optional<object::ByteRange> whole;
-  const std::string_view text = trimmed(header);
+  const std::string_view text = trim_blanks(header);
   const std::size_t equals = text.find('=');
   if (equals == std::string_view::npos) return whole;
-  if (!http::equal_ignoring_case(trimmed(text.substr(0, equals)), "bytes")) return whole;
-  const std::string_view spec = trimmed(text.substr(equals + 1));
+  if (!http::equal_ignoring_case(trim_blanks(text.substr(0, equals)), "bytes")) return whole;
+  const std::string_view spec = trim_blanks(text.substr(equals + 1));
   const std::size_t dash = spec.find('-');
   if (dash == std::string_view::npos) return whole;
-  const std::string_view first = trimmed(spec.substr(0, dash));
-  const std::string_view last = trimmed(spec.substr(dash + 1));
+  const std::string_view first = trim_blanks(spec.substr(0, dash));
+  const std::string_view last = trim_blanks(spec.substr(dash + 1));
   if ((!first.empty() && !is_all_digits(first)) || (!last.empty() && !is_all_digits(last)))
     return whole;
   if (first.empty() && last.empty()) return whole;

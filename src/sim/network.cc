@@ -432,7 +432,6 @@ void SimNetwork::deliver(std::shared_ptr<Pipe> pipe) {
   while (!pipe->underway.empty() && pipe->underway.front().when <= scheduler_.now()) {
     Pipe::Item item = std::move(pipe->underway.front());
     pipe->underway.pop_front();
-    ++delivered_count_;
     if (item.is_reset) {
       pipe->held_bytes = 0;
       pipe->fail_reader(ErrorCode::Unavailable, "the peer reset the stream");

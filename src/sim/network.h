@@ -70,7 +70,6 @@ class SimNetwork {
 
   NetworkOptions options;
   NetworkFaults faults;
-  std::uint64_t delivered_count() const { return delivered_count_; }
 
  private:
   friend class SimStream;
@@ -109,7 +108,6 @@ class SimNetwork {
   std::vector<std::shared_ptr<Pipe>> waiting_;  // for their link
   std::set<Pair> blocked_;
   std::map<Pair, Duration> clogged_;
-  std::uint64_t delivered_count_ = 0;
 };
 
 }  // namespace predastore::sim

@@ -107,7 +107,6 @@ bool Scheduler::fire_next(Instant until) {
     held_.emplace(id, std::move(timer));
     return true;
   }
-  ++event_count_;
   note(static_cast<std::uint64_t>(now_.time_since_epoch().count()));
   timer.callback();
   return true;

@@ -50,7 +50,6 @@ class Scheduler {
   void settle();
   // A number that tells two histories apart: of every timer that fired, and when.
   std::uint64_t history_hash() const { return history_hash_; }
-  std::uint64_t event_count() const { return event_count_; }
   // Adds what happened to the history.
   void note(std::uint64_t value);
   void note(std::string_view text);
@@ -82,7 +81,6 @@ class Scheduler {
   SimRandom order_;
   std::vector<std::size_t> turns_;
   std::uint64_t history_hash_ = 0xCBF29CE484222325ULL;
-  std::uint64_t event_count_ = 0;
 };
 
 // A run queue: one incarnation of a node, or the clients. Coroutines that were not ended when it is

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/text.h"
 #include "http/message.h"
 
 namespace predastore::s3 {
@@ -43,12 +44,6 @@ std::optional<std::uint64_t> take_hex(std::string_view& text) {
   if (digits == 0) return std::nullopt;
   text.remove_prefix(digits);
   return value;
-}
-
-std::string_view trim(std::string_view text) {
-  const auto first = text.find_first_not_of(" \t");
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(" \t") - first + 1);
 }
 
 }  // namespace
@@ -155,7 +150,7 @@ std::optional<AwsChunkedEvent> AwsChunkedDecoder::trailer_line() {
       !trailer_signature_.empty())
     return malformed();
   std::string name = http::to_lower(line.substr(0, colon));
-  const std::string_view value = trim(line.substr(colon + 1));
+  const std::string_view value = trim_blanks(line.substr(colon + 1));
   if (name == kTrailerSignature) {
     if (!is_signature(value)) return malformed();
     trailer_signature_ = value;

@@ -4,6 +4,7 @@
 #include <array>
 #include <charconv>
 
+#include "base/text.h"
 #include "s3/auth/sigv4.h"
 #include "s3/parsed_request.h"
 
@@ -96,12 +97,6 @@ bool is_signature(std::string_view text) {
          });
 }
 
-std::string_view trim(std::string_view text) {
-  const auto first = text.find_first_not_of(" \t");
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(" \t") - first + 1);
-}
-
 using ClaimOutcome = std::variant<SigV4Claim, AuthError>;
 
 ClaimOutcome parse_header_claim(const http::RequestHead& head, std::string_view value) {
@@ -116,7 +111,7 @@ ClaimOutcome parse_header_claim(const http::RequestHead& head, std::string_view 
   std::optional<std::string_view> credential, signed_headers, signature;
   while (!value.empty()) {
     const auto comma = std::min(value.find(','), value.size());
-    const std::string_view part = trim(value.substr(0, comma));
+    const std::string_view part = trim_blanks(value.substr(0, comma));
     value.remove_prefix(std::min(comma + 1, value.size()));
     const auto equal = std::min(part.find('='), part.size());
     const std::string_view name = part.substr(0, equal);

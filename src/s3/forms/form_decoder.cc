@@ -3,18 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text.h"
 #include "http/message.h"
 
 namespace predastore::s3 {
 namespace {
 
 constexpr std::size_t kBoundaryMaxBytes = 200;  // RFC 2046 has 70
-
-std::string_view trimmed(std::string_view text) {
-  while (!text.empty() && (text.front() == ' ' || text.front() == '\t')) text.remove_prefix(1);
-  while (!text.empty() && (text.back() == ' ' || text.back() == '\t')) text.remove_suffix(1);
-  return text;
-}
 
 // Takes `; name=value` or `; name="value"` off the front. In quotes only \" is an escape: old
 // browsers send paths with backslashes.
@@ -24,12 +19,12 @@ std::optional<std::pair<std::string, std::string>> take_parameter(std::string_vi
   rest.remove_prefix(begin + 1);
   const std::size_t equals = rest.find('=');
   if (equals == std::string_view::npos) return std::nullopt;
-  std::string name = http::to_lower(trimmed(rest.substr(0, equals)));
+  std::string name = http::to_lower(trim_blanks(rest.substr(0, equals)));
   rest.remove_prefix(equals + 1);
   std::string value;
   if (!rest.starts_with('"')) {
     const std::size_t end = std::min(rest.find(';'), rest.size());
-    value = trimmed(rest.substr(0, end));
+    value = trim_blanks(rest.substr(0, end));
     rest.remove_prefix(end);
     return std::pair{std::move(name), std::move(value)};
   }
@@ -57,7 +52,7 @@ std::optional<Disposition> read_disposition(std::string_view lines) {
     std::string_view line = lines.substr(0, end);
     lines.remove_prefix(std::min(end + 2, lines.size()));
     if (!http::starts_ignoring_case(line, kField)) continue;
-    line = trimmed(line.substr(kField.size()));
+    line = trim_blanks(line.substr(kField.size()));
     if (!http::starts_ignoring_case(line, "form-data")) return std::nullopt;
     Disposition found;
     while (auto parameter = take_parameter(line)) {

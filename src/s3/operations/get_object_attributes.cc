@@ -23,12 +23,6 @@ struct Asked {
   std::uint32_t after_part = 0;
 };
 
-std::string_view trimmed(std::string_view text) {
-  while (text.starts_with(' ')) text.remove_prefix(1);
-  while (text.ends_with(' ')) text.remove_suffix(1);
-  return text;
-}
-
 S3Result<void> ask(std::string_view name, Asked& asked) {
   if (name == "ETag") {
     asked.etag = true;
@@ -62,7 +56,7 @@ S3Result<Asked> parse_asked(const http::Headers& headers) {
   for (std::string_view list : headers.all("x-amz-object-attributes")) {
     while (!list.empty()) {
       const std::size_t end = std::min(list.find(','), list.size());
-      PREDA_CHECK(ask(trimmed(list.substr(0, end)), asked));
+      PREDA_CHECK(ask(trim_blanks(list.substr(0, end)), asked));
       has_any = true;
       list.remove_prefix(std::min(end + 1, list.size()));
     }
