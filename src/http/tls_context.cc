@@ -4,6 +4,7 @@
 #include <boost/asio/ssl/context.hpp>
 
 #include "crypto/self_renewal.h"
+#include "env/ca_bundle.h"
 #include "http/stream.h"
 
 namespace predastore::http {
@@ -90,6 +91,7 @@ Result<TlsContext> make_client_context(const TlsClientOptions& options) {
   boost::system::error_code error;
   if (options.ca_pem.empty()) {
     context->set_default_verify_paths(error);
+    if (const auto bundle = find_ca_bundle()) context->load_verify_file(*bundle, error);
   } else {
     context->add_certificate_authority(asio::buffer(options.ca_pem), error);
   }

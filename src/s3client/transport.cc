@@ -11,6 +11,8 @@
 #include <mutex>
 #include <utility>
 
+#include "env/ca_bundle.h"
+
 namespace predastore::s3client {
 namespace {
 
@@ -90,7 +92,7 @@ class CurlTransport final : public Transport {
   void set_tls_options() {
     set(CURLOPT_SSLVERSION, long{CURL_SSLVERSION_TLSv1_2});
     if (options_.ca_pem.empty()) {
-      if (const char* file = std::getenv("SSL_CERT_FILE")) set(CURLOPT_CAINFO, file);
+      if (const auto bundle = find_ca_bundle()) set(CURLOPT_CAINFO, bundle->c_str());
       if (const char* directory = std::getenv("SSL_CERT_DIR")) set(CURLOPT_CAPATH, directory);
       return;
     }
