@@ -1,0 +1,37 @@
+{{/* Node names derive from this name. A StatefulSet with over 52 characters cannot create pods. */}}
+{{- define "predastore.name" -}}
+{{- $name := ternary .Release.Name (print .Release.Name "-predastore") (contains "predastore" .Release.Name) -}}
+{{- if not (regexMatch "^[a-z][a-z0-9-]{0,51}$" $name) -}}
+{{- fail (printf "the name %s must start with a letter and have at most 52 letters, digits and hyphens. Choose another release name." $name) -}}
+{{- end -}}
+{{- $name -}}
+{{- end }}
+
+{{- define "predastore.peerDomain" -}}
+{{ include "predastore.name" . }}-peers.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{- end }}
+
+{{- define "predastore.secretName" -}}
+{{ .Values.existingSecret | default (include "predastore.name" .) }}
+{{- end }}
+
+{{- define "predastore.selector" -}}
+app.kubernetes.io/name: predastore
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{/* Ends with the labels, so that a template can append more. */}}
+{{- define "predastore.metadata" -}}
+namespace: {{ .Release.Namespace | quote }}
+labels:
+  {{- include "predastore.selector" . | nindent 2 }}
+  app.kubernetes.io/version: {{ .Chart.Version | replace "+" "_" | quote }}
+  app.kubernetes.io/managed-by: {{ .Release.Service }}
+{{- end }}
+
+{{- define "predastore.affinityTerm" -}}
+topologyKey: {{ .Values.topologyKey | quote }}
+labelSelector:
+  matchLabels:
+    {{- include "predastore.selector" . | nindent 4 }}
+{{- end }}

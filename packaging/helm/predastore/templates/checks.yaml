@@ -1,0 +1,19 @@
+{{- /* Rejects upgrades that endanger data. lookup finds nothing under `helm template`. */ -}}
+{{- $name := include "predastore.name" . }}
+{{- $replicas := int .Values.replicas }}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+  {{- if lt $replicas (int .spec.replicas) }}
+    {{- if lt $replicas 3 }}
+      {{- fail (printf "cannot scale %s below 3 replicas. Copy the objects to a new release instead." $name) }}
+    {{- else if ne $replicas (int $.Values.confirmScaleDown) }}
+      {{- fail (printf "scaling %s down to %d replicas stops nodes that may hold data. Drain and remove them first, then set confirmScaleDown=%d." $name $replicas $replicas) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- if .Values.auth.clusterSecret }}
+  {{- with lookup "v1" "Secret" .Release.Namespace $name | dig "data" "cluster-secret" "" }}
+    {{- if ne (b64dec .) $.Values.auth.clusterSecret }}
+      {{- fail (printf "auth.clusterSecret cannot change. Use the value in the Secret %s." $name) }}
+    {{- end }}
+  {{- end }}
+{{- end }}

@@ -1,0 +1,142 @@
+{{- $name := include "predastore.name" . }}
+{{- $hasMetrics := or .Values.metrics.enabled .Values.serviceMonitor.enabled }}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ $name }}
+  {{- include "predastore.metadata" . | nindent 2 }}
+spec:
+  replicas: {{ .Values.replicas }}
+  serviceName: {{ $name }}-peers
+  # The first pod is never ready alone. Updates still replace one pod at a time.
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels:
+      {{- include "predastore.selector" . | nindent 6 }}
+  template:
+    metadata:
+      labels:
+        {{- include "predastore.selector" . | nindent 8 }}
+        {{- with .Values.podLabels }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+      annotations:
+        # Nodes read these values at startup only.
+        checksum/settings: {{ list .Values.auth .Values.apply | toJson | sha256sum | quote }}
+        {{- with .Values.podAnnotations }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+    spec:
+      automountServiceAccountToken: false
+      # Service links would define variables with the prefix PREDASTORE_.
+      enableServiceLinks: false
+      securityContext: {{ toJson .Values.podSecurityContext }}
+      {{- range $key := list "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
+      {{- with get $.Values $key }}
+      {{ $key }}: {{ toJson . }}
+      {{- end }}
+      {{- end }}
+      affinity:
+        podAntiAffinity:
+          {{- if eq .Values.antiAffinity "preferred" }}
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                {{- include "predastore.affinityTerm" . | nindent 16 }}
+          {{- else }}
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - {{ include "predastore.affinityTerm" . | indent 14 | trim }}
+          {{- end }}
+      containers:
+        - name: predastore
+          image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.Version) | quote }}
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          args: [server]
+          env:
+            - name: POD_NAME
+              valueFrom:
+                fieldRef: {fieldPath: metadata.name}
+            - {name: PREDASTORE_HOST, value: "$(POD_NAME).{{ include "predastore.peerDomain" . }}"}
+            - {name: PREDASTORE_PEERS_FILE, value: /run/predastore/peers}
+            - {name: PREDASTORE_CLUSTER_SECRET_FILE, value: /run/predastore/cluster-secret}
+            - {name: PREDASTORE_ROOT_ACCESS_KEY_FILE, value: /run/predastore/root-access-key}
+            - {name: PREDASTORE_ROOT_SECRET_KEY_FILE, value: /run/predastore/root-secret-key}
+            - {name: PREDASTORE_REGION, value: {{ quote .Values.region }}}
+            {{- with .Values.buckets }}
+            - {name: PREDASTORE_BUCKETS, value: {{ join "," . | quote }}}
+            {{- end }}
+            {{- with .Values.domains }}
+            - {name: PREDASTORE_DOMAINS, value: {{ join "," . | quote }}}
+            {{- end }}
+            {{- if .Values.apply }}
+            - {name: PREDASTORE_APPLY, value: /run/predastore/apply.toml}
+            {{- end }}
+            {{- if $hasMetrics }}
+            - {name: PREDASTORE_METRICS_LISTEN, value: ":9100"}
+            {{- end }}
+            {{- with .Values.extraEnv }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+          ports:
+            - {name: s3, containerPort: 9000}
+            - {name: cluster, containerPort: 7700, protocol: UDP}
+            - {name: admin, containerPort: 7800}
+            {{- if $hasMetrics }}
+            - {name: metrics, containerPort: 9100}
+            {{- end }}
+          # Allows 30 minutes for the recovery of a large volume.
+          startupProbe:
+            httpGet: {path: /-/live, port: s3}
+            periodSeconds: 2
+            failureThreshold: 900
+          livenessProbe:
+            httpGet: {path: /-/live, port: s3}
+            timeoutSeconds: 5
+            failureThreshold: 6
+          # Holds a rolling update until the node has the shards that it missed.
+          readinessProbe:
+            httpGet: {path: /-/ready, port: s3}
+            periodSeconds: 3
+            timeoutSeconds: 3
+          lifecycle:
+            # Keeps serving until the Service has stopped sending new connections.
+            preStop:
+              sleep: {seconds: 5}
+          terminationMessagePolicy: FallbackToLogsOnError
+          resources: {{ toJson .Values.resources }}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          volumeMounts:
+            - {name: data, mountPath: /data}
+            - {name: settings, mountPath: /run/predastore, readOnly: true}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+      volumes:
+        - name: settings
+          projected:
+            sources:
+              - configMap: {name: {{ $name }}-peers}
+              - secret: {name: {{ include "predastore.secretName" . | quote }}}
+              {{- if .Values.apply }}
+              - secret: {name: {{ $name }}-apply}
+              {{- end }}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+  volumeClaimTemplates:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.persistence.storageClass }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests:
+            storage: {{ .Values.persistence.size }}

@@ -1,0 +1,84 @@
+# See docs/guides/kubernetes.md.
+
+# 1, or 3 and more. To scale up, raise it.
+replicas: 3
+# To scale down, first drain and remove the nodes. Then set this to the new replica count too.
+confirmScaleDown: 0
+
+image:
+  # No public image exists. Push your build to a registry, or load it into the nodes under this name.
+  repository: localhost/predastore
+  tag: ""  # default: the chart version
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+# A Secret with the keys root-access-key, root-secret-key and cluster-secret.
+existingSecret: ""
+# Without existingSecret, the chart creates the Secret from these values.
+auth:
+  rootAccessKey: ""
+  rootSecretKey: ""
+  clusterSecret: ""  # 32 or more random characters; must never change
+
+buckets: []  # created if they are missing
+region: us-east-1
+domains: []  # BUCKET.DOMAIN addresses a bucket
+# The text of a TOML file that each node applies when it starts (PREDASTORE_APPLY).
+apply: ""
+
+# Kubernetes does not allow changes to these values after the installation.
+persistence:
+  size: 20Gi
+  storageClass: ""  # default: the cluster's default class
+
+resources:
+  requests:
+    cpu: 250m
+    memory: 1Gi
+  limits:
+    memory: 1Gi
+
+service:
+  type: ClusterIP
+  port: 9000
+  annotations: {}
+
+ingress:
+  enabled: false
+  className: ""
+  annotations: {}
+  hosts: []
+  tlsSecret: ""
+
+# Serves /metrics on port 9100 of each pod, without authentication.
+metrics:
+  enabled: false
+# For the Prometheus Operator. Implies metrics.enabled.
+serviceMonitor:
+  enabled: false
+  interval: 30s
+  labels: {}
+
+# With "preferred", pods may share a failure domain, and its loss can destroy data.
+antiAffinity: required
+topologyKey: kubernetes.io/hostname
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+clusterDomain: cluster.local
+
+podAnnotations: {}
+podLabels: {}
+# Set runAsUser, runAsGroup and fsGroup to null if the platform assigns them.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile:
+    type: RuntimeDefault
+
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
