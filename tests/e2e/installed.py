@@ -5,6 +5,7 @@ A root is an overlay over this machine's own. It has all libraries, and what is 
 import ctypes
 import os
 import pathlib
+import platform
 import shutil
 import subprocess
 import tempfile
@@ -60,8 +61,12 @@ def make_roots(test, names):
     return base, roots
 
 
+def can_build_portable():
+    return bool(shutil.which("micromamba")) and platform.freedesktop_os_release().get("VERSION_ID") == "12"
+
+
 def make_package(directory):
-    """Hardly compressed: it is read a few times only. Not at all would be a fault to lintian."""
-    os.environ["DEBIAN_FRONTEND"] = "noninteractive"  # nobody answers
-    environment = {**os.environ, "PREDASTORE_BUILD": str(harness.BUILD), "DPKG_DEB_COMPRESSOR_LEVEL": "0"}
-    return pathlib.Path(run(harness.ROOT / "scripts" / "package", "--out", directory, env=environment).strip())
+    os.environ["DEBIAN_FRONTEND"] = "noninteractive"
+    options = ["--fast"] if can_build_portable() else ["--fast", "--native"]
+    run(harness.ROOT / "scripts" / "package", "--build", harness.BUILD.resolve(), "--out", directory, *options)
+    return next(directory.glob("*.deb"))

@@ -1,98 +1,126 @@
 #!/usr/bin/env python3
-"""The image of packaging/Containerfile is built with buildah and serves an object. Its base is a Debian that debootstrap makes, so it needs no
-registry, but root and some minutes: with PREDASTORE_SOAK=1 only."""
+"""Builds the Dockerfile, and runs the Compose examples with Docker Compose on podman."""
+import functools
 import os
-import pathlib
-import re
 import shutil
-import signal
 import subprocess
-import tempfile
 import unittest
 
+import yaml
+
+import containers
 import harness
 import outcomes
+from containers import output, podman
+from test_other_packages import mirror
 
-TOOLS = ("buildah", "debootstrap", "dh")
-BASE, IMAGE = "docker.io/library/debian:bookworm-slim", "localhost/predastore-test"
-ENVIRONMENT = {**os.environ, "BUILDAH_ISOLATION": "chroot", "STORAGE_DRIVER": "vfs"}
-SOURCES = "Types: deb\nURIs: {}\nSuites: bookworm\nComponents: main\nSigned-By: /usr/share/keyrings/debian-archive-keyring.gpg\n"
-
-
-def why_not():
-    if not os.environ.get("PREDASTORE_SOAK"):
-        return "takes minutes: only with PREDASTORE_SOAK=1"
-    missing = [tool for tool in TOOLS if shutil.which(tool) is None]
-    return f"needs {', '.join(missing)}" if missing else None if os.geteuid() == 0 else "needs root"
-
-
-class Served:
-    """Has what harness.Cluster.boto3 needs."""
-    tls = False
-    boto3 = harness.Cluster.boto3
-
-    def __init__(self, port, env):
-        self.port, self.env = port, env
-
-    def endpoint(self, _):
-        return f"http://127.0.0.1:{self.port}"
+BASE = "docker.io/library/debian:bookworm-slim"
+# Checks that CMake finds every dependency and source, but does not compile a second time.
+BUILD_SCRIPT = """#!/bin/sh -e
+cmake -S . -B build/release -G Ninja -DPREDASTORE_UNITY=ON
+cp scripts/prebuilt build/release/predastore
+"""
+# Builds on the host's network, which reaches the package mirror, and never contacts a registry.
+ENGINE = """#!/bin/sh
+command=$1
+shift
+case $command in
+  build) exec nsenter --net={network} podman build --pull-never --isolation=chroot "$@" ;;
+  run) exec podman run {cgroup} "$@" ;;
+  *) exec podman "$command" "$@" ;;
+esac
+"""
+HOST_NETWORK = f"/proc/{os.getpid()}/fd/{os.open('/proc/self/ns/net', os.O_RDONLY)}"
 
 
-def end(server):
-    os.killpg(server.pid, signal.SIGTERM)
-    server.wait()
+@unittest.skipUnless(containers.IS_SOAK, containers.SOAK_ONLY)
+class Dockerfile(unittest.TestCase):
+    """The base image is a minimal Debian 12 from debootstrap."""
+
+    @classmethod
+    def setUpClass(cls):
+        base = containers.set_up_podman(cls)
+        root, cls.clone, engine = base / "debian", base / "clone", base / "engine"
+        with outcomes.setup("create the base image"):
+            output("nsenter", f"--net={HOST_NETWORK}", "debootstrap", "--variant=minbase",
+                   "bookworm", root, mirror())
+            # The official image has no package lists either.
+            output("tar", "-C", root, "-cf", base / "debian.tar", "--exclude=*.deb",
+                   "--exclude=./var/lib/apt/lists/*", ".")
+            podman("import", "--change=ENV=PATH=/usr/sbin:/usr/bin", base / "debian.tar", BASE)
+        output("git", "clone", "--quiet", harness.ROOT, cls.clone)
+        shutil.copy(harness.BINARY, cls.clone / "scripts/prebuilt")
+        (cls.clone / "scripts/build").write_text(BUILD_SCRIPT)
+        engine.write_text(ENGINE.format(network=HOST_NETWORK,
+                                        cgroup=" ".join(containers.CGROUP_OPTIONS)))
+        engine.chmod(0o755)
+        cls.environment = {**os.environ, "PREDASTORE_ENGINE": str(engine)}
+        harness.enter_ethernet()
+
+    def test_quickstart_builds_the_image_and_runs_a_cluster(self):
+        printed = output(self.clone / "scripts/quickstart", "--once", env=self.environment)
+        self.assertIn("HEALTHY", printed)
+        self.assertEqual(podman("ps", "--all", "--quiet"), "")
+
+    def test_the_test_script_starts_in_the_toolchain_image(self):
+        printed = output(self.clone / "scripts/test", "--help", env=self.environment)
+        self.assertIn("usage: scripts/test", printed)
 
 
-def run(*words, **options):
-    done = subprocess.run([str(word) for word in words], capture_output=True, text=True, env=ENVIRONMENT, **options)
-    if done.returncode != 0:
-        raise AssertionError(f"{' '.join(map(str, words))}: exit {done.returncode}\n{done.stdout[-2000:]}{done.stderr[-2000:]}")
-    return done.stdout.strip()
+@unittest.skipUnless(containers.IS_SOAK, containers.SOAK_ONLY)
+class Compose(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.program = next(containers.conda_prefix("compose").rglob("docker-compose"))
+        harness.enter_ethernet()
+        base = containers.set_up_podman(cls)
+        podman("tag", containers.load_image(base), "predastore")
+        socket = base / "podman.sock"
+        service = subprocess.Popen(["podman", "system", "service", "--time=0", f"unix://{socket}"])
+        cls.addClassCleanup(service.wait)
+        cls.addClassCleanup(service.terminate)
+        harness.wait_for("podman listens", socket.exists, 60)
+        cls.environment = {"DOCKER_HOST": f"unix://{socket}", "HOME": str(base),
+                           "PREDASTORE_CLUSTER_SECRET": "0123456789abcdef" * 2,
+                           "PREDASTORE_ROOT_SECRET_KEY": "test-secret"}
 
+    def project(self, name):
+        example = harness.ROOT / "packaging/compose" / name
+        services = yaml.safe_load(example.read_text())["services"]
+        override = {"services": {service: {"cgroup_parent": "."} for service in services}}
+        compose = functools.partial(output, self.program, "--file", example, "--file", "-",
+                                    input=yaml.dump(override), env=self.environment)
+        self.addCleanup(compose, "down", "--volumes")
+        return compose
 
-def mirror():
-    """Where this machine gets its own packages."""
-    targets = run("apt-get", "indextargets", "--format", "$(SITE) $(RELEASE) $(COMPONENT)", "Created-By: Packages").splitlines()
-    return next(line.split()[0] for line in targets if line.split()[1:] == ["bookworm", "main"])
+    def up(self, compose, access_key, count):
+        compose("up", "--detach")
+        addresses = [f"127.0.0.1:{9000 + index}" for index in range(count)]
+        for address in addresses:
+            containers.wait_until_ready(address)
+        # Without systemd, podman does not schedule health checks.
+        for name in podman("ps", "--quiet").split():
+            podman("healthcheck", "run", name)
+        return [containers.s3_client(address, access_key, "test-secret") for address in addresses]
 
+    def test_one_node_keeps_its_objects_in_a_new_container(self):
+        compose, ledger = self.project("single.yaml"), harness.Ledger()
+        s3, = self.up(compose, "test", 1)
+        ledger.put(s3, "uploads", "a", harness.Pattern(1, harness.MIB))
+        compose("down")
+        s3, = self.up(compose, "test", 1)
+        self.assertEqual(ledger.verify(s3), 1)
 
-@unittest.skipIf(why_not(), why_not())
-class Container(unittest.TestCase):
-    def setUp(self):
-        self.base = pathlib.Path(tempfile.mkdtemp(prefix="predastore-container-", dir="/var/tmp"))
-        self.addCleanup(shutil.rmtree, self.base, ignore_errors=True)
-
-    def make_base(self):
-        root = self.base / "root"
-        run("debootstrap", "--variant=minbase", "--include=ca-certificates", "bookworm", root, mirror())
-        (root / "etc/apt/sources.list").write_text("")
-        (root / "etc/apt/sources.list.d/debian.sources").write_text(SOURCES.format(mirror()))
-        container = run("buildah", "from", "scratch")
-        run("cp", "-a", f"{root}/.", run("buildah", "mount", container))  # devices stay devices
-        run("buildah", "commit", "--rm", container, BASE)
-        self.addCleanup(run, "buildah", "rmi", BASE)
-
-    def test_the_image_is_built_and_serves(self):
-        self.make_base()
-        run(harness.ROOT / "scripts" / "package", "--out", self.base / "packed")
-        run("buildah", "build", "--pull-never", "--tag", IMAGE, "--file", harness.ROOT / "packaging" / "Containerfile", self.base / "packed")
-        self.addCleanup(run, "buildah", "rmi", IMAGE)
-        container = run("buildah", "from", "--pull-never", IMAGE)
-        self.addCleanup(run, "buildah", "rm", container)
-        settings = run("buildah", "inspect", "--format", "{{range .OCIv1.Config.Entrypoint}}{{.}} {{end}}{{range .OCIv1.Config.Cmd}}{{.}} {{end}}",
-                       container).split()
-        port = harness.free_s3_port(1)
-        log = self.base / "log"
-        with open(log, "w") as out:
-            server = subprocess.Popen(["buildah", "run", container, "--", *settings, "--s3-port", str(port)], stdout=out, stderr=out,
-                                      env=ENVIRONMENT, start_new_session=True)
-        self.addCleanup(end, server)
-        found = harness.wait_for("its access key", lambda: re.search("export (.*)", log.read_text()), 60)
-        client = Served(port, dict(word.split("=", 1) for word in found[1].split())).boto3()
-        harness.wait_for("it serves", lambda: '"serve"' in log.read_text(), 60)
-        client.create_bucket(Bucket="first")
-        client.put_object(Bucket="first", Key="a", Body=b"hello")
-        self.assertEqual(client.get_object(Bucket="first", Key="a")["Body"].read(), b"hello")
+    def test_three_nodes_survive_the_loss_of_one(self):
+        compose, ledger = self.project("cluster.yaml"), harness.Ledger()
+        first, second, third = self.up(compose, "admin", 3)
+        ledger.put(first, "uploads", "a", harness.Pattern(1, harness.MIB))
+        compose("stop", "node1")
+        ledger.put(second, "uploads", "b", harness.Pattern(2, harness.MIB))
+        self.assertEqual(ledger.verify(third), 2)
+        compose("down")
+        for s3 in self.up(compose, "admin", 3):
+            self.assertEqual(ledger.verify(s3), 2)
 
 
 if __name__ == "__main__":

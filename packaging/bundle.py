@@ -1,0 +1,167 @@
+#!/usr/bin/env python3
+"""Add the shared libraries and their licences to an installed tree, and print the glibc it needs.
+
+Libraries are found by reading ELF headers, so the program may be for another architecture.
+"""
+import argparse
+import dataclasses
+import gzip
+import json
+import re
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+PORTABLE_GLIBC = (2, 34)
+GLIBC_LIBRARY = re.compile(r"(ld-linux.*|lib(c|dl|m|pthread|resolv|rt))\.so\.\d+")
+CONDA_PACKAGES = {"libstdc++.so.6": "libstdcxx", "libgcc_s.so.1": "libgcc"}
+# Header-only or statically linked.
+COMPILED_IN = ("libboost1.83-dev", "libcli11-dev", "libjemalloc-dev", "libtomlplusplus-dev")
+COMMON_LICENCES = Path("/usr/share/common-licenses")
+CA_BUNDLE = "etc/ssl/certs/ca-certificates.crt"
+NOTICE = """\
+Predastore includes the components below. Each has a file with its licence in this directory.
+The texts that those files cite from /usr/share/common-licenses are in common/.
+
+Their code is unmodified. The sources of every Debian version are at https://snapshot.debian.org,
+and those of GCC at https://gcc.gnu.org. Libraries under the LGPL are linked dynamically: you may
+replace them in lib/predastore. If you redistribute this build, the LGPL and the GPL require you to
+provide or offer the sources of those libraries.
+
+"""
+
+
+@dataclasses.dataclass(frozen=True, order=True)
+class Component:
+    name: str
+    version: str
+    source: str
+    licence: Path
+
+
+def output(*command: str | Path) -> str:
+    return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True).stdout
+
+
+def find_libraries(program: Path, system: Path, runtime: Path | None) -> list[Path]:
+    """Returns the direct and indirect dependencies."""
+    found: dict[str, Path] = {}
+    pending = [program]
+    while pending:
+        user = pending.pop()
+        for name in re.findall(r"\(NEEDED\).*\[(.+)\]", output("readelf", "--dynamic", user)):
+            if name in found:
+                continue
+            found[name] = (runtime / "lib" if runtime and name in CONDA_PACKAGES else system) / name
+            if not found[name].exists():
+                sys.exit(f"bundle: {user.name} needs {found[name]}, which is not installed")
+            pending.append(found[name])
+    return list(found.values())
+
+
+def required_glibc(file: Path) -> tuple[int, int]:
+    versions = re.findall(r"Name: GLIBC_(\d+)\.(\d+)", output("readelf", "--version-info", file))
+    return max(((int(major), int(minor)) for major, minor in versions), default=(2, 0))
+
+
+def owning_packages(libraries: list[Path]) -> list[str]:
+    # dpkg records each file under either /lib or /usr/lib, so half of these lookups fail.
+    paths = [str(library.resolve()) for library in libraries]
+    command = ["dpkg-query", "--search", *paths, *(path.removeprefix("/usr") for path in paths)]
+    found = subprocess.run(command, capture_output=True, text=True, check=False).stdout
+    owners = {f"/usr{path}": name for name, path in re.findall(r"(?m)^(\S+): (?:/usr)?(.+)", found)}
+    if unknown := set(paths) - set(owners):
+        sys.exit(f"bundle: cannot find the licence of {min(unknown)}: no Debian package owns it")
+    return list(owners.values())
+
+
+def debian_components(packages: list[str]) -> set[Component]:
+    rows = output("dpkg-query", "--show", "--showformat",
+                  "${Package}\t${Version}\tDebian ${source:Package} ${source:Version}\n",
+                  *packages)
+    return {Component(name, version, source, Path("/usr/share/doc", name, "copyright"))
+            for name, version, source in (row.split("\t") for row in rows.splitlines())}
+
+
+def conda_component(runtime: Path, name: str) -> Component:
+    record = json.loads(next(runtime.glob(f"conda-meta/{name}-[0-9]*.json")).read_text())
+    return Component(name, record["version"], f"GCC, conda-forge build {record['build']}",
+                     runtime / "share/licenses/gcc-libs/RUNTIME.LIBRARY.EXCEPTION")
+
+
+def write_licences(directory: Path, components: set[Component]) -> None:
+    shutil.copytree(COMMON_LICENCES, directory / "common", symlinks=True)
+    shutil.copyfile(Path(__file__).parent.parent / "LICENSE", directory / "predastore")
+    table = ""
+    for component in sorted(components):
+        text = component.licence.read_bytes()
+        if len(text) > 100_000:  # Boost's file has 2 MB
+            (directory / f"{component.name}.gz").write_bytes(gzip.compress(text, mtime=0))
+        else:
+            (directory / component.name).write_bytes(text)
+        table += f"{component.name:<28} {component.version:<32} {component.source}\n"
+    (directory / "README").write_text(NOTICE + table)
+
+
+def add_system_files(root: Path, program: Path, glibc: list[Path]) -> None:
+    """Adds what a host would provide: glibc, its loader and the CA certificates."""
+    loader, = re.findall(r"interpreter: /(.+)\]", output("readelf", "--program-headers", program))
+    for library in glibc:
+        is_loader = library.name == Path(loader).name
+        target = root / (loader if is_loader else library.relative_to("/"))
+        target.parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(library, target)
+    # The bundle of the build host may contain private CAs, so use Mozilla's list only.
+    certificates = sorted(Path("/usr/share/ca-certificates/mozilla").iterdir())
+    (root / CA_BUNDLE).parent.mkdir(parents=True)
+    (root / CA_BUNDLE).write_text("\n".join(path.read_text() for path in certificates))
+
+
+def parse_options() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("tree", type=Path, help="the directory that contains bin/predastore")
+    parser.add_argument("--triplet", required=True, help="for example x86_64-linux-gnu")
+    parser.add_argument("--rpath", required=True, help="the path of lib/predastore at run time")
+    kind = parser.add_mutually_exclusive_group()
+    kind.add_argument("--runtime", type=Path,
+                      help="take the C++ runtime from this conda prefix, and enforce glibc 2.34")
+    kind.add_argument("--root", type=Path, help="add glibc and CA certificates to this image root")
+    return parser.parse_args()
+
+
+def main() -> None:
+    options = parse_options()
+    program = options.tree / "bin/predastore"
+    system = Path("/usr/lib", options.triplet)
+    found = find_libraries(program, system, options.runtime)
+    glibc = [library for library in found if GLIBC_LIBRARY.fullmatch(library.name)]
+    bundled = [library for library in found if library not in glibc]
+
+    version, user = max((required_glibc(file), file) for file in [program, *bundled])
+    if options.runtime and version > PORTABLE_GLIBC:
+        sys.exit(f"bundle: {user.name} needs glibc {version[0]}.{version[1]}, which is too new for "
+                 "a portable build. Build on Debian 12, or pass --native to scripts/package.")
+
+    directory = options.tree / "lib/predastore"
+    directory.mkdir(parents=True)
+    for library in bundled:
+        shutil.copyfile(library, directory / library.name)
+    output(f"{options.triplet}-strip", "--strip-unneeded", "--remove-section=.comment", program,
+           *(directory / name for name in CONDA_PACKAGES))
+    # Unlike RUNPATH, RPATH also applies to indirect dependencies.
+    output("patchelf", "--force-rpath", "--set-rpath", options.rpath, program)
+
+    packages = [*COMPILED_IN, *owning_packages([lib for lib in bundled if lib.parent == system])]
+    if options.root:
+        add_system_files(options.root, program, glibc)
+        packages += ["libc6", "ca-certificates"]
+    components = debian_components(packages)
+    if options.runtime:
+        components |= {conda_component(options.runtime, name) for name in CONDA_PACKAGES.values()}
+    write_licences(options.tree / "share/doc/predastore/licences", components)
+    print(*version, sep=".")
+
+
+if __name__ == "__main__":
+    main()

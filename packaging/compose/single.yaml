@@ -1,0 +1,22 @@
+# One node for development and tests. Its credentials are public, so the port is on loopback only.
+name: predastore
+
+services:
+  s3:
+    image: ${PREDASTORE_IMAGE:-predastore}
+    pull_policy: never
+    environment:
+      PREDASTORE_ROOT_ACCESS_KEY: test
+      PREDASTORE_ROOT_SECRET_KEY: test-secret
+      PREDASTORE_BUCKETS: uploads
+    ports: ["127.0.0.1:9000:9000"]
+    volumes: ["data:/data"]
+    read_only: true
+    cap_drop: [ALL]
+    healthcheck:
+      test: [CMD, predastore, health]
+      interval: 2s
+      start_period: 60s
+
+volumes:
+  data:

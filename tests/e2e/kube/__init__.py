@@ -1,0 +1,1 @@
+"""A Kubernetes cluster for tests: a real control plane, and a substitute for the kubelet."""

@@ -1,0 +1,88 @@
+#!/usr/bin/env python3
+"""Renders the Helm chart. test_kubernetes.py installs it."""
+import base64
+import json
+import shutil
+import unittest
+
+import yaml
+
+import harness
+import outcomes
+from containers import conda_prefix, output
+
+CHART = harness.ROOT / "packaging/helm/predastore"
+AUTH = {"rootAccessKey": "key", "rootSecretKey": "a: \"b\" {{ c }}", "clusterSecret": "x" * 32}
+
+
+def helm(*words, **values):
+    return output(conda_prefix("helm") / "bin/helm", *words, CHART, "--values=-",
+                  "--kube-version=1.34.0", input=json.dumps({"existingSecret": "mine", **values}))
+
+
+def render(**values):
+    """Returns the objects by kind and name suffix, such as `Service-peers`."""
+    objects = filter(None, yaml.safe_load_all(helm("template", "predastore", **values)))
+    return {each["kind"] + each["metadata"]["name"].removeprefix("predastore"): each
+            for each in objects}
+
+
+def pod_of(objects):
+    return objects["StatefulSet"]["spec"]["template"]
+
+
+@unittest.skipUnless(shutil.which("micromamba"), "needs micromamba")
+class Chart(unittest.TestCase):
+    def test_lint_passes(self):
+        self.assertIn("0 chart(s) failed", helm("lint", "--strict"))
+
+    def test_an_existing_secret_is_mounted_and_none_is_created(self):
+        objects = render()
+        self.assertCountEqual(objects, ["StatefulSet", "Service", "Service-peers",
+                                        "ConfigMap-peers", "PodDisruptionBudget"])
+        self.assertIn({"secret": {"name": "mine"}},
+                      pod_of(objects)["spec"]["volumes"][0]["projected"]["sources"])
+
+    def test_rendering_is_deterministic_and_keeps_secrets_verbatim(self):
+        objects = render(existingSecret="", auth=AUTH)
+        self.assertEqual(objects, render(existingSecret="", auth=AUTH))
+        self.assertEqual(base64.b64decode(objects["Secret"]["data"]["root-secret-key"]).decode(),
+                         AUTH["rootSecretKey"])
+
+    def test_scaling_changes_the_peers_but_not_the_pods(self):
+        five = render(replicas=5)
+        self.assertEqual(pod_of(five), pod_of(render(replicas=1)))
+        self.assertIn("predastore-{0...4}.", five["ConfigMap-peers"]["data"]["peers"])
+
+    def test_a_changed_apply_file_restarts_the_pods(self):
+        objects = render(apply="# one")
+        self.assertEqual(base64.b64decode(objects["Secret-apply"]["data"]["apply.toml"]), b"# one")
+        self.assertIn({"name": "PREDASTORE_APPLY", "value": "/run/predastore/apply.toml"},
+                      pod_of(objects)["spec"]["containers"][0]["env"])
+        self.assertNotEqual(pod_of(objects), pod_of(render(apply="# two")))
+
+    def test_the_service_monitor_selects_the_metrics_port(self):
+        objects = render(serviceMonitor={"enabled": True, "labels": {"release": "prometheus"}})
+        monitor, service = objects["ServiceMonitor"], objects["Service-peers"]
+        self.assertEqual(monitor["metadata"]["labels"]["release"], "prometheus")
+        self.assertLessEqual(monitor["spec"]["selector"]["matchLabels"].items(),
+                             service["metadata"]["labels"].items())
+        self.assertIn({"name": monitor["spec"]["endpoints"][0]["port"], "port": 9100},
+                      service["spec"]["ports"])
+
+    def test_invalid_values_are_rejected(self):
+        for values, message in [
+            ({"replicas": 2}, "/replicas"),
+            ({"replicaCount": 3}, "replicaCount"),
+            ({"buckets": ["Upper_Case"]}, "/buckets/0"),
+            ({"existingSecret": "", "auth": {"rootAccessKey": "key"}}, "or all of"),
+            ({"existingSecret": "", "auth": {**AUTH, "clusterSecret": "short"}}, "/clusterSecret"),
+            ({"auth": AUTH}, "not both"),
+            ({"ingress": {"enabled": True}}, "ingress.hosts"),
+        ]:
+            with self.subTest(values), self.assertRaisesRegex(AssertionError, message):
+                render(**values)
+
+
+if __name__ == "__main__":
+    outcomes.main()
