@@ -90,7 +90,9 @@ Task<Result<void>> AdminApi::authorize(const crypto::Holder& holder, const Route
          clock_.now() < deadline)
     co_await sleep_for(clock_, kRulesPollInterval);
   const std::string node = match.parameters.empty() ? "" : match.parameters.front();
-  co_return admission_.admit(holder, audience, node);
+  // A node certificate must not reach other nodes through forwarding.
+  const bool is_forwarded = audience == Audience::serving_node && node != node_name_;
+  co_return admission_.admit(holder, is_forwarded ? Audience::operators : audience, node);
 }
 
 Task<Result<Response>> AdminApi::execute(http::Exchange& exchange, RouteMatch match) {

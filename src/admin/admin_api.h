@@ -11,7 +11,10 @@ namespace predastore::admin {
 class AdminApi {
  public:
   AdminApi(Services services, cluster::Admission& admission)
-      : clock_(services.env.clock), admission_(admission), dispatcher_(std::move(services)) {}
+      : clock_(services.env.clock),
+        node_name_(services.node_name),
+        admission_(admission),
+        dispatcher_(std::move(services)) {}
 
   Task<void> handle(http::Exchange& exchange);
 
@@ -20,6 +23,7 @@ class AdminApi {
   Task<Result<Response>> execute(http::Exchange& exchange, RouteMatch match);
 
   Clock& clock_;
+  std::string node_name_;
   cluster::Admission& admission_;
   Dispatcher dispatcher_;
 };

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "access/access_keys.h"
+#include "admin/drive_call.h"
 #include "admin/metrics.h"
 #include "backup/scheduled_backups.h"
 #include "cluster/health/cluster_view.h"
@@ -13,17 +14,6 @@
 #include "meta/meta_service.h"
 
 namespace predastore::admin {
-
-// The drives of the serving node.
-struct DriveAccess {
-  std::string node{};  // its name
-  std::function<std::vector<shard::DriveInfo>()> drives{};
-  // Why a leaving drive makes no progress, or empty.
-  std::function<std::string(const DriveId&)> obstacle_of{};
-  // Reloads the drives from the configuration. `replaced` is the path of a replaced drive, or
-  // empty.
-  std::function<Task<Result<void>>(std::string replaced)> change{};
-};
 
 // The parts of a node that handlers use. They outlive the dispatcher and run on its loop.
 struct Services {
@@ -34,7 +24,9 @@ struct Services {
   access::AccessKeys& keys;
   backup::ScheduledBackups& backups;
   std::function<LocalNumbers()> local_numbers{};
-  DriveAccess drives{};
+  std::string node_name{};
+  // Runs a drive command on any node.
+  std::function<Task<Result<api::DriveList>>(std::string node, DriveCall call)> drives{};
 };
 
 }  // namespace predastore::admin

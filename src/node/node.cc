@@ -99,6 +99,7 @@ void Node::start_tasks() {
   Parts& parts = *parts_;
   parts.tasks.start(*parts.heal_peers);
   parts.tasks.start(*parts.saver);
+  parts.tasks.start(*parts.drive_manager, config().is_saved_on_drives);
   parts.tasks.start(parts.clocks);
   parts.tasks.start(*parts.repairer, options_.run_repair);
   parts.tasks.start(*parts.care, options_.run_repair);
@@ -280,17 +281,7 @@ Task<Result<void>> Node::open_services() {
                                       [this] { return parts_->heal_peers->load(); },
                                       config().is_rs_automatic};
   parts_->growing = std::make_unique<cluster::Growing>(env_, parts_->peers, services);
-  repair::DriveCareOptions care = options_.care;
-  care.report_interval = options_.write_epoch_interval;
-  parts_->care = std::make_unique<repair::DriveCare>(env_, config().node_id, care, *parts_->meta,
-                                             *parts_->drives, *parts_->gate);
-  repair::DriveBalanceOptions balance = options_.balance;
-  balance.self = config().node_id;
-  balance.note_path = config().data_dir + "/drives.moving";
-  balance.watermarks = {config().near_full_percent / 100.0, config().full_percent / 100.0};
-  balance.load = [this] { return parts_->meter.load(); };
-  parts_->balance =
-      std::make_unique<repair::DriveBalance>(env_, std::move(balance), *parts_->meta, *parts_->drives);
+  open_drive_tasks();
   repair::AdoptOptions adopt;
   adopt.self = config().node_id;
   adopt.configured_nodes = parts_->registry->nodes();
@@ -351,7 +342,6 @@ access::AccessKeys& Node::keys() { return *parts_->keys; }
 shard::ShardService& Node::shards() { return *parts_->shards; }
 shard::DriveSet& Node::drives() { return *parts_->drives; }
 repair::DriveCare& Node::care() { return *parts_->care; }
-const repair::DriveBalance& Node::balance() const { return *parts_->balance; }
 raft::Replica& Node::replica() { return *parts_->replica; }
 cluster::MemberReplica& Node::members() { return *parts_->replica; }
 cluster::Membership& Node::membership() { return *parts_->membership; }

@@ -22,11 +22,11 @@
 #include "meta/state/state_machine.h"
 #include "net/transport.h"
 #include "node/config/config.h"
-#include "repair/drives/drive_balance.h"
-#include "repair/drives/drive_care.h"
 #include "object/object_store.h"
 #include "object/options.h"
 #include "raft/replica.h"
+#include "repair/drives/drive_balance.h"
+#include "repair/drives/drive_care.h"
 #include "rpc/rpc.h"
 #include "shard/drives/drive_set.h"
 
@@ -44,6 +44,7 @@ class Upgrades;
 
 namespace predastore::node {
 
+class DriveRouter;
 class LoopStore;
 
 using cluster::OpenKv;
@@ -83,11 +84,11 @@ struct NodeOptions {
   std::uint64_t raft_log_bytes = 256u << 20;
   meta::FlushPolicy flush;  // of the metadata
   Duration write_epoch_interval = 60s;
-  meta::Limits limits;                 // of a cluster that is made
-  repair::DriveCareOptions care;               // of its own drives, with run_repair
-  repair::DriveBalanceOptions balance;         // likewise
-  Duration repair_interval = 1s;       // between looks at the repair queue when it was empty
-  Duration drive_give_up_after = 30s;  // see DriveSetOptions
+  meta::Limits limits;                  // of a cluster that is made
+  repair::DriveCareOptions care;        // of its own drives, with run_repair
+  repair::DriveBalanceOptions balance;  // likewise
+  Duration repair_interval = 1s;        // between looks at the repair queue when it was empty
+  Duration drive_give_up_after = 30s;   // see DriveSetOptions
   // How this run makes itself known to other nodes, which tell a second live one of the same
   // identity. `refuse` gets the reason when this is the second: it must take part in nothing more.
   std::optional<cluster::Presence> presence;
@@ -135,10 +136,7 @@ class Node {
   shard::ShardService& shards();
   shard::DriveSet& drives();
   repair::DriveCare& care();
-  // Makes the drives those that the configuration file has now (DriveSet::change_to). `replaced`:
-  // the path, as it is written there, of one that is out of order and was replaced; may be empty.
-  Task<Result<void>> change_drives(std::string replaced);
-  const repair::DriveBalance& balance() const;
+  DriveRouter& drive_router();
   raft::Replica& replica();
   cluster::MemberReplica& members();
   cluster::Membership& membership();
@@ -167,7 +165,7 @@ class Node {
   Node(Environment env, net::Transport& transport, NodeOptions options);
   Task<Result<void>> open_parts();
   Task<Result<void>> open_drives();
-  Task<Result<void>> check_leavers(std::vector<shard::DrivePart> wanted);
+  void open_drive_tasks();
   Task<Result<void>> open_metadata();
   Task<Result<void>> open_state();
   Task<void> remember_nodes();

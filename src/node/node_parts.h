@@ -28,12 +28,14 @@
 #include "env/sync.h"
 #include "meta/service/replicated_meta_service.h"
 #include "meta/state/state_machine.h"
-#include "repair/drives/drive_care.h"
+#include "node/drives/drive_manager.h"
+#include "node/drives/drive_router.h"
 #include "node/drives/node_saver.h"
 #include "node/gateway/loop_store.h"
 #include "node/gateway/metered_objects.h"
 #include "node/node.h"
 #include "object/chunked_object_store.h"
+#include "repair/drives/drive_care.h"
 #include "repair/healing/repairer.h"
 #include "repair/maintenance/adopter.h"
 #include "shard/drives/drive_set.h"
@@ -97,6 +99,8 @@ struct Node::Parts {
   std::unique_ptr<repair::Repairer> repairer;
   std::unique_ptr<repair::DriveCare> care;
   std::unique_ptr<repair::DriveBalance> balance;
+  std::unique_ptr<DriveManager> drive_manager;
+  std::unique_ptr<DriveRouter> drive_router;
   std::unique_ptr<repair::Adopter> adopter;
   std::unique_ptr<access::AccessKeys> keys;
   std::unique_ptr<cluster::Growing> growing;

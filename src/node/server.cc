@@ -10,6 +10,7 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <csignal>
 #include <cstdio>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -32,6 +33,7 @@
 #include "net/quic_transport.h"
 #include "node/config/surroundings.h"
 #include "node/copies/metadata_copies.h"
+#include "node/drives/drive_router.h"
 #include "node/drives/metadata_care.h"
 #include "node/drives/unmounted_drive.h"
 #include "node/gateway/s3_service.h"
@@ -275,10 +277,8 @@ class Process {
     admin::Services services{env_,          node_->meta(),   node_->view(), node_->membership(),
                              node_->keys(), node_->backups()};
     services.local_numbers = [this] { return local_numbers(); };
-    services.drives = {
-        config_.node_name, [this] { return node_->drives().drives(); },
-        [this](const DriveId& drive) { return node_->balance().obstacle_of(drive); },
-        [this](std::string replaced) { return node_->change_drives(std::move(replaced)); }};
+    services.node_name = config_.node_name;
+    services.drives = std::bind_front(&DriveRouter::execute, &node_->drive_router());
     admin_api_ = std::make_unique<admin::AdminApi>(std::move(services), admission_);
     http::ServerOptions options;
     options.address = at.host;

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """The admin API of any node manages the drives of every node, and the server finishes removals."""
+
 import json
 import ssl
 import subprocess
@@ -11,7 +12,8 @@ from harness import MIB, Ledger, Pattern
 
 class DriveRoutes(harness.ClusterTest):
     """Requests go to n1 and concern the drives of n2."""
-    cluster_options = {"drives": 2}
+
+    cluster_options = {"drives": 2, "settings": "[epochs]\nwrite_epoch_seconds = 1\n"}
 
     def setUp(self):
         self.file = self.cluster.dir / "n2/predastore.toml"
@@ -20,19 +22,35 @@ class DriveRoutes(harness.ClusterTest):
     def request(self, method, path, body=None, identity="operator"):
         context = ssl.create_default_context(cafile=self.cluster.dir / "ca.pem")
         context.check_hostname = False
-        context.load_cert_chain(self.cluster.dir / f"{identity}.pem", self.cluster.dir / f"{identity}.key")
-        status, text = openapi.Client(self.cluster.s3_port - harness.ADMIN_BELOW, context).ask(method, f"/v1/drives/{path}", body)
+        context.load_cert_chain(
+            self.cluster.dir / f"{identity}.pem", self.cluster.dir / f"{identity}.key"
+        )
+        status, text = openapi.Client(self.cluster.s3_port - harness.ADMIN_BELOW, context).ask(
+            method, f"/v1/drives/{path}", body
+        )
         return status, json.loads(text)
 
     def drives(self):
         return {drive["place"]: drive for drive in self.request("GET", "n2")[1].get("drives", [])}
 
     def wait_until_removed(self, path):
-        harness.wait_for("the drive is removed", lambda: (drives := self.drives()) and str(path) not in drives, 120)
+        harness.wait_for(
+            "the drive is removed",
+            lambda: (drives := self.drives()) and str(path) not in drives,
+            120,
+        )
         self.assertNotIn(str(path), self.file.read_text())
 
     def remote(self, *words, **options):
-        return self.cluster.run("drive", *words, "--node", "n2", "--config", self.cluster.dir / "n1/predastore.toml", **options)
+        return self.cluster.run(
+            "drive",
+            *words,
+            "--node",
+            "n2",
+            "--config",
+            self.cluster.dir / "n1/predastore.toml",
+            **options,
+        )
 
     def local(self, *words, **options):
         return self.cluster.run("drive", *words, "--config", self.file, **options)
@@ -44,7 +62,9 @@ class DriveRoutes(harness.ClusterTest):
         return path
 
     def mark(self, path, line):
-        self.file.write_text(self.file.read_text().replace(f'path = "{path}"', f'{line}\npath = "{path}"'))
+        self.file.write_text(
+            self.file.read_text().replace(f'path = "{path}"', f'{line}\npath = "{path}"')
+        )
 
     def test_a_removal_finishes_after_a_crash_without_a_client(self):
         self.cluster.wait_healthy()
@@ -86,11 +106,17 @@ class DriveRoutes(harness.ClusterTest):
 
     def test_invalid_requests_change_nothing(self):
         before, missing = self.file.read_text(), self.cluster.base / "missing"
-        for route, path, expected in (("n2/add", "", 400), ("n2/add", "relative", 400), ("n2/add", "/a\0b", 400),
-                                      ("n2/add", missing, 409), ("n2/add", self.cluster.dir, 409),
-                                      ("n2/add", self.cluster.dir / "n3/data/drives/0", 409),
-                                      ("n2/replace", next(iter(self.drives())), 409),
-                                      ("n2/remove", missing, 404), ("n9/add", missing, 404)):
+        for route, path, expected in (
+            ("n2/add", "", 400),
+            ("n2/add", "relative", 400),
+            ("n2/add", "/a\0b", 400),
+            ("n2/add", missing, 409),
+            ("n2/add", self.cluster.dir, 409),
+            ("n2/add", self.cluster.dir / "n3/data/drives/0", 409),
+            ("n2/replace", next(iter(self.drives())), 409),
+            ("n2/remove", missing, 404),
+            ("n9/add", missing, 404),
+        ):
             status, body = self.request("POST", route, {"path": str(path)})
             self.assertEqual(status, expected, (route, path, body))
         self.assertEqual(self.file.read_text(), before)
@@ -106,13 +132,20 @@ class DriveRoutes(harness.ClusterTest):
         self.cluster.kill(2)
         self.assertIn("the file is changed", self.local("add", path, check=False).stderr)
         self.addCleanup(self.cluster.start, 2)
-        script = 'mount --bind "$1/data" "$1/data" && mount --rbind "$1" "$1" && mount -o remount,bind,ro "$1" && exec "$0" server --config "$2"'
-        server = subprocess.Popen(["unshare", "--mount", "sh", "-c", script, harness.BINARY, self.file.parent, self.file],
-                                  stderr=subprocess.DEVNULL)
+        script = (
+            'mount --bind "$1/data" "$1/data" && mount --rbind "$1" "$1" '
+            '&& mount -o remount,bind,ro "$1" && exec "$0" server --config "$2"'
+        )
+        server = subprocess.Popen(
+            ["unshare", "--mount", "sh", "-c", script, harness.BINARY, self.file.parent, self.file],
+            stderr=subprocess.DEVNULL,
+        )
         self.addCleanup(server.wait)
         self.addCleanup(server.kill)
         harness.wait_for("the drive is in use", lambda: str(path) in self.drives(), 60)
-        self.assertIn("Run the command on the node's machine", self.remote("remove", path, check=False).stderr)
+        self.assertIn(
+            "Run the command on the node's machine", self.remote("remove", path, check=False).stderr
+        )
         self.local("remove", path)
         self.wait_until_removed(path)
 

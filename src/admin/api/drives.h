@@ -15,22 +15,38 @@ struct Drive {
   std::uint64_t live_bytes = 0;
   std::uint64_t used_bytes = 0;
   std::uint64_t capacity_bytes = 0;
+  std::optional<std::string> removal_error{};  // Why its removal has not finished.
 };
 BOOST_DESCRIBE_STRUCT(Drive, (),
                       (place, id, state, problem, given_up, leaving, obstacle, live_bytes,
-                       used_bytes, capacity_bytes))
+                       used_bytes, capacity_bytes, removal_error))
 
 struct DriveList {
   std::vector<Drive> drives{};
+  std::optional<std::string> changed{};  // The place of the drive that the request specified.
 };
-BOOST_DESCRIBE_STRUCT(DriveList, (), (drives))
+BOOST_DESCRIBE_STRUCT(DriveList, (), (drives, changed))
 
 struct ReloadDrives {
   std::string replaced{};  // The path of a failed drive that has been replaced.
 };
 BOOST_DESCRIBE_STRUCT(ReloadDrives, (), (replaced))
 
+struct AddDrive {
+  std::string path{};                // Required. The absolute path of an empty directory.
+  std::uint64_t capacity_bytes = 0;  // 0 uses the entire file system.
+};
+BOOST_DESCRIBE_STRUCT(AddDrive, (), (path, capacity_bytes))
+
+struct DrivePath {
+  std::string path{};  // Required. The place or the absolute path of a drive.
+};
+BOOST_DESCRIBE_STRUCT(DrivePath, (), (path))
+
 inline constexpr Endpoint<Empty, DriveList> kListDrives{"GET", "/v1/drives/{node}"};
 inline constexpr Endpoint<ReloadDrives, DriveList> kReloadDrives{"POST", "/v1/drives/{node}"};
+inline constexpr Endpoint<AddDrive, DriveList> kAddDrive{"POST", "/v1/drives/{node}/add"};
+inline constexpr Endpoint<DrivePath, DriveList> kReplaceDrive{"POST", "/v1/drives/{node}/replace"};
+inline constexpr Endpoint<DrivePath, DriveList> kRemoveDrive{"POST", "/v1/drives/{node}/remove"};
 
 }  // namespace predastore::admin::api

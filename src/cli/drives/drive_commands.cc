@@ -61,8 +61,7 @@ void print_drives(admin::api::DriveList all, const DriveCommand& command) {
   for (const admin::api::Drive& drive : all.drives) {
     const std::string note = note_on(drive);
     fmt::print("{:<12}  {:>10}  {:>10}  {}{}{}\n", printable(drive.state),
-               size_text(static_cast<double>(drive.live_bytes)),
-               size_text(static_cast<double>(drive.capacity_bytes)), printable(drive.place),
+               size_text(drive.live_bytes), size_text(drive.capacity_bytes), printable(drive.place),
                note.empty() ? "" : ": ", printable(note));
   }
 }
@@ -106,8 +105,7 @@ Result<admin::api::DriveList> wait_for_removal(DriveClient& client, const std::s
       if (!may_retry || ++attempts == kRemovalTries) return removed;
     } else if (drive->live_bytes > 0 && drive->live_bytes < least_bytes) {
       least_bytes = drive->live_bytes;
-      fmt::print(stderr, "{} left on {}\n", size_text(static_cast<double>(least_bytes)),
-                 printable(place));
+      fmt::print(stderr, "{} left on {}\n", size_text(least_bytes), printable(place));
     }
   }
 }

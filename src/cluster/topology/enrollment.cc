@@ -5,6 +5,7 @@
 
 #include "cluster/identity/waiting_identities.h"
 #include "meta/settings.h"
+#include "repair/maintenance/adopter.h"
 
 namespace predastore::cluster {
 namespace {
@@ -13,7 +14,6 @@ using meta::settings::id_of;
 
 constexpr Duration kStepTimeout = 10s;
 constexpr meta::Setting<JoinRecord> kJoinRecord{meta::settings::kJoinRecordName};
-constexpr meta::Setting<std::string> kReturnedNode{meta::settings::kReturnedNodeName};
 
 // Recorded before the node has the drives, so that it adopts their shards instead of sweeping them.
 Task<Result<void>> take_drives(meta::MetaService& meta, NodeId node, std::string removed,
@@ -32,7 +32,7 @@ Task<Result<void>> take_drives(meta::MetaService& meta, NodeId node, std::string
     co_return make_error(
         ErrorCode::Conflict,
         "node " + found->name + " was not removed: start it as it is, and it has its drives");
-  co_return co_await kReturnedNode.put(meta, removed, deadline, id_of(node));
+  co_return co_await repair::kReturnedNode.put(meta, removed, deadline, id_of(node));
 }
 
 }  // namespace

@@ -57,7 +57,7 @@ Task<Result<admin::api::DriveList>> DriveManager::execute(admin::DriveCall call)
   PREDA_CO_TRY(ConfigFile file, co_await load_file());
   const Result<std::string> place = co_await change(std::move(file), call);
   admin::api::DriveList drives = list();
-  drives.changed = place ? *place : call.path;
+  if (!call.path.empty()) drives.changed = place ? *place : call.path;
   if (place) co_return drives;
   // A caller that repeats a removal cannot know whether it has finished in the meantime.
   const bool is_removed = place.error().code == ErrorCode::NotFound && drained_.contains(call.path);
@@ -86,8 +86,7 @@ admin::api::DriveList DriveManager::list() const {
 }
 
 bool DriveManager::is_enabled() const {
-  return parts_.node.config().is_saved_on_drives &&
-         std::ranges::any_of(parts_.node.drives().drives(), &shard::DriveInfo::is_leaving);
+  return std::ranges::any_of(parts_.node.drives().drives(), &shard::DriveInfo::is_leaving);
 }
 
 Task<Result<void>> DriveManager::run_once() {

@@ -82,6 +82,29 @@ Task<Result<void>> Node::open_drives() {
   co_return Result<void>{};
 }
 
+void Node::open_drive_tasks() {
+  repair::DriveCareOptions care = options_.care;
+  care.report_interval = options_.write_epoch_interval;
+  parts_->care = std::make_unique<repair::DriveCare>(env_, config().node_id, care, *parts_->meta,
+                                                     *parts_->drives, *parts_->gate);
+  repair::DriveBalanceOptions balance = options_.balance;
+  balance.self = config().node_id;
+  balance.note_path = config().data_dir + "/drives.moving";
+  balance.watermarks = {config().near_full_percent / 100.0, config().full_percent / 100.0};
+  balance.load = [this] { return parts_->meter.load(); };
+  parts_->balance = std::make_unique<repair::DriveBalance>(env_, std::move(balance), *parts_->meta,
+                                                           *parts_->drives);
+  const DriveManager::Parts parts{*this, *parts_->balance, *parts_->saver, options_.copies.get(),
+                                  options_.make_drive};
+  parts_->drive_manager = std::make_unique<DriveManager>(env_, parts);
+  parts_->drive_router =
+      std::make_unique<DriveRouter>(env_.clock, *this, *parts_->drive_manager, parts_->client);
+  parts_->server.handle(kDriveCall,
+                        [this](rpc::Call call) { return drive_router().answer(std::move(call)); });
+}
+
+DriveRouter& Node::drive_router() { return *parts_->drive_router; }
+
 // Nodes that are near full get no new shards while others have room (ChunkWriter).
 Task<void> Node::watch_room() {
   while (!parts_->stopping.is_stopping()) {

@@ -145,7 +145,8 @@ Task<Result<bool>> ShardMoves::settle_one(Moved moved) {
   shard::ShardInfo info;
   info.key = key;
   info.stamp.write_id = write_id;
-  const bool is_named = !found.layouts.empty() && is_named(found.layouts.front(), self_, info);
+  const bool is_named =
+      !found.layouts.empty() && repair::is_named(found.layouts.front(), self_, info);
   DriveId kept = holders.back();
   if (is_named) {
     ChunkLayout& layout = found.layouts.front();
@@ -196,7 +197,7 @@ Task<Result<void>> ShardMoves::look_at(std::vector<shard::ShardInfo> page) {
     const bool is_double =
         i > 0 && page[i - 1].key == info.key && page[i - 1].stamp.write_id == info.stamp.write_id;
     const auto layout = layouts.find({info.key.object_id, info.key.chunk_index});
-    const bool is_named = layout != layouts.end() && is_named(*layout->second, self_, info);
+    const bool is_named = layout != layouts.end() && repair::is_named(*layout->second, self_, info);
     const bool names_drive =
         is_named && layout->second->places[info.key.role.value()].drive != ShortDriveId{};
     if (is_named && !is_double && !names_drive) continue;
