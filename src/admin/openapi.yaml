@@ -128,7 +128,8 @@ paths:
   /v1/drives/{node}:
     get:
       operationId: listDrives
-      summary: "List the drives of the serving node"
+      summary: "List the drives of a node"
+      description: "From feature level 7, drive requests for another node are forwarded, and require an operator."
       x-audience: serving-node
       x-action: predastore:ListDrives
       parameters:
@@ -148,6 +149,53 @@ paths:
         - { name: node, in: path, required: true, schema: { type: string } }
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/ReloadDrives" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/DriveList" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/drives/{node}/add:
+    post:
+      operationId: changeDrives2
+      summary: "Add a drive, or cancel its removal"
+      description: "The directory must exist and be writable by the server."
+      x-audience: serving-node
+      x-action: predastore:ChangeDrives
+      parameters:
+        - { name: node, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/AddDrive" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/DriveList" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/drives/{node}/remove:
+    post:
+      operationId: changeDrives4
+      summary: "Start the removal of a drive"
+      description: "The node moves its shards and then releases it. Poll the list until the drive is absent or has a removal_error."
+      x-audience: serving-node
+      x-action: predastore:ChangeDrives
+      parameters:
+        - { name: node, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/DrivePath" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/DriveList" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/drives/{node}/replace:
+    post:
+      operationId: changeDrives3
+      summary: "Use the disk that is mounted in place of a failed drive"
+      x-audience: serving-node
+      x-action: predastore:ChangeDrives
+      parameters:
+        - { name: node, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/DrivePath" } } }
       responses:
         "200":
           description: Success
@@ -514,6 +562,13 @@ components:
         cluster's state. 503: nothing was changed; retry. 500: the outcome is unknown.
       content: { application/json: { schema: { $ref: "#/components/schemas/ErrorBody" } } }
   schemas:
+    AddDrive:
+      type: object
+      additionalProperties: false
+      required: [path]
+      properties:
+        path: { type: string, description: "The absolute path of an empty directory." }
+        capacity_bytes: { type: integer, minimum: 0, description: "0 uses the entire file system." }
     ApplyRing:
       type: object
       properties:
@@ -616,11 +671,19 @@ components:
         live_bytes: { type: integer, minimum: 0 }
         used_bytes: { type: integer, minimum: 0 }
         capacity_bytes: { type: integer, minimum: 0 }
+        removal_error: { type: string, description: "Why its removal has not finished." }
     DriveList:
       type: object
       required: [drives]
       properties:
         drives: { type: array, items: { $ref: "#/components/schemas/Drive" } }
+        changed: { type: string, description: "The place of the drive that the request specified." }
+    DrivePath:
+      type: object
+      additionalProperties: false
+      required: [path]
+      properties:
+        path: { type: string, description: "The place or the absolute path of a drive." }
     DriveStatus:
       type: object
       required: [id, place, state, reconciled, capacity_bytes, used_bytes, live_bytes, damage_count, error_count, given_up, leaving]

@@ -68,7 +68,7 @@ void print_drives(admin::api::DriveList all, const DriveCommand& command) {
 
 // Resolves the path as the shell would, and creates a new drive's directory, which may need root.
 Result<std::string> prepare_local_path(const node::ConfigFile& file, const admin::DriveCall& call) {
-  const std::string path = node::absolute_path(call.path);
+  std::string path = node::absolute_path(call.path);
   auto drive = file.find_drive(call.path);
   if (!drive) drive = file.find_drive(path);
   if (drive && call.verb == DriveVerb::replace && node::is_unused(drive->directory)) {
