@@ -136,6 +136,7 @@ class Node {
   shard::ShardService& shards();
   shard::DriveSet& drives();
   repair::DriveCare& care();
+  const repair::DriveBalance& balance() const;
   DriveRouter& drive_router();
   raft::Replica& replica();
   cluster::MemberReplica& members();

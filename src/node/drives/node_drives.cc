@@ -103,6 +103,7 @@ void Node::open_drive_tasks() {
                         [this](rpc::Call call) { return drive_router().answer(std::move(call)); });
 }
 
+const repair::DriveBalance& Node::balance() const { return *parts_->balance; }
 DriveRouter& Node::drive_router() { return *parts_->drive_router; }
 
 // Nodes that are near full get no new shards while others have room (ChunkWriter).
