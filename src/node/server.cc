@@ -44,6 +44,7 @@
 #include "node/process_numbers.h"
 #include "node/process_setup.h"
 #include "node/service_manager.h"
+#include "node/startup_progress.h"
 #include "telemetry/log.h"
 #include "telemetry/log_output.h"
 #include "telemetry/node_names.h"
@@ -157,7 +158,8 @@ class Process {
     };
     options.refuse = refuse_to_run;
     options.is_administered_by_nodes = cluster::needs_node_administration(config_.ca_file, ca_pem_);
-    PREDA_CO_TRY(node_, co_await Node::open(env_, *transport_, std::move(options)));
+    auto opening = Node::open(env_, *transport_, std::move(options));
+    PREDA_CO_TRY(node_, co_await with_startup_progress(env_.clock, std::move(opening)));
     node_->set_starting(true);
     tasks_.spawn(node_->run());
     const ListenAddress admin_at = co_await find_listen_address(env_, config_.admin_address);
@@ -413,8 +415,9 @@ Task<Result<void>> run_process(ProductionHost& host, LoopThreads& other_loops, C
     return host.make_drive(reserve_in);
   };
   make_drive = guard_mounts(config, std::move(make_drive));
-  auto place = co_await find_metadata(host.environment(), std::move(config), std::move(make_drive),
-                                      leave_to_next_start);
+  auto search = find_metadata(host.environment(), std::move(config), std::move(make_drive),
+                              leave_to_next_start);
+  auto place = co_await with_startup_progress(host.loop.clock(), std::move(search));
   if (!place) {
     telemetry::log_error("cannot start", {{"error", place.error().to_string()}});
     end_unserved(place.error());
