@@ -43,6 +43,7 @@ inline constexpr FeatureLevel kPartQuotaCredit = FeatureLevel::sixth;
 inline constexpr FeatureLevel kShardRelay = FeatureLevel::sixth;
 inline constexpr FeatureLevel kInitialAdministrators = FeatureLevel::sixth;
 inline constexpr FeatureLevel kSelfRenewal = FeatureLevel::sixth;
+inline constexpr FeatureLevel kDriveForwarding = FeatureLevel::seventh;
 inline constexpr FeatureLevel kOrderedObjectIds = FeatureLevel::seventh;
 inline constexpr FeatureLevel kAccessControl = FeatureLevel::seventh;
 }  // namespace feature

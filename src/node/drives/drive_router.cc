@@ -29,7 +29,7 @@ constexpr Duration kForwardTimeout = 20s;
 Task<Result<admin::api::DriveList>> DriveRouter::execute(std::string node_name,
                                                          admin::DriveCall call) {
   if (node_name == node_.config().node_name) co_return co_await local_.execute(std::move(call));
-  if (node_.state().feature_level() < FeatureLevel::seventh)
+  if (node_.state().feature_level() < feature::kDriveForwarding)
     co_return make_error(ErrorCode::Conflict,
                          fmt::format("cannot forward the request to node {} until the cluster "
                                      "upgrade is finalized. Run the command on that node's machine",
