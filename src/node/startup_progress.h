@@ -13,7 +13,7 @@ std::uint64_t process_read_bytes();
 
 // While it exists, extends systemd's start timeout and logs a line whenever the process has read
 // more data. Reads cover every slow step: shard files, indexes, the Raft log and metadata copies.
-// A start that hangs still times out.
+// A process that stops reading still times out.
 class StartupProgress {
  public:
   explicit StartupProgress(Clock& clock,

@@ -99,7 +99,17 @@ class Release(unittest.TestCase):
         harness.log(f"the image has {size} bytes")
         self.assertLessEqual(int(size), 60_000_000)
 
+    def require_cgroups(self):
+        try:
+            podman("run", "--rm", *CONFINED, self.image, "version")
+        except AssertionError as error:
+            message = str(error).split("\n", 1)[1]  # without the command line
+            if "cgroup" not in message:
+                raise
+            self.skipTest(f"cannot create a cgroup: {message}")
+
     def start(self, *arguments):
+        self.require_cgroups()
         name = podman("run", "--detach", *CONFINED, "--env=PREDASTORE_BUCKETS=first", *arguments)
         self.addCleanup(podman, "rm", "--force", "--time", 0, name)
         try:
@@ -126,6 +136,7 @@ class Release(unittest.TestCase):
         self.assertEqual(s3.get_object(Bucket="first", Key="a")["Body"].read(), b"hello")
 
     def test_an_unwritable_volume_is_reported(self):
+        self.require_cgroups()
         volume = self.base / "owned-by-root"
         volume.mkdir(mode=0o755)
         with self.assertRaisesRegex(AssertionError, r"exit code [1-5] .*\n.*/data"):
