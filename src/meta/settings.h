@@ -14,6 +14,8 @@ namespace predastore::meta::settings {
 // The id of a node's member of a family.
 inline std::string id_of(NodeId node) { return fmt::format("{:016x}", node.value()); }
 
+// By key id, and only below feature::kAccessControl; see meta/access_records.h.
+inline constexpr Setting<std::string> kAccessKey{"access_key/"};
 inline constexpr Setting<std::string> kAdministeredBy{"admin.by"};
 inline constexpr Setting<std::string> kRevokedBy{"admin.revoked."};  // by certificate serial
 inline constexpr Setting<int> kFirstAccessKey{"first_access_key/"};  // by key id
@@ -25,7 +27,6 @@ inline constexpr Setting<std::uint64_t> kStagedRingVersion{"ring.staged.version"
 inline constexpr Setting<std::int64_t> kRestoredFromMs{"restore/from"};
 
 // Names of settings whose Setting<T> is declared next to its value type.
-inline constexpr std::string_view kAccessKeyName = "access_key/";  // by key id
 inline constexpr std::string_view kBackupResultName = "backup/last";
 inline constexpr std::string_view kBackupScheduleName = "backup/schedule";
 inline constexpr std::string_view kJobStartersName = "jobs.started_by";

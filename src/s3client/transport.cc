@@ -2,6 +2,7 @@
 
 #include <arpa/inet.h>
 #include <curl/curl.h>
+#include <netdb.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -80,6 +81,7 @@ class CurlTransport final : public Transport {
     if (!options_.uses_proxy) set(CURLOPT_PROXY, "");
     set(CURLOPT_ERRORBUFFER, error_text_.data());
     set(CURLOPT_OPENSOCKETFUNCTION, &open_socket);
+    set(CURLOPT_OPENSOCKETDATA, this);
     set(CURLOPT_WRITEFUNCTION, &on_body);
     set(CURLOPT_WRITEDATA, this);
     set(CURLOPT_NOPROGRESS, 0L);
@@ -143,7 +145,13 @@ class CurlTransport final : public Transport {
     return response;
   }
 
-  static curl_socket_t open_socket(void*, curlsocktype, curl_sockaddr* address) {
+  static curl_socket_t open_socket(void* context, curlsocktype, curl_sockaddr* address) {
+    if (const auto& allows = static_cast<CurlTransport*>(context)->options_.allows_address) {
+      std::array<char, NI_MAXHOST> text{};
+      const int failure = ::getnameinfo(&address->addr, address->addrlen, text.data(), NI_MAXHOST,
+                                        nullptr, 0, NI_NUMERICHOST);
+      if (failure != 0 || !allows(text.data())) return CURL_SOCKET_BAD;
+    }
     return ::socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
   }
   static std::size_t on_body(char* data, std::size_t, std::size_t size_bytes, void* context) {

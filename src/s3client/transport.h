@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -52,6 +53,8 @@ struct TransportOptions {
   std::chrono::seconds stall_timeout{60};
   std::chrono::seconds request_timeout{3600};
   std::size_t response_max_bytes = std::size_t{64} << 20;
+  // If set, it decides about each IP address before a connection is opened.
+  std::function<bool(std::string_view address)> allows_address{};
 };
 // Reuses connections, and never follows redirects.
 std::unique_ptr<Transport> make_curl_transport(TransportOptions options);

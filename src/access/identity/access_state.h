@@ -1,0 +1,65 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace predastore::access {
+
+struct Record;  // access/identity/record.h
+
+struct Account {
+  std::string id{};  // 12 digits
+  std::string name{};
+  std::string canonical_id{};
+  std::string public_access_block{};  // S3's document; empty: none
+};
+
+struct AccessOptions {
+  bool are_new_buckets_open = false;  // ACLs enabled and no public access block
+  bool has_minio_clients = false;
+};
+
+// The identities of the cluster at one point in time. A published state is immutable, so any
+// thread may read it. Copies share their records. Functions named find_* return null if not found.
+class AccessState {
+ public:
+  // False below feature::kAccessControl: every key may use all of S3, and only keys can change.
+  bool is_enabled() const { return generation_ != 0; }
+  std::uint64_t generation() const { return generation_; }
+  AccessOptions options() const;
+
+  const Account& first_account() const;
+  // The id "root", which owns the buckets of earlier feature levels, selects the first account.
+  const Account* find_account(std::string_view id) const;
+  const Account* find_account_by_canonical_id(std::string_view canonical_id) const;
+  // The unique id of the user or role with this ARN.
+  std::optional<std::string> principal_id(std::string_view arn) const;
+
+  // Record names are defined in meta/access_records.h.
+  const Record* find(std::string_view name) const;
+  std::vector<const Record*> list(std::string_view name_prefix) const;  // sorted by name
+  // These find entities, including the managed policies that AWS defines.
+  const Record* find_by_id(std::string_view id) const;
+  const Record* find_by_arn(std::string_view arn) const;
+
+  void set_generation(std::uint64_t generation) { generation_ = generation; }
+  void put(std::shared_ptr<const Record> record);
+  void erase(std::string_view name);
+
+ private:
+  std::uint64_t generation_ = 0;
+  // The keys point into the records.
+  std::map<std::string_view, std::shared_ptr<const Record>> records_;
+  std::map<std::string_view, const Record*> entities_;  // by id
+  std::map<std::string_view, const Account*> accounts_;  // by id
+  const Record* options_ = nullptr;
+};
+
+using AccessStatePtr = std::shared_ptr<const AccessState>;
+
+}  // namespace predastore::access

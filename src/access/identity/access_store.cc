@@ -1,0 +1,193 @@
+#include "access/identity/access_store.h"
+
+#include <algorithm>
+
+#include "access/identity/transaction.h"
+#include "meta/meta_service.h"
+#include "meta/settings.h"
+#include "telemetry/log.h"
+
+namespace predastore::access {
+namespace {
+
+constexpr std::uint64_t kRetryDelayMaxMs = 20;
+
+Result<AccessStatePtr> with_rows(const AccessState* base, const meta::AccessPage& page) {
+  auto state = std::make_shared<AccessState>(base == nullptr ? AccessState{} : *base);
+  state->set_generation(page.generation);
+  for (const meta::AccessRow& row : page.rows) {
+    if (!row.value) {
+      state->erase(row.name);
+      continue;
+    }
+    pb::AccessRecord stored;
+    if (!stored.ParseFromString(*row.value) || records::name_of(stored) != row.name)
+      return make_error(ErrorCode::Corruption, "cannot decode the access record " + row.name);
+    RecordPtr record = compile_record(std::move(stored));
+    if (record->policy_error)
+      telemetry::log_error("failed to compile a stored policy; it denies all requests",
+                           {{"record", row.name}, {"error", record->policy_error->detail}});
+    state->put(std::move(record));
+  }
+  const Record* options = state->find(records::kOptions);
+  if (options == nullptr || !state->find_account(options->stored.options().first_account()))
+    return make_error(ErrorCode::Corruption, "the access records lack the first account");
+  return AccessStatePtr{std::move(state)};
+}
+
+Task<Result<AccessStatePtr>> compile_rows(Blocking& pool, AccessStatePtr base,
+                                          meta::AccessPage page) {
+  if (base != nullptr && page.generation == base->generation()) co_return base;
+  const auto compile = [&] { return with_rows(base.get(), page); };
+  co_return co_await run_blocking(pool, compile);
+}
+
+}  // namespace
+
+AccessStore::AccessStore(Environment env, meta::MetaService& meta, std::string account_id)
+    : env_(std::move(env)),
+      meta_(meta),
+      account_id_(std::move(account_id)),
+      read_finished_(env_.clock),
+      writer_(env_.clock, 1) {}
+
+void AccessStore::expect_first_key(std::string id) {
+  first_key_id_ = std::move(id);
+  is_first_key_pending_ = true;
+}
+
+Task<Result<AccessStatePtr>> AccessStore::latest(Instant deadline) {
+  PREDA_CO_TRY(const Snapshot current, co_await snapshot(0s, deadline));
+  co_return current.state;
+}
+
+Task<Result<AccessStore::Snapshot>> AccessStore::snapshot(Duration age_max, Instant deadline) {
+  const Instant oldest = env_.clock.now() - age_max;
+  const std::uint64_t changes = local_changes_;
+  const std::uint64_t reads_before = reads_started_;
+  for (;;) {
+    const bool is_recent = snapshot_.state != nullptr && snapshot_.read_at > oldest &&
+                           snapshot_.local_changes >= changes;
+    if (is_recent || snapshot_.read_number > reads_before) co_return snapshot_;
+    if (!is_reading_) break;
+    const bool has_finished = co_await read_finished_.wait_until(deadline);
+    if (!has_finished)
+      co_return make_error(ErrorCode::Unavailable, "timed out reading the access records");
+  }
+  if (read_error_ && reads_started_ > reads_before) co_return *read_error_;
+
+  Snapshot next{nullptr, env_.clock.now(), local_changes_, ++reads_started_};
+  is_reading_ = true;
+  Result<AccessStatePtr> state = co_await read(deadline);
+  is_reading_ = false;
+  read_finished_.notify_all();
+  if (!state) co_return read_error_.emplace(std::move(state).error());
+  read_error_.reset();
+  next.state = *std::move(state);
+  snapshot_ = std::move(next);
+  co_return snapshot_;
+}
+
+Task<Result<AccessStatePtr>> AccessStore::read(Instant deadline) {
+  const AccessStatePtr base = snapshot_.state;
+  if (base != nullptr && base->is_enabled()) {
+    PREDA_CO_TRY(auto changes, co_await meta_.access_changes(base->generation(), deadline));
+    if (!changes.is_truncated)
+      co_return co_await compile_rows(env_.blocking, base, std::move(changes));
+  } else {
+    PREDA_CO_TRY(AccessStatePtr state, co_await read_key_settings(deadline));
+    if (state != nullptr) co_return state;
+  }
+  co_return co_await read_all(deadline);
+}
+
+// Null from feature::kAccessControl on. The level is read last: raising it deletes the settings.
+Task<Result<AccessStatePtr>> AccessStore::read_key_settings(Instant deadline) {
+  PREDA_CO_TRY(auto settings, co_await meta::settings::kAccessKey.list(meta_, deadline));
+  PREDA_CO_TRY(const auto cluster, co_await meta_.cluster_state(deadline));
+  if (cluster.feature_level >= feature::kAccessControl) co_return AccessStatePtr{};
+  if (snapshot_.state != nullptr && settings == key_settings_) co_return snapshot_.state;
+  key_settings_ = std::move(settings);
+  auto state = std::make_shared<AccessState>();
+  for (pb::AccessRecord& stored : records::initial_records(account_id_, key_settings_, 0))
+    state->put(compile_record(std::move(stored)));
+  co_return AccessStatePtr{std::move(state)};
+}
+
+// Pages can belong to different generations. The changes since the first page make them consistent.
+Task<Result<AccessStatePtr>> AccessStore::read_all(Instant deadline) {
+  PREDA_CO_TRY(meta::AccessPage all, co_await meta_.list_access("", deadline));
+  const std::uint64_t first_generation = all.generation;
+  const auto append = [&all](meta::AccessPage& page) {
+    std::ranges::move(page.rows, std::back_inserter(all.rows));
+    all.generation = page.generation;
+    all.is_truncated = page.is_truncated;
+  };
+  while (all.is_truncated) {
+    PREDA_CO_TRY(auto page, co_await meta_.list_access(all.rows.back().name, deadline));
+    append(page);
+  }
+  if (all.generation != first_generation) {
+    PREDA_CO_TRY(auto changes, co_await meta_.access_changes(first_generation, deadline));
+    if (changes.is_truncated)
+      co_return make_error(ErrorCode::Unavailable, "the access records changed during a reload");
+    append(changes);
+  }
+  co_return co_await compile_rows(env_.blocking, nullptr, std::move(all));
+}
+
+Task<Result<void>> AccessStore::change(Edit edit, Instant deadline) {
+  const Error busy =
+      make_error(ErrorCode::Unavailable, "too many concurrent identity changes. Try again");
+  const Result<void> acquired = co_await writer_.acquire(1, deadline);
+  if (!acquired) co_return busy;
+  const SemaphoreHold hold{writer_, 1};
+  while (env_.clock.now() < deadline) {
+    PREDA_CO_TRY(const AccessStatePtr base, co_await latest(deadline));
+    const WallTime now = env_.clock.wall_now();
+    std::optional<Transaction> transaction;
+    const auto prepare = [&] { return edit(transaction.emplace(base, now, env_.random)); };
+    PREDA_CO_CHECK(co_await run_blocking(env_.blocking, prepare));
+    Result<void> committed = co_await commit(*transaction, deadline);
+    ++local_changes_;  // also after a failure, whose outcome may be unknown
+    if (committed || committed.error().code != ErrorCode::Conflict) co_return committed;
+    co_await sleep_for(env_.clock, std::chrono::milliseconds(env_.random.below(kRetryDelayMaxMs)));
+  }
+  co_return busy;
+}
+
+Task<Result<void>> AccessStore::commit(const Transaction& transaction, Instant deadline) {
+  const AccessState& state = transaction.state();
+  std::vector<meta::AccessRow> rows;
+  for (const Transaction::Change& each : transaction.changes()) {
+    rows.push_back({each.name, std::nullopt});
+    if (each.after != nullptr) rows.back().value = each.after->stored.SerializeAsString();
+  }
+  if (rows.empty()) co_return Result<void>{};
+  if (!state.is_enabled()) co_return co_await commit_key_setting(transaction, deadline);
+  co_return co_await meta_.change_access(state.generation(), std::move(rows), deadline);
+}
+
+Task<Result<void>> AccessStore::commit_key_setting(const Transaction& transaction,
+                                                   Instant deadline) {
+  const std::vector<Transaction::Change> changes = transaction.changes();
+  const Transaction::Change& only = changes.front();
+  if (changes.size() > 1 || !only.name.starts_with(records::kKeys))
+    co_return access_control_unavailable();
+  const std::string id = only.name.substr(records::kKeys.size());
+  const auto encode = [](const Record* record) -> std::optional<std::string> {
+    if (record == nullptr) return std::nullopt;
+    return records::encode_key_setting(record->key());
+  };
+  const auto swap = [&](std::optional<std::string> value) -> Result<std::optional<std::string>> {
+    // The stored value can have an older format, so it is compared after encoding it again.
+    const auto stored = records::decode_key_setting(id, value.value_or(""));
+    value.reset();
+    if (stored) value = records::encode_key_setting(*stored);
+    if (value != encode(only.before)) return ErrorCode::Conflict;
+    return encode(only.after);
+  };
+  co_return co_await meta::settings::kAccessKey.update(meta_, swap, deadline, id);
+}
+
+}  // namespace predastore::access

@@ -1,0 +1,82 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "access/identity/access_state.h"
+#include "env/environment.h"
+#include "env/sync.h"
+
+namespace predastore::meta {
+class MetaService;
+}
+
+namespace predastore::access {
+
+class Transaction;  // access/identity/transaction.h
+
+// Runs in a thread pool, and again if another node changes an identity concurrently.
+using Edit = std::function<Result<void>(Transaction&)>;
+
+// Reads and changes the replicated identities. One per node, used on the home loop; requests reach
+// it through the AccessCache of their loop.
+class AccessStore {
+ public:
+  struct Snapshot {
+    AccessStatePtr state{};
+    Instant read_at{};                // when the read that confirmed the state started
+    std::uint64_t local_changes = 0;  // local_changes() at that time
+    std::uint64_t read_number = 0;
+  };
+
+  // `account_id` names the first account below feature::kAccessControl.
+  AccessStore(Environment env, meta::MetaService& meta, std::string account_id = "000000000000");
+
+  // A linearizable read.
+  Task<Result<AccessStatePtr>> latest(Instant deadline);
+  // A state that is younger than `age_max` and includes this node's changes. Concurrent callers
+  // share one read.
+  Task<Result<Snapshot>> snapshot(Duration age_max, Instant deadline);
+  // Commits all changes of `edit` atomically, or none. Below feature::kAccessControl, everything
+  // except a change of one unrestricted key is Unsupported.
+  Task<Result<void>> change(Edit edit, Instant deadline);
+
+  // Lookups of this key wait until first_key_stored(). Call it before any cache is used.
+  void expect_first_key(std::string id);
+  void first_key_stored() { is_first_key_pending_ = false; }
+
+  // These three are for any thread.
+  const Executor& home() const { return env_.executor; }
+  std::uint64_t local_changes() const { return local_changes_; }
+  bool is_pending(const std::string& key_id) const {
+    return is_first_key_pending_ && key_id == first_key_id_;
+  }
+
+ private:
+  Task<Result<AccessStatePtr>> read(Instant deadline);
+  Task<Result<AccessStatePtr>> read_key_settings(Instant deadline);
+  Task<Result<AccessStatePtr>> read_all(Instant deadline);
+  Task<Result<void>> commit(const Transaction& transaction, Instant deadline);
+  Task<Result<void>> commit_key_setting(const Transaction& transaction, Instant deadline);
+
+  Environment env_;
+  meta::MetaService& meta_;
+  std::string account_id_;
+  Snapshot snapshot_;
+  std::vector<std::pair<std::string, std::string>> key_settings_;  // of a snapshot below the level
+  std::uint64_t reads_started_ = 0;
+  bool is_reading_ = false;
+  std::optional<Error> read_error_;  // of the last read
+  Signal read_finished_;
+  Semaphore writer_;
+  std::atomic<std::uint64_t> local_changes_ = 0;
+  std::string first_key_id_;
+  std::atomic<bool> is_first_key_pending_ = false;
+};
+
+}  // namespace predastore::access

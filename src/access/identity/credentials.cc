@@ -1,0 +1,162 @@
+#include "access/identity/credentials.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "access/identity/session_token.h"
+#include "digest/hash.h"
+
+namespace predastore::access {
+namespace {
+
+// A missing record grants nothing. The rules prevent this, except for a session's policies.
+policy::PolicyPtr managed_policy(const AccessState& state, const std::string& id) {
+  const Record* record = state.find_by_id(id);
+  return record == nullptr ? std::make_shared<const policy::Policy>() : record->document;
+}
+
+void add_policies(const AccessState& state, const Record& holder, Identity& identity) {
+  auto& policies = identity.identity_policies;
+  policies.insert(policies.end(), holder.inline_policies.begin(), holder.inline_policies.end());
+  for (const std::string& id : holder.entity().attached_policies())
+    policies.push_back(managed_policy(state, id));
+}
+
+void add_principal_keys(Identity& identity, const char* type, std::string user_id) {
+  policy::MapContext& context = identity.context;
+  context.add("aws:PrincipalAccount", identity.account.id);
+  context.add("aws:PrincipalArn", identity.role_arn.empty() ? identity.arn : identity.role_arn);
+  context.add("aws:PrincipalIsAWSService", "false");
+  context.add("aws:PrincipalType", type);
+  context.add("aws:userid", std::move(user_id));
+}
+
+const Record* find_usable_key(const AccessState& state, const std::string& id,
+                              std::int64_t now_ms) {
+  const Record* record = state.find(std::string{records::kKeys} + id);
+  if (record == nullptr || !record->key().is_enabled()) return nullptr;
+  return has_expired(record->key().expires_ms(), now_ms) ? nullptr : record;
+}
+
+std::optional<Identity> key_identity(const AccessState& state, const Record& record) {
+  const pb::AccessKey& key = record.key();
+  const Account* account = state.find_account(key.account());
+  const Record* user = state.find_by_id(key.user());
+  if (account == nullptr || (user == nullptr && !key.user().empty())) return std::nullopt;
+  Identity identity = user == nullptr ? root_identity(*account) : principal_identity(state, *user);
+  identity.secret = crypto::Secret{key.secret()};
+  identity.expires_ms = key.expires_ms();
+  identity.key_policy = record.document;
+  return identity;
+}
+
+// Nullopt once the role, provider or access key behind the session is gone.
+std::optional<Identity> session_identity(const AccessState& state, OpenedToken opened,
+                                         std::int64_t now_ms) {
+  const pb::SessionToken& session = opened.session;
+  const Record* key = find_usable_key(state, session.key(), now_ms);
+  const bool has_source =
+      key != nullptr ? key_fingerprint(key->key().secret()) == session.key_fingerprint()
+                     : state.find_by_id(session.provider()) != nullptr;
+  if (!has_source) return std::nullopt;
+
+  std::optional<Identity> identity;
+  if (const Record* role = state.find_by_id(session.role()))
+    identity = principal_identity(state, *role, session);
+  else if (session.role().empty() && key != nullptr)
+    identity = key_identity(state, *key);
+  if (!identity) return std::nullopt;
+
+  if (!session.policy().empty()) {
+    auto compiled = compile_policy(session.policy(), {.name = "session policy"});
+    if (!compiled) return std::nullopt;
+    identity->session_policies.push_back(*std::move(compiled));
+  }
+  for (const std::string& id : session.managed_policies())
+    identity->session_policies.push_back(managed_policy(state, id));
+  identity->context.add("aws:TokenIssueTime", policy_date(session.issued_ms()));
+  identity->context.add("aws:MultiFactorAuthPresent", "false");
+  identity->secret = std::move(opened.secret);
+  identity->expires_ms = session.expires_ms();
+  if (key != nullptr && key->key().expires_ms() != 0)
+    identity->expires_ms = std::min(identity->expires_ms, key->key().expires_ms());
+  identity->session = std::make_shared<const pb::SessionToken>(std::move(opened.session));
+  return identity;
+}
+
+}  // namespace
+
+Credential resolve_credential(const AccessStatePtr& state, const std::string& key_id,
+                              std::string_view token, std::int64_t now_ms) {
+  using Status = Credential::Status;
+  std::optional<Identity> identity;
+  if (token.empty()) {
+    const Record* key = find_usable_key(*state, key_id, now_ms);
+    if (key != nullptr) identity = key_identity(*state, *key);
+  } else if (auto opened = open_token(*state, key_id, token)) {
+    if (opened->session.expires_ms() <= now_ms) return {Status::expired_token, nullptr, state};
+    identity = session_identity(*state, *std::move(opened), now_ms);
+  }
+  if (!identity) return {token.empty() ? Status::unknown_key : Status::invalid_token, nullptr, state};
+  identity->access_key_id = key_id;
+  return {Status::valid, std::make_shared<const Identity>(*std::move(identity)), state};
+}
+
+Identity root_identity(const Account& account) {
+  Identity identity;
+  identity.type = Identity::Type::root;
+  identity.account = account;
+  identity.unique_id = account.id;
+  identity.arn = root_arn(account.id);
+  add_principal_keys(identity, "Account", account.id);
+  return identity;
+}
+
+Identity principal_identity(const AccessState& state, const Record& principal,
+                            const pb::SessionToken& session) {
+  const Entity& entity = principal.entity();
+  Identity identity;
+  if (const Account* account = state.find_account(entity.account())) identity.account = *account;
+  identity.name = entity.name();
+  identity.unique_id = entity.id();
+  identity.rate_limit = {entity.requests_per_second(), entity.bytes_per_second()};
+  add_policies(state, principal, identity);
+  for (const std::string& id : entity.groups()) {
+    if (const Record* group = state.find_by_id(id)) add_policies(state, *group, identity);
+  }
+  if (!entity.boundary().empty()) identity.boundary = managed_policy(state, entity.boundary());
+
+  policy::MapContext& context = identity.context;
+  if (entity.kind() == Entity::USER) {
+    identity.type = Identity::Type::user;
+    identity.arn = principal.arn;
+    add_principal_keys(identity, "User", entity.id());
+    context.add("aws:username", entity.name());
+  } else {
+    identity.type = Identity::Type::role_session;
+    identity.role_arn = principal.arn;
+    identity.arn = fmt::format("arn:aws:sts::{}:assumed-role/{}/{}", entity.account(),
+                               entity.name(), session.name());
+    add_principal_keys(identity, "AssumedRole", entity.id() + ":" + session.name());
+  }
+  // Session tags override the role's tags.
+  for (const auto* tags : {&session.tags(), &entity.tags()}) {
+    for (const pb::NamedText& tag : *tags) {
+      const std::string key = "aws:principaltag/" + policy::fold_case(tag.name());
+      if (context.find(key).empty()) context.add(key, tag.text());
+    }
+  }
+  for (const pb::NamedText& claim : session.claims()) context.add(claim.name(), claim.text());
+  if (!session.source_identity().empty())
+    context.add("aws:SourceIdentity", session.source_identity());
+  return identity;
+}
+
+std::string key_fingerprint(std::string_view secret) {
+  return digest::hmac_sha256(secret, "predastore key fingerprint").substr(0, 8);
+}
+
+}  // namespace predastore::access

@@ -1,0 +1,29 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "access/identity/identity.h"
+#include "access/identity/record.h"
+
+namespace predastore::access {
+
+// Maps a key id and its session token, if any, to an identity. Pure.
+Credential resolve_credential(const AccessStatePtr& state, const std::string& key_id,
+                              std::string_view token, std::int64_t now_ms);
+
+// Identities without a credential, for example to explain a decision.
+Identity root_identity(const Account& account);
+// `principal` is a user or role. `session` supplies a role session's name, tags and claims.
+Identity principal_identity(const AccessState& state, const Record& principal,
+                            const pb::SessionToken& session = {});
+
+// Binds a session to one secret of its access key.
+std::string key_fingerprint(std::string_view secret);
+
+inline bool has_expired(std::int64_t expires_ms, std::int64_t now_ms) {
+  return expires_ms != 0 && expires_ms <= now_ms;
+}
+
+}  // namespace predastore::access

@@ -1,0 +1,48 @@
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "access/identity/record.h"
+#include "env/clock.h"
+#include "env/random.h"
+
+namespace predastore::access {
+
+// A private copy of the access state that records its changes. The functions in access/rules
+// validate them; AccessStore commits them. Pointers to records stay valid until it is destroyed.
+class Transaction {
+ public:
+  struct Change {
+    std::string name;
+    const Record* before;  // null: created
+    const Record* after;   // null: deleted
+  };
+
+  Transaction(AccessStatePtr base, WallTime now, Random& generator);
+
+  const AccessState& state() const { return state_; }  // includes the changes so far
+  std::int64_t now_ms() const { return now_ms_; }
+  Random& generator() const { return generator_; }
+
+  // Fails if a policy in the record does not compile.
+  Result<const Record*> put(pb::AccessRecord stored);
+  void erase(const Record& record);
+  // Omits records that were rewritten with the same content.
+  std::vector<Change> changes() const;
+
+ private:
+  AccessStatePtr base_;
+  AccessState state_;
+  std::int64_t now_ms_;
+  Random& generator_;
+  std::set<std::string> touched_;
+  std::vector<RecordPtr> written_;
+};
+
+// Unsupported, for requests that need feature::kAccessControl.
+Error access_control_unavailable();
+
+}  // namespace predastore::access

@@ -1,0 +1,37 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "access/identity/transaction.h"
+#include "access/rules/lists.h"
+#include "access/rules/validation.h"
+
+// Users, groups, roles, managed policies and providers. To change one, copy it from its record,
+// edit the copy, and pass it to save_entity(), which checks all rules.
+namespace predastore::access {
+
+Result<const Record*> get_entity(const AccessState& state, Entity::Kind kind,
+                                 std::string_view account, std::string_view name);
+// Finds the account's entities and AWS's managed policies.
+Result<const Record*> get_entity_by_arn(const AccessState& state, Entity::Kind kind,
+                                        std::string_view account, std::string_view arn);
+// Sorted by name.
+std::vector<const Record*> list_entities(const AccessState& state, Entity::Kind kind,
+                                         std::string_view account);
+// The members of a group, or the entities that have a policy attached or as their boundary.
+std::vector<const Record*> referrers_of(const AccessState& state, std::string_view account,
+                                        std::string_view id);
+int entities_per_account(Entity::Kind kind);
+
+// An unsaved entity with default values. The `name` of a provider is its URL.
+Entity new_entity(Entity::Kind kind, const std::string& account, const std::string& name);
+// Creates the entity if it has no id. Otherwise it replaces, and possibly renames, the stored one.
+Result<const Record*> save_entity(Transaction& transaction, Entity entity);
+// Conflict while it has keys, policies, memberships or old versions, or is attached.
+Result<void> delete_entity(Transaction& transaction, const Record& record);
+
+Result<void> check_tags(const NamedTexts& tags);
+
+}  // namespace predastore::access

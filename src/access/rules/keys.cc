@@ -1,0 +1,114 @@
+#include "access/rules/keys.h"
+
+#include <utility>
+
+#include "access/rules/entities.h"
+#include "crypto/secret.h"
+
+namespace predastore::access {
+namespace {
+
+constexpr std::size_t kGeneratedIdLength = 20;
+constexpr std::size_t kGeneratedSecretLength = 40;
+
+Result<const Record*> put_key(Transaction& transaction, pb::AccessKey key) {
+  if (key.secret().size() < 8 || key.secret().size() > 256)
+    return make_error(ErrorCode::InvalidArgument, "a secret access key has 8 to 256 characters");
+  PREDA_CHECK(check_text("description", key.description(), 256));
+  if (!transaction.state().is_enabled() && (!key.policy().empty() || key.expires_ms() != 0))
+    return access_control_unavailable();
+  pb::AccessRecord stored;
+  *stored.mutable_key() = std::move(key);
+  return transaction.put(std::move(stored));
+}
+
+Result<void> prepare_new_key(const Transaction& transaction, pb::AccessKey& key) {
+  PREDA_CHECK(kKeyId.check("access key id", key.id()));
+  if (get_key(transaction.state(), key.id())) return already_exists("access key", key.id());
+  if (transaction.state().find(std::string{records::kAccounts} + key.account()) == nullptr)
+    return not_found("account", key.account());
+  if (key.created_ms() == 0) key.set_created_ms(transaction.now_ms());
+  key.set_changed_ms(key.created_ms());
+  return {};
+}
+
+}  // namespace
+
+Result<std::string> generate_key_id(std::string_view prefix) {
+  PREDA_TRY(const auto text, crypto::random_secret_text(kGeneratedIdLength - prefix.size()));
+  std::string id{prefix};
+  for (const char c : text.reveal()) id += c >= 'a' ? static_cast<char>(c - 'a' + 'A') : c;
+  return id;
+}
+
+Result<pb::AccessKey> generate_key() {
+  pb::AccessKey key;
+  PREDA_TRY(*key.mutable_id(), generate_key_id("PS"));
+  PREDA_TRY(const crypto::Secret secret, crypto::random_secret_text(kGeneratedSecretLength));
+  key.set_secret(std::string{secret.reveal()});
+  key.set_is_enabled(true);
+  return key;
+}
+
+Result<const Record*> get_key(const AccessState& state, std::string_view id) {
+  if (const Record* record = state.find(std::string{records::kKeys}.append(id))) return record;
+  return not_found("access key", id);
+}
+
+std::vector<const Record*> keys_of(const AccessState& state, std::string_view account,
+                                   std::string_view user_id) {
+  std::vector<const Record*> keys = state.list(records::kKeys);
+  std::erase_if(keys, [&](const Record* record) {
+    return record->key().user() != user_id || record->key().account() != account;
+  });
+  return keys;
+}
+
+Result<const Record*> create_key(Transaction& transaction, pb::AccessKey key) {
+  const AccessState& state = transaction.state();
+  if (!state.is_enabled()) return access_control_unavailable();
+  PREDA_CHECK(prepare_new_key(transaction, key));
+  const Record* user = state.find_by_id(key.user());
+  if (!key.user().empty() && (user == nullptr || user->entity().kind() != Entity::USER ||
+                              user->entity().account() != key.account()))
+    return not_found("user", key.user());
+  const auto count = std::ssize(keys_of(state, key.account(), key.user()));
+  PREDA_CHECK(check_limit("access keys per user", count + 1, kKeysPerUser));
+  return put_key(transaction, std::move(key));
+}
+
+// Below the feature level only keys are stored, and their users are derived when they are read.
+Result<const Record*> create_standalone_key(Transaction& transaction, pb::AccessKey key) {
+  const AccessState& state = transaction.state();
+  PREDA_CHECK(prepare_new_key(transaction, key));
+  if (state.is_enabled()) {
+    Entity user = records::implicit_user(
+        key, [&](const std::string& name) { return state.find(name) != nullptr; });
+    user.clear_id();
+    PREDA_TRY(const Record* saved, save_entity(transaction, std::move(user)));
+    key.set_user(saved->entity().id());
+  }
+  return put_key(transaction, std::move(key));
+}
+
+Result<const Record*> update_key(Transaction& transaction, pb::AccessKey key) {
+  PREDA_TRY(const Record* previous, get_key(transaction.state(), key.id()));
+  if (key.account() != previous->key().account() || key.user() != previous->key().user())
+    return make_error(ErrorCode::Conflict, "access key " + key.id() + " belongs to another user");
+  if (key.secret() != previous->key().secret()) key.set_changed_ms(transaction.now_ms());
+  return put_key(transaction, std::move(key));
+}
+
+Result<void> delete_key(Transaction& transaction, std::string_view id) {
+  const AccessState& state = transaction.state();
+  PREDA_TRY(const Record* record, get_key(state, id));
+  transaction.erase(*record);
+  const pb::AccessKey& key = record->key();
+  const Record* user = state.find_by_id(key.user());
+  if (state.is_enabled() && user != nullptr && user->entity().is_implicit() &&
+      keys_of(state, key.account(), key.user()).empty())
+    transaction.erase(*user);
+  return {};
+}
+
+}  // namespace predastore::access

@@ -1,0 +1,34 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "access/identity/transaction.h"
+#include "access/rules/validation.h"
+
+namespace predastore::access {
+
+inline constexpr NameRule kKeyId{3, 128, "_.@+-"};
+inline constexpr int kKeysPerUser = 1000;
+
+// 20 upper-case letters and digits.
+Result<std::string> generate_key_id(std::string_view prefix);
+// An enabled key with a random id and secret, and no owner.
+Result<pb::AccessKey> generate_key();
+
+Result<const Record*> get_key(const AccessState& state, std::string_view id);
+// An empty `user_id` selects the keys of the account's root user. Sorted by id.
+std::vector<const Record*> keys_of(const AccessState& state, std::string_view account,
+                                   std::string_view user_id);
+
+// The owner is key.user(), or the root user of key.account() if that is empty.
+Result<const Record*> create_key(Transaction& transaction, pb::AccessKey key);
+// The owner is a new user "key-ID" in key.account() that may use all of S3.
+Result<const Record*> create_standalone_key(Transaction& transaction, pb::AccessKey key);
+// The owner cannot change.
+Result<const Record*> update_key(Transaction& transaction, pb::AccessKey key);
+// Also deletes the user that create_standalone_key() created, if this is its last key.
+Result<void> delete_key(Transaction& transaction, std::string_view id);
+
+}  // namespace predastore::access

@@ -1,0 +1,75 @@
+#include "access/rules/keys.h"
+#include "s3/dates.h"
+#include "iam/actions/handlers.h"
+#include "iam/actions/responses.h"
+
+namespace predastore::iam {
+namespace {
+
+void write_key(Call& call, const pb::AccessKey& key) {
+  if (call.target != nullptr) call.xml().element("UserName", call.entity.name());
+  call.xml()
+      .element("AccessKeyId", key.id())
+      .element("Status", key.is_enabled() ? "Active" : "Inactive")
+      .element("CreateDate", s3::iso8601(key.created_ms()));
+}
+
+// The request was authorized for one user, so the keys of others do not exist.
+Result<const Record*> named_key(const Call& call) {
+  PREDA_TRY(const std::string id, call.parameters.require("AccessKeyId"));
+  PREDA_TRY(const Record* record, access::get_key(call.state, id));
+  if (record->key().account() != call.account() || record->key().user() != call.entity.id())
+    return access::not_found("access key", id);
+  return record;
+}
+
+}  // namespace
+
+Result<void> create_access_key(Call& call) {
+  PREDA_TRY(pb::AccessKey key, access::generate_key());
+  key.set_account(call.account());
+  key.set_user(call.entity.id());
+  // A restricted key must not escape its policy or expiry by creating another key for its owner.
+  if (call.target == nullptr || call.entity.id() == call.caller.unique_id) {
+    PREDA_TRY(const Record* own, access::get_key(call.state, call.caller.access_key_id));
+    key.set_policy(own->key().policy());
+    key.set_expires_ms(own->key().expires_ms());
+  }
+  PREDA_TRY(const Record* record, access::create_key(*call.transaction, key));
+  call.xml().open("AccessKey").element("SecretAccessKey", key.secret());
+  write_key(call, record->key());
+  call.xml().close();
+  return {};
+}
+
+Result<void> update_access_key(Call& call) {
+  const std::string status = call.parameters.get("Status");
+  if (status != "Active" && status != "Inactive") return invalid("Status must be Active or Inactive");
+  PREDA_TRY(const Record* record, named_key(call));
+  pb::AccessKey key = record->key();
+  key.set_is_enabled(status == "Active");
+  PREDA_CHECK(access::update_key(*call.transaction, key));
+  return {};
+}
+
+// Unlike access::delete_key, this never deletes the user.
+Result<void> delete_access_key(Call& call) {
+  PREDA_TRY(const Record* record, named_key(call));
+  call.transaction->erase(*record);
+  return {};
+}
+
+Result<void> list_access_keys(Call& call) {
+  PREDA_TRY(const auto page,
+            paginate(call, access::keys_of(call.state, call.account(), call.entity.id())));
+  call.xml().open("AccessKeyMetadata");
+  for (const Record* record : page) {
+    call.xml().open("member");
+    write_key(call, record->key());
+    call.xml().close();
+  }
+  call.xml().close();
+  return {};
+}
+
+}  // namespace predastore::iam

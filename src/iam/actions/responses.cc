@@ -1,0 +1,140 @@
+#include "iam/actions/responses.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "access/rules/entities.h"
+#include "s3/dates.h"
+#include "s3/query.h"
+
+namespace predastore::iam {
+namespace {
+
+void write_policy_fields(Call& call, const Entity& managed) {
+  std::uint64_t attachments = 0;
+  std::uint64_t boundaries = 0;
+  for (const Record* record : access::referrers_of(call.state, call.account(), managed.id())) {
+    if (access::contains(record->entity().attached_policies(), managed.id())) ++attachments;
+    if (record->entity().boundary() == managed.id()) ++boundaries;
+  }
+  call.xml()
+      .element("DefaultVersionId", "v" + std::to_string(managed.default_version()))
+      .element("AttachmentCount", attachments)
+      .element("PermissionsBoundaryUsageCount", boundaries)
+      .element("IsAttachable", true)
+      .element("UpdateDate", s3::iso8601(managed.versions().rbegin()->created_ms()));
+}
+
+// The fields that listings have too.
+void write_summary(Call& call, const Entity& entity) {
+  s3::XmlWriter& xml = call.xml();
+  const std::string kind = element_name(entity.kind());
+  xml.element("Path", entity.path())
+      .element(kind + "Name", entity.name())
+      .element(kind + "Id", entity.id())
+      .element("Arn", access::arn_of(entity))
+      .element("CreateDate", s3::iso8601(entity.created_ms()));
+  if (!entity.description().empty()) xml.element("Description", entity.description());
+  if (entity.kind() == Entity::POLICY) write_policy_fields(call, entity);
+  if (entity.kind() == Entity::ROLE)
+    xml.element("AssumeRolePolicyDocument", encode_document(entity.trust_policy()))
+        .element("MaxSessionDuration", std::uint64_t{entity.session_max_s()});
+}
+
+}  // namespace
+
+std::string element_name(Entity::Kind kind) {
+  switch (kind) {
+    case Entity::USER: return "User";
+    case Entity::GROUP: return "Group";
+    case Entity::ROLE: return "Role";
+    case Entity::POLICY: return "Policy";
+    default: return "OpenIDConnectProvider";
+  }
+}
+
+std::string encode_document(std::string_view document) { return s3::encode_uri(document, false); }
+
+void write_entity(Call& call, const Entity& entity) {
+  s3::XmlWriter& xml = call.xml().open(element_name(entity.kind()));
+  write_summary(call, entity);
+  if (const Record* boundary = call.state.find_by_id(entity.boundary()))
+    xml.open("PermissionsBoundary")
+        .element("PermissionsBoundaryType", "Policy")
+        .element("PermissionsBoundaryArn", boundary->arn)
+        .close();
+  write_tags(xml, entity.tags());
+  xml.close();
+}
+
+void write_tag(s3::XmlWriter& xml, const pb::NamedText& tag) {
+  xml.open("member").element("Key", tag.name()).element("Value", tag.text()).close();
+}
+
+void write_tags(s3::XmlWriter& xml, const access::NamedTexts& tags) {
+  if (tags.empty()) return;
+  xml.open("Tags");
+  for (const pb::NamedText& tag : tags) write_tag(xml, tag);
+  xml.close();
+}
+
+Result<std::vector<std::size_t>> paginate(Call& call, const std::vector<std::string>& keys) {
+  PREDA_TRY(const std::size_t items_max, call.parameters.number("MaxItems", 100, {1, 1000}));
+  const std::string marker = call.parameters.get("Marker");
+  std::vector<std::size_t> page;
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    if (keys[i] > marker) page.push_back(i);
+  }
+  std::ranges::sort(page, [&](std::size_t a, std::size_t b) { return keys[a] < keys[b]; });
+  const bool is_truncated = page.size() > items_max;
+  call.xml().element("IsTruncated", is_truncated);
+  if (is_truncated) {
+    page.resize(items_max);
+    call.xml().element("Marker", keys[page.back()]);
+  }
+  return page;
+}
+
+Result<std::vector<const Record*>> paginate(Call& call, std::vector<const Record*> records) {
+  const std::string prefix = call.parameters.get("PathPrefix");
+  std::erase_if(records,
+                [&](const Record* record) { return !record->entity().path().starts_with(prefix); });
+  std::vector<std::string> keys;
+  for (const Record* record : records) keys.push_back(record->name);
+  PREDA_TRY(const auto indexes, paginate(call, keys));
+  std::vector<const Record*> page;
+  for (const std::size_t index : indexes) page.push_back(records[index]);
+  return page;
+}
+
+Result<std::vector<const pb::NamedText*>> paginate(Call& call, const access::NamedTexts& texts) {
+  std::vector<std::string> keys;
+  for (const pb::NamedText& text : texts) keys.push_back(policy::fold_case(text.name()));
+  PREDA_TRY(const auto indexes, paginate(call, keys));
+  std::vector<const pb::NamedText*> page;
+  for (const std::size_t index : indexes) page.push_back(&texts[static_cast<int>(index)]);
+  return page;
+}
+
+Result<void> write_entities(Call& call, std::string_view element,
+                            std::vector<const Record*> records) {
+  PREDA_TRY(const auto page, paginate(call, std::move(records)));
+  call.xml().open(element);
+  for (const Record* record : page) {
+    call.xml().open("member");
+    write_summary(call, record->entity());
+    call.xml().close();
+  }
+  call.xml().close();
+  return {};
+}
+
+std::vector<const Record*> records_of(const Call& call, const access::Strings& ids) {
+  std::vector<const Record*> records;
+  for (const std::string& id : ids) {
+    if (const Record* record = call.state.find_by_id(id)) records.push_back(record);
+  }
+  return records;
+}
+
+}  // namespace predastore::iam

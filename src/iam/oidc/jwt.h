@@ -1,0 +1,40 @@
+#pragma once
+
+#include <boost/json/object.hpp>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+
+// JSON Web Tokens (RFC 7519) with public-key signatures. All errors are InvalidArgument.
+namespace predastore::iam::oidc {
+
+// A parsed token. Nothing in it can be trusted until is_signed_by() succeeds.
+struct Jwt {
+  std::string text{};
+  std::string algorithm{};
+  std::string key_id{};
+  boost::json::object claims{};
+};
+// Accepts the algorithms RS, PS and ES. Rejects "crit", and ignores keys and URLs in the header.
+Result<Jwt> parse_jwt(std::string_view text);
+
+struct SigningKey {
+  std::string id;
+  std::string algorithm;  // empty: any of its type
+  bool is_rsa;
+  std::string jwk;  // only the public parameters
+};
+using KeySet = std::vector<SigningKey>;
+// Skips keys that are not RSA or EC signing keys, so that they do not invalidate the others.
+Result<KeySet> parse_key_set(std::string_view text);
+
+bool has_key_for(const KeySet& keys, const Jwt& token);
+bool is_signed_by(const KeySet& keys, const Jwt& token);
+
+Result<boost::json::object> parse_object(std::string_view text);
+// Empty unless the member is a string.
+std::string string_member(const boost::json::object& object, std::string_view name);
+
+}  // namespace predastore::iam::oidc

@@ -1,0 +1,85 @@
+#include "iam/oidc/provider_keys.h"
+
+#include <utility>
+
+#include "env/thread_pool.h"
+#include "iam/oidc/jwt.h"
+#include "telemetry/log.h"
+
+namespace predastore::iam::oidc {
+namespace {
+
+constexpr std::size_t kFetchesMax = 4;
+constexpr Duration kRenewAfter = 1h;
+constexpr Duration kKeysLifetime = 24h;
+constexpr Duration kRenewIntervalMin = 1min;
+constexpr Duration kRetryWithoutKeys = 5s;
+
+Result<KeySet> discover_keys(const ProviderKeys::Fetch& fetch, const std::string& issuer) {
+  const bool allows_loopback = is_loopback_url(issuer);
+  const std::string base = issuer.substr(0, issuer.find_last_not_of('/') + 1);
+  PREDA_TRY(const auto text, fetch(base + "/.well-known/openid-configuration", allows_loopback));
+  PREDA_TRY(const auto configuration, parse_object(text));
+  if (string_member(configuration, "issuer") != issuer)
+    return make_error(ErrorCode::InvalidArgument, "the discovery document names another issuer");
+  PREDA_TRY(const auto keys, fetch(string_member(configuration, "jwks_uri"), allows_loopback));
+  return parse_key_set(keys);
+}
+
+}  // namespace
+
+ProviderKeys::ProviderKeys(Environment env, Fetch fetch, Blocking* pool)
+    : env_(std::move(env)), fetch_(std::move(fetch)), fetched_(env_.clock), pool_(pool) {}
+
+Task<Result<KeySetPtr>> ProviderKeys::keys_for(std::string issuer, const Jwt& token,
+                                               Instant deadline) {
+  if (pool_ == nullptr) {
+    PREDA_CO_CHECK(check_threads(1));
+    own_pool_ = std::make_unique<ThreadPool>(kFetchesMax);
+    pool_ = own_pool_.get();
+  }
+  std::shared_ptr<Entry>& slot = entries_[issuer];
+  if (slot == nullptr) slot = std::make_shared<Entry>();
+  const std::shared_ptr<Entry> entry = slot;
+  for (bool has_time = true; has_time;) {
+    const Instant now = env_.clock.now();
+    if (now >= entry->fetched_at + kKeysLifetime) entry->keys.reset();
+    const bool has_key = entry->keys != nullptr && has_key_for(*entry->keys, token);
+    if (now < entry->retry_at || (has_key && now < entry->fetched_at + kRenewAfter)) break;
+    if (!entry->is_fetching && fetch_count_ < kFetchesMax) {
+      co_await renew(issuer, *entry);
+      break;
+    }
+    if (has_key) break;
+    has_time = co_await fetched_.wait_until(deadline);
+  }
+  if (entry->keys != nullptr) co_return entry->keys;
+  // The caller is anonymous, so the cause is only logged.
+  co_return make_error(ErrorCode::Unavailable, "failed to download the signing keys of " + issuer +
+                                                   ". The node's log has the cause");
+}
+
+Task<void> ProviderKeys::renew(const std::string& issuer, Entry& entry) {
+  entry.is_fetching = true;
+  ++fetch_count_;
+  const auto download = [&] { return discover_keys(fetch_, issuer); };
+  Result<KeySet> keys = co_await run_blocking(*pool_, download);
+  --fetch_count_;
+  entry.is_fetching = false;
+  fetched_.notify_all();
+
+  const Instant now = env_.clock.now();
+  if (keys) {
+    entry.keys = std::make_shared<const KeySet>(*std::move(keys));
+    entry.fetched_at = now;
+  } else {
+    telemetry::log_warn("failed to download the keys of an identity provider",
+                        {{"issuer", issuer}, {"error", keys.error().detail}});
+  }
+  entry.retry_at = now + (entry.keys != nullptr ? kRenewIntervalMin : kRetryWithoutKeys);
+  std::erase_if(entries_, [now](const auto& each) {
+    return each.second.use_count() == 1 && now >= each.second->retry_at + kKeysLifetime;
+  });
+}
+
+}  // namespace predastore::iam::oidc

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "env/environment.h"
+#include "env/sync.h"
+#include "iam/oidc/fetch.h"
+
+namespace predastore::iam::oidc {
+
+struct Jwt;
+struct SigningKey;
+using KeySetPtr = std::shared_ptr<const std::vector<SigningKey>>;
+
+// Discovers and caches the signing keys of identity providers. One per node, used on one loop.
+class ProviderKeys {
+ public:
+  using Fetch = std::function<Result<std::string>(const std::string& url, bool allows_loopback)>;
+
+  // Without a `pool`, the first download starts dedicated threads, so that a slow provider delays
+  // no other work.
+  explicit ProviderKeys(Environment env, Fetch fetch = fetch_document, Blocking* pool = nullptr);
+
+  // Keys are renewed hourly, and at most once a minute if `token` names an unknown one. While the
+  // provider is unreachable they stay valid for 24 h; then the result is Unavailable.
+  Task<Result<KeySetPtr>> keys_for(std::string issuer, const Jwt& token, Instant deadline);
+
+  const Executor& home() const { return env_.executor; }  // any thread
+
+ private:
+  struct Entry {
+    KeySetPtr keys{};
+    Instant fetched_at{};
+    Instant retry_at{};
+    bool is_fetching = false;
+  };
+  Task<void> renew(const std::string& issuer, Entry& entry);
+
+  Environment env_;
+  Fetch fetch_;
+  std::map<std::string, std::shared_ptr<Entry>> entries_;  // by issuer
+  std::size_t fetch_count_ = 0;
+  Signal fetched_;
+  Blocking* pool_;
+  std::unique_ptr<Blocking> own_pool_;
+};
+
+}  // namespace predastore::iam::oidc

@@ -1,0 +1,117 @@
+#include "iam/oidc/web_identity.h"
+
+#include <boost/json/serialize.hpp>
+#include <boost/json/value.hpp>
+
+#include "access/rules/entities.h"
+#include "iam/parameters.h"
+
+namespace predastore::iam::oidc {
+namespace {
+
+namespace json = boost::json;
+using access::policy::fold_case;
+
+constexpr double kClockSkewS = 60;
+
+// A scalar, or the scalars of an array.
+std::vector<std::string> values_of(const json::value* value) {
+  std::vector<std::string> values;
+  const auto add = [&values](const json::value& each) {
+    if (each.is_string()) values.emplace_back(each.get_string());
+    if (each.is_bool() || each.is_number()) values.push_back(json::serialize(each));
+  };
+  if (value == nullptr) return values;
+  add(*value);
+  if (value->is_array()) {
+    for (const json::value& each : value->get_array()) add(each);
+  }
+  return values;
+}
+
+const json::object* object_member(const json::object& object, std::string_view name) {
+  const json::value* value = object.if_contains(name);
+  return value == nullptr ? nullptr : value->if_object();
+}
+
+Result<void> check_period(const json::object& claims, std::int64_t now_ms) {
+  const double now_s = static_cast<double>(now_ms) / 1000;
+  const json::value* expires = claims.if_contains("exp");
+  const json::value* starts = claims.if_contains("nbf");
+  if (expires == nullptr || !expires->is_number()) return invalid("the token has no exp claim");
+  if (now_s >= expires->to_number<double>() + kClockSkewS)
+    return make_error(ErrorCode::TimedOut, "the token has expired. Get a new one from the provider");
+  if (starts != nullptr && (!starts->is_number() || now_s < starts->to_number<double>() - kClockSkewS))
+    return invalid("the token is not valid yet. Check the clocks of the provider and the cluster");
+  return {};
+}
+
+// As at AWS, the authorized party counts as an audience, and takes precedence.
+Result<std::string> audience_of(const json::object& claims, const access::Record& provider) {
+  for (const char* name : {"azp", "aud"}) {
+    for (const std::string& value : values_of(claims.if_contains(name))) {
+      if (access::contains(provider.entity().client_ids(), value)) return value;
+    }
+  }
+  return invalid("the token's audience is not a client id of " + provider.arn);
+}
+
+void add_claims(const json::object& claims, const access::Record& provider, WebIdentity& identity) {
+  const std::string prefix = fold_case(provider.entity().name()) + ":";
+  identity.claims.push_back({"aws:federatedprovider", provider.arn, true});
+  identity.claims.push_back({prefix + "aud", identity.audience, true});
+  for (const json::key_value_pair& member : claims) {
+    const std::string_view original = member.key();
+    std::string name = fold_case(original);
+    // Condition keys ignore case, so a custom claim "Sub" must not add a value to "sub".
+    if ((name != original && claims.contains(name)) || name == "oaud") continue;
+    if (name == "aud") name = "oaud";
+    for (const std::string& value : values_of(&member.value()))
+      identity.claims.push_back({prefix + name, value, name == "sub" || name == "amr"});
+  }
+}
+
+Result<void> add_tags(const json::object& claims, WebIdentity& identity) {
+  constexpr std::string_view kTagsClaim = "https://aws.amazon.com/tags";
+  if (!claims.contains(kTagsClaim)) return {};
+  const json::object* outer = object_member(claims, kTagsClaim);
+  const json::object* tags = outer == nullptr ? nullptr : object_member(*outer, "principal_tags");
+  if (tags == nullptr || tags->size() > 50)
+    return invalid("the token's principal_tags must be an object with at most 50 tags");
+  for (const json::key_value_pair& tag : *tags) {
+    const std::vector<std::string> values = values_of(&tag.value());
+    if (values.size() != 1) return invalid("a session tag in the token must have exactly one value");
+    access::set_named(identity.tags, std::string{tag.key()}, values.front());
+  }
+  identity.transitive_tags = values_of(outer->if_contains("transitive_tag_keys"));
+  return {};
+}
+
+}  // namespace
+
+Result<const access::Record*> provider_of(const access::AccessState& state,
+                                          std::string_view account, const Jwt& token) {
+  const std::string issuer = string_member(token.claims, "iss");
+  for (const auto* record : access::list_entities(state, access::Entity::PROVIDER, account)) {
+    if (record->entity().url() == issuer) return record;
+  }
+  return invalid("the role's account has no OpenID Connect provider for the issuer " + issuer);
+}
+
+Result<WebIdentity> verify_token(const Jwt& token, const access::Record& provider,
+                                 const KeySet& keys, std::int64_t now_ms) {
+  if (!is_signed_by(keys, token))
+    return invalid("the token's signature does not match any key of " + provider.entity().url());
+  WebIdentity identity;
+  identity.provider_id = provider.entity().id();
+  identity.provider_arn = provider.arn;
+  PREDA_TRY(identity.audience, audience_of(token.claims, provider));
+  PREDA_CHECK(check_period(token.claims, now_ms));
+  identity.subject = string_member(token.claims, "sub");
+  if (identity.subject.empty()) return invalid("the token has no sub claim");
+  add_claims(token.claims, provider, identity);
+  PREDA_CHECK(add_tags(token.claims, identity));
+  return identity;
+}
+
+}  // namespace predastore::iam::oidc

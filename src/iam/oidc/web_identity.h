@@ -1,0 +1,40 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "access/rules/lists.h"
+#include "iam/oidc/jwt.h"
+
+namespace predastore::iam::oidc {
+
+// One value of a condition key, such as "login.example.com:groups".
+struct Claim {
+  std::string key;  // in lower case
+  std::string value;
+  bool is_standard;  // kept in every session
+};
+
+// The content of a verified token.
+struct WebIdentity {
+  std::string provider_id{};
+  std::string provider_arn{};
+  std::string subject{};
+  std::string audience{};
+  std::vector<Claim> claims{};
+  access::NamedTexts tags{};
+  std::vector<std::string> transitive_tags{};
+};
+
+// The account's provider whose URL is exactly the token's issuer, or InvalidArgument.
+Result<const access::Record*> provider_of(const access::AccessState& state,
+                                          std::string_view account, const Jwt& token);
+
+// Checks signature, audience and validity period. TimedOut if the token has expired, otherwise
+// InvalidArgument.
+Result<WebIdentity> verify_token(const Jwt& token, const access::Record& provider,
+                                 const KeySet& keys, std::int64_t now_ms);
+
+}  // namespace predastore::iam::oidc
