@@ -180,7 +180,7 @@ predastore_folder(shard USES kv rpc segment model env telemetry digest)
 # pipeline and use cases
 predastore_folder(chunk USES shard ring erasure segment model env telemetry digest)
 predastore_folder(object USES chunk meta model env telemetry digest)
-predastore_folder(access USES meta model env telemetry digest crypto TEST_USES kv)
+predastore_folder(access USES meta model env telemetry digest crypto LINKS Boost::json TEST_USES kv)
 predastore_folder(repair USES chunk meta shard ring segment model env telemetry digest)
 # faces
 predastore_folder(s3 READS_TIMES USES object access http model env telemetry digest LINKS Boost::json ${PUGIXML_LIBRARY}

@@ -1,0 +1,59 @@
+#include "access/policy/s3_actions.h"
+
+#include <algorithm>
+#include <array>
+#include <string>
+#include <vector>
+
+#include "access/policy/pattern.h"
+
+namespace predastore::access::policy {
+namespace {
+
+// clang-format off
+constexpr auto kWithGetAndPut = std::to_array<std::string_view>({
+    "AccelerateConfiguration", "AnalyticsConfiguration", "BucketAbac", "BucketAcl", "BucketCORS",
+    "BucketLogging", "BucketNotification", "BucketObjectLockConfiguration",
+    "BucketOwnershipControls", "BucketPolicy", "BucketPublicAccessBlock", "BucketRequestPayment",
+    "BucketTagging", "BucketVersioning", "BucketWebsite", "EncryptionConfiguration",
+    "IntelligentTieringConfiguration", "InventoryConfiguration", "LifecycleConfiguration",
+    "MetricsConfiguration", "Object", "ObjectAcl", "ObjectLegalHold", "ObjectRetention",
+    "ObjectTagging", "ObjectVersionAcl", "ObjectVersionTagging", "ReplicationConfiguration",
+});
+constexpr auto kOtherActions = std::to_array<std::string_view>({
+    "AbortMultipartUpload", "BypassGovernanceRetention", "CreateBucket",
+    "CreateBucketMetadataTableConfiguration", "DeleteBucket",
+    "DeleteBucketMetadataTableConfiguration", "DeleteBucketPolicy", "DeleteBucketWebsite",
+    "DeleteObject", "DeleteObjectTagging", "DeleteObjectVersion", "DeleteObjectVersionTagging",
+    "GetBucketLocation", "GetBucketMetadataTableConfiguration", "GetBucketPolicyStatus",
+    "GetObjectAttributes", "GetObjectTorrent", "GetObjectVersion", "GetObjectVersionAttributes",
+    "GetObjectVersionForReplication", "GetObjectVersionTorrent", "InitiateReplication",
+    "ListAllMyBuckets", "ListBucket", "ListBucketMultipartUploads", "ListBucketVersions",
+    "ListMultipartUploadParts", "ListTagsForResource", "ObjectOwnerOverrideToBucketOwner",
+    "PauseReplication", "ReplicateDelete", "ReplicateObject", "ReplicateTags", "RestoreObject",
+    "TagResource", "UntagResource", "UpdateObjectEncryption",
+});
+// clang-format on
+
+std::vector<std::string> all_s3_actions() {
+  std::vector<std::string> actions;
+  for (const std::string_view name : kOtherActions) actions.push_back("s3:" + fold_case(name));
+  for (const std::string_view name : kWithGetAndPut) {
+    actions.push_back("s3:get" + fold_case(name));
+    actions.push_back("s3:put" + fold_case(name));
+  }
+  return actions;
+}
+
+}  // namespace
+
+bool matches_s3_action(std::string_view action) {
+  static const std::vector<std::string> kActions = all_s3_actions();
+  const Pattern pattern = Pattern::glob(fold_case(action));
+  const MapContext no_keys;
+  MatchState state{no_keys};
+  return std::ranges::any_of(
+      kActions, [&](const std::string& known) { return pattern.matches(known, state); });
+}
+
+}  // namespace predastore::access::policy
