@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "digest/crc.h"
 #include "digest/hash.h"
+#include "model/object_id.h"
 #include "object/testing/test_store.h"
 
 namespace predastore::object {
@@ -120,6 +121,25 @@ TEST(ObjectPut, every_write_has_an_id_of_its_own) {
   const auto second = test.put("key", std::string{"same"}).value();
   EXPECT_EQ(first.etag, second.etag);
   EXPECT_NE(first.parts[0].object_id, second.parts[0].object_id);
+}
+
+TEST(ObjectPut, ids_are_ordered_by_bucket_and_time_once_the_cluster_has_the_feature) {
+  const ObjectId fixed =
+      make_ordered_id(Incarnation{0x0102030405060708}, 0x0A0B0C0D0E0F, {std::byte{0xFF}});
+  EXPECT_EQ(to_hex(fixed.span()), "01020304050607080a0b0c0d0e0fff" + std::string(34, '0'));
+
+  TestStore test{3};
+  const auto next_id = [&test] { return test.put("key", std::string{"x"})->parts[0].object_id; };
+  ObjectId previous;
+  for (int i = 0; i < 10; ++i) {
+    const ObjectId id = next_id();
+    EXPECT_TRUE(is_ordered_id(id, Incarnation{77}));
+    EXPECT_LT(previous, id);
+    previous = id;
+    test.cluster.advance(1ms);
+  }
+  test.meta.feature_level = FeatureLevel::sixth;
+  EXPECT_FALSE(is_ordered_id(next_id(), Incarnation{77}));
 }
 
 TEST(ObjectPut, a_body_of_unknown_length_and_odd_pieces_is_stored_whole) {

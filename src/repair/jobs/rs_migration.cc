@@ -205,7 +205,7 @@ Task<Result<void>> RsMigration::move_part(Owner* owner, ObjectPart part,
                                           std::vector<ChunkLayout> layouts) {
   if (!is_other_scheme(layouts, owner->context.bucket.rs)) co_return Result<void>{};
   PartTarget target = new_target(*owner);
-  target.object_id = migrated_id(part.object_id, owner->context.bucket.rs, target.object_id);
+  target.object_id = migrated_id(part.object_id, owner->context.bucket, target.object_id);
   const meta::MoveParts::Move move{part.object_id, target.object_id, 0};
   const std::uint64_t size_bytes = part.size_bytes;
   PartCopy copy{env_, options_.copy, chunks_, *owner->control, std::move(target)};
@@ -235,7 +235,8 @@ PartTarget RsMigration::new_target(const Owner& owner) {
   target.bucket = owner.command.bucket;
   target.key = owner.command.key;
   target.context = owner.context;
-  target.object_id = chunk::new_object_id(env_.random, target.bucket, target.key);
+  target.object_id =
+      chunk::new_object_id(env_, owner.context.feature_level, owner.context.bucket, target.key);
   return target;
 }
 

@@ -5,6 +5,7 @@
 #include "chunk/testing/test_cluster.h"
 #include "digest/hash.h"
 #include "meta/testing/test_meta.h"
+#include "model/object_id.h"
 #include "repair/jobs/migrated_id.h"
 #include "repair/maintenance/relinker.h"
 
@@ -36,11 +37,14 @@ class RsMigrationTest : public ::testing::Test {
   Instant soon() { return cluster_.in(600s); }
   meta::MetaService& meta() { return meta_.service(); }
 
+  std::optional<ObjectId> next_id_;  // for put_part(); random if empty
+
   ObjectPart put_part(const meta::WriteContext& context, const std::string& key,
                       std::uint16_t number, const std::string& bytes,
                       std::vector<ChunkLayout>* layouts) {
     ObjectPart part;
     cluster_.random().fill(part.object_id.bytes);
+    if (next_id_) part.object_id = *next_id_;
     part.part_number = PartNumber{number};
     part.size_bytes = bytes.size();
     part.chunk_size_bytes = kChunkBytes;
@@ -188,7 +192,8 @@ class RelinkTest : public RsMigrationTest, public OwnShards {
     target.context = run(meta().write_context("b", soon())).value();
     target.context.bucket.rs = rs;
     cluster_.random().fill(target.object_id.bytes);
-    target.object_id = migrated_id(layouts.front().object_id, rs, target.object_id);
+    target.object_id =
+        migrated_id(layouts.front().object_id, target.context.bucket, target.object_id);
     JobControl control = claimed();
     PartCopy copy{cluster_.env(), PartCopyOptions{}, chunks_, control, target};
     return run(copy.run(ObjectPart{}, layouts)).value();
@@ -242,6 +247,24 @@ TEST_F(RelinkTest, a_part_is_found_after_two_migrations_and_an_interrupted_attem
   EXPECT_EQ(run(meta().cluster_state(soon())).value().repair_pending, 0U);
   remove_garbage();
   expect_bytes("k", bytes_of(kChunkBytes + 7, 1));
+}
+
+TEST_F(RelinkTest, ordered_ids_with_the_same_first_half_are_not_confused) {
+  const Incarnation bucket = run(meta().get_bucket("b", soon())).value().incarnation;
+  next_id_ = make_ordered_id(bucket, 1234, {});
+  put("neighbour", {5000}, 2);
+  next_id_->bytes[19] = std::byte{1};
+  put("k", {5000}, 1);
+  const auto original = find("k").layouts;
+  const auto first = rewrite(original, {1, 1});
+  rewrite(first, {3, 2});
+  erase(original);
+  erase(first);
+  const auto neighbour = find("neighbour").layouts;
+  rewrite(neighbour, {3, 2});
+  EXPECT_EQ(relink_on_all_nodes(), 1U);
+  expect_bytes("k", bytes_of(5000, 1));
+  EXPECT_EQ(find("neighbour").layouts, neighbour);
 }
 
 TEST_F(RelinkTest, a_shard_on_a_failed_node_is_queued_for_repair) {

@@ -85,6 +85,7 @@ Task<Result<bool>> Relinker::has_orphaned_migrated_shard() {
       std::string key = chunk_key(info.key.object_id, info.key.chunk_index);
       if (keys.empty() || keys.back() != key) keys.push_back(std::move(key));
     }
+    if (keys.empty() && page.size() < meta::kLayoutsOfMax) co_return false;
     if (keys.empty()) continue;
     PREDA_CO_TRY(const meta::NamedLayouts named, co_await meta_.layouts_of(keys, call_deadline()));
     if (named.layouts.size() < keys.size()) co_return true;
@@ -171,7 +172,7 @@ Task<Result<std::vector<ObjectId>>> Relinker::local_relatives(ObjectId id) {
     if (page.empty() || lineage_of(page.front().key.object_id) != lineage_of(id)) break;
     const ShardKey found = page.front().key;
     after = {found.object_id, ChunkIndex{std::numeric_limits<std::uint32_t>::max()}, ShardRole{0}};
-    if (found.object_id == id || !migrated_scheme(found.object_id)) continue;
+    if (found.object_id == id || !is_relative(id, found.object_id)) continue;
     std::vector<std::string> keys{chunk_key(found.object_id, found.chunk_index)};
     PREDA_CO_TRY(const meta::NamedLayouts named,
                  co_await meta_.layouts_of(std::move(keys), call_deadline()));
