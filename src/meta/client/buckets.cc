@@ -1,0 +1,171 @@
+#include <algorithm>
+#include <iterator>
+#include <limits>
+#include <utility>
+
+#include "meta/bucket_service.h"
+#include "meta/client/requests.h"
+#include "meta/client/write_contexts.h"
+#include "meta/service/answers.h"
+
+namespace predastore::meta {
+namespace {
+
+constexpr std::size_t kBucketsAtOnce = 1000;
+
+Error no_documents() {
+  return make_error(ErrorCode::Unsupported, "settings of buckets need feature level 2");
+}
+
+}  // namespace
+
+Task<Result<BucketRecord>> BucketService::create_bucket(BucketRecord bucket,
+                                                        WriteDeadline deadline) {
+  BucketDocuments none;
+  return create_bucket_with(std::move(bucket), std::move(none), std::move(deadline));
+}
+
+Task<Result<BucketRecord>> BucketService::create_bucket_with(BucketRecord bucket,
+                                                             BucketDocuments documents,
+                                                             WriteDeadline deadline) {
+  if (!documents.empty()) {
+    PREDA_CO_TRY(const bool is_known, co_await has_reached(feature::kBucketDocuments, deadline.at));
+    if (!is_known) co_return no_documents();
+  }
+  while (bucket.incarnation.value() == 0) bucket.incarnation = Incarnation{env_.random.next_u64()};
+  contexts_->forget(bucket.name);
+  pb::CreateBucket request;
+  *request.mutable_bucket() = to_message(bucket);
+  for (auto& [name, value] : documents) {
+    pb::Pair* document = request.add_documents();
+    document->set_key(std::move(name));
+    document->set_value(std::move(value));
+  }
+  co_return co_await decoded(submit(std::move(request), std::move(deadline)));
+}
+
+Task<Result<void>> BucketService::delete_bucket(std::string bucket, WriteDeadline deadline) {
+  contexts_->forget(bucket);
+  pb::DeleteBucket request;
+  request.set_bucket(bucket);
+  return submit(std::move(request), std::move(deadline));
+}
+
+Task<Result<BucketRecord>> BucketService::get_bucket(std::string bucket, Instant deadline) {
+  pb::GetBucket request;
+  request.set_bucket(bucket);
+  PREDA_CO_TRY(const auto found, co_await fetch(std::move(request), deadline));
+  if (found.buckets_size() != 1) co_return broken_answer();
+  co_return from_message(found.buckets(0));
+}
+
+Task<Result<std::vector<BucketRecord>>> BucketService::list_buckets(Instant deadline) {
+  BucketQuery all;
+  all.max_entries = std::numeric_limits<std::uint32_t>::max() - 1;
+  PREDA_CO_TRY(BucketPage page, co_await bucket_page(std::move(all), deadline));
+  co_return std::move(page.buckets);
+}
+
+// In steps that hold up nobody else on the loop, up to one more than is wanted, which tells whether
+// there is more.
+Task<Result<BucketPage>> BucketService::bucket_page(BucketQuery wanted, Instant deadline) {
+  BucketPage page;
+  for (bool is_last = false; !is_last && page.buckets.size() <= wanted.max_entries;) {
+    const std::size_t step =
+        std::min<std::size_t>(kBucketsAtOnce, wanted.max_entries + 1 - page.buckets.size());
+    pb::ListBuckets request;
+    request.set_prefix(wanted.prefix);
+    request.set_region(wanted.region);
+    request.set_after(wanted.after);
+    request.set_max_entries(static_cast<std::uint32_t>(step));
+    PREDA_CO_TRY(const auto found, co_await fetch(std::move(request), deadline));
+    PREDA_CO_TRY(std::vector<BucketRecord> buckets, records_of(found.buckets()));
+    is_last = buckets.size() != step;
+    // A node of an earlier build answers with all there are.
+    std::erase_if(buckets, [&wanted](const BucketRecord& bucket) {
+      return bucket.name <= wanted.after || !bucket.name.starts_with(wanted.prefix) ||
+             (!wanted.region.empty() && bucket.region != wanted.region);
+    });
+    if (buckets.empty()) break;
+    wanted.after = buckets.back().name;
+    std::ranges::move(buckets, std::back_inserter(page.buckets));
+  }
+  page.is_truncated = page.buckets.size() > wanted.max_entries;
+  if (page.is_truncated) page.buckets.resize(wanted.max_entries);
+  co_return page;
+}
+
+Task<Result<BucketRecord>> BucketService::set_bucket_options(BucketOptions options,
+                                                             Instant deadline) {
+  if (options.quota_bytes) {
+    PREDA_CO_TRY(const bool is_known, co_await has_reached(feature::kBucketUsage, deadline));
+    if (!is_known)
+      co_return make_error(ErrorCode::Unsupported, "quotas of buckets need feature level 3");
+  }
+  contexts_->forget(options.bucket);
+  pb::SetBucketOptions request;
+  request.set_bucket(options.bucket);
+  request.set_has_compression(options.compression.has_value());
+  if (options.compression)
+    request.set_compression(static_cast<std::uint32_t>(*options.compression));
+  request.set_has_rs(options.rs.has_value());
+  if (options.rs) {
+    request.set_data_shards(options.rs->data_shards);
+    request.set_parity_shards(options.rs->parity_shards);
+  }
+  request.set_has_quota(options.quota_bytes.has_value());
+  request.set_quota_bytes(options.quota_bytes.value_or(0));
+  co_return co_await decoded(submit(std::move(request), deadline));
+}
+
+Task<Result<std::vector<BucketUse>>> BucketService::bucket_uses(std::uint32_t largest,
+                                                                Instant deadline) {
+  std::vector<BucketUse> uses;
+  PREDA_CO_TRY(const bool is_known, co_await has_reached(feature::kBucketUsage, deadline));
+  if (!is_known) co_return uses;
+  pb::GetBucketUses request;
+  request.set_largest(largest);
+  PREDA_CO_TRY(const auto found, co_await fetch(std::move(request), deadline));
+  for (const pb::NamedUse& named : found.uses()) {
+    const pb::BucketUse& use = named.use();
+    uses.push_back({named.bucket(), use.objects(), use.object_bytes(), use.part_bytes(),
+                    use.is_counting(), named.quota_bytes()});
+  }
+  co_return uses;
+}
+
+Task<Result<BucketDocument>> BucketService::get_bucket_document(std::string bucket,
+                                                                std::string name,
+                                                                Instant deadline) {
+  PREDA_CO_TRY(const bool is_known, co_await has_reached(feature::kBucketDocuments, deadline));
+  BucketDocument document;
+  if (!is_known) {
+    PREDA_CO_TRY(const BucketRecord record, co_await get_bucket(std::move(bucket), deadline));
+    document.incarnation = record.incarnation;
+    co_return document;
+  }
+  pb::GetBucketDocument request;
+  request.set_bucket(std::move(bucket));
+  request.set_name(std::move(name));
+  PREDA_CO_TRY(auto found, co_await fetch(std::move(request), deadline));
+  document.incarnation = Incarnation{found.incarnation()};
+  document.changes = found.changes();
+  if (found.is_set()) document.value = std::move(*found.mutable_value());
+  co_return document;
+}
+
+Task<Result<void>> BucketService::set_bucket_document(BucketDocumentChange change,
+                                                      WriteDeadline deadline) {
+  PREDA_CO_TRY(const bool is_known, co_await has_reached(feature::kBucketDocuments, deadline.at));
+  if (!is_known) co_return no_documents();
+  pb::SetBucketDocument request;
+  request.set_bucket(std::move(change.bucket));
+  request.set_name(std::move(change.name));
+  request.set_has_value(change.value.has_value());
+  if (change.value) request.set_value(*std::move(change.value));
+  request.set_has_expected(change.expected_changes.has_value());
+  request.set_expected(change.expected_changes.value_or(0));
+  co_return co_await submit(std::move(request), std::move(deadline));
+}
+
+}  // namespace predastore::meta
