@@ -4,7 +4,7 @@
 
 #include <set>
 
-#include "base/codec.h"
+#include "access/testing/test_access.h"
 #include "env/host.h"
 #include "env/run_task.h"
 #include "meta/testing/test_meta.h"
@@ -12,12 +12,17 @@
 namespace predastore::access {
 namespace {
 
-class AccessKeysTest : public ::testing::Test {
+class AccessKeysTest : public ::testing::TestWithParam<FeatureLevel> {
  protected:
   AccessKeysTest() { run(meta_.open()); }
   template <class T>
   T run(Task<T> task) {
     return run_until_done(host_.loop, std::move(task));
+  }
+  static meta::TestMetaOptions options() {
+    meta::TestMetaOptions chosen;
+    chosen.feature_level = GetParam();
+    return chosen;
   }
   Instant soon() { return host_.loop.clock().now() + 10s; }
   AccessKey made(const std::string& description = {}) {
@@ -39,12 +44,16 @@ class AccessKeysTest : public ::testing::Test {
   }
 
   ProductionHost host_{1};
-  meta::TestMeta meta_{host_.environment()};
-  AccessKeys here_{host_.environment(), meta_.service(), 1h};
-  AccessKeys elsewhere_{host_.environment(), meta_.service(), 0s};  // sees everything at once
+  meta::TestMeta meta_{host_.environment(), options()};
+  TestAccess node_{host_.environment(), meta_.service()};
+  TestAccess other_node_{host_.environment(), meta_.service()};
+  AccessKeys& here_ = node_.keys();
+  AccessKeys& elsewhere_ = other_node_.keys();
 };
+INSTANTIATE_TEST_SUITE_P(Levels, AccessKeysTest,
+                         ::testing::Values(feature::kBase, feature::kAccessControl));
 
-TEST_F(AccessKeysTest, made_keys_differ_and_have_the_form_of_aws) {
+TEST_P(AccessKeysTest, made_keys_differ_and_have_the_form_of_aws) {
   std::set<std::string> ids;
   std::set<std::string> secrets;
   for (int i = 0; i < 100; ++i) {
@@ -59,7 +68,7 @@ TEST_F(AccessKeysTest, made_keys_differ_and_have_the_form_of_aws) {
   EXPECT_EQ(secrets.size(), 100U);
 }
 
-TEST_F(AccessKeysTest, a_change_holds_at_once_where_it_was_made) {
+TEST_P(AccessKeysTest, a_change_holds_at_once_where_it_was_made) {
   AccessKey key = made();
   EXPECT_EQ(seen(here_, key), secret_of(key));
   ASSERT_TRUE(run(here_.set_enabled(key.id, false, soon())).has_value());
@@ -73,18 +82,7 @@ TEST_F(AccessKeysTest, a_change_holds_at_once_where_it_was_made) {
   EXPECT_EQ(seen(here_, key), "");
 }
 
-TEST_F(AccessKeysTest, a_change_holds_elsewhere_when_what_was_cached_is_old) {
-  const AccessKey key = made();
-  AccessKeys cached{host_.environment(), meta_.service(), 200ms};
-  EXPECT_EQ(seen(cached, key), secret_of(key));
-  ASSERT_TRUE(run(here_.set_enabled(key.id, false, soon())).has_value());
-  const Instant bound = host_.loop.clock().now() + 200ms;
-  const auto wait = [&]() -> Task<void> { co_await sleep_until(host_.loop.clock(), bound); };
-  run(wait());
-  EXPECT_EQ(seen(cached, key), "");
-}
-
-TEST_F(AccessKeysTest, a_list_has_no_secrets) {
+TEST_P(AccessKeysTest, a_list_has_no_secrets) {
   const AccessKey first = made("of the first");
   const AccessKey second = made("of the second, with \xc3\xa4");
   ASSERT_TRUE(run(here_.set_enabled(second.id, false, soon())).has_value());
@@ -99,7 +97,7 @@ TEST_F(AccessKeysTest, a_list_has_no_secrets) {
   }
 }
 
-TEST_F(AccessKeysTest, what_is_not_there_cannot_be_changed) {
+TEST_P(AccessKeysTest, what_is_not_there_cannot_be_changed) {
   const AccessKey key = *make_access_key();
   EXPECT_EQ(code_of(run(here_.set_enabled(key.id, true, soon()))), ErrorCode::NotFound);
   EXPECT_EQ(code_of(run(here_.rotate(key.id, soon()))), ErrorCode::NotFound);
@@ -108,7 +106,7 @@ TEST_F(AccessKeysTest, what_is_not_there_cannot_be_changed) {
   EXPECT_TRUE(run(here_.list(soon())).value().empty());
 }
 
-TEST_F(AccessKeysTest, a_key_is_made_once) {
+TEST_P(AccessKeysTest, a_key_is_made_once) {
   AccessKey key = made();
   const std::string secret = secret_of(key);
   key.secret = crypto::Secret{"another secret of it"};
@@ -116,13 +114,13 @@ TEST_F(AccessKeysTest, a_key_is_made_once) {
   EXPECT_EQ(seen(elsewhere_, key), secret);
 }
 
-TEST_F(AccessKeysTest, bad_ones_are_refused) {
+TEST_P(AccessKeysTest, bad_ones_are_refused) {
   const auto refuse = [&](auto change) {
     AccessKey key = *make_access_key();
     change(key);
     EXPECT_EQ(code_of(run(here_.create(key, soon()))), ErrorCode::InvalidArgument);
   };
-  refuse([](AccessKey& key) { key.id = "short"; });
+  refuse([](AccessKey& key) { key.id = "ab"; });
   refuse([](AccessKey& key) { key.id = "WITH/A/SLASH/IN/THE/ID"; });
   refuse([](AccessKey& key) { key.secret = crypto::Secret{"short"}; });
   refuse([](AccessKey& key) { key.description = "two\nlines"; });
@@ -130,7 +128,7 @@ TEST_F(AccessKeysTest, bad_ones_are_refused) {
 }
 
 // A node that starts has the first key in a file. It must not bring back what was taken away.
-TEST_F(AccessKeysTest, the_first_key_stays_as_it_was_made) {
+TEST_P(AccessKeysTest, the_first_key_stays_as_it_was_made) {
   AccessKey key = *make_access_key();
   ASSERT_TRUE(run(here_.create_first(key, soon())).has_value());
   EXPECT_EQ(seen(elsewhere_, key), secret_of(key));
@@ -145,32 +143,26 @@ TEST_F(AccessKeysTest, the_first_key_stays_as_it_was_made) {
   EXPECT_EQ(seen(elsewhere_, other), secret_of(other));
 }
 
-TEST_F(AccessKeysTest, keys_of_the_first_format_are_read) {
-  Encoder encoder;
-  encoder.le(std::uint8_t{1}).le(std::uint8_t{1}).string("a secret of old");
-  AccessKey key;
-  key.id = "AKIDOFTHEOLDFORMAT";
-  ASSERT_TRUE(
-      run(meta_.service().put_setting("access_key/" + key.id, std::move(encoder).take(), soon()))
-          .has_value());
-  EXPECT_EQ(seen(here_, key), "a secret of old");
-  ASSERT_TRUE(run(here_.set_enabled(key.id, false, soon())).has_value());
-  EXPECT_EQ(run(here_.list(soon()))->front().created_ms, 0);
-  ASSERT_TRUE(
-      run(meta_.service().put_setting("access_key/" + key.id, "\x09garbage", soon())).has_value());
-  EXPECT_EQ(code_of(run(elsewhere_.secret_of(key.id, soon()))), ErrorCode::Corruption);
+TEST_P(AccessKeysTest, put_replaces_a_secret_without_making_the_key_root) {
+  AccessKey key = made();
+  key.secret = crypto::Secret{"the second secret"};
+  ASSERT_TRUE(run(here_.put(key, soon())));
+  const IdentityPtr identity = run(node_.cache().lookup(key.id, "", soon()))->identity;
+  EXPECT_EQ(identity->secret.reveal(), "the second secret");
+  EXPECT_EQ(identity->type, Identity::Type::user);
 }
 
-TEST_F(AccessKeysTest, the_first_key_is_not_unknown_before_it_is_stored) {
+TEST_P(AccessKeysTest, the_first_key_is_not_unknown_before_it_is_stored) {
   const AccessKey key = *make_access_key();
-  here_.expect_first(key.id);
-  elsewhere_.expect_first(key.id);
-  EXPECT_FALSE(run(here_.secret_of(key.id, host_.loop.clock().now() + 10ms)).has_value());
-  EXPECT_EQ(seen(here_, *make_access_key()), "");
+  AccessCache& cache = node_.cache();
+  node_.store().expect_first_key(key.id);
+  EXPECT_FALSE(run(cache.lookup(key.id, "", host_.loop.clock().now() + 10ms)).has_value());
+  EXPECT_EQ(run(cache.lookup("another", "", soon()))->status, Credential::Status::unknown_key);
   ASSERT_TRUE(run(here_.create_first(key, soon())).has_value());
-  EXPECT_EQ(seen(here_, key), secret_of(key));
+  EXPECT_EQ(run(cache.lookup(key.id, "", soon()))->identity->type == Identity::Type::root,
+            GetParam() >= feature::kAccessControl);
   ASSERT_TRUE(run(here_.remove(key.id, soon())).has_value());
-  EXPECT_EQ(seen(elsewhere_, key), "");
+  EXPECT_EQ(run(cache.lookup(key.id, "", soon()))->status, Credential::Status::unknown_key);
 }
 
 }  // namespace

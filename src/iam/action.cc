@@ -9,18 +9,6 @@ namespace {
 
 using Mode = Action::Mode;
 
-std::string_view target_parameter(const Action& action) {
-  if (action.mode == Mode::list || action.is_sts()) return {};
-  const bool is_new = action.mode == Mode::create;
-  switch (action.kind) {
-    case Entity::USER: return "UserName";
-    case Entity::GROUP: return "GroupName";
-    case Entity::ROLE: return "RoleName";
-    case Entity::POLICY: return is_new ? "PolicyName" : "PolicyArn";
-    default: return is_new ? "Url" : "OpenIDConnectProviderArn";
-  }
-}
-
 Result<void> check_parameters(const Call& call) {
   std::string names = fmt::format("{} {}", call.action.parameters, target_parameter(call.action));
   const auto expand = [&names](std::string_view shorthand, std::string_view meaning) {
@@ -38,7 +26,8 @@ Result<void> authorize_with_keys(Call& call, const std::string& resource) {
   call.add_request_tags(tags);
   call.add_resource_tags(call.entity);
   for (const std::string& key : parameters.list("TagKeys")) call.context.add("aws:TagKeys", key);
-  if (const std::string* arn = parameters.find("PolicyArn")) call.context.add("iam:PolicyARN", *arn);
+  if (const std::string* arn = parameters.find("PolicyArn"))
+    call.context.add("iam:PolicyARN", *arn);
   if (const std::string* arn = parameters.find("PermissionsBoundary"))
     call.context.add("iam:PermissionsBoundary", *arn);
   else if (const Record* boundary = call.state.find_by_id(call.entity.boundary()))
@@ -65,6 +54,18 @@ Result<void> authorize_on_entity(Call& call, const std::string& name) {
 
 }  // namespace
 
+std::string_view target_parameter(const Action& action) {
+  if (action.mode == Mode::list || action.is_sts()) return {};
+  const bool is_new = action.mode == Mode::create;
+  switch (action.kind) {
+    case Entity::USER: return "UserName";
+    case Entity::GROUP: return "GroupName";
+    case Entity::ROLE: return "RoleName";
+    case Entity::POLICY: return is_new ? "PolicyName" : "PolicyArn";
+    default: return is_new ? "Url" : "OpenIDConnectProviderArn";
+  }
+}
+
 Result<void> prepare_action(Call& call) {
   using Type = access::Identity::Type;
   const Action& action = call.action;
@@ -72,8 +73,9 @@ Result<void> prepare_action(Call& call) {
   PREDA_CHECK(check_parameters(call));
   if (action.is_sts()) return {};
   if (caller.session != nullptr && caller.type != Type::role_session)
-    return make_error(ErrorCode::Unauthorized,
-                      "temporary credentials of a user cannot call IAM. Use an access key or a role");
+    return make_error(
+        ErrorCode::Unauthorized,
+        "temporary credentials of a user cannot call IAM. Use an access key or a role");
   if (action.mode == Mode::list) return call.authorize(action.name, "*");
 
   const bool is_self = (action.mode == Mode::read_self || action.mode == Mode::write_self) &&

@@ -12,16 +12,16 @@ namespace predastore::iam {
 struct Action {
   // How the action is authorized and run. IAM actions need "iam:NAME" on their resource.
   enum class Mode : std::uint8_t {
-    list,          // reads; the resource is "*"
-    read,          // reads call.target
-    create,        // completes and saves call.entity
-    edit,          // changes call.entity, which is saved afterwards
-    write,         // changes call.target through the transaction
-    read_self,     // as read and write, but the user defaults to the caller. For the root user,
-    write_self,    // call.target is null
-    sts,           // needs no permission
-    session,       // issues credentials; the handler checks the trust policy
-    web_session,   // the same, for an unsigned request with a web identity token
+    list,         // reads; the resource is "*"
+    read,         // reads call.target
+    create,       // completes and saves call.entity
+    edit,         // changes call.entity, which is saved afterwards
+    write,        // changes call.target through the transaction
+    read_self,    // as read and write, but the user defaults to the caller. For the root user,
+    write_self,   // call.target is null
+    sts,          // needs no permission
+    session,      // issues credentials; the handler checks the trust policy
+    web_session,  // the same, for an unsigned request with a web identity token
   };
 
   std::string_view name;
@@ -40,6 +40,8 @@ struct Action {
 };
 
 std::span<const Action> actions();
+// The parameter that names the entity; empty if the action has none.
+std::string_view target_parameter(const Action& action);
 
 // Checks the parameters, finds the target and authorizes an IAM action.
 Result<void> prepare_action(Call& call);

@@ -55,7 +55,8 @@ constexpr auto kRows = std::to_array<Action>({
     {"DetachGroupPolicy", detach_policy, edit, kGroup, "PolicyArn"},
     {"ListAttachedGroupPolicies", list_attached_policies, read, kGroup, "PathPrefix PAGE"},
 
-    {"CreateRole", create_role, create, kRole, "Path AssumeRolePolicyDocument Description MaxSessionDuration PermissionsBoundary TAGS"},
+    {"CreateRole", create_role, create, kRole,
+     "Path AssumeRolePolicyDocument Description MaxSessionDuration PermissionsBoundary TAGS"},
     {"GetRole", get_target, read, kRole},
     {"UpdateRole", update_role, edit, kRole, "Description MaxSessionDuration"},
     {"UpdateRoleDescription", update_role_description, edit, kRole, "Description"},
@@ -79,8 +80,10 @@ constexpr auto kRows = std::to_array<Action>({
     {"CreatePolicy", create_policy, create, kPolicy, "Path PolicyDocument Description TAGS"},
     {"GetPolicy", get_target, read, kPolicy},
     {"DeletePolicy", delete_target, write, kPolicy},
-    {"ListPolicies", list_policies, list, kPolicy, "Scope OnlyAttached PathPrefix PolicyUsageFilter PAGE"},
-    {"ListEntitiesForPolicy", list_entities_for_policy, read, kPolicy, "EntityFilter PathPrefix PolicyUsageFilter PAGE"},
+    {"ListPolicies", list_policies, list, kPolicy,
+     "Scope OnlyAttached PathPrefix PolicyUsageFilter PAGE"},
+    {"ListEntitiesForPolicy", list_entities_for_policy, read, kPolicy,
+     "EntityFilter PathPrefix PolicyUsageFilter PAGE"},
     {"CreatePolicyVersion", create_version, edit, kPolicy, "PolicyDocument SetAsDefault"},
     {"GetPolicyVersion", get_version, read, kPolicy, "VersionId"},
     {"DeletePolicyVersion", delete_version, edit, kPolicy, "VersionId"},
@@ -90,13 +93,15 @@ constexpr auto kRows = std::to_array<Action>({
     {"UntagPolicy", untag_entity, edit, kPolicy, "TagKeys.member.N"},
     {"ListPolicyTags", list_tags, read, kPolicy, "PAGE"},
 
-    {"CreateOpenIDConnectProvider", create_provider, create, kProvider, "ClientIDList.member.N ThumbprintList.member.N TAGS"},
+    {"CreateOpenIDConnectProvider", create_provider, create, kProvider,
+     "ClientIDList.member.N ThumbprintList.member.N TAGS"},
     {"GetOpenIDConnectProvider", get_provider, read, kProvider},
     {"DeleteOpenIDConnectProvider", delete_target, write, kProvider},
     {"ListOpenIDConnectProviders", list_providers, list, kProvider},
     {"AddClientIDToOpenIDConnectProvider", add_client_id, edit, kProvider, "ClientID"},
     {"RemoveClientIDFromOpenIDConnectProvider", remove_client_id, edit, kProvider, "ClientID"},
-    {"UpdateOpenIDConnectProviderThumbprint", update_thumbprints, edit, kProvider, "ThumbprintList.member.N"},
+    {"UpdateOpenIDConnectProviderThumbprint", update_thumbprints, edit, kProvider,
+     "ThumbprintList.member.N"},
     {"TagOpenIDConnectProvider", tag_entity, edit, kProvider, "TAGS"},
     {"UntagOpenIDConnectProvider", untag_entity, edit, kProvider, "TagKeys.member.N"},
     {"ListOpenIDConnectProviderTags", list_tags, read, kProvider, "PAGE"},
@@ -106,8 +111,11 @@ constexpr auto kRows = std::to_array<Action>({
 
     {"GetCallerIdentity", get_caller_identity, sts, kUser},
     {"GetSessionToken", get_session_token, session, kUser, "DurationSeconds"},
-    {"AssumeRole", assume_role, session, kRole, "RoleArn RoleSessionName DurationSeconds Policy PolicyArns.member.N.arn ExternalId SourceIdentity TransitiveTagKeys.member.N TAGS"},
-    {"AssumeRoleWithWebIdentity", assume_role_with_web_identity, web_session, kRole, "RoleArn RoleSessionName DurationSeconds Policy PolicyArns.member.N.arn WebIdentityToken"},
+    {"AssumeRole", assume_role, session, kRole,
+     "RoleArn RoleSessionName DurationSeconds Policy PolicyArns.member.N.arn ExternalId "
+     "SourceIdentity TransitiveTagKeys.member.N TAGS"},
+    {"AssumeRoleWithWebIdentity", assume_role_with_web_identity, web_session, kRole,
+     "RoleArn RoleSessionName DurationSeconds Policy PolicyArns.member.N.arn WebIdentityToken"},
 });
 
 }  // namespace table

@@ -16,8 +16,8 @@ Result<void> Call::authorize(std::string_view name, const std::string& resource)
 Result<void> Call::authorize(const policy::Request& request,
                              const policy::Policies& policies) const {
   const policy::Decision decision = policy::evaluate(request, policies);
-  outcome.resource = request.resource;
-  outcome.decision = decision.explain();
+  outcome.checks.push_back({std::string{request.action}, std::string{request.resource},
+                            decision.is_allowed(), decision.explain()});
   if (decision.is_allowed()) return {};
   return make_error(ErrorCode::Unauthorized,
                     fmt::format("User: {} is not authorized to perform: {} on resource: {}",

@@ -2,10 +2,12 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "access/identity/identity.h"
 #include "access/identity/transaction.h"
 #include "iam/parameters.h"
+#include "s3/authorization/decided_request.h"
 #include "s3/xml_writer.h"
 
 namespace predastore::iam {
@@ -24,8 +26,7 @@ struct WebIdentity;
 struct Outcome {
   s3::XmlWriter xml{};            // inside <ActionResult>
   std::string_view error_code{};  // overrides the default code for InvalidArgument
-  std::string resource{};         // of the last authorization
-  std::string decision{};
+  std::vector<s3::AccessCheck> checks{};
 };
 
 // One execution of an action against one state.

@@ -43,8 +43,7 @@ std::string name_of(const pb::AccessRecord& record) {
     case pb::AccessRecord::kEntity:
       return entity_name(entity.kind(), entity.account(), entity.name());
     case pb::AccessRecord::kKey: return std::string{kKeys} + record.key().id();
-    case pb::AccessRecord::kTokenKey:
-      return token_key_name(record.token_key().id());
+    case pb::AccessRecord::kTokenKey: return token_key_name(record.token_key().id());
     case pb::AccessRecord::BODY_NOT_SET: break;
   }
   return {};

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -36,6 +37,11 @@ struct BucketDocument {
   Incarnation incarnation;           // of the bucket
   std::uint64_t changes = 0;         // so far, of all documents of the bucket
   std::optional<std::string> value;  // none: there is no such document
+};
+struct BucketWithDocuments {
+  BucketRecord bucket;
+  std::uint64_t changes = 0;
+  std::map<std::string, std::string> documents;  // by name
 };
 struct BucketDocumentChange {
   std::string bucket;
@@ -79,6 +85,10 @@ class BucketService : public virtual Client {
   Task<Result<std::vector<BucketUse>>> bucket_uses(std::uint32_t largest, Instant deadline);
   Task<Result<BucketDocument>> get_bucket_document(std::string bucket, std::string name,
                                                    Instant deadline);
+  // Unsupported below feature::kAccessControl.
+  Task<Result<BucketWithDocuments>> get_bucket_documents(std::string bucket,
+                                                         std::vector<std::string> names,
+                                                         Instant deadline);
   // Unsupported until the cluster has reached the second feature level.
   Task<Result<void>> set_bucket_document(BucketDocumentChange change, WriteDeadline deadline);
 };

@@ -21,6 +21,7 @@
   ROW(SetClusterOptions, set_cluster_options, apply_set_cluster_options, void, kBase, internal)  \
   ROW(PutSetting, put_setting, apply_put_setting, void, kBase, internal)                         \
   ROW(ChangeSetting, change_setting, apply_change_setting, void, kBase, internal)                \
+  ROW(ChangeAccess, change_access, apply_change_access, void, kAccessControl, internal)          \
   /* Buckets */                                                                                  \
   ROW(CreateBucket, create_bucket, apply_create_bucket, pb::Bucket, kBase, client)               \
   ROW(DeleteBucket, delete_bucket, apply_delete_bucket, void, kBase, client)                     \
@@ -32,6 +33,7 @@
   ROW(PutObject, put_object, apply_put_object, pb::Object, kBase, client)                        \
   ROW(DeleteObjects, delete_objects, apply_delete_objects, void, kBase, client)                  \
   ROW(SetTagging, set_tagging, apply_set_tagging, void, kBase, client)                           \
+  ROW(SetObjectAcl, set_object_acl, apply_set_object_acl, void, kAccessControl, client)          \
   ROW(RenameObject, rename_object, apply_rename_object, void, kBase, client)                     \
   ROW(MoveParts, move_parts, apply_move_parts, void, kBase, internal)                            \
   /* Multipart uploads. Nodes also abort expired uploads themselves. */                          \

@@ -15,6 +15,15 @@ namespace predastore::meta {
 
 // Where the tags of an object are among its headers.
 inline constexpr const char* kTaggingHeader = "x-amz-tagging";
+inline constexpr const char* kAclHeader = "x-amz-acl";
+
+struct SetObjectAcl {
+  std::string bucket;
+  std::string key;
+  std::string acl;  // stored as headers[kAclHeader]; empty: none
+  std::string expected_etag;
+  std::int64_t expected_modified_ms = 0;
+};
 
 // What a write above a bucket's quota fails with, as NoSpace.
 inline constexpr const char* kQuotaDetail = "quota";
@@ -187,6 +196,8 @@ class ObjectService : public virtual LayoutReader {
   // takes them away. Nothing else of the object changes.
   Task<Result<void>> set_tagging(std::string bucket, std::string key, std::string tagging,
                                  WriteDeadline deadline);
+  // Conflict if the object was replaced.
+  Task<Result<void>> set_acl(SetObjectAcl change, WriteDeadline deadline);
   // The object gets another name, and nothing else of it changes; what had that name is replaced.
   // NotFound "key": there is no source. Conflict: a condition, which the detail names.
   // InvalidArgument "client token": it stood for another rename.

@@ -251,5 +251,31 @@ TEST_F(MetaTest, tags_change_nothing_but_themselves) {
             ErrorCode::NotFound);
 }
 
+TEST_F(MetaObjects, an_acl_is_set_only_on_the_expected_object) {
+  const ObjectRecord record = put("k").value();
+  SetObjectAcl change{"b", "k", "grants", record.etag, record.last_modified_ms + 1};
+  EXPECT_EQ(code_of(run(service().set_acl(change, soon()))), ErrorCode::Conflict);
+  change.expected_modified_ms = record.last_modified_ms;
+  ASSERT_TRUE(run(service().set_acl(change, soon())));
+  EXPECT_EQ(get("k")->record.headers.at(kAclHeader), "grants");
+  change.acl.clear();
+  ASSERT_TRUE(run(service().set_acl(change, soon())));
+  EXPECT_EQ(get("k")->record.headers, record.headers);
+}
+
+TEST_F(MetaObjects, a_write_authorized_for_a_deleted_bucket_does_not_reach_its_successor) {
+  WriteDeadline permit{soon()};
+  permit.incarnation = context().bucket.incarnation;
+  ASSERT_TRUE(run(service().delete_bucket("b", permit)));
+  make_bucket("b");
+  EXPECT_EQ(code_of(run(service().delete_bucket("b", permit))), ErrorCode::NotFound);
+  ASSERT_TRUE(put("k"));
+  EXPECT_EQ(code_of(run(service().delete_objects("b", {"k"}, {}, permit))), ErrorCode::NotFound);
+  EXPECT_EQ(code_of(run(service().set_tagging("b", "k", "a=1", permit))), ErrorCode::NotFound);
+  EXPECT_EQ(code_of(run(service().set_bucket_document({"b", "policy", "{}", {}}, permit))),
+            ErrorCode::NotFound);
+  EXPECT_TRUE(erase("k"));
+}
+
 }  // namespace
 }  // namespace predastore::meta

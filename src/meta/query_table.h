@@ -16,6 +16,8 @@
   ROW(ListBuckets, list_buckets, answer_buckets, BucketList, buckets, kBase, scan)                 \
   ROW(GetBucketDocument, bucket_document, answer_bucket_document, BucketDocument, bucket_document, \
       kBucketDocuments, lookup)                                                                    \
+  ROW(GetBucketDocuments, bucket_documents, answer_bucket_documents, BucketDocuments,              \
+      bucket_documents, kAccessControl, lookup)                                                    \
   ROW(GetWriteContext, write_context, answer_write_context, WriteContextAnswer, write_context,     \
       kBase, lookup)                                                                               \
   ROW(GetBucketUses, bucket_uses, answer_bucket_uses, BucketUses, bucket_uses, kBucketUsage, scan) \
@@ -35,6 +37,10 @@
   ROW(GarbageQueue, garbage_queue, answer_garbage_queue, GarbageItems, garbage_items, kBase, scan) \
   ROW(GetDriveMarks, drive_marks, answer_drive_marks, DriveMarks, drive_marks, kBase, scan)        \
   ROW(GetOldRings, old_rings, answer_old_rings, OldRings, old_rings, kOldRingQuery, scan)          \
+  /* queries/access_queries.cc */                                                                  \
+  ROW(ListAccess, list_access, answer_access_page, AccessPage, access_page, kAccessControl, scan)  \
+  ROW(GetAccessChanges, access_changes, answer_access_changes, AccessPage, access_page,            \
+      kAccessControl, lookup)                                                                      \
   /* queries/cluster_queries.cc */                                                                 \
   ROW(GetClusterState, cluster_state, answer_cluster_state, ClusterStateAnswer, cluster_state,     \
       kBase, scan)                                                                                 \

@@ -123,7 +123,9 @@ class TopologyService : public virtual Client {
 
   // By the leader, which this node must be (else NotLeader). All nodes must know the new level: a
   // replica that does not stops there. Conflict: `from` is not the current one.
-  Task<Result<void>> raise_feature_level(FeatureLevel from, FeatureLevel to, Instant deadline);
+  // `account_id` names the first account if this reaches feature::kAccessControl.
+  Task<Result<void>> raise_feature_level(FeatureLevel from, FeatureLevel to, Instant deadline,
+                                         std::string account_id = {});
 };
 
 }  // namespace predastore::meta

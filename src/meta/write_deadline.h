@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "env/clock.h"
+#include "model/ids.h"
 
 namespace predastore::meta {
 
@@ -16,6 +17,8 @@ struct WriteDeadline {
   Instant at;
   // Asked before each try: false once its client no longer waits. Nothing is asked after the call.
   std::function<bool()> is_wanted;
+  // The bucket for which the write was authorized; a later one of that name is NotFound. 0: any.
+  Incarnation incarnation{};
 };
 
 }  // namespace predastore::meta

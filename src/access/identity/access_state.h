@@ -8,6 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include "model/feature_level.h"
+
 namespace predastore::access {
 
 struct Record;  // access/identity/record.h
@@ -29,7 +31,8 @@ struct AccessOptions {
 class AccessState {
  public:
   // False below feature::kAccessControl: every key may use all of S3, and only keys can change.
-  bool is_enabled() const { return generation_ != 0; }
+  bool is_enabled() const { return level_ >= feature::kAccessControl; }
+  FeatureLevel feature_level() const { return level_; }
   std::uint64_t generation() const { return generation_; }
   AccessOptions options() const;
 
@@ -47,15 +50,19 @@ class AccessState {
   const Record* find_by_id(std::string_view id) const;
   const Record* find_by_arn(std::string_view arn) const;
 
-  void set_generation(std::uint64_t generation) { generation_ = generation; }
+  void set_version(FeatureLevel level, std::uint64_t generation) {
+    level_ = level;
+    generation_ = generation;
+  }
   void put(std::shared_ptr<const Record> record);
   void erase(std::string_view name);
 
  private:
+  FeatureLevel level_ = feature::kBase;
   std::uint64_t generation_ = 0;
   // The keys point into the records.
   std::map<std::string_view, std::shared_ptr<const Record>> records_;
-  std::map<std::string_view, const Record*> entities_;  // by id
+  std::map<std::string_view, const Record*> entities_;   // by id
   std::map<std::string_view, const Account*> accounts_;  // by id
   const Record* options_ = nullptr;
 };

@@ -1,8 +1,7 @@
 #include "access/identity/access_store.h"
 
-#include <algorithm>
-
 #include "access/identity/transaction.h"
+#include "meta/client/requests.h"
 #include "meta/meta_service.h"
 #include "meta/settings.h"
 #include "telemetry/log.h"
@@ -11,22 +10,23 @@ namespace predastore::access {
 namespace {
 
 constexpr std::uint64_t kRetryDelayMaxMs = 20;
+constexpr std::size_t kChangeMaxBytes = 4 << 20;
 
-Result<AccessStatePtr> with_rows(const AccessState* base, const meta::AccessPage& page) {
+Result<AccessStatePtr> with_rows(const AccessState* base, const pb::AccessPage& page) {
   auto state = std::make_shared<AccessState>(base == nullptr ? AccessState{} : *base);
-  state->set_generation(page.generation);
-  for (const meta::AccessRow& row : page.rows) {
-    if (!row.value) {
-      state->erase(row.name);
+  state->set_version(FeatureLevel{page.feature_level()}, page.generation());
+  for (const pb::Pair& row : page.rows()) {
+    if (row.value().empty()) {
+      state->erase(row.key());
       continue;
     }
     pb::AccessRecord stored;
-    if (!stored.ParseFromString(*row.value) || records::name_of(stored) != row.name)
-      return make_error(ErrorCode::Corruption, "cannot decode the access record " + row.name);
+    if (!stored.ParseFromString(row.value()) || records::name_of(stored) != row.key())
+      return make_error(ErrorCode::Corruption, "cannot decode the access record " + row.key());
     RecordPtr record = compile_record(std::move(stored));
     if (record->policy_error)
       telemetry::log_error("failed to compile a stored policy; it denies all requests",
-                           {{"record", row.name}, {"error", record->policy_error->detail}});
+                           {{"record", row.key()}, {"error", record->policy_error->detail}});
     state->put(std::move(record));
   }
   const Record* options = state->find(records::kOptions);
@@ -36,10 +36,19 @@ Result<AccessStatePtr> with_rows(const AccessState* base, const meta::AccessPage
 }
 
 Task<Result<AccessStatePtr>> compile_rows(Blocking& pool, AccessStatePtr base,
-                                          meta::AccessPage page) {
-  if (base != nullptr && page.generation == base->generation()) co_return base;
+                                          pb::AccessPage page) {
+  if (base != nullptr && page.generation() == base->generation() &&
+      FeatureLevel{page.feature_level()} == base->feature_level())
+    co_return base;
   const auto compile = [&] { return with_rows(base.get(), page); };
   co_return co_await run_blocking(pool, compile);
+}
+
+Task<Result<pb::AccessPage>> fetch_changes(meta::Client& client, std::uint64_t since,
+                                           Instant deadline) {
+  pb::GetAccessChanges request;
+  request.set_since(since);
+  return client.fetch(std::move(request), deadline);
 }
 
 }  // namespace
@@ -91,8 +100,8 @@ Task<Result<AccessStore::Snapshot>> AccessStore::snapshot(Duration age_max, Inst
 Task<Result<AccessStatePtr>> AccessStore::read(Instant deadline) {
   const AccessStatePtr base = snapshot_.state;
   if (base != nullptr && base->is_enabled()) {
-    PREDA_CO_TRY(auto changes, co_await meta_.access_changes(base->generation(), deadline));
-    if (!changes.is_truncated)
+    PREDA_CO_TRY(auto changes, co_await fetch_changes(meta_, base->generation(), deadline));
+    if (!changes.is_truncated())
       co_return co_await compile_rows(env_.blocking, base, std::move(changes));
   } else {
     PREDA_CO_TRY(AccessStatePtr state, co_await read_key_settings(deadline));
@@ -106,9 +115,12 @@ Task<Result<AccessStatePtr>> AccessStore::read_key_settings(Instant deadline) {
   PREDA_CO_TRY(auto settings, co_await meta::settings::kAccessKey.list(meta_, deadline));
   PREDA_CO_TRY(const auto cluster, co_await meta_.cluster_state(deadline));
   if (cluster.feature_level >= feature::kAccessControl) co_return AccessStatePtr{};
-  if (snapshot_.state != nullptr && settings == key_settings_) co_return snapshot_.state;
+  if (snapshot_.state != nullptr && settings == key_settings_ &&
+      snapshot_.state->feature_level() == cluster.feature_level)
+    co_return snapshot_.state;
   key_settings_ = std::move(settings);
   auto state = std::make_shared<AccessState>();
+  state->set_version(cluster.feature_level, 0);
   for (pb::AccessRecord& stored : records::initial_records(account_id_, key_settings_, 0))
     state->put(compile_record(std::move(stored)));
   co_return AccessStatePtr{std::move(state)};
@@ -116,23 +128,19 @@ Task<Result<AccessStatePtr>> AccessStore::read_key_settings(Instant deadline) {
 
 // Pages can belong to different generations. The changes since the first page make them consistent.
 Task<Result<AccessStatePtr>> AccessStore::read_all(Instant deadline) {
-  PREDA_CO_TRY(meta::AccessPage all, co_await meta_.list_access("", deadline));
-  const std::uint64_t first_generation = all.generation;
-  const auto append = [&all](meta::AccessPage& page) {
-    std::ranges::move(page.rows, std::back_inserter(all.rows));
-    all.generation = page.generation;
-    all.is_truncated = page.is_truncated;
-  };
-  while (all.is_truncated) {
-    PREDA_CO_TRY(auto page, co_await meta_.list_access(all.rows.back().name, deadline));
-    append(page);
+  pb::ListAccess request;
+  PREDA_CO_TRY(pb::AccessPage all, co_await meta_.fetch(request, deadline));
+  const std::uint64_t first_generation = all.generation();
+  while (all.is_truncated() && !all.rows().empty()) {
+    request.set_after(all.rows().rbegin()->key());
+    PREDA_CO_TRY(const auto page, co_await meta_.fetch(request, deadline));
+    all.clear_is_truncated();
+    all.MergeFrom(page);
   }
-  if (all.generation != first_generation) {
-    PREDA_CO_TRY(auto changes, co_await meta_.access_changes(first_generation, deadline));
-    if (changes.is_truncated)
-      co_return make_error(ErrorCode::Unavailable, "the access records changed during a reload");
-    append(changes);
-  }
+  PREDA_CO_TRY(auto changes, co_await fetch_changes(meta_, first_generation, deadline));
+  if (changes.is_truncated())
+    co_return make_error(ErrorCode::Unavailable, "the access records changed during a reload");
+  all.MergeFrom(changes);
   co_return co_await compile_rows(env_.blocking, nullptr, std::move(all));
 }
 
@@ -158,14 +166,19 @@ Task<Result<void>> AccessStore::change(Edit edit, Instant deadline) {
 
 Task<Result<void>> AccessStore::commit(const Transaction& transaction, Instant deadline) {
   const AccessState& state = transaction.state();
-  std::vector<meta::AccessRow> rows;
+  pb::ChangeAccess command;
+  command.set_generation(state.generation());
   for (const Transaction::Change& each : transaction.changes()) {
-    rows.push_back({each.name, std::nullopt});
-    if (each.after != nullptr) rows.back().value = each.after->stored.SerializeAsString();
+    pb::Pair& row = *command.add_rows();
+    row.set_key(each.name);
+    if (each.after != nullptr) row.set_value(each.after->stored.SerializeAsString());
   }
-  if (rows.empty()) co_return Result<void>{};
+  if (command.rows().empty()) co_return Result<void>{};
+  if (command.ByteSizeLong() > kChangeMaxBytes)
+    co_return make_error(ErrorCode::NoSpace,
+                         "the change exceeds 4 MiB. Split it into smaller ones");
   if (!state.is_enabled()) co_return co_await commit_key_setting(transaction, deadline);
-  co_return co_await meta_.change_access(state.generation(), std::move(rows), deadline);
+  co_return co_await meta_.submit(std::move(command), deadline);
 }
 
 Task<Result<void>> AccessStore::commit_key_setting(const Transaction& transaction,

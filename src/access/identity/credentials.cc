@@ -58,9 +58,9 @@ std::optional<Identity> session_identity(const AccessState& state, OpenedToken o
                                          std::int64_t now_ms) {
   const pb::SessionToken& session = opened.session;
   const Record* key = find_usable_key(state, session.key(), now_ms);
-  const bool has_source =
-      key != nullptr ? key_fingerprint(key->key().secret()) == session.key_fingerprint()
-                     : state.find_by_id(session.provider()) != nullptr;
+  const bool has_source = key != nullptr
+                              ? key_fingerprint(key->key().secret()) == session.key_fingerprint()
+                              : state.find_by_id(session.provider()) != nullptr;
   if (!has_source) return std::nullopt;
 
   std::optional<Identity> identity;
@@ -100,7 +100,8 @@ Credential resolve_credential(const AccessStatePtr& state, const std::string& ke
     if (opened->session.expires_ms() <= now_ms) return {Status::expired_token, nullptr, state};
     identity = session_identity(*state, *std::move(opened), now_ms);
   }
-  if (!identity) return {token.empty() ? Status::unknown_key : Status::invalid_token, nullptr, state};
+  if (!identity)
+    return {token.empty() ? Status::unknown_key : Status::invalid_token, nullptr, state};
   identity->access_key_id = key_id;
   return {Status::valid, std::make_shared<const Identity>(*std::move(identity)), state};
 }

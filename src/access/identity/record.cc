@@ -55,10 +55,9 @@ RecordPtr aws_policy(const char* name, std::string_view actions) {
   entity.set_default_version(1);
   pb::PolicyVersion& version = *entity.add_versions();
   version.set_number(1);
-  version.set_document(
-      fmt::format(R"({{"Version": "2012-10-17", "Statement": )"
-                  R"([{{"Effect": "Allow", "Action": [{}], "Resource": "*"}}]}})",
-                  actions));
+  version.set_document(fmt::format(R"({{"Version": "2012-10-17", "Statement": )"
+                                   R"([{{"Effect": "Allow", "Action": [{}], "Resource": "*"}}]}})",
+                                   actions));
   return compile_record(std::move(stored));
 }
 

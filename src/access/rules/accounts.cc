@@ -57,8 +57,9 @@ Result<void> delete_account(Transaction& transaction, std::string_view id_or_nam
        {Entity::USER, Entity::GROUP, Entity::ROLE, Entity::POLICY, Entity::PROVIDER}) {
     const auto entities = list_entities(state, kind, id);
     if (!entities.empty())
-      return make_error(ErrorCode::Conflict, fmt::format("cannot delete account {}: delete {} first",
-                                                         id_or_name, entities.front()->arn));
+      return make_error(ErrorCode::Conflict,
+                        fmt::format("cannot delete account {}: delete {} first", id_or_name,
+                                    entities.front()->arn));
   }
   for (const Record* key : keys_of(state, id, "")) transaction.erase(*key);
   transaction.erase(*record);

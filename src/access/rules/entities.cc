@@ -16,18 +16,20 @@ struct KindRules {
   int per_account;
 };
 constexpr std::array<KindRules, Entity::Kind_ARRAYSIZE> kKindRules{{
-    {"AIDA", {1, 64}, 10'000},               // user
-    {"AGPA", {1, 128}, 500},                 // group
-    {"AROA", {1, 64}, 1000},                 // role
-    {"ANPA", {1, 128}, 1500},                // policy
-    {"AOPA", {1, 255, "-._~%:/[]"}, 100},    // provider
+    {"AIDA", {1, 64}, 10'000},             // user
+    {"AGPA", {1, 128}, 500},               // group
+    {"AROA", {1, 64}, 1000},               // role
+    {"ANPA", {1, 128}, 1500},              // policy
+    {"AOPA", {1, 255, "-._~%:/[]"}, 100},  // provider
 }};
 constexpr NameRule kInlinePolicyName{1, 128};
 constexpr NameRule kPath{1, 512, "/+=,.@_-"};
 constexpr std::uint32_t kRoleSessionMinS = 3600;
 constexpr std::uint32_t kRoleSessionMaxS = 12 * 3600;
 
-const KindRules& rules_of(Entity::Kind kind) { return kKindRules.at(static_cast<std::size_t>(kind)); }
+const KindRules& rules_of(Entity::Kind kind) {
+  return kKindRules.at(static_cast<std::size_t>(kind));
+}
 
 Result<void> check_reference(const AccessState& state, const Entity& from, Entity::Kind kind,
                              const std::string& id) {
@@ -175,7 +177,8 @@ Result<const Record*> save_entity(Transaction& transaction, Entity entity) {
     transaction.erase(*previous);
   } else {
     const auto count = std::ssize(list_entities(state, entity.kind(), entity.account()));
-    PREDA_CHECK(check_limit(fmt::format("{} records per account", kind), count + 1, rules.per_account));
+    PREDA_CHECK(
+        check_limit(fmt::format("{} records per account", kind), count + 1, rules.per_account));
     entity.set_id(fmt::format("{}{:017X}", rules.id_prefix, transaction.generator().next_u64()));
     entity.set_created_ms(transaction.now_ms());
   }

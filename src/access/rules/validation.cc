@@ -31,7 +31,8 @@ Result<void> check_text(std::string_view what, std::string_view text, std::size_
 
 Result<void> check_limit(std::string_view what, std::ptrdiff_t count, std::ptrdiff_t limit) {
   if (count <= limit) return {};
-  return make_error(ErrorCode::NoSpace, fmt::format("cannot exceed the limit of {} {}", limit, what));
+  return make_error(ErrorCode::NoSpace,
+                    fmt::format("cannot exceed the limit of {} {}", limit, what));
 }
 
 Error not_found(std::string_view what, std::string_view name) {

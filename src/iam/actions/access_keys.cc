@@ -1,7 +1,7 @@
 #include "access/rules/keys.h"
-#include "s3/dates.h"
 #include "iam/actions/handlers.h"
 #include "iam/actions/responses.h"
+#include "s3/dates.h"
 
 namespace predastore::iam {
 namespace {
@@ -44,7 +44,8 @@ Result<void> create_access_key(Call& call) {
 
 Result<void> update_access_key(Call& call) {
   const std::string status = call.parameters.get("Status");
-  if (status != "Active" && status != "Inactive") return invalid("Status must be Active or Inactive");
+  if (status != "Active" && status != "Inactive")
+    return invalid("Status must be Active or Inactive");
   PREDA_TRY(const Record* record, named_key(call));
   pb::AccessKey key = record->key();
   key.set_is_enabled(status == "Active");

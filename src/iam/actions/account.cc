@@ -1,9 +1,9 @@
 #include "access/rules/accounts.h"
 #include "access/rules/entities.h"
 #include "access/rules/keys.h"
-#include "s3/dates.h"
 #include "iam/actions/handlers.h"
 #include "iam/actions/responses.h"
+#include "s3/dates.h"
 
 namespace predastore::iam {
 

@@ -1,4 +1,5 @@
 #include "access/rules/entities.h"
+
 #include "iam/action.h"
 #include "iam/actions/handlers.h"
 #include "iam/actions/responses.h"

@@ -7,7 +7,8 @@ namespace {
 
 Result<void> set_membership(Call& call, bool is_member) {
   PREDA_TRY(const std::string name, call.parameters.require("UserName"));
-  PREDA_TRY(const Record* record, access::get_entity(call.state, Entity::USER, call.account(), name));
+  PREDA_TRY(const Record* record,
+            access::get_entity(call.state, Entity::USER, call.account(), name));
   Entity user = record->entity();
   if (is_member)
     access::add_unique(*user.mutable_groups(), call.entity.id());

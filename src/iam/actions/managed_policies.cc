@@ -1,10 +1,12 @@
 #include <fmt/format.h>
+
 #include <utility>
+
 #include "access/rules/entities.h"
 #include "access/rules/policies.h"
-#include "s3/dates.h"
 #include "iam/actions/handlers.h"
 #include "iam/actions/responses.h"
+#include "s3/dates.h"
 
 namespace predastore::iam {
 namespace {
@@ -22,7 +24,8 @@ Result<const pb::PolicyVersion*> named_version(const Call& call) {
 }
 
 // Leaves the element open.
-s3::XmlWriter& open_version(Call& call, std::string_view element, const pb::PolicyVersion& version) {
+s3::XmlWriter& open_version(Call& call, std::string_view element,
+                            const pb::PolicyVersion& version) {
   return call.xml()
       .open(element)
       .element("VersionId", version_id(version))

@@ -57,7 +57,8 @@ Result<void> attach_policy(Call& call) {
 
 Result<void> detach_policy(Call& call) {
   PREDA_TRY(const Record* managed, named_policy(call, "PolicyArn"));
-  if (access::erase_value(*call.entity.mutable_attached_policies(), managed->entity().id())) return {};
+  if (access::erase_value(*call.entity.mutable_attached_policies(), managed->entity().id()))
+    return {};
   return make_error(ErrorCode::NotFound, managed->arn + " is not attached to " + call.target->arn);
 }
 

@@ -1,8 +1,8 @@
 #include "access/rules/entities.h"
-#include "iam/oidc/fetch.h"
-#include "s3/dates.h"
 #include "iam/actions/handlers.h"
 #include "iam/actions/responses.h"
+#include "iam/oidc/fetch.h"
+#include "s3/dates.h"
 
 namespace predastore::iam {
 namespace {

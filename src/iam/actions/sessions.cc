@@ -1,13 +1,14 @@
 #include <algorithm>
 #include <utility>
+
 #include "access/identity/credentials.h"
 #include "access/identity/session_token.h"
 #include "access/rules/entities.h"
 #include "iam/action.h"
-#include "iam/oidc/web_identity.h"
-#include "s3/dates.h"
 #include "iam/actions/handlers.h"
 #include "iam/actions/responses.h"
+#include "iam/oidc/web_identity.h"
+#include "s3/dates.h"
 
 namespace predastore::iam {
 namespace {
@@ -125,7 +126,8 @@ Result<const Record*> authorize_role(Call& call, const policy::Caller& caller,
     call.context.add("sts:SourceIdentity", session.source_identity());
   }
   for (const std::string& need : needs) {
-    PREDA_CHECK(call.authorize(policy::Request{caller, need, arn, account, call.context}, policies));
+    PREDA_CHECK(
+        call.authorize(policy::Request{caller, need, arn, account, call.context}, policies));
   }
   return role;
 }
@@ -199,7 +201,8 @@ Result<void> assume_role(Call& call) {
       return invalid("cannot change the source identity of a session");
     session.set_source_identity(*source);
   }
-  if (const std::string* id = parameters.find("ExternalId")) call.context.add("sts:ExternalId", *id);
+  if (const std::string* id = parameters.find("ExternalId"))
+    call.context.add("sts:ExternalId", *id);
   PREDA_TRY(const Record* role,
             authorize_role(call, call.caller.caller(), call.caller.policies(), session));
   PREDA_CHECK(add_session_policies(call, session, role->entity().account()));

@@ -11,7 +11,8 @@ namespace predastore::iam::oidc {
 namespace {
 
 Result<s3client::Endpoint> endpoint_of(const std::string& url) {
-  return s3client::parse_endpoint(url.substr(0, url.find('/', std::string_view{"https://"}.size())));
+  return s3client::parse_endpoint(
+      url.substr(0, url.find('/', std::string_view{"https://"}.size())));
 }
 
 }  // namespace
@@ -24,7 +25,8 @@ bool is_loopback_url(const std::string& url) {
 Result<void> check_url(const std::string& url, bool allows_loopback) {
   const auto endpoint = endpoint_of(url);
   if (!endpoint || (!endpoint->is_loopback && !url.starts_with("https://")))
-    return make_error(ErrorCode::InvalidArgument, "invalid provider URL: use https://HOST[:PORT][/PATH]");
+    return make_error(ErrorCode::InvalidArgument,
+                      "invalid provider URL: use https://HOST[:PORT][/PATH]");
   if (endpoint->is_loopback && !allows_loopback)
     return make_error(ErrorCode::InvalidArgument,
                       "invalid provider URL: a loopback host is allowed only for a local issuer in "

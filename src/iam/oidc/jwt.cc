@@ -45,14 +45,17 @@ bool verify(const SigningKey& key, const Jwt& token) {
       cjose_jwk_import(key.jwk.c_str(), key.jwk.size(), &error), &cjose_jwk_release};
   const std::unique_ptr<cjose_jws_t, void (*)(cjose_jws_t*)> jws{
       cjose_jws_import(token.text.c_str(), token.text.size(), &error), &cjose_jws_release};
-  const bool is_valid = jwk != nullptr && jws != nullptr && cjose_jws_verify(jws.get(), jwk.get(), &error);
+  const bool is_valid =
+      jwk != nullptr && jws != nullptr && cjose_jws_verify(jws.get(), jwk.get(), &error);
   ERR_clear_error();  // OpenSSL would report it to the next caller on this thread
   return is_valid;
 }
 
 // cjose does not check that these are present.
 bool has_public_parameters(const boost::json::object& key) {
-  const auto bits = [&](const char* name) { return from_base64url(string_member(key, name)).size() * 8; };
+  const auto bits = [&](const char* name) {
+    return from_base64url(string_member(key, name)).size() * 8;
+  };
   const std::string type = string_member(key, "kty");
   if (type == "RSA") return bits("n") >= kRsaBitsMin && bits("n") <= kRsaBitsMax && bits("e") > 0;
   return type == "EC" && bits("x") > 0 && bits("y") > 0;

@@ -40,8 +40,10 @@ Result<void> check_period(const json::object& claims, std::int64_t now_ms) {
   const json::value* starts = claims.if_contains("nbf");
   if (expires == nullptr || !expires->is_number()) return invalid("the token has no exp claim");
   if (now_s >= expires->to_number<double>() + kClockSkewS)
-    return make_error(ErrorCode::TimedOut, "the token has expired. Get a new one from the provider");
-  if (starts != nullptr && (!starts->is_number() || now_s < starts->to_number<double>() - kClockSkewS))
+    return make_error(ErrorCode::TimedOut,
+                      "the token has expired. Get a new one from the provider");
+  if (starts != nullptr &&
+      (!starts->is_number() || now_s < starts->to_number<double>() - kClockSkewS))
     return invalid("the token is not valid yet. Check the clocks of the provider and the cluster");
   return {};
 }
@@ -80,7 +82,8 @@ Result<void> add_tags(const json::object& claims, WebIdentity& identity) {
     return invalid("the token's principal_tags must be an object with at most 50 tags");
   for (const json::key_value_pair& tag : *tags) {
     const std::vector<std::string> values = values_of(&tag.value());
-    if (values.size() != 1) return invalid("a session tag in the token must have exactly one value");
+    if (values.size() != 1)
+      return invalid("a session tag in the token must have exactly one value");
     access::set_named(identity.tags, std::string{tag.key()}, values.front());
   }
   identity.transitive_tags = values_of(outer->if_contains("transitive_tag_keys"));

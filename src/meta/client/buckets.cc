@@ -154,6 +154,19 @@ Task<Result<BucketDocument>> BucketService::get_bucket_document(std::string buck
   co_return document;
 }
 
+Task<Result<BucketWithDocuments>> BucketService::get_bucket_documents(
+    std::string bucket, std::vector<std::string> names, Instant deadline) {
+  pb::GetBucketDocuments request;
+  request.set_bucket(std::move(bucket));
+  for (std::string& name : names) request.add_names(std::move(name));
+  PREDA_CO_TRY(const auto found, co_await fetch(std::move(request), deadline));
+  BucketWithDocuments result;
+  PREDA_CO_TRY(result.bucket, from_message(found.bucket()));
+  result.changes = found.changes();
+  for (const pb::Pair& each : found.documents()) result.documents.emplace(each.key(), each.value());
+  co_return result;
+}
+
 Task<Result<void>> BucketService::set_bucket_document(BucketDocumentChange change,
                                                       WriteDeadline deadline) {
   PREDA_CO_TRY(const bool is_known, co_await has_reached(feature::kBucketDocuments, deadline.at));

@@ -101,6 +101,16 @@ Task<Result<void>> ObjectService::set_tagging(std::string bucket, std::string ke
   return submit(std::move(request), std::move(deadline));
 }
 
+Task<Result<void>> ObjectService::set_acl(SetObjectAcl change, WriteDeadline deadline) {
+  pb::SetObjectAcl request;
+  request.set_bucket(std::move(change.bucket));
+  request.set_key(std::move(change.key));
+  request.set_acl(std::move(change.acl));
+  request.set_expected_etag(std::move(change.expected_etag));
+  request.set_expected_modified_ms(change.expected_modified_ms);
+  return submit(std::move(request), std::move(deadline));
+}
+
 Task<Result<void>> ObjectService::rename_object(RenameObject rename, WriteDeadline deadline) {
   return submit(to_message(rename), std::move(deadline));
 }

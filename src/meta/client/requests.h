@@ -13,6 +13,11 @@ namespace request_detail {
 
 template <class Response>
 Task<Result<Response>> run_command(Client* client, pb::Command command, WriteDeadline deadline) {
+  if (deadline.incarnation.value() != 0) {
+    PREDA_CO_TRY(const bool is_known,
+                 co_await client->has_reached(feature::kAccessControl, deadline.at));
+    if (is_known) command.set_bucket_incarnation(deadline.incarnation.value());
+  }
   Result<pb::Answer> answer = co_await client->execute(std::move(command), std::move(deadline));
   if (!answer) co_return std::move(answer).error();
   if constexpr (std::is_void_v<Response>) {

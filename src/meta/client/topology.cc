@@ -2,6 +2,7 @@
 
 #include "base/build_name.h"
 #include "base/codec.h"
+#include "meta/bootstrap.h"
 #include "meta/client/requests.h"
 #include "meta/service/answers.h"
 #include "meta/topology_service.h"
@@ -150,8 +151,10 @@ Task<Result<void>> TopologyService::drop_ring(RingEpoch epoch, Instant deadline)
 }
 
 Task<Result<void>> TopologyService::raise_feature_level(FeatureLevel from, FeatureLevel to,
-                                                        Instant deadline) {
+                                                        Instant deadline, std::string account_id) {
   pb::RaiseFeatureLevel request;
+  if (to >= feature::kAccessControl && account_id != kDefaultAccountId)
+    request.set_account_id(std::move(account_id));
   request.set_from(static_cast<std::uint32_t>(from));
   request.set_to(static_cast<std::uint32_t>(to));
   request.set_build(std::string{build_name()});

@@ -50,6 +50,24 @@ Result<void> answer_bucket_document(State& state, const pb::GetBucketDocument& q
   return {};
 }
 
+Result<void> answer_bucket_documents(State& state, const pb::GetBucketDocuments& query,
+                                     pb::BucketDocuments& out) {
+  PREDA_TRY(const BucketRecord found, find_bucket(state, query.bucket()));
+  *out.mutable_bucket() = to_message(found);
+  out.set_changes(state.document_changes(found.incarnation));
+  for (const std::string& name : query.names()) {
+    auto value = state.view().get(kTopology, keys::bucket_document(found.incarnation, name));
+    if (!value) continue;
+    pb::Pair& document = *out.add_documents();
+    document.set_key(name);
+    document.set_value(*std::move(value));
+  }
+  // A view is not a snapshot. The client retries.
+  if (state.document_changes(found.incarnation) != out.changes())
+    return make_error(ErrorCode::Unavailable, "the bucket's settings changed during the read");
+  return {};
+}
+
 Result<void> answer_write_context(State& state, const pb::GetWriteContext& query,
                                   pb::WriteContextAnswer& out) {
   PREDA_TRY(const BucketRecord found, find_bucket(state, query.bucket()));

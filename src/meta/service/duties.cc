@@ -40,6 +40,9 @@ pb::Initialise initialise_command(const Bootstrap& bootstrap) {
   if (bootstrap.feature_level > FeatureLevel::first) request.set_build(std::string{build_name()});
   if (bootstrap.feature_level >= feature::kInitialAdministrators)
     request.set_is_administered_by_nodes(bootstrap.is_administered_by_nodes);
+  if (bootstrap.feature_level >= feature::kAccessControl &&
+      bootstrap.account_id != kDefaultAccountId)
+    request.set_account_id(bootstrap.account_id);
   pb::Limits* limits = request.mutable_limits();
   limits->set_write_epochs(bootstrap.limits.write_epochs);
   limits->set_garbage_epochs(bootstrap.limits.garbage_epochs);

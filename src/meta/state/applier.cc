@@ -116,6 +116,8 @@ pb::Answer Applier::apply_command(pb::Command& command) {
   StateView& view = txn_.state.view();
   view.mark();
   system_before_ = txn_.system;
+  txn_.incarnation.reset();
+  if (command.bucket_incarnation() != 0) txn_.incarnation.emplace(command.bucket_incarnation());
   Result<pb::Answer> result = run_handler(txn_, command);
   if (result) return *std::move(result);
   view.roll_back();

@@ -68,6 +68,16 @@ Result<void> check_inline(Transaction& txn, const ObjectRecord& record, const st
   return {};
 }
 
+// An empty value removes the header.
+void set_header(Transaction& txn, const std::string& key, const ObjectRecord& current,
+                const char* name, const std::string& value) {
+  ObjectRecord record = current;
+  record.headers.erase(name);
+  if (!value.empty()) record.headers[name] = value;
+  txn.state.erase_object(key, current);
+  txn.state.put_object(key, record);
+}
+
 }  // namespace
 
 // A failover between leaders whose clocks differ slightly must not turn the time of a key back. A
@@ -133,7 +143,7 @@ Result<pb::Object> store_object(Transaction& txn, const std::string& key, Object
 }
 
 Result<void> apply_delete_objects(Transaction& txn, pb::DeleteObjects& command) {
-  PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket()));
+  PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
   const Precondition precondition = from_message(command.precondition());
   for (const std::string& key : command.keys()) {
     const auto current = txn.state.find_object(bucket.incarnation, key);
@@ -150,7 +160,7 @@ Result<void> apply_delete_objects(Transaction& txn, pb::DeleteObjects& command) 
 // The record moves with all that it owns: nothing is released but what had the name before. The
 // layouts stay as they are, for chunks are placed by a hash that is stored with them.
 Result<void> apply_rename_object(Transaction& txn, pb::RenameObject& command) {
-  PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket()));
+  PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
   if (command.key().empty() || command.source().empty())
     return make_error(ErrorCode::InvalidArgument, "an empty key");
   const std::string token_key =
@@ -203,14 +213,21 @@ Result<void> apply_hold_garbage(Transaction& txn, pb::HoldGarbage& command) {
 // The record changes and nothing else of the object: its ids stay owned, its time and tag are those
 // of its bytes.
 Result<void> apply_set_tagging(Transaction& txn, pb::SetTagging& command) {
-  PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket()));
+  PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
   const auto current = txn.state.find_object(bucket.incarnation, command.key());
   if (!current) return make_error(ErrorCode::NotFound, kNoKey);
-  ObjectRecord record = *current;
-  record.headers.erase(kTaggingHeader);
-  if (!command.tagging().empty()) record.headers[kTaggingHeader] = command.tagging();
-  txn.state.erase_object(command.key(), *current);
-  txn.state.put_object(command.key(), record);
+  set_header(txn, command.key(), *current, kTaggingHeader, command.tagging());
+  return {};
+}
+
+Result<void> apply_set_object_acl(Transaction& txn, pb::SetObjectAcl& command) {
+  PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
+  const auto current = txn.state.find_object(bucket.incarnation, command.key());
+  if (!current) return make_error(ErrorCode::NotFound, kNoKey);
+  if (current->etag != command.expected_etag() ||
+      current->last_modified_ms != command.expected_modified_ms())
+    return make_error(ErrorCode::Conflict, "the object was replaced");
+  set_header(txn, command.key(), *current, kAclHeader, command.acl());
   return {};
 }
 

@@ -1,5 +1,6 @@
 #include "base/codec.h"
 #include "meta/administration.h"
+#include "meta/settings.h"
 #include "meta/state/transaction.h"
 #include "model/limits.h"
 
@@ -16,6 +17,15 @@ Result<void> check_limits(const pb::Limits& limits) {
     return make_error(ErrorCode::InvalidArgument, "a limit is zero");
   if (limits.inline_max_bytes() > kInlineMaxBytes)
     return make_error(ErrorCode::InvalidArgument, "more than may lie with the metadata");
+  return {};
+}
+
+Result<void> check_setting(const Transaction& txn, std::string_view name, std::string_view value) {
+  if (name.empty() || name.size() > kSettingNameMaxBytes || value.size() > kSettingValueMaxBytes)
+    return make_error(ErrorCode::InvalidArgument, "name or value of a setting");
+  // A gateway of an older release must find no key, because it would ignore the key's policies.
+  if (txn.has_reached(feature::kAccessControl) && name.starts_with(settings::kAccessKey.name))
+    return make_error(ErrorCode::Conflict, "access keys are not settings from feature level 7 on");
   return {};
 }
 
@@ -79,6 +89,7 @@ Result<void> apply_initialise(Transaction& txn, pb::Initialise& command) {
              command.is_administered_by_nodes() ? kByNodes : kByOperators);
   }
   if (txn.has_reached(feature::kBucketUsage)) txn.system.set_is_use_counted(true);
+  begin_access_control(txn, command.account_id());
   return {};
 }
 
@@ -90,6 +101,7 @@ Result<void> apply_raise_feature_level(Transaction& txn, pb::RaiseFeatureLevel& 
     return make_error(ErrorCode::InvalidArgument, "a feature level never falls");
   txn.system.set_feature_level(command.to());
   txn.system.set_feature_level_build(command.build());
+  begin_access_control(txn, command.account_id());
   return {};
 }
 
@@ -112,6 +124,7 @@ Result<void> apply_keep_alive(Transaction& /*txn*/, pb::KeepAlive& /*command*/) 
 
 Result<void> apply_recover(Transaction& txn, pb::Recover& /*command*/) {
   txn.system.set_is_sweep_off(true);  // until an operator enables it
+  reset_access_after_recovery(txn);
   return {};
 }
 
@@ -134,7 +147,7 @@ Result<pb::Bucket> apply_create_bucket(Transaction& txn, pb::CreateBucket& comma
 }
 
 Result<void> apply_delete_bucket(Transaction& txn, pb::DeleteBucket& command) {
-  PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket()));
+  PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
   if (txn.state.has_objects(bucket.incarnation))
     return make_error(ErrorCode::Conflict, "the bucket holds objects");
   // As AWS has it, uploads under way do not keep a bucket. There may be many: ticks abort them.
@@ -147,17 +160,13 @@ Result<void> apply_delete_bucket(Transaction& txn, pb::DeleteBucket& command) {
 }
 
 Result<void> apply_put_setting(Transaction& txn, pb::PutSetting& command) {
-  if (command.name().empty() || command.name().size() > kSettingNameMaxBytes ||
-      command.value().size() > kSettingValueMaxBytes)
-    return make_error(ErrorCode::InvalidArgument, "name or value of a setting");
+  PREDA_CHECK(check_setting(txn, command.name(), command.value()));
   txn.state.view().put(kTopology, keys::setting(command.name()), command.value());
   return {};
 }
 
 Result<void> apply_change_setting(Transaction& txn, pb::ChangeSetting& command) {
-  if (command.name().empty() || command.name().size() > kSettingNameMaxBytes ||
-      command.value().size() > kSettingValueMaxBytes)
-    return make_error(ErrorCode::InvalidArgument, "name or value of a setting");
+  PREDA_CHECK(check_setting(txn, command.name(), command.value()));
   const auto current = txn.state.view().get(kTopology, keys::setting(command.name()));
   const bool is_expected =
       command.has_expected() ? current && *current == command.expected() : !current.has_value();

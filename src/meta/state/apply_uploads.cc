@@ -65,7 +65,7 @@ Result<pb::Object> repeat_completed(Transaction& txn, const pb::CompleteUpload& 
 
 Result<pb::Upload> apply_create_upload(Transaction& txn, pb::CreateUpload& command) {
   PREDA_TRY(UploadRecord upload, from_message(command.upload()));
-  PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, upload.bucket));
+  PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, upload.bucket, txn.incarnation));
   if (upload.incarnation.value() != 0 && upload.incarnation != bucket.incarnation)
     return make_error(ErrorCode::NotFound, kNoBucket);
   if (upload.key.empty() || upload.upload_id.empty() || upload.upload_id.size() > kUploadIdMaxBytes)
@@ -178,7 +178,7 @@ void expire_completed_uploads(Transaction& txn, std::size_t count_max) {
 }
 
 Result<void> apply_abort_upload(Transaction& txn, pb::AbortUpload& command) {
-  PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket()));
+  PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
   const auto upload = txn.state.find_upload(bucket.incarnation, command.key(), command.upload_id());
   if (!upload) return make_error(ErrorCode::NotFound, kNoUpload);
   erase_upload(txn, *upload);

@@ -112,6 +112,8 @@ std::string ring(RingEpoch epoch) { return "r" + Encoder{}.be(epoch.value()).str
 std::string node(NodeId id) { return "n" + be64(id.value()); }
 std::string job(std::uint64_t id) { return "j" + be64(id); }
 std::string setting(std::string_view name) { return "s" + std::string{name}; }
+std::string access_record(std::string_view name) { return "ir" + std::string{name}; }
+std::string access_change(std::uint64_t generation) { return kAccessChanges + be64(generation); }
 std::string drive_mark_prefix(NodeId node) { return "v" + be64(node.value()); }
 std::string drive_mark(NodeId node, const DriveId& drive) {
   return drive_mark_prefix(node) + std::string{as_text(drive.span())};

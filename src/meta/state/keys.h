@@ -77,5 +77,9 @@ std::string bucket_use(Incarnation incarnation);
 std::string deleted_bucket(Incarnation incarnation);  // while there are uploads of it
 std::string job(std::uint64_t id);
 
+std::string access_record(std::string_view name);
+inline constexpr const char* kAccessChanges = "ic";
+std::string access_change(std::uint64_t generation);
+
 }  // namespace keys
 }  // namespace predastore::meta

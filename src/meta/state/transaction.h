@@ -23,11 +23,18 @@ struct Transaction {
   State& state;
   pb::System system;
   Sessions sessions;
-  std::int64_t time_ms = 0;          // set by the leader that proposed the entry
-  std::optional<Error> fatal_error;  // stops the replica
+  std::int64_t time_ms = 0;                // set by the leader that proposed the entry
+  std::optional<Error> fatal_error;        // stops the replica
+  std::optional<Incarnation> incarnation;  // of the bucket, if the current command requires one
 };
 
 // Rules that the handlers of several features share.
+
+// ---- apply_access.cc
+// When the level is first reached: creates the first account, and turns the keys into users.
+void begin_access_control(Transaction& txn, const std::string& account_id);
+// Ends all sessions, whose revocation may have been lost, and makes all nodes reload.
+void reset_access_after_recovery(Transaction& txn);
 
 // ---- apply_options.cc
 Result<void> put_document(Transaction& txn, Incarnation incarnation, const std::string& name,

@@ -1,0 +1,205 @@
+#include "iam/service.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "access/identity/session_token.h"
+#include "env/call_on.h"
+#include "iam/action.h"
+#include "iam/oidc/web_identity.h"
+
+namespace predastore::iam {
+namespace {
+
+constexpr Duration kRequestTimeout = 15s;
+
+struct Api {
+  std::string_view name;
+  std::string_view version;
+
+  std::string xmlns() const {
+    return fmt::format("xmlns=\"https://{}.amazonaws.com/doc/{}/\"", name, version);
+  }
+};
+constexpr Api kIamApi{"iam", "2010-05-08"};
+constexpr Api kStsApi{"sts", "2011-06-15"};
+
+std::pair<unsigned, std::string_view> status_and_code(const Error& error) {
+  switch (error.code) {
+    case ErrorCode::InvalidArgument:
+      return {400, error.detail.starts_with(access::kMalformedPolicy) ? "MalformedPolicyDocument"
+                                                                      : "ValidationError"};
+    case ErrorCode::Unauthorized: return {403, "AccessDenied"};
+    case ErrorCode::NotFound: return {404, "NoSuchEntity"};
+    case ErrorCode::AlreadyExists: return {409, "EntityAlreadyExists"};
+    case ErrorCode::Conflict: return {409, "DeleteConflict"};
+    case ErrorCode::NoSpace: return {409, "LimitExceeded"};
+    case ErrorCode::Corruption:
+    case ErrorCode::Internal: return {500, "ServiceFailure"};
+    case ErrorCode::Unsupported: return {501, "NotImplemented"};
+    default: return {503, "ServiceUnavailable"};
+  }
+}
+
+struct Dependencies {
+  Environment env;
+  access::AccessCache& cache;
+  oidc::ProviderKeys& provider_keys;
+};
+
+// One request. Actions run in the thread pool: they compile policies and scan whole accounts.
+class RequestRun {
+ public:
+  RequestRun(const Dependencies& parts, const s3::QueryRequest& request)
+      : parts_(parts), request_(request), deadline_(parts.env.clock.now() + kRequestTimeout) {}
+
+  Task<Result<void>> run() {
+    PREDA_CO_CHECK(select_action());
+    PREDA_CO_TRY(state_, co_await parts_.cache.latest(deadline_));
+    if (!state_->is_enabled()) co_return access::access_control_unavailable();
+    if (action_->mode == Action::Mode::web_session) {
+      PREDA_CO_CHECK(co_await verify_web_identity());
+    }
+    if (action_->mode >= Action::Mode::session && access::needs_token_key(*state_, now_ms())) {
+      access::Edit rotate = access::rotate_token_keys;
+      PREDA_CO_CHECK(co_await parts_.cache.change(std::move(rotate), deadline_));
+      PREDA_CO_TRY(state_, co_await parts_.cache.latest(deadline_));
+    }
+    // A write is authorized before it queues for a transaction, and again inside it.
+    const auto read = [this] { return execute(nullptr); };
+    PREDA_CO_CHECK(co_await run_blocking(parts_.env.blocking, read));
+    if (!action_->writes()) co_return Result<void>{};
+    access::Edit write = [this](access::Transaction& transaction) { return execute(&transaction); };
+    co_return co_await parts_.cache.change(std::move(write), deadline_);
+  }
+
+  s3::QueryResponse response(const Result<void>& result) && {
+    s3::QueryResponse reply;
+    if (action_ != nullptr) reply.action = action_->name;
+    reply.checks = std::move(outcome_.checks);
+    s3::XmlWriter& xml = outcome_.xml;
+    if (result) {
+      xml.close().open("ResponseMetadata").element("RequestId", request_.request_id).close();
+    } else {
+      std::tie(reply.status, reply.error_code) = status_and_code(result.error());
+      if (!outcome_.error_code.empty()) reply.error_code = outcome_.error_code;
+      xml = s3::XmlWriter{};
+      xml.open("ErrorResponse", api_.xmlns())
+          .open("Error")
+          .element("Type", reply.status < 500 ? "Sender" : "Receiver")
+          .element("Code", reply.error_code)
+          .element("Message", result.error().detail)
+          .close()
+          .element("RequestId", request_.request_id);
+    }
+    reply.xml = std::move(xml.close()).take();
+    return reply;
+  }
+
+ private:
+  std::int64_t now_ms() const { return parts_.env.clock.wall_now().time_since_epoch().count(); }
+
+  Error fail(std::string_view code, std::string message,
+             ErrorCode kind = ErrorCode::InvalidArgument) {
+    outcome_.error_code = code;
+    return make_error(kind, std::move(message));
+  }
+
+  Result<void> select_action() {
+    PREDA_TRY(parameters_, Parameters::parse(request_.query + "&" + request_.body));
+    const std::string name = parameters_.get("Action");
+    if (name.empty()) return fail("MissingAction", "the parameter Action is required");
+    const auto table = actions();
+    const auto found = std::ranges::find(table, name, &Action::name);
+    if (found == table.end())
+      return make_error(ErrorCode::Unsupported, "the action " + name + " is not implemented");
+    action_ = &*found;
+    if (action_->is_sts()) api_ = kStsApi;
+    if (parameters_.get("Version", api_.version) != api_.version)
+      return fail("InvalidAction", fmt::format("{} needs Version={}", name, api_.version));
+    if (action_->mode == Action::Mode::web_session) return {};
+    if (request_.identity == nullptr)
+      return fail("MissingAuthenticationToken", name + " needs a signed request",
+                  ErrorCode::Unauthorized);
+    if (request_.service != api_.name)
+      return fail("SignatureDoesNotMatch",
+                  fmt::format("Credential should be scoped to correct service: '{}'.", api_.name),
+                  ErrorCode::Unauthorized);
+    return {};
+  }
+
+  Error token_error(const Error& error) {
+    if (error.code == ErrorCode::TimedOut) return fail("ExpiredTokenException", error.detail);
+    if (error.code == ErrorCode::Unavailable) return fail("IDPCommunicationError", error.detail);
+    return fail("InvalidIdentityToken", error.detail);
+  }
+
+  Task<Result<void>> verify_web_identity() {
+    PREDA_CO_TRY(const std::string role, parameters_.require("RoleArn"));
+    PREDA_CO_TRY(const std::string text, parameters_.require("WebIdentityToken"));
+    const auto token = oidc::parse_jwt(text);
+    if (!token) co_return token_error(token.error());
+    const auto provider = oidc::provider_of(*state_, access::account_of_arn(role), *token);
+    if (!provider) co_return token_error(provider.error());
+
+    oidc::ProviderKeys& source = parts_.provider_keys;
+    const auto load = [&] {
+      return source.keys_for((*provider)->entity().url(), *token, deadline_);
+    };
+    const auto keys = co_await call_on(source.home(), load);
+    if (!keys) co_return token_error(keys.error());
+    const auto verify = [&] { return oidc::verify_token(*token, **provider, **keys, now_ms()); };
+    auto verified = co_await run_blocking(parts_.env.blocking, verify);
+    if (!verified) co_return token_error(verified.error());
+    web_identity_ = *std::move(verified);
+    co_return Result<void>{};
+  }
+
+  Result<void> execute(access::Transaction* transaction) {
+    const access::Identity anonymous;
+    const access::Identity& caller = web_identity_ ? anonymous : *request_.identity;
+    const access::AccessState& state = transaction == nullptr ? *state_ : transaction->state();
+    outcome_ = Outcome{};
+    outcome_.xml.open(fmt::format("{}Response", action_->name), api_.xmlns())
+        .open(fmt::format("{}Result", action_->name));
+    Call call{*action_, parameters_, caller, state, now_ms(), policy::MapContext{&caller.context},
+              outcome_, transaction};
+    if (web_identity_) call.web_identity = &*web_identity_;
+    call.context.add("aws:CurrentTime", access::policy_date(call.now_ms));
+    call.context.add("aws:EpochTime", std::to_string(call.now_ms / 1000));
+    call.context.add("aws:SecureTransport", request_.client.is_secure ? "true" : "false");
+    if (!request_.client.ip.empty()) call.context.add("aws:SourceIp", request_.client.ip);
+    if (!request_.user_agent.empty()) call.context.add("aws:UserAgent", request_.user_agent);
+    return action_->writes() && transaction == nullptr ? prepare_action(call) : run_action(call);
+  }
+
+  const Dependencies& parts_;
+  const s3::QueryRequest& request_;
+  Instant deadline_;
+  Api api_ = kIamApi;
+  Parameters parameters_;
+  const Action* action_ = nullptr;
+  access::AccessStatePtr state_;
+  std::optional<oidc::WebIdentity> web_identity_;
+  Outcome outcome_;
+};
+
+Task<s3::QueryResponse> serve_query(Dependencies parts, s3::QueryRequest request) {
+  RequestRun current{parts, request};
+  const Result<void> result = co_await current.run();
+  co_return std::move(current).response(result);
+}
+
+}  // namespace
+
+s3::QueryService make_service(Environment env, access::AccessCache& cache,
+                              oidc::ProviderKeys& provider_keys) {
+  return [parts = Dependencies{std::move(env), cache, provider_keys}](s3::QueryRequest request) {
+    return serve_query(parts, std::move(request));
+  };
+}
+
+}  // namespace predastore::iam
