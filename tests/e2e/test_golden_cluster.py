@@ -14,6 +14,7 @@ import unittest
 import golden
 import harness
 from harness import wait_for
+from iam_clients import client, outcome
 
 IN_OWN_NETWORK = "PREDASTORE_OWN_NETWORK"
 
@@ -97,8 +98,11 @@ class GoldenCluster(unittest.TestCase):
         self.cluster.wait_healthy()
         self.assertEqual(self.level(), self.stored_level)
         self.read_everything("at its own level")
+        iam = client(self.cluster, "iam")
+        self.assertEqual(outcome(iam.list_users), "501 NotImplemented")
         self.cluster.run("cluster", "set", "--upgrade", "now", "--dir", self.cluster.dir)
         wait_for("the feature level rises", lambda: self.level() > self.stored_level, 60)
+        self.assertEqual(outcome(iam.list_users), "403 AccessDenied")
         self.complete_the_upload()
         self.check_use()
         self.cluster.stop()

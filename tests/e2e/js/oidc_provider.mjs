@@ -1,0 +1,35 @@
+// An OpenID Connect provider on a free loopback port, with one client per signature algorithm.
+// Usage: node oidc_provider.mjs CERTIFICATE KEY ISSUER_FILE
+import { generateKeyPairSync } from "node:crypto";
+import { readFileSync, writeFileSync } from "node:fs";
+import { createServer } from "node:https";
+import Provider from "oidc-provider";
+
+const [certificate, key, issuerFile] = process.argv.slice(2);
+const signingKey = (type, options) => generateKeyPairSync(type, options).privateKey.export({ format: "jwk" });
+
+const configuration = {
+  jwks: {
+    keys: [signingKey("ed25519"), signingKey("rsa", { modulusLength: 2048 }), signingKey("ec", { namedCurve: "P-256" })],
+  },
+  clients: ["RS256", "PS256", "ES256", "EdDSA"].map((algorithm) => ({
+    client_id: algorithm,
+    client_secret: "secret",
+    token_endpoint_auth_method: "client_secret_post",
+    id_token_signed_response_alg: algorithm,
+    redirect_uris: ["https://127.0.0.1/callback"],
+  })),
+  claims: { openid: ["sub", "groups"] },
+  pkce: { required: () => false },
+  findAccount: (context, name) => ({
+    accountId: name,
+    claims: () => ({ sub: name, groups: name === "guest" ? ["visitors"] : ["visitors", "staff"] }),
+  }),
+};
+
+const server = createServer({ cert: readFileSync(certificate), key: readFileSync(key) });
+server.listen(0, "127.0.0.1", () => {
+  const issuer = `https://127.0.0.1:${server.address().port}`;
+  server.on("request", new Provider(issuer, configuration).callback());
+  writeFileSync(issuerFile, issuer);
+});
