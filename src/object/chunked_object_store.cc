@@ -22,7 +22,8 @@ MemoryBudget::Patience patience_of(const ObjectOptions& options) {
 bool is_refusal(const Error& error) {
   const ErrorCode code = error.code;
   return code == ErrorCode::Conflict || code == ErrorCode::NotFound ||
-         code == ErrorCode::StaleEpoch || code == ErrorCode::Unavailable ||
+         code == ErrorCode::Unauthorized || code == ErrorCode::StaleEpoch ||
+         code == ErrorCode::Unavailable ||
          (code == ErrorCode::NoSpace && error.detail == meta::kQuotaDetail);
 }
 
@@ -181,6 +182,11 @@ Task<Result<ObjectRecord>> ChunkedObjectStore::commit(const PutRequest& request,
   command.inline_bytes = std::string{uploaded.inline_bytes.text()};
   command.write_epoch = write_epoch;
   command.precondition = request.precondition;
+  if (request.approve) {
+    const Result<void> approved = co_await request.approve(command.record);
+    discard_refused(approved, uploaded.layouts);
+    if (!approved) co_return approved.error();
+  }
   meta::WriteDeadline deadline{meta_deadline(), request.is_wanted};
   auto stored = co_await meta_.put_object(std::move(command), std::move(deadline));
   discard_refused(stored, uploaded.layouts);

@@ -46,6 +46,8 @@ struct PutRequest {
   meta::Precondition precondition;
   BodySource* body = nullptr;         // outlives the call
   std::function<bool()> is_wanted{};  // as of meta::WriteDeadline
+  // Runs before each attempt to commit. It may change the headers; an error rejects the upload.
+  std::function<Task<Result<void>>(ObjectRecord& record)> approve{};
 };
 struct PutPartRequest {
   std::string bucket;

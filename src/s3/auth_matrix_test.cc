@@ -162,7 +162,7 @@ class AuthMatrix : public GatewayTest {
     disabled.id = "AKIDDISABLEDDISABLED";
     disabled.secret = crypto::Secret{key_.secret};
     disabled.is_enabled = false;
-    ASSERT_TRUE(run_until_done(host_.loop, keys_->put(std::move(disabled), deadline())));
+    ASSERT_TRUE(run_until_done(host_.loop, access_->keys().put(std::move(disabled), deadline())));
     prepare();
   }
   // As it must be before, and after what was refused.
@@ -191,7 +191,7 @@ class AuthMatrix : public GatewayTest {
       joint = '&';
     }
     request.head.headers.set("Host", "127.0.0.1:" + std::to_string(server_->port()));
-    if (info.level == Level::control) request.head.headers.add("x-amz-account-id", "000000000000");
+    if (info.level >= Level::control) request.head.headers.add("x-amz-account-id", "000000000000");
     if (!info.selecting_header.empty())
       request.head.headers.add(std::string(info.selecting_header), "/bucket/key");
     return request;
@@ -303,7 +303,6 @@ TEST_F(AuthMatrix, other_ways_to_sign_reach_none) {
     };
   };
   const std::vector<Other> others{
-      {"anonymous", [](http::RequestHead&) {}, {"AccessDenied"}},
       {"version 2 with a date of version 4",
        in_header("AWS " + key_.id + ":c2lnbmF0dXJl"),
        {"AccessDenied"}},
@@ -385,7 +384,6 @@ TEST_F(AuthMatrix, forms_of_browsers_reach_none) {
   const Answer answer = deliver(std::move(form));
   EXPECT_EQ(answer.status, 403u);
   EXPECT_EQ(answer.code(), "AccessDenied");
-  EXPECT_EQ(reports_.back().operation, "Unknown");
   expect_untouched();
 }
 

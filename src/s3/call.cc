@@ -59,19 +59,29 @@ Task<S3Result<void>> Call::reserve(std::uint64_t bytes) {
 }
 
 Task<S3Result<Buffer>> read_document(Call& call, std::size_t max_bytes) {
+  if (const Buffer* document = call.permit.document()) {
+    call.bytes_in += document->size();
+    co_return *document;
+  }
   if (!call.request.announces_body()) co_return Buffer{};
   const std::uint64_t announced = call.request.body().size_bytes().value_or(max_bytes);
   if (announced > max_bytes) co_return S3Code::MaxMessageLengthExceeded;
   // The document and what is made of it.
   PREDA_CO_CHECK(co_await call.reserve(2 * announced));
-  Result<Buffer> document = co_await call.request.body().read_all(max_bytes);
+  PREDA_CO_TRY(Buffer document, co_await read_body(call.request, max_bytes));
+  call.bytes_in += document.size();
+  co_return document;
+}
+
+Task<S3Result<Buffer>> read_body(AuthenticatedRequest& request, std::size_t max_bytes) {
+  if (!request.announces_body()) co_return Buffer{};
+  Result<Buffer> document = co_await request.body().read_all(max_bytes);
   if (!document) {
-    const std::optional<AuthError>& failure = call.request.body().failure();
+    const std::optional<AuthError>& failure = request.body().failure();
     if (!failure) co_return to_s3_error(document.error());
     if (failure->kind == AuthErrorKind::EntityTooLarge) co_return S3Code::MaxMessageLengthExceeded;
     co_return from_auth_error(*failure);
   }
-  call.bytes_in += document->size();
   co_return *std::move(document);
 }
 

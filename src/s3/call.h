@@ -12,6 +12,7 @@
 #include "meta/bucket_service.h"
 #include "object/object_store.h"
 #include "s3/auth/authenticate.h"
+#include "s3/authorization/permit.h"
 #include "s3/error_table.h"
 #include "s3/listing.h"
 #include "s3/operation.h"
@@ -19,6 +20,8 @@
 #include "s3/router.h"
 
 namespace predastore::s3 {
+
+class Authorizer;
 
 // What every operation works on; all of it outlives the gateway.
 struct Services {
@@ -47,19 +50,20 @@ struct AlsoDone {
   std::optional<std::uint64_t> object_bytes{};
 };
 
-// One authenticated request on its way through one operation. Lives in the gateway's coroutine for
+// One authorized request on its way through one operation. Lives in the gateway's coroutine for
 // as long as the operation runs.
 struct Call {
   Services services;
   http::Exchange& exchange;
   AuthenticatedRequest& request;
   const OperationInfo& operation;
-  Address address;
-  Query query;
+  const Targets& targets;
+  const Query& query;
+  Permit& permit;
+  Authorizer& authorizer;
   const std::string& request_id;
   const std::string& region;
-  RsConfig rs;         // of buckets that are made
-  const Owner& owner;  // of everything, until there are accounts
+  RsConfig rs;  // of buckets that are made
   Duration metadata_timeout;
   Duration answer_patience;      // see SlowAnswer
   Semaphore& documents;          // bytes of XML that the gateway may hold at once
@@ -68,22 +72,26 @@ struct Call {
 
   std::uint64_t bytes_in = 0;
   std::uint64_t bytes_out = 0;
-  std::string log_detail;                       // why a streamed answer broke off
+  std::string log_detail{};                     // why a streamed answer broke off
   std::optional<std::uint64_t> object_bytes{};  // the whole size of the object
   std::vector<AlsoDone> also_done{};
 
   meta::BucketService& buckets() const { return services.buckets; }
   object::ObjectStore& objects() const { return services.objects; }
   const http::Headers& headers() const { return request.headers(); }
-  const std::string& bucket() const { return address.bucket; }
-  const std::string& key() const { return address.key; }
+  const std::string& bucket() const { return targets.address.bucket; }
+  const std::string& key() const { return targets.address.key; }
   // Waits for a share of the memory for documents; SlowDown when it is not to be had in time. Once
   // a request.
   Task<S3Result<void>> reserve(std::uint64_t bytes);
   Instant deadline() const { return services.env.clock.now() + metadata_timeout; }
   // For what changes something: never for a client that has given up, which may have sent the same
-  // through another node since, and then something newer.
-  meta::WriteDeadline write_deadline() const { return {deadline(), still_wanted()}; }
+  // through another node since, and then something newer. Only in the permit's bucket.
+  meta::WriteDeadline write_deadline() const {
+    meta::WriteDeadline write{deadline(), still_wanted()};
+    write.incarnation = permit.bucket().incarnation;
+    return write;
+  }
   std::function<bool()> still_wanted() const {
     return [&exchange = exchange] { return !exchange.is_given_up(); };
   }
@@ -112,5 +120,7 @@ S3Error from_auth_error(const AuthError& error);
 
 // An XML body of at most `max_bytes`; empty when the request has none.
 Task<S3Result<Buffer>> read_document(Call& call, std::size_t max_bytes);
+// The same for a small body, outside the memory budget of documents.
+Task<S3Result<Buffer>> read_body(AuthenticatedRequest& request, std::size_t max_bytes);
 
 }  // namespace predastore::s3

@@ -37,6 +37,7 @@ S3Result<CopySource> parse_copy_source(std::string_view header) {
   if (slash == std::string_view::npos || slash == 0 || slash + 1 == rest.size())
     return no_source(header);
   CopySource source{std::string(rest.substr(0, slash)), std::string(rest.substr(slash + 1))};
+  source.has_version = path.size() < header.size();
   PREDA_CHECK(check_bucket_name(source.bucket));
   PREDA_CHECK(check_key(source.key));
   return source;

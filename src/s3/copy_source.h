@@ -13,6 +13,7 @@ namespace predastore::s3 {
 struct CopySource {
   std::string bucket;
   std::string key;
+  bool has_version = false;
 };
 
 // x-amz-copy-source: "BUCKET/KEY" or "/BUCKET/KEY", percent-encoded as one, with "?versionId=null"

@@ -54,6 +54,10 @@ constexpr auto kTable = std::to_array<S3CodeInfo>({
     {InvalidAccessKeyId, "InvalidAccessKeyId", 403,
      "The AWS Access Key Id you provided does not exist in our records."},
     {InvalidArgument, "InvalidArgument", 400, "Invalid Argument"},
+    {InvalidBucketAclWithBlockPublicAccessError, "InvalidBucketAclWithBlockPublicAccessError", 400,
+     "Bucket cannot have public ACLs set with BlockPublicAccess enabled"},
+    {InvalidBucketAclWithObjectOwnership, "InvalidBucketAclWithObjectOwnership", 400,
+     "Bucket cannot have ACLs set with ObjectOwnership's BucketOwnerEnforced setting"},
     {InvalidBucketName, "InvalidBucketName", 400, "The specified bucket is not valid."},
     {InvalidBucketOwnerAWSAccountID, "InvalidBucketOwnerAWSAccountID", 400,
      "The value of the expected bucket owner parameter must be an AWS account ID"},
@@ -86,6 +90,7 @@ constexpr auto kTable = std::to_array<S3CodeInfo>({
      "The XML you provided was not well-formed or did not validate against our published schema"},
     {MalformedPOSTRequest, "MalformedPOSTRequest", 400,
      "The body of your POST request is not well-formed multipart/form-data."},
+    {MalformedPolicy, "MalformedPolicy", 400, "The policy is not valid."},
     {MalformedTrailerError, "MalformedTrailerError", 400,
      "The request contained trailing data that was not well-formed or did not conform to our "
      "published schema."},
@@ -163,6 +168,8 @@ constexpr auto kTable = std::to_array<S3CodeInfo>({
     {TooManyBuckets, "TooManyBuckets", 400,
      "You have attempted to create more buckets than allowed"},
     {UnexpectedContent, "UnexpectedContent", 400, "This request does not support content"},
+    {UnresolvableGrantByEmailAddress, "UnresolvableGrantByEmailAddress", 400,
+     "Accounts have no email addresses. Name the grantee by its canonical id."},
     {UserKeyMustBeSpecified, "UserKeyMustBeSpecified", 400,
      "The bucket POST must contain the specified field name. If it is specified, check the order "
      "of "

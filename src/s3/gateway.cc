@@ -5,21 +5,25 @@
 #include <utility>
 #include <variant>
 
-#include "base/text.h"
-#include "digest/hash.h"
+#include "base/host_port.h"
 #include "env/work_note.h"
 #include "s3/forms/form_upload.h"
 #include "s3/logging/access_log.h"
 #include "s3/logging/access_record.h"
 #include "s3/logging/redaction.h"
 #include "s3/names.h"
-#include "s3/range.h"
 #include "s3/refusals.h"
 #include "s3/xml_writer.h"
 #include "telemetry/log.h"
 
 namespace predastore::s3 {
 namespace {
+
+AuthOptions auth_options(const GatewayOptions& options) {
+  return {.region = options.region,
+          .takes_version_2 = options.takes_signature_v2,
+          .domains = options.domains};
+}
 
 TurnLimits turn_limits(const GatewayOptions& options) {
   TurnLimits limits;
@@ -53,7 +57,8 @@ struct Gateway::Trace {
   std::string request_id;
   Instant started;
   std::string_view operation = "Unknown";
-  std::string access_key_id;
+  access::Credential caller;  // without an identity until the request is authenticated
+  std::vector<AccessCheck> checks;
   std::string bucket;
   std::string key;
   std::string upload_id;
@@ -68,21 +73,27 @@ struct Gateway::Trace {
   std::vector<AlsoDone> also_done;
   http::Headers cors;  // of the answer, whatever it is
   Level level = Level::service;
+
+  std::string_view access_key_id() const {
+    return caller.identity ? std::string_view{caller.identity->access_key_id} : std::string_view{};
+  }
+  std::string requester() const {
+    if (access_key_id().empty()) return {};
+    if (caller.state->is_enabled()) return caller.identity->arn;
+    return "arn:aws:iam::" + caller.identity->account.id + ":user/" +
+           caller.identity->access_key_id;
+  }
 };
 
-Gateway::Gateway(Services services, access::AccessKeys& keys, GatewayOptions options)
+Gateway::Gateway(Services services, access::AccessCache& identities, GatewayOptions options)
     : services_(services),
       options_(std::move(options)),
-      authenticator_(services.env, keys,
-                     [&] {
-                       AuthOptions auth;
-                       auth.region = options_.region;
-                       auth.domains = options_.domains;
-                       auth.takes_version_2 = options_.takes_signature_v2;
-                       return auth;
-                     }()),
-      owner_{to_hex(as_bytes(digest::sha256("predastore account " + options_.owner))),
-             options_.owner},
+      authenticator_(services.env,
+                     {std::bind_front(&access::AccessCache::lookup, &identities),
+                      std::bind_front(&access::AccessCache::state, &identities)},
+                     auth_options(options_)),
+      authorizer_(services, identities, {options_.region, options_.trusted_proxies},
+                  options_.bucket_changes),
       documents_(services.env.executor, services.env.clock, documents_of(options_)),
       cors_(services.env, services.buckets, options_.settings_kept_for),
       turns_(services.env.clock, turn_limits(options_)) {
@@ -155,6 +166,7 @@ Task<S3Result<Reply>> Gateway::serve(http::Exchange& exchange, Trace& trace) {
   // Before the signature: a page is to see what is wrong with it.
   if (head.headers.find("origin") != nullptr) trace.cors = co_await find_cors_headers(head);
   PREDA_CO_TRY(const ParsedRequest parsed, ParsedRequest::parse(head));
+  if (is_query_protocol(parsed)) co_return co_await serve_query(exchange, parsed, trace);
   if (std::optional<std::string> boundary = boundary_of_form(parsed))
     co_return co_await serve_form(exchange, *std::move(boundary), trace);
   const Instant deadline = services_.env.clock.now() + options_.auth_timeout;
@@ -162,8 +174,56 @@ Task<S3Result<Reply>> Gateway::serve(http::Exchange& exchange, Trace& trace) {
   if (const AuthError* refused = std::get_if<AuthError>(&outcome))
     co_return from_auth_error(*refused);
   auto& request = *std::get<std::unique_ptr<AuthenticatedRequest>>(outcome);
-  trace.access_key_id = request.identity().access_key_id;
-  co_return co_await run(exchange, parsed, request, trace);
+  trace.caller = request.signer().credential;
+  const S3Result<Route> routed = find_route(parsed, trace);
+  if (request.signer().is_anonymous()) {
+    trace.key = redact_credentials(trace.key);
+    if (!routed) co_return S3Code::AccessDenied;
+  }
+  if (!routed) co_return routed.error();
+  co_return co_await operate(exchange, request, *routed, parsed.query(), trace);
+}
+
+bool Gateway::is_query_protocol(const ParsedRequest& request) const {
+  const http::RequestHead& head = request.head();
+  if (head.method != "POST" || head.path() != "/" ||
+      bucket_of_host(head.headers.get("host"), options_.domains))
+    return false;
+  return request.query().has("Action") ||
+         http::starts_ignoring_case(head.headers.get("content-type"),
+                                    "application/x-www-form-urlencoded");
+}
+
+Task<S3Result<Reply>> Gateway::serve_query(http::Exchange& exchange, const ParsedRequest& parsed,
+                                           Trace& trace) {
+  if (!options_.query_service) co_return S3Code::NotImplemented;
+  Buffer body;
+  const Instant deadline = services_.env.clock.now() + options_.auth_timeout;
+  const auto outcome = co_await authenticator_.authenticate_query(exchange, parsed, body, deadline);
+  trace.bytes_in = body.size();
+  QueryResponse response;
+  if (const Signer* signer = std::get_if<Signer>(&outcome)) {
+    trace.caller = signer->credential;
+    QueryRequest request{std::string{body.text()},
+                         std::string{parsed.head().query()},
+                         signer->service,
+                         signer->credential.identity,
+                         client_of(exchange, options_.trusted_proxies),
+                         std::string{parsed.headers().get("user-agent")},
+                         trace.request_id};
+    response = co_await options_.query_service(std::move(request));
+  } else {
+    response = query_error(from_auth_error(std::get<AuthError>(outcome)), trace.request_id);
+  }
+  trace.operation = response.action;
+  trace.code = response.error_code;
+  trace.checks = std::move(response.checks);
+  Reply reply;
+  reply.status = response.status;
+  reply.headers.add("Content-Type", "text/xml");
+  reply.headers.add("x-amzn-RequestId", trace.request_id);
+  reply.body = std::move(response.xml);
+  co_return reply;
 }
 
 S3Result<Address> Gateway::address_of(const http::RequestHead& head) const {
@@ -203,17 +263,20 @@ Task<S3Result<Reply>> Gateway::serve_form(http::Exchange& exchange, std::string 
   if (const AuthError* refused = std::get_if<AuthError>(&outcome))
     co_return from_auth_error(*refused);
   auto& request = *std::get<std::unique_ptr<AuthenticatedRequest>>(outcome);
-  trace.access_key_id = request.identity().access_key_id;
-  PREDA_CO_TRY(const FileSizes sizes, check_policy(request.headers().get("policy"), form.fields(),
-                                                   address.bucket, services_.env.clock.wall_now()));
-  form.set_sizes(sizes);
+  trace.caller = request.signer().credential;
+  if (!request.signer().is_anonymous()) {
+    PREDA_CO_TRY(const FileSizes sizes,
+                 check_policy(request.headers().get("policy"), form.fields(), address.bucket,
+                              services_.env.clock.wall_now()));
+    form.set_sizes(sizes);
+  }
   address.key = request.headers().get("key");
   if (address.key.empty()) co_return S3Code::UserKeyMustBeSpecified;
   PREDA_CO_CHECK(check_key(address.key));
   trace.key = address.key;
   trace.operation = operation->name;
-  co_return co_await operate(exchange, request, *operation, std::move(address), std::move(query),
-                             trace);
+  const Route routed{operation, {std::move(address)}};
+  co_return co_await operate(exchange, request, routed, query, trace);
 }
 
 Task<http::Headers> Gateway::find_cors_headers(const http::RequestHead& head) {
@@ -233,59 +296,82 @@ Task<http::Headers> Gateway::overload_cors_headers(const http::RequestHead& head
   co_return cors_headers(*rules, head.headers.get("origin"), head.method);
 }
 
-Task<S3Result<Reply>> Gateway::run(http::Exchange& exchange, const ParsedRequest& parsed,
-                                   AuthenticatedRequest& request, Trace& trace) {
+S3Result<Gateway::Route> Gateway::find_route(const ParsedRequest& parsed, Trace& trace) const {
   const http::RequestHead& head = parsed.head();
-  PREDA_CO_TRY(Address address, address_of(head));
+  PREDA_TRY(Address address, address_of(head));
   trace.level = address.level;
   trace.bucket = address.bucket;
   trace.key = address.key;
-  Query query = parsed.query();
-  if (address.level == Level::object && asks_for_bucket(head.method, query)) {
+  if (address.level == Level::object && asks_for_bucket(head.method, parsed.query())) {
     address.level = Level::bucket;
     address.key.clear();
   }
-  PREDA_CO_TRY(const OperationInfo* operation,
-               route(head.method, address.level, query, request.headers()));
+  PREDA_TRY(const OperationInfo* operation,
+            route(head.method, address.level, parsed.query(), head.headers));
   trace.operation = operation->name;
-  trace.upload_id = query.get("uploadId");
-  for (const char* name : {"x-amz-expected-bucket-owner", "x-amz-source-expected-bucket-owner"}) {
-    const std::string* expected_owner = request.headers().find(name);
-    if (expected_owner == nullptr) continue;
-    if (expected_owner->size() != options_.account_id.size() || !parse_decimal(*expected_owner))
-      co_return S3Code::InvalidBucketOwnerAWSAccountID;
-    if (*expected_owner != options_.account_id) co_return S3Code::AccessDenied;
-  }
-  co_return co_await operate(exchange, request, *operation, std::move(address), std::move(query),
-                             trace);
+  trace.upload_id = parsed.query().get("uploadId");
+  PREDA_TRY(Targets targets, Targets::decode(*operation, std::move(address), head.headers));
+  return Route{operation, std::move(targets)};
 }
 
-Task<S3Result<Reply>> Gateway::operate(http::Exchange& exchange, AuthenticatedRequest& request,
-                                       const OperationInfo& operation, Address address, Query query,
-                                       Trace& trace) {
-  if (operation.handler == nullptr)
+// A request that fails on cached bucket settings is repeated with the current ones, so a new bucket
+// or grant works on every node immediately. Denied anonymous requests cause no such read.
+Task<S3Result<Reply>> Gateway::operate(http::Exchange& exchange,
+                                       AuthenticatedRequest& authenticated, const Route& routed,
+                                       const Query& query, Trace& trace) {
+  Clock& clock = services_.env.clock;
+  AccessRequest request{*routed.operation, routed.targets, query,
+                        exchange,          authenticated,  clock.wall_now()};
+  if (options_.on_decided) request.checks = &trace.checks;
+  for (auto freshness = Authorizer::freshness_for(request);; freshness = Freshness::current) {
+    const bool is_final = freshness == Freshness::current;
+    auto permit =
+        co_await authorizer_.decide(request, freshness, clock.now() + options_.metadata_timeout);
+    if (!permit) {
+      if (is_final || authenticated.signer().is_anonymous() || permit.error().status() >= 500)
+        co_return std::move(permit).error();
+      continue;
+    }
+    S3Result<Reply> outcome = co_await run(request, *permit, trace);
+    if (outcome) co_return outcome;
+    // A PUT has consumed its body. It adapts to a re-created bucket when it commits.
+    if (is_final || outcome.error().code != S3Code::NoSuchBucket ||
+        request.operation.method == "PUT")
+      co_return permit->conceal(std::move(outcome).error());
+    trace.reserved = {};
+  }
+}
+
+Task<S3Result<Reply>> Gateway::run(const AccessRequest& request, Permit& permit, Trace& trace) {
+  const OperationInfo& operation = request.operation;
+  if (operation.handler == nullptr || operation.feature > permit.state().feature_level())
     co_return S3Error{S3Code::NotImplemented}.with("Header", std::string(operation.name));
   Call call{services_,
-            exchange,
-            request,
+            request.exchange,
+            request.authenticated,
             operation,
-            std::move(address),
-            std::move(query),
+            request.targets,
+            request.query,
+            permit,
+            authorizer_,
             trace.request_id,
             options_.region,
             options_.rs(),
-            owner_,
             options_.metadata_timeout,
             options_.answer_patience,
             documents_,
             trace.reserved,
-            common_headers(trace),
-            0,
-            0,
-            {}};
+            common_headers(trace)};
   note_work(operation.name);
   S3Result<Reply> outcome = co_await operation.handler(call);
-  if (operation.selector == "cors" && operation.method != "GET") cors_.forget(call.bucket());
+  if (operation.level == Level::bucket &&
+      (operation.method == "PUT" || operation.method == "DELETE")) {
+    cors_.forget(call.bucket());
+    authorizer_.invalidate(call.bucket());
+  }
+  if (outcome && !outcome->is_sent && operation.is_read()) {
+    PREDA_CO_CHECK(co_await authorizer_.confirm_read(permit, call.deadline()));
+  }
   trace.bytes_in = call.bytes_in;
   trace.bytes_out = call.bytes_out;
   trace.object_bytes = call.object_bytes;
@@ -329,10 +415,11 @@ void add_subject(S3Error& error, const char* name, const std::string& value) {
 
 // For Allow: the methods of what a MethodNotAllowed error calls SERVICE, BUCKET or OBJECT.
 std::string allowed_methods(std::string_view resource_type) {
-  const Level level = resource_type == "SERVICE"  ? Level::service
-                      : resource_type == "BUCKET" ? Level::bucket
-                      : resource_type == "TAGS"   ? Level::control
-                                                  : Level::object;
+  const Level level = resource_type == "SERVICE"   ? Level::service
+                      : resource_type == "BUCKET"  ? Level::bucket
+                      : resource_type == "TAGS"    ? Level::control
+                      : resource_type == "ACCOUNT" ? Level::account
+                                                   : Level::object;
   std::string methods;
   for (const std::string_view method : {"GET", "HEAD", "PUT", "POST", "DELETE", "OPTIONS"}) {
     const auto is_for_it = [&](const OperationInfo& info) {
@@ -376,7 +463,7 @@ Task<void> Gateway::answer_error(http::Exchange& exchange, S3Error error, Trace&
   if (exchange.request().method != "HEAD" && error.status() != 304) {
     head.headers.add("Content-Type", "application/xml");
     const std::string_view path = exchange.request().path();
-    body = Buffer::take(trace.level == Level::control
+    body = Buffer::take(trace.level == Level::control || trace.level == Level::account
                             ? control_error_xml(error, trace.request_id, options_.host_id)
                             : error_xml(error, path, trace.request_id, options_.host_id));
   }
@@ -402,9 +489,14 @@ void Gateway::report(http::Exchange& exchange, const Trace& trace) {
                         {"duration_us", duration_us},
                         {"aborted", trace.is_aborted},
                         {"detail", trace.detail},
-                        {"access_key_id", trace.access_key_id},
+                        {"access_key_id", trace.access_key_id()},
                         {"remote", exchange.remote_address()}});
   if (options_.access_log != nullptr) log_access(exchange, trace, duration);
+  if (options_.on_decided) {
+    const Client client = client_of(exchange, options_.trusted_proxies);
+    options_.on_decided({trace.request_id, trace.operation, trace.caller.identity.get(), client.ip,
+                         trace.checks, trace.status, trace.code});
+  }
   if (!options_.on_request) return;
   RequestReport over{trace.operation, trace.code,     trace.status,   trace.is_aborted,
                      duration,        trace.bytes_in, trace.bytes_out};
@@ -417,7 +509,7 @@ void Gateway::log_access(http::Exchange& exchange, const Trace& trace, Duration 
   const S3Result<Address> address = address_of(head);
   if (!address || address->bucket.empty()) return;
   AccessLog& log = *options_.access_log;
-  const bool is_known = !trace.access_key_id.empty();
+  const bool is_known = !trace.access_key_id().empty() || trace.status < 400;
   const auto wants = [&](const std::string& bucket) {
     return log.wants(bucket, is_known && trace.code != "NoSuchBucket");
   };
@@ -427,12 +519,13 @@ void Gateway::log_access(http::Exchange& exchange, const Trace& trace, Duration 
       });
   if (!is_wanted) return;
   AccessRecord record = record_of(exchange);
-  record.owner = owner_.id;
+  record.owner = authorizer_.known_owner(address->bucket);
   record.bucket = address->bucket;
   record.received = services_.env.clock.wall_now() -
                     std::chrono::duration_cast<std::chrono::milliseconds>(duration);
-  if (is_known)
-    record.requester = "arn:aws:iam::" + options_.account_id + ":user/" + trace.access_key_id;
+  record.requester = trace.requester();
+  if (!options_.trusted_proxies.empty())
+    record.remote_address = url_host(client_of(exchange, options_.trusted_proxies).ip);
   record.request_id = trace.request_id;
   record.operation = logged_operation(trace.operation, head.method, address->level);
   // A presigned URL whose '?' was escaped arrives as an anonymous request for a long key.
@@ -448,6 +541,7 @@ void Gateway::log_access(http::Exchange& exchange, const Trace& trace, Duration 
   for (const AlsoDone& other : trace.also_done) {
     if (!wants(other.bucket)) continue;
     record.operation = other.operation;
+    record.owner = authorizer_.known_owner(other.bucket);
     record.bucket = other.bucket;
     record.key = other.key;
     record.object_bytes = other.object_bytes;

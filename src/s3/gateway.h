@@ -8,10 +8,11 @@
 #include <string_view>
 #include <vector>
 
-#include "access/access_keys.h"
 #include "http/server.h"
 #include "s3/auth/authenticate.h"
+#include "s3/authorization/authorizer.h"
 #include "s3/call.h"
+#include "s3/query_protocol.h"
 #include "s3/settings/cors_cache.h"
 #include "s3/turns.h"
 #include "s3/xml_requests.h"
@@ -36,8 +37,7 @@ inline constexpr std::uint64_t kDocumentBytesMin = 2 * kDeleteBodyMaxBytes;
 struct GatewayOptions {
   std::string region = "us-east-1";
   std::vector<std::string> domains{"localhost"};  // of virtual-host addresses: BUCKET.DOMAIN
-  std::string account_id = "000000000000";        // for x-amz-expected-bucket-owner
-  std::string owner = "root";                     // of all buckets, until there are accounts
+  std::vector<access::policy::IpRange> trusted_proxies;
   std::function<RsConfig()> rs = [] { return RsConfig{}; };  // of buckets that are made here
   std::string host_id = "predastore";                        // x-amz-id-2: which gateway answered
   Duration metadata_timeout = 30s;
@@ -57,14 +57,20 @@ struct GatewayOptions {
   // Counts them for the gateways of several loops; null: this one counts for itself.
   std::shared_ptr<SharedCount> documents;
   std::function<void(const RequestReport&)> on_request;
+  std::function<void(const DecidedRequest&)> on_decided;
+  QueryService query_service;  // IAM and STS; null: NotImplemented
+  // Shared by the gateways of a node, so that a change holds on all its loops immediately.
+  std::shared_ptr<access::BucketCache::Changes> bucket_changes =
+      std::make_shared<access::BucketCache::Changes>();
   AccessLog* access_log = nullptr;  // outlives the gateway; null: none is kept
 };
 
-// The S3 wire: authenticates each request, finds its operation, runs it, answers its errors and
-// writes one line about it. One a server, on its loop; outlives every exchange it handles.
+// The S3 wire: authenticates each request, finds its operation, authorizes and runs it, answers its
+// errors and writes one line about it. One a server, on its loop; outlives every exchange it
+// handles.
 class Gateway {
  public:
-  Gateway(Services services, access::AccessKeys& keys, GatewayOptions options);
+  Gateway(Services services, access::AccessCache& identities, GatewayOptions options);
   Gateway(const Gateway&) = delete;
   Gateway& operator=(const Gateway&) = delete;
 
@@ -76,20 +82,27 @@ class Gateway {
 
  private:
   struct Trace;
+  struct Route {
+    const OperationInfo* operation;
+    Targets targets;
+  };
   // Instead of serving it, and before anything of it is looked at.
   Task<void> refuse(http::Exchange& exchange, Turns::Start why);
   Task<S3Result<Reply>> serve(http::Exchange& exchange, Trace& trace);
   Task<S3Result<Reply>> preflight(http::Exchange& exchange, Trace& trace);
   // A browser's form: its key and its signature are in its body.
   Task<S3Result<Reply>> serve_form(http::Exchange& exchange, std::string boundary, Trace& trace);
-  Task<S3Result<Reply>> operate(http::Exchange& exchange, AuthenticatedRequest& request,
-                                const OperationInfo& operation, Address address, Query query,
-                                Trace& trace);
+  bool is_query_protocol(const ParsedRequest& request) const;
+  Task<S3Result<Reply>> serve_query(http::Exchange& exchange, const ParsedRequest& parsed,
+                                    Trace& trace);
+  S3Result<Route> find_route(const ParsedRequest& parsed, Trace& trace) const;
+  // The only way to an operation's handler.
+  Task<S3Result<Reply>> operate(http::Exchange& exchange, AuthenticatedRequest& authenticated,
+                                const Route& routed, const Query& query, Trace& trace);
+  Task<S3Result<Reply>> run(const AccessRequest& request, Permit& permit, Trace& trace);
   Task<http::Headers> find_cors_headers(const http::RequestHead& head);
   Task<http::Headers> overload_cors_headers(const http::RequestHead& head);
   S3Result<Address> address_of(const http::RequestHead& head) const;
-  Task<S3Result<Reply>> run(http::Exchange& exchange, const ParsedRequest& parsed,
-                            AuthenticatedRequest& request, Trace& trace);
   Task<void> answer(http::Exchange& exchange, S3Result<Reply> outcome, Trace& trace);
   Task<void> answer_error(http::Exchange& exchange, S3Error error, Trace& trace);
   void report(http::Exchange& exchange, const Trace& trace);
@@ -100,7 +113,7 @@ class Gateway {
   Services services_;
   GatewayOptions options_;
   Authenticator authenticator_;
-  Owner owner_;
+  Authorizer authorizer_;
   Semaphore documents_;
   CorsCache cors_;
   std::uint32_t in_flight_ = 0;

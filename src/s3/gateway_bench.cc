@@ -7,6 +7,7 @@
 #include <boost/asio/write.hpp>
 #include <thread>
 
+#include "access/testing/test_access.h"
 #include "env/host.h"
 #include "env/run_task.h"
 #include "meta/testing/test_meta.h"
@@ -26,6 +27,7 @@ constexpr std::size_t kRequestsEach = 50;
 
 ObjectRecord small_record() {
   ObjectRecord record;
+  record.incarnation = Incarnation{1};
   record.etag = std::string(32, 'a');
   record.size_bytes = kObjectBytes;
   record.last_modified_ms = 1'700'000'000'000;
@@ -71,14 +73,17 @@ class BenchGateway {
     key.id = key_.id;
     key.secret = crypto::Secret{key_.secret};
     const Instant deadline = host_.loop.clock().now() + 30s;
-    PREDA_ASSERT(run_until_done(host_.loop, keys_.put(std::move(key), deadline)).has_value());
+    PREDA_ASSERT(
+        run_until_done(host_.loop, access_.keys().put(std::move(key), deadline)).has_value());
+    const BucketRecord bucket{"bucket", Incarnation{1}, 0, "root", {}, "us-east-1"};
+    PREDA_ASSERT(run_until_done(host_.loop, meta_.service().create_bucket(bucket, deadline)));
     GatewayOptions options;
     options.on_request = [this](const RequestReport& report) {
       PREDA_ASSERT(report.status == 200 && !report.is_aborted);
       ++served_;
     };
     gateway_ = std::make_unique<Gateway>(Services{host_.environment(), objects_, meta_.service()},
-                                         keys_, std::move(options));
+                                         access_.cache(), std::move(options));
     auto server = http::Server::listen(host_.environment(), {}, gateway_->handler());
     PREDA_ASSERT(server.has_value());
     server_ = *std::move(server);
@@ -109,7 +114,7 @@ class BenchGateway {
   testing::TestKey key_{"AKIDTESTTESTTESTTEST", "testsecrettestsecrettestsecrettestsecret"};
   meta::TestMeta meta_{host_.environment()};
   NoStore objects_;
-  access::AccessKeys keys_{host_.environment(), meta_.service()};
+  access::TestAccess access_{host_.environment(), meta_.service()};
   std::size_t served_ = 0;
   std::unique_ptr<Gateway> gateway_;
   std::unique_ptr<http::Server> server_;

@@ -54,7 +54,7 @@ TEST_F(GatewayTest, does_nothing_for_whoever_has_no_signature) {
     head.method = info.method;
     head.target = target;
     head.headers = {{"Host", "127.0.0.1"}};
-    if (info.level == Level::control) head.headers.add("x-amz-account-id", "000000000000");
+    if (info.level >= Level::control) head.headers.add("x-amz-account-id", "000000000000");
     if (!info.selecting_header.empty())
       head.headers.add(std::string(info.selecting_header), "/bucket/key");
     EXPECT_EQ(send_as_it_is(head, "").status, 403u) << info.name;

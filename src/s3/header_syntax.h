@@ -28,4 +28,11 @@ inline std::string_view trim_header_value(std::string_view value) {
   return value.substr(first, value.find_last_not_of(" \t") - first + 1);
 }
 
+// Removes the first element of a comma-separated list, and returns it trimmed.
+inline std::string_view take_list_element(std::string_view& list) {
+  const std::string_view element = list.substr(0, list.find(','));
+  list.remove_prefix(std::min(element.size() + 1, list.size()));
+  return trim_header_value(element);
+}
+
 }  // namespace predastore::s3

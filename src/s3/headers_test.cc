@@ -221,9 +221,6 @@ TEST(ObjectHeaders, refuse_what_is_not_built) {
   for (const char* other :
        {"", "standard", "GLACIER", "DEEP_ARCHIVE", "OUTPOSTS", "SNOW", "EXPRESS_ONEZONE", "FAST"})
     EXPECT_EQ(code("x-amz-storage-class", other), "InvalidStorageClass") << other;
-  EXPECT_EQ(code("x-amz-acl", "private"), "taken");
-  EXPECT_EQ(code("x-amz-acl", "public-read"), "AccessControlListNotSupported");
-  EXPECT_EQ(code("x-amz-grant-read", "id=1"), "AccessControlListNotSupported");
 }
 
 TEST(ObjectHeaders, answer_with_overrides_of_the_query) {

@@ -32,7 +32,7 @@ S3Result<std::string> parse_name(const Query& query, std::string_view name) {
 }
 
 void write_object(XmlWriter& xml, const ObjectListing& listing, const NameEncoding& encoded,
-                  const meta::ListedObject& object, const Owner& owner) {
+                  const meta::ListedObject& object, const Owners& owners) {
   const ObjectRecord& record = object.record;
   xml.open("Contents")
       .element("Key", encoded(object.key))
@@ -43,7 +43,7 @@ void write_object(XmlWriter& xml, const ObjectListing& listing, const NameEncodi
         .element("ChecksumType", checksum_type_name(record.checksum.type));
   }
   xml.element("Size", record.size_bytes);
-  if (!listing.is_v2 || listing.fetches_owner) write_owner(xml, "Owner", owner);
+  if (!listing.is_v2 || listing.fetches_owner) write_owner(xml, "Owner", owners.of(record.headers));
   xml.element("StorageClass", storage_class_of(record.headers)).close();
 }
 
@@ -64,6 +64,17 @@ void write_v2_head(XmlWriter& xml, const ObjectListing& listing, const NameEncod
 }
 
 }  // namespace
+
+Owner Owner::of_account(const access::AccessState& state, const std::string& account) {
+  const access::Account* found = state.find_account(account);
+  if (found == nullptr) return {account, "deleted account"};
+  return {found->canonical_id, found->name};
+}
+
+Owner Owners::of(const access::StoredHeaders& object) const {
+  if (accounts == nullptr || !object.contains(access::kObjectOwnerHeader)) return bucket;
+  return Owner::of_account(*accounts, object.at(access::kObjectOwnerHeader));
+}
 
 void write_owner(XmlWriter& xml, std::string_view element, const Owner& owner) {
   xml.open(element).element("ID", owner.id).element("DisplayName", owner.display_name).close();
@@ -151,7 +162,7 @@ S3Result<ObjectListing> parse_object_listing(std::string bucket, const Query& qu
 }
 
 std::string object_listing_xml(const ObjectListing& listing, const meta::ListPage& page,
-                               const Owner& owner) {
+                               const Owners& owners) {
   NameEncoding encoded{listing.is_url_encoded};
   encoded.must_carry(listing.prefix);
   encoded.must_carry(listing.delimiter);
@@ -171,7 +182,7 @@ std::string object_listing_xml(const ObjectListing& listing, const meta::ListPag
   if (encoded.is_url()) xml.element("EncodingType", "url");
   xml.element("IsTruncated", page.is_truncated);
   for (const meta::ListedObject& object : page.objects)
-    write_object(xml, listing, encoded, object, owner);
+    write_object(xml, listing, encoded, object, owners);
   for (const std::string& prefix : page.common_prefixes)
     xml.open("CommonPrefixes").element("Prefix", encoded(prefix)).close();
   xml.close();

@@ -6,6 +6,8 @@
 #include <string_view>
 #include <vector>
 
+#include "access/bucket/acl.h"
+#include "access/identity/access_state.h"
 #include "meta/object_service.h"
 #include "s3/error_table.h"
 #include "s3/query.h"
@@ -17,6 +19,15 @@ namespace predastore::s3 {
 struct Owner {
   std::string id;  // 64 hexadecimal digits, as AWS's canonical user ids
   std::string display_name;
+
+  static Owner of_account(const access::AccessState& state, const std::string& account);
+};
+// The owners of the objects in one bucket.
+struct Owners {
+  Owner bucket;
+  const access::AccessState* accounts = nullptr;  // null: the bucket's owner owns all objects
+
+  Owner of(const access::StoredHeaders& object) const;
 };
 void write_owner(XmlWriter& xml, std::string_view element, const Owner& owner);
 
@@ -66,7 +77,7 @@ struct ObjectListing {
 };
 S3Result<ObjectListing> parse_object_listing(std::string bucket, const Query& query, bool is_v2);
 std::string object_listing_xml(const ObjectListing& listing, const meta::ListPage& page,
-                               const Owner& owner);
+                               const Owners& owners);
 
 // ListBuckets.
 struct BucketListing {

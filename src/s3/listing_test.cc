@@ -83,7 +83,7 @@ TEST(Listing, v2_has_every_element) {
   meta::ListPage page = page_of({"a1"}, {"a2/"});
   page.is_truncated = true;
   page.next_start_after = "a2/";
-  const auto xml = parsed(object_listing_xml(listing, page, kOwner));
+  const auto xml = parsed(object_listing_xml(listing, page, {kOwner}));
   const auto root = xml.child("ListBucketResult");
   EXPECT_EQ(text_of(root, "Name"), "bucket");
   EXPECT_EQ(text_of(root, "Prefix"), "a");
@@ -111,7 +111,7 @@ TEST(Listing, v2_has_every_element) {
 TEST(Listing, v2_fetches_owners_on_request_and_refuses_foreign_tokens) {
   const auto listing =
       *parse_object_listing("bucket", *Query::parse("list-type=2&fetch-owner=true"), true);
-  const auto xml = parsed(object_listing_xml(listing, page_of({"a"}), kOwner));
+  const auto xml = parsed(object_listing_xml(listing, page_of({"a"}), {kOwner}));
   EXPECT_EQ(text_of(xml.child("ListBucketResult"), "Contents/Owner/ID"), "0123");
   for (const char* token : {"", "x", "MTIz"}) {
     const auto bad = parse_object_listing(
@@ -126,27 +126,27 @@ TEST(Listing, v1_names_the_next_marker_only_with_a_delimiter) {
   page.next_start_after = "a";
   auto plain = *parse_object_listing("bucket", *Query::parse("marker=0"), false);
   EXPECT_EQ(plain.query().start_after, "0");
-  auto xml = parsed(object_listing_xml(plain, page, kOwner));
+  auto xml = parsed(object_listing_xml(plain, page, {kOwner}));
   EXPECT_EQ(text_of(xml.child("ListBucketResult"), "Marker"), "0");
   EXPECT_FALSE(has(xml.child("ListBucketResult"), "NextMarker"));
   EXPECT_FALSE(has(xml.child("ListBucketResult"), "KeyCount"));
   EXPECT_TRUE(has(xml.child("ListBucketResult"), "Contents/Owner"));
   auto divided = *parse_object_listing("bucket", *Query::parse("delimiter=--"), false);
-  xml = parsed(object_listing_xml(divided, page, kOwner));
+  xml = parsed(object_listing_xml(divided, page, {kOwner}));
   EXPECT_EQ(text_of(xml.child("ListBucketResult"), "NextMarker"), "a");
 }
 
 TEST(Listing, encodes_names_on_request_and_when_xml_cannot_carry_one) {
   auto asked = *parse_object_listing(
       "bucket", *Query::parse("encoding-type=url&prefix=a+b&delimiter=%2F&list-type=2"), true);
-  auto xml = parsed(object_listing_xml(asked, page_of({"a b/+"}, {"a b/c d/"}), kOwner));
+  auto xml = parsed(object_listing_xml(asked, page_of({"a b/+"}, {"a b/c d/"}), {kOwner}));
   auto root = xml.child("ListBucketResult");
   EXPECT_EQ(text_of(root, "EncodingType"), "url");
   EXPECT_EQ(text_of(root, "Prefix"), "a%20b");
   EXPECT_EQ(text_of(root, "Contents/Key"), "a%20b/%2B");
   EXPECT_EQ(text_of(root, "CommonPrefixes/Prefix"), "a%20b/c%20d/");
   auto plain = *parse_object_listing("bucket", *Query::parse("list-type=2"), true);
-  xml = parsed(object_listing_xml(plain, page_of({"a\x01"}), kOwner));
+  xml = parsed(object_listing_xml(plain, page_of({"a\x01"}), {kOwner}));
   root = xml.child("ListBucketResult");
   EXPECT_EQ(text_of(root, "EncodingType"), "url");
   EXPECT_EQ(text_of(root, "Contents/Key"), "a%01");
@@ -191,7 +191,7 @@ TEST(Listing, of_uploads_and_parts) {
   page.is_truncated = true;
   page.next_key_marker = "key";
   page.next_upload_id_marker = "id";
-  auto xml = parsed(upload_listing_xml(uploads, page, kOwner));
+  auto xml = parsed(upload_listing_xml(uploads, page, {kOwner}));
   auto root = xml.child("ListMultipartUploadsResult");
   EXPECT_EQ(text_of(root, "Upload/UploadId"), "id");
   EXPECT_EQ(text_of(root, "Upload/ChecksumType"), "COMPOSITE");
@@ -208,7 +208,7 @@ TEST(Listing, of_uploads_and_parts) {
   parts.parts = {part};
   const auto listing = *parse_part_listing(*Query::parse("uploadId=id&part-number-marker=3"));
   EXPECT_EQ(listing.after_part, 3u);
-  xml = parsed(part_listing_xml(listing, parts, kOwner));
+  xml = parsed(part_listing_xml(listing, parts, {kOwner}));
   root = xml.child("ListPartsResult");
   EXPECT_EQ(text_of(root, "Part/ETag"), "\"11111111111111111111111111111111\"");
   EXPECT_EQ(text_of(root, "Part/ChecksumCRC32"), "AAAAAA==");

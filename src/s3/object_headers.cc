@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "access/bucket/acl.h"
 #include "meta/object_service.h"
 #include "s3/dates.h"
 #include "s3/encoded_words.h"
@@ -80,19 +81,6 @@ S3Error too_large(std::size_t size, std::size_t max) {
       .with("MaxSizeAllowed", std::to_string(max));
 }
 
-S3Result<void> check_acl(const http::Headers& headers) {
-  for (const http::Header& header : headers.entries()) {
-    if (http::to_lower(header.name).starts_with("x-amz-grant-"))
-      return S3Code::AccessControlListNotSupported;
-  }
-  const std::string* acl = headers.find("x-amz-acl");
-  if (acl == nullptr || *acl == "private" || *acl == "bucket-owner-full-control" ||
-      *acl == "bucket-owner-read") {
-    return {};
-  }
-  return S3Code::AccessControlListNotSupported;
-}
-
 }  // namespace
 
 S3Result<ObjectHeaders> object_headers(const http::Headers& headers) {
@@ -149,7 +137,7 @@ S3Result<void> refuse_unbuilt(const http::Headers& headers) {
       return S3Error{S3Code::InvalidStorageClass}.with("StorageClassRequested", header.value);
     }
   }
-  return check_acl(headers);
+  return {};
 }
 
 S3Result<http::Headers> answer_headers(const ObjectRecord& record, const Query& query) {
@@ -169,7 +157,9 @@ S3Result<http::Headers> answer_headers(const ObjectRecord& record, const Query& 
   headers.add("Last-Modified", http_date(record.last_modified_ms));
   headers.add("Accept-Ranges", "bytes");
   content.erase(meta::kTaggingHeader);
-  for (const auto& [name, value] : content) headers.add(canonical_name(name), std::string(value));
+  for (const auto& [name, value] : content) {
+    if (!access::is_access_header(name)) headers.add(canonical_name(name), std::string(value));
+  }
   if (const std::size_t count = tags_of(record).size(); count > 0)
     headers.add("x-amz-tagging-count", std::to_string(count));
   // Stored objects can have metadata names that HTTP cannot express. AWS reports their number.

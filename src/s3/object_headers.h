@@ -26,7 +26,7 @@ struct ObjectHeaders {
 S3Result<ObjectHeaders> object_headers(const http::Headers& headers);
 
 // Headers that ask for what is not built, on a write (encryption, tags, object lock, other storage
-// classes, ACLs that give rights to others): refused, never left out of account.
+// classes): refused, never left out of account.
 S3Result<void> refuse_unbuilt(const http::Headers& headers);
 
 // The headers of an answer to GET or HEAD that come from the object: ETag, Last-Modified,

@@ -16,13 +16,15 @@ enum class Level : std::uint8_t {
   bucket,
   object,
   control,  // a bucket, by the API of S3 Control
+  account,  // the public access block of an account, also in S3 Control
 };
 
 struct Call;
 struct Reply;
 using Handler = Task<S3Result<Reply>>(Call& call);
 
-// The IAM action of an operation, without "s3:". It has no default, so every row must name one.
+// The IAM action of an operation, such as "s3:GetObject". It has no default, so every row must name
+// one.
 struct RequiredAction {
   constexpr RequiredAction(const char* action) : name(action) {}  // NOLINT: implicit in the table
   std::string_view name;
@@ -42,6 +44,12 @@ struct OperationInfo {
   std::string_view parameters{};        // other query parameters, separated by spaces
   FeatureLevel feature = feature::kBase;
 
+  constexpr OperationInfo since(FeatureLevel required) const {
+    OperationInfo row = *this;
+    row.feature = required;
+    return row;
+  }
+  bool is_read() const { return method == "GET" || method == "HEAD"; }
   // The gateway itself serves CORS preflights, which are never signed.
   bool is_signed() const { return method != "OPTIONS"; }
   bool is_built() const { return handler != nullptr || !is_signed(); }

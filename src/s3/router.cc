@@ -61,8 +61,7 @@ bool is_accounted_for(const OperationInfo& info, const Query::Parameter& paramet
   if (parameter.name == selector_name(info.selector2)) return true;
   if (has_word(info.parameters, parameter.name)) return true;
   if (http::to_lower(parameter.name).starts_with("x-")) return true;
-  const bool is_read = info.method == "GET" || info.method == "HEAD";
-  return !is_selector_of_any(parameter.name) && (is_read || !parameter.value.empty());
+  return !is_selector_of_any(parameter.name) && (info.is_read() || !parameter.value.empty());
 }
 
 std::string_view resource_type(Level level) {
@@ -71,6 +70,7 @@ std::string_view resource_type(Level level) {
     case Level::bucket: return "BUCKET";
     case Level::object: return "OBJECT";
     case Level::control: return "TAGS";
+    case Level::account: return "ACCOUNT";
   }
   return "OBJECT";
 }
@@ -157,8 +157,11 @@ S3Result<Address> parse_address(std::string_view host, std::string_view raw_path
 std::optional<S3Result<Address>> parse_control_address(const http::RequestHead& head) {
   constexpr std::string_view kTags = "/v20180820/tags/";
   constexpr std::string_view kBuckets = ":s3:::";  // no region and no account
-  if (!head.path().starts_with(kTags) || head.headers.find("x-amz-account-id") == nullptr)
+  const bool is_account = head.path() == "/v20180820/configuration/publicAccessBlock";
+  if (!(is_account || head.path().starts_with(kTags)) ||
+      head.headers.find("x-amz-account-id") == nullptr)
     return std::nullopt;
+  if (is_account) return Address{Level::account, {}, {}};
   const std::optional<std::string> arn = decode_path(head.path().substr(kTags.size()));
   if (!arn || !arn->starts_with("arn:")) return S3Code::InvalidURI;
   const std::size_t at = arn->find(kBuckets);

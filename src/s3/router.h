@@ -26,7 +26,7 @@ struct Address {
 S3Result<Address> parse_address(std::string_view host, std::string_view raw_path,
                                 const std::vector<std::string>& domains);
 
-// The bucket that a request of S3 Control for tags names, /v20180820/tags/ARN; none when it is no
+// The bucket (/v20180820/tags/ARN) or account that an S3 Control request names; none when it is no
 // such request. Its SDKs put the account's id in front of the host name and into a header that no
 // request of S3 has: a bucket may be called v20180820. NotImplemented for what is no bucket.
 std::optional<S3Result<Address>> parse_control_address(const http::RequestHead& head);

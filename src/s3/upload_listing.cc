@@ -28,8 +28,9 @@ void write_upload_checksum(XmlWriter& xml, const meta::UploadRecord& upload) {
 }
 
 void write_upload(XmlWriter& xml, const NameEncoding& encoded, const meta::UploadRecord& upload,
-                  const Owner& owner) {
+                  const Owners& owners) {
   xml.open("Upload").element("Key", encoded(upload.key)).element("UploadId", upload.upload_id);
+  const Owner owner = owners.of(upload.headers);
   write_owner(xml, "Initiator", owner);
   write_owner(xml, "Owner", owner);
   xml.element("StorageClass", storage_class_of(upload.headers))
@@ -77,7 +78,7 @@ S3Result<UploadListing> parse_upload_listing(std::string bucket, const Query& qu
 }
 
 std::string upload_listing_xml(const UploadListing& listing, const meta::ListUploadsPage& page,
-                               const Owner& owner) {
+                               const Owners& owners) {
   NameEncoding encoded{listing.is_url_encoded};
   encoded.must_carry(listing.prefix);
   encoded.must_carry(listing.delimiter);
@@ -100,7 +101,7 @@ std::string upload_listing_xml(const UploadListing& listing, const meta::ListUpl
   if (encoded.is_url()) xml.element("EncodingType", "url");
   xml.element("MaxUploads", std::uint64_t{listing.max_uploads})
       .element("IsTruncated", page.is_truncated);
-  for (const meta::UploadRecord& upload : page.uploads) write_upload(xml, encoded, upload, owner);
+  for (const meta::UploadRecord& upload : page.uploads) write_upload(xml, encoded, upload, owners);
   for (const std::string& prefix : page.common_prefixes)
     xml.open("CommonPrefixes").element("Prefix", encoded(prefix)).close();
   xml.close();
@@ -125,7 +126,7 @@ S3Result<PartListing> parse_part_listing(const Query& query) {
 }
 
 std::string part_listing_xml(const PartListing& listing, const meta::ListPartsPage& page,
-                             const Owner& owner) {
+                             const Owners& owners) {
   NameEncoding encoded{listing.is_url_encoded};
   encoded.must_carry(page.upload.key);
   const std::uint32_t last =
@@ -135,6 +136,7 @@ std::string part_listing_xml(const PartListing& listing, const meta::ListPartsPa
       .element("Bucket", page.upload.bucket)
       .element("Key", encoded(page.upload.key))
       .element("UploadId", page.upload.upload_id);
+  const Owner owner = owners.of(page.upload.headers);
   write_owner(xml, "Initiator", owner);
   write_owner(xml, "Owner", owner);
   xml.element("StorageClass", storage_class_of(page.upload.headers))

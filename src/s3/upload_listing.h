@@ -24,7 +24,7 @@ struct UploadListing {
 };
 S3Result<UploadListing> parse_upload_listing(std::string bucket, const Query& query);
 std::string upload_listing_xml(const UploadListing& listing, const meta::ListUploadsPage& page,
-                               const Owner& owner);
+                               const Owners& owners);
 
 // ListParts.
 struct PartListing {
@@ -34,6 +34,6 @@ struct PartListing {
 };
 S3Result<PartListing> parse_part_listing(const Query& query);
 std::string part_listing_xml(const PartListing& listing, const meta::ListPartsPage& page,
-                             const Owner& owner);
+                             const Owners& owners);
 
 }  // namespace predastore::s3

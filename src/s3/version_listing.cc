@@ -14,7 +14,7 @@ namespace {
 constexpr std::string_view kOnlyVersion = "null";
 
 void write_version(XmlWriter& xml, const NameEncoding& encoded, const meta::ListedObject& object,
-                   const Owner& owner) {
+                   const Owners& owners) {
   const ObjectRecord& record = object.record;
   xml.open("Version").element("ETag", quoted_etag(record.etag));
   if (record.checksum.algorithm != ChecksumAlgorithm::none) {
@@ -27,7 +27,7 @@ void write_version(XmlWriter& xml, const NameEncoding& encoded, const meta::List
       .element("VersionId", kOnlyVersion)
       .element("IsLatest", true)
       .element("LastModified", iso8601(record.last_modified_ms));
-  write_owner(xml, "Owner", owner);
+  write_owner(xml, "Owner", owners.of(record.headers));
   xml.close();
 }
 
@@ -55,7 +55,7 @@ S3Result<VersionListing> parse_version_listing(std::string bucket, const Query& 
 }
 
 std::string version_listing_xml(const VersionListing& listing, const meta::ListPage& page,
-                                const Owner& owner) {
+                                const Owners& owners) {
   const ObjectListing& asked = listing.objects;
   NameEncoding encoded{asked.is_url_encoded};
   encoded.must_carry(asked.prefix);
@@ -78,7 +78,7 @@ std::string version_listing_xml(const VersionListing& listing, const meta::ListP
   if (!asked.delimiter.empty()) xml.element("Delimiter", encoded(asked.delimiter));
   if (encoded.is_url()) xml.element("EncodingType", "url");
   xml.element("IsTruncated", page.is_truncated);
-  for (const meta::ListedObject& object : page.objects) write_version(xml, encoded, object, owner);
+  for (const meta::ListedObject& object : page.objects) write_version(xml, encoded, object, owners);
   for (const std::string& prefix : page.common_prefixes)
     xml.open("CommonPrefixes").element("Prefix", encoded(prefix)).close();
   xml.close();

@@ -15,6 +15,6 @@ struct VersionListing {
 };
 S3Result<VersionListing> parse_version_listing(std::string bucket, const Query& query);
 std::string version_listing_xml(const VersionListing& listing, const meta::ListPage& page,
-                                const Owner& owner);
+                                const Owners& owners);
 
 }  // namespace predastore::s3

@@ -374,7 +374,7 @@ class Checker {
         number(log, "access_log", "interval_seconds", 300, 1, 24 * 3600));
     const toml::table& s3 = section(root, "s3",
                                     {"region", "root_key_file", "tls_certificate", "tls_key",
-                                     "domains", "signature_v2", "account_id"});
+                                     "domains", "signature_v2", "trusted_proxies", "account_id"});
     config_.region = text(s3, "s3", "region", false).value_or("us-east-1");
     config_.s3_account_id = text(s3, "s3", "account_id", false).value_or("000000000000");
     const bool is_account =
@@ -391,6 +391,7 @@ class Checker {
         problem(version_2->source(), "s3.signature_v2 is true or false");
       config_.s3_takes_signature_v2 = version_2->value_or(true);
     }
+    if (const toml::node* proxies = s3.get("trusted_proxies")) read_trusted_proxies(*proxies);
     config_.s3_domains = {"localhost"};
     const toml::node* domains = s3.get("domains");
     if (domains == nullptr) return;
@@ -406,6 +407,17 @@ class Checker {
         continue;
       }
       config_.s3_domains.push_back(*domain);
+    }
+  }
+
+  void read_trusted_proxies(const toml::node& proxies) {
+    const char* expected =
+        "s3.trusted_proxies must list IP addresses or networks, such as 10.0.0.0/24";
+    if (!proxies.is_array()) return problem(proxies.source(), expected);
+    for (const toml::node& element : *proxies.as_array()) {
+      const auto range = access::policy::IpRange::parse(element.value_or(std::string{}));
+      if (!range) return problem(element.source(), expected);
+      config_.s3_trusted_proxies.push_back(*range);
     }
   }
 

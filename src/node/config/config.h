@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "access/policy/ip_range.h"
 #include "base/result.h"
 #include "model/ids.h"
 #include "model/layout.h"
@@ -108,6 +109,7 @@ struct Config {
   std::string s3_tls_certificate_file;
   std::string s3_tls_key_file;
   std::vector<std::string> s3_domains;  // BUCKET.DOMAIN is a bucket's address
+  std::vector<access::policy::IpRange> s3_trusted_proxies;
   bool s3_takes_signature_v2 = true;
   std::string s3_account_id;               // 12 digits
   std::uint32_t access_log_seconds = 300;  // between the objects of a bucket's access log

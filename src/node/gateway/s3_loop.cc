@@ -16,7 +16,7 @@ s3::GatewayOptions with_log(s3::GatewayOptions options, s3::AccessLog& log) {
 
 S3Loop::S3Loop(Parts& parts)
     : access_log_(parts.services, std::move(parts.access_log)),
-      gateway_(parts.services, parts.keys, with_log(std::move(parts.gateway), access_log_)),
+      gateway_(parts.services, parts.identities, with_log(std::move(parts.gateway), access_log_)),
       tasks_(parts.services.env.executor, parts.services.env.clock) {}
 
 Result<std::unique_ptr<S3Loop>> S3Loop::make(Parts parts, bool has_port) {

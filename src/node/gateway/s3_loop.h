@@ -2,7 +2,7 @@
 
 #include <memory>
 
-#include "access/access_keys.h"
+#include "access/identity/access_cache.h"
 #include "env/environment.h"
 #include "env/sync.h"
 #include "http/server.h"
@@ -18,7 +18,7 @@ class S3Loop {
  public:
   struct Parts {
     s3::Services services;
-    access::AccessKeys& keys;
+    access::AccessCache& identities;
     s3::GatewayOptions gateway;
     s3::AccessLogOptions access_log;
     http::ServerOptions server;

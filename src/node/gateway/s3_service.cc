@@ -46,7 +46,7 @@ Health::Sources S3Service::health_sources() {
 
 // For one of the loops.
 S3Loop::Parts S3Service::parts(const Options& options, s3::Services services,
-                               access::AccessKeys& keys) {
+                               access::AccessCache& identities) {
   const auto count = [this](const s3::RequestReport& report) { metrics_.count(report); };
   const std::size_t others = options.other_loops.size();
   const std::size_t loops = others + (has_clients_at_home(others) ? 1 : 0);  // that have clients
@@ -54,7 +54,8 @@ S3Loop::Parts S3Service::parts(const Options& options, s3::Services services,
   gateway.region = config().region;
   gateway.rs = [this] { return node_.rs(); };
   gateway.domains = config().s3_domains;
-  gateway.account_id = config().s3_account_id;
+  gateway.trusted_proxies = config().s3_trusted_proxies;
+  gateway.bucket_changes = bucket_changes_;
   gateway.takes_signature_v2 = config().s3_takes_signature_v2;
   const std::uint32_t requests_max = config().limits.requests_max;
   const std::uint32_t working_max = std::min(gateway.working_max, requests_max);
@@ -74,14 +75,14 @@ S3Loop::Parts S3Service::parts(const Options& options, s3::Services services,
   server.port = options.at.port;
   server.connections_max = options.connections_max;
   server.error_page = s3::refusal_pages(env_.random, config().node_name, count);
-  return {services, keys, std::move(gateway), std::move(log), std::move(server), {}};
+  return {services, identities, std::move(gateway), std::move(log), std::move(server), {}};
 }
 
 Task<Result<void>> S3Service::open(Options options) {
   for (const OtherLoop& loop : options.other_loops) {
     PREDA_CO_CHECK(co_await open_other(&options, &loop));
   }
-  S3Loop::Parts own = parts(options, {env_, node_.objects(), node_.meta()}, node_.keys());
+  S3Loop::Parts own = parts(options, {env_, node_.objects(), node_.meta()}, node_.access());
   own.server.tls = std::move(options.tls);
   own.problem = [this](Probe probe) { return health_.problem(probe); };
   PREDA_CO_TRY(own_, S3Loop::make(std::move(own), true));
@@ -97,7 +98,7 @@ Task<Result<void>> S3Service::open_other(const Options* options, const OtherLoop
   const Environment env = loop->env;
   PREDA_CO_TRY(LoopStore* const store, co_await node_.open_store(env, loop->connect));
   const s3::Services services{env, store->objects(), store->buckets()};
-  S3Loop::Parts other = parts(*options, services, store->keys());
+  S3Loop::Parts other = parts(*options, services, store->access());
   other.problem = [this](Probe probe) {
     auto ask = [this, probe] { return health_.problem(probe); };
     return call_on(env_.executor, std::move(ask));

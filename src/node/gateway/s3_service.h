@@ -48,7 +48,8 @@ class S3Service {
     std::unique_ptr<S3Loop> loop;  // used there
   };
 
-  S3Loop::Parts parts(const Options& options, s3::Services services, access::AccessKeys& keys);
+  S3Loop::Parts parts(const Options& options, s3::Services services,
+                      access::AccessCache& identities);
   Task<Result<void>> open_other(const Options* options, const OtherLoop* loop);
   Health::Sources health_sources();
   const Config& config() const { return node_.config(); }
@@ -62,6 +63,8 @@ class S3Service {
   std::shared_ptr<std::atomic<std::size_t>> waiting_;
   std::shared_ptr<std::atomic<std::uint64_t>> access_log_bytes_ =
       std::make_shared<std::atomic<std::uint64_t>>(0);
+  std::shared_ptr<access::BucketCache::Changes> bucket_changes_ =
+      std::make_shared<access::BucketCache::Changes>();
   std::unique_ptr<S3Loop> own_;
   std::vector<Other> others_;
 };

@@ -13,6 +13,7 @@ std::string_view name_of(AuthErrorKind kind) {
     case AuthErrorKind::BadDigest: return "BadDigest";
     case AuthErrorKind::EntityTooLarge: return "EntityTooLarge";
     case AuthErrorKind::EntityTooSmall: return "EntityTooSmall";
+    case AuthErrorKind::ExpiredToken: return "ExpiredToken";
     case AuthErrorKind::IncompleteBody: return "IncompleteBody";
     case AuthErrorKind::InternalError: return "InternalError";
     case AuthErrorKind::InvalidAccessKeyId: return "InvalidAccessKeyId";

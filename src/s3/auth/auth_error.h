@@ -16,6 +16,7 @@ enum class AuthErrorKind {
   BadDigest,                          // 400
   EntityTooLarge,                     // 400
   EntityTooSmall,                     // 400; of a form whose policy asks for more
+  ExpiredToken,                       // 400
   IncompleteBody,                     // 400; also malformed aws-chunked framing, as AWS has it
   InternalError,                      // 500
   InvalidAccessKeyId,                 // 403

@@ -118,12 +118,30 @@ AuthError mismatch(const SigV4Claim& claim, const std::string& to_sign,
   return error;
 }
 
-// Whose signature was good.
-struct Signer {
-  Identity identity;
-  bool is_presigned = false;
-  std::optional<ChunkSigner> chunks{};  // of a body that is signed piece by piece
-};
+using CredentialOutcome = std::variant<access::Credential, AuthError>;
+using SignerOutcome = std::variant<Signer, AuthError>;
+
+const crypto::Secret& secret_of(const CredentialOutcome& found) {
+  return std::get<access::Credential>(found).identity->secret;
+}
+
+Signer::Place place_of(bool is_presigned) {
+  return is_presigned ? Signer::Place::query : Signer::Place::header;
+}
+
+AuthError metadata_unavailable(const Error& error) {
+  return refuse(AuthErrorKind::ServiceUnavailable,
+                "This node cannot read the metadata of the cluster now (" + error.detail +
+                    "). Please try again, or ask another node.");
+}
+
+bool is_anonymous_form(const http::Headers& fields) {
+  constexpr std::array kSignatureFields = {
+      "policy",           "signature",       "awsaccesskeyid",      "x-amz-signature",
+      "x-amz-credential", "x-amz-algorithm", "x-amz-security-token"};
+  return std::ranges::none_of(kSignatureFields,
+                              [&](const char* name) { return fields.find(name) != nullptr; });
+}
 
 class Authenticated final : public AuthenticatedRequest {
  public:
@@ -138,8 +156,7 @@ class Authenticated final : public AuthenticatedRequest {
   // Of a form, whose fields they are.
   void set_headers(http::Headers headers) { all_ = std::move(headers); }
 
-  const Identity& identity() const override { return signer_.identity; }
-  bool is_presigned() const override { return signer_.is_presigned; }
+  const Signer& signer() const override { return signer_; }
   const http::Headers& headers() const override { return all_ ? *all_ : sent_; }
   bool announces_body() const override { return announces_body_; }
   bool has_integrity_header() const override { return has_integrity_; }
@@ -172,12 +189,6 @@ std::optional<AuthError> check_form_fields(const http::Headers& fields, bool tak
   const auto has = [&](const char* name) { return fields.find(name) != nullptr; };
   const bool is_version_4 =
       has("x-amz-signature") || has("x-amz-credential") || has("x-amz-algorithm");
-  const bool is_version_2 = has("signature") || has("awsaccesskeyid");
-  if (!is_version_4 && !is_version_2 && !has("policy"))
-    return refuse(AuthErrorKind::AccessDenied, "Access Denied");  // anonymous
-  if (has("x-amz-security-token"))
-    return refuse(AuthErrorKind::InvalidToken,
-                  "The provided token is malformed or otherwise invalid.");
   if (!is_version_4 && !takes_version_2) {
     return refuse(AuthErrorKind::InvalidRequest,
                   "The authorization mechanism you have provided is not supported. Please use "
@@ -231,7 +242,7 @@ struct Authenticator::Impl {
   }
 
   AuthOutcome admit(http::Exchange& exchange, const ParsedRequest& request, Signer signer,
-                    const Payload& payload) {
+                    const Payload& payload, std::optional<ChunkSigner> chunks = {}) {
     const http::RequestHead& head = request.head();
     auto promise = body_promise_of(request, payload.has_trailer);
     if (auto* error = std::get_if<AuthError>(&promise)) return std::move(*error);
@@ -244,7 +255,7 @@ struct Authenticator::Impl {
       if (auto error = read_decoded_size(head.headers, chunked.decoded_size_bytes))
         return *std::move(error);
       plan.aws_chunked = std::move(chunked);
-      plan.chunk_signer = std::exchange(signer.chunks, std::nullopt);
+      plan.chunk_signer = std::move(chunks);
     }
     const bool announces_body = exchange.body().framing().framing != http::Framing::none;
     const bool has_integrity =
@@ -271,25 +282,29 @@ struct Authenticator::Impl {
   }
 
   // Whose key has signed the policy of a form.
-  Task<std::variant<Identity, AuthError>> find_form_signer(const http::Headers* fields,
-                                                           Instant deadline) {
+  Task<SignerOutcome> find_form_signer(const http::Headers* fields, Instant deadline) {
+    if (is_anonymous_form(*fields)) co_return co_await anonymous_signer(deadline);
+    if (auto error = check_form_fields(*fields, options.takes_version_2))
+      co_return *std::move(error);
     const std::string policy{fields->get("policy")};
     if (fields->find("x-amz-signature") == nullptr) {
       const std::string id{fields->get("awsaccesskeyid")};
-      auto found = co_await find_secret(id, deadline);
+      auto found = co_await find_credential(id, *fields, deadline);
       if (auto* error = std::get_if<AuthError>(&found)) co_return std::move(*error);
-      const std::string expected = v2_signature(std::get<crypto::Secret>(found).reveal(), policy);
-      if (digest::constant_time_equal(expected, fields->get("signature"))) co_return Identity{id};
+      const std::string expected = v2_signature(secret_of(found).reveal(), policy);
+      if (digest::constant_time_equal(expected, fields->get("signature")))
+        co_return Signer{std::get<access::Credential>(std::move(found)), Signer::Place::form};
       co_return form_mismatch(id, policy, fields->get("signature"));
     }
     auto parsed = parse_form_claim(*fields, claim_rules());
     if (auto* error = std::get_if<AuthError>(&parsed)) co_return std::move(*error);
     const SigV4Claim claim = std::get<SigV4Claim>(std::move(parsed));
-    auto found = co_await find_secret(claim.access_key_id, deadline);
+    auto found = co_await find_credential(claim.access_key_id, *fields, deadline);
     if (auto* error = std::get_if<AuthError>(&found)) co_return std::move(*error);
-    const std::string& key = signing_key_of(claim, std::get<crypto::Secret>(found));
+    const std::string& key = signing_key_of(claim, secret_of(found));
     if (digest::constant_time_equal(signature_of(key, policy), claim.signature))
-      co_return Identity{claim.access_key_id};
+      co_return Signer{std::get<access::Credential>(std::move(found)), Signer::Place::form,
+                       claim.time};
     co_return form_mismatch(claim.access_key_id, policy, claim.signature);
   }
 
@@ -297,14 +312,27 @@ struct Authenticator::Impl {
     return {options.region, options.clock_skew_max, options.presigned_max};
   }
 
-  Task<std::variant<crypto::Secret, AuthError>> find_secret(std::string id, Instant deadline) {
-    const auto secret = co_await secret_of(id, deadline);
-    if (!secret) {
-      co_return refuse(AuthErrorKind::ServiceUnavailable,
-                       "This node cannot read the metadata of the cluster now (" +
-                           secret.error().detail + "). Please try again, or ask another node.");
-    }
-    if (secret->has_value()) co_return **secret;
+  Task<SignerOutcome> anonymous_signer(Instant deadline) {
+    static const auto kAnonymous = std::make_shared<const access::Identity>();
+    const auto state = co_await credentials.state(deadline);
+    if (!state) co_return metadata_unavailable(state.error());
+    if (!(*state)->is_enabled()) co_return refuse(AuthErrorKind::AccessDenied, "Access Denied");
+    Signer signer{{access::Credential::Status::valid, kAnonymous, *state}};
+    co_return signer;
+  }
+
+  Task<CredentialOutcome> find_credential(const std::string& id, const http::Headers& headers,
+                                          Instant deadline) {
+    using Status = access::Credential::Status;
+    std::string token{headers.get(kSecurityTokenHeader)};
+    auto found = co_await credentials.lookup(id, std::move(token), deadline);
+    if (!found) co_return metadata_unavailable(found.error());
+    if (found->status == Status::valid) co_return *std::move(found);
+    if (found->status == Status::expired_token)
+      co_return refuse(AuthErrorKind::ExpiredToken, "The provided token has expired.");
+    if (found->status == Status::invalid_token)
+      co_return refuse(AuthErrorKind::InvalidToken,
+                       "The provided token is malformed or otherwise invalid.");
     AuthError error = refuse(AuthErrorKind::InvalidAccessKeyId,
                              "The AWS Access Key Id you provided does not exist in our records.");
     error.fields = {{"AWSAccessKeyId", id.substr(0, 128)}};
@@ -326,10 +354,10 @@ struct Authenticator::Impl {
       co_return refuse(AuthErrorKind::InvalidRequest,
                        "Signature Version 2 has no signatures of chunks.");
     }
-    auto found = co_await find_secret(claim.access_key_id, deadline);
+    auto found = co_await find_credential(claim.access_key_id, request.headers(), deadline);
     if (auto* error = std::get_if<AuthError>(&found)) co_return std::move(*error);
     const auto is_signed_as = [&](std::string_view text) {
-      const std::string expected = v2_signature(std::get<crypto::Secret>(found).reveal(), text);
+      const std::string expected = v2_signature(secret_of(found).reveal(), text);
       return digest::constant_time_equal(expected, claim.signature);
     };
     const auto accepted = v2_accepted_strings(claim, request, options.domains);
@@ -342,25 +370,30 @@ struct Authenticator::Impl {
                       {"StringToSignBytes", hex_bytes(to_sign)}};
       co_return error;
     }
-    co_return admit(exchange, request, Signer{Identity{claim.access_key_id}, claim.is_presigned},
-                    payload);
+    Signer signer{std::get<access::Credential>(std::move(found)), place_of(claim.is_presigned)};
+    co_return admit(exchange, request, std::move(signer), payload);
+  }
+
+  Task<AuthOutcome> admit_anonymous(http::Exchange& exchange, const ParsedRequest& request,
+                                    Instant deadline) {
+    auto signer = co_await anonymous_signer(deadline);
+    if (auto* error = std::get_if<AuthError>(&signer)) co_return std::move(*error);
+    auto mode = read_payload_mode(request.head(), true);
+    if (auto* error = std::get_if<AuthError>(&mode)) co_return std::move(*error);
+    const Payload& payload = std::get<Payload>(mode);
+    if (payload.mode == PayloadMode::aws_chunked && payload.is_signed)
+      co_return refuse(AuthErrorKind::AccessDenied, "Signed chunks require a signed request.");
+    co_return admit(exchange, request, std::get<Signer>(std::move(signer)), payload);
   }
 
   Environment env;
-  KeyLookup secret_of;
+  CredentialSource credentials;
   AuthOptions options;
   std::map<std::string, CachedKey> signing_keys;
 };
 
-Authenticator::Authenticator(Environment env, access::AccessKeys& keys, AuthOptions options)
-    : Authenticator(
-          env,
-          [&keys](std::string id, Instant deadline) {
-            return keys.secret_of(std::move(id), deadline);
-          },
-          std::move(options)) {}
-Authenticator::Authenticator(Environment env, KeyLookup secret_of, AuthOptions options)
-    : impl_(new Impl{env, std::move(secret_of), std::move(options), {}}) {}
+Authenticator::Authenticator(Environment env, CredentialSource credentials, AuthOptions options)
+    : impl_(new Impl{env, std::move(credentials), std::move(options), {}}) {}
 Authenticator::~Authenticator() = default;
 
 Task<AuthOutcome> Authenticator::authenticate(http::Exchange& exchange,
@@ -368,6 +401,7 @@ Task<AuthOutcome> Authenticator::authenticate(http::Exchange& exchange,
   const http::RequestHead& head = request.head();
   if (impl_->options.takes_version_2 && request.is_version_2())
     co_return co_await impl_->authenticate_v2(exchange, request, deadline);
+  if (is_anonymous(request)) co_return co_await impl_->admit_anonymous(exchange, request, deadline);
   auto parsed = parse_claim(request);
   if (auto* error = std::get_if<AuthError>(&parsed)) co_return std::move(*error);
   const SigV4Claim claim = std::get<SigV4Claim>(std::move(parsed));
@@ -379,25 +413,52 @@ Task<AuthOutcome> Authenticator::authenticate(http::Exchange& exchange,
   if (auto* error = std::get_if<AuthError>(&mode)) co_return std::move(*error);
   const Payload payload = std::get<Payload>(std::move(mode));
 
-  auto found = co_await impl_->find_secret(claim.access_key_id, deadline);
+  auto found = co_await impl_->find_credential(claim.access_key_id, head.headers, deadline);
   if (auto* error = std::get_if<AuthError>(&found)) co_return std::move(*error);
-  const std::string& key = impl_->signing_key_of(claim, std::get<crypto::Secret>(found));
+  const std::string& key = impl_->signing_key_of(claim, secret_of(found));
   if (auto error = impl_->check_signature(claim, head, key, payload.text))
     co_return *std::move(error);
-  Signer signer{Identity{claim.access_key_id}, claim.is_presigned};
-  if (payload.mode == PayloadMode::aws_chunked && payload.is_signed)
-    signer.chunks.emplace(key, claim);
-  co_return impl_->admit(exchange, request, std::move(signer), payload);
+  Signer signer{std::get<access::Credential>(std::move(found)), place_of(claim.is_presigned),
+                claim.time};
+  std::optional<ChunkSigner> chunks;
+  if (payload.mode == PayloadMode::aws_chunked && payload.is_signed) chunks.emplace(key, claim);
+  co_return impl_->admit(exchange, request, std::move(signer), payload, std::move(chunks));
 }
 
 Task<AuthOutcome> Authenticator::authenticate_form(http::Exchange& exchange, FormUpload& form,
                                                    http::Headers fields, Instant deadline) {
-  if (auto error = check_form_fields(fields, impl_->options.takes_version_2))
-    co_return *std::move(error);
   auto found = co_await impl_->find_form_signer(&fields, deadline);
   if (auto* error = std::get_if<AuthError>(&found)) co_return std::move(*error);
-  Signer signer{std::get<Identity>(std::move(found))};
+  Signer signer = std::get<Signer>(std::move(found));
   co_return impl_->admit_form(exchange, std::move(signer), form, std::move(fields));
+}
+
+Task<SignerOutcome> Authenticator::authenticate_query(http::Exchange& exchange,
+                                                      const ParsedRequest& request, Buffer& body,
+                                                      Instant deadline) {
+  constexpr std::size_t kQueryBodyMaxBytes = std::size_t{128} << 10;
+  VerifiedBody source{impl_->env, exchange, impl_->options.hash_aside_bytes, {}};
+  Result<Buffer> bytes = co_await source.read_all(kQueryBodyMaxBytes);
+  if (!bytes) co_return source.failure().value_or(refuse(AuthErrorKind::IncompleteBody, ""));
+  body = *std::move(bytes);
+  if (is_anonymous(request)) co_return Signer{};
+  auto parsed = parse_claim(request);
+  if (auto* error = std::get_if<AuthError>(&parsed)) co_return std::move(*error);
+  const SigV4Claim claim = std::get<SigV4Claim>(std::move(parsed));
+  ClaimRules rules = impl_->claim_rules();
+  rules.region = claim.region;  // both services are global
+  rules.service = claim.service == "iam" ? "iam" : "sts";
+  if (auto error = check_claim(claim, exchange.request(), rules, impl_->env.clock.wall_now()))
+    co_return *std::move(error);
+  auto found = co_await impl_->find_credential(claim.access_key_id, request.headers(), deadline);
+  if (auto* error = std::get_if<AuthError>(&found)) co_return std::move(*error);
+  Signer signer{std::get<access::Credential>(std::move(found)), place_of(claim.is_presigned),
+                claim.time, claim.service};
+  const std::string key = signing_key(signer.credential.identity->secret.reveal(), claim);
+  const std::string hash = to_hex(as_bytes(digest::sha256(body.text())));
+  if (auto error = impl_->check_signature(claim, request.head(), key, hash))
+    co_return *std::move(error);
+  co_return signer;
 }
 
 }  // namespace predastore::s3

@@ -9,7 +9,7 @@
 #include <variant>
 #include <vector>
 
-#include "access/access_keys.h"
+#include "access/identity/identity.h"
 #include "env/environment.h"
 #include "http/server.h"
 #include "object/object_store.h"
@@ -28,9 +28,18 @@ struct AuthOptions {
   std::vector<std::string> domains;  // as of parse_address(); Version 2 signs the bucket
 };
 
-// Whose key signed the request.
-struct Identity {
-  std::string access_key_id;
+inline constexpr std::string_view kSecurityTokenHeader = "x-amz-security-token";
+
+// Who signed a request, and how.
+struct Signer {
+  enum class Place : std::uint8_t { none, header, query, form };
+
+  access::Credential credential{};  // valid; an unsigned request has the anonymous identity
+  Place place = Place::none;
+  std::optional<WallTime> v4_time{};  // none for Signature Version 2
+  std::string service{};              // of an IAM or STS request
+
+  bool is_anonymous() const { return place == Place::none; }
 };
 
 // The body of an authenticated request: unframed (HTTP chunks, aws-chunked), every promise of the
@@ -46,13 +55,12 @@ class RequestBody : public object::BodySource {
   virtual Task<Result<Buffer>> read_all(std::size_t max_bytes) = 0;
 };
 
-// A request whose signature was good: only Authenticator makes one, and it is the only way to the
-// body.
+// A request that is anonymous or correctly signed: only Authenticator makes one, and it is the only
+// way to the body.
 class AuthenticatedRequest {
  public:
   virtual ~AuthenticatedRequest() = default;
-  virtual const Identity& identity() const = 0;
-  virtual bool is_presigned() const = 0;
+  virtual const Signer& signer() const = 0;
   // Those of the request, and what a presigned one has in its query instead.
   virtual const http::Headers& headers() const = 0;
   // False: neither Content-Length, nor a chunked body, nor a decoded length was sent
@@ -65,16 +73,19 @@ class AuthenticatedRequest {
 
 using AuthOutcome = std::variant<std::unique_ptr<AuthenticatedRequest>, AuthError>;
 
-// The secret of an access key, or none when there is no such key.
-using KeyLookup = std::function<Task<Result<std::optional<crypto::Secret>>>(
-    std::string access_key_id, Instant deadline)>;
+// As access::AccessCache has them.
+struct CredentialSource {
+  std::function<Task<Result<access::Credential>>(std::string id, std::string token,
+                                                 Instant deadline)>
+      lookup;
+  std::function<Task<Result<access::AccessStatePtr>>(Instant deadline)> state;
+};
 
-// Signature Version 4 and 2 of S3, in headers and in the query. Anonymous requests and Version 4a
-// are refused. One a server, on its loop.
+// Verifies Signature Version 4 and 2 in headers, queries and forms. Version 4a is rejected, and so
+// are anonymous requests below feature::kAccessControl. Used on one loop.
 class Authenticator {
  public:
-  Authenticator(Environment env, access::AccessKeys& keys, AuthOptions options);
-  Authenticator(Environment env, KeyLookup secret_of, AuthOptions options);
+  Authenticator(Environment env, CredentialSource credentials, AuthOptions options);
   ~Authenticator();
 
   // Reads no byte of the body. `exchange` and its parsed `request` outlive what is returned.
@@ -86,6 +97,11 @@ class Authenticator {
   // outcome.
   Task<AuthOutcome> authenticate_form(http::Exchange& exchange, FormUpload& form,
                                       http::Headers fields, Instant deadline);
+  // An IAM or STS request. SDKs sign its body without sending the hash, so this first reads the
+  // body, at most 128 KiB, into `body`. An unsigned request has no credential.
+  Task<std::variant<Signer, AuthError>> authenticate_query(http::Exchange& exchange,
+                                                           const ParsedRequest& request,
+                                                           Buffer& body, Instant deadline);
 
  private:
   struct Impl;

@@ -231,9 +231,9 @@ std::optional<AuthError> check_scope(const SigV4Claim& claim, const ClaimRules& 
     error.fields.emplace_back("Region", rules.region);
     return error;
   }
-  if (claim.service != "s3") {
+  if (claim.service != rules.service) {
     return refuse("incorrect service \"" + claim.service.substr(0, 64) +
-                  "\". This endpoint belongs to \"s3\".");
+                  "\". This endpoint belongs to \"" + std::string{rules.service} + "\".");
   }
   if (claim.terminator != "aws4_request") {
     return refuse("incorrect terminator \"" + claim.terminator.substr(0, 64) +
@@ -323,12 +323,18 @@ std::variant<SigV4Claim, AuthError> parse_claim(const ParsedRequest& request) {
   auto claim = authorization_count == 0
                    ? parse_query_claim(query)
                    : parse_header_claim(head, head.headers.get("authorization"));
-  if (std::holds_alternative<SigV4Claim>(claim) &&
-      (query.has_security_token || head.headers.find("x-amz-security-token") != nullptr)) {
-    // There are no temporary credentials yet, so nothing that could prove a token.
+  if (std::holds_alternative<SigV4Claim>(claim) && query.has_security_token &&
+      authorization_count > 0) {
+    // A token in the query belongs to a presigned URL.
     return make(Kind::InvalidToken, "The provided token is malformed or otherwise invalid.");
   }
   return claim;
+}
+
+bool is_anonymous(const ParsedRequest& request) {
+  return request.headers().find("authorization") == nullptr &&
+         request.headers().find("x-amz-security-token") == nullptr &&
+         !read_query_auth(request.query()).has_any();
 }
 
 ClaimOutcome parse_form_claim(const http::Headers& fields, const ClaimRules& rules) {

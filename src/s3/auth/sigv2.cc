@@ -169,9 +169,6 @@ std::variant<SigV2Claim, AuthError> parse_v2_claim(const ParsedRequest& request)
                   "A query value contains '&' and the name of another signed parameter, "
                   "which is ambiguous in Signature Version 2. Use Signature Version 4.");
   }
-  // There are no temporary credentials yet, so nothing that could prove a token.
-  if (head.headers.find("x-amz-security-token") != nullptr)
-    return refuse(Kind::InvalidToken, "The provided token is malformed or otherwise invalid.");
   return head.headers.find("authorization") == nullptr ? parse_query(request.query())
                                                        : parse_header(head);
 }

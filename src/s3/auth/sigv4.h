@@ -38,10 +38,14 @@ struct SigV4Claim {
 // 4a, and any part that is missing, doubled or malformed.
 std::variant<SigV4Claim, AuthError> parse_claim(const ParsedRequest& request);
 
+// Whether the request has no part of a signature and no session token.
+bool is_anonymous(const ParsedRequest& request);
+
 struct ClaimRules {
   std::string region;
   Duration clock_skew_max = 15min;
   Duration presigned_max = 604800s;
+  std::string_view service = "s3";
 };
 // What the fields of a browser's form say. What is signed is the policy, as it was sent.
 std::variant<SigV4Claim, AuthError> parse_form_claim(const http::Headers& fields,

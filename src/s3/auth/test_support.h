@@ -190,15 +190,23 @@ class AuthTest : public ::testing::Test {
   }
   Verdict judge(FakeExchange& exchange) {
     const Environment outside{host.loop.executor(), clock, host.random, host.files, host.blocking};
-    KeyLookup lookup = [this](std::string id, Instant) { return look_up(std::move(id)); };
-    Authenticator authenticator(outside, std::move(lookup), options);
+    const auto lookup = [this](std::string id, std::string token, Instant) {
+      return look_up(std::move(id), std::move(token));
+    };
+    Authenticator authenticator(outside, {lookup, state_without_access_control}, options);
     return run_until_done(host.loop, judge_with(authenticator, exchange));
   }
-  Task<Result<std::optional<crypto::Secret>>> look_up(std::string id) {
+  static Task<Result<access::AccessStatePtr>> state_without_access_control(Instant) {
+    co_return std::make_shared<const access::AccessState>();
+  }
+  Task<Result<access::Credential>> look_up(std::string id, std::string token) {
+    using Status = access::Credential::Status;
     if (are_keys_away) co_return make_error(ErrorCode::Unavailable, "no leader");
-    std::optional<crypto::Secret> secret;
-    if (id == kAccessKey) secret.emplace(kSecret);
-    co_return secret;
+    auto identity = std::make_shared<access::Identity>();
+    identity->secret = crypto::Secret{std::string{kSecret}};
+    access::Credential credential{id == kAccessKey ? Status::valid : Status::unknown_key, identity};
+    if (!token.empty()) credential.status = Status::invalid_token;
+    co_return credential;
   }
   static Task<Verdict> judge_with(Authenticator& authenticator, FakeExchange& exchange) {
     Verdict verdict;

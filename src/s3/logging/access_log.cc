@@ -124,26 +124,37 @@ Task<void> AccessLog::ask_all() {
   for (std::string& bucket : buckets) co_await ask(std::move(bucket));
 }
 
+Task<Result<std::optional<LogTarget>>> AccessLog::fetch_target(std::string bucket) {
+  const Instant deadline = services_.env.clock.now() + kAskTimeout;
+  PREDA_CO_TRY(const auto document,
+               co_await services_.buckets.get_bucket_document(bucket, "logging", deadline));
+  std::optional<LogTarget> target;
+  if (document.value) target = read_log_target(*document.value);
+  if (!target) co_return target;
+  PREDA_CO_TRY(const BucketRecord record, co_await services_.buckets.get_bucket(bucket, deadline));
+  target->owner = record.owner;
+  co_return target;
+}
+
 // What was gathered before the answer goes where the setting says, or nowhere.
 Task<void> AccessLog::ask(std::string bucket) {
-  const auto document = co_await services_.buckets.get_bucket_document(
-      bucket, "logging", services_.env.clock.now() + kAskTimeout);
+  const auto target = co_await fetch_target(bucket);
   const auto found = sources_.find(bucket);
   if (found == sources_.end()) co_return;
   Source& source = found->second;
   source.is_asking = false;
   source.asked_at = services_.env.clock.now();
-  if (document) {
+  if (target) {
     source.is_known = true;
-    source.target = document->value ? read_log_target(*document->value) : std::nullopt;
-  } else if (document.error().code == ErrorCode::NotFound) {
+    source.target = *target;
+  } else if (target.error().code == ErrorCode::NotFound) {
     source.target.reset();
   } else if (!source.is_known) {
     co_return;
   }
   for (const std::string& line : source.undecided) append(source, line);
   source.undecided.clear();
-  if (!document && !source.target && source.batches.empty()) sources_.erase(found);
+  if (!target && !source.target && source.batches.empty()) sources_.erase(found);
 }
 
 Task<void> AccessLog::write_due(bool is_last) {
@@ -164,14 +175,25 @@ Task<void> AccessLog::write_due(bool is_last) {
   for (auto& [bucket, batch] : due) co_await write(std::move(bucket), std::move(batch));
 }
 
-Task<void> AccessLog::write(std::string bucket, Batch batch) {
+Task<Result<void>> AccessLog::deliver(const std::string& bucket, const Batch& batch) {
+  // Another account may have taken the name of a deleted target.
+  const Instant deadline = services_.env.clock.now() + kAskTimeout;
+  PREDA_CO_TRY(const BucketRecord target,
+               co_await services_.buckets.get_bucket(batch.target.bucket, deadline));
+  if (target.owner != batch.target.owner)
+    co_return make_error(ErrorCode::InvalidArgument, "the target belongs to another account");
   object::PutRequest put;
   put.bucket = batch.target.bucket;
   put.key = key_of(bucket, batch);
   put.headers["content-type"] = "text/plain";
   object::BufferBody body{Buffer::copy_of(as_bytes(batch.text))};
   put.body = &body;
-  const auto stored = co_await services_.objects.put(std::move(put));
+  PREDA_CO_CHECK(co_await services_.objects.put(std::move(put)));
+  co_return Result<void>{};
+}
+
+Task<void> AccessLog::write(std::string bucket, Batch batch) {
+  const Result<void> stored = co_await deliver(bucket, batch);
   const auto source = sources_.find(bucket);
   const bool is_kept = !stored && !is_final(stored.error()) && !is_stopping() &&
                        source != sources_.end() && !is_memory_low();
@@ -201,7 +223,9 @@ std::string AccessLog::key_of(const std::string& bucket, const Batch& batch) {
   if (target.is_partitioned) {
     std::string folders = day;
     std::ranges::replace(folders, '-', '/');
-    key += fmt::format("{}/{}/{}/{}/", options_.account_id, options_.region, bucket, folders);
+    const std::string& account =
+        target.owner == access::kFirstAccountOwner ? options_.account_id : target.owner;
+    key += fmt::format("{}/{}/{}/{}/", account, options_.region, bucket, folders);
   }
   key += fmt::format("{}-{:02}-{:02}-{:02}-{:016X}", day, clock.hours().count(),
                      clock.minutes().count(), clock.seconds().count(),

@@ -67,6 +67,8 @@ class AccessLog : private PeriodicTask {
   Task<void> ask(std::string bucket);
   Task<void> write_due(bool is_last);
   Task<void> write(std::string bucket, Batch batch);
+  Task<Result<std::optional<LogTarget>>> fetch_target(std::string bucket);
+  Task<Result<void>> deliver(const std::string& bucket, const Batch& batch);
   std::string key_of(const std::string& bucket, const Batch& batch);
   void forget_idle();
   bool admit_untrusted_lookup();

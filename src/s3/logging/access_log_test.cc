@@ -218,7 +218,7 @@ TEST_F(AccessLogTest, shows_anonymous_requests_access_keys_and_sources_of_parts)
   const auto lines = lines_in("logs");
   EXPECT_EQ(count(lines, "\"caf%E9\""), 1u);
   EXPECT_EQ(count(lines, "REST.COPY.PART_GET source "), 1u);
-  EXPECT_EQ(count(lines, ":user/" + key_.id), 1u);
+  EXPECT_EQ(count(lines, " arn:aws:iam::000000000000:root "), 1u);
 }
 
 TEST_F(AccessLogTest, anonymous_requests_cause_few_lookups) {

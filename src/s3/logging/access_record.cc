@@ -109,7 +109,7 @@ std::string access_line(const AccessRecord& record) {
   line +=
       fmt::format("{} {} {} - {} {} {} {} ", sent, size, record.total_ms, in_quotes(record.referer),
                   in_quotes(record.user_agent), word(record.version_id), word(record.host_id));
-  // No access points, and no request is allowed by an ACL.
+  // The access point and aclRequired are not reported.
   line += fmt::format("{} {} {} {} {} - - {}\n", word(record.signature), word(record.tls_cipher),
                       word(record.authentication), word(record.host), word(record.tls_version),
                       word(record.region));

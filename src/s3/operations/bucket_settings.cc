@@ -1,5 +1,6 @@
 #include <utility>
 
+#include "s3/authorization/authorizer.h"
 #include "s3/operations/operations.h"
 #include "s3/settings/logging.h"
 #include "s3/settings/settings.h"
@@ -8,16 +9,28 @@
 namespace predastore::s3 {
 namespace {
 
-Task<S3Result<Reply>> store(Call& call, std::optional<std::string> value, unsigned status) {
-  meta::BucketDocumentChange change;
-  change.bucket = call.bucket();
-  change.name = call.operation.selector;
-  change.value = std::move(value);
-  PREDA_CO_CHECK(
-      as_s3(co_await call.buckets().set_bucket_document(std::move(change), call.write_deadline())));
-  Reply reply;
-  reply.status = status;
-  co_return reply;
+// The access log writes without a decision, so the caller must be able to write there.
+Task<S3Result<void>> check_log_access(Call& call, LogTarget target) {
+  if (!call.permit.state().is_enabled()) co_return S3Result<void>{};
+  PREDA_CO_TRY(const auto bucket, co_await call.authorizer.find_bucket(
+                                      target.bucket, Freshness::current, call.deadline()));
+  if (bucket->account(call.permit.state()) != call.permit.bucket_account()) {
+    co_return S3Error{
+        S3Code::InvalidTargetBucketForLogging,
+        "The owner for the bucket to be logged and the target bucket must be the same."}
+        .with("TargetBucket", target.bucket);
+  }
+  const std::string keys = target.prefix + '*';
+  co_return call.permit.require({"s3:PutObject", *bucket, keys});
+}
+
+// ACLs can be disabled only while the bucket's ACL is private.
+S3Result<void> check_ownership_change(const Permit& permit, std::string_view stored) {
+  const std::optional<access::Acl>& acl = permit.bucket().acl;
+  if (stored == ownership_xml(kDefaultOwnership) && acl &&
+      !acl->grants_only_to(permit.bucket_account()))
+    return S3Code::InvalidBucketAclWithObjectOwnership;
+  return {};
 }
 
 // As AWS has it: the bucket is there, and its owner pays for what is written into it.
@@ -31,6 +44,7 @@ Task<S3Result<void>> check_log_target(Call& call, std::string stored) {
   if (!payment) {
     co_return S3Error{S3Code::InvalidTargetBucketForLogging}.with("TargetBucket", target->bucket);
   }
+  PREDA_CO_CHECK(co_await check_log_access(call, *target));
   const bool is_refused =
       payment->value && payment->value->find("<Payer>Requester</Payer>") != std::string::npos;
   if (!is_refused) co_return S3Result<void>{};
@@ -41,14 +55,30 @@ Task<S3Result<void>> check_log_target(Call& call, std::string stored) {
 
 }  // namespace
 
+Task<S3Result<Reply>> store_setting(Call& call, std::optional<std::string> value, unsigned status) {
+  meta::BucketDocumentChange change;
+  change.bucket = call.bucket();
+  change.name = call.operation.selector;
+  change.value = std::move(value);
+  PREDA_CO_CHECK(
+      as_s3(co_await call.buckets().set_bucket_document(std::move(change), call.write_deadline())));
+  Reply reply;
+  reply.status = status;
+  co_return reply;
+}
+
 Task<S3Result<Reply>> get_setting(Call& call) {
   std::string name{call.operation.selector};
   PREDA_CO_TRY(meta::BucketDocument document,
                as_s3(co_await call.buckets().get_bucket_document(call.bucket(), std::move(name),
                                                                  call.deadline())));
+  PREDA_CO_CHECK(call.permit.confirm(document.incarnation));
   if (!document.value) co_return unset_setting(call);
   if (!document.value->empty()) co_return xml_reply(*std::move(document.value));
-  co_return S3Error{S3Code::OwnershipControlsNotFoundError}.with("BucketName", call.bucket());
+  const S3Code deleted = call.operation.selector == kOwnershipSetting
+                             ? S3Code::OwnershipControlsNotFoundError
+                             : S3Code::NoSuchPublicAccessBlockConfiguration;
+  co_return S3Error{deleted}.with("BucketName", call.bucket());
 }
 
 Task<S3Result<Reply>> put_setting(Call& call) {
@@ -62,16 +92,21 @@ Task<S3Result<Reply>> put_setting(Call& call) {
   if (kind.name == kLoggingSetting) {
     PREDA_CO_CHECK(co_await check_log_target(call, value));
   }
+  if (kind.name == kOwnershipSetting) {
+    PREDA_CO_CHECK(check_ownership_change(call.permit, value));
+  }
   std::optional<std::string> stored;
   if (!value.empty()) stored = std::move(value);
-  co_return co_await store(call, std::move(stored), kind.name == kTaggingSetting ? 204 : 200);
+  co_return co_await store_setting(call, std::move(stored),
+                                   kind.name == kTaggingSetting ? 204 : 200);
 }
 
 Task<S3Result<Reply>> delete_setting(Call& call) {
-  // A bucket begins with ownership controls. That they were taken away is remembered.
+  // These two settings have defaults, so an empty document records their deletion.
   std::optional<std::string> value;
-  if (call.operation.selector == kOwnershipSetting) value.emplace();
-  co_return co_await store(call, std::move(value), 204);
+  const std::string_view name = call.operation.selector;
+  if (name == kOwnershipSetting || name == access::kPublicAccessDocument) value.emplace();
+  co_return co_await store_setting(call, std::move(value), 204);
 }
 
 }  // namespace predastore::s3

@@ -62,7 +62,7 @@ TEST_F(BucketsTest, with_names_or_settings_that_we_cannot_give_are_refused) {
   EXPECT_EQ(code("PUT", "/bucket", {{"x-amz-bucket-object-lock-enabled", "true"}}),
             "501 NotImplemented");
   EXPECT_EQ(code("PUT", "/bucket", {{"x-amz-acl", "public-read"}}),
-            "400 AccessControlListNotSupported");
+            "400 InvalidBucketAclWithObjectOwnership");
   EXPECT_EQ(code("PUT", "/bucket", {}, "<junk"), "400 MalformedXML");
   EXPECT_EQ(send("HEAD", "/bucket").status, 404u);
 }

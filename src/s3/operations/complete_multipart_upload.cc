@@ -30,9 +30,7 @@ Task<S3Result<Parts>> stored_parts(Call& call, std::string upload_id) {
 
 Task<S3Result<CompletePlan>> plan_open_upload(Call& call, meta::CompleteUpload& command,
                                               const std::vector<CompleteEntry>& entries) {
-  PREDA_CO_TRY(const meta::UploadRecord upload,
-               as_s3(co_await call.objects().get_upload(command.bucket, command.key,
-                                                        command.upload_id, call.deadline())));
+  PREDA_CO_TRY(const meta::UploadRecord upload, co_await find_upload(call));
   command.incarnation = upload.incarnation;
   PREDA_CO_TRY(Parts stored, co_await stored_parts(call, command.upload_id));
   co_return plan_complete(upload, stored, entries, call.headers());
@@ -44,8 +42,7 @@ Task<S3Result<CompletePlan>> plan(Call& call, meta::CompleteUpload& command,
                                   const std::vector<CompleteEntry>& entries) {
   S3Result<CompletePlan> planned = co_await plan_open_upload(call, command, entries);
   if (planned || planned.error().code != S3Code::NoSuchUpload) co_return planned;
-  PREDA_CO_TRY(BucketRecord bucket,
-               as_s3(co_await call.buckets().get_bucket(command.bucket, call.deadline())));
+  PREDA_CO_TRY(BucketRecord bucket, co_await find_bucket(call));
   command.incarnation = bucket.incarnation;
   CompletePlan again;
   for (const CompleteEntry& entry : entries)

@@ -63,18 +63,15 @@ std::string result_xml(const ObjectRecord& record) {
 
 Task<S3Result<Reply>> copy_object(Call& call) {
   PREDA_CO_CHECK(refuse_unbuilt(call.headers()));
-  PREDA_CO_TRY(CopySource source, parse_copy_source(call.headers().get("x-amz-copy-source")));
+  const CopySource& source = *call.targets.source;
   PREDA_CO_TRY(bool is_replaced, replaces(call.headers(), "x-amz-metadata-directive"));
   PREDA_CO_TRY(bool has_new_tags, replaces(call.headers(), "x-amz-tagging-directive"));
   PREDA_CO_CHECK(check_self_copy(call, source, is_replaced));
   PREDA_CO_TRY(meta::Precondition precondition, write_precondition(call.headers()));
   PREDA_CO_TRY(ChecksumAlgorithm asked_algorithm, copy_algorithm(call.headers()));
 
-  auto opened = co_await call.objects().get(source.bucket, source.key);
-  if (!opened) co_return about_source(to_s3_error(opened.error()), source);
-  const std::unique_ptr<object::ObjectReader> reader = *std::move(opened);
+  PREDA_CO_TRY(const auto reader, co_await open_source(call));
   const ObjectRecord& record = reader->record();
-  PREDA_CO_CHECK(check_copy_conditions(call.headers(), record));
   if (record.size_bytes > kPutSizeMaxBytes) {
     co_return S3Error{S3Code::InvalidRequest,
                       "The specified copy source is larger than the maximum allowable size for a "
@@ -83,9 +80,7 @@ Task<S3Result<Reply>> copy_object(Call& call) {
   }
   PREDA_CO_TRY(ObjectHeaders headers, headers_of_copy(call, record, is_replaced, has_new_tags));
 
-  object::PutRequest put;
-  put.bucket = call.bucket();
-  put.key = call.key();
+  object::PutRequest put = put_request(call);
   put.headers = std::move(headers.headers);
   put.user_metadata = std::move(headers.user_metadata);
   put.precondition = std::move(precondition);
@@ -94,7 +89,6 @@ Task<S3Result<Reply>> copy_object(Call& call) {
   CopyBody body{call.services.env, *reader, 0, record.size_bytes,
                 checksum_of_copy(record.checksum, asked_algorithm)};
   put.body = &body;
-  put.is_wanted = call.still_wanted();
   body.start();
   SlowAnswer answer{call};
   Result<ObjectRecord> stored = co_await answer.wait_for(call.objects().put(std::move(put)));

@@ -1,5 +1,7 @@
 #include <utility>
 
+#include "s3/authorization/acl_syntax.h"
+#include "s3/authorization/authorizer.h"
 #include "s3/names.h"
 #include "s3/object_headers.h"
 #include "s3/operations/operations.h"
@@ -32,18 +34,47 @@ S3Result<void> refuse_unbuilt_settings(const http::Headers& headers) {
   return refuse_unbuilt(headers);
 }
 
-// What the bucket begins with, besides its defaults.
-S3Result<meta::BucketDocuments> settings_of(const Tags& tags, const http::Headers& headers) {
-  meta::BucketDocuments settings;
+// Adds the requested ACL, if the other settings of the new bucket allow it.
+S3Result<void> add_bucket_acl(const Call& call, meta::BucketDocuments& settings) {
+  const std::string& owner = call.permit.bucket_account();
+  PREDA_TRY(const auto acl, parse_acl_headers(call.headers(), {owner, owner}, call.permit.state()));
+  if (!acl || *acl == access::Acl::private_to(owner)) return {};
+  access::BucketAccess bucket = call.permit.bucket();
+  for (const auto& [name, value] : settings) bucket.set_document(name, value);
+  if (!bucket.has_acls()) return S3Code::InvalidBucketAclWithObjectOwnership;
+  if (acl->is_public() && bucket.effective_block(call.permit.state()).blocks_acls)
+    return S3Code::InvalidBucketAclWithBlockPublicAccessError;
+  settings.emplace_back(access::kAclDocument, acl->encode());
+  return {};
+}
+
+// The initial documents of the bucket.
+S3Result<meta::BucketDocuments> settings_of(const Call& call, const Tags& tags) {
+  meta::BucketDocuments settings = access::new_bucket_documents(call.permit.state());
   if (!tags.empty()) settings.emplace_back(kTaggingSetting, tagging_xml(tags));
-  const std::string* ownership = headers.find("x-amz-object-ownership");
-  if (ownership == nullptr || *ownership == kDefaultOwnership) return settings;
-  if (!is_ownership(*ownership)) {
-    return invalid_argument("Invalid x-amz-object-ownership header: " + *ownership,
-                            "x-amz-object-ownership", *ownership);
+  if (const std::string* ownership = call.headers().find("x-amz-object-ownership")) {
+    if (!is_ownership(*ownership)) {
+      return invalid_argument("Invalid x-amz-object-ownership header: " + *ownership,
+                              "x-amz-object-ownership", *ownership);
+    }
+    std::erase_if(settings, [](const auto& each) { return each.first == kOwnershipSetting; });
+    if (*ownership != kDefaultOwnership)
+      settings.emplace_back(kOwnershipSetting, ownership_xml(*ownership));
   }
-  settings.emplace_back(kOwnershipSetting, ownership_xml(*ownership));
+  PREDA_CHECK(add_bucket_acl(call, settings));
   return settings;
+}
+
+// BucketAlreadyExists if another account has the name.
+Task<S3Result<void>> check_existing_owner(Call& call) {
+  if (!call.permit.state().is_enabled()) co_return S3Result<void>{};
+  const auto found =
+      co_await call.authorizer.find_bucket(call.bucket(), Freshness::current, call.deadline());
+  if (!found && found.error().code == S3Code::NoSuchBucket) co_return S3Code::OperationAborted;
+  if (!found) co_return found.error();
+  if ((*found)->account(call.permit.state()) != call.permit.bucket_account())
+    co_return S3Code::BucketAlreadyExists;
+  co_return S3Result<void>{};
 }
 
 Incarnation random_incarnation(Random& random) {
@@ -60,21 +91,25 @@ Task<S3Result<Reply>> create_bucket(Call& call) {
   PREDA_CO_TRY(Buffer document, co_await read_document(call, kSmallBodyMaxBytes));
   PREDA_CO_TRY(const CreateBucketDocument wanted, parse_create_bucket(document.text()));
   PREDA_CO_CHECK(check_location(wanted.location_constraint, call.region));
-  PREDA_CO_TRY(meta::BucketDocuments settings, settings_of(wanted.tags, call.headers()));
+  PREDA_CO_TRY(meta::BucketDocuments settings, settings_of(call, wanted.tags));
 
   BucketRecord bucket;
   bucket.name = call.bucket();
   bucket.incarnation = random_incarnation(call.services.env.random);
   bucket.created_ms = call.services.env.clock.wall_now().time_since_epoch().count();
-  bucket.owner = call.owner.display_name;
+  bucket.owner = access::bucket_owner_name(call.permit.state(), call.permit.bucket_account());
   bucket.rs = call.rs;
   bucket.region = call.region;
   Result<BucketRecord> made = co_await call.buckets().create_bucket_with(
       bucket, std::move(settings), call.write_deadline());
+  const bool exists = !made && made.error().code == ErrorCode::AlreadyExists;
+  if (exists) {
+    PREDA_CO_CHECK(co_await check_existing_owner(call));
+  }
   // The one place where AWS's oldest region differs from all others: making a bucket that one has
-  // already is not an error there, unless the request has tags.
-  const bool is_ours_already = !made && made.error().code == ErrorCode::AlreadyExists &&
-                               call.region == "us-east-1" && wanted.tags.empty();
+  // already is not an error there, unless the request has tags or an ACL.
+  const bool is_ours_already = exists && call.region == "us-east-1" && wanted.tags.empty() &&
+                               check_without_acls(call.headers());
   if (!made && !is_ours_already) co_return to_s3_error(made.error(), ErrorContext::create_bucket);
   Reply reply;
   reply.headers.add("Location", "/" + call.bucket());

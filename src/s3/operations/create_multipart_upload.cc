@@ -9,14 +9,14 @@ Task<S3Result<Reply>> create_multipart_upload(Call& call) {
   PREDA_CO_CHECK(refuse_unbuilt(call.headers()));
   PREDA_CO_TRY(ObjectHeaders headers, object_headers(call.headers()));
   PREDA_CO_TRY(UploadChecksum checksum, upload_checksum(call.headers()));
-  PREDA_CO_TRY(BucketRecord bucket,
-               as_s3(co_await call.buckets().get_bucket(call.bucket(), call.deadline())));
+  PREDA_CO_TRY(BucketRecord bucket, co_await find_bucket(call));
 
   meta::UploadRecord upload;
   upload.bucket = call.bucket();
   upload.key = call.key();
   upload.incarnation = bucket.incarnation;
   upload.headers = std::move(headers.headers);
+  call.permit.set_ownership(upload.headers);
   upload.user_metadata = std::move(headers.user_metadata);
   upload.checksum_algorithm = checksum.algorithm;
   upload.checksum_type = checksum.type;

@@ -9,10 +9,14 @@
 namespace predastore::s3 {
 namespace {
 
+// A thousand decisions under expensive policies must not block the event loop.
+constexpr Duration kDecisionSlice = 10ms;
+
 using Outcomes = std::vector<S3Result<void>>;  // by entry
 
-S3Result<void> check_entry(const DeleteEntry& entry) {
+S3Result<void> check_entry(Permit& permit, const DeleteEntry& entry) {
   PREDA_CHECK(check_key(entry.key));
+  PREDA_CHECK(permit.require_delete(entry.key, entry.version_id, entry.etag));
   if (!entry.version_id.empty() && entry.version_id != "null") return S3Code::NotImplemented;
   return {};
 }
@@ -41,8 +45,14 @@ std::string delete_result_xml(const DeleteDocument& document, const Outcomes& ou
 Task<S3Result<Outcomes>> delete_entries(Call& call, const DeleteDocument& document) {
   Outcomes outcomes;
   std::vector<std::string> unconditional;
+  Clock& clock = call.services.env.clock;
+  Instant pause_at = clock.now() + kDecisionSlice;
   for (const DeleteEntry& entry : document.entries) {
-    outcomes.push_back(check_entry(entry));
+    if (clock.now() >= pause_at) {
+      co_await sleep_for(clock, 1ms);
+      pause_at = clock.now() + kDecisionSlice;
+    }
+    outcomes.push_back(check_entry(call.permit, entry));
     if (outcomes.back() && entry.etag.empty()) unconditional.push_back(entry.key);
   }
   if (!unconditional.empty()) {

@@ -4,8 +4,7 @@
 namespace predastore::s3 {
 
 Task<S3Result<Reply>> get_bucket_location(Call& call) {
-  PREDA_CO_TRY(BucketRecord bucket,
-               as_s3(co_await call.buckets().get_bucket(call.bucket(), call.deadline())));
+  PREDA_CO_TRY(BucketRecord bucket, co_await find_bucket(call));
   XmlWriter xml;
   xml.open_root("LocationConstraint");
   // The oldest region has no name here.

@@ -67,9 +67,7 @@ Task<Result<std::unique_ptr<object::ObjectReader>>> open(Call& call) {
 
 Task<S3Result<Reply>> get_object(Call& call) {
   PREDA_CO_TRY(std::unique_ptr<object::ObjectReader> reader, as_s3(co_await open(call)));
-  call.object_bytes = reader->record().size_bytes;
-  PREDA_CO_TRY(ReadPlan plan,
-               plan_read(reader->record(), call.query, call.headers(), parts_begin_of(*reader)));
+  PREDA_CO_TRY(ReadPlan plan, plan_permitted_read(call, reader->record(), parts_begin_of(*reader)));
   Reply reply;
   if (plan.status == 304) {
     reply.status = 304;

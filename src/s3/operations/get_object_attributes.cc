@@ -132,6 +132,7 @@ Task<S3Result<Reply>> get_object_attributes(Call& call) {
   PREDA_CO_CHECK(check_version_id(call.query));
   PREDA_CO_TRY(Asked asked, parse_asked(call.headers()));
   PREDA_CO_TRY(ObjectRecord record, as_s3(co_await call.objects().head(call.bucket(), call.key())));
+  PREDA_CO_CHECK(call.permit.confirm(record));
   Reply reply = xml_reply(attributes_xml(record, asked));
   reply.headers.add("Last-Modified", http_date(record.last_modified_ms));
   co_return reply;

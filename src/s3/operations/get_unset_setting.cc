@@ -68,40 +68,20 @@ constexpr auto kUnset = std::to_array<Unset>({
     {"GetObjectRetention", S3Code::InvalidRequest},
 });
 
-// Only the owner may do anything, and he may do everything.
-std::string acl_xml(const Owner& owner) {
-  XmlWriter xml;
-  xml.open_root("AccessControlPolicy");
-  write_owner(xml, "Owner", owner);
-  xml.open("AccessControlList")
-      .open("Grant")
-      .open("Grantee",
-            "xmlns:xsi=\"http://www.w3.org/2001/XMLSchema-instance\" xsi:type=\"CanonicalUser\"")
-      .element("ID", owner.id)
-      .element("DisplayName", owner.display_name)
-      .close()
-      .element("Permission", "FULL_CONTROL")
-      .close()
-      .close()
-      .close();
-  return std::move(xml).take();
-}
-
 }  // namespace
 
 Task<S3Result<Reply>> get_unset_setting(Call& call) {
   if (call.operation.level == Level::object) {
-    PREDA_CO_CHECK(check_version_id(call.query));
-    PREDA_CO_CHECK(as_s3(co_await call.objects().head_without_parts(call.bucket(), call.key())));
+    PREDA_CO_CHECK(co_await find_object(call));
   } else {
-    PREDA_CO_CHECK(as_s3(co_await call.buckets().get_bucket(call.bucket(), call.deadline())));
+    PREDA_CO_CHECK(co_await find_bucket(call));
   }
   co_return unset_setting(call);
 }
 
 S3Result<Reply> unset_setting(const Call& call) {
   const auto unset = std::ranges::find(kUnset, call.operation.name, &Unset::operation);
-  if (unset == kUnset.end()) return xml_reply(acl_xml(call.owner));
+  if (unset == kUnset.end()) return S3Code::NotImplemented;
   if (unset->code == S3Code::InvalidRequest)
     return S3Error{S3Code::InvalidRequest, "Bucket is missing Object Lock Configuration"};
   if (unset->root.empty()) return S3Error{unset->code}.with("BucketName", call.bucket());

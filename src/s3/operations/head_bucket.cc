@@ -3,8 +3,7 @@
 namespace predastore::s3 {
 
 Task<S3Result<Reply>> head_bucket(Call& call) {
-  PREDA_CO_TRY(BucketRecord bucket,
-               as_s3(co_await call.buckets().get_bucket(call.bucket(), call.deadline())));
+  PREDA_CO_TRY(BucketRecord bucket, co_await find_bucket(call));
   Reply reply;
   reply.headers.add("x-amz-bucket-region", bucket.region);
   reply.headers.add("x-amz-access-point-alias", "false");

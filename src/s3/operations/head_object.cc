@@ -34,9 +34,7 @@ Task<Result<Found>> find(Call& call) {
 
 Task<S3Result<Reply>> head_object(Call& call) {
   PREDA_CO_TRY(const Found found, as_s3(co_await find(call)));
-  const ObjectRecord& record = found.record;
-  call.object_bytes = record.size_bytes;
-  PREDA_CO_TRY(ReadPlan plan, plan_read(record, call.query, call.headers(), found.parts_begin));
+  PREDA_CO_TRY(ReadPlan plan, plan_permitted_read(call, found.record, found.parts_begin));
   Reply reply;
   reply.status = plan.status;
   if (plan.status == 304) {

@@ -1,6 +1,7 @@
 #include <utility>
 
 #include "env/blocking.h"
+#include "s3/authorization/authorizer.h"
 #include "s3/operations/operations.h"
 
 namespace predastore::s3 {
@@ -9,19 +10,44 @@ namespace {
 constexpr std::size_t kAtOnceMax = 1000;            // buckets that are written down on the loop
 constexpr std::uint64_t kBucketMemoryBytes = 1024;  // its record and its part of the document
 
+// The caller's buckets, and one more than requested if the listing is truncated.
+Task<S3Result<std::vector<BucketRecord>>> visible_buckets(Call& call, BucketListing listing) {
+  constexpr std::uint32_t kPageEntries = 1000;
+  Permit& permit = call.permit;
+  const Instant deadline = call.deadline();
+  meta::BucketQuery query{listing.prefix, listing.region, listing.resume_after,
+                          listing.max_buckets + 1};
+  std::vector<BucketRecord> visible;
+  while (true) {
+    PREDA_CO_TRY(auto page, as_s3(co_await call.buckets().bucket_page(query, deadline)));
+    for (BucketRecord& bucket : page.buckets) {
+      query.after = bucket.name;
+      if (permit.state().is_enabled() &&
+          access::owning_account(permit.state(), bucket.owner) != permit.bucket_account())
+        continue;
+      if (permit.filters_buckets()) {
+        const auto found =
+            co_await call.authorizer.find_bucket(bucket.name, Freshness::cached, deadline);
+        if (!found && found.error().code != S3Code::NoSuchBucket) co_return found.error();
+        if (!found || !permit.may_list(**found, "")) continue;
+      }
+      visible.push_back(std::move(bucket));
+      if (visible.size() > listing.max_buckets) co_return visible;
+    }
+    if (!page.is_truncated || page.buckets.empty()) co_return visible;
+    query.max_entries = kPageEntries;
+  }
+}
+
 }  // namespace
 
 Task<S3Result<Reply>> list_buckets(Call& call) {
   PREDA_CO_TRY(BucketListing listing, parse_bucket_listing(call.query));
   PREDA_CO_CHECK(co_await call.reserve(kBucketMemoryBytes * listing.max_buckets));
-  meta::BucketQuery wanted{listing.prefix, listing.region, listing.resume_after,
-                           listing.max_buckets + 1};  // the last one tells that there are more
-  PREDA_CO_TRY(meta::BucketPage page,
-               as_s3(co_await call.buckets().bucket_page(std::move(wanted), call.deadline())));
-  const bool is_short = page.buckets.size() <= kAtOnceMax;
-  auto write = [&listing, &page, &call] {
-    return bucket_listing_xml(listing, std::move(page.buckets), call.owner);
-  };
+  PREDA_CO_TRY(auto buckets, co_await visible_buckets(call, listing));
+  const Owner owner = call.permit.owners().bucket;
+  const bool is_short = buckets.size() <= kAtOnceMax;
+  auto write = [&] { return bucket_listing_xml(listing, std::move(buckets), owner); };
   if (is_short) co_return xml_reply(write());
   std::string document = co_await run_blocking(call.services.env.blocking, std::move(write));
   co_return xml_reply(std::move(document));

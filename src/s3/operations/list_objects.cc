@@ -9,11 +9,16 @@ namespace {
 Task<S3Result<meta::ListPage>> read_page(Call& call, meta::ListQuery query) {
   if (query.max_entries == 0) {
     // Nothing is asked for but whether the bucket is there.
-    PREDA_CO_CHECK(as_s3(co_await call.buckets().get_bucket(call.bucket(), call.deadline())));
+    PREDA_CO_CHECK(co_await find_bucket(call));
     co_return meta::ListPage{};
   }
   PREDA_CO_CHECK(co_await call.reserve(page_memory_bytes(query.max_entries)));
-  co_return as_s3(co_await call.objects().list(std::move(query), call.deadline()));
+  PREDA_CO_TRY(meta::ListPage page,
+               as_s3(co_await call.objects().list(std::move(query), call.deadline())));
+  if (!page.objects.empty()) {
+    PREDA_CO_CHECK(call.permit.confirm(page.objects.front().record.incarnation));
+  }
+  co_return page;
 }
 
 }  // namespace
@@ -22,7 +27,7 @@ Task<S3Result<Reply>> list_objects(Call& call) {
   const bool is_v2 = call.operation.name == "ListObjectsV2";
   PREDA_CO_TRY(ObjectListing listing, parse_object_listing(call.bucket(), call.query, is_v2));
   PREDA_CO_TRY(const meta::ListPage page, co_await read_page(call, listing.query()));
-  Reply reply = xml_reply(object_listing_xml(listing, page, call.owner));
+  Reply reply = xml_reply(object_listing_xml(listing, page, call.permit.owners()));
   reply.headers.add("x-amz-bucket-region", call.region);
   co_return reply;
 }
@@ -30,7 +35,7 @@ Task<S3Result<Reply>> list_objects(Call& call) {
 Task<S3Result<Reply>> list_object_versions(Call& call) {
   PREDA_CO_TRY(VersionListing listing, parse_version_listing(call.bucket(), call.query));
   PREDA_CO_TRY(const meta::ListPage page, co_await read_page(call, listing.objects.query()));
-  co_return xml_reply(version_listing_xml(listing, page, call.owner));
+  co_return xml_reply(version_listing_xml(listing, page, call.permit.owners()));
 }
 
 }  // namespace predastore::s3

@@ -8,14 +8,13 @@ Task<S3Result<Reply>> list_parts(Call& call) {
   const std::string upload_id = call.query.get("uploadId");
   meta::ListPartsPage page;
   if (listing.max_parts == 0) {
-    PREDA_CO_TRY(page.upload, as_s3(co_await call.objects().get_upload(
-                                  call.bucket(), call.key(), upload_id, call.deadline())));
+    PREDA_CO_TRY(page.upload, co_await find_upload(call));
   } else {
     PREDA_CO_TRY(page, as_s3(co_await call.objects().list_parts(
                            call.bucket(), call.key(), upload_id, listing.after_part,
                            listing.max_parts, call.deadline())));
   }
-  co_return xml_reply(part_listing_xml(listing, page, call.owner));
+  co_return xml_reply(part_listing_xml(listing, page, call.permit.owners()));
 }
 
 }  // namespace predastore::s3

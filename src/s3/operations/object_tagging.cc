@@ -8,9 +8,7 @@
 namespace predastore::s3 {
 
 Task<S3Result<Reply>> get_object_tagging(Call& call) {
-  PREDA_CO_CHECK(check_version_id(call.query));
-  PREDA_CO_TRY(ObjectRecord record,
-               as_s3(co_await call.objects().head_without_parts(call.bucket(), call.key())));
+  PREDA_CO_TRY(const ObjectRecord record, co_await find_object(call));
   co_return xml_reply(tagging_xml(tags_of(record)));
 }
 

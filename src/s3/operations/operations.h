@@ -2,10 +2,24 @@
 
 #include "env/task.h"
 #include "s3/call.h"
+#include "s3/read_plan.h"
 
 // Steps that several operations share. The handlers are declared in s3/operation_table.cc.
 namespace predastore::s3 {
 
+// These read what the request names, and confirm it with the permit.
+Task<S3Result<BucketRecord>> find_bucket(Call& call);
+Task<S3Result<ObjectRecord>> find_object(Call& call);  // without parts
+Task<S3Result<meta::UploadRecord>> find_upload(Call& call);
+Task<S3Result<std::unique_ptr<object::ObjectReader>>> open_source(Call& call);  // of a copy
+// plan_read(), limited to what the caller may see.
+S3Result<ReadPlan> plan_permitted_read(Call& call, const ObjectRecord& record,
+                                       std::uint64_t parts_begin);
+// A write of the request's object, whose access is decided again before it commits.
+object::PutRequest put_request(Call& call);
+
+// Stores or deletes the bucket document that the sub-resource names.
+Task<S3Result<Reply>> store_setting(Call& call, std::optional<std::string> value, unsigned status);
 // The response for a setting that an existing bucket does not have.
 S3Result<Reply> unset_setting(const Call& call);
 // Stores the body of PutObject or PostObject.

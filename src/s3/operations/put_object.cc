@@ -18,14 +18,11 @@ Task<S3Result<ObjectRecord>> store_body(Call& call) {
         .with("ProposedSize", std::to_string(*body.size_bytes()))
         .with("MaxSizeAllowed", std::to_string(kPutSizeMaxBytes));
   }
-  object::PutRequest put;
-  put.bucket = call.bucket();
-  put.key = call.key();
+  object::PutRequest put = put_request(call);
   put.headers = std::move(headers.headers);
   put.user_metadata = std::move(headers.user_metadata);
   put.precondition = std::move(precondition);
   put.body = &body;
-  put.is_wanted = call.still_wanted();
   Result<ObjectRecord> stored = co_await call.objects().put(std::move(put));
   if (!stored) co_return body.explain(stored.error(), ErrorContext::write);
   call.object_bytes = stored->size_bytes;

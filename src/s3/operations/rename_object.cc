@@ -4,9 +4,7 @@
 
 #include "s3/conditions.h"
 #include "s3/dates.h"
-#include "s3/names.h"
 #include "s3/operations/operations.h"
-#include "s3/query.h"
 
 namespace predastore::s3 {
 namespace {
@@ -34,17 +32,6 @@ meta::RenameCondition condition_of(const http::Headers& headers, const std::stri
   return condition;
 }
 
-// x-amz-rename-source: the key, percent-encoded, with or without a slash before it.
-S3Result<std::string> source_of(std::string_view header) {
-  if (header.starts_with('/')) header.remove_prefix(1);
-  std::optional<std::string> key = decode_path(header);
-  if (!key || key->empty())
-    return invalid_argument("x-amz-rename-source must name the object to rename.",
-                            "x-amz-rename-source", header);
-  PREDA_CHECK(check_key(*key));
-  return *std::move(key);
-}
-
 // As AWS has it, what stands for a directory is not renamed.
 S3Result<void> check_no_directory(std::string_view key) {
   if (!key.ends_with('/')) return {};
@@ -67,7 +54,7 @@ Task<S3Result<Reply>> rename_object(Call& call) {
   meta::RenameObject command;
   command.bucket = call.bucket();
   command.key = call.key();
-  PREDA_CO_TRY(command.source, source_of(call.headers().get("x-amz-rename-source")));
+  command.source = call.targets.source->key;
   PREDA_CO_CHECK(check_no_directory(command.source));
   PREDA_CO_CHECK(check_no_directory(command.key));
   PREDA_CO_TRY(command.client_token, client_token(call.headers()));

@@ -61,9 +61,7 @@ Task<S3Result<Reply>> upload_part(Call& call) {
         .with("MaxSizeAllowed", std::to_string(kPutSizeMaxBytes));
   }
   const std::string upload_id = call.query.get("uploadId");
-  PREDA_CO_TRY(meta::UploadRecord upload,
-               as_s3(co_await call.objects().get_upload(call.bucket(), call.key(), upload_id,
-                                                        call.deadline())));
+  PREDA_CO_TRY(meta::UploadRecord upload, co_await find_upload(call));
   PREDA_CO_CHECK(check_algorithm(upload, announced));
   SummedBody summed{body, upload.checksum_algorithm};
   // CRC64NVME is made in any case.

@@ -48,17 +48,12 @@ std::string result_xml(const meta::PartRecord& record) {
 Task<S3Result<Reply>> upload_part_copy(Call& call) {
   PREDA_CO_CHECK(refuse_unbuilt(call.headers()));
   PREDA_CO_TRY(PartNumber part_number, parse_part_number(call.query.get("partNumber")));
-  PREDA_CO_TRY(CopySource source, parse_copy_source(call.headers().get("x-amz-copy-source")));
+  const CopySource& source = *call.targets.source;
   const std::string upload_id = call.query.get("uploadId");
-  PREDA_CO_TRY(meta::UploadRecord upload,
-               as_s3(co_await call.objects().get_upload(call.bucket(), call.key(), upload_id,
-                                                        call.deadline())));
+  PREDA_CO_TRY(meta::UploadRecord upload, co_await find_upload(call));
 
-  auto opened = co_await call.objects().get(source.bucket, source.key);
-  if (!opened) co_return about_source(to_s3_error(opened.error()), source);
-  const std::unique_ptr<object::ObjectReader> reader = *std::move(opened);
+  PREDA_CO_TRY(const auto reader, co_await open_source(call));
   const ObjectRecord& record = reader->record();
-  PREDA_CO_CHECK(check_copy_conditions(call.headers(), record));
   PREDA_CO_TRY(object::ByteRange range, range_of_part(call.headers(), record.size_bytes));
   const std::uint64_t size_bytes = record.size_bytes == 0 ? 0 : range.last - range.first + 1;
   const ObjectChecksum whole = size_bytes == record.size_bytes ? record.checksum : ObjectChecksum{};

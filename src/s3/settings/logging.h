@@ -14,6 +14,7 @@ struct LogTarget {
   std::string prefix;
   bool is_partitioned = false;       // by account, region, bucket and day
   bool is_by_time_of_event = false;  // the day is that of the requests, not of the delivery
+  std::string owner{};  // BucketRecord::owner of the logged bucket; set by the access log
   friend bool operator==(const LogTarget&, const LogTarget&) = default;
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "http/message.h"
 #include "s3/settings/cors.h"
 #include "s3/settings/logging.h"
 #include "s3/settings/schema.h"
@@ -21,6 +22,24 @@ constexpr ElementRule kPaymentDocument{"RequestPaymentConfiguration", 1, 1, kPay
 
 constexpr auto kStatus = std::to_array<ElementRule>({{"Status", 1, 1}});
 constexpr ElementRule kAccelerateDocument{"AccelerateConfiguration", 1, 1, kStatus};
+
+constexpr auto kBlockFlags = std::to_array<ElementRule>(
+    {{"BlockPublicAcls"}, {"IgnorePublicAcls"}, {"BlockPublicPolicy"}, {"RestrictPublicBuckets"}});
+constexpr ElementRule kBlockDocument{"PublicAccessBlockConfiguration", 1, 1, kBlockFlags};
+
+S3Result<std::string> check_access_block(std::string_view document, std::string_view /*bucket*/) {
+  PREDA_TRY(const Element sent, parse_by(kBlockDocument, document));
+  if (sent.children.empty())
+    return S3Error{S3Code::InvalidRequest, "Must specify at least one configuration."};
+  Element complete{sent.name, {}, {}};
+  for (const ElementRule& flag : kBlockFlags) {
+    const Element* element = sent.find(flag.name);
+    const std::string value = element == nullptr ? "false" : http::to_lower(element->text);
+    if (value != "true" && value != "false") return S3Code::MalformedXML;
+    complete.children.push_back({std::string{flag.name}, value, {}});
+  }
+  return to_xml(complete);
+}
 
 S3Result<std::string> check_tags(std::string_view document, std::string_view /*bucket*/) {
   PREDA_TRY(const Tags tags, parse_tagging_document(document, kBucketTagsMax));
@@ -61,6 +80,7 @@ constexpr auto kKinds = std::to_array<SettingKind>({
     {"cors", kUsualMax, true, check_cors_of},
     {kTaggingSetting, kUsualMax, true, check_tags},
     {kOwnershipSetting, kUsualMax, true, check_ownership},
+    {"publicAccessBlock", kUsualMax, false, check_access_block},
     {"requestPayment", kUsualMax, true, check_payment},
     {"accelerate", kUsualMax, false, check_acceleration},
     {"website", 2 * kUsualMax, true, check_website},

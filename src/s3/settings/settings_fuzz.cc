@@ -12,7 +12,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   using namespace predastore::s3;
   constexpr auto kNames =
       std::to_array<std::string_view>({"cors", "tagging", "ownershipControls", "requestPayment",
-                                       "accelerate", "website", "logging"});
+                                       "accelerate", "website", "logging", "publicAccessBlock"});
   const std::string_view document{reinterpret_cast<const char*>(data), size};
   for (const std::string_view name : kNames) {
     const SettingKind& kind = setting_named(name);

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "access/testing/test_access.h"
 #include "env/host.h"
 #include "env/run_task.h"
 #include "env/sync.h"
@@ -55,6 +56,7 @@ inline std::string path_of(Level level) {
     case Level::bucket: return "/bucket";
     case Level::object: return "/bucket/key";
     case Level::control: return "/v20180820/tags/arn%3Aaws%3As3%3A%3A%3Abucket";
+    case Level::account: return "/v20180820/configuration/publicAccessBlock";
   }
   return {};
 }
@@ -63,14 +65,14 @@ class GatewayTest : public ::testing::Test {
  protected:
   void SetUp() override {
     telemetry::set_log_sink([](std::string_view line) { last_log_line() = line; });
-    meta_ = std::make_unique<meta::TestMeta>(host_.environment());
+    meta_ = std::make_unique<meta::TestMeta>(host_.environment(), meta_options_);
     run_until_done(host_.loop, meta_->open());
     objects_ = std::make_unique<MemoryObjects>(host_.environment(), meta_->service());
-    keys_ = std::make_unique<access::AccessKeys>(host_.environment(), meta_->service());
+    access_ = std::make_unique<access::TestAccess>(host_.environment(), meta_->service());
     access::AccessKey key;
     key.id = key_.id;
     key.secret = crypto::Secret{key_.secret};
-    ASSERT_TRUE(run_until_done(host_.loop, keys_->put(std::move(key), deadline())));
+    ASSERT_TRUE(run_until_done(host_.loop, access_->keys().put(std::move(key), deadline())));
     start({});
   }
   void TearDown() override {
@@ -86,7 +88,7 @@ class GatewayTest : public ::testing::Test {
       reports_.push_back(report);
     };
     Services services{host_.environment(), *objects_, meta_->service()};
-    gateway_ = std::make_unique<Gateway>(services, *keys_, std::move(options));
+    gateway_ = std::make_unique<Gateway>(services, access_->cache(), std::move(options));
     auto server = http::Server::listen(host_.environment(), {}, gateway_->handler());
     ASSERT_TRUE(server) << server.error().to_string();
     server_ = *std::move(server);
@@ -162,9 +164,10 @@ class GatewayTest : public ::testing::Test {
 
   ProductionHost host_{2};
   TestKey key_{"AKIDTESTTESTTESTTEST", "testsecrettestsecrettestsecrettestsecret"};
+  meta::TestMetaOptions meta_options_;
   std::unique_ptr<meta::TestMeta> meta_;
   std::unique_ptr<MemoryObjects> objects_;
-  std::unique_ptr<access::AccessKeys> keys_;
+  std::unique_ptr<access::TestAccess> access_;
   std::unique_ptr<Gateway> gateway_;
   std::unique_ptr<http::Server> server_;
   std::unique_ptr<http::Client> client_;

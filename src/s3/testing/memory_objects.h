@@ -55,6 +55,10 @@ class MemoryObjects final : public object::ObjectStore {
     command.key = std::move(request.key);
     command.write_epoch = context.write_epoch;
     command.precondition = std::move(request.precondition);
+    if (before_commit) co_await before_commit();
+    if (request.approve) {
+      PREDA_CO_CHECK(co_await request.approve(command.record));
+    }
     co_return co_await meta_.put_object(std::move(command), deadline());
   }
 
@@ -101,6 +105,8 @@ class MemoryObjects final : public object::ObjectStore {
 
   // Returned by get_upload(), as if that read had preceded a concurrent change.
   std::optional<meta::UploadRecord> stale_upload;
+  // Runs between the body and the commit of put().
+  std::function<Task<void>()> before_commit;
   // Reads end with Corruption before this byte; writes end with this error.
   std::uint64_t unreadable_from = ~std::uint64_t{0};
   std::optional<Error> refuse_writes;

@@ -1,0 +1,130 @@
+#include "access/bucket/bucket_access.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "access/policy/parse.h"
+
+namespace predastore::access {
+namespace {
+
+// The gateway stores XML in a canonical form, so a search replaces a parser.
+bool has_text(std::string_view document, std::string_view text) {
+  return document.find(text) != std::string_view::npos;
+}
+
+// Replaces a stored policy that does not compile. The account's root user can still delete it.
+policy::PolicyPtr deny_everything() {
+  return *policy::parse_policy(
+      R"({"Statement": {"Effect": "Deny", "Principal": "*", "Action": "*", "Resource": "*"}})",
+      {policy::PolicyKind::bucket, "unreadable bucket policy"});
+}
+
+void compile_bucket_policy(std::string_view stored, BucketAccess& bucket) {
+  std::map<std::string_view, std::string_view> ids;  // by ARN
+  while (!stored.empty()) {
+    const std::string_view line = stored.substr(0, stored.find('\n'));
+    stored.remove_prefix(std::min(line.size() + 1, stored.size()));
+    const std::size_t space = line.find(' ');
+    if (space == std::string_view::npos) break;
+    ids.emplace(line.substr(space + 1), line.substr(0, space));
+  }
+  policy::ParseOptions options{policy::PolicyKind::bucket, "bucket/" + bucket.name};
+  options.bind_principal = [&ids](const std::string& arn) -> std::optional<std::string> {
+    const auto found = ids.find(arn);
+    if (found == ids.end()) return std::nullopt;
+    return std::string{found->second};
+  };
+  const auto compiled = policy::parse_policy(stored, options);
+  bucket.bucket_policy = compiled ? *compiled : deny_everything();
+  bucket.policy_text = stored;
+  bucket.is_policy_public = bucket.bucket_policy->is_public();
+}
+
+Ownership stored_ownership(std::string_view document) {
+  if (has_text(document, ">BucketOwnerEnforced<")) return Ownership::bucket_owner_enforced;
+  if (has_text(document, ">BucketOwnerPreferred<")) return Ownership::bucket_owner_preferred;
+  return Ownership::object_writer;
+}
+
+}  // namespace
+
+void PublicAccessBlock::add(std::string_view document) {
+  blocks_acls = blocks_acls || has_text(document, "<BlockPublicAcls>true<");
+  ignores_acls = ignores_acls || has_text(document, "<IgnorePublicAcls>true<");
+  blocks_policy = blocks_policy || has_text(document, "<BlockPublicPolicy>true<");
+  restricts_buckets = restricts_buckets || has_text(document, "<RestrictPublicBuckets>true<");
+}
+
+void BucketAccess::set_document(std::string_view document_name, std::string_view value) {
+  if (document_name == kPolicyDocument) compile_bucket_policy(value, *this);
+  if (document_name == kAclDocument) acl = Acl::decode(value);
+  if (document_name == kOwnershipDocument) ownership = stored_ownership(value);
+  if (document_name == kPublicAccessDocument) {
+    block = {};
+    block.add(value);
+  }
+}
+
+const std::string& owning_account(const AccessState& state, const std::string& owner) {
+  return owner == kFirstAccountOwner || owner.empty() ? state.first_account().id : owner;
+}
+
+const std::string& BucketAccess::object_account(const AccessState& state,
+                                                const StoredHeaders& object) const {
+  const auto stored = object.find(kObjectOwnerHeader);
+  return has_acls() && stored != object.end() ? stored->second : account(state);
+}
+
+PublicAccessBlock BucketAccess::effective_block(const AccessState& state) const {
+  PublicAccessBlock combined = block;
+  if (const Account* found = state.find_account(account(state)))
+    combined.add(found->public_access_block);
+  return combined;
+}
+
+Task<Result<BucketAccessPtr>> load_bucket_access(meta::BucketService& buckets, std::string name,
+                                                 Instant deadline, BucketAccessPtr previous) {
+  static const std::vector<std::string> kNames{kPolicyDocument, kAclDocument, kOwnershipDocument,
+                                               kPublicAccessDocument};
+  PREDA_CO_TRY(const auto found, co_await buckets.get_bucket_documents(name, kNames, deadline));
+  if (previous && previous->incarnation == found.bucket.incarnation &&
+      previous->changes == found.changes)
+    co_return previous;
+  BucketAccess bucket{std::move(name), found.bucket.incarnation, found.bucket.owner, found.changes};
+  for (const auto& [document, value] : found.documents) bucket.set_document(document, value);
+  co_return std::make_shared<const BucketAccess>(std::move(bucket));
+}
+
+Result<std::string> encode_bucket_policy(std::string_view text, const BucketAccess& bucket,
+                                         const AccessState& state) {
+  std::string stored;
+  policy::ParseOptions options{policy::PolicyKind::bucket, {}, bucket.name};
+  options.bind_principal = [&](const std::string& arn) -> std::optional<std::string> {
+    if (has_text(arn, "\n")) return std::nullopt;
+    std::optional<std::string> id = state.principal_id(arn);
+    if (id) stored += *id + ' ' + arn + '\n';
+    return id;
+  };
+  PREDA_TRY(const policy::PolicyPtr compiled, policy::parse_policy(text, options));
+  if (compiled->is_public() && bucket.effective_block(state).blocks_policy) {
+    return make_error(ErrorCode::Unauthorized,
+                      "The policy is public, and BlockPublicPolicy is set for bucket " +
+                          bucket.name + " or its account. Change the public access block first.");
+  }
+  stored.append("\n").append(text);
+  return stored;
+}
+
+std::string bucket_owner_name(const AccessState& state, const std::string& account) {
+  return account == state.first_account().id ? kFirstAccountOwner : account;
+}
+
+meta::BucketDocuments new_bucket_documents(const AccessState& state) {
+  if (!state.options().are_new_buckets_open) return {};
+  return {{kOwnershipDocument, ""}, {kPublicAccessDocument, ""}};
+}
+
+}  // namespace predastore::access

@@ -1,0 +1,132 @@
+#include "access/bucket/decide.h"
+
+#include <algorithm>
+#include <array>
+#include <optional>
+
+namespace predastore::access {
+namespace {
+
+// The ACL permission that allows an action.
+struct AclRule {
+  std::string_view action;
+  Permission permission;
+  bool is_on_object = false;
+};
+
+constexpr auto kAclRules = std::to_array<AclRule>({
+    {"s3:GetObject", Permission::read, true},
+    {"s3:GetObjectVersion", Permission::read, true},
+    {"s3:GetObjectAcl", Permission::read_acp, true},
+    {"s3:GetObjectVersionAcl", Permission::read_acp, true},
+    {"s3:PutObjectAcl", Permission::write_acp, true},
+    {"s3:PutObjectVersionAcl", Permission::write_acp, true},
+    {"s3:ListBucket", Permission::read},
+    {"s3:ListBucketVersions", Permission::read},
+    {"s3:ListBucketMultipartUploads", Permission::read},
+    {"s3:PutObject", Permission::write},
+    {"s3:DeleteObject", Permission::write},
+    {"s3:AbortMultipartUpload", Permission::write},
+    {"s3:ListMultipartUploadParts", Permission::write},
+    {"s3:GetBucketAcl", Permission::read_acp},
+    {"s3:PutBucketAcl", Permission::write_acp},
+});
+
+const AclRule* acl_rule_of(const BucketAction& request) {
+  if (!request.bucket.has_acls()) return nullptr;
+  const std::string_view action = request.is_for_new_object ? "s3:PutObject" : request.action;
+  const auto found = std::ranges::find(kAclRules, action, &AclRule::action);
+  return found == kAclRules.end() ? nullptr : &*found;
+}
+
+std::optional<policy::Policy> acl_policy_of(const AccessState& state, const BucketAction& request) {
+  const AclRule* rule = acl_rule_of(request);
+  if (rule == nullptr) return std::nullopt;
+  const auto compile = [&](const Acl& acl) {
+    return acl.to_policy(rule->permission, request.bucket.effective_block(state).ignores_acls);
+  };
+  if (!rule->is_on_object && request.bucket.acl) return compile(*request.bucket.acl);
+  if (rule->is_on_object && request.object != nullptr && request.object->contains(kObjectAclHeader))
+    return compile(Acl::decode(request.object->at(kObjectAclHeader)));
+  return std::nullopt;
+}
+
+class ResourceContext final : public policy::Context {
+ public:
+  ResourceContext(const Identity& identity, const std::string& account, const Context& request)
+      : identity_(identity), account_(account), request_(request) {}
+
+  Values find(std::string_view key) const override {
+    if (key == "aws:resourceaccount" || key == "s3:resourceaccount") return {account_};
+    if (identity_.type == Identity::Type::anonymous) {
+      if (key == "aws:principaltype") return {"Anonymous"};
+      if (key == "aws:userid" || key == "aws:principalaccount") return {"anonymous"};
+    }
+    Values values = identity_.context.find(key);
+    if (values.empty()) values = request_.find(key);
+    return values;
+  }
+
+ private:
+  const Identity& identity_;
+  const std::string& account_;
+  const Context& request_;
+};
+
+}  // namespace
+
+std::string BucketAction::resource() const {
+  constexpr std::string_view kPrefix = "arn:aws:s3:::";
+  std::string arn;
+  arn.reserve(kPrefix.size() + bucket.name.size() + 1 + key.size());
+  arn.append(kPrefix).append(bucket.name);
+  if (bucket.name.empty()) arn += '*';
+  if (!key.empty()) arn.append("/").append(key);
+  return arn;
+}
+
+bool BucketAction::uses_object_acl() const {
+  const AclRule* rule = acl_rule_of(*this);
+  return rule != nullptr && rule->is_on_object;
+}
+
+policy::Decision decide(const AccessState& state, const Identity& identity,
+                        const BucketAction& request, const policy::Context& context) {
+  const BucketAccess& bucket = request.bucket;
+  const std::string& account = bucket.account(state);
+  const std::string& owner = request.object != nullptr && request.uses_object_acl()
+                                 ? bucket.object_account(state, *request.object)
+                                 : account;
+  const bool is_restricted = bucket.is_policy_public && identity.account.id != account &&
+                             bucket.effective_block(state).restricts_buckets;
+  const std::optional<policy::Policy> acl = acl_policy_of(state, request);
+  policy::Policies policies = identity.policies();
+  policies.resource = bucket.bucket_policy.get();
+  policies.resource_only_denies = is_restricted || owner != account;
+  if (acl) policies.acl = &*acl;
+
+  const ResourceContext keys{identity, account, context};
+  const std::string resource = request.resource();
+  const policy::Decision decision =
+      policy::evaluate({identity.caller(), request.action, resource, owner, keys}, policies);
+  if (!acl || decision.policy != &*acl) return decision;
+  // The compiled ACL does not outlive this call.
+  static const policy::Policy kAnyAcl = Acl{}.to_policy(Permission::read, false);
+  return {decision.reason, &kAnyAcl, kAnyAcl.statements.data()};
+}
+
+bool may_allow_other_accounts(const BucketAccess& bucket, std::string_view action) {
+  const AclRule* rule = acl_rule_of({action, bucket});
+  if (rule != nullptr && (rule->is_on_object || bucket.acl)) return true;
+  if (bucket.bucket_policy == nullptr) return false;
+  const std::string folded = policy::fold_case(action);
+  const policy::MapContext no_keys;
+  policy::MatchState match{no_keys};
+  const auto matches = [&](const policy::Pattern& each) { return each.matches(folded, match); };
+  return std::ranges::any_of(bucket.bucket_policy->statements, [&](const policy::Statement& each) {
+    return !each.is_deny &&
+           std::ranges::any_of(each.actions.values, matches) != each.actions.is_negated;
+  });
+}
+
+}  // namespace predastore::access

@@ -1,0 +1,172 @@
+#include "s3/authorization/condition_keys.h"
+
+#include <chrono>
+#include <utility>
+
+#include "s3/auth/sigv4.h"
+#include "s3/authorization/acl_syntax.h"
+#include "s3/authorization/client.h"
+#include "s3/xml_requests.h"
+
+namespace predastore::s3 {
+namespace {
+
+using KeyValues = access::policy::Context::Values;
+
+bool strip_prefix(std::string_view& text, std::string_view prefix) {
+  if (!text.starts_with(prefix)) return false;
+  text.remove_prefix(prefix.size());
+  return true;
+}
+
+KeyValues if_present(const std::string* value) {
+  return value == nullptr ? KeyValues{} : KeyValues{*value};
+}
+
+KeyValues unless_empty(std::string_view value) {
+  return value.empty() ? KeyValues{} : KeyValues{std::string{value}};
+}
+
+KeyValues truth_value(bool value) { return {value ? "true" : "false"}; }
+
+// The operation rejects invalid tags.
+Tags valid_tags(S3Result<Tags> parsed) { return parsed ? *std::move(parsed) : Tags{}; }
+
+std::string_view stored_header(ObjectFact& fact, const std::string& name) {
+  const access::StoredHeaders* headers = fact.use();
+  if (headers == nullptr || !headers->contains(name)) return {};
+  return headers->at(name);
+}
+
+Tags stored_tags(ObjectFact& fact) {
+  return valid_tags(parse_tagging_header(stored_header(fact, meta::kTaggingHeader)));
+}
+
+KeyValues tag_values(const Tags& tags, std::string_view name) {
+  KeyValues values;
+  for (const auto& [key, value] : tags) {
+    if (http::equal_ignoring_case(key, name)) values.push_back(value);
+  }
+  return values;
+}
+
+KeyValues tag_names(const Tags& tags) {
+  KeyValues names;
+  for (const auto& tag : tags) names.push_back(tag.first);
+  return names;
+}
+
+}  // namespace
+
+KeyValues ConditionKeys::find(std::string_view key) const {
+  if (strip_prefix(key, "aws:")) return global_key(key);
+  if (strip_prefix(key, "s3:")) return s3_key(key);
+  return {};
+}
+
+KeyValues ConditionKeys::global_key(std::string_view name) const {
+  const http::Exchange& exchange = request_.exchange;
+  if (name == "sourceip") return unless_empty(client_of(exchange, endpoint_.trusted_proxies).ip);
+  if (name == "securetransport")
+    return truth_value(client_of(exchange, endpoint_.trusted_proxies).is_secure);
+  if (name == "referer") return if_present(exchange.request().headers.find("referer"));
+  if (name == "useragent") return if_present(exchange.request().headers.find("user-agent"));
+  if (name == "currenttime") return {iso8601(request_.received)};
+  if (name == "epochtime") return {std::to_string(request_.received.time_since_epoch() / 1s)};
+  if (name == "requestedregion") return {endpoint_.region};
+  if (name == "viaawsservice") return truth_value(false);
+  if (name == "principalisawsservice" && !request_.authenticated.signer().is_anonymous())
+    return truth_value(false);
+  if (strip_prefix(name, "requesttag/")) return tag_values(requested_bucket_tags(), name);
+  if (name != "tagkeys") return {};
+  if (!request_.has_action("s3:UntagResource")) return tag_names(requested_bucket_tags());
+  KeyValues removed;
+  for (const Query::Parameter& parameter : request_.query.parameters()) {
+    if (parameter.name == kTagKeysParameter) removed.push_back(parameter.value);
+  }
+  return removed;
+}
+
+KeyValues ConditionKeys::s3_key(std::string_view name) const {
+  const OperationInfo& operation = request_.operation;
+  if (name == "prefix" && scope_.prefix) return {std::string{*scope_.prefix}};
+  if (name == "prefix" || name == "delimiter" || name == "max-keys") {
+    if (operation.parameters.find(name) == std::string_view::npos) return {};
+    return if_present(request_.query.find(name));
+  }
+  if (name == "versionid") return unless_empty(scope_.version.value_or(""));
+  if (strip_prefix(name, "existingobjecttag/"))
+    return scope_.object == nullptr ? KeyValues{} : tag_values(stored_tags(*scope_.object), name);
+  if (strip_prefix(name, "requestobjecttag/")) return tag_values(requested_object_tags(), name);
+  if (name == "requestobjecttagkeys") return tag_names(requested_object_tags());
+  if (name == "locationconstraint" && request_.has_action("s3:CreateBucket")) {
+    const auto parsed = parse_create_bucket(document());
+    return parsed ? unless_empty(parsed->location_constraint) : KeyValues{};
+  }
+  if (name == "objectcreationoperation" && request_.has_action("s3:PutObject"))
+    return truth_value(operation.selector != "uploads" && operation.selector2 != "partNumber");
+  if (name.starts_with("x-amz-")) return header_key(name);
+  if ((name == "if-match" || name == "if-none-match") && operation.name != "DeleteObjects")
+    return unless_empty(request_.headers().get(name));
+  if (name == "tlsversion") {
+    if (client_of(request_.exchange, endpoint_.trusted_proxies).is_proxied) return {};
+    const http::TlsSession session = request_.exchange.tls_session();
+    std::string_view version = session.version;
+    strip_prefix(version, "TLSv");
+    return unless_empty(version);
+  }
+  return signature_key(name);
+}
+
+KeyValues ConditionKeys::signature_key(std::string_view name) const {
+  const Signer& signer = request_.authenticated.signer();
+  if (signer.is_anonymous()) return {};
+  if (name == "signatureversion") return {signer.v4_time ? "AWS4-HMAC-SHA256" : "AWS"};
+  if (name == "signatureage" && signer.v4_time && signer.place != Signer::Place::header)
+    return {std::to_string((request_.received - *signer.v4_time) / 1ms)};
+  if (name != "authtype") return {};
+  if (signer.place == Signer::Place::form) return {"POST"};
+  return {signer.place == Signer::Place::query ? "REST-QUERY-STRING" : "REST-HEADER"};
+}
+
+KeyValues ConditionKeys::header_key(std::string_view name) const {
+  if (name == "x-amz-copy-source") {
+    const std::optional<CopySource>& source = request_.targets.source;
+    return source ? KeyValues{source->bucket + '/' + source->key} : KeyValues{};
+  }
+  if (name == "x-amz-content-sha256") {
+    const std::string* hash = request_.exchange.request().headers.find(name);
+    const bool is_form = request_.authenticated.signer().place == Signer::Place::form;
+    return {hash == nullptr || is_form ? "UNSIGNED-PAYLOAD" : *hash};
+  }
+  if (request_.is_rename()) return {};
+  if (!request_.continues_upload()) return if_present(request_.headers().find(name));
+  // Clients send the object's settings only with CreateMultipartUpload.
+  const std::string stored =
+      std::string{is_acl_header(name) ? access::kUploadAclPrefix : ""}.append(name);
+  const std::string_view value = stored_header(facts_.upload, stored);
+  return unless_empty(value.empty() && name == "x-amz-storage-class" ? "STANDARD" : value);
+}
+
+Tags ConditionKeys::requested_object_tags() const {
+  if (request_.has_action("s3:PutObjectTagging"))
+    return valid_tags(parse_tagging_document(document()));
+  if (request_.continues_upload()) return stored_tags(facts_.upload);
+  if (request_.copies_tags() || request_.is_rename()) return stored_tags(facts_.source);
+  if (!request_.starts_object()) return {};
+  return valid_tags(parse_tagging_header(request_.headers().get(meta::kTaggingHeader)));
+}
+
+Tags ConditionKeys::requested_bucket_tags() const {
+  if (request_.has_action("s3:TagResource")) return valid_tags(parse_tag_resource(document()));
+  if (!request_.has_action("s3:CreateBucket")) return {};
+  const auto parsed = parse_create_bucket(document());
+  return parsed ? parsed->tags : Tags{};
+}
+
+std::string_view ConditionKeys::document() const {
+  const Buffer* body = facts_.document.use();
+  return body == nullptr ? std::string_view{} : body->text();
+}
+
+}  // namespace predastore::s3

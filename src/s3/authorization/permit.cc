@@ -1,0 +1,285 @@
+#include "s3/authorization/permit.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "s3/authorization/acl_syntax.h"
+#include "s3/logging/redaction.h"
+#include "s3/range.h"
+#include "s3/xml_requests.h"
+
+namespace predastore::s3 {
+namespace {
+
+using access::BucketAction;
+using access::policy::Decision;
+
+constexpr auto kVersionActions = std::to_array<std::pair<std::string_view, std::string_view>>({
+    {"s3:GetObject", "s3:GetObjectVersion"},
+    {"s3:DeleteObject", "s3:DeleteObjectVersion"},
+    {"s3:GetObjectAcl", "s3:GetObjectVersionAcl"},
+    {"s3:PutObjectAcl", "s3:PutObjectVersionAcl"},
+    {"s3:GetObjectTagging", "s3:GetObjectVersionTagging"},
+    {"s3:PutObjectTagging", "s3:PutObjectVersionTagging"},
+    {"s3:DeleteObjectTagging", "s3:DeleteObjectVersionTagging"},
+});
+
+std::string_view action_in(const ActionScope& scope, std::string_view action) {
+  if (!scope.version) return action;
+  for (const auto& [current, versioned] : kVersionActions) {
+    if (current == action) return versioned;
+  }
+  return action;
+}
+
+// A condition on an ETag reveals something about the content, so it needs s3:GetObject.
+bool compares_etag(std::string_view if_match) { return !if_match.empty() && if_match != "*"; }
+
+}  // namespace
+
+Permit::Permit(const Endpoint& endpoint, const AccessRequest& request)
+    : endpoint_(endpoint),
+      request_(request),
+      state_(request.authenticated.signer().credential.state),
+      identity_(request.authenticated.signer().credential.identity) {}
+
+S3Result<void> Permit::evaluate() {
+  if (request_.checks != nullptr) request_.checks->clear();
+  PREDA_CHECK(check_expected_owners());
+  PREDA_CHECK(check_operation());
+  if (request_.targets.source) {
+    PREDA_CHECK(check_source());
+  }
+  if (request_.starts_object()) return check_new_object();
+  if (request_.has_action("s3:CreateBucket")) return check_new_bucket();
+  return {};
+}
+
+S3Result<void> Permit::check_expected_owners() const {
+  const auto check = [&](std::string_view header,
+                         const access::BucketAccess& owned) -> S3Result<void> {
+    constexpr std::size_t kAccountIdDigits = 12;
+    const std::string* expected = request_.headers().find(header);
+    if (expected == nullptr || *expected == owned.account(*state_)) return {};
+    const bool is_valid = expected->size() == kAccountIdDigits && parse_decimal(*expected);
+    if (is_valid || request_.authenticated.signer().is_anonymous()) return S3Code::AccessDenied;
+    return S3Code::InvalidBucketOwnerAWSAccountID;
+  };
+  if (request_.operation.level == Level::account) return check("x-amz-account-id", *bucket_);
+  PREDA_CHECK(check("x-amz-expected-bucket-owner", *bucket_));
+  return check("x-amz-source-expected-bucket-owner", source_bucket_ ? *source_bucket_ : *bucket_);
+}
+
+S3Result<void> Permit::check_operation() {
+  const OperationInfo& operation = request_.operation;
+  const BucketAction action{operation.action.name, *bucket_, object_key()};
+  if (operation.name == "DeleteObjects") {
+    // Each key is decided later. A caller who can delete nothing is rejected before the body.
+    if (is_in_bucket_account() || may_allow_other_accounts(*bucket_, "s3:DeleteObject") ||
+        may_allow_other_accounts(*bucket_, "s3:DeleteObjectVersion"))
+      return {};
+  }
+  if (operation.name == "ListBuckets" && state_->options().has_minio_clients &&
+      is_in_bucket_account()) {
+    const Decision decision = decide(action, {});
+    filters_buckets_ = !decision.is_allowed() && decision.reason != Decision::Reason::explicit_deny;
+    if (filters_buckets_) return {};
+  }
+  if (object_key().empty()) {
+    PREDA_CHECK(require(action));
+    if (operation.selector != "policy" || is_in_bucket_account()) return {};
+    return S3Error{S3Code::MethodNotAllowed,
+                   "Only the account that owns the bucket can access its policy."};
+  }
+  const ActionScope scope = object_scope();
+  if (!request_.has_action("s3:PutObject") && !request_.has_action("s3:DeleteObject"))
+    return require_on_object(action, scope);
+  // As at AWS, the tags of an object do not affect whether it may be replaced or deleted.
+  PREDA_CHECK(require(action, {nullptr, scope.version}));
+  if (!compares_etag(request_.headers().get("if-match"))) return {};
+  return require_on_object({"s3:GetObject", *bucket_, object_key()}, scope);
+}
+
+S3Result<void> Permit::check_source() {
+  const CopySource& source = *request_.targets.source;
+  ActionScope scope{&facts_.source};
+  if (source.has_version) scope.version = "null";
+  const auto readable = require_on_object({"s3:GetObject", *source_bucket_, source.key}, scope);
+  if (!readable) return about_source(readable.error(), source);
+  if (request_.is_rename()) {
+    if (bucket_->has_acls()) facts_.source.use();  // a rename reads no record to confirm
+    return require({"s3:DeleteObject", *source_bucket_, source.key});
+  }
+  const access::StoredHeaders* stored = facts_.source.peek();
+  if (!request_.copies_tags() || stored == nullptr || !stored->contains(meta::kTaggingHeader))
+    return {};
+  PREDA_CHECK(require({"s3:GetObjectTagging", *source_bucket_, source.key}, scope));
+  return require({"s3:PutObjectTagging", *bucket_, object_key(), nullptr, true});
+}
+
+S3Result<void> Permit::check_new_object() {
+  const http::Headers& headers = request_.headers();
+  if (!request_.copies_tags() && !headers.get(meta::kTaggingHeader).empty()) {
+    PREDA_CHECK(require({"s3:PutObjectTagging", *bucket_, object_key(), nullptr, true}));
+  }
+  ownership_.clear();
+  if (request_.operation.selector == "uploads" && state_->is_enabled()) {
+    for (const http::Header& header : headers.entries()) {
+      if (is_acl_header(header.name))
+        ownership_[access::kUploadAclPrefix + http::to_lower(header.name)] = header.value;
+    }
+  }
+  return bucket_->has_acls() ? check_new_acl() : check_without_acls(headers);
+}
+
+S3Result<void> Permit::check_new_acl() {
+  const bool is_handed_over = bucket_->ownership == access::Ownership::bucket_owner_preferred &&
+                              request_.headers().get("x-amz-acl") == "bucket-owner-full-control";
+  AclOwners accounts{identity_->account.id, bucket_account()};
+  if (is_handed_over || request_.authenticated.signer().is_anonymous())
+    accounts.resource = accounts.bucket;
+  if (accounts.resource != accounts.bucket)
+    ownership_[access::kObjectOwnerHeader] = accounts.resource;
+  PREDA_TRY(const auto acl, parse_acl_headers(request_.headers(), accounts, *state_));
+  if (!acl || *acl == access::Acl::private_to(accounts.resource)) return {};
+  if (acl->is_public() && bucket_->effective_block(*state_).blocks_acls)
+    return public_acl_blocked();
+  ownership_[access::kObjectAclHeader] = acl->encode();
+  if (acl->grants_only_to(accounts.resource, accounts.bucket)) return {};
+  return require({"s3:PutObjectAcl", *bucket_, object_key(), nullptr, true});
+}
+
+S3Result<void> Permit::check_new_bucket() {
+  if (!state_->is_enabled()) return check_without_acls(request_.headers());
+  if (!check_without_acls(request_.headers())) {
+    PREDA_CHECK(require({"s3:PutBucketAcl", *bucket_}));
+  }
+  if (request_.headers().find("x-amz-object-ownership") != nullptr) {
+    PREDA_CHECK(require({"s3:PutBucketOwnershipControls", *bucket_}));
+  }
+  const Buffer* body = facts_.document.use();
+  if (body == nullptr) return {};
+  PREDA_TRY(const CreateBucketDocument parsed, parse_create_bucket(body->text()));
+  if (parsed.tags.empty()) return {};
+  return require({"s3:TagResource", *bucket_});
+}
+
+// Most requests are allowed without the object's record. Otherwise its ACL may allow the action,
+// and a caller who may list the bucket learns that the key does not exist.
+S3Result<void> Permit::require_on_object(BucketAction action, const ActionScope& scope) {
+  S3Result<void> outcome = require(action, scope);
+  if (outcome) return outcome;
+  if (action.uses_object_acl()) scope.object->use();
+  if (action.action != "s3:GetObject" || !may_list(action.bucket, action.key) ||
+      decide(action, scope).reason == Decision::Reason::explicit_deny)
+    return outcome;
+  scope.object->use();
+  if (scope.object->is_missing) return S3Code::NoSuchKey;
+  return outcome;
+}
+
+Decision Permit::decide(BucketAction action, const ActionScope& scope) {
+  action.action = action_in(scope, action.action);
+  if (scope.object != nullptr) action.object = scope.object->peek();
+  const ConditionKeys keys{endpoint_, request_, facts_, scope};
+  const Decision decision = access::decide(*state_, *identity_, action, keys);
+  return facts_.is_pending() ? Decision{} : decision;
+}
+
+S3Result<void> Permit::require(const BucketAction& action, const ActionScope& scope) {
+  if (!state_->is_enabled()) return {};
+  const Decision decision = decide(action, scope);
+  const std::string_view name = action_in(scope, action.action);
+  if (request_.checks != nullptr) {
+    request_.checks->push_back({std::string{name}, redact_credentials(action.resource()),
+                                decision.is_allowed(), decision.explain()});
+  }
+  if (decision.is_allowed()) return {};
+  S3Error denied{S3Code::AccessDenied};
+  denied.log_detail = fmt::format("{}: {}", name, decision.explain());
+  // Other accounts learn nothing about the policies.
+  if (identity_->account.id == action.bucket.account(*state_)) {
+    denied.message =
+        fmt::format("User: {} is not authorized to perform: {} on resource: \"{}\": {}",
+                    identity_->arn, name, action.resource(), decision.explain());
+  }
+  return denied;
+}
+
+S3Result<void> Permit::require_delete(std::string_view key, std::string_view version,
+                                      std::string_view etag) {
+  ActionScope scope;
+  if (!version.empty()) scope.version = version;
+  PREDA_CHECK(require({"s3:DeleteObject", *bucket_, key}, scope));
+  if (!compares_etag(etag)) return {};
+  return require({"s3:GetObject", *bucket_, key}, scope);
+}
+
+bool Permit::may_list(const access::BucketAccess& listed, std::string_view prefix) {
+  return !state_->is_enabled() ||
+         decide({"s3:ListBucket", listed}, {.prefix = prefix}).is_allowed();
+}
+
+bool Permit::may_read_tags() {
+  return !state_->is_enabled() ||
+         decide({"s3:GetObjectTagging", *bucket_, object_key()}, object_scope()).is_allowed();
+}
+
+ActionScope Permit::object_scope() {
+  ActionScope scope{&facts_.object};
+  const std::string* version = request_.query.find("versionId");
+  if (version != nullptr &&
+      request_.operation.parameters.find("versionId") != std::string_view::npos)
+    scope.version = *version;
+  return scope;
+}
+
+S3Result<void> Permit::confirm(Incarnation incarnation) {
+  if (state_->is_enabled() && incarnation != bucket_->incarnation) return S3Code::NoSuchBucket;
+  is_confirmed_ = true;
+  return {};
+}
+
+S3Result<void> Permit::confirm(const ObjectRecord& object) {
+  PREDA_CHECK(confirm(object.incarnation));
+  return reevaluate(facts_.object, object);
+}
+
+S3Result<void> Permit::confirm_source(const ObjectRecord& source) {
+  if (state_->is_enabled() && source.incarnation != source_bucket_->incarnation)
+    return about_source(S3Code::NoSuchBucket, *request_.targets.source);
+  return reevaluate(facts_.source, source);
+}
+
+S3Result<void> Permit::reevaluate(ObjectFact& fact, const ObjectRecord& record) {
+  if (!fact.value && !record.headers.contains(access::kObjectOwnerHeader) &&
+      !record.headers.contains(meta::kTaggingHeader))
+    return {};
+  fact.value = record.headers;
+  fact.is_missing = false;
+  return evaluate();
+}
+
+Owners Permit::owners() const {
+  return {Owner::of_account(*state_, bucket_account()),
+          bucket_->has_acls() ? state_.get() : nullptr};
+}
+
+void Permit::set_ownership(access::StoredHeaders& headers) const {
+  std::erase_if(headers, [](const auto& header) { return access::is_access_header(header.first); });
+  headers.insert(ownership_.begin(), ownership_.end());
+}
+
+S3Error Permit::conceal(S3Error error) {
+  const std::optional<CopySource>& source = request_.targets.source;
+  if (error.code != S3Code::NoSuchKey || !(source || request_.operation.is_read())) return error;
+  const auto listable = require({"s3:ListBucket", source ? *source_bucket_ : *bucket_},
+                                {.prefix = source ? source->key : object_key()});
+  if (!listable) return listable.error();
+  return error;
+}
+
+}  // namespace predastore::s3

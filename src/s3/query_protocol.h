@@ -1,0 +1,42 @@
+#pragma once
+
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "access/identity/identity.h"
+#include "env/task.h"
+#include "s3/authorization/client.h"
+#include "s3/authorization/decided_request.h"
+#include "s3/error_table.h"
+
+// AWS's query protocol, which IAM and STS use on the S3 endpoint.
+namespace predastore::s3 {
+
+// A `POST /` whose signature, if it has one, has been verified.
+struct QueryRequest {
+  std::string body{};              // form-encoded parameters
+  std::string query{};             // of the URL, still encoded
+  std::string service{};           // of the signature's scope: "iam" or "sts"; empty if unsigned
+  access::IdentityPtr identity{};  // null if unsigned
+  Client client{};
+  std::string user_agent{};
+  std::string request_id{};
+};
+
+struct QueryResponse {
+  unsigned status = 200;
+  std::string xml{};
+  // For logs and metrics. Both must be literals, never the client's text.
+  std::string_view action = "Unknown";
+  std::string_view error_code{};
+  std::vector<AccessCheck> checks{};
+};
+
+using QueryService = std::function<Task<QueryResponse>(QueryRequest request)>;
+
+// A failed authentication, with the query protocol's codes and envelope.
+QueryResponse query_error(const S3Error& error, std::string_view request_id);
+
+}  // namespace predastore::s3

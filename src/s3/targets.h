@@ -1,0 +1,20 @@
+#pragma once
+
+#include <optional>
+
+#include "s3/copy_source.h"
+#include "s3/router.h"
+
+namespace predastore::s3 {
+
+// What a request acts on. It is decoded once, so that the access decision and the operation cannot
+// disagree about a name.
+struct Targets {
+  Address address;
+  std::optional<CopySource> source{};  // of a copy or rename
+
+  static S3Result<Targets> decode(const OperationInfo& operation, Address address,
+                                  const http::Headers& headers);
+};
+
+}  // namespace predastore::s3
