@@ -125,8 +125,8 @@ class ObjectStore {
                                                  meta::WriteDeadline deadline) {
     return metadata().create_upload(std::move(upload), std::move(deadline));
   }
-  Task<Result<meta::UploadRecord>> get_upload(std::string bucket, std::string key,
-                                              std::string upload_id, Instant deadline) {
+  virtual Task<Result<meta::UploadRecord>> get_upload(std::string bucket, std::string key,
+                                                      std::string upload_id, Instant deadline) {
     return metadata().get_upload(std::move(bucket), std::move(key), std::move(upload_id), deadline);
   }
   Task<Result<meta::ListPartsPage>> list_parts(std::string bucket, std::string key,
