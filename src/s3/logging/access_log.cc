@@ -29,7 +29,9 @@ bool is_final(const Error& error) {
 }  // namespace
 
 AccessLog::AccessLog(Services services, AccessLogOptions options)
-    : services_(std::move(services)), options_(std::move(options)), changed_(services_.env.clock) {}
+    : PeriodicTask(services.env.clock, {"access log", kLookInterval}),
+      services_(std::move(services)),
+      options_(std::move(options)) {}
 
 bool AccessLog::wants(const std::string& bucket, bool is_trusted) {
   auto found = sources_.find(bucket);
@@ -37,7 +39,7 @@ bool AccessLog::wants(const std::string& bucket, bool is_trusted) {
       found == sources_.end() || (!found->second.is_known && !found->second.is_asking);
   if (is_unknown && !is_trusted && !admit_untrusted_lookup()) return false;
   if (found == sources_.end()) {
-    if (is_stopping_) return false;
+    if (is_stopping()) return false;
     if (sources_.size() >= kSourcesMax) forget_idle();
     if (sources_.size() >= kSourcesMax) return false;
     found = sources_.emplace(bucket, Source{}).first;
@@ -48,7 +50,7 @@ bool AccessLog::wants(const std::string& bucket, bool is_trusted) {
   if (is_old && !source.is_asking) {
     source.is_asking = true;
     to_ask_.push_back(bucket);
-    changed_.notify_all();
+    wake();
   }
   return source.is_asking || source.target.has_value();
 }
@@ -106,23 +108,15 @@ void AccessLog::append(Source& source, const std::string& line) {
 }
 
 Task<void> AccessLog::run() {
-  is_running_ = true;
-  while (!is_stopping_) {
-    if (to_ask_.empty())
-      (void)co_await changed_.wait_until(services_.env.clock.now() + kLookInterval);
-    co_await ask_all();
-    co_await write_due(false);
-  }
+  co_await PeriodicTask::run();
   co_await ask_all();
   co_await write_due(true);
-  is_running_ = false;
-  changed_.notify_all();
 }
 
-Task<void> AccessLog::stop() {
-  is_stopping_ = true;
-  changed_.notify_all();
-  while (is_running_) co_await changed_.wait();
+Task<Result<void>> AccessLog::run_once() {
+  co_await ask_all();
+  co_await write_due(false);
+  co_return Result<void>{};
 }
 
 Task<void> AccessLog::ask_all() {
@@ -130,26 +124,37 @@ Task<void> AccessLog::ask_all() {
   for (std::string& bucket : buckets) co_await ask(std::move(bucket));
 }
 
+Task<Result<std::optional<LogTarget>>> AccessLog::fetch_target(std::string bucket) {
+  const Instant deadline = services_.env.clock.now() + kAskTimeout;
+  PREDA_CO_TRY(const auto document,
+               co_await services_.buckets.get_bucket_document(bucket, "logging", deadline));
+  std::optional<LogTarget> target;
+  if (document.value) target = read_log_target(*document.value);
+  if (!target) co_return target;
+  PREDA_CO_TRY(const BucketRecord record, co_await services_.buckets.get_bucket(bucket, deadline));
+  target->owner = record.owner;
+  co_return target;
+}
+
 // What was gathered before the answer goes where the setting says, or nowhere.
 Task<void> AccessLog::ask(std::string bucket) {
-  const auto document = co_await services_.buckets.get_bucket_document(
-      bucket, "logging", services_.env.clock.now() + kAskTimeout);
+  const auto target = co_await fetch_target(bucket);
   const auto found = sources_.find(bucket);
   if (found == sources_.end()) co_return;
   Source& source = found->second;
   source.is_asking = false;
   source.asked_at = services_.env.clock.now();
-  if (document) {
+  if (target) {
     source.is_known = true;
-    source.target = document->value ? read_log_target(*document->value) : std::nullopt;
-  } else if (document.error().code == ErrorCode::NotFound) {
+    source.target = *target;
+  } else if (target.error().code == ErrorCode::NotFound) {
     source.target.reset();
   } else if (!source.is_known) {
     co_return;
   }
   for (const std::string& line : source.undecided) append(source, line);
   source.undecided.clear();
-  if (!document && !source.target && source.batches.empty()) sources_.erase(found);
+  if (!target && !source.target && source.batches.empty()) sources_.erase(found);
 }
 
 Task<void> AccessLog::write_due(bool is_last) {
@@ -170,16 +175,27 @@ Task<void> AccessLog::write_due(bool is_last) {
   for (auto& [bucket, batch] : due) co_await write(std::move(bucket), std::move(batch));
 }
 
-Task<void> AccessLog::write(std::string bucket, Batch batch) {
+Task<Result<void>> AccessLog::deliver(const std::string& bucket, const Batch& batch) {
+  // Another account may have taken the name of a deleted target.
+  const Instant deadline = services_.env.clock.now() + kAskTimeout;
+  PREDA_CO_TRY(const BucketRecord target,
+               co_await services_.buckets.get_bucket(batch.target.bucket, deadline));
+  if (target.owner != batch.target.owner)
+    co_return make_error(ErrorCode::InvalidArgument, "the target belongs to another account");
   object::PutRequest put;
   put.bucket = batch.target.bucket;
   put.key = key_of(bucket, batch);
   put.headers["content-type"] = "text/plain";
   object::BufferBody body{Buffer::copy_of(as_bytes(batch.text))};
   put.body = &body;
-  const auto stored = co_await services_.objects.put(std::move(put));
+  PREDA_CO_CHECK(co_await services_.objects.put(std::move(put)));
+  co_return Result<void>{};
+}
+
+Task<void> AccessLog::write(std::string bucket, Batch batch) {
+  const Result<void> stored = co_await deliver(bucket, batch);
   const auto source = sources_.find(bucket);
-  const bool is_kept = !stored && !is_final(stored.error()) && !is_stopping_ &&
+  const bool is_kept = !stored && !is_final(stored.error()) && !is_stopping() &&
                        source != sources_.end() && !is_memory_low();
   if (is_kept) {
     batch.due_at = services_.env.clock.now() + kRetryDelay;
@@ -207,7 +223,9 @@ std::string AccessLog::key_of(const std::string& bucket, const Batch& batch) {
   if (target.is_partitioned) {
     std::string folders = day;
     std::ranges::replace(folders, '-', '/');
-    key += fmt::format("{}/{}/{}/{}/", options_.account_id, options_.region, bucket, folders);
+    const std::string& account =
+        target.owner == access::kFirstAccountOwner ? options_.account_id : target.owner;
+    key += fmt::format("{}/{}/{}/{}/", account, options_.region, bucket, folders);
   }
   key += fmt::format("{}-{:02}-{:02}-{:02}-{:016X}", day, clock.hours().count(),
                      clock.minutes().count(), clock.seconds().count(),
