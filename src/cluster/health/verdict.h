@@ -1,0 +1,133 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cluster/health/backup_health.h"
+#include "env/clock.h"
+#include "meta/meta_service.h"
+#include "model/feature_level.h"
+#include "model/layout.h"
+#include "repair/healing/heal_status.h"
+#include "repair/maintenance/upkeep_status.h"
+#include "shard/drives/drive_set.h"
+
+namespace predastore::cluster {
+
+// One node as this one sees it now.
+struct NodeReport {
+  NodeId id;
+  std::string name;
+  std::string cluster_address;
+  std::string s3_address;
+  std::string admin_address;
+  bool is_self = false;
+  bool is_up = false;          // answered a ping
+  bool is_drive_good = false;  // and all its drives are accounted for
+  bool is_voter = true;
+  bool may_hold_data = true;  // some ring names it
+  std::string problem;        // why it is not up, for people
+  std::string voter_failure;  // why it no longer takes part in Raft; empty when it does
+  std::string version;
+  std::uint64_t capacity_bytes = 0;
+  std::uint64_t used_bytes = 0;
+  std::uint64_t damage_count = 0;
+  std::uint64_t applied_index = 0;
+  std::vector<shard::DriveInfo> drives;  // empty: of a version that did not tell
+  repair::UpkeepStatus upkeep;           // of its own drives
+  repair::HealStatus heal;
+  std::uint64_t node_digest = 0;        // of the nodes it knows; 0: of a version that did not tell
+  std::optional<Duration> clock_ahead;  // of those of most nodes; none: not known
+};
+
+// A node whose clock differs more refuses signed requests sooner or later.
+inline constexpr Duration kClockToleranceMax = 5min;
+bool is_clock_wrong(const NodeReport& node);
+
+// What the cluster's next feature level waits for; see meta/service/upgrade.h.
+struct UpgradeReport {
+  FeatureLevel next = FeatureLevel::first;  // the cluster's own one: there is none to rise to
+  std::vector<std::string> lacking;         // names of nodes that do not know what others know
+  std::vector<std::string> refused;         // names of nodes that do not know the cluster's level
+  std::string build;                        // that they need
+  bool is_held = false;
+  std::int64_t seconds_left = 0;
+};
+
+// Of the metadata of one node, on its drives.
+struct MetadataCopies {
+  std::size_t wanted = 1;
+  std::size_t whole = 1;
+  std::size_t drives_to_spare = 0;  // any so many may be lost, and the node still has it
+  std::string problem;              // why there are fewer than wanted
+};
+
+struct TaskReport {
+  std::string name;
+  Duration interval{};
+  bool is_enabled = true;
+  std::string last_error;  // empty if the last run succeeded or was skipped
+};
+
+// What is needed to judge the state of the cluster; gathered by ClusterView::look().
+struct ClusterReport {
+  ClusterId cluster_id;
+  NodeId self;
+  RsConfig rs;  // of new buckets
+  std::vector<NodeReport> nodes;
+  std::optional<NodeId> leader;
+  std::uint64_t term = 0;
+  std::size_t write_quorum = 0;          // nodes that must have room for new data
+  std::uint32_t shards_on_one_node = 1;  // of new chunks, at most
+  std::string metadata_dir;              // of this node
+  MetadataCopies copies;                 // likewise
+  // Of a drive's capacity, as this node has them: above the first one new data goes elsewhere,
+  // above the second one the drive takes none.
+  double near_full_share = 0.85;
+  double full_share = 0.95;
+  // None: the metadata could not be read (no leader that has a majority).
+  std::optional<meta::ClusterState> state;
+  std::map<NodeId, std::string> clones;  // where a second process with a node's identity was heard
+  std::optional<BackupHealth> backup;    // none: not scheduled, or unknown
+  UpgradeReport upgrade;
+  std::vector<std::string> notes;  // of backups and of a restore, for people
+  // Problems that need an operator but do not reduce redundancy. Each makes the cluster degraded.
+  std::vector<std::string> alerts;
+  // Uploads in parts; old: for more than a day. None: not known.
+  std::optional<meta::OpenUploads> uploads;
+  std::int64_t uploads_counted_ms = 0;           // when
+  std::vector<meta::BucketUse> largest_buckets;  // those that hold most
+  std::vector<meta::RepairItem> waiting;         // the start of the repair queue
+  std::set<RsConfig> stored_schemes;             // of existing chunks
+  // Checks that could not be completed. With any of them, nothing may fail.
+  std::vector<std::string> unverified;
+  std::vector<TaskReport> tasks;  // the periodic tasks of this node
+};
+
+enum class State : std::uint8_t { healthy, degraded, unavailable };
+std::string_view name_of(State state);
+
+// What is said of the cluster. Nothing in it is better than the worst that is possible with what is
+// known: data whose layouts are not looked at counts as lying on every node that is down.
+struct Verdict {
+  State state = State::unavailable;
+  bool is_readable = false;               // all data, through S3
+  bool is_writable = true;                // there is room for new data
+  std::uint32_t failures_left = 0;        // more nodes that may fail and all data is still readable
+  std::uint32_t drive_failures_left = 0;  // likewise drives; what `may_fail` excepts is not counted
+  std::string may_fail;                   // the same for people
+  std::uint64_t repair_pending = 0;
+  std::uint32_t nodes_up = 0;
+  std::vector<std::string> reasons;  // empty when healthy
+  // What will be a reason if nobody does anything about it.
+  std::vector<std::string> warnings;
+};
+
+Verdict judge(const ClusterReport& report);
+
+}  // namespace predastore::cluster
