@@ -153,7 +153,7 @@ set_source_files_properties(raft/log/log_golden_test.cc PROPERTIES COMPILE_DEFIN
 predastore_folder(raft USES rpc model env telemetry digest)
 # services
 # Generated code is compiled without our warnings and seen as a system header.
-set(meta_messages records commands queries)
+set(meta_messages records commands queries access)
 set(meta_generated ${CMAKE_BINARY_DIR}/generated)
 set(meta_generated_sources)
 foreach(message ${meta_messages})
@@ -190,6 +190,7 @@ predastore_folder(backup USES cluster repair meta raft kv segment s3client model
 # faces
 predastore_folder(s3 READS_TIMES USES object access http model env telemetry digest LINKS Boost::json ${PUGIXML_LIBRARY}
                   TEST_USES meta kv)
+predastore_folder(iam USES s3 s3client access model env telemetry LINKS Boost::json OpenSSL::Crypto PkgConfig::CJOSE)
 predastore_folder(admin USES backup cluster object repair access meta shard http crypto model env telemetry LINKS Boost::json
                   ${PROMETHEUS_LIBRARY})
 if(PREDASTORE_SANITIZE)
@@ -199,7 +200,7 @@ if(PREDASTORE_SANITIZE)
   endforeach()
 endif()
 # assembly and tools
-predastore_folder(node USES admin s3 backup cluster repair object access chunk meta shard raft rpc net http kv crypto model env telemetry)
+predastore_folder(node USES admin iam s3 backup cluster repair object access chunk meta shard raft rpc net http kv crypto model env telemetry)
 predastore_folder(sim USES node)
 predastore_folder(cli READS_TIMES USES node http shard LINKS Boost::json)
 

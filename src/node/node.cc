@@ -156,7 +156,6 @@ Task<void> Node::store_root_key() {
     const Result<void> stored = co_await parts_->keys->create_first(std::move(key), deadline);
     if (stored) {
       const auto secret = co_await parts_->keys->secret_of(options_.root_key->id, deadline);
-      parts_->keys->forget(options_.root_key->id);
       if (secret && *secret && **secret != options_.root_key->secret)
         telemetry::log_warn(
             "ignored the secret in s3.root_key_file because the cluster stores a different secret "
@@ -219,8 +218,10 @@ Task<Result<void>> Node::open_metadata() {
   parts_->meta =
       meta::ReplicatedMetaService::make(env_, std::move(meta_options), *parts_->state_machine,
                                         *parts_->replica, &parts_->server, &parts_->client);
-  parts_->keys = std::make_unique<access::AccessKeys>(env_, *parts_->meta);
-  if (options_.root_key) parts_->keys->expect_first(options_.root_key->id);
+  parts_->identities = std::make_unique<access::AccessStore>(env_, meta(), config().s3_account_id);
+  parts_->access_cache = std::make_unique<access::AccessCache>(env_, *parts_->identities);
+  parts_->keys = std::make_unique<access::AccessKeys>(*parts_->identities, *parts_->meta);
+  if (options_.root_key) parts_->identities->expect_first_key(options_.root_key->id);
   open_control_plane();
   co_return Result<void>{};
 }
@@ -348,6 +349,7 @@ backup::ScheduledBackups& Node::backups() { return *parts_->backups; }
 const cluster::Upgrades& Node::upgrades() const { return *parts_->upgrades; }
 object::ObjectStore& Node::objects() { return *parts_->metered; }
 access::AccessKeys& Node::keys() { return *parts_->keys; }
+access::AccessCache& Node::access() { return *parts_->access_cache; }
 shard::ShardService& Node::shards() { return *parts_->shards; }
 shard::DriveSet& Node::drives() { return *parts_->drives; }
 DriveCare& Node::care() { return *parts_->care; }

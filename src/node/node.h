@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "access/access_keys.h"
+#include "access/identity/access_cache.h"
 #include "chunk/options.h"
 #include "cluster/health/node_status.h"
 #include "cluster/identity/presence.h"
@@ -132,6 +133,7 @@ class Node {
   backup::ScheduledBackups& backups();
   object::ObjectStore& objects();
   access::AccessKeys& keys();
+  access::AccessCache& access();  // of the home loop
   shard::ShardService& shards();
   shard::DriveSet& drives();
   DriveCare& care();
@@ -186,7 +188,6 @@ class Node {
   void note_damage(const ShardKey& key);
   chunk::ChunkOptions chunk_options() const;
   object::ObjectOptions object_options() const;
-  Task<void> forget_key(std::string id);  // on the other loops
   void tell_loops(const NodeRecord& node);
   Task<void> stop_stores();
   void open_repair();

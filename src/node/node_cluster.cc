@@ -134,6 +134,7 @@ meta::Bootstrap Node::bootstrap() const {
   bootstrap.vnodes_per_slot = config().tunables.vnodes_per_slot;
   bootstrap.feature_level = options_.first_level;
   bootstrap.is_administered_by_nodes = options_.is_administered_by_nodes;
+  bootstrap.account_id = config().s3_account_id;
   for (const NodeEntry& entry : config().nodes) {
     bootstrap.nodes.push_back(cluster::to_node_record(entry));
   }
@@ -177,6 +178,7 @@ void Node::open_control_plane() {
   const cluster::UpgradeOptions upgrade{.interval = options_.upgrade_interval,
                                         .wait = options_.upgrade_wait,
                                         .write_epoch_interval = options_.write_epoch_interval};
+  upgrade.account_id = config().s3_account_id;
   parts.upgrades = std::make_unique<cluster::Upgrades>(env_, upgrade, meta(), parts.peers);
 
   const cluster::AutomaticGrowth::Options growth{config().rs, config().is_rs_automatic,

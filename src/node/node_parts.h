@@ -98,6 +98,8 @@ struct Node::Parts {
   std::unique_ptr<DriveCare> care;
   std::unique_ptr<DriveBalance> balance;
   std::unique_ptr<repair::Adopter> adopter;
+  std::unique_ptr<access::AccessStore> identities;
+  std::unique_ptr<access::AccessCache> access_cache;
   std::unique_ptr<access::AccessKeys> keys;
   std::unique_ptr<cluster::Growing> growing;
   std::unique_ptr<cluster::Promotions> promotions;

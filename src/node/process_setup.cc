@@ -59,7 +59,7 @@ Result<std::optional<access::AccessKey>> root_key_of(const Config& config) {
   if (!access::is_access_key_id(key->access_key_id))
     return make_error(
         ErrorCode::InvalidArgument,
-        config.root_key_file + ": access_key_id is to be 16 to 128 letters and digits");
+        config.root_key_file + ": access_key_id must have 3 to 128 letters, digits or _.@+-");
   first = access::AccessKey{key->access_key_id, crypto::Secret{key->secret_access_key}, true};
   return first;
 }

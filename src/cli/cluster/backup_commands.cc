@@ -110,6 +110,7 @@ int restore(const Parsed& parsed) {
       "votes automatically; check with `predastore meta ls`.\n"
       "`status` tells what was written since; `heal status` names what was deleted since.\n"
       "Access keys that were disabled or removed since are good again: see `key ls`.\n"
+      "Users and policies are those of the backup, and all temporary credentials are invalid.\n"
       "The sweep is off, so that nothing without a name is deleted, until `predastore cluster set "
       "--sweep on`\n",
       summary_of(restored->backup));

@@ -139,6 +139,7 @@ int recover_here(const Parsed& parsed) {
       "replica {:016x} is the only voter of the new group {:016x}; its log ends at {}\n"
       "next: remove the meta directory of every other node and start all; they get replicas and "
       "votes by themselves\n"
+      "recently revoked keys and permissions may be valid again; temporary credentials are not\n"
       "the sweep is off until `predastore cluster set --sweep on`\n",
       recovered->identity.id.value(), recovered->identity.group, recovered->last_index);
   return kExitOk;

@@ -28,7 +28,7 @@ meta::UpgradeFacts upgrade_facts(const meta::ClusterState& state) {
 Upgrades::Upgrades(Environment env, UpgradeOptions options, meta::MetaService& meta, Peers& peers)
     : PeriodicTask(env.clock, {.name = "upgrade", .interval = options.interval}),
       env_(env),
-      options_(options),
+      options_(std::move(options)),
       meta_(meta),
       peers_(peers) {}
 
@@ -62,7 +62,8 @@ Task<Result<void>> Upgrades::lead(meta::ClusterState state, meta::UpgradeRecord*
     PREDA_CO_CHECK(co_await meta::set_ready(&meta_, ready, deadline));
   }
   if (!plan.is_due) co_return Result<void>{};
-  PREDA_CO_CHECK(co_await meta_.raise_feature_level(facts.level, plan.next, deadline));
+  PREDA_CO_CHECK(
+      co_await meta_.raise_feature_level(facts.level, plan.next, deadline, options_.account_id));
   telemetry::log_info("raised the feature level of the cluster",
                       {{"from", number_of(facts.level)}, {"to", number_of(plan.next)}});
   co_return Result<void>{};

@@ -18,6 +18,7 @@ struct UpgradeOptions {
   Duration interval = 5s;  // between looks
   Duration wait = 24h;     // see meta::plan_upgrade()
   Duration write_epoch_interval = 60s;
+  std::string account_id{};  // of the first account, which feature::kAccessControl creates
 
   std::uint64_t epochs_to_wait() const {
     return static_cast<std::uint64_t>(wait / write_epoch_interval);

@@ -20,7 +20,7 @@ LoopStore::LoopStore(Environment env, Node node, std::unique_ptr<net::Transport>
       chunks_(env, shards_, node.chunk_options, at_home(node)),
       objects_(env, meta_, chunks_, node.object_options, node.shared),
       metered_(node.meter, objects_, node.has_room),
-      keys_(env, meta_) {}
+      access_(env, node.identities) {}
 
 Task<void> LoopStore::stop() {
   co_await shards_.stop();

@@ -2,7 +2,7 @@
 
 #include <functional>
 
-#include "access/access_keys.h"
+#include "access/identity/access_cache.h"
 #include "chunk/chunk_service.h"
 #include "meta/service/meta_proxy.h"
 #include "meta/service/replicated_meta_service.h"
@@ -20,6 +20,7 @@ class LoopStore {
   // Of the node, whose loops share the memory of uploads and downloads. All outlive this.
   struct Node {
     meta::ReplicatedMetaService& meta;
+    access::AccessStore& identities;
     meta::StateMachine* state;  // null: the home loop reads it
     LoopShards::Way shards;
     chunk::ChunkOptions chunk_options;
@@ -35,7 +36,7 @@ class LoopStore {
 
   meta::BucketService& buckets() { return meta_; }
   object::ObjectStore& objects() { return metered_; }
-  access::AccessKeys& keys() { return keys_; }
+  access::AccessCache& access() { return access_; }
   chunk::ChunkService& chunks() { return chunks_; }
   LoopShards& shards() { return shards_; }
 
@@ -48,7 +49,7 @@ class LoopStore {
   chunk::ChunkService chunks_;
   object::ChunkedObjectStore objects_;
   MeteredObjects metered_;
-  access::AccessKeys keys_;
+  access::AccessCache access_;
 };
 
 }  // namespace predastore::node

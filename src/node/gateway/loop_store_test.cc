@@ -53,8 +53,8 @@ Task<void> use_store(LoopStoreTest* test, std::size_t loop, LoopStore* store, in
 }
 
 Task<Result<bool>> has_key(LoopStore* store, Instant deadline) {
-  PREDA_CO_TRY(const auto secret, co_await store->keys().secret_of("AKIDOFTHETESTTEST", deadline));
-  co_return secret.has_value();
+  PREDA_CO_TRY(const auto key, co_await store->access().lookup("AKIDOFTHETESTTEST", "", deadline));
+  co_return key.identity != nullptr;
 }
 
 Task<void> use_all_loops(LoopStoreTest* test) {

@@ -41,6 +41,7 @@ Task<Result<LoopStore*>> Node::open_store(Environment env, Connect connect) {
            parts_->state_machine->feature_level() >= feature::kLoopConnections;
   };
   LoopStore::Node node{*parts_->meta,
+                       *parts_->identities,
                        config().threads > kLoopsReadAtHome ? parts_->state_machine.get() : nullptr,
                        {config().node_id, env_.executor, *parts_->shards, *parts_->gate, may_call},
                        chunk_options(),
@@ -62,23 +63,8 @@ Task<Result<LoopStore*>> Node::open_store(Environment env, Connect connect) {
   };
   auto call = [&] { return make(env, &node, &connect); };
   PREDA_CO_TRY(auto store, co_await call_on(env.executor, std::move(call)));
-  if (options_.root_key) store->keys().expect_first(options_.root_key->id);
-  if (parts_->other_loops.empty())
-    parts_->keys->when_changed([this](std::string id) { return forget_key(std::move(id)); });
   parts_->other_loops.push_back({env.executor, std::move(store)});
   co_return parts_->other_loops.back().store.get();
-}
-
-Task<void> Node::forget_key(std::string id) {
-  const auto forget = [](LoopStore* store, const std::string* key) -> Task<void> {
-    store->keys().forget(*key);
-    co_return;
-  };
-  for (std::size_t i = 0; i < parts_->other_loops.size(); ++i) {
-    LoopStore* const store = parts_->other_loops[i].store.get();
-    auto call = [&] { return forget(store, &id); };
-    co_await call_on(parts_->other_loops[i].executor, std::move(call));
-  }
 }
 
 // What another loop has to know of a node.

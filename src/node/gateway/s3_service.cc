@@ -6,6 +6,7 @@
 #include "cluster/health/catch_up.h"
 #include "cluster/members/registry.h"
 #include "env/call_on.h"
+#include "iam/service.h"
 #include "node/gateway/loop_store.h"
 #include "s3/refusals.h"
 
@@ -65,6 +66,7 @@ S3Loop::Parts S3Service::parts(const Options& options, s3::Services services,
   gateway.documents = documents_;
   gateway.host_id = config().node_name;
   gateway.on_request = count;
+  gateway.query_service = iam::make_service(services.env, identities, provider_keys_);
   s3::AccessLogOptions log;
   log.region = config().region;
   log.account_id = config().s3_account_id;

@@ -6,6 +6,7 @@
 #include <optional>
 #include <vector>
 
+#include "iam/oidc/provider_keys.h"
 #include "node/config/config.h"
 #include "node/gateway/health.h"
 #include "node/gateway/s3_loop.h"
@@ -56,6 +57,7 @@ class S3Service {
 
   Environment env_;
   Node& node_;
+  iam::oidc::ProviderKeys provider_keys_{env_};
   S3Metrics metrics_;
   Health health_;
   // Of all loops.
