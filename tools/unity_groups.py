@@ -31,7 +31,7 @@ INCLUDE = re.compile(r'^#include (["<][^">]+[">])', re.M)
 # These affect the files that follow in ways that cannot be seen here.
 NEEDS_OWN_UNIT = re.compile(r"^(using enum |#define )", re.M)
 NOT_A_DEFINITION = ("namespace", "using namespace", "extern ", "template class", "template struct",
-                    "static_assert", " ", "}", "/", "#", ")")
+                    "static_assert", "BOOST_DESCRIBE", " ", "}", "/", "#", ")")
 
 # Maps a name to its line if the definition may be repeated (an alias), and to None otherwise.
 Names = dict[str, str | None]

@@ -1,61 +1,31 @@
 #pragma once
 
-#include <functional>
-
-#include "admin/backup_api.h"
-#include "admin/certificate_api.h"
-#include "admin/drive_api.h"
-#include "admin/growth_api.h"
-#include "admin/key_api.h"
-#include "admin/metrics.h"
-#include "admin/options_api.h"
-#include "cluster/health/cluster_view.h"
+#include "admin/dispatcher.h"
 #include "cluster/identity/admission.h"
-#include "env/environment.h"
 #include "http/server.h"
 
 namespace predastore::admin {
 
-// The administration port: HTTP and JSON, described by openapi.yaml beside this file. TLS with
-// certificates of the cluster on both sides says who asks, and `admission` whether they may. Used
-// on one loop; outlives the server whose handler it is.
+// The admin port: authorizes HTTP requests by their client certificate, and passes them to the
+// dispatcher. Used on one loop; outlives the server that calls it.
 class AdminApi {
  public:
-  using Local = std::function<LocalNumbers()>;
-  AdminApi(Environment env, cluster::ClusterView& view, cluster::Admission& admission,
-           access::AccessKeys& keys, meta::MetaService& meta, Local local)
-      : env_(env),
-        view_(view),
+  AdminApi(Services services, cluster::Admission& admission)
+      : clock_(services.env.clock),
+        node_name_(services.node_name),
         admission_(admission),
-        keys_(env, keys),
-        options_(env, meta),
-        certificates_(env, meta),
-        local_(std::move(local)) {}
-
-  // Before the first request; they outlive this.
-  void extend(GrowthApi& growth) { growth_ = &growth; }
-  void extend(BackupApi& backups) { backups_ = &backups; }
-  void extend(DriveApi& drives) { drives_ = &drives; }
+        dispatcher_(std::move(services)) {}
 
   Task<void> handle(http::Exchange& exchange);
 
  private:
-  Task<void> answer(http::Exchange& exchange);
-  Task<cluster::ClusterReport> look();
-  Task<void> status(http::Exchange& exchange);
-  Task<void> metrics(http::Exchange& exchange);
-  Task<void> health(http::Exchange& exchange);
+  Task<Result<void>> authorize(const crypto::Holder& holder, const RouteMatch& match);
+  Task<Result<Response>> execute(http::Exchange& exchange, RouteMatch match);
 
-  Environment env_;
-  cluster::ClusterView& view_;
+  Clock& clock_;
+  std::string node_name_;
   cluster::Admission& admission_;
-  KeyApi keys_;
-  OptionsApi options_;
-  CertificateApi certificates_;
-  Local local_;
-  GrowthApi* growth_ = nullptr;
-  BackupApi* backups_ = nullptr;
-  DriveApi* drives_ = nullptr;
+  Dispatcher dispatcher_;
 };
 
 }  // namespace predastore::admin

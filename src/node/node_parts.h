@@ -28,12 +28,14 @@
 #include "env/sync.h"
 #include "meta/service/replicated_meta_service.h"
 #include "meta/state/state_machine.h"
-#include "node/drives/drive_care.h"
+#include "node/drives/drive_manager.h"
+#include "node/drives/drive_router.h"
 #include "node/drives/node_saver.h"
 #include "node/gateway/loop_store.h"
 #include "node/gateway/metered_objects.h"
 #include "node/node.h"
 #include "object/chunked_object_store.h"
+#include "repair/drives/drive_care.h"
 #include "repair/healing/repairer.h"
 #include "repair/maintenance/adopter.h"
 #include "shard/drives/drive_set.h"
@@ -95,8 +97,10 @@ struct Node::Parts {
   std::vector<OtherLoop> other_loops;
   std::unique_ptr<cluster::HealPeers> heal_peers;
   std::unique_ptr<repair::Repairer> repairer;
-  std::unique_ptr<DriveCare> care;
-  std::unique_ptr<DriveBalance> balance;
+  std::unique_ptr<repair::DriveCare> care;
+  std::unique_ptr<repair::DriveBalance> balance;
+  std::unique_ptr<DriveManager> drive_manager;
+  std::unique_ptr<DriveRouter> drive_router;
   std::unique_ptr<repair::Adopter> adopter;
   std::unique_ptr<access::AccessStore> identities;
   std::unique_ptr<access::AccessCache> access_cache;

@@ -10,12 +10,12 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <csignal>
 #include <cstdio>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
 
 #include "admin/admin_api.h"
-#include "admin/growth_api.h"
 #include "backup/scheduled_backups.h"
 #include "base/build_name.h"
 #include "base/last_words.h"
@@ -33,6 +33,7 @@
 #include "net/quic_transport.h"
 #include "node/config/surroundings.h"
 #include "node/copies/metadata_copies.h"
+#include "node/drives/drive_router.h"
 #include "node/drives/metadata_care.h"
 #include "node/drives/unmounted_drive.h"
 #include "node/gateway/s3_service.h"
@@ -43,6 +44,9 @@
 #include "node/process_numbers.h"
 #include "node/process_setup.h"
 #include "node/service_manager.h"
+#include "node/startup/metrics_port.h"
+#include "node/startup/provisioning.h"
+#include "node/startup/side_server.h"
 #include "telemetry/log.h"
 #include "telemetry/log_output.h"
 #include "telemetry/node_names.h"
@@ -167,6 +171,12 @@ class Process {
     });
     node_certificate_.start(node_->tasks(), [this](const auto& pair) { return use(pair); });
     co_await node_->wait_until_running();
+    if (!config_.startup.metrics_address.empty()) {
+      metrics_server_.emplace(
+          env_, answer_metrics(env_.clock, *node_, [this] { return local_numbers(); }));
+      PREDA_CO_CHECK(
+          co_await metrics_server_->start(config_.startup.metrics_address, std::nullopt));
+    }
     co_return co_await open_s3();
   }
 
@@ -183,6 +193,7 @@ class Process {
       options.tls.emplace();
       PREDA_CO_TRY(options.tls->certificate, co_await s3_certificate_->load());
     }
+    PREDA_CO_CHECK(co_await provision(env_, node_.get(), options.tls));
     options.at = co_await find_listen_address(env_, config_.s3_address);
     co_await wait_for_port(env_, options.at, PortKind::Tcp);
     loop_transports_ = std::vector<std::atomic<net::QuicTransport*>>(other_loops_.size());
@@ -271,21 +282,14 @@ class Process {
   }
 
   Result<void> listen_admin(const ListenAddress& at) {
-    admin_api_ =
-        std::make_unique<admin::AdminApi>(env_, node_->view(), admission_, node_->keys(),
-                                          node_->meta(), [this] { return local_numbers(); });
     admission_rules_ = std::make_unique<cluster::AdmissionRules>(env_, node_->meta(), admission_);
     node_->tasks().start(*admission_rules_);
-    growth_api_ =
-        std::make_unique<admin::GrowthApi>(env_, node_->view(), node_->meta(), node_->membership());
-    admin_api_->extend(*growth_api_);
-    backup_api_ = std::make_unique<admin::BackupApi>(env_, node_->backups());
-    admin_api_->extend(*backup_api_);
-    drive_api_ = std::make_unique<admin::DriveApi>(admin::DriveApi::Access{
-        config_.node_name, [this] { return node_->drives().drives(); },
-        [this](const DriveId& drive) { return node_->balance().obstacle_of(drive); },
-        [this](std::string replaced) { return node_->change_drives(std::move(replaced)); }});
-    admin_api_->extend(*drive_api_);
+    admin::Services services{env_,          node_->meta(),   node_->view(), node_->membership(),
+                             node_->keys(), node_->backups()};
+    services.local_numbers = [this] { return local_numbers(); };
+    services.node_name = config_.node_name;
+    services.drives = std::bind_front(&DriveRouter::execute, &node_->drive_router());
+    admin_api_ = std::make_unique<admin::AdminApi>(std::move(services), admission_);
     http::ServerOptions options;
     options.address = at.host;
     options.port = at.port;
@@ -340,6 +344,7 @@ class Process {
     if (s3_) co_await s3_->stop(deadline);
     loop_transports_.clear();
     if (admin_server_) co_await admin_server_->stop(deadline);
+    if (metrics_server_) co_await metrics_server_->stop();
     if (node_) {
       co_await node_->stop();
     } else if (transport_) {
@@ -404,14 +409,12 @@ class Process {
   std::unique_ptr<MetadataCare> metadata_care_;
   std::unique_ptr<Node> node_;
   std::unique_ptr<cluster::AdmissionRules> admission_rules_;
-  std::unique_ptr<admin::GrowthApi> growth_api_;
-  std::unique_ptr<admin::BackupApi> backup_api_;
-  std::unique_ptr<admin::DriveApi> drive_api_;
   std::unique_ptr<admin::AdminApi> admin_api_;
   std::unique_ptr<cluster::CertificateFiles> s3_certificate_;
   std::unique_ptr<S3Service> s3_;
   bool is_s3_open_ = false;
   std::unique_ptr<http::Server> admin_server_;
+  std::optional<SideServer> metrics_server_;
   Clock::TimerId ready_timer_ = 0;
   TaskGroup tasks_;
 };

@@ -1,0 +1,32 @@
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "access/access_keys.h"
+#include "admin/drive_call.h"
+#include "admin/metrics.h"
+#include "backup/scheduled_backups.h"
+#include "cluster/health/cluster_view.h"
+#include "cluster/members/membership.h"
+#include "env/environment.h"
+#include "meta/meta_service.h"
+
+namespace predastore::admin {
+
+// The parts of a node that handlers use. They outlive the dispatcher and run on its loop.
+struct Services {
+  Environment env;
+  meta::MetaService& meta;
+  cluster::ClusterView& view;
+  cluster::Membership& membership;
+  access::AccessKeys& keys;
+  backup::ScheduledBackups& backups;
+  std::function<LocalNumbers()> local_numbers{};
+  std::string node_name{};
+  // Runs a drive command on any node.
+  std::function<Task<Result<api::DriveList>>(std::string node, DriveCall call)> drives{};
+};
+
+}  // namespace predastore::admin

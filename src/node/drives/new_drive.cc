@@ -1,0 +1,108 @@
+#include "node/drives/new_drive.h"
+
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+
+#include "base/text.h"
+#include "node/drives/mount_points.h"
+#include "node/drives/saved_files.h"
+#include "shard/drives/drive_identity.h"
+
+namespace predastore::node {
+namespace {
+
+namespace fs = std::filesystem;
+
+bool is_within(const fs::path& path, const fs::path& directory) {
+  const fs::path relative = path.lexically_relative(directory);
+  return !relative.empty() && *relative.begin() != "..";
+}
+
+Result<void> check_identity(const Config& config, const std::string& path) {
+  PREDA_TRY(const std::string text, load_text(path + "/drive.id"));
+  const auto identity = shard::decode_drive_identity(text);
+  if (!identity)
+    return make_error(ErrorCode::Conflict,
+                      fmt::format("{}/drive.id: {}", path, identity.error().detail));
+  if (identity->cluster == config.cluster_id && identity->node == config.node_id) return {};
+  const bool is_of_cluster = identity->cluster == config.cluster_id;
+  return make_error(ErrorCode::Conflict,
+                    fmt::format("{} is a drive of {} {}; an empty directory becomes a new drive",
+                                path, is_of_cluster ? "node" : "another cluster,",
+                                is_of_cluster ? fmt::format("{:016x}", identity->node.value())
+                                              : to_hex(identity->cluster.span())));
+}
+
+// The service does not run as root, who adds drives.
+Result<void> give_to_node(const Config& config, const std::string& path) {
+  struct stat owner{};
+  struct stat now{};
+  if (::geteuid() != 0 || ::stat(config.data_dir.c_str(), &owner) != 0) return {};
+  if (::stat(path.c_str(), &now) == 0 && now.st_uid == owner.st_uid) return {};
+  if (::chown(path.c_str(), owner.st_uid, owner.st_gid) == 0) return {};
+  return make_error(ErrorCode::Io, fmt::format("{} cannot be given to the owner of {}: {}", path,
+                                               config.data_dir, std::strerror(errno)));
+}
+
+}  // namespace
+
+bool is_unused(const std::string& directory) {
+  std::error_code error;
+  if (!fs::exists(directory, error)) return !error;
+  for (fs::directory_iterator entry{directory, error}, end; !error && entry != end;
+       entry.increment(error)) {
+    const fs::path name = entry->path().filename();
+    if (name != "lost+found" && name != ".gitkeep" && name != ".keep") return false;
+  }
+  return !error;
+}
+
+bool is_same_place(const std::string& left, const std::string& right) {
+  return resolved_path(left) == resolved_path(right);
+}
+
+Result<void> check_fstab(const std::string& path) {
+  if (const auto point = unmounted_point(path))
+    return make_error(ErrorCode::Conflict,
+                      fmt::format("{} is to be a mount point (/etc/fstab), and nothing is mounted "
+                                  "there: {} would lie beneath it. Mount it first",
+                                  *point, path));
+  return {};
+}
+
+Result<void> check_new_drive(const Config& config, const std::string& path) {
+  const fs::path place = resolved_path(path);
+  PREDA_CHECK(check_fstab(place.string()));
+  for (const DriveEntry& drive : drives_of(config)) {
+    const fs::path other = resolved_path(drive.directory);
+    if (place != other && is_within(place, other))
+      return make_error(ErrorCode::Conflict,
+                        fmt::format("{} lies in the drive {}", path, drive.directory));
+  }
+  std::error_code error;
+  if (fs::exists(place / "drive.id", error)) return check_identity(config, place.string());
+  if (fs::exists(place, error) && !fs::is_directory(place, error))
+    return make_error(ErrorCode::Conflict, path + " is no directory");
+  if (!is_unused(place.string()))
+    return make_error(ErrorCode::Conflict,
+                      path + " has other files; an empty directory becomes a new drive");
+  return {};
+}
+
+Result<void> prepare_drive(const Config& config, const std::string& path) {
+  PREDA_CHECK(check_new_drive(config, path));
+  const fs::path place = resolved_path(path);
+  std::error_code error;
+  if (fs::exists(place / "drive.id", error)) return {};
+  fs::create_directories(place, error);
+  if (error)
+    return make_error(ErrorCode::Io, fmt::format("cannot make {}: {}", path, error.message()));
+  return give_to_node(config, place.string());
+}
+
+}  // namespace predastore::node

@@ -1,0 +1,209 @@
+#include "repair/drives/drive_care.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/text.h"
+#include "shard/drives/drive_identity.h"
+#include "telemetry/log.h"
+
+namespace predastore::repair {
+namespace {
+
+constexpr Duration kRetryAfter = 500ms;
+constexpr Duration kCallTimeout = 10s;
+
+SweepOptions with_self(SweepOptions options, NodeId self) {
+  options.self = self;
+  return options;
+}
+ReconcileOptions with_self(ReconcileOptions options, NodeId self) {
+  options.self = self;
+  return options;
+}
+
+}  // namespace
+
+class DriveCare::Shards final : public OwnShards {
+ public:
+  Shards(shard::DriveSet& drives, const std::function<bool()>& may_sweep)
+      : drives_(drives), may_sweep_(may_sweep) {}
+  Task<Result<std::vector<shard::ShardInfo>>> inventory(std::optional<ShardKey> after,
+                                                        std::size_t count_max) override {
+    return drives_.inventory(after, count_max);
+  }
+  Task<Result<void>> remove(std::vector<shard::ShardRemoval> removals, Instant deadline) override {
+    if (may_sweep_ && !may_sweep_())
+      co_return make_error(ErrorCode::Unavailable, "the drives are looked through first");
+    co_return co_await drives_.remove(std::move(removals), deadline);
+  }
+  bool is_whole() const override { return drives_.is_whole(); }
+  Task<ShortDriveId> drive_of(ShardKey key, WriteId write_id, Instant deadline) override {
+    const std::vector<DriveId> holders = co_await drives_.holders_of(key, write_id, deadline);
+    co_return holders.empty() ? ShortDriveId{} : shard::short_id(holders.front());
+  }
+
+ private:
+  shard::DriveSet& drives_;
+  const std::function<bool()>& may_sweep_;
+};
+
+DriveCare::DriveCare(Environment env, NodeId self, DriveCareOptions options,
+                     meta::MetaService& meta, shard::DriveSet& drives, shard::GatedShards& gate)
+    : PeriodicTask(env.clock, {"drive_marks", options.report_interval, true}),
+      env_(env),
+      self_(self),
+      options_(std::move(options)),
+      meta_(meta),
+      drives_(drives),
+      gate_(gate),
+      shards_(std::make_unique<Shards>(drives, may_sweep)),
+      sweeper_(env, with_self(options_.sweep, self), meta, *shards_),
+      reconciler_(env, with_self(options_.reconcile, self), meta, *shards_) {
+  reconciler_.on_done = [this] {
+    is_reconciled_ = true;
+    wake();
+  };
+}
+
+Task<void> DriveCare::run() {
+  drives_.on_change = [this] { wake(); };
+  TaskGroup tasks{env_.executor, env_.clock};
+  tasks.spawn(sweeper_.run());
+  tasks.spawn(reconciler_.run());
+  co_await PeriodicTask::run();
+  drives_.on_change = {};
+  sweeper_.stop();
+  reconciler_.stop();
+  (void)co_await tasks.join();
+}
+
+UpkeepStatus DriveCare::status() const {
+  UpkeepStatus status;
+  status.sweep = sweeper_.status();
+  status.reconcile = reconciler_.status();
+  // The first pass counts as running from the start: no shard is verified until it has ended.
+  if (status.reconcile.passes == 0) status.reconcile.is_running = true;
+  status.drives_rolled_back = rolled_back_.size();
+  return status;
+}
+
+Task<Result<void>> DriveCare::run_once() {
+  Result<void> result;
+  if (has_news()) result = co_await compare_with_marks();
+  if (std::exchange(is_reconciled_, false)) {
+    const auto finished = co_await finish_reconcile();
+    if (!finished) {
+      is_reconciled_ = true;
+      result = finished;
+    }
+  }
+  if (env_.clock.now() >= next_report_) {
+    const auto reported = co_await report();
+    next_report_ = env_.clock.now() + (reported ? options_.report_interval : kRetryAfter);
+  }
+  co_return result;
+}
+
+Instant DriveCare::next_run(Instant now) {
+  if (last_error()) return std::min(next_report_, now + kRetryAfter);
+  return has_news() ? now : next_report_;
+}
+
+// A drive was opened that is not compared so far, or one was given up.
+bool DriveCare::has_news() const {
+  const auto is_in = [](const std::vector<DriveId>& ids, const DriveId& id) {
+    return std::ranges::find(ids, id) != ids.end();
+  };
+  for (const shard::DriveInfo& drive : drives_.drives()) {
+    if (drive.is_unreconciled && !is_in(unreconciled_, drive.id)) return true;
+    const bool is_open =
+        drive.state != shard::DriveState::failed && drive.state != shard::DriveState::rebuilding;
+    if (is_open && !is_in(compared_, drive.id)) return true;
+  }
+  return false;
+}
+
+// Until the metadata answers, what is here is served: every read names the try that it wants, so
+// what is old is never taken for what is new.
+Task<Result<void>> DriveCare::compare_with_marks() {
+  PREDA_CO_TRY(const auto marks,
+               co_await meta_.drive_marks(self_, env_.clock.now() + kCallTimeout));
+  bool was_rebuilt = false;
+  bool is_behind = false;
+  for (const shard::DriveInfo& drive : drives_.drives()) {
+    const bool is_open =
+        drive.state != shard::DriveState::failed && drive.state != shard::DriveState::rebuilding;
+    if (!is_open || std::ranges::find(compared_, drive.id) != compared_.end()) continue;
+    compared_.push_back(drive.id);
+    was_rebuilt = was_rebuilt || drive.status.was_rebuilt;
+    const auto mark = std::ranges::find(marks, drive.id, &meta::DriveMark::drive);
+    if (mark == marks.end() || mark->sequence <= drive.opened_sequence) continue;
+    telemetry::log_error("a drive is behind what it was: keep its shards from readers",
+                         {{"drive", to_hex(drive.id.span())},
+                          {"sequence", drive.opened_sequence},
+                          {"was", mark->sequence}});
+    rolled_back_.push_back(drive.id);
+    is_behind = true;
+  }
+  if (is_behind) gate_.close();
+  request_reconcile(is_behind, was_rebuilt);
+  co_return Result<void>{};
+}
+
+// Every drive that was opened is reconciled, whatever its mark says. An empty volume has no mark,
+// and a snapshot that was taken after the last report is not behind its mark.
+void DriveCare::request_reconcile(bool is_behind, bool was_rebuilt) {
+  const std::size_t known = unreconciled_.size();
+  for (const DriveId& id : drives_.unreconciled()) {
+    if (std::ranges::find(unreconciled_, id) == unreconciled_.end()) unreconciled_.push_back(id);
+  }
+  if (is_behind) {
+    reconciler_.request("a drive is behind what it was");
+  } else if (unreconciled_.size() > known) {
+    reconciler_.request("a drive was replaced, given up, or was away");
+  } else if (was_rebuilt) {
+    reconciler_.request("the index of a drive was made again");
+  } else {
+    reconciler_.request("a drive was opened");
+  }
+  is_reconciled_ = false;  // an earlier pass has not seen these drives
+}
+
+// Only of drives that were compared: what is told must not hide that one was put back.
+Task<Result<void>> DriveCare::report() {
+  std::vector<meta::DriveMark> marks;
+  for (const shard::DriveInfo& drive : drives_.drives()) {
+    if (!drive.status.is_available) continue;
+    if (std::ranges::find(compared_, drive.id) == compared_.end()) continue;
+    if (std::ranges::find(rolled_back_, drive.id) != rolled_back_.end()) continue;
+    marks.push_back({drive.id, drive.status.durable_sequence, false});
+  }
+  if (marks.empty()) co_return Result<void>{};
+  co_return co_await meta_.report_drives(self_, std::move(marks), env_.clock.now() + kCallTimeout);
+}
+
+Task<Result<void>> DriveCare::finish_reconcile() {
+  if (!rolled_back_.empty()) {
+    std::vector<meta::DriveMark> marks;
+    for (const shard::DriveInfo& drive : drives_.drives()) {
+      if (std::ranges::find(rolled_back_, drive.id) != rolled_back_.end())
+        marks.push_back({drive.id, drive.status.durable_sequence, true});
+    }
+    PREDA_CO_CHECK(
+        co_await meta_.report_drives(self_, std::move(marks), env_.clock.now() + kCallTimeout));
+    telemetry::log_info("readers may have the shards again", {{"drives", rolled_back_.size()}});
+    rolled_back_.clear();
+    gate_.open();
+  }
+  if (!unreconciled_.empty()) {
+    // More may come while this is written; they were not compared.
+    const std::vector<DriveId> ids = unreconciled_;
+    PREDA_CO_CHECK(co_await drives_.mark_reconciled(ids));
+    std::erase_if(unreconciled_,
+                  [&ids](const DriveId& id) { return std::ranges::find(ids, id) != ids.end(); });
+  }
+  co_return Result<void>{};
+}
+
+}  // namespace predastore::repair

@@ -1,0 +1,71 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "env/environment.h"
+#include "env/periodic_task.h"
+#include "meta/meta_service.h"
+#include "repair/maintenance/reconciler.h"
+#include "repair/maintenance/sweeper.h"
+#include "shard/drives/drive_set.h"
+#include "shard/service/gated_shards.h"
+
+namespace predastore::repair {
+
+struct DriveCareOptions {
+  Duration report_interval = 60s;  // of how far the drives are: about a write epoch
+  SweepOptions sweep;
+  ReconcileOptions reconcile;
+};
+
+// What a node does on its own drives: it tells the metadata how far they are, and when one of them
+// opens below what was told, its shards are kept from readers until it is reconciled; it sweeps; it
+// reconciles, in its time and whenever a drive is not what it was or was given up. On the loop of
+// `env`; run() has ended before it goes.
+//
+// Order of writes when a drive was behind: everything that it lacks is in the repair queue, then
+// the metadata takes the drive as it is, then the gate opens. A crash between does all of it again.
+class DriveCare final : public PeriodicTask {
+ public:
+  // `meta`, `drives` and `gate` outlive this.
+  DriveCare(Environment env, NodeId self, DriveCareOptions options, meta::MetaService& meta,
+            shard::DriveSet& drives, shard::GatedShards& gate);
+
+  Task<void> run();  // also runs the sweeper and the reconciler
+  UpkeepStatus status() const;
+
+  Sweeper& sweeper() { return sweeper_; }
+  Reconciler& reconciler() { return reconciler_; }
+  OwnShards& own_shards() { return *shards_; }
+  // Whether shards that no layout names may go; empty: always. Before run().
+  std::function<bool()> may_sweep;
+
+ private:
+  class Shards;
+  Task<Result<void>> run_once() override;
+  Instant next_run(Instant now) override;
+  bool has_news() const;
+  Task<Result<void>> compare_with_marks();
+  void request_reconcile(bool is_behind, bool was_rebuilt);
+  Task<Result<void>> report();
+  Task<Result<void>> finish_reconcile();
+
+  Environment env_;
+  NodeId self_;
+  DriveCareOptions options_;
+  meta::MetaService& meta_;
+  shard::DriveSet& drives_;
+  shard::GatedShards& gate_;
+  std::unique_ptr<OwnShards> shards_;
+  Sweeper sweeper_;
+  Reconciler reconciler_;
+  Instant next_report_{};
+  bool is_reconciled_ = false;        // a pass has ended that is not yet made use of
+  std::vector<DriveId> compared_;     // with what was told of them
+  std::vector<DriveId> rolled_back_;  // until they are reconciled
+  std::vector<DriveId> unreconciled_;
+};
+
+}  // namespace predastore::repair
