@@ -177,8 +177,8 @@ void Node::open_control_plane() {
 
   const cluster::UpgradeOptions upgrade{.interval = options_.upgrade_interval,
                                         .wait = options_.upgrade_wait,
-                                        .write_epoch_interval = options_.write_epoch_interval};
-  upgrade.account_id = config().s3_account_id;
+                                        .write_epoch_interval = options_.write_epoch_interval,
+                                        .account_id = config().s3_account_id};
   parts.upgrades = std::make_unique<cluster::Upgrades>(env_, upgrade, meta(), parts.peers);
 
   const cluster::AutomaticGrowth::Options growth{config().rs, config().is_rs_automatic,

@@ -11,7 +11,6 @@
 #include "node/gateway/health.h"
 #include "node/node.h"
 #include "node/startup/side_server.h"
-#include "s3/gateway.h"
 #include "telemetry/log.h"
 
 namespace predastore::node {
@@ -84,7 +83,7 @@ class Provisioner {
     bucket.name = name;
     bucket.incarnation = Incarnation{env_.random.next_u64() | 1U};  // never zero
     bucket.created_ms = env_.clock.wall_now().time_since_epoch().count();
-    bucket.owner = s3::GatewayOptions{}.owner;
+    bucket.owner = "root";  // the first account
     bucket.rs = node_.rs();
     bucket.region = node_.config().region;
     meta::WriteDeadline until{deadline()};
