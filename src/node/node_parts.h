@@ -102,6 +102,8 @@ struct Node::Parts {
   std::unique_ptr<DriveManager> drive_manager;
   std::unique_ptr<DriveRouter> drive_router;
   std::unique_ptr<repair::Adopter> adopter;
+  std::unique_ptr<access::AccessStore> identities;
+  std::unique_ptr<access::AccessCache> access_cache;
   std::unique_ptr<access::AccessKeys> keys;
   std::unique_ptr<cluster::Growing> growing;
   std::unique_ptr<cluster::Promotions> promotions;
