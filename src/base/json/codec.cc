@@ -136,11 +136,11 @@ Result<void> decode(const JsonType& type, void* value, std::string_view text, Js
   boost::system::error_code error;
   const json::value parsed = json::parse(text, error);
   if (!parsed.is_object())
-    return make_error(ErrorCode::InvalidArgument, "the body is no JSON object");
+    return make_error(ErrorCode::InvalidArgument, "the body must be a JSON object");
   JsonReader reader{options};
   if (reader.read(parsed, type, value)) return {};
-  return make_error(ErrorCode::InvalidArgument,
-                    "\"" + reader.rejected_field() + "\" is not known here, or not of that type");
+  return make_error(ErrorCode::InvalidArgument, "\"" + reader.rejected_field() +
+                                                    "\" is an unknown field or has the wrong type");
 }
 
 }  // namespace predastore::json_detail
