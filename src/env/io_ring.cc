@@ -110,7 +110,7 @@ Result<void> IoRing::State::set_up() {
 // A filter of system calls may let the ring be made and then refuse its use, so it is used once.
 Result<void> IoRing::State::check_operations() {
   io_uring_probe* probe = io_uring_get_probe_ring(&ring_);
-  if (probe == nullptr) return make_error(ErrorCode::Unsupported, "io_uring cannot be probed");
+  if (probe == nullptr) return make_error(ErrorCode::Unsupported, "failed to probe io_uring");
   bool has_all = true;
   for (const int operation : {IORING_OP_NOP, IORING_OP_READV, IORING_OP_WRITEV, IORING_OP_FSYNC,
                               IORING_OP_ASYNC_CANCEL}) {

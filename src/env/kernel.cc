@@ -74,7 +74,7 @@ std::optional<std::string> io_uring_problem(const KernelVersion& kernel) {
   constexpr Corrected kCorrected{
       {6, 12, 0}, {{{6, 11, 7}, {6, 6, 60}, {6, 1, 116}, {5, 15, 171}, {5, 10, 229}}}};
   if (kCorrected.is_in(kernel)) return std::nullopt;
-  return "io_uring of this kernel can hang";
+  return "io_uring can hang on this kernel version";
 }
 
 }  // namespace predastore

@@ -240,14 +240,14 @@ Result<void> make_directories_now(const std::string& path, IoMonitor& monitor) {
   struct stat status{};
   if (::stat(path.c_str(), &status) == 0) {
     if (S_ISDIR(status.st_mode)) return {};
-    return make_error(ErrorCode::AlreadyExists, path + " is there and is not a directory");
+    return make_error(ErrorCode::AlreadyExists, path + " exists and is not a directory");
   }
   const std::string parent = parent_of(path);
   if (parent != path && parent != ".") {
     PREDA_CHECK(make_directories_now(parent, monitor));
   }
   if (with_room(monitor, [&] { return ::mkdir(path.c_str(), 0700); }) != 0 && errno != EEXIST)
-    return error_of(errno, "make directory " + path);
+    return error_of(errno, "create directory " + path);
   return sync_directory_now(parent, monitor);
 }
 
@@ -505,19 +505,19 @@ Task<Result<std::vector<std::string>>> PosixFiles::list(std::string directory) {
 }
 
 Task<Result<void>> PosixFiles::create_directories(std::string path) {
-  return on_thread(lane_, "make a directory",
+  return on_thread(lane_, "create directory",
                    [path](IoMonitor& monitor) { return make_directories_now(path, monitor); });
 }
 
 Task<Result<void>> PosixFiles::sync_directory(std::string path) {
-  return on_thread(lane_, "sync of a directory",
+  return on_thread(lane_, "sync directory",
                    [path](IoMonitor& monitor) { return sync_directory_now(path, monitor); });
 }
 
 Task<Result<SpaceInfo>> PosixFiles::space(std::string path) {
   auto call = [path](IoMonitor&) -> Result<SpaceInfo> {
     struct statvfs info{};
-    if (::statvfs(path.c_str(), &info) != 0) return error_of(errno, "space of " + path);
+    if (::statvfs(path.c_str(), &info) != 0) return error_of(errno, "query free space of " + path);
     SpaceInfo space;
     space.capacity_bytes = static_cast<std::uint64_t>(info.f_blocks) * info.f_frsize;
     if (has_free_inodes(info, kInodesMin))
@@ -526,7 +526,7 @@ Task<Result<SpaceInfo>> PosixFiles::space(std::string path) {
     if (::stat(path.c_str(), &status) == 0) space.file_system = status.st_dev;
     return space;
   };
-  return on_thread(lane_, "look for space", std::move(call));
+  return on_thread(lane_, "query free space", std::move(call));
 }
 
 // The directory itself, which needs no room for a file and leaves none behind.

@@ -176,7 +176,8 @@ void Semaphore::wake(Woken woken) {
 
 Task<Result<void>> Semaphore::acquire(std::uint64_t count, Instant deadline) {
   if (count > shared_->capacity_)
-    co_return make_error(ErrorCode::InvalidArgument, "more than the whole budget was asked for");
+    co_return make_error(ErrorCode::InvalidArgument,
+                         "the request exceeds the total resource budget");
   if (try_acquire(count)) co_return Result<void>{};
   Place place{shared_, count, loop_};
   wake(place.take_woken());
@@ -184,7 +185,7 @@ Task<Result<void>> Semaphore::acquire(std::uint64_t count, Instant deadline) {
     if (co_await loop_->granted.wait_until(deadline)) continue;
     if (!place.leave()) break;
     wake(place.take_woken());
-    co_return make_error(ErrorCode::TimedOut, "waiting for a budget");
+    co_return make_error(ErrorCode::TimedOut, "timed out waiting for a resource budget");
   }
   co_return Result<void>{};
 }

@@ -167,9 +167,9 @@ Result<void> check_threads(std::size_t thread_count) {
     } catch (const std::system_error& error) {
       result = make_error(
           ErrorCode::Unavailable,
-          "the system allows this process " + std::to_string(threads.size()) +
+          "failed to start threads: the system allows " + std::to_string(threads.size()) +
               " more threads, and " + std::to_string(thread_count) +
-              " are needed (ulimit -u, or the pids limit of the container): " + error.what());
+              " are required (raise ulimit -u or the container's pids limit): " + error.what());
     }
   }
   for (std::thread& thread : threads) thread.join();
