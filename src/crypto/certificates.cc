@@ -28,7 +28,7 @@ Result<CertificatePair> to_pem(X509* cert, EVP_PKEY* key) {
   BioPtr key_bio{BIO_new(BIO_s_mem())};
   if (!cert_bio || !key_bio || PEM_write_bio_X509(cert_bio.get(), cert) != 1 ||
       PEM_write_bio_PrivateKey(key_bio.get(), key, nullptr, nullptr, 0, nullptr, nullptr) != 1) {
-    return openssl_error("writing a certificate");
+    return openssl_error("failed to encode a certificate");
   }
   return CertificatePair{text_of(cert_bio.get()), text_of(key_bio.get())};
 }
@@ -67,12 +67,12 @@ Result<CertPtr> new_certificate(EVP_PKEY* key, const std::string& common_name,
   if (!cert || X509_set_version(cert.get(), X509_VERSION_3) != 1 || !set_serial(cert.get()) ||
       ASN1_TIME_set_string_X509(X509_getm_notBefore(cert.get()), "20200101000000Z") != 1 ||
       !end_at(cert.get(), ends_ms) || X509_set_pubkey(cert.get(), key) != 1) {
-    return openssl_error("making a certificate");
+    return openssl_error("failed to create a certificate");
   }
   const auto* text = reinterpret_cast<const unsigned char*>(common_name.c_str());
   if (X509_NAME_add_entry_by_txt(X509_get_subject_name(cert.get()), "CN", MBSTRING_UTF8, text, -1,
                                  -1, 0) != 1) {
-    return openssl_error("naming a certificate");
+    return openssl_error("failed to set the certificate subject");
   }
   return cert;
 }
@@ -105,7 +105,7 @@ Result<CertificatePair> self_sign(const ClusterId& cluster_id, const KeyPtr& key
       (setup == ClusterSetup::manual &&
        !add_extension(raw, PrivateExtension::manual_setup, kDerNull)) ||
       X509_sign(raw, key.get(), EVP_sha256()) == 0) {
-    return openssl_error("making the cluster's certificate authority");
+    return openssl_error("failed to create the cluster CA");
   }
   return to_pem(raw, key.get());
 }
@@ -153,7 +153,7 @@ ClusterSetup setup_of(std::string_view ca_pem) {
 Result<CertificateAuthority> CertificateAuthority::create(const ClusterId& cluster_id,
                                                           ClusterSetup setup) {
   KeyPtr key{EVP_EC_gen("P-256")};
-  if (!key) return openssl_error("making a key");
+  if (!key) return openssl_error("failed to generate a private key");
   PREDA_TRY(CertificatePair pair, self_sign(cluster_id, key, setup));
   return CertificateAuthority{std::move(pair)};
 }
@@ -163,10 +163,11 @@ Result<CertificateAuthority> CertificateAuthority::load(std::string_view cert_pe
   PREDA_TRY(CertPtr cert, read_certificate(cert_pem));
   PREDA_TRY(KeyPtr key, read_key(key_pem));
   if (X509_check_ca(cert.get()) != 1)
-    return make_error(ErrorCode::InvalidArgument, "the certificate is not one of an authority");
+    return make_error(ErrorCode::InvalidArgument, "the certificate is not a CA certificate");
   if (X509_check_private_key(cert.get(), key.get()) != 1) {
     ERR_clear_error();
-    return make_error(ErrorCode::InvalidArgument, "the key does not belong to the certificate");
+    return make_error(ErrorCode::InvalidArgument,
+                      "the private key does not match the CA certificate");
   }
   return CertificateAuthority{CertificatePair{std::string{cert_pem}, std::string{key_pem}}};
 }
@@ -177,7 +178,7 @@ Result<CertificatePair> CertificateAuthority::issue(NodeId node,
   for (const std::string& host : hosts) {
     const std::string_view name = host;
     if (!is_plain_host(name.starts_with("*.") ? name.substr(2) : name))
-      return make_error(ErrorCode::InvalidArgument, "not a host name or address: " + host);
+      return make_error(ErrorCode::InvalidArgument, "invalid host name or address: " + host);
     names += (is_address(host) ? ",IP:" : ",DNS:") + host;
   }
   return sign(fmt::format("node-{:016x}", node.value()), names, "serverAuth,clientAuth");
@@ -187,7 +188,7 @@ Result<CertificatePair> CertificateAuthority::issue(Role role, const std::string
   if (!is_holder_name(name))
     return make_error(
         ErrorCode::InvalidArgument,
-        "a name has 1 to 64 letters, digits and . _ @ -, which \"" + name + "\" has not");
+        "invalid certificate name \"" + name + "\": use 1 to 64 letters, digits and . _ @ -");
   return sign(name, "URI:" + holder_uri(role, name), "clientAuth");
 }
 
@@ -197,7 +198,7 @@ Result<CertificatePair> CertificateAuthority::sign(const std::string& common_nam
   PREDA_TRY(CertPtr authority, read_certificate(pair_.cert_pem));
   PREDA_TRY(KeyPtr authority_key, read_key(pair_.key_pem));
   KeyPtr key{EVP_EC_gen("P-256")};
-  if (!key) return openssl_error("making a key");
+  if (!key) return openssl_error("failed to generate a private key");
   PREDA_TRY(CertPtr cert, new_certificate(key.get(), common_name, ends_ms_));
   X509* raw = cert.get();
   if (X509_set_issuer_name(raw, X509_get_subject_name(authority.get())) != 1 ||
@@ -209,7 +210,7 @@ Result<CertificatePair> CertificateAuthority::sign(const std::string& common_nam
       !add_extension(raw, authority.get(), NID_subject_alt_name, names) ||
       (ends_ms_ != 0 && !add_extension(raw, PrivateExtension::fixed_expiry, kDerNull)) ||
       X509_sign(raw, authority_key.get(), EVP_sha256()) == 0) {
-    return openssl_error("issuing a certificate");
+    return openssl_error("failed to issue a certificate");
   }
   return to_pem(raw, key.get());
 }
@@ -220,14 +221,14 @@ Result<std::string> CertificateAuthority::renew(std::string_view cert_pem,
   PREDA_TRY(CertPtr cert, read_certificate(cert_pem));
   if (X509_verify(cert.get(), authority_key.get()) != 1) {
     ERR_clear_error();
-    return make_error(ErrorCode::InvalidArgument, "the certificate is not of this authority");
+    return make_error(ErrorCode::InvalidArgument, "the certificate was not issued by this CA");
   }
   BioPtr bio{BIO_new(BIO_s_mem())};
   if (!set_serial(cert.get()) ||
       X509_time_adj_ex(X509_getm_notAfter(cert.get()), lifetime_days, 0, nullptr) == nullptr ||
       X509_sign(cert.get(), authority_key.get(), EVP_sha256()) == 0 || !bio ||
       PEM_write_bio_X509(bio.get(), cert.get()) != 1)
-    return openssl_error("renewing a certificate");
+    return openssl_error("failed to renew a certificate");
   return text_of(bio.get());
 }
 
@@ -235,13 +236,13 @@ std::string node_uri(NodeId node) { return fmt::format("{}{:016x}", kUriPrefix, 
 
 Result<NodeId> node_of_uri(std::string_view uri) {
   if (uri.size() != kUriPrefix.size() + 16 || !uri.starts_with(kUriPrefix)) {
-    return make_error(ErrorCode::InvalidArgument, "not a node's name");
+    return make_error(ErrorCode::InvalidArgument, "invalid node URI");
   }
   std::uint64_t value = 0;
   for (char c : uri.substr(kUriPrefix.size())) {
     const bool digit = c >= '0' && c <= '9';
     if (!digit && !(c >= 'a' && c <= 'f'))
-      return make_error(ErrorCode::InvalidArgument, "not a node's name");
+      return make_error(ErrorCode::InvalidArgument, "invalid node URI");
     value = value << 4 | static_cast<std::uint64_t>(digit ? c - '0' : c - 'a' + 10);
   }
   return NodeId{value};
@@ -250,7 +251,7 @@ Result<NodeId> node_of_uri(std::string_view uri) {
 Result<NodeId> node_of_certificate(std::string_view cert_pem) {
   PREDA_TRY(const Holder holder, holder_of(cert_pem));
   if (holder.role != Role::node)
-    return make_error(ErrorCode::InvalidArgument, "the certificate names no node");
+    return make_error(ErrorCode::InvalidArgument, "the certificate is not a node certificate");
   return holder.node;
 }
 

@@ -19,7 +19,7 @@ unsigned char* raw(std::string& text) { return reinterpret_cast<unsigned char*>(
 
 Result<void> check_key(std::string_view key, std::size_t text_bytes) {
   if (key.size() == kSealKeyBytes && text_bytes <= kTextMaxBytes) return {};
-  return make_error(ErrorCode::InvalidArgument, "a key of another size, or too long a text");
+  return make_error(ErrorCode::InvalidArgument, "invalid encryption key size or message length");
 }
 
 }  // namespace
@@ -37,14 +37,14 @@ Result<std::string> seal(std::string_view key, std::string_view text) {
                         static_cast<int>(text.size())) != 1 ||
       EVP_EncryptFinal_ex(cipher.get(), raw(tag), &size) != 1 ||
       EVP_CIPHER_CTX_ctrl(cipher.get(), EVP_CTRL_GCM_GET_TAG, kTagBytes, tag.data()) != 1)
-    return openssl_error("sealing a text");
+    return openssl_error("failed to encrypt data");
   return nonce + sealed + tag;
 }
 
 Result<std::string> unseal(std::string_view key, std::string_view sealed) {
   PREDA_CHECK(check_key(key, sealed.size()));
   if (sealed.size() < kNonceBytes + kTagBytes)
-    return make_error(ErrorCode::Corruption, "a sealed text that is not whole");
+    return make_error(ErrorCode::Corruption, "the encrypted data is truncated");
   const std::string_view nonce = sealed.substr(0, kNonceBytes);
   const std::string_view body = sealed.substr(kNonceBytes, sealed.size() - kNonceBytes - kTagBytes);
   std::string tag{sealed.substr(sealed.size() - kTagBytes)};
@@ -57,9 +57,9 @@ Result<std::string> unseal(std::string_view key, std::string_view sealed) {
       EVP_DecryptUpdate(cipher.get(), raw(text), &size, raw(body), static_cast<int>(body.size())) !=
           1 ||
       EVP_CIPHER_CTX_ctrl(cipher.get(), EVP_CTRL_GCM_SET_TAG, kTagBytes, tag.data()) != 1)
-    return openssl_error("opening a sealed text");
+    return openssl_error("failed to decrypt data");
   if (EVP_DecryptFinal_ex(cipher.get(), raw(text) + size, &rest) != 1)
-    return make_error(ErrorCode::Corruption, "it was sealed with another key, or changed");
+    return make_error(ErrorCode::Corruption, "failed to decrypt data: wrong key or modified data");
   text.resize(static_cast<std::size_t>(size) + static_cast<std::size_t>(rest));
   return text;
 }

@@ -50,7 +50,7 @@ Result<Secret> random_secret_text(std::size_t length) {
       kAlphabet.size();  // above it the remainder would favour the first letters
   while (text.size() < length) {
     if (RAND_bytes(drawn.data(), static_cast<int>(drawn.size())) != 1) {
-      return make_error(ErrorCode::Internal, "the system gives no random bytes");
+      return make_error(ErrorCode::Internal, "failed to generate random bytes");
     }
     for (unsigned char byte : drawn) {
       if (byte < kLimit && text.size() < length) text.push_back(kAlphabet[byte % kAlphabet.size()]);

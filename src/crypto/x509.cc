@@ -66,10 +66,11 @@ Result<KeyPtr> read_key(std::string_view pem) {
                  : nullptr};
   if (!key) {
     ERR_clear_error();
-    return make_error(ErrorCode::InvalidArgument,
-                      is_encrypted ? "the private key is encrypted; one without a passphrase is "
-                                     "needed (openssl pkey -in KEY -out NEW)"
-                                   : "not a PEM private key");
+    return make_error(
+        ErrorCode::InvalidArgument,
+        is_encrypted
+            ? "the private key is encrypted; remove its passphrase (openssl pkey -in KEY -out NEW)"
+            : "not a PEM private key");
   }
   return key;
 }
