@@ -4,7 +4,8 @@ namespace predastore::kv {
 
 Result<void> make_checkpoint(KeyValueStore& store, const std::string& directory) {
   auto* files = dynamic_cast<Checkpoints*>(&store);
-  if (files == nullptr) return make_error(ErrorCode::Unsupported, "this store cannot be copied");
+  if (files == nullptr)
+    return make_error(ErrorCode::Unsupported, "this store does not support checkpoints");
   return files->checkpoint(directory);
 }
 

@@ -51,7 +51,7 @@ std::string MemoryDisk::dump() const {
 }
 
 Result<std::shared_ptr<MemoryDisk>> MemoryDisk::of_dump(std::string_view bytes) {
-  const Error damaged = make_error(ErrorCode::Corruption, "a damaged copy of a store");
+  const Error damaged = make_error(ErrorCode::Corruption, "corrupt store checkpoint");
   if (bytes.size() < sizeof(std::uint32_t)) return damaged;
   const std::string_view body = bytes.substr(0, bytes.size() - sizeof(std::uint32_t));
   Decoder end(as_bytes(bytes.substr(body.size())));

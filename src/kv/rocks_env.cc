@@ -98,7 +98,7 @@ class ReadFile final : public rocksdb::FSRandomAccessFileOwnerWrapper {
   IOStatus Read(std::uint64_t offset, std::size_t size, const IOOptions& options, Slice* result,
                 char* scratch, IODebugContext* context) const override {
     if (const auto available = monitor_->available(); !available) return status_of(available);
-    const IoMonitor::Call call{*monitor_, "read of an index"};
+    const IoMonitor::Call call{*monitor_, "read index"};
     return with_means(*monitor_, [&] {
       return FSRandomAccessFileOwnerWrapper::Read(offset, size, options, result, scratch, context);
     });
@@ -116,7 +116,7 @@ class Directory final : public rocksdb::FSDirectoryWrapper {
   IOStatus FsyncWithDirOptions(const IOOptions& options, IODebugContext* context,
                                const rocksdb::DirFsyncOptions& what) override {
     if (const auto available = monitor_->available(); !available) return status_of(available);
-    const IoMonitor::Call call{*monitor_, "sync of a directory"};
+    const IoMonitor::Call call{*monitor_, "sync directory"};
     errno = 0;
     IOStatus status = FSDirectoryWrapper::FsyncWithDirOptions(options, context, what);
     if (!status.ok()) status.SetRetryable(is_want_of_means(errno));
@@ -280,8 +280,9 @@ Result<std::unique_ptr<rocksdb::Env>> make_rocks_env(std::shared_ptr<IoMonitor> 
     return std::unique_ptr<rocksdb::Env>{
         std::make_unique<Machine>(std::move(monitor), std::move(waits))};
   } catch (const std::system_error& error) {
-    return make_error(ErrorCode::Unavailable,
-                      std::string{"the system allows no more threads: "} + error.what());
+    return make_error(
+        ErrorCode::Unavailable,
+        std::string{"failed to start RocksDB threads; raise ulimit -u: "} + error.what());
   }
 }
 

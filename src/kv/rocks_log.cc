@@ -44,7 +44,7 @@ class RocksLog final : public rocksdb::Logger {
     if (std::vsnprintf(text.data(), text.size(), format, arguments) < 0) return;
     std::string_view line{text.data()};
     while (line.ends_with('\n')) line.remove_suffix(1);
-    telemetry::log_warn("relay a warning of RocksDB",
+    telemetry::log_warn("RocksDB reported a warning",
                         {{"directory", directory_}, {"message", line}, {"times", times}});
   }
 

@@ -111,7 +111,7 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
 
   ~RocksStore() override {
     *waits_for_space_ = false;
-    const IoMonitor::Call call{*monitor_, "closing an index", kFlushesWithin};
+    const IoMonitor::Call call{*monitor_, "close index", kFlushesWithin};
     for (rocksdb::ColumnFamilyHandle* handle : handles_) db_->DestroyColumnFamilyHandle(handle);
     db_->Close();
     db_.reset();
@@ -156,7 +156,7 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
 
   // After a failed write of its own, RocksDB may wait here for ever.
   Result<void> flush() override {
-    const IoMonitor::Call call{*monitor_, "flush of an index", kFlushesWithin};
+    const IoMonitor::Call call{*monitor_, "flush index", kFlushesWithin};
     PREDA_CHECK(check_can_flush());
     PREDA_CHECK(choose_blob_level());
     rocksdb::FlushOptions options;
@@ -247,7 +247,7 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
   Result<bool> has_range_deletions(Family family) {
     rocksdb::TablePropertiesCollection tables;
     const rocksdb::Status status = db_->GetPropertiesOfAllTables(handle_of(family), &tables);
-    if (!status.ok()) return damage_.error_of(status, "look at the tables");
+    if (!status.ok()) return damage_.error_of(status, "read table properties");
     return std::any_of(tables.begin(), tables.end(),
                        [](const auto& table) { return table.second->num_range_deletions > 0; });
   }
@@ -285,7 +285,7 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
     if (!db_->GetIntProperty(family, rocksdb::DB::Properties::kLiveBlobFileSize, &size_bytes) ||
         !db_->GetIntProperty(family, rocksdb::DB::Properties::kLiveBlobFileGarbageSize,
                              &garbage_bytes))
-      return make_error(ErrorCode::Io, "flush: what is garbage is not known");
+      return make_error(ErrorCode::Io, "flush: failed to read the blob garbage size");
     const bool is_worth_it = garbage_bytes > size_bytes / kGarbageShare;
     if (is_collecting_.exchange(is_worth_it) == is_worth_it) return {};
     const rocksdb::Status status = db_->SetOptions(
