@@ -19,7 +19,7 @@ Error malformed(std::string what) {
   return make_error(ErrorCode::InvalidArgument, std::move(what));
 }
 Error ended_early() {
-  return make_error(ErrorCode::Unavailable, "the connection ended before the body did");
+  return make_error(ErrorCode::Unavailable, "the connection closed before the end of the body");
 }
 
 bool is_visible(char c) {
@@ -109,7 +109,8 @@ WireBodyReader::WireBodyReader(Clock& clock, InputBuffer& input, BodyFraming fra
 }
 
 Task<Result<Buffer>> WireBodyReader::read(std::size_t max_bytes) {
-  if (has_failed_) co_return make_error(ErrorCode::Unavailable, "the body has failed before");
+  if (has_failed_)
+    co_return make_error(ErrorCode::Unavailable, "an earlier read of the body failed");
   if (is_at_end_ || max_bytes == 0) co_return Buffer{};
   const bool is_chunked = framing_.framing == Framing::chunked;
   const std::size_t bounded = std::min(max_bytes, kReadMaxBytes);
@@ -174,7 +175,7 @@ Result<void> WireBodyReader::account(Instant before, std::size_t count) {
   const auto milliseconds = static_cast<std::uint64_t>(
       std::chrono::duration_cast<std::chrono::milliseconds>(waited_).count());
   if (waited_bytes_ * 1000 < timeouts_.rate_min_bytes_per_s * milliseconds)
-    return make_error(ErrorCode::TimedOut, "the body comes too slowly");
+    return make_error(ErrorCode::TimedOut, "the body is arriving below the minimum transfer rate");
   waited_ = {};
   waited_bytes_ = 0;
   return {};
@@ -223,7 +224,7 @@ Task<Result<std::string>> WireBodyReader::take_line(std::size_t size_max_bytes) 
       input_.consume(end + 1);
       co_return line;
     }
-    if (available.size() >= size_max_bytes) co_return malformed("a chunk's line is too long");
+    if (available.size() >= size_max_bytes) co_return malformed("the chunk header is too long");
     scanned = available.size();
     PREDA_CO_CHECK(co_await fill_input(kInputChunkedBytes));
   }

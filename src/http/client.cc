@@ -27,10 +27,10 @@ Error unreachable(const std::string& host, std::uint16_t port, const std::string
 Result<void> check_node(const std::string& cert_pem, NodeId wanted) {
   const auto node = crypto::node_of_certificate(cert_pem);
   if (node && *node == wanted) return {};
-  return make_error(
-      ErrorCode::Unauthorized,
-      node ? fmt::format("node {:016x} answers there, not {:016x}", node->value(), wanted.value())
-           : "no node answers there");
+  return make_error(ErrorCode::Unauthorized,
+                    node ? fmt::format("the server is node {:016x}, expected {:016x}",
+                                       node->value(), wanted.value())
+                         : "the server has no node certificate");
 }
 
 Task<Result<std::vector<tcp::endpoint>>> resolve(Environment env, std::string host,
@@ -67,7 +67,7 @@ Task<Result<tcp::socket>> connect_tcp(Environment env, std::string host, std::ui
     if (!error) co_return socket;
     why = error.message();
     if (watchdog.has_expired())
-      co_return make_error(ErrorCode::TimedOut, "connecting to " + host + " took too long");
+      co_return make_error(ErrorCode::TimedOut, "connecting to " + host + " timed out");
   }
   co_return unreachable(host, port, why);
 }
@@ -187,7 +187,7 @@ class WireClient final : public Client {
         co_return head;
       }
       if (available.size() >= options_.head_limits.size_max_bytes)
-        co_return make_error(ErrorCode::InvalidArgument, "the head of the response is too large");
+        co_return make_error(ErrorCode::InvalidArgument, "the response headers are too large");
       const Instant deadline = env_.clock.now() + options_.idle_timeout;
       PREDA_CO_TRY(const bool is_open,
                    co_await input_.fill(options_.head_limits.size_max_bytes, deadline));

@@ -81,8 +81,8 @@ Task<void> Connection::run() {
         co_await stream_->handshake(shared_.clock.now() + shared_.options.head_timeout);
     set_waits(Waits::no);
     if (!greeted) {
-      telemetry::log_debug("refused a TLS handshake", {{"peer", context_.remote_address},
-                                                       {"reason", greeted.error().to_string()}});
+      telemetry::log_debug("rejected a TLS handshake", {{"peer", context_.remote_address},
+                                                        {"reason", greeted.error().to_string()}});
       co_return;
     }
     context_.peer_certificate_pem = stream_->peer_certificate_pem();
@@ -124,7 +124,7 @@ Task<Connection::HeadState> Connection::read_head(std::size_t& size_bytes) {
     if (available.size() >= options.head_limits.size_max_bytes || end != std::string_view::npos) {
       set_waits(Waits::no);
       const bool has_line = available.find('\n') < options.head_limits.size_max_bytes;
-      ParseFailure too_large{has_line ? 431U : 414U, "the head of the request is too large"};
+      ParseFailure too_large{has_line ? 431U : 414U, "the request headers are too large"};
       co_await refuse(std::move(too_large));
       co_return HeadState::refused;
     }
@@ -137,7 +137,7 @@ Task<Connection::HeadState> Connection::read_head(std::size_t& size_bytes) {
     if (!filled && filled.error().code == ErrorCode::TimedOut) {
       ++shared_.stats.timeouts;
       if (!has_begun) co_return HeadState::closed;
-      ParseFailure too_late{408, "the head of the request did not come in time"};
+      ParseFailure too_late{408, "timed out reading the request headers"};
       co_await refuse(std::move(too_late));
       co_return HeadState::refused;
     }
@@ -159,7 +159,7 @@ Task<bool> Connection::serve_one(std::size_t head_size_bytes) {
   if (!failure) {
     const std::string* expect = head.headers.find("expect");
     if (expect != nullptr && !equal_ignoring_case(*expect, "100-continue"))
-      failure = ParseFailure{417, "an expectation other than 100-continue"};
+      failure = ParseFailure{417, "only Expect: 100-continue is supported"};
   }
   if (failure) {
     co_await refuse(*std::move(failure));

@@ -14,7 +14,7 @@ BodyTimeouts body_timeouts(const ExchangeContext& context) {
   return {context.options.body_idle_timeout, context.options.body_rate_min_bytes_per_s};
 }
 
-Error cannot_send() { return make_error(ErrorCode::Unavailable, "the response cannot be sent"); }
+Error cannot_send() { return make_error(ErrorCode::Unavailable, "failed to send the response"); }
 
 }  // namespace
 
@@ -127,7 +127,7 @@ Task<Result<void>> ServerExchange::finish() {
   if (has_failed_ || is_aborted_) co_return cannot_send();
   if (response_remaining_ > 0) {
     abort();
-    co_return make_error(ErrorCode::Internal, "the response is shorter than announced");
+    co_return make_error(ErrorCode::Internal, "the response is shorter than its Content-Length");
   }
   BufferChain out;
   if (!has_sent_head_) out.append(std::exchange(pending_head_, Buffer{}));

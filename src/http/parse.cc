@@ -85,12 +85,12 @@ std::optional<ParseFailure> parse_fields(std::string_view text, const HeadLimits
     if (colon == std::string_view::npos) return bad("a header field has no colon");
     const std::string_view name = line->substr(0, colon);
     // Also refuses folded lines and white space before the colon.
-    if (!is_token(name)) return bad("a header field's name is no token");
+    if (!is_token(name)) return bad("invalid header field name");
     const std::string_view value = trim(line->substr(colon + 1));
-    if (!is_field_value(value)) return bad("a control character in a header field");
+    if (!is_field_value(value)) return bad("a header field contains a control character");
     headers.add(std::string(name), std::string(value));
   }
-  if (!text.empty()) return bad("bytes behind the head");
+  if (!text.empty()) return bad("unexpected data after the headers");
   return std::nullopt;
 }
 
@@ -112,15 +112,15 @@ std::optional<ParseFailure> length_framing(const Headers& headers, int version_m
   const std::size_t coding_count = headers.count("transfer-encoding");
   const std::size_t length_count = headers.count("content-length");
   if (coding_count > 0) {
-    if (length_count > 0) return bad("Content-Length beside Transfer-Encoding");
-    if (version_minor == 0) return bad("Transfer-Encoding in HTTP/1.0");
+    if (length_count > 0) return bad("Content-Length conflicts with Transfer-Encoding");
+    if (version_minor == 0) return bad("HTTP/1.0 does not support Transfer-Encoding");
     if (coding_count != 1 || !equal_ignoring_case(headers.get("transfer-encoding"), "chunked"))
-      return bad("a transfer coding other than chunked");
+      return bad("only Transfer-Encoding: chunked is supported");
     framing = BodyFraming{Framing::chunked, 0};
     return std::nullopt;
   }
   if (length_count == 0) return std::nullopt;
-  if (length_count != 1) return bad("Content-Length more than once");
+  if (length_count != 1) return bad("duplicate Content-Length header");
   const auto length = parse_length(headers.get("content-length"));
   if (!length) return bad("malformed Content-Length");
   framing = BodyFraming{Framing::content_length, *length};
@@ -138,7 +138,7 @@ Result<void> append_fields(const Headers& headers, std::string& out) {
   for (const Header& header : headers.entries()) {
     if (!is_token(header.name) || !is_field_value(header.value)) {
       return make_error(ErrorCode::InvalidArgument,
-                        "a header field cannot be sent: " + header.name.substr(0, 64));
+                        "invalid header field: " + header.name.substr(0, 64));
     }
     out.append(header.name).append(": ").append(header.value).append("\r\n");
   }
@@ -150,7 +150,7 @@ Result<void> append_fields(const Headers& headers, std::string& out) {
 
 std::optional<ParseFailure> parse_request_head(std::string_view text, const HeadLimits& limits,
                                                RequestHead& head) {
-  if (text.size() > limits.size_max_bytes) return bad("the head is too large", 431);
+  if (text.size() > limits.size_max_bytes) return bad("the headers are too large", 431);
   const auto line = take_line(text);
   if (!line) return bad("malformed request line");
   const auto first = line->find(' ');
@@ -163,7 +163,8 @@ std::optional<ParseFailure> parse_request_head(std::string_view text, const Head
   if (auto failure = parse_version(line->substr(last + 1), head.version_minor)) return failure;
   if (target[0] != '/' && !(target == "*" && method == "OPTIONS"))
     return bad("the request target is not a path");
-  if (target.find('#') != std::string_view::npos) return bad("a fragment in the request target");
+  if (target.find('#') != std::string_view::npos)
+    return bad("the request target contains a fragment");
   head.method = method;
   head.target = target;
   head.headers = Headers{};
@@ -172,7 +173,7 @@ std::optional<ParseFailure> parse_request_head(std::string_view text, const Head
 
 std::optional<ParseFailure> parse_response_head(std::string_view text, const HeadLimits& limits,
                                                 ResponseHead& head) {
-  if (text.size() > limits.size_max_bytes) return bad("the head is too large");
+  if (text.size() > limits.size_max_bytes) return bad("the headers are too large");
   const auto line = take_line(text);
   // HTTP/1.1 200 and a reason, which may be missing with or without its space.
   if (!line || line->size() < 12 || (*line)[8] != ' ') return bad("malformed status line");
@@ -182,7 +183,7 @@ std::optional<ParseFailure> parse_response_head(std::string_view text, const Hea
   if (line->size() > 12 && (*line)[12] != ' ') return bad("malformed status line");
   head.status = static_cast<unsigned>(*status);
   head.reason = line->size() > 13 ? line->substr(13) : std::string_view{};
-  if (!is_field_value(head.reason)) return bad("a control character in the status line");
+  if (!is_field_value(head.reason)) return bad("the status line contains a control character");
   head.headers = Headers{};
   return parse_fields(text, limits, head.headers);
 }
@@ -191,7 +192,7 @@ std::optional<ParseFailure> request_framing(const RequestHead& head, BodyFraming
   framing = BodyFraming{};
   const std::size_t host_count = head.headers.count("host");
   if (host_count > 1 || (host_count == 0 && head.version_minor == 1))
-    return bad("exactly one Host is needed");
+    return bad("exactly one Host header is required");
   if (host_count == 1 && !is_host(head.headers.get("host"))) return bad("malformed Host");
   return length_framing(head.headers, head.version_minor, framing);
 }
@@ -208,7 +209,7 @@ std::optional<ParseFailure> response_framing(const ResponseHead& head,
 
 Result<std::string> format_request_head(const RequestHead& head) {
   if (!is_token(head.method) || head.target.empty() || !is_target(head.target))
-    return make_error(ErrorCode::InvalidArgument, "the method or target cannot be sent");
+    return make_error(ErrorCode::InvalidArgument, "invalid request method or target");
   std::string out;
   out.reserve(512);
   out.append(head.method).append(" ").append(head.target);
@@ -221,7 +222,7 @@ Result<std::string> format_response_head(const ResponseHead& head) {
   const std::string_view reason =
       head.reason.empty() ? reason_of(head.status) : std::string_view(head.reason);
   if (head.status < 100 || head.status > 599 || !is_field_value(reason))
-    return make_error(ErrorCode::InvalidArgument, "the status cannot be sent");
+    return make_error(ErrorCode::InvalidArgument, "invalid response status");
   std::string out;
   out.reserve(512);
   out.append("HTTP/1.1 ").append(std::to_string(head.status)).append(" ").append(reason);

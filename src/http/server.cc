@@ -77,7 +77,7 @@ class AsioServer final : public Server {
     const auto address = asio::ip::make_address(shared_.options.address, error);
     if (error)
       return make_error(ErrorCode::InvalidArgument,
-                        "no address to listen on: " + shared_.options.address);
+                        "invalid listen address: " + shared_.options.address);
     if (shared_.options.tls.has_value()) {
       PREDA_TRY(tls_, make_server_context(*shared_.options.tls));
     }
@@ -88,7 +88,7 @@ class AsioServer final : public Server {
     if (!error) acceptor_.listen(asio::socket_base::max_listen_connections, error);
     if (!error) acceptor_.non_blocking(true, error);
     if (error) {
-      return make_error(ErrorCode::Io, "listening on " + shared_.options.address + " port " +
+      return make_error(ErrorCode::Io, "failed to listen on " + shared_.options.address + " port " +
                                            std::to_string(shared_.options.port) + ": " +
                                            error.message());
     }
@@ -123,7 +123,7 @@ class AsioServer final : public Server {
         continue;
       }
       if (!std::exchange(has_failed, true))
-        telemetry::log_warn("cannot accept a connection", {{"reason", error.message()}});
+        telemetry::log_warn("failed to accept a connection", {{"reason", error.message()}});
       // A connection that nobody uses gives its descriptor back.
       if (is_want_of_means(error.value())) free_descriptor();
       co_await sleep_for(env_.clock, kAcceptPause);
@@ -147,7 +147,7 @@ class AsioServer final : public Server {
 
   Result<void> reload_tls(TlsServerOptions tls) override {
     if (tls_ == nullptr)
-      return make_error(ErrorCode::InvalidArgument, "this server does not speak TLS");
+      return make_error(ErrorCode::InvalidArgument, "TLS is not enabled on this server");
     PREDA_TRY(tls_, make_server_context(tls));
     return {};
   }

@@ -159,7 +159,7 @@ int TcpStream::descriptor() const { return const_cast<TcpSocket&>(socket_).nativ
 Error TcpStream::failure(const boost::system::error_code& error, const Watchdog& watchdog) {
   if (error == asio::error::operation_aborted) {
     if (watchdog.has_expired()) return make_error(ErrorCode::TimedOut, "the peer is idle");
-    return make_error(ErrorCode::Cancelled, "the connection was closed here");
+    return make_error(ErrorCode::Cancelled, "the connection was closed locally");
   }
   return make_error(ErrorCode::Unavailable, "connection: " + error.message());
 }

@@ -31,7 +31,7 @@ Result<TlsContext> base_context(asio::ssl::context::method method) {
                            asio::ssl::context::no_sslv3 | asio::ssl::context::no_tlsv1 |
                            asio::ssl::context::no_tlsv1_1,
                        error);
-  if (error) return tls_error("TLS options: " + error.message());
+  if (error) return tls_error("failed to set TLS options: " + error.message());
   SSL_CTX_set_mode(context->native_handle(), SSL_MODE_RELEASE_BUFFERS);
   SSL_CTX_set_options(context->native_handle(), SSL_OP_NO_RENEGOTIATION);
   return context;
@@ -40,12 +40,12 @@ Result<TlsContext> base_context(asio::ssl::context::method method) {
 Result<void> use_pair(asio::ssl::context& context, const crypto::CertificatePair& pair) {
   boost::system::error_code error;
   context.use_certificate_chain(asio::buffer(pair.cert_pem), error);
-  if (error) return tls_error("the certificate cannot be used: " + error.message());
+  if (error) return tls_error("failed to load the certificate: " + error.message());
   PREDA_CHECK(crypto::check_private_key(pair.key_pem));
   context.use_private_key(asio::buffer(pair.key_pem), asio::ssl::context::pem, error);
-  if (error) return tls_error("the private key cannot be used: " + error.message());
+  if (error) return tls_error("failed to load the private key: " + error.message());
   if (SSL_CTX_check_private_key(context.native_handle()) != 1)
-    return tls_error("the private key is not that of the certificate");
+    return tls_error("the private key does not match the certificate");
   return {};
 }
 
@@ -68,7 +68,7 @@ Result<TlsContext> make_server_context(const TlsServerOptions& options) {
   if (SSL_CTX_set_cipher_list(context->native_handle(), kTls12Ciphers) != 1 ||
       SSL_CTX_set_ciphersuites(context->native_handle(), kTls13Ciphers) != 1 ||
       SSL_CTX_set1_groups_list(context->native_handle(), kGroups) != 1)
-    return tls_error("TLS ciphers");
+    return tls_error("failed to set TLS ciphers");
   // Clients without AES in their processor name ChaCha20 first, and get it.
   SSL_CTX_set_options(context->native_handle(),
                       SSL_OP_CIPHER_SERVER_PREFERENCE | SSL_OP_PRIORITIZE_CHACHA);
@@ -76,7 +76,7 @@ Result<TlsContext> make_server_context(const TlsServerOptions& options) {
   if (options.client_ca_pem.empty()) return context;
   boost::system::error_code error;
   context->add_certificate_authority(asio::buffer(options.client_ca_pem), error);
-  if (error) return tls_error("the clients' authority cannot be used: " + error.message());
+  if (error) return tls_error("failed to load the client CA certificate: " + error.message());
   context->set_verify_mode(asio::ssl::verify_peer | asio::ssl::verify_fail_if_no_peer_cert, error);
   crypto::accept_self_renewed(context->native_handle());
   // Sessions resumed without a certificate check would outlive a change of the authority.
@@ -93,7 +93,7 @@ Result<TlsContext> make_client_context(const TlsClientOptions& options) {
   } else {
     context->add_certificate_authority(asio::buffer(options.ca_pem), error);
   }
-  if (error) return tls_error("the authority cannot be used: " + error.message());
+  if (error) return tls_error("failed to load the CA certificate: " + error.message());
   context->set_verify_mode(asio::ssl::verify_peer, error);
   if (options.node && !options.verify_name) crypto::accept_self_renewed(context->native_handle());
   if (!options.identity.cert_pem.empty()) {

@@ -85,8 +85,9 @@ struct TlsMemory {
 Error tls_failure() {
   const unsigned long code = ERR_peek_last_error();
   const char* reason = code == 0 ? nullptr : ERR_reason_error_string(code);
-  return make_error(ErrorCode::Unauthorized,
-                    std::string("TLS: ") + (reason == nullptr ? "the peer gave up" : reason));
+  return make_error(
+      ErrorCode::Unauthorized,
+      std::string("TLS: ") + (reason == nullptr ? "the peer aborted the connection" : reason));
 }
 
 class TlsStream final : public TcpStream {
