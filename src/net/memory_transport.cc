@@ -56,7 +56,7 @@ struct MemoryNetwork::State {
       if (!link || (link->nodes[0] != node && link->nodes[1] != node)) continue;
       for (MemoryPipe& pipe : link->pipes) {
         if (!pipe.finished || pipe.size_bytes > 0)
-          pipe.fail(ErrorCode::Unavailable, "the peer is gone");
+          pipe.fail(ErrorCode::Unavailable, "the peer disconnected");
       }
     }
     std::erase_if(links, [](const auto& weak) { return weak.expired(); });
@@ -87,7 +87,7 @@ class MemoryStream final : public Stream {
         if (pipe.broken) co_return *pipe.broken;
         if (pipe.size_bytes >= window_bytes) {
           const bool notified = co_await pipe.changed.wait_until(deadline);
-          if (!notified) co_return make_error(ErrorCode::TimedOut, "the peer does not read");
+          if (!notified) co_return make_error(ErrorCode::TimedOut, "timed out sending to the peer");
           continue;
         }
         const std::size_t taken = std::min(rest.size(), window_bytes - pipe.size_bytes);
@@ -116,7 +116,7 @@ class MemoryStream final : public Stream {
       if (pipe.size_bytes > 0) break;
       if (pipe.finished) co_return Buffer{};
       const bool notified = co_await pipe.changed.wait_until(deadline);
-      if (!notified) co_return make_error(ErrorCode::TimedOut, "waiting for the peer");
+      if (!notified) co_return make_error(ErrorCode::TimedOut, "timed out waiting for the peer");
     }
     Buffer front = pipe.buffers.front();
     const std::size_t taken = std::min(max_bytes, front.size());
@@ -152,7 +152,8 @@ class MemoryTransport final : public Transport {
   void set_address(NodeId, std::string) override {}
 
   Task<Result<std::unique_ptr<Stream>>> open(NodeId peer, Lane lane, Instant) override {
-    if (peer == self_) co_return make_error(ErrorCode::Unsupported, "a node does not call itself");
+    if (peer == self_)
+      co_return make_error(ErrorCode::Unsupported, "a node cannot connect to itself");
     if (endpoint_->stopped) co_return make_error(ErrorCode::Cancelled, "the transport was stopped");
     const auto target = network_->endpoints.find(peer);
     if (target == network_->endpoints.end() || network_->down.contains(peer) ||

@@ -436,7 +436,7 @@ void QuicConnection::on_timer() {
   if (!is_open()) return;
   const Instant now = clock_.now();
   if (is_peer_silent(now)) {
-    close_with(gone("the peer is silent"), nullptr);
+    close_with(gone("the peer is not responding"), nullptr);
     return;
   }
   arm_timer(now);
@@ -463,12 +463,10 @@ void QuicConnection::fail(int code) {
   ngtcp2_ccerr_default(&reason);
   switch (code) {
     case NGTCP2_ERR_DRAINING: close_with(gone("the peer closed the connection"), nullptr); return;
-    case NGTCP2_ERR_IDLE_CLOSE: close_with(gone("the peer is silent"), nullptr); return;
-    case NGTCP2_ERR_HANDSHAKE_TIMEOUT:
-      close_with(gone("the peer did not answer in time"), nullptr);
-      return;
+    case NGTCP2_ERR_IDLE_CLOSE: close_with(gone("the peer is not responding"), nullptr); return;
+    case NGTCP2_ERR_HANDSHAKE_TIMEOUT: close_with(gone("the handshake timed out"), nullptr); return;
     case NGTCP2_ERR_DROP_CONN:
-    case NGTCP2_ERR_RETRY: close_with(gone("no connection came about"), nullptr); return;
+    case NGTCP2_ERR_RETRY: close_with(gone("failed to establish a connection"), nullptr); return;
     case NGTCP2_ERR_CRYPTO:
       ngtcp2_ccerr_set_tls_alert(&reason, ngtcp2_conn_get_tls_alert(connection_), nullptr, 0);
       break;

@@ -120,7 +120,7 @@ void QuicConnection::stream_is_over(std::int64_t id) {
   stream->is_closed = true;
   drop_ready(*stream);
   std::erase(blocked_, stream);
-  Error why = make_error(ErrorCode::Unavailable, "the stream is over");
+  Error why = make_error(ErrorCode::Unavailable, "the stream is closed");
   if (!stream->is_end_received) stream->fail_read(why);
   if (!stream->is_finish_sent) stream->fail_write(std::move(why));
   unacknowledged_bytes_ -= stream->out.unacknowledged_bytes();

@@ -120,7 +120,8 @@ void QuicEndpoint::accept_connection(const QuicConnection::Accepted& first,
   if (!make_room_for_half_open(now)) return;
   auto connection = QuicConnection::accept(*this, credentials_, first, from);
   if (!connection) {
-    telemetry::log_error("could not accept a connection", {{"why", connection.error().detail}});
+    telemetry::log_error("failed to accept a cluster connection",
+                         {{"why", connection.error().detail}});
     return;
   }
   half_open_.push_back(*connection);
@@ -140,8 +141,8 @@ bool QuicEndpoint::make_room_for_half_open(Instant now) {
 void QuicEndpoint::on_refusal(const SocketAddress& to) {
   for (const auto& connection : connections()) {
     if (!connection->remote().is_same(to)) continue;
-    connection->close(make_error(ErrorCode::Unavailable, "nobody listens at the peer's address"),
-                      false);
+    connection->close(
+        make_error(ErrorCode::Unavailable, "connection refused at the peer's address"), false);
   }
 }
 
@@ -269,7 +270,7 @@ void QuicEndpoint::on_ready(QuicConnection& connection) {
   const std::shared_ptr<QuicConnection> oldest =
       accepted.size() > kAcceptedPerPeerMax ? accepted.front()
                                             : *std::ranges::find_if(accepted, is_same_port);
-  oldest->close(make_error(ErrorCode::Unavailable, "the peer has connected anew"), true);
+  oldest->close(make_error(ErrorCode::Unavailable, "the peer reconnected"), true);
 }
 
 void QuicEndpoint::on_closed(QuicConnection& connection, const Error& why) {
@@ -301,7 +302,7 @@ void QuicEndpoint::log_refusal(const QuicConnection& connection, const Error& wh
   const Instant now = env_.clock.now();
   if (is_stopped_ || now - refusal_logged_at_ < 1s) return;
   refusal_logged_at_ = now;
-  telemetry::log_warn("refused a connection to the cluster's port",
+  telemetry::log_warn("rejected a connection to the cluster port",
                       {{"from", connection.remote().to_string()}, {"why", why.detail}});
 }
 

@@ -35,13 +35,14 @@ std::shared_ptr<QuicEndpoint::Link> QuicEndpoint::link_to(NodeId peer, Lane lane
 Task<Result<std::unique_ptr<Stream>>> QuicEndpoint::open(NodeId peer, Lane lane, Instant deadline) {
   auto self = shared_from_this();
   if (peer == options_.self)
-    co_return make_error(ErrorCode::Unsupported, "a node does not call itself");
+    co_return make_error(ErrorCode::Unsupported, "a node cannot connect to itself");
   if (is_stopped_) co_return stopped();
-  if (!addresses_.contains(peer)) co_return gone("the peer's address is not known");
+  if (!addresses_.contains(peer)) co_return gone("the peer's address is unknown");
   crypto::Holder wanted;
   wanted.role = crypto::Role::node;
   wanted.node = peer;
-  if (options_.admits && !options_.admits(wanted)) co_return gone("the peer has departed");
+  if (options_.admits && !options_.admits(wanted))
+    co_return gone("the peer was removed from the cluster");
   const std::shared_ptr<Link> link = link_to(peer, connection_lane(lane));
   const Instant patience_ends =
       link->has_failed ? std::min(deadline, env_.clock.now() + kRedialPatience) : deadline;
@@ -50,14 +51,14 @@ Task<Result<std::unique_ptr<Stream>>> QuicEndpoint::open(NodeId peer, Lane lane,
     const Instant now = env_.clock.now();
     const std::shared_ptr<QuicConnection> connection = link->connection;
     if (connection && connection->is_ready() && !connection->is_peer_admitted()) {
-      connection->close(gone("the peer's certificate counts no more"), true);
+      connection->close(gone("the peer's certificate is no longer accepted"), true);
       continue;
     }
     if (connection && connection->is_ready()) {
       auto stream = connection->open_stream(lane);
       if (stream) co_return std::move(stream);
       const bool notified = co_await connection->streams_changed().wait_until(deadline);
-      if (!notified) co_return gone("the peer allows no more streams");
+      if (!notified) co_return gone("the peer's stream limit was reached");
       continue;
     }
     if (now < link->refuse_until) co_return gone(link->why);
@@ -67,7 +68,7 @@ Task<Result<std::unique_ptr<Stream>>> QuicEndpoint::open(NodeId peer, Lane lane,
     }
     const bool notified = co_await link->changed.wait_until(patience_ends);
     if (!notified)
-      co_return gone(link->why.empty() ? "no connection to the peer in time" : link->why);
+      co_return gone(link->why.empty() ? "timed out connecting to the peer" : link->why);
   }
 }
 
@@ -91,7 +92,7 @@ Task<void> QuicEndpoint::dial(std::shared_ptr<QuicEndpoint> self, std::shared_pt
 }
 
 Result<void> QuicEndpoint::dial_next(Link& link, LinkKey key) {
-  Error why = gone("the peer's name has no address");
+  Error why = gone("failed to resolve the peer's host name");
   while (!link.untried.empty()) {
     const SocketAddress address = link.untried.front();
     link.untried.pop_front();
@@ -130,7 +131,7 @@ void QuicEndpoint::fail_link(Link& link, LinkKey key, const Error& why) {
 void QuicEndpoint::note_lost(LinkKey key, const std::string& why) {
   if (is_stopped_ || !lost_since_.emplace(key.first, env_.clock.now()).second) return;
   telemetry::log_warn(
-      "lost a node",
+      "lost the connection to a node",
       {{"peer", name_of(key.first)}, {"address", addresses_[key.first]}, {"why", why}});
 }
 
@@ -141,7 +142,7 @@ void QuicEndpoint::note_reached(LinkKey key, const std::string& address) {
       std::chrono::duration_cast<std::chrono::milliseconds>(env_.clock.now() - found->second);
   lost_since_.erase(found);
   telemetry::log_info(
-      "reached a node again",
+      "reconnected to a node",
       {{"peer", name_of(key.first)}, {"address", address}, {"after_ms", away.count()}});
 }
 

@@ -198,11 +198,11 @@ Result<std::unique_ptr<QuicSocket>> QuicSocket::open(asio::io_context& io,
   boost::system::error_code error;
   result->socket_.open(is_v6 ? asio::ip::udp::v6() : asio::ip::udp::v4(), error);
   if (!error) result->socket_.non_blocking(true, error);
-  if (error) return make_error(ErrorCode::Io, "a UDP socket: " + error.message());
+  if (error) return make_error(ErrorCode::Io, "failed to open a UDP socket: " + error.message());
   // [::] serves IPv4 as well, whatever the system's default is.
   if (is_v6) (void)set_option(result->socket_.native_handle(), IPPROTO_IPV6, IPV6_V6ONLY, 0);
   if (::bind(result->socket_.native_handle(), where.get(), where.size_bytes) != 0)
-    return socket_error("binding the cluster's UDP port");
+    return socket_error("failed to bind the cluster's UDP port");
   PREDA_CHECK(result->configure(buffer_bytes));
   return result;
 }
@@ -223,7 +223,7 @@ Result<void> QuicSocket::configure(int buffer_bytes) {
   if (is_wildcard(local_)) {
     const bool is_told = is_v6 ? set_option(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, 1)
                                : set_option(fd, IPPROTO_IP, IP_PKTINFO, 1);
-    if (!is_told) return socket_error("options of the UDP socket");
+    if (!is_told) return socket_error("failed to set UDP socket options");
   }
   (void)set_option(fd, SOL_UDP, UDP_GRO, 1);
   can_segment_ = set_option(fd, SOL_UDP, UDP_SEGMENT, 0);  // 0: only as single calls ask for it

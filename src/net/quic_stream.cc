@@ -156,7 +156,7 @@ Task<Result<void>> QuicStream::write(BufferChain chain, Instant deadline) {
       if (unsent >= unsent_max) {
         const bool notified = co_await state->writable.wait_until(deadline);
         if (!notified && !state->write_error)
-          co_return make_error(ErrorCode::TimedOut, "the peer does not read");
+          co_return make_error(ErrorCode::TimedOut, "timed out sending to the peer");
         continue;
       }
       const std::size_t count = std::min(rest.size(), unsent_max - unsent);
@@ -186,7 +186,7 @@ Task<Result<Buffer>> QuicStream::read(std::size_t max_bytes, Instant deadline) {
     if (state->is_end_received) co_return Buffer{};
     const bool notified = co_await state->readable.wait_until(deadline);
     if (!notified && state->in.size_bytes() == 0 && !state->is_end_received && !state->read_error)
-      co_return make_error(ErrorCode::TimedOut, "waiting for the peer");
+      co_return make_error(ErrorCode::TimedOut, "timed out waiting for the peer");
   }
   Buffer bytes = state->in.take(max_bytes);
   connection->consumed(*state, bytes.size());
@@ -222,7 +222,7 @@ Task<Result<void>> QuicStream::read_exactly(MutableByteSpan into, Instant deadli
       co_return make_error(ErrorCode::Unavailable, "the stream ended early");
     const bool notified = co_await state->readable.wait_until(deadline);
     if (!notified && state->in.is_filling() && !state->is_end_received && !state->read_error)
-      co_return make_error(ErrorCode::TimedOut, "waiting for the peer");
+      co_return make_error(ErrorCode::TimedOut, "timed out waiting for the peer");
   }
   co_return Result<void>{};
 }

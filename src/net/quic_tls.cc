@@ -36,9 +36,10 @@ Result<void> verify_ca_issued(gnutls_session_t session) {
   if ((status & kTimes) != 0 && (status & ~(kTimes | GNUTLS_CERT_INVALID)) == 0)
     return make_error(
         ErrorCode::Unauthorized,
-        "by the clock of this node, the peer's certificate is not valid yet or no longer");
+        "the peer's certificate has expired or is not valid yet; check the clock of this node");
   if (status != 0)
-    return make_error(ErrorCode::Unauthorized, "the peer's certificate is not of this cluster");
+    return make_error(ErrorCode::Unauthorized,
+                      "the peer's certificate was not issued by the cluster CA");
   return {};
 }
 
@@ -58,19 +59,19 @@ Result<std::shared_ptr<TlsCredentials>> TlsCredentials::load(const std::string& 
   if (code != 0) return tls_error("credentials", code);
   const gnutls_datum_t ca = datum(ca_pem);
   code = gnutls_certificate_set_x509_trust_mem(result->handle_, &ca, GNUTLS_X509_FMT_PEM);
-  if (code < 1) return tls_error("the certificate of the cluster's authority", code);
+  if (code < 1) return tls_error("failed to load the cluster CA certificate", code);
   if (cert_pem.empty() && key_pem.empty()) return result;
   const gnutls_datum_t cert = datum(cert_pem);
   const gnutls_datum_t key = datum(key_pem);
   code = gnutls_certificate_set_x509_key_mem(result->handle_, &cert, &key, GNUTLS_X509_FMT_PEM);
-  if (code < 0) return tls_error("the node's certificate and key", code);
+  if (code < 0) return tls_error("failed to load the node certificate and key", code);
   return result;
 }
 
 Result<void> check_own_certificate(const std::string& cert_pem, NodeId self) {
   PREDA_TRY(const NodeId named, crypto::node_of_certificate(cert_pem));
   if (named != self)
-    return make_error(ErrorCode::InvalidArgument, "the certificate is that of another node");
+    return make_error(ErrorCode::InvalidArgument, "the certificate belongs to another node");
   return {};
 }
 
@@ -87,13 +88,13 @@ Result<std::unique_ptr<TlsSession>> TlsSession::make(std::shared_ptr<TlsCredenti
                                                GNUTLS_NO_AUTO_SEND_TICKET);
   if (code != 0) {
     result->handle_ = nullptr;
-    return tls_error("a TLS session", code);
+    return tls_error("failed to create a TLS session", code);
   }
   code = gnutls_priority_set_direct(result->handle_, kPriority, nullptr);
-  if (code != 0) return tls_error("the TLS priorities", code);
+  if (code != 0) return tls_error("failed to set TLS priorities", code);
   code =
       gnutls_credentials_set(result->handle_, GNUTLS_CRD_CERTIFICATE, result->credentials_->get());
-  if (code != 0) return tls_error("the TLS credentials", code);
+  if (code != 0) return tls_error("failed to set TLS credentials", code);
   result->reference_.get_conn = [](ngtcp2_crypto_conn_ref* reference) {
     return static_cast<TlsSession*>(reference->user_data)->connection_;
   };
@@ -107,7 +108,7 @@ Result<std::unique_ptr<TlsSession>> TlsSession::server(std::shared_ptr<TlsCreden
                                                        Admits admits) {
   PREDA_TRY(auto session, make(std::move(credentials), std::move(admits), GNUTLS_SERVER));
   if (ngtcp2_crypto_gnutls_configure_server_session(session->handle_) != 0)
-    return make_error(ErrorCode::Internal, "configuring a TLS session");
+    return make_error(ErrorCode::Internal, "failed to configure a TLS session");
   gnutls_certificate_server_set_request(session->handle_, GNUTLS_CERT_REQUIRE);
   const std::array<gnutls_datum_t, 2> protocols{datum(kDataProtocol), datum(kRaftProtocol)};
   gnutls_alpn_set_protocols(session->handle_, protocols.data(), 2, GNUTLS_ALPN_MANDATORY);
@@ -120,7 +121,7 @@ Result<std::unique_ptr<TlsSession>> TlsSession::client(std::shared_ptr<TlsCreden
   PREDA_TRY(auto session, make(std::move(credentials), std::move(admits),
                                GNUTLS_CLIENT | GNUTLS_FORCE_CLIENT_CERT));
   if (ngtcp2_crypto_gnutls_configure_client_session(session->handle_) != 0)
-    return make_error(ErrorCode::Internal, "configuring a TLS session");
+    return make_error(ErrorCode::Internal, "failed to configure a TLS session");
   const gnutls_datum_t protocol = datum(lane == Lane::raft ? kRaftProtocol : kDataProtocol);
   gnutls_alpn_set_protocols(session->handle_, &protocol, 1, GNUTLS_ALPN_MANDATORY);
   return session;
@@ -162,9 +163,10 @@ int TlsSession::verify_peer(gnutls_session_t session) {
                                     : verify_ca_issued(session);
   if (!verified) return self->refuse(verified.error().detail);
   if (!holder || holder->role != crypto::Role::node)
-    return self->refuse("the peer's certificate names no node");
+    return self->refuse("the peer's certificate is not a node certificate");
   if (!self->admits_(*holder))
-    return self->refuse("the peer is another node, has departed, or its certificate was revoked");
+    return self->refuse(
+        "the peer is an unexpected or removed node, or its certificate was revoked");
   self->peer_ = *std::move(holder);
   return 0;
 }

@@ -38,7 +38,7 @@ Result<void> check(const QuicOptions& options) {
                            options.connection_window_bytes >= options.stream_window_bytes &&
                            options.unsent_max_bytes > 0 && options.streams_max > 0;
   if (!has_windows)
-    return make_error(ErrorCode::InvalidArgument, "windows and limits of QUIC are too small");
+    return make_error(ErrorCode::InvalidArgument, "the QUIC windows or limits are too small");
   return {};
 }
 
