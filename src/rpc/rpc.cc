@@ -61,11 +61,11 @@ Task<Result<Buffer>> read_answer(net::Stream& stream, Instant deadline) {
   const auto size_bytes = decoder.le<std::uint32_t>();
   if (status == 0) {
     if (size_bytes > kBodyMaxBytes)
-      co_return make_error(ErrorCode::Corruption, "an answer is larger than allowed");
+      co_return make_error(ErrorCode::Corruption, "the RPC response exceeds the size limit");
     co_return co_await read_exactly(stream, size_bytes, deadline);
   }
   if (status > static_cast<std::uint8_t>(ErrorCode::Internal) + 1 || size_bytes > kDetailMaxBytes) {
-    co_return make_error(ErrorCode::Corruption, "an answer with a broken head");
+    co_return make_error(ErrorCode::Corruption, "malformed RPC response header");
   }
   PREDA_CO_TRY(Buffer detail, co_await read_exactly(stream, size_bytes, deadline));
   co_return make_error(static_cast<ErrorCode>(status - 1), std::string{detail.text()});
@@ -82,7 +82,7 @@ Call::Call(std::unique_ptr<net::Stream> stream, MessageType type, std::uint64_t 
 // A peer that is gone does not get its answer; nobody is left to be told.
 Task<void> Call::answer(BufferChain body) {
   if (body.size() > kBodyMaxBytes) {
-    Error too_large = make_error(ErrorCode::Internal, "the answer is larger than allowed");
+    Error too_large = make_error(ErrorCode::Internal, "the RPC response exceeds the size limit");
     co_await answer(std::move(too_large));
     co_return;
   }
@@ -169,9 +169,8 @@ Task<void> Server::serve(std::unique_ptr<net::Stream> stream) {
     const bool too_large = version == kVersion && size_bytes > kBodyMaxBytes;
     Call refused{std::move(stream), type, request_id, refuse_by, Buffer{}};
     Error reason =
-        too_large ? make_error(ErrorCode::InvalidArgument, "the request is larger than allowed")
-                  : make_error(ErrorCode::Unsupported,
-                               "this node does not know the message or its version");
+        too_large ? make_error(ErrorCode::InvalidArgument, "the RPC request exceeds the size limit")
+                  : make_error(ErrorCode::Unsupported, "unsupported RPC message type or version");
     co_await refused.answer(std::move(reason));
     co_return;
   }
@@ -199,7 +198,7 @@ Task<void> Server::serve(std::unique_ptr<net::Stream> stream) {
   while (only_ && *only_ != type) {
     if (!co_await released_.wait_until(deadline)) co_return;
   }
-  note_work("a request of another node");
+  note_work("RPC request");
   Call call{std::move(stream), type, request_id, deadline, std::move(*body)};
   co_await handler->second(std::move(call));
 }
@@ -210,11 +209,11 @@ Task<Result<std::unique_ptr<net::Stream>>> Client::begin(NodeId peer, MessageTyp
                                                          BufferChain body, Instant deadline,
                                                          net::Lane lane) {
   if (body.size() > kBodyMaxBytes)
-    co_return make_error(ErrorCode::InvalidArgument, "the request is larger than allowed");
+    co_return make_error(ErrorCode::InvalidArgument, "the RPC request exceeds the size limit");
   PREDA_CO_TRY(auto stream, co_await transport_.open(peer, lane, deadline));
   const Instant now = env_.clock.now();
   if (deadline <= now)
-    co_return make_error(ErrorCode::TimedOut, "no time was left to send the request");
+    co_return make_error(ErrorCode::TimedOut, "timed out before the request was sent");
   Encoder head;
   head.le(static_cast<std::uint16_t>(type))
       .le(kVersion)
