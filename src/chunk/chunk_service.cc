@@ -11,10 +11,10 @@ namespace {
 
 Result<void> check_layout(const ChunkLayout& layout) {
   if (!erasure::is_supported(layout.rs))
-    return make_error(ErrorCode::Unsupported, "an erasure coding scheme");
+    return make_error(ErrorCode::Unsupported, "unsupported erasure coding scheme");
   if (layout.places.size() != layout.rs.width() || layout.size_bytes == 0 ||
       layout.size_bytes > (std::uint64_t{1} << 40))
-    return make_error(ErrorCode::InvalidArgument, "a layout that cannot be");
+    return make_error(ErrorCode::InvalidArgument, "invalid chunk layout");
   return {};
 }
 
@@ -74,10 +74,10 @@ Result<ChunkTarget> ChunkService::placed(ChunkTarget target, const RingRecord& r
 
 Result<std::unique_ptr<ChunkWriter>> ChunkService::create(ChunkTarget target) {
   if (!erasure::is_supported(target.rs))
-    return make_error(ErrorCode::InvalidArgument, "an erasure coding scheme");
+    return make_error(ErrorCode::InvalidArgument, "unsupported erasure coding scheme");
   if (target.candidates.size() < target.rs.width())
     return make_error(ErrorCode::Unavailable,
-                      "the ring has fewer nodes or drives than a chunk has shards");
+                      "the ring has too few nodes or drives for the erasure coding scheme");
   auto state = std::make_shared<WriterState>(*this, std::move(target));
   PREDA_CHECK(state->still_possible());
   return std::make_unique<ChunkWriter>(std::move(state));
@@ -106,7 +106,7 @@ Task<Result<std::vector<Buffer>>> ChunkService::read(ChunkLayout layout, std::ui
   PREDA_CO_CHECK(check_layout(layout));
   if (size_bytes == 0 || offset_bytes >= layout.size_bytes ||
       size_bytes > layout.size_bytes - offset_bytes)
-    co_return make_error(ErrorCode::InvalidArgument, "bytes outside of a chunk");
+    co_return make_error(ErrorCode::InvalidArgument, "the byte range is outside the chunk");
   ReadRun::Request request{.layout = std::move(layout),
                            .offset_bytes = offset_bytes,
                            .size_bytes = size_bytes,

@@ -176,7 +176,7 @@ void WriterState::enqueue(const Buffer& stripe, const Hold& hold) {
     role.wake.notify_all();
     if (role.phase == Phase::idle) start(i);
     if (role.phase == Phase::held && role.queue.size() > service.options_.held_stripes_max)
-      fail(i, make_error(ErrorCode::Unavailable, "the node failed a moment ago"));
+      fail(i, make_error(ErrorCode::Unavailable, "the node failed recently"));
   }
 }
 
@@ -301,7 +301,7 @@ Task<Result<void>> WriterState::feed(std::size_t index, shard::ShardWriter& writ
   for (;;) {
     // Bounded by whoever fills the queue: it ends in finish() or abandon().
     while (role.queue.empty() && !is_closed && !is_abandoned) co_await role.wake.wait();
-    if (is_abandoned) co_return make_error(ErrorCode::Cancelled, "the chunk was given up");
+    if (is_abandoned) co_return make_error(ErrorCode::Cancelled, "the chunk write was aborted");
     if (role.queue.empty()) break;
     std::vector<shard::Segment> batch;
     std::vector<Hold> holds;
@@ -389,7 +389,8 @@ Task<Result<void>> ChunkWriter::write(Buffer stripe, Hold hold) {
   stripe = {};
   hold.reset();
   while (!state->has_room() && !state->is_abandoned) co_await state->progress.wait();
-  if (state->is_abandoned) co_return make_error(ErrorCode::Cancelled, "the chunk was given up");
+  if (state->is_abandoned)
+    co_return make_error(ErrorCode::Cancelled, "the chunk write was aborted");
   co_return state->still_possible();
 }
 
@@ -403,7 +404,7 @@ Task<Result<ChunkLayout>> ChunkWriter::finish() {
     const auto possible = state->still_possible();
     if (!possible || state->is_abandoned) {
       state->abandon();
-      co_return possible ? make_error(ErrorCode::Cancelled, "the chunk was given up")
+      co_return possible ? make_error(ErrorCode::Cancelled, "the chunk write was aborted")
                          : possible.error();
     }
     co_await state->progress.wait();

@@ -209,7 +209,7 @@ Task<Result<void>> ReadRun::execute(std::shared_ptr<ReadRun> self) {
     const bool was_notified =
         co_await self->changed_.wait_until(std::min(hedge_at, self->deadline_));
     if (clock.now() >= self->deadline_ && !self->is_satisfied())
-      co_return make_error(ErrorCode::TimedOut, "reading a chunk");
+      co_return make_error(ErrorCode::TimedOut, "timed out reading a chunk");
     if (was_notified || clock.now() < hedge_at) continue;
     hedge_at = kNever;
     if (self->service_.hedge_->try_take()) self->hedge();
@@ -247,7 +247,7 @@ Error ReadRun::failure() const {
     if (good_count + away_count >= k())
       return make_error(ErrorCode::Unavailable,
                         "too few nodes or drives are reachable to read the data");
-    if (is_unknown) return make_error(ErrorCode::NotFound, "too few shards of a chunk are there");
+    if (is_unknown) return make_error(ErrorCode::NotFound, "too few shards of a chunk were found");
     return make_error(ErrorCode::Corruption, "too many shards of a chunk are damaged");
   }
   return make_error(ErrorCode::Unavailable,
@@ -285,7 +285,7 @@ Task<void> ReadRun::fetch(std::shared_ptr<ReadRun> self, std::size_t role, std::
 Result<Buffer> ReadRun::check(std::size_t role, std::size_t row, shard::Segment segment) const {
   if (segment.index.value() != stripe_at(row).value() ||
       segment.logical_size_bytes != segment_size(row, role))
-    return make_error(ErrorCode::Corruption, "another segment than was asked for");
+    return make_error(ErrorCode::Corruption, "received an unexpected segment");
   return segment::decode_payload(segment.codec, std::move(segment.stored),
                                  segment.logical_size_bytes);
 }

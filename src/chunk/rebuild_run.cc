@@ -14,15 +14,16 @@ namespace predastore::chunk {
 
 Result<void> RebuildRun::check() const {
   if (request_.targets.empty())
-    return make_error(ErrorCode::InvalidArgument, "a rebuild of nothing");
+    return make_error(ErrorCode::InvalidArgument, "the rebuild request has no targets");
   for (std::size_t i = 0; i < request_.targets.size(); ++i) {
     const ShardRole role = request_.targets[i].role;
     if (role.value() >= layout().rs.width() ||
         segment::segment_count(layout().size_bytes, layout().rs, role) == 0)
-      return make_error(ErrorCode::InvalidArgument, "a role without bytes");
+      return make_error(ErrorCode::InvalidArgument, "cannot rebuild an empty shard role");
     for (std::size_t other = 0; other < i; ++other) {
       if (request_.targets[other].role == role)
-        return make_error(ErrorCode::InvalidArgument, "a role twice");
+        return make_error(ErrorCode::InvalidArgument,
+                          "duplicate shard role in the rebuild request");
     }
   }
   return {};
@@ -34,9 +35,10 @@ Result<void> RebuildRun::some_left() const {
   }
   const bool is_telling = first_error_ && (first_error_->code == ErrorCode::NoSpace ||
                                            first_error_->code == ErrorCode::Conflict);
-  return make_error(is_telling ? first_error_->code : ErrorCode::Unavailable,
-                    "no store takes a rebuilt shard: " +
-                        (first_error_ ? first_error_->to_string() : std::string{"none asked"}));
+  return make_error(
+      is_telling ? first_error_->code : ErrorCode::Unavailable,
+      "failed to store a rebuilt shard: " +
+          (first_error_ ? first_error_->to_string() : std::string{"no target was available"}));
 }
 
 void RebuildRun::give_up(Output& output, Error error) {
@@ -68,7 +70,7 @@ Task<Result<ChunkLayout>> RebuildRun::execute() {
     }
   }
   if (crc64nvme_ != layout().crc64nvme)
-    co_return make_error(ErrorCode::Corruption, "a rebuilt chunk has another checksum");
+    co_return make_error(ErrorCode::Corruption, "checksum mismatch in a rebuilt chunk");
   PREDA_CO_CHECK(co_await commit());
   co_return rebuilt();
 }
@@ -100,7 +102,7 @@ Result<ChunkLayout> RebuildRun::rebuilt() const {
     if (misplaced.contains(ShardRole{role}))
       service_.report({layout().object_id, layout().chunk_index, ShardRole{role}});
   }
-  return make_error(ErrorCode::Conflict, "a node has no drive of its own for each of its shards");
+  return make_error(ErrorCode::Conflict, "a node lacks a separate drive for each of its shards");
 }
 
 shard::ShardStamp RebuildRun::stamp_of(const Output& output) const {

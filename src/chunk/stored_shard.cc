@@ -11,8 +11,7 @@ Task<Result<void>> read_whole(shard::ShardService* shards, NodeId node, ShardKey
     PREDA_CO_TRY(const auto segments,
                  co_await shards->fetch(node, key, write_id, SegmentIndex{next_segment},
                                         shard::kFetchSegmentsMax, deadline));
-    if (segments.empty())
-      co_return make_error(ErrorCode::Corruption, "the shard is shorter than it is to be");
+    if (segments.empty()) co_return make_error(ErrorCode::Corruption, "the shard is truncated");
     next_segment += static_cast<std::uint32_t>(segments.size());
   }
   co_return Result<void>{};
@@ -24,7 +23,7 @@ Task<Result<StoredTry>> commit_or_adopt(shard::ShardService* shards, shard::Shar
   if (stored == shard.stamp.write_id) co_return StoredTry{stored, shard.stamp.write_epoch};
   PREDA_CO_TRY(const shard::ShardInfo info, co_await shards->stat(shard.node, shard.key, deadline));
   if (info.stamp.write_id != stored)
-    co_return make_error(ErrorCode::Conflict, "the shard was replaced by yet another one");
+    co_return make_error(ErrorCode::Conflict, "the shard was replaced again");
   if (info.stamp.write_epoch >= shard.nameable_since) {
     const auto read =
         co_await read_whole(shards, shard.node, shard.key, stored, shard.segment_count, deadline);
@@ -33,7 +32,7 @@ Task<Result<StoredTry>> commit_or_adopt(shard::ShardService* shards, shard::Shar
   }
   std::vector<shard::ShardRemoval> removals{{shard.key, shard.stamp.generation, stored}};
   PREDA_CO_CHECK(co_await shards->remove(shard.node, std::move(removals), deadline));
-  co_return make_error(ErrorCode::Conflict, "the shard that another rebuild left is of no use");
+  co_return make_error(ErrorCode::Conflict, "the shard from a concurrent rebuild is unusable");
 }
 
 }  // namespace predastore::chunk
