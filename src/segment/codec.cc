@@ -86,17 +86,17 @@ EncodedPayload encode_payload(Codec codec, Buffer logical) {
 
 Result<Buffer> decode_payload(std::uint8_t codec, Buffer stored, std::size_t logical_size_bytes) {
   if (!is_known_codec(codec))
-    return make_error(ErrorCode::Unsupported, "codec " + std::to_string(codec));
+    return make_error(ErrorCode::Unsupported, "unsupported codec " + std::to_string(codec));
   if (static_cast<Codec>(codec) == Codec::raw) {
     if (stored.size() != logical_size_bytes)
-      return make_error(ErrorCode::Corruption, "the size of a raw segment");
+      return make_error(ErrorCode::Corruption, "invalid raw segment size");
     return stored;
   }
   if (logical_size_bytes == 0 || logical_size_bytes > kSegmentSizeBytes)
-    return make_error(ErrorCode::Corruption, "the size of a segment");
+    return make_error(ErrorCode::Corruption, "invalid segment size");
   MutableBuffer out(logical_size_bytes);
   if (!decompress(static_cast<Codec>(codec), stored, out.bytes()))
-    return make_error(ErrorCode::Corruption, "a compressed segment does not decode");
+    return make_error(ErrorCode::Corruption, "failed to decompress a segment");
   return std::move(out).freeze();
 }
 

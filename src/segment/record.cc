@@ -60,10 +60,10 @@ void encode_record_header(const RecordHeader& header, MutableByteSpan out) {
 
 Result<RecordHeader> decode_record_header(ByteSpan bytes) {
   if (bytes.size() < kRecordHeaderSizeBytes)
-    return make_error(ErrorCode::Corruption, "record header is cut off");
+    return make_error(ErrorCode::Corruption, "truncated record header");
   Decoder decoder{bytes.first(kRecordHeaderSizeBytes)};
   if (decoder.le<std::uint32_t>() != kRecordMagic)
-    return make_error(ErrorCode::Corruption, "no record magic");
+    return make_error(ErrorCode::Corruption, "invalid record magic");
   const auto version = decoder.le<std::uint8_t>();
   RecordHeader header;
   const auto kind = decoder.le<std::uint8_t>();
@@ -85,10 +85,11 @@ Result<RecordHeader> decode_record_header(ByteSpan bytes) {
   header.incarnation = Incarnation{decoder.le<std::uint64_t>()};
   const auto expected = decoder.le<std::uint32_t>();
   if (!decoder.finished() || crc32(bytes.first(kCrcOffset)) != expected) {
-    return make_error(ErrorCode::Corruption, "record header CRC");
+    return make_error(ErrorCode::Corruption, "record header CRC mismatch");
   }
   if (version != kRecordVersion)
-    return make_error(ErrorCode::Unsupported, "record version " + std::to_string(version));
+    return make_error(ErrorCode::Unsupported,
+                      "unsupported record version " + std::to_string(version));
   if (kind < 1 || kind > 3 || !is_within_limits(header))
     return make_error(ErrorCode::Corruption, "record field out of range");
   return header;
