@@ -97,7 +97,7 @@ Result<void> Codec::decode(std::span<const Present> present, std::span<const Wan
     from.push_back(by_role[role]->bytes);
   }
   if (from.size() < rs_.data_shards)
-    return make_error(ErrorCode::Unavailable, "fewer segments of a stripe than it takes");
+    return make_error(ErrorCode::Unavailable, "too few segments to reconstruct the stripe");
   std::array<const Wanted*, kWidthMax> target_of{};
   RoleMask targets = 0;
   for (const Wanted& segment : wanted) {
