@@ -36,11 +36,12 @@ Result<RsConfig> parse_rs(std::string_view text) {
   const RsConfig rs{static_cast<std::uint8_t>(data), static_cast<std::uint8_t>(parity)};
   if (is_known && is_offered(rs)) return rs;
   if (is_known) return make_error(ErrorCode::InvalidArgument, kWhyNoParity);
-  return make_error(ErrorCode::InvalidArgument,
-                    "\"" + std::string{text} +
-                        "\" is no Reed-Solomon scheme; DATA+PARITY is meant, such as 2+1 (1 to " +
-                        std::to_string(kDataShardsMax) + " data and 1 to " +
-                        std::to_string(kParityShardsMax) + " parity shards, or 1+0)");
+  return make_error(
+      ErrorCode::InvalidArgument,
+      "\"" + std::string{text} +
+          "\" is not a valid Reed-Solomon scheme; use DATA+PARITY, such as 2+1 (1 to " +
+          std::to_string(kDataShardsMax) + " data and 1 to " + std::to_string(kParityShardsMax) +
+          " parity shards, or 1+0)");
 }
 
 }  // namespace predastore

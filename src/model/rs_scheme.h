@@ -13,7 +13,7 @@ namespace predastore {
 // Without parity more data shards would only add risk.
 bool is_offered(RsConfig rs);
 inline constexpr const char* kWhyNoParity =
-    "without parity there is 1+0 only: more data shards would only add risk";
+    "the only scheme without parity is 1+0: more data shards would only add risk";
 
 // What a cluster has whose scheme nobody chose, with so many nodes that may hold data.
 RsConfig automatic_rs(std::size_t node_count);

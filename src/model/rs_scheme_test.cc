@@ -38,7 +38,7 @@ TEST(RsScheme, anything_else_is_refused) {
                            "2+-1", "two+1", "99999999999+1", "2+99999999999"}) {
     const auto read = parse_rs(text);
     ASSERT_FALSE(read.has_value()) << text;
-    EXPECT_THAT(read.error().detail, HasSubstr("no Reed-Solomon scheme"));
+    EXPECT_THAT(read.error().detail, HasSubstr("not a valid Reed-Solomon scheme"));
   }
 }
 
