@@ -153,7 +153,7 @@ namespace {
 
 std::string dropped_line(std::uint64_t count) {
   std::string line;
-  append_line(LogLevel::warn, "dropped lines of the log", {{"count", count}}, line);
+  append_line(LogLevel::warn, "dropped log lines", {{"count", count}}, line);
   return line;
 }
 
