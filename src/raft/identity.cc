@@ -12,7 +12,7 @@ constexpr std::string_view kMagic = "PSI1";
 constexpr std::size_t kSizeMaxBytes = 4 + 4 + 16 + 8 + 8 + 4 + 8 * kMembersMax;
 
 Error damaged(const char* what) {
-  return make_error(ErrorCode::Corruption, std::string("a replica's identity with ") + what);
+  return make_error(ErrorCode::Corruption, std::string("corrupt replica identity: ") + what);
 }
 
 }  // namespace
@@ -39,19 +39,19 @@ Result<ReplicaIdentity> decode_identity(ByteSpan bytes) {
   const auto magic = as_text(decoder.raw(4));
   const auto crc = decoder.le<std::uint32_t>();
   if (!decoder.ok() || magic != kMagic || crc != digest::crc32(decoder.rest()))
-    return damaged("another checksum");
+    return damaged("checksum mismatch");
   ReplicaIdentity identity;
   const ByteSpan cluster = decoder.raw(sizeof(ClusterId));
-  if (!decoder.ok()) return damaged("another length than it says");
+  if (!decoder.ok()) return damaged("length mismatch");
   identity.cluster = ClusterId::from(cluster);
   identity.group = decoder.le<std::uint64_t>();
   identity.id = VoterId{decoder.le<std::uint64_t>()};
   const auto count = decoder.le<std::uint32_t>();
   if (!decoder.ok() || count > kMembersMax || decoder.remaining() != count * std::size_t{8})
-    return damaged("another length than it says");
+    return damaged("length mismatch");
   for (std::uint32_t i = 0; i < count; ++i)
     identity.first.push_back(NodeId{decoder.le<std::uint64_t>()});
-  if (identity.id == VoterId{}) return damaged("no id");
+  if (identity.id == VoterId{}) return damaged("missing id");
   return identity;
 }
 
@@ -59,7 +59,7 @@ Task<Result<std::optional<ReplicaIdentity>>> load_identity(FileSystem& files, st
   const auto bytes = co_await read_file(files, std::move(path), kSizeMaxBytes);
   if (!bytes) {
     if (bytes.error().code == ErrorCode::NotFound) co_return std::optional<ReplicaIdentity>{};
-    if (bytes.error().code == ErrorCode::InvalidArgument) co_return damaged("another length");
+    if (bytes.error().code == ErrorCode::InvalidArgument) co_return damaged("invalid length");
     co_return bytes.error();
   }
   PREDA_CO_TRY(ReplicaIdentity identity, decode_identity(*bytes));

@@ -118,7 +118,7 @@ TEST(Members, what_would_cost_the_majority_is_refused) {
   const auto refused = change(cluster, Kind::remove, first_id_of(other_than(leader, 1)));
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, ErrorCode::Unavailable);
-  EXPECT_NE(refused.error().detail.find("majority"), std::string::npos);
+  EXPECT_NE(refused.error().detail.find("quorum"), std::string::npos);
   EXPECT_TRUE(change(cluster, Kind::remove, first_id_of(other_than(leader))));
 }
 

@@ -11,7 +11,7 @@ constexpr std::uint32_t kConfigurationFlag = 1u << 31;  // of an entry's command
 constexpr std::uint64_t kIndexMax = std::uint64_t{1} << 62;
 
 Error nonsense(const char* what) {
-  return make_error(ErrorCode::Corruption, std::string("a raft message with ") + what);
+  return make_error(ErrorCode::Corruption, std::string("invalid Raft message: ") + what);
 }
 
 }  // namespace
@@ -39,7 +39,7 @@ Result<Message> decode_message(ByteSpan bytes) {
   Decoder decoder(bytes);
   const auto version = decoder.le<std::uint8_t>();
   if (decoder.ok() && version != kVersion)
-    return make_error(ErrorCode::Unsupported, "a raft message of another version");
+    return make_error(ErrorCode::Unsupported, "unsupported Raft message version");
   const auto kind = decoder.le<std::uint8_t>();
   const auto is_rejected = decoder.le<std::uint8_t>();
   Message message;
@@ -52,17 +52,17 @@ Result<Message> decode_message(ByteSpan bytes) {
   message.round = decoder.le<std::uint64_t>();
   message.hint = decoder.le<std::uint64_t>();
   const auto count = decoder.le<std::uint32_t>();
-  if (!decoder.ok()) return nonsense("a broken head");
+  if (!decoder.ok()) return nonsense("malformed header");
   if (kind < static_cast<std::uint8_t>(MessageKind::pre_vote) ||
       kind > static_cast<std::uint8_t>(MessageKind::snapshot))
-    return nonsense("an unknown kind");
+    return nonsense("unknown type");
   message.kind = static_cast<MessageKind>(kind);
   message.is_rejected = is_rejected == 1;
   if (is_rejected > 1 || message.index > kIndexMax || message.term > kIndexMax)
-    return nonsense("a number out of range");
+    return nonsense("number out of range");
   if (count > decoder.remaining() / kEntryHeadBytes ||
       (count > 0 && message.kind != MessageKind::append))
-    return nonsense("entries it cannot hold");
+    return nonsense("invalid entry count");
   message.entries.reserve(count);
   std::uint64_t term = message.index_term;
   for (std::uint32_t i = 0; i < count && decoder.ok(); ++i) {
@@ -73,12 +73,12 @@ Result<Message> decode_message(ByteSpan bytes) {
     entry.is_configuration = (length & kConfigurationFlag) != 0;
     entry.command = as_text(decoder.raw(length & ~kConfigurationFlag));
     if (entry.is_configuration && !decode_configuration(as_bytes(entry.command)))
-      return nonsense("a configuration of nobody");
-    if (entry.term < term || entry.term > message.term) return nonsense("a term out of order");
+      return nonsense("invalid configuration entry");
+    if (entry.term < term || entry.term > message.term) return nonsense("term out of sequence");
     term = entry.term;
     message.entries.push_back(std::move(entry));
   }
-  if (!decoder.finished()) return nonsense("another length than it says");
+  if (!decoder.finished()) return nonsense("length mismatch");
   return message;
 }
 
@@ -93,13 +93,13 @@ Result<ReadQuestion> decode_read_question(ByteSpan bytes) {
   Decoder decoder(bytes);
   const auto version = decoder.le<std::uint8_t>();
   if (decoder.ok() && version != kVersion)
-    return make_error(ErrorCode::Unsupported, "a question for a read of another version");
+    return make_error(ErrorCode::Unsupported, "unsupported read index request version");
   ReadQuestion question;
   question.group = decoder.le<std::uint64_t>();
   question.asker.id = VoterId{decoder.le<std::uint64_t>()};
   question.asker.term = decoder.le<std::uint64_t>();
   if (!decoder.finished() || question.asker.term > kIndexMax)
-    return make_error(ErrorCode::Corruption, "a question for a read that no member asks");
+    return make_error(ErrorCode::Corruption, "invalid read index request");
   return question;
 }
 
@@ -114,12 +114,12 @@ Result<ReadPoint> decode_read_point(ByteSpan bytes) {
   Decoder decoder(bytes);
   const auto version = decoder.le<std::uint8_t>();
   if (decoder.ok() && version != kVersion)
-    return make_error(ErrorCode::Unsupported, "a read index of another version");
+    return make_error(ErrorCode::Unsupported, "unsupported read index response version");
   ReadPoint point;
   point.term = decoder.le<std::uint64_t>();
   point.index = decoder.le<std::uint64_t>();
   if (!decoder.finished() || point.term > kIndexMax || point.index > kIndexMax)
-    return make_error(ErrorCode::Corruption, "a read index that no leader gives");
+    return make_error(ErrorCode::Corruption, "invalid read index response");
   return point;
 }
 

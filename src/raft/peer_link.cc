@@ -26,7 +26,7 @@ Result<std::uint64_t> decode_stream_head(ByteSpan bytes) {
   const auto version = in.le<std::uint8_t>();
   const auto group = in.le<std::uint64_t>();
   if (!in.finished() || version != kStreamVersion)
-    return make_error(ErrorCode::Corruption, "a stream of raft messages with a broken head");
+    return make_error(ErrorCode::Corruption, "malformed Raft stream header");
   return group;
 }
 

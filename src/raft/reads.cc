@@ -51,7 +51,7 @@ Task<Result<std::uint64_t>> Reads::find_index(Instant deadline) {
     queued_.notify_all();
   }
   if (!co_await read->wait_until(deadline))
-    read->resolve(make_error(ErrorCode::TimedOut, "the leader was not confirmed in time"));
+    read->resolve(make_error(ErrorCode::TimedOut, "timed out confirming the leader"));
   co_return *read->result;
 }
 
@@ -97,7 +97,7 @@ Task<Result<ReadPoint>> Reads::own_point(std::optional<Asker> asker, Instant dea
   const Read read = begin_in_core(asker);
   if (read == nullptr) co_return make_error(ErrorCode::NotLeader);
   if (!co_await read->wait_until(deadline))
-    co_return make_error(ErrorCode::TimedOut, "the leader was not confirmed in time");
+    co_return make_error(ErrorCode::TimedOut, "timed out confirming the leader");
   if (!read->result->has_value()) co_return read->result->error();
   co_return ReadPoint{term, read->result->value()};
 }
@@ -125,7 +125,7 @@ Task<void> Reads::answer(rpc::Call call) {
   Result<ReadPoint> point = make_overload_error("too many reads are waiting");
   if (!question || question->group != options_.group) {
     // A node may have been given to another group since; what it knows is no point of this one.
-    point = make_error(ErrorCode::Conflict, "a read of another group");
+    point = make_error(ErrorCode::Conflict, "the read request is for another Raft group");
   } else if (!is_full()) {
     // Nobody speaks for another.
     const bool is_itself = access_.node_of(question->asker.id) == call.peer();

@@ -19,9 +19,10 @@ Result<void> check_options(const ReplicaOptions& options) {
     return make_error(ErrorCode::InvalidArgument,
                       "the election timeout must be at least three heartbeats");
   if (options.pending_max == 0)
-    return make_error(ErrorCode::InvalidArgument, "no proposal could ever wait");
+    return make_error(ErrorCode::InvalidArgument, "the pending proposal limit must be positive");
   if (options.snapshot_piece_bytes == 0 || options.snapshot_bytes_per_second == 0)
-    return make_error(ErrorCode::InvalidArgument, "no snapshot could ever be fetched");
+    return make_error(ErrorCode::InvalidArgument,
+                      "the snapshot piece size and rate must be positive");
   return {};
 }
 
@@ -33,9 +34,10 @@ Result<void> check_stored(const VoterParts& parts, std::uint64_t applied_index) 
   if (log.last_index() < applied_index)
     return make_error(ErrorCode::Corruption,
                       directory + ": the log ends at " + std::to_string(log.last_index()) +
-                          ", before what was applied, " + std::to_string(applied_index));
+                          ", before the applied index " + std::to_string(applied_index));
   if (log.base_index() > applied_index)
-    return make_error(ErrorCode::Corruption, directory + ": the log begins after what was applied");
+    return make_error(ErrorCode::Corruption,
+                      directory + ": the log starts after the applied index");
   if (log.last_term() > parts.vote->state().term)
     return make_error(ErrorCode::Corruption, directory + ": the vote is older than the log");
   return {};
@@ -118,23 +120,23 @@ Task<void> serve_snapshot(std::shared_ptr<Voter> voter, rpc::Call call) {
 }  // namespace
 
 Task<Result<void>> Replica::transfer_leadership(NodeId, Instant) {
-  co_return make_error(ErrorCode::Unsupported, "this replica cannot give its place to another");
+  co_return make_error(ErrorCode::Unsupported, "this replica does not support leadership transfer");
 }
 
 Task<void> Replica::hand_over(Instant) { co_return; }
 
 Task<Result<void>> Replica::change_members(MemberChange, Instant) {
-  co_return make_error(ErrorCode::Unsupported, "the members of this replica's group are fixed");
+  co_return make_error(ErrorCode::Unsupported, "this replica does not support membership changes");
 }
 
 Task<Result<void>> StateMachine::prepare_checkpoint() { co_return Result<void>{}; }
 
 Task<Result<StatePoint>> StateMachine::checkpoint(std::string) {
-  co_return make_error(ErrorCode::Unsupported, "this state cannot be copied");
+  co_return make_error(ErrorCode::Unsupported, "this state machine does not support checkpoints");
 }
 
 Task<Result<void>> StateMachine::install(std::string) {
-  co_return make_error(ErrorCode::Unsupported, "this state cannot be replaced");
+  co_return make_error(ErrorCode::Unsupported, "this state machine cannot install snapshots");
 }
 
 Task<Result<std::unique_ptr<Replica>>> open_replica(Environment env, ReplicaOptions options,

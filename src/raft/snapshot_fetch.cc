@@ -61,7 +61,7 @@ Task<Result<SnapshotManifest>> SnapshotFetch::manifest(NodeId from, std::uint64_
                                      env_.clock.now() + kManifestTimeout));
   PREDA_CO_TRY(SnapshotManifest manifest, decode_manifest(answer));
   if (manifest.snapshot.index < index_min)
-    co_return make_error(ErrorCode::Unavailable, "the snapshot is older than what is needed");
+    co_return make_error(ErrorCode::Unavailable, "the snapshot is older than the required index");
   co_return manifest;
 }
 
@@ -108,7 +108,7 @@ Task<Result<void>> SnapshotFetch::fetch_file(NodeId from, const SnapshotManifest
         std::min<std::uint64_t>(piece_bytes_, wanted.size_bytes - request.offset_bytes));
     PREDA_CO_TRY(Buffer bytes, co_await fetch_piece(from, request));
     if (bytes.size() != request.size_bytes)
-      co_return make_error(ErrorCode::NotFound, "a snapshot's file is shorter than was said");
+      co_return make_error(ErrorCode::NotFound, "a snapshot file is truncated");
     PREDA_CO_CHECK(co_await file->write(request.offset_bytes, std::move(bytes)));
     request.offset_bytes += request.size_bytes;
     unsynced_bytes += request.size_bytes;

@@ -17,7 +17,7 @@ constexpr std::uint8_t kRequestVersion = 1;
 constexpr std::size_t kNameMaxBytes = 255;
 
 Error nonsense(const char* what) {
-  return make_error(ErrorCode::Corruption, std::string("a snapshot's message with ") + what);
+  return make_error(ErrorCode::Corruption, std::string("invalid snapshot message: ") + what);
 }
 
 // index u64 | term u64 | configuration index u64 | configuration string
@@ -32,10 +32,10 @@ Result<Snapshot> decode_from(Decoder& in) {
   snapshot.term = in.le<std::uint64_t>();
   snapshot.configuration.index = in.le<std::uint64_t>();
   const auto text = in.string();
-  if (!in.ok()) return nonsense("a broken head");
+  if (!in.ok()) return nonsense("malformed header");
   PREDA_TRY(snapshot.configuration.configuration, decode_configuration(as_bytes(text)));
   if (snapshot.index == 0 || snapshot.term == 0 || snapshot.configuration.index > snapshot.index)
-    return nonsense("an index out of range");
+    return nonsense("index out of range");
   return snapshot;
 }
 
@@ -61,19 +61,19 @@ Result<SnapshotManifest> decode_manifest(ByteSpan bytes) {
   Decoder in = unsealed(kManifestMagic, bytes);
   SnapshotManifest manifest;
   manifest.id = in.le<std::uint64_t>();
-  if (!in.ok() || manifest.id == 0) return nonsense("another checksum");
+  if (!in.ok() || manifest.id == 0) return nonsense("checksum mismatch");
   PREDA_TRY(manifest.snapshot, decode_from(in));
   const auto count = in.le<std::uint32_t>();
   if (!in.ok() || count > kSnapshotFilesMax || count > in.remaining() / (4 + 1 + 8))
-    return nonsense("files it cannot hold");
+    return nonsense("invalid file count");
   for (std::uint32_t i = 0; i < count && in.ok(); ++i) {
     SnapshotFile file;
     file.name = in.string();
     file.size_bytes = in.le<std::uint64_t>();
-    if (!is_plain_name(file.name)) return nonsense("a name that is none");
+    if (!is_plain_name(file.name)) return nonsense("invalid file name");
     manifest.files.push_back(std::move(file));
   }
-  if (!in.finished()) return nonsense("another length than it says");
+  if (!in.finished()) return nonsense("length mismatch");
   return manifest;
 }
 
@@ -89,7 +89,7 @@ Result<SnapshotRequest> decode_snapshot_request(ByteSpan bytes) {
   Decoder in(bytes);
   const auto version = in.le<std::uint8_t>();
   if (in.ok() && version != kRequestVersion)
-    return make_error(ErrorCode::Unsupported, "a request for a snapshot of another version");
+    return make_error(ErrorCode::Unsupported, "unsupported snapshot request version");
   SnapshotRequest request;
   request.group = in.le<std::uint64_t>();
   request.id = in.le<std::uint64_t>();
@@ -97,8 +97,8 @@ Result<SnapshotRequest> decode_snapshot_request(ByteSpan bytes) {
   request.file = in.le<std::uint32_t>();
   request.offset_bytes = in.le<std::uint64_t>();
   request.size_bytes = in.le<std::uint32_t>();
-  if (!in.finished()) return nonsense("another length than it says");
-  if (request.size_bytes > kSnapshotPieceMaxBytes) return nonsense("a piece that is too large");
+  if (!in.finished()) return nonsense("length mismatch");
+  if (request.size_bytes > kSnapshotPieceMaxBytes) return nonsense("piece too large");
   return request;
 }
 
@@ -112,7 +112,7 @@ Buffer encode_piece(const Buffer& bytes) {
 Result<Buffer> decode_piece(const Buffer& answer) {
   Decoder in(answer);
   const auto crc = in.le<std::uint32_t>();
-  if (!in.ok() || crc != digest::crc32(in.rest())) return nonsense("a piece that is damaged");
+  if (!in.ok() || crc != digest::crc32(in.rest())) return nonsense("piece checksum mismatch");
   return answer.slice(sizeof(crc), answer.size() - sizeof(crc));
 }
 
@@ -125,7 +125,7 @@ std::string encode_snapshot(const Snapshot& snapshot) {
 Result<Snapshot> decode_snapshot(ByteSpan bytes) {
   Decoder in = unsealed(kSnapshotMagic, bytes);
   PREDA_TRY(Snapshot snapshot, decode_from(in));
-  if (!in.finished()) return nonsense("another length than it says");
+  if (!in.finished()) return nonsense("length mismatch");
   return snapshot;
 }
 

@@ -77,7 +77,7 @@ Task<void> SnapshotSource::serve(rpc::Call call) {
 
 Task<Result<BufferChain>> SnapshotSource::answer(SnapshotRequest request) {
   if (request.group != group_)
-    co_return make_error(ErrorCode::Conflict, "this replica is of another group");
+    co_return make_error(ErrorCode::Conflict, "this replica belongs to another Raft group");
   if (request.id == 0) co_return co_await manifest(request.index_min);
   PREDA_CO_CHECK(co_await pieces_.acquire(1, env_.clock.now() + 10s));
   const SemaphoreHold hold{pieces_, 1};
@@ -86,13 +86,14 @@ Task<Result<BufferChain>> SnapshotSource::answer(SnapshotRequest request) {
 }
 
 Task<Result<BufferChain>> SnapshotSource::manifest(std::uint64_t index_min) {
-  if (is_making_) co_return make_error(ErrorCode::Unavailable, "a snapshot is being made");
+  if (is_making_) co_return make_error(ErrorCode::Unavailable, "a snapshot is being created");
   if (!current_ || current_->snapshot.index < index_min) {
     is_making_ = true;
     auto made = co_await make();
     is_making_ = false;
     if (!made) {
-      telemetry::log_warn("could not make a snapshot", {{"error", made.error().to_string()}});
+      telemetry::log_warn("failed to create a metadata snapshot",
+                          {{"error", made.error().to_string()}});
       co_return std::move(made).error();
     }
   }
@@ -114,8 +115,7 @@ Task<Result<void>> SnapshotSource::make() {
   SnapshotManifest manifest;
   while (manifest.id == 0) manifest.id = env_.random.next_u64();
   const auto described = describe_(point);
-  if (!described)
-    co_return make_error(ErrorCode::Unavailable, "nothing was applied that could be sent");
+  if (!described) co_return make_error(ErrorCode::Unavailable, "no log entry has been applied yet");
   manifest.snapshot = *described;
   PREDA_CO_TRY(const std::vector<std::string> names, co_await env_.files.list(files));
   for (const std::string& name : names) {
@@ -126,7 +126,7 @@ Task<Result<void>> SnapshotSource::make() {
   Buffer bytes = Buffer::take(encode_manifest(manifest));
   PREDA_CO_CHECK(
       co_await write_file_durably(env_.files, directory_ + "/manifest", std::move(bytes)));
-  telemetry::log_info("made a snapshot of the state",
+  telemetry::log_info("created a metadata snapshot",
                       {{"index", manifest.snapshot.index}, {"files", manifest.files.size()}});
   current_ = std::move(manifest);
   co_return Result<void>{};
@@ -134,7 +134,7 @@ Task<Result<void>> SnapshotSource::make() {
 
 Task<Result<Buffer>> SnapshotSource::piece(SnapshotRequest request) {
   if (!current_ || current_->id != request.id || request.file >= current_->files.size())
-    co_return make_error(ErrorCode::NotFound, "this snapshot is not there any more");
+    co_return make_error(ErrorCode::NotFound, "the snapshot no longer exists");
   used_at_ = env_.clock.now();
   const std::string path = directory_ + "/files/" + current_->files[request.file].name;
   PREDA_CO_TRY(const auto file, co_await env_.files.open(path, FileMode{}));

@@ -157,7 +157,7 @@ void Voter::fail(Error error) {
   if (failure_.has_value()) return;
   if (!is_stopping_) {
     telemetry::log_error(
-        "raft stopped after a failure",
+        "failed to run the Raft replica; stopped it",
         {{"node", telemetry::node_name(options_.self)}, {"error", error.to_string()}});
   }
   failure_ = std::move(error);
@@ -172,10 +172,11 @@ void Voter::fail_to_store(Error error) {
 
 void Voter::report_loss(std::uint64_t index) {
   has_lost_entries_ = true;
-  fail(make_error(ErrorCode::Corruption,
-                  options_.directory + ": the log ends at " +
-                      std::to_string(core_.log().last_index()) + ", and this replica has stored " +
-                      std::to_string(index) + " entries: its disk has lost some"));
+  fail(make_error(ErrorCode::Corruption, options_.directory + ": the log ends at " +
+                                             std::to_string(core_.log().last_index()) +
+                                             ", but this replica acknowledged " +
+                                             std::to_string(index) +
+                                             " entries: its disk has lost writes"));
 }
 
 void Voter::resolve_all(ErrorCode unknown_code, const char* detail) {
@@ -339,7 +340,7 @@ void Voter::give_up_proposals(std::uint64_t first_index, std::uint64_t last_inde
 void Voter::note_role() {
   const ReplicaStatus now = status();
   if (now.role == noted_.role && now.term == noted_.term && now.leader == noted_.leader) return;
-  telemetry::log_info("raft changed its role",
+  telemetry::log_info("changed the Raft role",
                       {{"node", telemetry::node_name(options_.self)},
                        {"role", name_of(now.role)},
                        {"term", now.term},
@@ -361,7 +362,7 @@ Task<Result<void>> Voter::transfer_leadership(NodeId to, Instant deadline) {
     if (target == VoterId{} || is_heard) target = member.id;
   }
   if (target == VoterId{} || !core_.transfer(target, env_.clock.now()))
-    co_return make_error(ErrorCode::InvalidArgument, "no other voter is on this node");
+    co_return make_error(ErrorCode::InvalidArgument, "the target node must be another voter");
   ++calls_;
   pump();
   while (!is_stopping_ && core_.leader() != target && env_.clock.now() < deadline &&
@@ -371,7 +372,8 @@ Task<Result<void>> Voter::transfer_leadership(NodeId to, Instant deadline) {
   }
   const bool is_done = core_.leader() == target;
   if (--calls_ == 0) idle_.notify_all();
-  if (!is_done) co_return make_error(ErrorCode::Unavailable, "the other voter did not take over");
+  if (!is_done)
+    co_return make_error(ErrorCode::Unavailable, "the target voter did not become leader");
   co_return Result<void>{};
 }
 
@@ -434,9 +436,10 @@ Task<Result<void>> Voter::change_members(MemberChange change, Instant deadline) 
   const bool is_done = is_there() && core_.commit_index() >= index;
   if (--calls_ == 0) idle_.notify_all();
   if (!is_done)
-    co_return make_error(ErrorCode::TimedOut,
-                         "it is not known whether the members were changed: look at them");
-  telemetry::log_info("changed the members of the raft group",
+    co_return make_error(
+        ErrorCode::TimedOut,
+        "the outcome of the membership change is unknown; check `predastore meta ls`");
+  telemetry::log_info("changed the Raft membership",
                       {{"node", telemetry::node_name(options_.self)}, {"index", index}});
   co_return Result<void>{};
 }
@@ -445,7 +448,7 @@ Result<void> Voter::admit(std::size_t command_bytes) const {
   if (is_stopping_) return make_error(ErrorCode::Unavailable, "the replica is stopped");
   if (core_.role() != ReplicaRole::leader) return make_error(ErrorCode::NotLeader);
   if (command_bytes == 0 || command_bytes > kCommandMaxBytes)
-    return make_error(ErrorCode::InvalidArgument, "a command of this size is not allowed");
+    return make_error(ErrorCode::InvalidArgument, "the command is empty or exceeds the size limit");
   // What is in the log and not applied counts too, whether or not its proposer still waits.
   const std::uint64_t unapplied = core_.log().last_index() - applied_;
   if (queued_proposals_.size() + unapplied >= options_.pending_max ||
@@ -470,9 +473,10 @@ Task<Result<std::string>> Voter::propose(std::string command, Instant deadline) 
     if (queued != queued_proposals_.end()) {
       queued_bytes_ -= queued->command.size();
       queued_proposals_.erase(queued);
-      pending->resolve(make_error(ErrorCode::Unavailable, "no time was left to propose"));
+      pending->resolve(
+          make_error(ErrorCode::Unavailable, "timed out before the command was proposed"));
     } else {
-      pending->resolve(make_error(ErrorCode::TimedOut, "not known to be committed in time"));
+      pending->resolve(make_error(ErrorCode::TimedOut, "timed out waiting for the commit"));
     }
   }
   if (--calls_ == 0) idle_.notify_all();
@@ -518,7 +522,7 @@ Task<Result<std::uint64_t>> Voter::read_barrier(Instant deadline) {
   if (--calls_ == 0) idle_.notify_all();
   if (index.has_value() && applied_ < *index)
     co_return make_error(is_stopping_ ? ErrorCode::Unavailable : ErrorCode::TimedOut,
-                         "not applied in time");
+                         "timed out applying the log");
   co_return index;
 }
 

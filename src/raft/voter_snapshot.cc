@@ -36,9 +36,9 @@ std::optional<Snapshot> Voter::describe(StatePoint point) const {
 
 Task<void> Voter::fetch_snapshot(NeededSnapshot needed) {
   const auto from = node_of(needed.from);
-  Result<FetchedSnapshot> fetched = make_error(ErrorCode::Unavailable, "nobody has it");
+  Result<FetchedSnapshot> fetched = make_error(ErrorCode::Unavailable, "no node has the snapshot");
   if (from.has_value()) {
-    telemetry::log_info("fetch a snapshot of the state",
+    telemetry::log_info("started fetching a metadata snapshot",
                         {{"node", telemetry::node_name(options_.self)},
                          {"from", telemetry::node_name(*from)},
                          {"index", needed.index}});
@@ -51,7 +51,7 @@ Task<void> Voter::fetch_snapshot(NeededSnapshot needed) {
     co_return;
   }
   telemetry::log_warn(
-      "could not fetch a snapshot; it goes on later",
+      "failed to fetch a metadata snapshot; retrying later",
       {{"node", telemetry::node_name(options_.self)}, {"error", fetched.error().to_string()}});
   const Instant again_at = env_.clock.now() + kFetchAgainAfter;
   while (!is_stopping_ && env_.clock.now() < again_at)
@@ -74,14 +74,14 @@ Task<Result<void>> Voter::install_fetched() {
     is_install_pending_ = true;
     PREDA_CO_CHECK(co_await state_machine_.install(fetched.directory));
     if (state_machine_.applied_index() != snapshot.index)
-      co_return make_error(ErrorCode::Corruption, "the snapshot is not what its description says");
+      co_return make_error(ErrorCode::Corruption, "the snapshot does not match its manifest");
     if (is_stopping_) co_return Result<void>{};
     set_applied(snapshot.index);
     give_up_proposals(0, snapshot.index);
     log_need_.set_leader_commit(std::nullopt);
     (void)core_.install(snapshot, env_.clock.now());
     core_.set_may_lead(true, env_.clock.now());
-    telemetry::log_info("the state came from a snapshot",
+    telemetry::log_info("installed a metadata snapshot",
                         {{"node", telemetry::node_name(options_.self)}, {"index", snapshot.index}});
     pump();
     // Nothing can be applied before the log is durable up to here.

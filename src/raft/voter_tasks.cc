@@ -144,7 +144,7 @@ Task<Result<void>> Voter::write_saves() {
   if (save.reset.has_value()) {
     const Snapshot& reset = *save.reset;
     if (copies != nullptr) {
-      PREDA_CO_CHECK(co_await copies->drop_all("the state came from another node"));
+      PREDA_CO_CHECK(co_await copies->drop_all("a snapshot from another node was installed"));
     }
     PREDA_CO_CHECK(co_await log_->reset_to(reset.index, reset.term, reset.configuration));
   }
@@ -200,7 +200,8 @@ Task<Result<void>> Voter::apply_some() {
     PREDA_CO_TRY(answers, co_await state_machine_.apply(std::move(commands)));
   }
   if (answers.size() != names.size())
-    co_return make_error(ErrorCode::Internal, "the state machine gave another number of answers");
+    co_return make_error(ErrorCode::Internal,
+                         "the state machine returned the wrong number of results");
   answer_applied(std::move(names), std::move(answers), last_index);
   co_return Result<void>{};
 }
@@ -232,7 +233,7 @@ Task<Result<Message>> Voter::read_message(net::Stream& stream) {
   Decoder decoder(head);
   const auto size_bytes = decoder.le<std::uint32_t>();
   if (size_bytes > kMessageMaxBytes)
-    co_return make_error(ErrorCode::Corruption, "a raft message is larger than allowed");
+    co_return make_error(ErrorCode::Corruption, "the Raft message exceeds the size limit");
   const Instant body_by = env_.clock.now() + 10 * options_.election_timeout;
   PREDA_CO_TRY(const Buffer body, co_await rpc::read_exactly(stream, size_bytes, body_by));
   co_return decode_message(body);
@@ -255,8 +256,8 @@ Task<void> Voter::receive(rpc::Call call) {
     if (!message.has_value()) {
       if (message.error().code == ErrorCode::Corruption ||
           message.error().code == ErrorCode::Unsupported)
-        telemetry::log_warn("refused a raft message", {{"peer", telemetry::node_name(peer)},
-                                                       {"error", message.error().to_string()}});
+        telemetry::log_warn("rejected a Raft message", {{"peer", telemetry::node_name(peer)},
+                                                        {"error", message.error().to_string()}});
       break;
     }
     if (message->to == options_.id && speaks_for(peer, *message)) accept(std::move(*message));

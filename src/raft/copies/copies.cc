@@ -62,7 +62,7 @@ std::vector<CopyName> Copies::names() const {
 }
 
 Task<Result<void>> Copies::agree(std::vector<CopyName> whole) {
-  if (has_left_) co_return make_error(ErrorCode::Unavailable, "the metadata is left to a copy");
+  if (has_left_) co_return make_error(ErrorCode::Unavailable, "metadata failover is in progress");
   is_agreed_ = false;
   PREDA_CO_CHECK(co_await records_->agree(std::move(whole)));
   note_agreed();
@@ -115,7 +115,7 @@ Task<Result<void>> Copies::join(std::string log_directory, EntryLog* log, HardSt
     fresh->verified_at = copy->verified_at;
     fresh->fault = copy->fault;
     copy = fresh;
-    Result<void> joined = make_error(ErrorCode::Conflict, "it is of another replica");
+    Result<void> joined = make_error(ErrorCode::Conflict, "the copy belongs to another replica");
     if (!fresh->fault.empty()) {
       joined = make_error(ErrorCode::Io, fresh->fault);
     } else if (!is_another) {
@@ -132,11 +132,12 @@ Task<Result<void>> Copies::rejoin(std::shared_ptr<LogCopy> copy, HardState state
   PREDA_CO_TRY(const std::uint64_t replica,
                co_await copy->drive->in_time(
                    load_replica_digest(&copy->drive->files(), copy->directory), kDriveTimeout));
-  if (replica != replica_) co_return make_error(ErrorCode::Conflict, "it is of another replica");
+  if (replica != replica_)
+    co_return make_error(ErrorCode::Conflict, "the copy belongs to another replica");
   PREDA_CO_CHECK(co_await copy->drive->in_time(
       open_log(copy, log_directory_, options_.log_file_bytes), kDriveTimeout));
   if (!copy->is_continued())
-    co_return make_error(ErrorCode::Corruption, "its log does not fit its state");
+    co_return make_error(ErrorCode::Corruption, "the copy's log does not match its state");
   PREDA_CO_CHECK(co_await copy->drive->in_time(remove_leftovers(copy), kDriveTimeout));
   // Order of writes: the term, then its entries.
   PREDA_CO_CHECK(co_await copy->drive->in_time(write_vote(copy, state), kDriveTimeout));
@@ -166,9 +167,9 @@ Task<Result<void>> Copies::finish() {
     if (is_in_time && write.done->result->has_value()) continue;
     if (!is_in_time) write.copy->drive->give_up();
     failures.push_back({write.copy, is_in_time ? write.done->result->error().to_string()
-                                               : std::string{"it does not answer"}});
+                                               : std::string{"the drive is not responding"}});
   }
-  if (has_left_) co_return make_error(ErrorCode::Unavailable, "the metadata is left to a copy");
+  if (has_left_) co_return make_error(ErrorCode::Unavailable, "metadata failover is in progress");
   for (const auto& copy : others_) {
     if (!copy->fault.empty()) failures.push_back({copy, copy->fault});
   }
@@ -182,7 +183,7 @@ Task<Result<void>> Copies::finish() {
 // lack.
 Task<Result<void>> Copies::drop(std::vector<Failure> failures) {
   for (const Failure& failure : failures) {
-    telemetry::log_error("go on without a copy of the metadata",
+    telemetry::log_error("failed to update a metadata copy; marked it out of sync",
                          {{"drive", failure.copy->name.place}, {"error", failure.reason}});
     problem_ = fmt::format("{}: {}", failure.copy->name.place, failure.reason);
     not_before_[failure.copy->drive->place()] = env_.clock.now() + options_.retry_after;
@@ -193,14 +194,15 @@ Task<Result<void>> Copies::drop(std::vector<Failure> failures) {
 
 Task<Result<void>> Copies::drop_all(std::string reason) {
   if (others_.empty() && is_agreed_) co_return Result<void>{};
-  if (!others_.empty()) telemetry::log_info("end the copies of the metadata", {{"reason", reason}});
+  if (!others_.empty())
+    telemetry::log_info("dropped the standby metadata copies", {{"reason", reason}});
   problem_ = std::move(reason);
   others_.clear();
   co_return co_await agree(names());
 }
 
 Task<Result<void>> Copies::tidy(HardState state) {
-  if (!is_wanted_) co_return co_await drop_all("enough other nodes have the metadata");
+  if (!is_wanted_) co_return co_await drop_all("enough other nodes replicate the metadata");
   if (candidate_ != nullptr) {
     PREDA_CO_CHECK(co_await take_in(state));
   }
@@ -261,11 +263,11 @@ Task<bool> Copies::leave(std::string reason) {
   const auto agreed = co_await records_->agree(std::move(without));
   if (!agreed) {
     has_left_ = false;
-    telemetry::log_error("cannot leave the metadata to a copy",
+    telemetry::log_error("failed to start the metadata failover",
                          {{"error", agreed.error().to_string()}});
     co_return false;
   }
-  telemetry::log_error("leave the metadata to a copy on another drive",
+  telemetry::log_error("started a metadata failover to another drive",
                        {{"here", options_.data_dir}, {"reason", reason}});
   if (options_.on_left) options_.on_left(reason);
   co_return true;

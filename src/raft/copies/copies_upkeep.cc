@@ -51,7 +51,7 @@ Task<void> Copies::look() {
     co_return;
   const auto drive = free_drive();
   if (drive == nullptr) {
-    if (problem_.empty()) problem_ = "no other drive takes one";
+    if (problem_.empty()) problem_ = "no other drive can store a copy";
     co_return;
   }
   const auto made = co_await make(drive);
@@ -62,7 +62,7 @@ Task<void> Copies::look() {
   not_before_[drive->place()] = env_.clock.now() + (is_early ? Duration{1s} : options_.retry_after);
   if (is_early) co_return;
   problem_ = fmt::format("{}: {}", drive->place(), made.error().to_string());
-  telemetry::log_warn("cannot make a copy of the metadata",
+  telemetry::log_warn("failed to create a metadata copy",
                       {{"drive", drive->place()}, {"error", made.error().to_string()}});
 }
 
@@ -92,7 +92,7 @@ Task<void> Copies::maintain(std::shared_ptr<LogCopy> copy) {
   not_before_[copy->drive->place()] =
       env_.clock.now() + (is_early ? Duration{1s} : options_.retry_after);
   if (is_early) co_return;
-  telemetry::log_warn("cannot renew the state of a copy of the metadata",
+  telemetry::log_warn("failed to refresh the checkpoint of a metadata copy",
                       {{"drive", copy->name.place}, {"error", copied.error().to_string()}});
 }
 
@@ -183,7 +183,7 @@ Task<Result<void>> Copies::make(std::shared_ptr<CopyDrive> drive) {
     while (candidate_ == copy && !is_halted_) co_await changed_.wait();
     if (is_in_order(copy)) {
       copy->verified_at = env_.clock.now();
-      telemetry::log_info("a copy of the metadata is in order", {{"drive", drive->place()}});
+      telemetry::log_info("synchronized a metadata copy", {{"drive", drive->place()}});
       co_return Result<void>{};
     }
     if (candidate_error_) co_return *candidate_error_;
@@ -207,7 +207,7 @@ Task<Result<void>> Copies::copy_state(std::shared_ptr<LogCopy> copy) {
   PREDA_CO_CHECK(co_await source_->state.prepare_checkpoint());
   PREDA_CO_TRY(const StatePoint point, co_await source_->state.checkpoint(from));
   const auto described = source_->describe(point);
-  if (!described) co_return make_error(ErrorCode::Unavailable, "nothing was applied yet");
+  if (!described) co_return make_error(ErrorCode::Unavailable, "no log entry has been applied yet");
   // After a restart the active state may be older than the start of the copy's log.
   if (described->index < copy->checkpoint.snapshot.index)
     co_return make_error(ErrorCode::Unavailable, "the log is still being applied");
@@ -225,7 +225,7 @@ Task<Result<void>> Copies::copy_state(std::shared_ptr<LogCopy> copy) {
   PREDA_CO_TRY(const SpaceInfo space,
                co_await drive.in_time(drive.files().space(copy->directory), kDriveTimeout));
   if (space.free_bytes < 2 * state_bytes + 2 * options_.log_bytes)
-    co_return make_error(ErrorCode::NoSpace, "there is no room for a copy of the metadata");
+    co_return make_error(ErrorCode::NoSpace, "not enough free space for a metadata copy");
   const std::string to = checkpoint_directory_in(copy->directory, manifest);
   PREDA_CO_CHECK(co_await drive.in_time(drive.files().create_directories(to), kDriveTimeout));
   std::vector<std::uint64_t> checksums;

@@ -120,7 +120,7 @@ class Choice {
 
   void reject(const std::string& directory, const Error& error) {
     problems_ += fmt::format("{}{} ({})", problems_.empty() ? "" : ", ", directory, error.detail);
-    telemetry::log_error("cannot use a copy of the metadata",
+    telemetry::log_error("failed to open a metadata copy",
                          {{"place", directory}, {"error", error.to_string()}});
   }
 
@@ -196,8 +196,8 @@ class Choice {
     if (has_other_nodes_ && !search_.is_decided) co_return co_await begin_anew();
     co_return make_error(
         ErrorCode::Unavailable,
-        fmt::format("no copy of the metadata that has everything can be used: {}. Put one of "
-                    "these drives back, or restore a backup (`predastore meta restore`)",
+        fmt::format("no in-sync metadata copy is usable: {}. Reconnect one of these drives, or "
+                    "restore a backup (`predastore meta restore`)",
                     problems_));
   }
 
@@ -239,7 +239,7 @@ class Choice {
   Task<Result<void>> begin_anew() {
     use_home();
     CopyDrive& home = *search_.home;
-    telemetry::log_warn("begin without metadata: the other nodes have it",
+    telemetry::log_warn("started without metadata; it will be fetched from other nodes",
                         {{"directory", home.place()}});
     PREDA_CO_CHECK(co_await home.in_time(put_aside(search_.home, home.place()), kDriveTimeout));
     while (used_->id == 0) used_->id = env_.random.next_u64();
@@ -255,7 +255,7 @@ class Choice {
     PREDA_CO_CHECK(co_await records_->claim(search_.is_decided));
     PREDA_CO_CHECK(co_await records_->agree(std::move(names)));
     if (!used_->checkpoint) co_return Result<void>{};
-    telemetry::log_warn("go on with a copy of the metadata", {{"directory", used_->directory}});
+    telemetry::log_warn("failed over to a metadata copy", {{"directory", used_->directory}});
     co_return co_await used_->drive->in_time(
         put_in_use(used_->drive, used_->directory, *used_->checkpoint), kDriveTimeout);
   }

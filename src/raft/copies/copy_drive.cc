@@ -38,10 +38,9 @@ Task<Result<void>> CopyDrive::lock() {
     }
     if (locked.error().code != ErrorCode::Conflict) co_return Result<void>{};
     if (env_.clock.now() >= until)
-      co_return make_error(ErrorCode::Conflict,
-                           directory() +
-                               ": another process uses it: a second server with the "
-                               "same configuration, or in another container");
+      co_return make_error(ErrorCode::Conflict, directory() +
+                                                    ": another process uses it. Stop the other "
+                                                    "server, which may be in another container");
     co_await sleep_for(env_.clock, kLockRetry);
   }
 }

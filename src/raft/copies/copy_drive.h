@@ -30,7 +30,7 @@ class CopyDrive {
   std::shared_ptr<Pending<T>> begin(Task<Result<T>> work) {
     auto pending = std::make_shared<Pending<T>>(env_.clock);
     if (is_given_up_) {
-      pending->resolve(make_error(ErrorCode::Unavailable, place_ + " does not answer"));
+      pending->resolve(make_error(ErrorCode::Unavailable, place_ + " is not responding"));
     } else {
       tasks_.spawn(resolve<T>(std::move(work), pending));
     }
@@ -43,7 +43,7 @@ class CopyDrive {
     const bool is_in_time = co_await pending->wait_until(env_.clock.now() + within);
     if (!is_in_time) {
       give_up();
-      co_return make_error(ErrorCode::TimedOut, place_ + " does not answer");
+      co_return make_error(ErrorCode::TimedOut, place_ + " is not responding");
     }
     co_return *std::move(pending->result);
   }

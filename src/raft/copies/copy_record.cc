@@ -16,15 +16,15 @@ constexpr std::string_view kChecksumsMagic = "PSU1";
 constexpr std::size_t kNamesMax = 64;
 
 Error damaged(const char* what) {
-  return make_error(ErrorCode::Corruption, std::string("a record of copies with ") + what);
+  return make_error(ErrorCode::Corruption, std::string("corrupt metadata quorum record: ") + what);
 }
 
 Result<Decoder> open_record(std::string_view magic, ByteSpan bytes) {
   const auto found = as_text(bytes.first(std::min(bytes.size(), magic.size())));
   const Decoder in = unsealed(found, bytes);
-  if (!in.ok() || found.substr(0, 3) != magic.substr(0, 3)) return damaged("another checksum");
+  if (!in.ok() || found.substr(0, 3) != magic.substr(0, 3)) return damaged("checksum mismatch");
   if (found != magic)
-    return make_error(ErrorCode::Unsupported, "a record of copies of another version");
+    return make_error(ErrorCode::Unsupported, "unsupported metadata quorum record version");
   return in;
 }
 
@@ -41,7 +41,7 @@ Result<std::vector<CopyName>> decode_names(Decoder& in) {
     CopyName name;
     name.id = in.le<std::uint64_t>();
     name.place = in.string();
-    if (name.id == 0) return damaged("no id");
+    if (name.id == 0) return damaged("missing id");
     names.push_back(std::move(name));
   }
   return names;
@@ -65,7 +65,7 @@ Result<CopyRecord> decode_copy_record(ByteSpan bytes) {
   PREDA_TRY(Decoder in, open_record(kRecordMagic, bytes));
   CopyRecord record;
   const ByteSpan cluster = in.raw(sizeof(ClusterId));
-  if (!in.ok()) return damaged("another length than it says");
+  if (!in.ok()) return damaged("length mismatch");
   record.cluster = ClusterId::from(cluster);
   record.node = NodeId{in.le<std::uint64_t>()};
   record.id = in.le<std::uint64_t>();
@@ -74,8 +74,8 @@ Result<CopyRecord> decode_copy_record(ByteSpan bytes) {
   record.agreed.step = in.le<std::uint64_t>();
   PREDA_TRY(record.agreed.witnesses, decode_names(in));
   PREDA_TRY(record.agreed.whole, decode_names(in));
-  if (!in.finished()) return damaged("another length than it says");
-  if (record.id == 0) return damaged("no id");
+  if (!in.finished()) return damaged("length mismatch");
+  if (record.id == 0) return damaged("missing id");
   return record;
 }
 
@@ -88,7 +88,7 @@ std::string encode_copy_id(std::uint64_t id) {
 Result<std::uint64_t> decode_copy_id(ByteSpan bytes) {
   PREDA_TRY(Decoder in, open_record(kIdMagic, bytes));
   const auto id = in.le<std::uint64_t>();
-  if (!in.finished() || id == 0) return damaged("no id");
+  if (!in.finished() || id == 0) return damaged("missing id");
   return id;
 }
 
@@ -105,7 +105,7 @@ Result<CommitMark> decode_commit_mark(ByteSpan bytes) {
   mark.index = in.le<std::uint64_t>();
   mark.term = in.le<std::uint64_t>();
   mark.checksum = in.le<std::uint64_t>();
-  if (!in.finished()) return damaged("a wrong length");
+  if (!in.finished()) return damaged("invalid length");
   return mark;
 }
 
@@ -119,7 +119,7 @@ Result<std::vector<std::uint64_t>> decode_state_checksums(ByteSpan bytes) {
   PREDA_TRY(Decoder in, open_record(kChecksumsMagic, bytes));
   std::vector<std::uint64_t> checksums;
   while (in.ok() && !in.finished()) checksums.push_back(in.le<std::uint64_t>());
-  if (!in.ok()) return damaged("a wrong length");
+  if (!in.ok()) return damaged("invalid length");
   return checksums;
 }
 

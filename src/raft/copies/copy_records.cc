@@ -94,7 +94,7 @@ Task<Result<void>> CopyRecords::load() {
     const bool is_in_time = co_await reads[i]->wait_until(until);
     if (!is_in_time) {
       slot.drive->give_up();
-      slot.problem = "it does not answer";
+      slot.problem = "the drive is not responding";
       continue;
     }
     const Result<Contents>& read = *reads[i]->result;
@@ -117,9 +117,11 @@ Result<void> CopyRecords::check_owner(const CopyDrive& drive, const Contents& co
   const auto& record = contents.record;
   if (!record || node_ == NodeId{} || (record->cluster == cluster_ && record->node == node_))
     return {};
-  return make_error(ErrorCode::InvalidArgument,
-                    fmt::format("its record is of another node; remove {} if that one is gone",
-                                drive.directory()));
+  return make_error(
+      ErrorCode::InvalidArgument,
+      fmt::format(
+          "its quorum record belongs to another node; remove {} if that node no longer exists",
+          drive.directory()));
 }
 
 std::shared_ptr<CopyDrive> CopyRecords::drive_at(const std::string& place) const {
@@ -187,7 +189,7 @@ Result<void> CopyRecords::check_quorum() const {
     total = agreed_.witnesses.size();
   }
   if (2 * static_cast<std::size_t>(found) > total || !needs_quorum()) return {};
-  return too_few("the node does not start");
+  return too_few("cannot start the node");
 }
 
 Error CopyRecords::too_few(const char* what) const {
@@ -196,19 +198,19 @@ Error CopyRecords::too_few(const char* what) const {
     const auto& record = slot.contents.record;
     if (record && has_witness(agreed_.witnesses, record->id) && slot.problem.empty()) continue;
     problems += fmt::format("{}{} ({})", problems.empty() ? "" : ", ", slot.drive->place(),
-                            slot.problem.empty() ? "it is a new one" : slot.problem);
+                            slot.problem.empty() ? "the drive is new" : slot.problem);
   }
   for (const CopyName& witness : agreed_.witnesses) {
     if (slot_of(witness) != nullptr || drive_at(witness.place) != nullptr) continue;
-    problems += fmt::format("{}{} (the configuration does not name it)",
-                            problems.empty() ? "" : ", ", witness.place);
+    problems +=
+        fmt::format("{}{} (not in the configuration)", problems.empty() ? "" : ", ", witness.place);
   }
   return make_error(
       ErrorCode::Unavailable,
-      fmt::format("{}, since most drives of this node are needed to know which copy of the "
-                  "metadata is the newest. Put back what was here: {}. If that is gone for good: "
-                  "`predastore meta recover`",
-                  what, problems));
+      fmt::format(
+          "{}: a majority of this node's drives is required to identify the newest metadata copy. "
+          "Reconnect these drives: {}. If they are permanently lost, run `predastore meta recover`",
+          what, problems));
 }
 
 Task<Result<void>> CopyRecords::claim(bool is_decided) {
@@ -228,11 +230,11 @@ Task<Result<void>> CopyRecords::claim(bool is_decided) {
     co_return make_error(ErrorCode::Unavailable, fmt::format("{} drives must be writable", needed));
   }
   if (is_majority(agreed_.witnesses) || !needs_quorum()) co_return Result<void>{};
-  if (!is_decided) co_return too_few("the node does not start");
+  if (!is_decided) co_return too_few("cannot start the node");
   run_ += kRunsOfDecision;
   co_await store(none);
   agreed_.witnesses = stored_names();
-  if (agreed_.witnesses.empty()) co_return too_few("no drive can be written");
+  if (agreed_.witnesses.empty()) co_return too_few("no drive is writable");
   co_return Result<void>{};
 }
 
@@ -282,7 +284,8 @@ Task<void> CopyRecords::store(CopyAgreement agreement) {
     slot.has_stored = is_in_time && writes[i]->result->has_value();
     slot.problem.clear();
     if (slot.has_stored) continue;
-    slot.problem = is_in_time ? writes[i]->result->error().to_string() : "it does not answer";
+    slot.problem =
+        is_in_time ? writes[i]->result->error().to_string() : "the drive is not responding";
   }
 }
 
@@ -299,7 +302,7 @@ Task<Result<void>> CopyRecords::commit(CopyAgreement next) {
   proposed_ = next;
   co_await store(next);
   if (!is_majority(next.witnesses) || !is_majority(agreed_.witnesses))
-    co_return too_few("which copies of the metadata are whole cannot be written");
+    co_return too_few("failed to record which metadata copies are in sync");
   agreed_ = std::move(next);
   proposed_.reset();
   co_return Result<void>{};

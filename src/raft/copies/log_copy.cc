@@ -51,7 +51,8 @@ Task<Result<void>> catch_up(std::shared_ptr<LogCopy> copy, EntryLog* log, Durati
   const std::uint64_t base = std::max(own.base_index(), log->terms().base_index());
   while (same > base && own.term_at(same) != log->terms().term_at(same)) --same;
   if (same < base || own.term_at(same) != log->terms().term_at(same))
-    co_return make_error(ErrorCode::NotFound, "the log does not reach back to that of the copy");
+    co_return make_error(ErrorCode::NotFound,
+                         "the log no longer has the entries that the copy needs");
   while (same < log->terms().last_index()) {
     PREDA_CO_TRY(std::vector<Entry> entries,
                  co_await log->read(same + 1, log->terms().last_index(), kPieceBytes));

@@ -12,7 +12,7 @@ constexpr std::uint8_t kVersion = 1;
 constexpr std::size_t kMemberBytes = 8 + 8 + 1;
 
 Error nonsense(const char* what) {
-  return make_error(ErrorCode::Corruption, std::string("a raft configuration with ") + what);
+  return make_error(ErrorCode::Corruption, std::string("invalid Raft configuration: ") + what);
 }
 
 std::string name_of(VoterId id) { return "replica " + std::to_string(id.value()); }
@@ -53,23 +53,22 @@ Result<Configuration> decode_configuration(ByteSpan bytes) {
   Decoder decoder(bytes);
   const auto version = decoder.le<std::uint8_t>();
   const auto count = decoder.le<std::uint32_t>();
-  if (!decoder.ok() || version != kVersion) return nonsense("a broken head");
+  if (!decoder.ok() || version != kVersion) return nonsense("malformed header");
   if (count > kMembersMax || count != decoder.remaining() / kMemberBytes)
-    return nonsense("another length than it says");
+    return nonsense("length mismatch");
   Configuration configuration;
   for (std::uint32_t i = 0; i < count; ++i) {
     Member member;
     member.id = VoterId{decoder.le<std::uint64_t>()};
     member.node = NodeId{decoder.le<std::uint64_t>()};
     const auto is_voter = decoder.le<std::uint8_t>();
-    if (is_voter > 1) return nonsense("a member of an unknown kind");
+    if (is_voter > 1) return nonsense("unknown member type");
     member.is_voter = is_voter == 1;
-    if (i > 0 && member.id <= configuration.members.back().id)
-      return nonsense("members out of order");
+    if (i > 0 && member.id <= configuration.members.back().id) return nonsense("unsorted members");
     configuration.members.push_back(member);
   }
-  if (!decoder.finished()) return nonsense("another length than it says");
-  if (configuration.voter_count() == 0) return nonsense("nobody to vote");
+  if (!decoder.finished()) return nonsense("length mismatch");
+  if (configuration.voter_count() == 0) return nonsense("no voters");
   return configuration;
 }
 
@@ -79,25 +78,26 @@ Result<Configuration> changed(const Configuration& configuration, const MemberCh
   const bool is_there = found != next.members.end();
   if (change.kind == MemberChange::Kind::add_learner) {
     if (is_there)
-      return make_error(ErrorCode::InvalidArgument, name_of(change.id) + " is a member already");
+      return make_error(ErrorCode::InvalidArgument, name_of(change.id) + " is already a member");
     if (next.members.size() >= kMembersMax)
-      return make_error(ErrorCode::InvalidArgument, "the group has as many members as it may");
+      return make_error(ErrorCode::InvalidArgument, "the Raft group has reached its member limit");
     next.members.push_back({change.id, change.node, false});
     return configuration_of(std::move(next.members));
   }
   if (!is_there)
-    return make_error(ErrorCode::InvalidArgument, name_of(change.id) + " is no member");
+    return make_error(ErrorCode::InvalidArgument, name_of(change.id) + " is not a member");
   if (change.kind == MemberChange::Kind::remove) {
     next.members.erase(found);
   } else {
     const bool is_promotion = change.kind == MemberChange::Kind::promote;
     if (found->is_voter == is_promotion)
-      return make_error(ErrorCode::InvalidArgument,
-                        name_of(change.id) + (is_promotion ? " votes already" : " does not vote"));
+      return make_error(
+          ErrorCode::InvalidArgument,
+          name_of(change.id) + (is_promotion ? " is already a voter" : " is not a voter"));
     found->is_voter = is_promotion;
   }
   if (next.voter_count() == 0)
-    return make_error(ErrorCode::InvalidArgument, "nobody would be left to vote");
+    return make_error(ErrorCode::InvalidArgument, "cannot remove the last voter");
   return next;
 }
 

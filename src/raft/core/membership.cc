@@ -80,18 +80,20 @@ Result<void> Core::check_change(const MemberChange& change, const Configuration&
     return is_heard(progress, now) && progress.round >= asked;
   };
   if (transfer_to_.has_value())
-    return make_error(ErrorCode::Unavailable, "the leadership is being handed over");
+    return make_error(ErrorCode::Unavailable, "a leadership transfer is in progress; retry later");
   if (commit_index_ < term_start_index_)
-    return make_error(ErrorCode::Unavailable, "nothing of the leader's term is committed yet");
+    return make_error(ErrorCode::Unavailable,
+                      "the new leader has not committed an entry yet; retry later");
   if (!is_configuration_committed())
-    return make_error(ErrorCode::Unavailable, "another change of members is under way");
+    return make_error(ErrorCode::Unavailable,
+                      "another membership change is in progress; retry later");
   if (change.kind == MemberChange::Kind::promote) {
     const Progress& learner = progress_.at(change.id);
     const std::uint64_t lag = log_.last_index() - std::min(learner.match, log_.last_index());
-    if (!answers(learner)) return make_error(ErrorCode::Unavailable, "the learner is not heard");
+    if (!answers(learner)) return make_error(ErrorCode::Unavailable, "the learner is unreachable");
     if (lag > options_.append_entries_max)
       return make_error(ErrorCode::Unavailable,
-                        "the learner lacks " + std::to_string(lag) + " entries");
+                        "the learner is behind by " + std::to_string(lag) + " entries");
   }
   std::size_t heard = 0;
   for (const Member& member : next.members) {
@@ -103,9 +105,10 @@ Result<void> Core::check_change(const MemberChange& change, const Configuration&
   }
   if (heard < next.majority())
     return make_error(ErrorCode::Unavailable,
-                      "it would cost the majority: of the " + std::to_string(next.voter_count()) +
-                          " voters that there would be, " + std::to_string(heard) +
-                          " are heard, and " + std::to_string(next.majority()) + " are needed");
+                      "the change would lose quorum: of " + std::to_string(next.voter_count()) +
+                          " resulting voters, " + std::to_string(heard) + " are reachable and " +
+                          std::to_string(next.majority()) +
+                          " are required. Start the stopped voters first");
   return {};
 }
 

@@ -132,10 +132,10 @@ TEST(RaftMembership, a_learner_that_lags_is_not_promoted) {
   cluster.settle(3);
   const auto lagging = cluster.change(leader, Kind::promote, kFourth);
   EXPECT_EQ(lagging.error().code, ErrorCode::Unavailable);
-  EXPECT_NE(lagging.error().detail.find("lacks "), std::string::npos) << lagging.error().detail;
+  EXPECT_NE(lagging.error().detail.find("behind by "), std::string::npos) << lagging.error().detail;
   cluster.settle(30);
   const auto silent = cluster.change(leader, Kind::promote, kFourth);
-  EXPECT_NE(silent.error().detail.find("not heard"), std::string::npos);
+  EXPECT_NE(silent.error().detail.find("unreachable"), std::string::npos);
   cluster.heal();
   cluster.settle();
   EXPECT_TRUE(cluster.change(leader, Kind::promote, kFourth).has_value());
@@ -151,7 +151,7 @@ TEST(RaftMembership, a_change_that_would_cost_the_majority_is_refused) {
   cluster.settle(30);
   const auto refused = cluster.change(leader, Kind::remove, alive);
   EXPECT_EQ(refused.error().code, ErrorCode::Unavailable);
-  EXPECT_NE(refused.error().detail.find("majority"), std::string::npos);
+  EXPECT_NE(refused.error().detail.find("quorum"), std::string::npos);
   EXPECT_EQ(cluster.change(leader, Kind::demote, alive).error().code, ErrorCode::Unavailable);
   make(cluster, Kind::remove, dead);
   EXPECT_EQ(cluster.at(leader).core->configuration().voter_count(), 2u);
@@ -185,7 +185,7 @@ TEST(RaftMembership, no_change_while_the_leadership_is_handed_over) {
   const auto refused = cluster.change(leader, Kind::add_learner, kFourth);
   ASSERT_FALSE(refused.has_value());
   EXPECT_EQ(refused.error().code, ErrorCode::Unavailable);
-  EXPECT_NE(refused.error().detail.find("handed over"), std::string::npos);
+  EXPECT_NE(refused.error().detail.find("leadership transfer"), std::string::npos);
   cluster.settle(20);  // long enough to give it up
   ASSERT_EQ(cluster.leader(), leader);
   EXPECT_TRUE(cluster.change(leader, Kind::add_learner, kFourth).has_value());
@@ -447,7 +447,7 @@ TEST(RaftMembership, a_voter_that_died_a_moment_ago_does_not_count_for_a_change)
     cluster.settle(3);
     const auto refused = cluster.change(leader, kind, alive, asked);
     ASSERT_FALSE(refused.has_value());
-    EXPECT_NE(refused.error().detail.find("majority"), std::string::npos);
+    EXPECT_NE(refused.error().detail.find("quorum"), std::string::npos);
     EXPECT_TRUE(cluster.change(leader, kind, dead, asked).has_value());
     cluster.settle();
     ASSERT_TRUE(cluster.propose(*cluster.leader(), "with two"));

@@ -90,7 +90,7 @@ Task<Result<void>> EntryLog::load_segment(std::string name, bool is_last) {
   PREDA_CO_TRY(const Buffer bytes, co_await segment.file->read(0, read_bytes));
   const auto head = decode_log_head(bytes);
   if (is_log_head_of_other_version(bytes))
-    co_return make_error(ErrorCode::Unsupported, segment.path + ": a log of another version");
+    co_return make_error(ErrorCode::Unsupported, segment.path + ": unsupported log version");
   if (!head.has_value() || head->sequence != segment.sequence) co_return damaged(segment.path, 0);
   segment.before_index = head->before_index;
   segment.before_term = head->before_term;
