@@ -57,7 +57,7 @@ class DriveCheck {
       if (id) {
         ids.push_back(*id);
       } else {
-        report_.problems.push_back(name + ": not the name of a shard file");
+        report_.problems.push_back(name + ": invalid shard file name");
       }
     }
     PREDA_CO_CHECK(co_await find_identity(ids));
@@ -121,7 +121,7 @@ class DriveCheck {
     if (!found->has_trailer) {
       (void)recovery.take_damage();
       report_.notes.push_back(shard_file_name(id) +
-                              ": was open at the last stop, is sealed at the next start");
+                              ": was open at shutdown; the next start seals it");
     }
     PREDA_CO_TRY(const auto listed, co_await recovery.load(*found));
     PREDA_CO_TRY(const auto scanned, co_await recovery.scan_file(*found));
@@ -131,10 +131,11 @@ class DriveCheck {
     for (const RecordHeader& record : listed) {
       if (good.contains(record.own_offset_bytes)) continue;
       say({drive_options_->drive, record.key, record.write_id, id, record.own_offset_bytes,
-           fmt::format("a {} that the file's index names is damaged", name_of(record.kind))});
+           fmt::format("a {} listed in the file's index is damaged", name_of(record.kind))});
     }
     if (listed.size() < scanned.size())
-      report_.problems.push_back(shard_file_name(id) + ": records that its index does not name");
+      report_.problems.push_back(shard_file_name(id) +
+                                 ": has records that are missing from its index");
     report_.record_count += listed.size();
     for (const RecordHeader& record : listed) {
       if (record.kind != RecordKind::segment)
@@ -153,7 +154,7 @@ class DriveCheck {
     report_.live_bytes = usage_.live_bytes();
     for (const auto& [id, file] : usage_.files()) {
       if (file.live_bytes > file.size_bytes)
-        report_.problems.push_back(shard_file_name(id) + ": more is live in it than it is long");
+        report_.problems.push_back(shard_file_name(id) + ": live bytes exceed the file size");
     }
     return entries->status();
   }
@@ -176,7 +177,8 @@ class DriveCheck {
     if (options_.repair_index) co_return write_index(index);
     PREDA_CO_TRY(const auto state, get_state(index));
     if (!state || *state != IndexState{drive_options_->drive, last_decision_}) {
-      report_.notes.push_back("kv: not as far as the files; it is rebuilt at the next start");
+      report_.notes.push_back(
+          "kv: the index is behind the shard files; it is rebuilt at the next start");
       co_return Result<void>{};
     }
     co_return compare(index);
@@ -192,23 +194,23 @@ class DriveCheck {
       const bool is_extra = !mine->valid() || (theirs->valid() && theirs->key() < mine->key());
       const bool is_missing = !theirs->valid() || (mine->valid() && mine->key() < theirs->key());
       const auto key = decode_shard_key(is_extra ? theirs->key() : mine->key());
-      const std::string name = key ? describe(*key) : std::string{"a key of no shard"};
+      const std::string name = key ? describe(*key) : std::string{"invalid shard key"};
       if (is_extra) {
-        report_.problems.push_back("kv: names a shard that no file holds: " + name);
+        report_.problems.push_back("kv: indexed shard not found in any file: " + name);
         theirs->next();
         continue;
       }
       if (is_missing) {
-        report_.problems.push_back("kv: does not name a shard that the files hold: " + name);
+        report_.problems.push_back("kv: stored shard missing from the index: " + name);
         mine->next();
         continue;
       }
       PREDA_TRY(const IndexEntry expected, decode_entry(mine->value()));
       const auto entry = decode_entry(theirs->value());
       if (!entry) {
-        report_.problems.push_back("kv: a damaged entry: " + name);
+        report_.problems.push_back("kv: damaged entry: " + name);
       } else if (!is_same(*entry, expected)) {
-        report_.problems.push_back("kv: another place or try than the files hold: " + name);
+        report_.problems.push_back("kv: location or write id differs from the files: " + name);
       }
       mine->next();
       theirs->next();
@@ -257,7 +259,7 @@ Task<Result<std::string>> describe_file(Environment env, std::string path) {
   const auto id = parse_shard_file_name(slash == std::string::npos ? path : path.substr(slash + 1));
   if (!id)
     co_return make_error(ErrorCode::InvalidArgument,
-                         path + ": not the name of a shard file (16 hex digits and .shard)");
+                         path + ": invalid shard file name (expected 16 hex digits and .shard)");
   PREDA_CO_TRY(auto file, co_await env.files.open(path, FileMode{}));
   PREDA_CO_TRY(const Buffer bytes, co_await file->read(0, kFileHeaderSizeBytes));
   std::string text;
@@ -267,7 +269,7 @@ Task<Result<std::string>> describe_file(Environment env, std::string path) {
   const std::string directory = slash == std::string::npos ? "." : path.substr(0, slash);
   if (!directory.ends_with("/shards"))
     co_return make_error(ErrorCode::InvalidArgument,
-                         path + ": name it by a path that ends in shards/<name>.shard");
+                         path + ": the path must end in shards/<name>.shard");
   options->directory = directory.substr(0, directory.size() - 7);
   options->direct_io = false;
   if (header) {

@@ -32,11 +32,11 @@ void check_against_list(const std::string& place, const DriveIdentity& identity,
                         const DriveList& list, std::vector<std::string>& problems) {
   const auto say = [&](const std::string& what) { problems.push_back(place + ": " + what); };
   if (identity.cluster != ClusterId{} && identity.cluster != list.cluster)
-    say("the drive is of another cluster");
+    say("the drive belongs to another cluster");
   if (identity.node != NodeId{} && identity.node != list.node)
-    say(fmt::format("the drive is of node {:016x}", identity.node.value()));
+    say(fmt::format("the drive belongs to node {:016x}", identity.node.value()));
   if (std::ranges::find(list.drives, identity.drive, &KnownDrive::id) == list.drives.end())
-    say(fmt::format("drive {} is not one that the node knows", hex(identity.drive)));
+    say(fmt::format("drive {} is not in the node's drive list", hex(identity.drive)));
 }
 
 }  // namespace
@@ -57,8 +57,8 @@ Task<Result<std::vector<std::string>>> check_identities(Environment env, std::st
       continue;
     }
     if (report.drive && *report.drive != identity->drive)
-      problems.push_back(fmt::format("{}: drive.id says {}, the files say {}", report.at.place,
-                                     hex(identity->drive), hex(*report.drive)));
+      problems.push_back(fmt::format("{}: drive.id has id {}, but the shard files have {}",
+                                     report.at.place, hex(identity->drive), hex(*report.drive)));
     if (!seen.insert(identity->drive).second)
       problems.push_back(fmt::format("{}: drive {} is also at another path", report.at.place,
                                      hex(identity->drive)));

@@ -61,7 +61,8 @@ Task<void> Scrubber::run() {
     position = *next;
     const auto scrubbed = co_await scrub_file(*position, true);
     if (!scrubbed) {
-      telemetry::log_warn("scrub of a file failed", {{"detail", scrubbed.error().to_string()}});
+      telemetry::log_warn("failed to scrub a shard file",
+                          {{"detail", scrubbed.error().to_string()}});
       (void)co_await wake_.wait_until(env_.clock.now() + 60s);
     }
     if (!options_->is_damage_told || options_->is_damage_told()) co_await store_position(position);
@@ -94,7 +95,7 @@ Task<Result<void>> Scrubber::scrub_file(ShardFileId id, bool is_paced) {
   if (!found) {
     if (!writer_->usage().contains(id)) co_return Result<void>{};  // compacted meanwhile
     if (found.error().code != ErrorCode::NotFound) co_return found.error();
-    report({options_->drive, std::nullopt, WriteId{}, id, 0, "a shard file is gone"});
+    report({options_->drive, std::nullopt, WriteId{}, id, 0, "a shard file is missing"});
     co_return co_await check_index(id, {});
   }
   PREDA_CO_TRY(auto loaded, co_await recovery.load(*found));
@@ -163,7 +164,7 @@ Task<Result<void>> Scrubber::check_run(std::shared_ptr<File> file, std::vector<R
     co_await file->forget_cached();
     Damage damage{options_->drive,         record.key,
                   record.write_id,         record.file_id,
-                  record.own_offset_bytes, "a damaged record met by scrub"};
+                  record.own_offset_bytes, "scrub found a damaged record"};
     if (is_dead) damage.key.reset();
     report(std::move(damage));
   }

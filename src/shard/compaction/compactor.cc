@@ -67,7 +67,8 @@ Task<void> Compactor::run() {
   while (!stopping_) {
     const auto removed = co_await run_once();
     if (!removed) {
-      telemetry::log_warn("compaction failed", {{"detail", removed.error().to_string()}});
+      telemetry::log_warn("failed to compact a shard file",
+                          {{"detail", removed.error().to_string()}});
     }
     if (stopping_ || (removed && *removed > 0)) continue;
     (void)co_await wake_.wait_until(env_.clock.now() + options_->compaction_interval);
@@ -242,8 +243,8 @@ Task<Result<void>> Compactor::copy_run(Round& round, std::shared_ptr<File> file,
     if (record.kind == RecordKind::segment) payload = read_record(record, place, bytes);
     if (!payload) {
       hooks_.report({options_->drive, record.key, record.write_id, record.file_id,
-                     record.own_offset_bytes, "a damaged record met by compaction"});
-      co_return make_error(ErrorCode::Corruption, "a damaged record");
+                     record.own_offset_bytes, "compaction found a damaged record"});
+      co_return make_error(ErrorCode::Corruption, "damaged record");
     }
     PREDA_CO_TRY(CompactionOutput * output, co_await output_for(round, record));
     PREDA_CO_TRY(const RecordHeader stored, co_await output->add(record, std::move(*payload)));

@@ -123,7 +123,7 @@ TEST_F(DriveApart, without_a_free_drive_a_shard_is_refused) {
   const Written third = put(1, 2, 3);
   ASSERT_FALSE(third.result);
   EXPECT_EQ(third.result.error().code, ErrorCode::Unavailable);
-  EXPECT_THAT(third.result.error().detail, ::testing::HasSubstr("no drive is free"));
+  EXPECT_THAT(third.result.error().detail, ::testing::HasSubstr("no drive is available"));
   // The chunk is the reason, not the node.
   EXPECT_TRUE(put(2, 2, 3).result);
 }

@@ -22,7 +22,7 @@ Task<Result<void>> DriveSet::change_to(std::vector<DrivePart> wanted, std::strin
   if (closed_) co_return make_error(ErrorCode::Unavailable, "the drives are closed");
   if (wanted.empty() || wanted.size() > kDrivesMax)
     co_return make_error(ErrorCode::InvalidArgument,
-                         fmt::format("a node has 1 to {} drives", kDrivesMax));
+                         fmt::format("a node must have 1 to {} drives", kDrivesMax));
   std::vector<Drive*> leavers;
   for (const auto& drive : drives_) {
     const bool is_wanted = std::ranges::any_of(wanted, [&drive](const DrivePart& part) {
@@ -33,8 +33,9 @@ Task<Result<void>> DriveSet::change_to(std::vector<DrivePart> wanted, std::strin
   PREDA_CO_CHECK(check_leavers(leavers));
   const Drive* const to_replace = find_in(replaced);
   if (to_replace != nullptr && (takes_part(*to_replace) || to_replace->is_opening))
-    co_return make_error(ErrorCode::Conflict,
-                         fmt::format("the drive at {} works: remove it first", replaced));
+    co_return make_error(
+        ErrorCode::Conflict,
+        fmt::format("cannot replace the drive at {}: it is in service. Remove it first", replaced));
   // What can be refused comes first.
   for (const DrivePart& part : wanted) {
     Drive* const there = find_in(part.at.directory);
@@ -66,8 +67,8 @@ Result<void> DriveSet::check_leavers(const std::vector<Drive*>& leavers) const {
                           drive->store->status().live_bytes == 0;
     if (!is_empty)
       return make_error(ErrorCode::Conflict,
-                        fmt::format("the drive at {} still has shards, or may get some: let it "
-                                    "leave first, with drain = true in its section",
+                        fmt::format("cannot remove the drive at {}: it is not drained. Set drain = "
+                                    "true in its section and wait until it is empty",
                                     drive->part.at.place));
   }
   return {};
@@ -109,7 +110,7 @@ Task<Result<void>> DriveSet::take_in(DrivePart part, Drive* replaced) {
   } else {
     drives_.push_back(std::move(drive));
   }
-  telemetry::log_info("take a drive in",
+  telemetry::log_info("added a drive",
                       {{"drive", to_hex(added->id.span())}, {"place", added->part.at.place}});
   tasks_.spawn(open_drive(added));
   tasks_.spawn(watch_space(added));
@@ -144,7 +145,7 @@ Task<Result<void>> DriveSet::let_go(Drive* drive) {
   list_ = std::move(list);
   for (const auto& other : drives_)
     other->is_unreconciled = other->is_unreconciled || !is_accounted_for;
-  telemetry::log_info("let a drive go",
+  telemetry::log_info("removed a drive",
                       {{"drive", to_hex(drive->id.span())}, {"place", drive->part.at.place}});
   const auto at =
       std::ranges::find_if(drives_, [drive](const auto& one) { return one.get() == drive; });

@@ -82,7 +82,7 @@ TEST_F(DriveChanges, a_drive_goes_only_when_its_shards_have_left) {
   machine_.options.drives.pop_back();
   const auto refused = change();
   ASSERT_FALSE(refused);
-  EXPECT_THAT(refused.error().detail, HasSubstr("still has shards"));
+  EXPECT_THAT(refused.error().detail, HasSubstr("not drained"));
   for (std::uint32_t i = 0; i < kShards; ++i) {
     if (!machine_.is_on(2, i)) continue;
     ASSERT_TRUE(copy(i, 2, 0));

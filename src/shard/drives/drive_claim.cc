@@ -78,15 +78,15 @@ class Claim {
     if (!list) {
       // The drives say themselves who they are; which are missing is not known any more, so all of
       // them are to be reconciled.
-      telemetry::log_error("make the list of drives anew",
+      telemetry::log_error("failed to read the drive list; rebuilding it",
                            {{"file", list_path_}, {"error", list.error().detail}});
       co_return Result<void>{};
     }
     if (list->cluster != cluster_ || list->node != node_)
       co_return make_error(ErrorCode::InvalidArgument,
                            list_path_ +
-                               " is of another cluster or node: storage.data_dir is to "
-                               "name the directory of this node");
+                               " belongs to another cluster or node; set storage.data_dir to the "
+                               "directory of this node");
     known_ = std::move(*list);
     co_return Result<void>{};
   }
@@ -139,9 +139,9 @@ class Claim {
       if (locked) seen->lock = std::move(*locked);
       if (locked || locked.error().code != ErrorCode::Conflict) co_return Result<void>{};
       if (env_.clock.now() >= until)
-        co_return refusal(*seen,
-                          "another process uses it: a second server with the same "
-                          "configuration, or in another container");
+        co_return refusal(
+            *seen,
+            "another process uses it. Stop the other server, which may be in another container");
       co_await sleep_for(env_.clock, kLockRetry);
     }
   }
@@ -161,7 +161,7 @@ class Claim {
       }
       if (identity.error().code == ErrorCode::Unsupported)
         co_return make_error(ErrorCode::Unsupported, path + ": " + identity.error().detail);
-      telemetry::log_error("find a damaged identity of a drive",
+      telemetry::log_error("failed to read a drive identity",
                            {{"file", path}, {"error", identity.error().detail}});
     } else if (bytes.error().code != ErrorCode::NotFound) {
       seen.problem = bytes.error().to_string();
@@ -203,9 +203,8 @@ class Claim {
     for (const Seen& seen : seen_) {
       if (seen.has_files && find_known_at(seen.at.place) == nullptr)
         return refusal(seen,
-                       "shard files, but no drive.id that says whose they are; put it back "
-                       "(`predastore inspect` of a shard file tells the ids), or empty the "
-                       "directory");
+                       "found shard files, but no drive.id. Restore that file (`predastore "
+                       "inspect` of a shard file shows the ids), or empty the directory");
       if (!seen.identity) continue;
       found.push_back(*seen.identity);
       found.back().place = seen.at.place;
@@ -243,7 +242,7 @@ class Claim {
       // Given up before, or the list is lost. A drive of the first version had no list at all.
       drive.is_unreconciled = has_list_ || !seen.is_first_version;
       if (drive.is_unreconciled)
-        telemetry::log_warn("take a drive that was not known",
+        telemetry::log_warn("adopted an unlisted drive",
                             {{"drive", name_of(drive.id)}, {"place", drive.at.place}});
     }
     if (seen.is_first_version) {
@@ -262,7 +261,7 @@ class Claim {
     const Result<void> stored = co_await store_identity(drive);
     if (stored) {
       if (!is_first_start)
-        telemetry::log_warn("make a new drive",
+        telemetry::log_warn("initialized a new drive",
                             {{"drive", name_of(drive.id)}, {"place", drive.at.place}});
       co_return drive;
     }
@@ -312,7 +311,7 @@ class Claim {
     }
     for (const KnownDrive& drive : known_.drives) {
       if (is_claimed(drive.id)) continue;
-      telemetry::log_error("give up a drive that is gone",
+      telemetry::log_error("marked a missing drive as lost",
                            {{"drive", name_of(drive.id)}, {"place", drive.place}});
       list.lost.push_back({drive.id, drive.place, false});
     }
@@ -353,18 +352,18 @@ Result<void> check_drive_owners(ClusterId cluster, NodeId node,
     const bool has_owner = identity.cluster != ClusterId{};
     if (has_owner && identity.cluster != cluster)
       return refusal(
-          fmt::format("belongs to cluster {}, not to this one ({}); put the right drive there, or "
-                      "an empty directory",
+          fmt::format("belongs to cluster {}, not to this cluster ({}); mount the correct drive or "
+                      "use an empty directory",
                       to_hex(identity.cluster.span()), to_hex(cluster.span())));
     if (has_owner && identity.node != node)
       return refusal(
-          fmt::format("belongs to node {:016x}, this is node {:016x}; put the right drive there, "
-                      "or an empty directory",
+          fmt::format("belongs to node {:016x}, this is node {:016x}; mount the correct drive or "
+                      "use an empty directory",
                       identity.node.value(), node.value()));
     const auto [other, is_first] = places.try_emplace(identity.drive, identity.place);
     if (!is_first)
       return refusal(
-          fmt::format("is at {} as well: one of the two is a copy; take it away, an empty "
+          fmt::format("is also at {}: one of the two is a copy. Remove the copy; an empty "
                       "directory becomes a new drive",
                       other->second));
   }

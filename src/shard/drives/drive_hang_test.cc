@@ -59,7 +59,7 @@ TEST_F(DriveHang, it_is_taken_out_and_the_others_go_on_without_it) {
   EXPECT_LT(machine_.clock.now() - begun, 1s);
   EXPECT_EQ(info(1).state, DriveState::ok);
   ASSERT_TRUE(machine_.run_until([this] { return info(1).state == DriveState::failed; }, 60s));
-  EXPECT_THAT(info(1).problem, HasSubstr("no answer"));
+  EXPECT_THAT(info(1).problem, HasSubstr("has not completed"));
   EXPECT_THAT(machine_.failed, ElementsAre("d1"));
   machine_.settle();
   ASSERT_TRUE(*first);

@@ -32,12 +32,12 @@ Result<std::vector<std::string_view>> lines_of(std::string_view text, std::strin
   const std::string_view first = text.substr(0, text.find('\n'));
   if (first != title && first.starts_with(kind))
     return make_error(ErrorCode::Unsupported,
-                      fmt::format("\"{}\" is of a version that is not known", first));
+                      fmt::format("unsupported format version \"{}\"", first));
   const std::size_t crc_at = text.rfind(std::string{"\n"} + std::string{kCrcWord} + " ");
   if (first != title || crc_at == std::string_view::npos || text.back() != '\n')
-    return make_error(ErrorCode::Corruption, "not a whole file of its kind");
+    return make_error(ErrorCode::Corruption, "the file is truncated or has the wrong format");
   if (with_crc(std::string{text.substr(0, crc_at + 1)}) != text)
-    return make_error(ErrorCode::Corruption, "its checksum is wrong");
+    return make_error(ErrorCode::Corruption, "checksum mismatch");
   std::vector<std::string_view> lines;
   std::string_view rest = text.substr(0, crc_at + 1);
   rest.remove_prefix(first.size() + 1);
@@ -101,7 +101,7 @@ bool take(Target& target, const std::optional<Source>& source) {
 }
 
 Error not_understood(std::string_view line) {
-  return make_error(ErrorCode::Corruption, fmt::format("\"{}\" is not understood", line));
+  return make_error(ErrorCode::Corruption, fmt::format("invalid line \"{}\"", line));
 }
 
 }  // namespace

@@ -214,13 +214,13 @@ TEST_F(DriveClaimTest, a_drive_of_another_node_or_cluster_is_refused_by_name) {
   machine_.options.store.cluster.bytes[5] = std::byte{1};
   expect_refused("belongs to cluster 07");
   machine_.options.list_path = "/data/drives.list";
-  expect_refused("/data/drives.list is of another cluster or node");
+  expect_refused("/data/drives.list belongs to another cluster or node");
 }
 
 TEST_F(DriveClaimTest, a_copy_of_a_drive_is_refused) {
   fill();
   machine_.write_text("/d1/drive.id", machine_.read_text("/d0/drive.id"));
-  expect_refused("is at d0 as well");
+  expect_refused("is also at d0");
 }
 
 TEST_F(DriveClaimTest, a_wiped_drive_is_a_new_one_and_is_to_be_reconciled_until_it_is) {
@@ -353,15 +353,15 @@ TEST_F(DriveClaimTest, fsck_says_what_is_wrong_with_who_the_drives_are) {
   };
   EXPECT_THAT(check(), ::testing::IsEmpty());
   machine_.swap("/d0", "/d2");
-  EXPECT_THAT(check(), ::testing::ElementsAre(HasSubstr("d0: drive.id says"),
-                                              HasSubstr("d2: drive.id says")));
+  EXPECT_THAT(check(), ::testing::ElementsAre(HasSubstr("d0: drive.id has id"),
+                                              HasSubstr("d2: drive.id has id")));
   machine_.swap("/d0", "/d2");
   machine_.write_text("/d1/drive.id", machine_.read_text("/d0/drive.id"));
   EXPECT_THAT(check(), ::testing::Contains(HasSubstr("is also at another path")));
   machine_.disk.live_names.erase("/d1/drive.id");
   EXPECT_THAT(check(), ::testing::ElementsAre(HasSubstr("d1: drive.id: ")));
   machine_.write_text("/data/drives.list", "nonsense");
-  EXPECT_THAT(check(), ::testing::ElementsAre(HasSubstr("/data/drives.list: not a whole file"),
+  EXPECT_THAT(check(), ::testing::ElementsAre(HasSubstr("/data/drives.list: the file is truncated"),
                                               HasSubstr("d1: drive.id: ")));
 }
 

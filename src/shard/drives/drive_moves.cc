@@ -17,7 +17,7 @@ Task<Result<std::vector<ShardInfo>>> DriveSet::inventory_of(DriveId id,
   SetInFlight in_flight{in_flight_, idle_};
   Drive* const drive = find(id);
   if (closed_ || drive == nullptr || !takes_part(*drive))
-    co_return make_error(ErrorCode::Unavailable, "the drive is out of order");
+    co_return make_error(ErrorCode::Unavailable, "the drive is offline");
   co_return co_await drive->store->inventory(after, count_max);
 }
 
@@ -44,10 +44,10 @@ Task<Result<void>> DriveSet::copy(ShardKey key, WriteId write_id, DriveId from, 
   Drive* const source = find(from);
   Drive* const target = find(to);
   if (source == nullptr || target == nullptr || !takes_part(*source) || !takes_part(*target))
-    co_return make_error(ErrorCode::Unavailable, "a drive is out of order");
+    co_return make_error(ErrorCode::Unavailable, "a drive is offline");
   PREDA_CO_TRY(const ShardInfo info, co_await source->store->stat(key, deadline));
   if (info.stamp.write_id != write_id)
-    co_return make_error(ErrorCode::NotFound, "another try is stored");
+    co_return make_error(ErrorCode::NotFound, "the stored shard has a different write id");
   const auto held = co_await target->store->stat(key, deadline);
   if (held && held->stamp.write_id == write_id) co_return Result<void>{};
   PREDA_CO_TRY(const Begun begun, co_await begin_on(target, key, info.stamp, apart, deadline));
@@ -57,7 +57,7 @@ Task<Result<void>> DriveSet::copy(ShardKey key, WriteId write_id, DriveId from, 
                  co_await source->store->fetch(key, write_id, SegmentIndex{at}, kFetchSegmentsMax,
                                                deadline));
     if (segments.empty())
-      co_return make_error(ErrorCode::Corruption, "the shard is shorter than its commit");
+      co_return make_error(ErrorCode::Corruption, "the shard is shorter than its committed size");
     at += static_cast<std::uint32_t>(segments.size());
     PREDA_CO_CHECK(co_await begun.writer->append(std::move(segments), deadline));
   }
@@ -79,7 +79,7 @@ Task<Result<void>> DriveSet::drop(ShardKey key, WriteId write_id, DriveId from, 
   if (holders.size() < 2) co_return make_error(ErrorCode::Conflict, "no other drive has the shard");
   Drive* const drive = find(from);
   if (drive == nullptr || !takes_part(*drive))
-    co_return make_error(ErrorCode::Unavailable, "the drive is out of order");
+    co_return make_error(ErrorCode::Unavailable, "the drive is offline");
   PREDA_CO_TRY(const ShardInfo info, co_await drive->store->stat(key, deadline));
   std::vector<ShardRemoval> removals{{key, info.stamp.generation, write_id}};
   ++drop_count_;  // before a reader can miss it

@@ -22,7 +22,7 @@ constexpr std::size_t kDriveIdMaxBytes = 8192;
 Task<Result<std::unique_ptr<DriveSet>>> DriveSet::open(Environment env, DriveSetOptions options) {
   if (options.drives.empty() || options.drives.size() > kDrivesMax)
     co_return make_error(ErrorCode::InvalidArgument,
-                         fmt::format("a node has 1 to {} drives", kDrivesMax));
+                         fmt::format("a node must have 1 to {} drives", kDrivesMax));
   std::unique_ptr<DriveSet> set{new DriveSet{env, std::move(options)}};
   const Result<void> opened = co_await set->open_all();
   if (!opened) {
@@ -191,8 +191,8 @@ Task<void> DriveSet::watch_answers() {
       if (drive->is_silent) continue;
       const auto late = drive->access->late(is_closing_long ? kClosesWithin : Duration::max());
       if (late)
-        fall_silent(*drive, fmt::format("no answer to a call ({}) for {} s", late->what,
-                                        late->taken / std::chrono::seconds{1}));
+        fall_silent(*drive, fmt::format("an I/O operation ({}) has not completed for {} s",
+                                        late->what, late->taken / std::chrono::seconds{1}));
     }
     (void)co_await changed_.wait_until(env_.clock.now() + kAnswerInterval);
   }
@@ -248,8 +248,9 @@ Task<void> DriveSet::look_after(Drive* drive) {
   } else if (may_give_up(*drive)) {
     const Result<void> given_up = co_await give_up(drive);
     if (!given_up)
-      telemetry::log_warn("cannot give up a drive", {{"place", drive->part.at.place},
-                                                     {"error", given_up.error().to_string()}});
+      telemetry::log_warn(
+          "failed to mark a drive as lost",
+          {{"place", drive->part.at.place}, {"error", given_up.error().to_string()}});
   }
 }
 
@@ -265,7 +266,7 @@ bool DriveSet::may_reopen(const Drive& drive) const {
 }
 
 Task<void> DriveSet::reopen(Drive* drive) {
-  telemetry::log_warn("open a drive again, with its index made anew",
+  telemetry::log_warn("started reopening a drive to rebuild its index",
                       {{"place", drive->part.at.place}, {"reason", drive->problem}});
   drive->is_opening = true;
   drive->reopened_at = env_.clock.now();
@@ -291,7 +292,7 @@ Task<Result<void>> DriveSet::give_up(Drive* drive) {
   PREDA_CO_CHECK(co_await set_listed(std::move(ids), true));
   drive->is_unreconciled = true;
   drive->is_given_up = true;
-  telemetry::log_error("give up a drive: what it held is to be made again on the others",
+  telemetry::log_error("marked a drive as lost; its shards will be rebuilt on other drives",
                        {{"drive", to_hex(drive->id.span())},
                         {"place", drive->part.at.place},
                         {"reason", drive->problem}});

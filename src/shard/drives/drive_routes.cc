@@ -99,7 +99,7 @@ Task<Error> DriveSet::not_found(ShardKey key, std::string detail) {
     const bool is_possible = co_await may_hold(drive, key);
     if (is_possible)
       co_return make_error(ErrorCode::Unavailable,
-                           fmt::format("the drive at {} is out of order", drive->part.at.place));
+                           fmt::format("the drive at {} is offline", drive->part.at.place));
   }
   co_return make_error(ErrorCode::NotFound, std::move(detail));
 }
@@ -157,7 +157,7 @@ Task<Result<std::vector<Segment>>> DriveSet::fetch_on(Executor reader, ShardKey 
       if (!is_elsewhere) co_return segments;
     }
   }
-  co_return co_await not_found(key, "no such shard, or another try is stored");
+  co_return co_await not_found(key, "no such shard with this write id");
 }
 
 Task<Result<LocalShards::Records>> DriveSet::fetch_records(ShardKey key, WriteId write_id,
@@ -177,7 +177,7 @@ Task<Result<LocalShards::Records>> DriveSet::fetch_records(ShardKey key, WriteId
       if (!is_elsewhere) co_return records;
     }
   }
-  co_return co_await not_found(key, "no such shard, or another try is stored");
+  co_return co_await not_found(key, "no such shard with this write id");
 }
 
 Task<Result<void>> DriveSet::verify(ShardKey key, Instant deadline) {
@@ -213,7 +213,7 @@ Task<Result<std::vector<ShardInfo>>> DriveSet::inventory(std::optional<ShardKey>
   }
   if (!is_any) {
     if (problem) co_return *problem;
-    co_return make_error(ErrorCode::Unavailable, "no drive takes part");
+    co_return make_error(ErrorCode::Unavailable, "no drive is online");
   }
   std::stable_sort(all.begin(), all.end(), [](const ShardInfo& left, const ShardInfo& right) {
     return left.key < right.key;
@@ -235,7 +235,7 @@ Task<Result<std::unique_ptr<ShardWriter>>> DriveSet::begin(ShardKey key, ShardSt
   std::stable_partition(order.begin(), order.end(), [this](Drive* drive) {
     return state_of(*drive) == DriveState::ok && !is_stalled(*drive);
   });
-  Error reason = make_error(ErrorCode::Unavailable, "no drive takes part");
+  Error reason = make_error(ErrorCode::Unavailable, "no drive is online");
   for (Drive* const drive : order) {
     if (!takes_part(*drive) || drive->part.is_leaving) continue;
     if (!apart.empty() && is_hanging(*drive)) continue;
@@ -261,9 +261,9 @@ Task<Result<DriveSet::Begun>> DriveSet::begin_on(Drive* drive, ShardKey key, Sha
   bool is_free = begun.hold != nullptr;
   if (is_free && !apart.empty()) is_free = co_await is_free_of(drive, key, apart, deadline);
   if (!is_free)
-    co_return make_error(ErrorCode::Unavailable,
-                         "no drive is free for the shard: each has another one of the chunk, or is "
-                         "out of order");
+    co_return make_error(
+        ErrorCode::Unavailable,
+        "no drive is available for the shard: each is offline or holds another shard of the chunk");
   if (!takes_part(*drive)) co_return make_error(ErrorCode::Unavailable, "the drive has failed");
   PREDA_CO_TRY(begun.writer, co_await drive->store->begin(key, stamp, RoleSet{}, deadline));
   co_return std::move(begun);
@@ -321,7 +321,7 @@ Task<Result<DriveSet::KeyHold>> DriveSet::hold(ShardKey key, Instant deadline) {
   while (committing_.contains(key)) {
     const bool was_notified = co_await committed_.wait_until(deadline);
     if (!was_notified && committing_.contains(key))
-      co_return make_error(ErrorCode::TimedOut, "another commit of the shard is under way");
+      co_return make_error(ErrorCode::TimedOut, "another commit of the shard is in progress");
   }
   if (closed_) co_return make_error(ErrorCode::Unavailable, "the drives are closed");
   committing_.insert(key);
@@ -361,7 +361,7 @@ Task<Result<WriteId>> DriveSet::commit(PlacedWriter& writer, bool yields, Instan
     const auto removed = co_await other->store->remove(std::move(removals), deadline);
     if (!removed)
       telemetry::log_warn(
-          "leave a replaced shard on another drive",
+          "failed to delete a replaced shard from another drive",
           {{"place", other->part.at.place}, {"error", removed.error().to_string()}});
   }
   co_return stored;
@@ -379,7 +379,7 @@ Task<void> DriveSet::remove_from(Drive* drive, std::vector<ShardRemoval> removal
     const bool is_possible = co_await may_hold(drive, removal.key);
     if (!is_possible) continue;
     *outcome = make_error(ErrorCode::Unavailable,
-                          fmt::format("the drive at {} is out of order", drive->part.at.place));
+                          fmt::format("the drive at {} is offline", drive->part.at.place));
     co_return;
   }
 }

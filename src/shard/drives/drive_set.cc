@@ -125,7 +125,7 @@ DriveStatus DriveSet::status() const {
 }
 
 void DriveSet::note_error(Drive& drive, DriveErrorKind kind, const Error& error) {
-  telemetry::log_warn("meet an error of a drive",
+  telemetry::log_warn("detected a drive error",
                       {{"drive", to_hex(drive.id.span())},
                        {"place", drive.part.at.place},
                        {"kind", kind == DriveErrorKind::read ? "read" : "write"},
@@ -135,7 +135,7 @@ void DriveSet::note_error(Drive& drive, DriveErrorKind kind, const Error& error)
   while (drive.errors.front() + kDriveErrorWindow < now) drive.errors.pop_front();
   // While it is opened there is nobody to take out yet; its damage is met again.
   if (drive.errors.size() < kDriveErrorsMax || !takes_part(drive)) return;
-  drive.problem = fmt::format("{} errors within {} minutes, the last: {}", drive.errors.size(),
+  drive.problem = fmt::format("{} errors within {} minutes, most recently: {}", drive.errors.size(),
                               kDriveErrorWindow / std::chrono::minutes{1}, error.to_string());
   drive.is_taken_out = true;
   drive.store->take_out(make_error(ErrorCode::Io, drive.problem));
@@ -157,9 +157,9 @@ void DriveSet::note_failure(Drive& drive) {
   if (std::exchange(drive.is_told, true)) return;
   drive.failed_at = env_.clock.now();
   changed_.notify_all();
-  telemetry::log_error("take a drive out", {{"drive", to_hex(drive.id.span())},
-                                            {"place", drive.part.at.place},
-                                            {"reason", drive.problem}});
+  telemetry::log_error("took a drive offline", {{"drive", to_hex(drive.id.span())},
+                                                {"place", drive.part.at.place},
+                                                {"reason", drive.problem}});
   if (!options_.on_failed) return;
   for (const DriveInfo& info : drives()) {
     if (info.place == drive.part.at.place) options_.on_failed(info);

@@ -142,8 +142,7 @@ Task<bool> DriveSet::PlacedWriter::start_elsewhere(std::shared_ptr<Shard> shard)
     // As long as more is to come, the first drive is not waited for.
     for (const auto& left : shard->copies) {
       if (!shard->is_complete && !left->outcome)
-        left->outcome =
-            make_error(ErrorCode::Unavailable, "the drive owed its answer for too long");
+        left->outcome = make_error(ErrorCode::Unavailable, "timed out waiting for the drive");
     }
     auto copy = std::make_shared<Copy>();
     copy->drive = drive;
@@ -173,7 +172,8 @@ Task<Result<void>> DriveSet::PlacedWriter::wait_until(std::shared_ptr<Shard> sha
       co_return shard->copies.front()->outcome->error();
     const Instant now = set->env_.clock.now();
     if (now >= shard->deadline)
-      co_return make_error(ErrorCode::TimedOut, "no drive took the shard");
+      co_return make_error(ErrorCode::TimedOut,
+                           "timed out waiting for a drive to accept the shard");
     (void)co_await shard->progress.wait_until(std::min(shard->deadline, now + kLookInterval));
   }
 }

@@ -14,7 +14,7 @@ RebuildLog::RebuildLog(Clock& clock, const ShardStoreOptions& options, std::uint
   progress_.drive = options.drive;
   progress_.files_total = files_total;
   tell();
-  if (files_total > 0) write_line("begin rebuild of the index");
+  if (files_total > 0) write_line("started rebuilding a drive index");
 }
 
 void RebuildLog::file_done(std::uint64_t record_count) {
@@ -24,7 +24,8 @@ void RebuildLog::file_done(std::uint64_t record_count) {
   const bool is_last = progress_.files_done == progress_.files_total;
   if (!is_last && clock_.now() - last_line_ < kBetweenLines) return;
   last_line_ = clock_.now();
-  write_line(is_last ? "read all files for the index" : "rebuild the index");
+  write_line(is_last ? "scanned all files for a drive index"
+                     : "continued rebuilding a drive index");
 }
 
 void RebuildLog::tell() const {

@@ -16,11 +16,11 @@ std::string seal(Encoder encoder) {
 }
 
 Result<ByteSpan> unseal(std::string_view value) {
-  if (value.size() < 4) return make_error(ErrorCode::Corruption, "an index value is cut off");
+  if (value.size() < 4) return make_error(ErrorCode::Corruption, "truncated index value");
   const ByteSpan body = as_bytes(value.substr(0, value.size() - 4));
   if (Decoder{as_bytes(value.substr(value.size() - 4))}.le<std::uint32_t>() !=
       segment::crc32(body)) {
-    return make_error(ErrorCode::Corruption, "the CRC of an index value");
+    return make_error(ErrorCode::Corruption, "index value CRC mismatch");
   }
   return body;
 }
@@ -53,7 +53,7 @@ Result<ShardKey> decode_shard_key(std::string_view key) {
   const ByteSpan object_id = decoder.raw(32);
   const auto chunk = decoder.be<std::uint32_t>();
   const auto role = decoder.le<std::uint8_t>();
-  if (!decoder.finished()) return make_error(ErrorCode::Corruption, "a key of the index");
+  if (!decoder.finished()) return make_error(ErrorCode::Corruption, "invalid index key");
   return ShardKey{ObjectId::from(object_id), ChunkIndex{chunk}, ShardRole{role}};
 }
 
@@ -93,7 +93,7 @@ Result<IndexEntry> decode_entry(std::string_view value) {
   const auto extent_count = decoder.le<std::uint32_t>();
   if (!decoder.ok() || version != kEntryVersion || entry.segment_count > kShardSegmentsMax ||
       decoder.remaining() != std::uint64_t{extent_count} * kExtentSizeBytes) {
-    return make_error(ErrorCode::Corruption, "an index entry");
+    return make_error(ErrorCode::Corruption, "invalid index entry");
   }
   std::uint64_t next_index = 0;
   for (std::uint32_t i = 0; i < extent_count; ++i) {
@@ -108,12 +108,12 @@ Result<IndexEntry> decode_entry(std::string_view value) {
                          extent.count <= kShardSegmentsMax &&
                          extent.stored_size_bytes <= kSegmentSizeBytes &&
                          extent.logical_size_bytes <= kSegmentSizeBytes;
-    if (!is_sane) return make_error(ErrorCode::Corruption, "an extent of the index");
+    if (!is_sane) return make_error(ErrorCode::Corruption, "invalid index extent");
     next_index += extent.count;
     entry.extents.push_back(extent);
   }
   if (next_index != entry.segment_count)
-    return make_error(ErrorCode::Corruption, "the extents of an index entry");
+    return make_error(ErrorCode::Corruption, "index extents do not match the segment count");
   return entry;
 }
 
@@ -149,7 +149,7 @@ Result<std::vector<ShardFileId>> decode_dead(std::string_view value) {
   const auto version = decoder.le<std::uint8_t>();
   const auto count = decoder.le<std::uint32_t>();
   if (!decoder.ok() || version != kEntryVersion || decoder.remaining() != std::uint64_t{count} * 8)
-    return make_error(ErrorCode::Corruption, "a list of dead records of the index");
+    return make_error(ErrorCode::Corruption, "invalid dead record list in the index");
   std::vector<ShardFileId> files;
   for (std::uint32_t i = 0; i < count; ++i)
     files.push_back(ShardFileId{decoder.le<std::uint64_t>()});

@@ -51,8 +51,7 @@ class GatedShards final : public LocalShards {
  private:
   template <class T>
   static Task<Result<T>> refuse() {
-    co_return make_error(ErrorCode::Unavailable,
-                         "a drive is behind what it was, and is being reconciled");
+    co_return make_error(ErrorCode::Unavailable, "a drive was rolled back and is being reconciled");
   }
 
   LocalShards& shards_;

@@ -35,8 +35,7 @@ class RemoteShardWriter final : public ShardWriter {
     for (Segment& segment : segments) {
       if (is_committed_ || segment.index.value() != segment_count_ || segment.stored.empty() ||
           segment.stored.size() > kSegmentSizeBytes) {
-        co_return fail(
-            make_error(ErrorCode::InvalidArgument, "a segment out of order or of no allowed size"));
+        co_return fail(make_error(ErrorCode::InvalidArgument, "invalid segment index or size"));
       }
       ++segment_count_;
       size_bytes += segment.logical_size_bytes;
@@ -80,12 +79,12 @@ class RemoteShardWriter final : public ShardWriter {
   Task<Result<Buffer>> send_commit(bool yields, Instant deadline) {
     if (failed_) co_return *failed_;
     if (is_committed_)
-      co_return make_error(ErrorCode::InvalidArgument, "a shard is committed once");
+      co_return make_error(ErrorCode::InvalidArgument, "the shard is already committed");
     is_committed_ = true;
     const auto now = clock_.now();
     slot_.mark_busy(now);
     if (deadline <= now)
-      co_return fail(make_error(ErrorCode::TimedOut, "no time was left for the commit"));
+      co_return fail(make_error(ErrorCode::TimedOut, "timed out before the shard was committed"));
     const auto left = std::min<Duration>(deadline - now, std::chrono::hours{1});
     const auto left_ms = std::chrono::duration_cast<std::chrono::milliseconds>(left).count();
     const CommitFrame frame{segment_count_, crc32_,

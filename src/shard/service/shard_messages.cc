@@ -98,7 +98,7 @@ Result<FetchAnswer> decode_fetch_answer(const FetchRequest& request, Buffer body
   const auto crc = decoder.le<std::uint32_t>();
   const auto total = decoder.le<std::uint32_t>();
   if (!decoder.ok() || status != 0 || total != decoder.remaining() || total > kFetchBodyMaxBytes)
-    return damaged("the head of a fetch answer");
+    return damaged("malformed fetch response header");
   const Buffer records = body.slice(kFetchHeadSizeBytes);
   std::uint32_t headers_crc = 0;
   std::vector<Segment> segments;
@@ -106,7 +106,7 @@ Result<FetchAnswer> decode_fetch_answer(const FetchRequest& request, Buffer body
   for (std::size_t at = 0; at < records.size();) {
     PREDA_TRY(const auto header, segment::decode_record_header(records.bytes().subspan(at)));
     if (header.record_size_bytes() > records.size() - at)
-      return damaged("a fetched record is cut off");
+      return damaged("a fetched record is truncated");
     Buffer stored = records.slice(at + segment::kRecordHeaderSizeBytes, header.stored_size_bytes);
     if (write_id.value() == 0) write_id = header.write_id;  // any, but only one
     const bool is_asked_for =
@@ -115,13 +115,13 @@ Result<FetchAnswer> decode_fetch_answer(const FetchRequest& request, Buffer body
         header.segment_index.value() == std::uint64_t{request.first.value()} + segments.size();
     headers_crc =
         segment::crc32(records.bytes().subspan(at, segment::kRecordHeaderSizeBytes), headers_crc);
-    if (!is_asked_for) return damaged("a record was fetched that was not asked for");
+    if (!is_asked_for) return damaged("unexpected record in a fetch response");
     if (!segment::is_payload_good(header, stored)) return damaged("a fetched segment is damaged");
     segments.push_back({header.segment_index, static_cast<std::uint32_t>(header.logical_size_bytes),
                         header.codec, header.payload_crc32, std::move(stored)});
     at += header.record_size_bytes();
   }
-  if (headers_crc != crc) return damaged("the CRC of a fetch answer");
+  if (headers_crc != crc) return damaged("fetch response CRC mismatch");
   return FetchAnswer{std::move(segments), write_id, records.size()};
 }
 
@@ -181,11 +181,12 @@ Result<StoredApart> decode_stored_apart(ByteSpan body) {
     shard.role = ShardRole{decoder.le<std::uint8_t>()};
     shard.drive = ShortDriveId{decoder.le<std::uint64_t>()};
     if (shard.role.value() >= kWidthMax || seen.contains(shard.role))
-      return damaged("the drives in the answer to a commit");
+      return damaged("invalid drive list in a commit response");
     seen.add(shard.role);
     stored.drives.push_back(shard);
   }
-  if (!decoder.finished() || stored.write_id == WriteId{}) return damaged("the answer to a commit");
+  if (!decoder.finished() || stored.write_id == WriteId{})
+    return damaged("malformed commit response");
   return stored;
 }
 
@@ -240,7 +241,7 @@ std::string encode_stored_try(WriteId write_id) {
 Result<WriteId> decode_stored_try(ByteSpan body) {
   Decoder decoder{body};
   const WriteId write_id{decoder.le<std::uint64_t>()};
-  if (!decoder.finished() || write_id == WriteId{}) return damaged("the answer to a commit");
+  if (!decoder.finished() || write_id == WriteId{}) return damaged("malformed commit response");
   return write_id;
 }
 
@@ -292,7 +293,7 @@ void encode_stat_answer(Encoder& encoder, const Result<ShardInfo>& info) {
 Result<std::vector<Result<ShardInfo>>> decode_stat_answer(const std::vector<ShardKey>& keys,
                                                           ByteSpan body) {
   if (body.size() != keys.size() * kStatAnswerSizeBytes)
-    return damaged("a stat answer of another length");
+    return damaged("invalid stat response length");
   Decoder decoder{body};
   std::vector<Result<ShardInfo>> infos;
   for (const ShardKey& key : keys) {
@@ -303,11 +304,11 @@ Result<std::vector<Result<ShardInfo>>> decode_stat_answer(const std::vector<Shar
     info.segment_count = decoder.le<std::uint32_t>();
     info.logical_size_bytes = decoder.le<std::uint64_t>();
     if (status > static_cast<std::uint8_t>(ErrorCode::Internal) + 1)
-      return damaged("the status of a stat answer");
+      return damaged("invalid stat response status");
     if (status == 0) {
       infos.emplace_back(info);
     } else {
-      infos.emplace_back(make_error(static_cast<ErrorCode>(status - 1), "stat of a shard"));
+      infos.emplace_back(make_error(static_cast<ErrorCode>(status - 1), "failed to stat a shard"));
     }
   }
   return infos;

@@ -105,7 +105,8 @@ Task<Result<BufferChain>> ShardServer::receive_shard(rpc::Call& call, StoreReque
                    co_await rpc::read_exactly(stream, kCommitFrameSizeBytes, idle_deadline));
       PREDA_CO_TRY(const CommitFrame frame, decode_commit_frame(bytes));
       if (frame.segment_count != segment_count || frame.crc32 != crc) {
-        co_return make_error(ErrorCode::Corruption, "a commit of other segments than arrived");
+        co_return make_error(ErrorCode::Corruption,
+                             "the commit does not match the received segments");
       }
       const auto left =
           std::min<Duration>(std::chrono::milliseconds{frame.remaining_ms}, std::chrono::hours{1});
@@ -124,7 +125,7 @@ Task<Result<BufferChain>> ShardServer::receive_shard(rpc::Call& call, StoreReque
       co_return BufferChain{Buffer::take(encode_stored_try(stored.write_id))};
     }
     if (kind.bytes()[0] != std::byte{kSegmentFrame})
-      co_return make_error(ErrorCode::InvalidArgument, "a frame of no known kind");
+      co_return make_error(ErrorCode::InvalidArgument, "unknown frame type");
     PREDA_CO_TRY(const Buffer bytes,
                  co_await rpc::read_exactly(stream, kSegmentFrameSizeBytes, idle_deadline));
     PREDA_CO_TRY(SegmentFrame frame, decode_segment_frame(bytes));

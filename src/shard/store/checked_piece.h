@@ -33,7 +33,7 @@ class CheckedPiece {
     if (!blocks) {
       failure = blocks.error();
     } else if (blocks->size() < skip + size_bytes) {
-      damage = "a shard file is cut off";
+      damage = "a shard file is truncated";
       damaged_at = begin;
     } else {
       bytes = blocks->slice(skip, static_cast<std::size_t>(size_bytes));
@@ -54,7 +54,7 @@ class CheckedPiece {
       const ByteSpan record = bytes.bytes().subspan(at);
       const auto header = segment::decode_record_header(record);
       if (!header || !is_expected(*header, i) || !is_good(*header, record)) {
-        damage = "a damaged segment";
+        damage = "damaged segment";
         damaged_at = extent_.offset_bytes + at;
         return;
       }

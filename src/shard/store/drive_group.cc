@@ -112,7 +112,7 @@ void DriveWriter::decide(Placed& placed, std::map<ShardKey, std::optional<HeldTr
   if (header.kind == RecordKind::segment) return;
   for (const Extent& extent : attempt.extents) {
     if (abandoned_.contains(extent.file_id))
-      return refuse(make_error(ErrorCode::Io, "a file with segments of the shard failed"));
+      return refuse(make_error(ErrorCode::Io, "failed to write a shard file"));
   }
   std::optional<HeldTry>& current = held[header.key];
   if (current && current->generation > header.generation)

@@ -138,7 +138,7 @@ Task<void> DriveWriter::write_group(Group& group) {
 
 Result<void> DriveWriter::available() const {
   if (failed_)
-    return make_error(ErrorCode::Unavailable, "the drive is out of order: " + failed_->to_string());
+    return make_error(ErrorCode::Unavailable, "the drive has failed: " + failed_->to_string());
   return {};
 }
 
@@ -172,16 +172,16 @@ void DriveWriter::note_error(const Error& error) {
 Result<void> DriveWriter::check_segment(const ShardTry& attempt, const Segment& segment) const {
   if (attempt.is_closed || segment.index.value() != attempt.segment_count ||
       attempt.segment_count >= kShardSegmentsMax) {
-    return make_error(ErrorCode::InvalidArgument, "a segment out of order");
+    return make_error(ErrorCode::InvalidArgument, "segment out of sequence");
   }
   const bool is_sized = segment.logical_size_bytes > 0 &&
                         segment.logical_size_bytes <= kSegmentSizeBytes &&
                         !segment.stored.empty() && segment.stored.size() <= kSegmentSizeBytes &&
                         (segment.codec != 0 || segment.stored.size() == segment.logical_size_bytes);
   if (!is_sized || !segment::is_known_codec(segment.codec))
-    return make_error(ErrorCode::InvalidArgument, "a segment of no allowed size");
+    return make_error(ErrorCode::InvalidArgument, "invalid segment size or codec");
   if (segment::crc32(segment.stored) != segment.crc32)
-    return make_error(ErrorCode::Corruption, "a segment arrived damaged");
+    return make_error(ErrorCode::Corruption, "checksum mismatch in a received segment");
   return has_room(kRecordMaxBytes);
 }
 
@@ -207,7 +207,8 @@ Task<Result<void>> DriveWriter::append(std::shared_ptr<ShardTry> attempt, Segmen
   if (stopping_ || failed_)
     co_return fail(make_error(ErrorCode::Unavailable, "the drive is being closed"));
   if (attempt->is_closed || segment.index.value() != attempt->segment_count) {
-    co_return fail(make_error(ErrorCode::InvalidArgument, "two segments at a time"));
+    co_return fail(
+        make_error(ErrorCode::InvalidArgument, "concurrent segment writes to one shard"));
   }
   QueuedRecord record;
   record.header.kind = RecordKind::segment;
@@ -232,7 +233,7 @@ Task<Result<void>> DriveWriter::commit(std::shared_ptr<ShardTry> attempt, Instan
   if (attempt->error) co_return *attempt->error;
   if (stopping_) co_return make_error(ErrorCode::Unavailable, "the drive is being closed");
   if (attempt->is_closed)
-    co_return make_error(ErrorCode::InvalidArgument, "a shard is committed once");
+    co_return make_error(ErrorCode::InvalidArgument, "the shard is already committed");
   attempt->is_closed = true;
   QueuedRecord record;
   record.header.kind = RecordKind::commit;
@@ -265,7 +266,7 @@ Task<Result<void>> DriveWriter::remove(std::vector<ShardRemoval> removals, Insta
     if (used_bytes_ + queued_bytes_ + (end - begin) * kRecordHeaderSizeBytes + kDiskBlockBytes +
             footer_bytes >
         capacity_bytes_) {
-      co_return make_error(ErrorCode::NoSpace, "the drive is full to the last");
+      co_return make_error(ErrorCode::NoSpace, "the drive is full, including its reserve");
     }
     std::vector<std::shared_ptr<Decision>> decisions;
     for (std::size_t i = begin; i < end; ++i) {
@@ -289,14 +290,15 @@ Task<Result<void>> DriveWriter::await_decision(std::shared_ptr<Decision> decisio
   while (!decision->result) {
     const bool was_notified = co_await decision->changed.wait_until(deadline);
     if (!was_notified && !decision->result)
-      co_return make_error(ErrorCode::TimedOut, "waiting for the drive");
+      co_return make_error(ErrorCode::TimedOut, "timed out waiting for the drive");
   }
   co_return *decision->result;
 }
 
 void DriveWriter::purge(const std::shared_ptr<ShardTry>& attempt) {
   open_tries_.erase(attempt.get());
-  if (!attempt->error) attempt->error = make_error(ErrorCode::Cancelled, "the shard was given up");
+  if (!attempt->error)
+    attempt->error = make_error(ErrorCode::Cancelled, "the shard write was aborted");
   if (attempt->queued_count == 0) return;
   std::deque<QueuedRecord> kept;
   for (QueuedRecord& record : queue_) {

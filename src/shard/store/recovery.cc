@@ -100,7 +100,7 @@ Task<Result<FoundFiles>> FileRecovery::run() {
     const auto id = parse_shard_file_name(name);
     if (!id) continue;
     if (options_->should_stop && options_->should_stop())
-      co_return make_error(ErrorCode::Cancelled, "the drive is not opened any more");
+      co_return make_error(ErrorCode::Cancelled, "opening the drive was cancelled");
     PREDA_CO_TRY(FoundFile file, co_await examine(*id));
     if (file.size_bytes == 0) continue;
     found.last_sequence = std::max(found.last_sequence, file.trailer.last_sequence);
@@ -172,7 +172,7 @@ Task<Result<void>> FileRecovery::check_header(std::shared_ptr<File> file, ShardF
     co_return make_error(ErrorCode::InvalidArgument,
                          path_of(id) + " belongs to another cluster or drive");
   }
-  if (header->file_id != id) report(id, 0, "a shard file under the name of another");
+  if (header->file_id != id) report(id, 0, "the shard file name does not match its header");
   co_return Result<void>{};
 }
 

@@ -55,12 +55,13 @@ Result<FileHeader> decode_file_header(ByteSpan bytes) {
   const std::size_t covered = bytes.size() - decoder.remaining();
   const auto expected = decoder.le<std::uint32_t>();
   if (!decoder.ok() || magic != kFileMagic || segment::crc32(bytes.first(covered)) != expected) {
-    return make_error(ErrorCode::Corruption, "shard file header");
+    return make_error(ErrorCode::Corruption, "invalid shard file header");
   }
   if (version != kFileVersion || header_size != kFileHeaderSizeBytes ||
       segment_size != kSegmentSizeBytes || block_size != kBlockSizeBytes) {
-    return make_error(ErrorCode::Unsupported,
-                      "shard file version " + std::to_string(version) + " or its sizes");
+    return make_error(
+        ErrorCode::Unsupported,
+        "unsupported shard file version " + std::to_string(version) + " or segment or block size");
   }
   header.cluster = ClusterId::from(cluster);
   header.drive = DriveId::from(drive);
@@ -126,7 +127,7 @@ Result<Trailer> decode_trailer(ByteSpan last_block, ShardFileId file_id,
                                std::uint64_t file_size_bytes) {
   if (last_block.size() != kDiskBlockBytes ||
       file_size_bytes < kFileHeaderSizeBytes + kDiskBlockBytes) {
-    return make_error(ErrorCode::Corruption, "too short for a trailer");
+    return make_error(ErrorCode::Corruption, "the shard file is too short for a trailer");
   }
   const ByteSpan bytes = last_block.last(kTrailerSizeBytes);
   Decoder decoder{bytes};
@@ -148,24 +149,25 @@ Result<Trailer> decode_trailer(ByteSpan last_block, ShardFileId file_id,
   const auto end_magic = decoder.le<std::uint64_t>();
   if (magic != kTrailerMagic || end_magic != kFileEndMagic ||
       segment::crc32(bytes.first(covered)) != expected) {
-    return make_error(ErrorCode::Corruption, "no trailer");
+    return make_error(ErrorCode::Corruption, "missing shard file trailer");
   }
   if (version != kFileVersion)
-    return make_error(ErrorCode::Unsupported, "shard file version " + std::to_string(version));
+    return make_error(ErrorCode::Unsupported,
+                      "unsupported shard file version " + std::to_string(version));
   if (trailer.file_id != file_id || own_offset != file_size_bytes - kTrailerSizeBytes) {
-    return make_error(ErrorCode::Corruption, "the trailer of another file");
+    return make_error(ErrorCode::Corruption, "the trailer belongs to another shard file");
   }
   const std::uint64_t start = trailer.footer_offset_bytes;
   if (start % kDiskBlockBytes != 0 || start < kFileHeaderSizeBytes || start > own_offset ||
       trailer.record_count > (own_offset - start) / segment::kRecordHeaderSizeBytes) {
-    return make_error(ErrorCode::Corruption, "the trailer says what cannot be");
+    return make_error(ErrorCode::Corruption, "invalid shard file trailer");
   }
   return trailer;
 }
 
 Result<std::vector<segment::RecordHeader>> decode_index(const Trailer& trailer, ByteSpan index) {
   if (index.size() != trailer.index_size_bytes() || segment::crc32(index) != trailer.index_crc32) {
-    return make_error(ErrorCode::Corruption, "the index of a shard file");
+    return make_error(ErrorCode::Corruption, "corrupt shard file index");
   }
   std::vector<segment::RecordHeader> headers;
   headers.reserve(trailer.record_count);
@@ -177,7 +179,7 @@ Result<std::vector<segment::RecordHeader>> decode_index(const Trailer& trailer, 
         header.own_offset_bytes < trailer.footer_offset_bytes &&
         header.record_size_bytes() <= trailer.footer_offset_bytes - header.own_offset_bytes;
     if (header.file_id != trailer.file_id || !is_inside)
-      return make_error(ErrorCode::Corruption, "the index names what is not in its file");
+      return make_error(ErrorCode::Corruption, "the index refers to records outside its file");
     headers.push_back(header);
   }
   return headers;

@@ -112,7 +112,7 @@ Task<Result<void>> ShardStore::rebuild_index(FileRecovery& recovery, const Found
   RebuildLog log{env_.clock, *options_, found.files.size()};
   for (const FoundFile& file : found.files) {
     if (options_->should_stop && options_->should_stop())
-      co_return make_error(ErrorCode::Cancelled, "the drive is not opened any more");
+      co_return make_error(ErrorCode::Cancelled, "opening the drive was cancelled");
     PREDA_CO_TRY(auto records, co_await recovery.load(file));
     const std::size_t count = records.size();
     auto add = [replay, records = std::move(records)] { return replay->add(records); };

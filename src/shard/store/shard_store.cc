@@ -32,9 +32,9 @@ Result<void> check_options(const ShardStoreOptions& options) {
                         options.shard_window_bytes >= 2 * kRecordMaxBytes &&
                         options.read_budget_bytes >= 2 * kFetchBodyMaxBytes &&
                         options.open_files_max > 0;
-  if (!is_sized) return make_error(ErrorCode::InvalidArgument, "sizes of a shard store");
+  if (!is_sized) return make_error(ErrorCode::InvalidArgument, "invalid shard store size options");
   if (options.directory.empty() || !options.open_index)
-    return make_error(ErrorCode::InvalidArgument, "a shard store without a place");
+    return make_error(ErrorCode::InvalidArgument, "the shard store needs a directory and an index");
   return {};
 }
 
@@ -214,7 +214,7 @@ Result<std::unique_ptr<ShardWriter>> ShardStore::create(ShardKey key, ShardStamp
   if (closed_) return make_error(ErrorCode::Unavailable, "the drive is closed");
   PREDA_CHECK(writer_->available());
   if (key.role.value() >= kDataShardsMax + kParityShardsMax)
-    return make_error(ErrorCode::InvalidArgument, "a role that cannot be");
+    return make_error(ErrorCode::InvalidArgument, "invalid shard role");
   PREDA_CHECK(writer_->has_room(kRecordMaxBytes));
   note_use();
   auto attempt = std::make_shared<ShardTry>(env_.clock, key, stamp, options_->shard_window_bytes);
@@ -224,7 +224,8 @@ Result<std::unique_ptr<ShardWriter>> ShardStore::create(ShardKey key, ShardStamp
 Task<Result<std::unique_ptr<ShardWriter>>> ShardStore::begin(ShardKey key, ShardStamp stamp,
                                                              RoleSet apart, Instant) {
   if (!apart.empty())
-    co_return make_error(ErrorCode::InvalidArgument, "one drive cannot keep shards apart");
+    co_return make_error(ErrorCode::InvalidArgument,
+                         "a single drive cannot separate the shards of a chunk");
   co_return create(key, stamp);
 }
 
@@ -233,7 +234,7 @@ Task<Result<void>> ShardStore::remove(std::vector<ShardRemoval> removals, Instan
   if (closed_) co_return make_error(ErrorCode::Unavailable, "the drive is closed");
   for (const ShardRemoval& removal : removals) {
     if (removal.key.role.value() >= kDataShardsMax + kParityShardsMax) {
-      co_return make_error(ErrorCode::InvalidArgument, "a role that cannot be");
+      co_return make_error(ErrorCode::InvalidArgument, "invalid shard role");
     }
   }
   co_return co_await writer_->remove(std::move(removals), deadline);
@@ -302,14 +303,14 @@ Task<Result<ShardStore::Records>> ShardStore::find_records(ShardKey key, WriteId
   for (int attempt = 1;; ++attempt) {
     PREDA_CO_TRY(const IndexEntry entry, co_await find(key));
     if (write_id.value() != 0 && write_id != entry.stamp.write_id)
-      co_return make_error(ErrorCode::NotFound, "another try is stored");
+      co_return make_error(ErrorCode::NotFound, "the stored shard has a different write id");
     auto records = co_await read_records(key, &entry, first, count, &reading, deadline);
     if (records || records.error().code != ErrorCode::NotFound) co_return records;
     PREDA_CO_TRY(const IndexEntry now, co_await find(key));
     if (attempt < kTries && now.extents != entry.extents) continue;
     report({options_->drive, key, entry.stamp.write_id, entry.extents.front().file_id, 0,
-            "a shard file is gone"});
-    co_return make_error(ErrorCode::Corruption, "a shard file is gone");
+            "a shard file is missing"});
+    co_return make_error(ErrorCode::Corruption, "a shard file is missing");
   }
 }
 
@@ -348,9 +349,9 @@ Task<Result<void>> ShardStore::read_piece(ShardKey key, const IndexEntry& entry,
   if (!opened && opened.error().code != ErrorCode::Io) co_return opened.error();
   if (!opened) {
     note_error(DriveErrorKind::read, opened.error());
-    co_return fail(
-        extent.offset_bytes,
-        make_error(ErrorCode::Corruption, "cannot be opened: " + opened.error().to_string()));
+    co_return fail(extent.offset_bytes,
+                   make_error(ErrorCode::Corruption,
+                              "failed to open the shard file: " + opened.error().to_string()));
   }
   CheckedPiece piece{**opened, key, entry, extent, reading.is_checked_whole, records.crc32};
   if (reading.reader == env_.executor) {
@@ -362,9 +363,9 @@ Task<Result<void>> ShardStore::read_piece(ShardKey key, const IndexEntry& entry,
   if (piece.failure && piece.failure->code == ErrorCode::Unavailable) co_return *piece.failure;
   if (piece.failure) {
     note_error(DriveErrorKind::read, *piece.failure);
-    co_return fail(
-        extent.offset_bytes,
-        make_error(ErrorCode::Corruption, "cannot be read: " + piece.failure->to_string()));
+    co_return fail(extent.offset_bytes,
+                   make_error(ErrorCode::Corruption,
+                              "failed to read the shard file: " + piece.failure->to_string()));
   }
   if (piece.damage)
     co_return fail(piece.damaged_at, make_error(ErrorCode::Corruption, piece.damage));
@@ -440,7 +441,7 @@ Task<Result<void>> ShardStore::verify(ShardKey key, Instant deadline) {
     PREDA_CO_TRY(const auto segments, co_await fetch(key, info.stamp.write_id, SegmentIndex{next},
                                                      kFetchSegmentsMax, deadline));
     if (segments.empty())
-      co_return make_error(ErrorCode::Corruption, "a shard is shorter than its index says");
+      co_return make_error(ErrorCode::Corruption, "the shard is shorter than its indexed size");
     for (const Segment& segment : segments) crc = segment::extend_commit_crc(crc, segment.crc32);
     next += static_cast<std::uint32_t>(segments.size());
   }
@@ -448,8 +449,8 @@ Task<Result<void>> ShardStore::verify(ShardKey key, Instant deadline) {
   if (entry.stamp.write_id != info.stamp.write_id || crc == entry.commit_crc32)
     co_return Result<void>{};
   report({options_->drive, key, info.stamp.write_id, ShardFileId{}, 0,
-          "the segments are not those that were committed"});
-  co_return make_error(ErrorCode::Corruption, "the segments are not those that were committed");
+          "the segments do not match the commit record"});
+  co_return make_error(ErrorCode::Corruption, "the segments do not match the commit record");
 }
 
 }  // namespace predastore::shard
