@@ -12,7 +12,7 @@ Task<Result<std::vector<Buffer>>> ChunkFlights::read(ChunkLayout layout, std::ui
     ++shared_count_;
     while (!flight->has_landed) {
       if (!co_await flight->landed.wait_until(deadline) && !flight->has_landed)
-        co_return make_error(ErrorCode::TimedOut, "reading a chunk");
+        co_return make_error(ErrorCode::TimedOut, "timed out reading a chunk");
     }
     co_return flight->bytes;
   }

@@ -66,16 +66,20 @@ Result<void> ChunkedObjectStore::check(const ObjectOptions& options) {
   constexpr std::uint64_t kStripeMaxBytes =
       std::uint64_t{kDataShardsMax + kParityShardsMax} * kSegmentSizeBytes;
   if (options.chunk_size_bytes == 0 || options.chunk_size_bytes > (1U << 30))
-    return make_error(ErrorCode::InvalidArgument, "chunk size");
-  if (kPutSizeMaxBytes / options.chunk_size_bytes >= 1U << 16)
     return make_error(ErrorCode::InvalidArgument,
-                      "a chunk size that gives a part of 5 GiB more than 2^16 chunks");
+                      "the chunk size must be between 1 byte and 1 GiB");
+  if (kPutSizeMaxBytes / options.chunk_size_bytes >= 1U << 16)
+    return make_error(
+        ErrorCode::InvalidArgument,
+        "the chunk size is too small: a 5 GiB part must have fewer than 65536 chunks");
   if (options.put_budget_bytes < 2 * kStripeMaxBytes ||
       options.get_reserve_bytes < 2 * kStripeMaxBytes)
-    return make_error(ErrorCode::InvalidArgument, "memory budgets of uploads and downloads");
+    return make_error(ErrorCode::InvalidArgument,
+                      "the upload or download memory budget is too small");
   if (options.finishing_chunks_max == 0 || options.hash_backlog_max == 0 ||
       options.read_windows_max == 0 || options.layout_page_chunks == 0)
-    return make_error(ErrorCode::InvalidArgument, "windows of uploads and downloads");
+    return make_error(ErrorCode::InvalidArgument,
+                      "the upload and download windows must be positive");
   return {};
 }
 

@@ -66,15 +66,16 @@ Result<ChunkedObjectReader::Piece> ChunkedObjectReader::piece_at(std::uint64_t f
   // The last part that does not begin after the byte; empty ones do not hold it.
   const auto after = std::upper_bound(part_begins_.begin(), part_begins_.end(), first_byte);
   if (after == part_begins_.begin())
-    return make_error(ErrorCode::Internal, "an object without parts");
+    return make_error(ErrorCode::Internal, "the object has no parts");
   Piece piece;
   piece.part = static_cast<std::size_t>(after - part_begins_.begin()) - 1;
   const ObjectPart& part = record().parts[piece.part];
   const std::uint64_t in_part = first_byte - part_begins_[piece.part];
   if (in_part >= part.size_bytes || part.chunk_size_bytes == 0)
-    return make_error(ErrorCode::Internal, "an object shorter than its record says");
+    return make_error(ErrorCode::Internal, "the object is shorter than its recorded size");
   piece.chunk_number = in_part / part.chunk_size_bytes;
-  if (piece.chunk_number >= 1U << 16) return make_error(ErrorCode::Internal, "a chunk too many");
+  if (piece.chunk_number >= 1U << 16)
+    return make_error(ErrorCode::Internal, "the part has too many chunks");
   const std::uint64_t chunk_begin = piece.chunk_number * part.chunk_size_bytes;
   piece.chunk_begin_bytes = part_begins_[piece.part] + chunk_begin;
   piece.chunk_size_bytes =
@@ -86,7 +87,7 @@ Result<ChunkedObjectReader::Piece> ChunkedObjectReader::piece_at(std::uint64_t f
 
 Result<ChunkLayout> ChunkedObjectReader::checked(const Piece& piece, ChunkLayout layout) const {
   if (layout.size_bytes != piece.chunk_size_bytes)
-    return make_error(ErrorCode::Corruption, "a layout of another size than its object says");
+    return make_error(ErrorCode::Corruption, "the chunk layout does not match the object size");
   return layout;
 }
 
@@ -112,7 +113,7 @@ Task<Result<ChunkLayout>> ChunkedObjectReader::fresh_layout_of(Piece piece, Chun
   layouts_.erase(key_of(piece));
   PREDA_CO_CHECK(co_await find_layouts(piece, piece.chunk_begin_bytes + piece.chunk_size_bytes));
   PREDA_CO_TRY(ChunkLayout fresh, co_await layout_of(piece));
-  if (fresh == old) co_return make_error(ErrorCode::Conflict, "the layout is the same");
+  if (fresh == old) co_return make_error(ErrorCode::Conflict, "the chunk layout is unchanged");
   co_return fresh;
 }
 
@@ -146,7 +147,7 @@ Task<Result<void>> ChunkedObjectReader::find_released(Piece piece, std::uint64_t
 
 Task<Result<void>> ChunkedObjectReader::send(ByteRange range, BodySink& sink) {
   if (range.first > range.last || range.last >= record().size_bytes)
-    co_return make_error(ErrorCode::InvalidArgument, "bytes outside of an object");
+    co_return make_error(ErrorCode::InvalidArgument, "the byte range is outside the object");
   if (record().parts.front().is_inline()) co_return co_await send_inline(range, sink);
   const LongReads::Read counted{store_.long_reads_, subject_};
   Download download{store_, *this, range, sink};
@@ -157,7 +158,7 @@ Task<Result<void>> ChunkedObjectReader::send(ByteRange range, BodySink& sink) {
 // is asked for.
 Task<Result<void>> ChunkedObjectReader::send_inline(ByteRange range, BodySink& sink) {
   if (inline_bytes_.size() != record().size_bytes)
-    co_return make_error(ErrorCode::Corruption, "the inline bytes are not those of the object");
+    co_return make_error(ErrorCode::Corruption, "the inline data does not match the object size");
   if (ObjectVerifier::is_of_use(record().checksum)) {
     ObjectVerifier verifier{record().checksum};
     if (verifier.needs_bytes())
@@ -335,7 +336,7 @@ Result<void> Download::verify_chunk(const Window& window, const std::vector<Buff
     if (verifier_) verifier_->add_chunk(crc64nvme_, window.piece.chunk_size_bytes);
     return {};
   }
-  return make_error(ErrorCode::Corruption, "a chunk has another checksum than was stored");
+  return make_error(ErrorCode::Corruption, "chunk checksum mismatch");
 }
 
 // What the checksums of the parts are is known before any of their bytes; that the bytes are theirs

@@ -70,7 +70,7 @@ Task<void> LongReads::look_after(std::vector<std::shared_ptr<ReadSubject>> subje
   const auto held =
       co_await meta_.hold_garbage(std::move(replaced), env_.clock.now() + kCallTimeout);
   if (!held)
-    telemetry::log_warn("hold objects that are still read",
+    telemetry::log_warn("failed to protect objects being read from garbage collection",
                         {{"count", count}, {"error", held.error().to_string()}});
 }
 

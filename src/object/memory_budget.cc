@@ -22,7 +22,7 @@ Task<Result<SemaphoreHold>> MemoryBudget::acquire(std::uint64_t bytes, Caller ca
   const bool is_new = caller == Caller::newcomer;
   if (is_new && is_crowded()) {
     ++shared_->refused_count;
-    co_return make_overload_error("too many wait for memory");
+    co_return make_overload_error("too many requests are waiting for memory");
   }
   shared_->newcomer_count += is_new ? 1 : 0;
   const Duration patience = is_new ? patience_.newcomer : patience_.under_way;
@@ -30,7 +30,7 @@ Task<Result<SemaphoreHold>> MemoryBudget::acquire(std::uint64_t bytes, Caller ca
   shared_->newcomer_count -= is_new ? 1 : 0;
   if (acquired) co_return SemaphoreHold{memory_, bytes};
   ++shared_->refused_count;
-  co_return make_overload_error("no memory in time");
+  co_return make_overload_error("timed out waiting for memory");
 }
 
 }  // namespace predastore::object

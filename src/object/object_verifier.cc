@@ -39,7 +39,7 @@ Result<void> ObjectVerifier::finish() {
     value = std::move(number).take();
   }
   if (value == expected_.value) return {};
-  return make_error(ErrorCode::Corruption, "an object has another checksum than was stored");
+  return make_error(ErrorCode::Corruption, "object checksum mismatch");
 }
 
 }  // namespace predastore::object

@@ -33,7 +33,7 @@ Upload::Upload(ChunkedObjectStore& store, std::string bucket, std::string key,
 Task<Result<Uploaded>> Upload::run() {
   // Before the client is told to send its body.
   if (needs_budget() && store_.put_budget_.is_crowded())
-    co_return make_overload_error("too many wait for memory");
+    co_return make_overload_error("too many requests are waiting for memory");
   Result<void> written;
   while (written && !is_at_end_) {
     auto stripe = co_await read_stripe();
@@ -121,9 +121,9 @@ Task<Result<Upload::Stripe>> Upload::read_stripe() {
 Task<Result<void>> Upload::write_stripe(Stripe stripe) {
   const std::size_t size = stripe.bytes.size();
   if (!inline_bytes_.empty())
-    co_return make_error(ErrorCode::InvalidArgument, "the body is longer than was announced");
+    co_return make_error(ErrorCode::InvalidArgument, "the body is longer than its declared size");
   if (size_bytes_ + size > kPutSizeMaxBytes)
-    co_return make_error(ErrorCode::InvalidArgument, "more than one upload may bring");
+    co_return make_error(ErrorCode::InvalidArgument, "the upload exceeds the maximum size");
   const auto announced = body_.size_bytes();
   const bool is_small = size_bytes_ == 0 && size < store_.options_.inline_hash_bytes &&
                         (is_at_end_ || (announced && *announced == size));
@@ -239,7 +239,8 @@ Result<ObjectChecksum> Upload::checksum(const std::vector<ChunkLayout>& layouts)
   // Verified, but older nodes could not read it.
   if (context_.feature_level < info_of(theirs.algorithm).feature_level) return own;
   if (theirs.algorithm == own.algorithm && theirs.value != own.value)
-    return make_error(ErrorCode::Corruption, "the stored bytes are not those that were verified");
+    return make_error(ErrorCode::Corruption,
+                      "the stored data does not match the verified checksum");
   return theirs;
 }
 
