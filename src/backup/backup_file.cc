@@ -20,7 +20,7 @@ constexpr std::size_t kBlockBytesGoal = kSegmentSizeBytes - 4096;
 constexpr std::size_t kBlockBytesMax = 64u << 20;
 
 Error damaged(const char* what) {
-  return make_error(ErrorCode::Corruption, std::string("a backup with ") + what);
+  return make_error(ErrorCode::Corruption, std::string("corrupt backup: ") + what);
 }
 
 }  // namespace
@@ -75,11 +75,11 @@ Result<void> BackupDecoder::begin(ByteSpan file_head) {
   const auto magic = as_text(in.raw(kMagic.size()));
   const auto version = in.le<std::uint32_t>();
   if (!in.finished() || magic != kMagic)
-    return make_error(ErrorCode::Corruption, "this is no backup of metadata");
+    return make_error(ErrorCode::Corruption, "the file is not a metadata backup");
   if (version != kVersion)
-    return make_error(ErrorCode::Unsupported,
-                      "a backup of version " + std::to_string(version) +
-                          ", which this build does not know: install a later one");
+    return make_error(
+        ErrorCode::Unsupported,
+        "unsupported backup version " + std::to_string(version) + ": install a later build");
   return {};
 }
 
@@ -90,19 +90,19 @@ Result<std::size_t> BackupDecoder::begin_block(ByteSpan block_head) {
   logical_size_bytes_ = in.le<std::uint32_t>();
   stored_size_bytes_ = in.le<std::uint32_t>();
   expected_crc32_ = in.le<std::uint32_t>();
-  if (!in.finished()) return damaged("a block that is cut off");
-  if (is_at_end_) return damaged("bytes behind its end");
+  if (!in.finished()) return damaged("truncated block");
+  if (is_at_end_) return damaged("unexpected data after the last block");
   const bool is_in_place = head_.has_value() ? kind_ == kRecords || kind_ == kEnd : kind_ == kHead;
   if (!is_in_place || !segment::is_known_codec(codec_) || logical_size_bytes_ > kBlockBytesMax ||
       stored_size_bytes_ > logical_size_bytes_ || stored_size_bytes_ == 0)
-    return damaged("a block that cannot be");
+    return damaged("invalid block header");
   return std::size_t{stored_size_bytes_};
 }
 
 Result<BackupDecoder::Block> BackupDecoder::end_block(Buffer payload) {
-  if (payload.size() != stored_size_bytes_) return damaged("a block that is cut off");
+  if (payload.size() != stored_size_bytes_) return damaged("truncated block");
   crc32_ = digest::crc32(payload, crc32_);
-  if (crc32_ != expected_crc32_) return damaged("a damaged or missing block");
+  if (crc32_ != expected_crc32_) return damaged("damaged or missing block");
   // Its head is not part of the sum: what it says has to fit.
   PREDA_TRY(payload, segment::decode_payload(codec_, std::move(payload), logical_size_bytes_));
   if (kind_ == kRecords) return read_records(payload);
@@ -112,7 +112,7 @@ Result<BackupDecoder::Block> BackupDecoder::end_block(Buffer payload) {
   }
   Decoder in(payload);
   const auto count = in.le<std::uint64_t>();
-  if (!in.finished() || count != record_count_) return damaged("another number of records");
+  if (!in.finished() || count != record_count_) return damaged("record count mismatch");
   is_at_end_ = true;
   return Block{};
 }
@@ -122,15 +122,14 @@ Result<void> BackupDecoder::read_head(ByteSpan payload) {
   BackupHead head;
   head.level = static_cast<FeatureLevel>(in.le<std::uint32_t>());
   const ByteSpan cluster = in.raw(sizeof(ClusterId));
-  if (!in.ok()) return damaged("a head that cannot be read");
+  if (!in.ok()) return damaged("invalid header");
   head.cluster = ClusterId::from(cluster);
   head.index = in.le<std::uint64_t>();
   head.term = in.le<std::uint64_t>();
   head.made_ms = in.le<std::uint64_t>();
   head.level_build = in.string();
   head.build = in.string();
-  if (!in.finished() || head.index == 0 || head.term == 0)
-    return damaged("a head that cannot be read");
+  if (!in.finished() || head.index == 0 || head.term == 0) return damaged("invalid header");
   head_ = std::move(head);
   return {};
 }
@@ -146,7 +145,7 @@ Result<BackupDecoder::Block> BackupDecoder::read_records(ByteSpan payload) {
     block.records.push_back(std::move(record));
   }
   if (!in.finished() || block.family.empty() || block.records.empty())
-    return damaged("records that cannot be read");
+    return damaged("invalid records");
   record_count_ += block.records.size();
   return block;
 }

@@ -84,7 +84,7 @@ Task<void> BackupSource::close() {
   co_await run_blocking(env_.blocking, std::move(work));
   const auto removed = co_await env_.files.remove_tree(directory_);
   if (!removed)
-    telemetry::log_warn("remove the copy of a backup",
+    telemetry::log_warn("failed to remove a backup checkpoint",
                         {{"directory", directory_}, {"error", removed.error().to_string()}});
 }
 

@@ -30,11 +30,10 @@ std::vector<std::string> notes_of(const meta::SettingPage& page) {
   if (made_ms == 0) return {};
   const std::string made = utc_text(WallTime{std::chrono::milliseconds{made_ms}});
   return {fmt::format(
-      "the metadata was restored from a backup of {} UTC; {} nodes have looked "
-      "through their drives: {} shards had moved since, {} chunks ({} bytes with parity) were "
-      "written since and have no names; `heal status` lists objects without data (delete none "
-      "until all nodes have looked). The sweep is "
-      "off until `predastore cluster set --sweep on`",
+      "the metadata was restored from a backup of {} UTC; {} nodes have scanned their drives: {} "
+      "shards had moved since, {} chunks ({} bytes with parity) were written since and are "
+      "orphaned; `heal status` lists objects without data (delete none until all nodes have "
+      "finished). The sweep is off until `predastore cluster set --sweep on`",
       made, looked, sum.adopted, sum.unnamed_chunks, sum.unnamed_bytes)};
 }
 

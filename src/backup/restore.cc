@@ -77,8 +77,8 @@ class StateWriter {
     const std::vector<std::string> names = meta::family_names();
     const auto family = std::ranges::find(names, block.family);
     if (family == names.end())
-      return make_error(ErrorCode::Unsupported,
-                        "a backup with \"" + block.family + "\", which this build does not know");
+      return make_error(ErrorCode::Unsupported, "the backup has the unsupported column family \"" +
+                                                    block.family + "\": install a later build");
     const auto index = static_cast<kv::Family>(family - names.begin());
     for (const BackupDecoder::Record& record : block.records) {
       PREDA_TRY(auto value, meta::restored_value(index, record.key, record.value));
@@ -174,10 +174,11 @@ Task<Result<void>> check_place(Environment env, std::string directory, cluster::
   PREDA_CO_TRY(const auto identity,
                co_await raft::load_identity(env.files, directory + "/replica"));
   if (identity)
-    co_return make_error(ErrorCode::AlreadyExists,
-                         directory +
-                             ": there is a replica here; when only the majority is lost, `meta "
-                             "recover` loses less. To restore, take this directory away first");
+    co_return make_error(
+        ErrorCode::AlreadyExists,
+        directory +
+            ": a replica already exists. If only the quorum is lost, `meta recover` loses less "
+            "data. To restore, move this directory aside first");
   PREDA_CO_CHECK(co_await env.files.create_directories(directory));
   PREDA_CO_TRY(const std::vector<std::string> names, co_await env.files.list(directory));
   for (const std::string& name : names) {
@@ -186,7 +187,7 @@ Task<Result<void>> check_place(Environment env, std::string directory, cluster::
     PREDA_CO_TRY(const std::vector<std::string> files,
                  co_await env.files.list(directory + "/" + name));
     if (name == "raft" && !files.empty())
-      co_return make_error(ErrorCode::AlreadyExists, directory + "/raft: there is a replica here");
+      co_return make_error(ErrorCode::AlreadyExists, directory + "/raft: a replica already exists");
     PREDA_CO_CHECK(co_await env.files.remove_tree(directory + "/" + name));
   }
   // Whoever has the state open is running. A damaged one is nobody's.
@@ -219,7 +220,7 @@ Task<Result<Restored>> restore_metadata(Environment env, cluster::LocalNode loca
   PREDA_CO_TRY(restored.backup, co_await check_backup(&env.files, path));
   const BackupHead& head = restored.backup.head;
   if (head.cluster != local.cluster_id)
-    co_return make_error(ErrorCode::InvalidArgument, path + ": it is of another cluster");
+    co_return make_error(ErrorCode::InvalidArgument, path + ": belongs to another cluster");
   const std::string directory = local.data_dir + "/meta";
   PREDA_CO_CHECK(co_await check_place(env, directory, open_kv));
   const std::string state = directory + "/state";

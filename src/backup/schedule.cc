@@ -29,17 +29,17 @@ Error bad(std::string why) { return make_error(ErrorCode::InvalidArgument, std::
 
 Result<void> check(const BackupSchedule& schedule) {
   if (!s3client::parse_endpoint(schedule.endpoint))
-    return bad("\"endpoint\" is http(s)://HOST[:PORT]");
-  if (!is_bucket_name(schedule.bucket)) return bad("\"bucket\" is no name of a bucket");
+    return bad("\"endpoint\" must be http(s)://HOST[:PORT]");
+  if (!is_bucket_name(schedule.bucket)) return bad("\"bucket\" is not a valid bucket name");
   if (!is_plain_prefix(schedule.prefix))
-    return bad("\"prefix\" has letters, digits and ./_- only, and begins with no /");
+    return bad("\"prefix\" may contain only letters, digits and ./_- and must not start with /");
   if (schedule.region.empty() || schedule.access_key_id.empty() ||
       schedule.secret_access_key.empty())
-    return bad("\"region\", \"access_key_id\" and \"secret_access_key\" are needed");
+    return bad("\"region\", \"access_key_id\" and \"secret_access_key\" are required");
   if (schedule.every_hours == 0 || schedule.every_hours > kHoursMax)
-    return bad("\"every_hours\" is a number from 1 to " + std::to_string(kHoursMax));
+    return bad("\"every_hours\" must be a number from 1 to " + std::to_string(kHoursMax));
   if (schedule.keep == 0 || schedule.keep > kKeepMax)
-    return bad("\"keep\" is a number from 1 to " + std::to_string(kKeepMax));
+    return bad("\"keep\" must be a number from 1 to " + std::to_string(kKeepMax));
   return {};
 }
 
