@@ -79,7 +79,7 @@ Task<Result<void>> AutomaticGrowth::run_once() {
   if (done && is_automatic_ && !is_stopping())
     done = co_await raise_buckets(*std::move(topology), deadline);
   if (!done && !is_stopping())
-    telemetry::log_debug("the cluster cannot grow yet", {{"error", done.error().to_string()}});
+    telemetry::log_debug("postponed automatic growth", {{"error", done.error().to_string()}});
   co_return done;
 }
 
@@ -130,7 +130,7 @@ Task<Result<void>> AutomaticGrowth::take_in(meta::Topology topology, Instant dea
   }
   if (ring.slots.size() == topology.ring.slots.size()) co_return Result<void>{};
   PREDA_CO_CHECK(co_await meta_.new_ring(topology.ring.epoch, ring, deadline));
-  telemetry::log_info("put new nodes into the ring", {{"nodes", holder_count(ring)}});
+  telemetry::log_info("added new nodes to the ring", {{"nodes", holder_count(ring)}});
   co_return Result<void>{};
 }
 
@@ -159,7 +159,7 @@ Task<Result<void>> AutomaticGrowth::follow_drives(RingRecord ring, std::vector<N
     drives_again_at_ = env_.clock.now() + kRefusedAgain;
     co_return changed;
   }
-  telemetry::log_info("count the drives of the ring anew", {{"drives", places}});
+  telemetry::log_info("updated the drive counts of the ring", {{"drives", places}});
   co_return Result<void>{};
 }
 
@@ -209,9 +209,8 @@ Task<Result<bool>> AutomaticGrowth::has_room_for(meta::Topology topology,
   }
   if (has_room(topology.ring, answers, outgrown->rs, rs(), near_full_share_)) co_return true;
   if (std::exchange(refused_at_, topology.ring.epoch) != topology.ring.epoch)
-    telemetry::log_warn(
-        "the drives have no room for a scheme with more parity: buckets keep theirs",
-        {{"from", to_text(outgrown->rs)}, {"to", to_text(rs())}});
+    telemetry::log_warn("kept the bucket schemes: not enough free space for more parity",
+                        {{"from", to_text(outgrown->rs)}, {"to", to_text(rs())}});
   co_return false;
 }
 
@@ -226,7 +225,7 @@ Task<Result<bool>> AutomaticGrowth::raise_bucket(BucketRecord bucket, Instant de
   if (!changed && changed.error().code == ErrorCode::NotFound) co_return false;  // deleted
   if (!changed) co_return changed.error();
   telemetry::log_info(
-      "raise the scheme of a bucket",
+      "raised the scheme of a bucket",
       {{"bucket", bucket.name}, {"from", to_text(bucket.rs)}, {"to", to_text(rs())}});
   co_return true;
 }
@@ -244,7 +243,7 @@ Task<Result<void>> AutomaticGrowth::migrate(bool is_raised, Instant deadline) {
   const bool is_cancelled = last != jobs.rend() && last->state == JobState::cancelled;
   if (!is_over || (is_cancelled && !is_raised)) co_return Result<void>{};
   PREDA_CO_TRY(const JobRecord job, co_await meta_.start_job(JobKind::rs_migrate, "", deadline));
-  telemetry::log_info("have stored objects follow the scheme", {{"job", job.id.value()}});
+  telemetry::log_info("started migrating objects to the new scheme", {{"job", job.id.value()}});
   co_return Result<void>{};
 }
 

@@ -42,7 +42,7 @@ Task<Result<void>> RingCleanup::run_once() {
   PREDA_CO_TRY(const auto topology, co_await meta_.topology(env_.clock.now() + kCallTimeout));
   for (const RingEpoch epoch : topology.droppable) {
     const auto dropped = co_await meta_.drop_ring(epoch, env_.clock.now() + kCallTimeout);
-    if (dropped) telemetry::log_info("drop an epoch of the ring", {{"epoch", epoch.value()}});
+    if (dropped) telemetry::log_info("dropped a ring epoch", {{"epoch", epoch.value()}});
   }
   co_return Result<void>{};
 }
@@ -57,7 +57,7 @@ Task<Result<void>> LateChunks::run_once() {
   backoff_ = std::min(2 * backoff_, kBackoffMax);
   PREDA_CO_TRY(const JobRecord job,
                co_await meta_.start_job(JobKind::rebalance, "", env_.clock.now() + kCallTimeout));
-  telemetry::log_info("rebalance chunks of uploads that ended late", {{"job", job.id.value()}});
+  telemetry::log_info("started rebalancing chunks of late uploads", {{"job", job.id.value()}});
   co_return Result<void>{};
 }
 

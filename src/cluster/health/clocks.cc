@@ -63,15 +63,15 @@ void Clocks::judge() {
   if (is_wrong == is_wrong_) return;
   is_wrong_ = is_wrong;
   if (!is_wrong) {
-    telemetry::log_info("the clock of this node is right again", {{"clock", utc_text(own)}});
+    telemetry::log_info("the clock of this node recovered", {{"clock", utc_text(own)}});
   } else if (ahead) {
     telemetry::log_error(
-        "the clock of this node is wrong: it refuses signed requests",
+        "detected clock skew: this node rejects signed requests",
         {{"clock", utc_text(own)},
          {"ahead_of_others_s", std::chrono::duration_cast<std::chrono::seconds>(*ahead).count()}});
   } else {
     telemetry::log_error(
-        "the clock of this node is wrong: certificates and signed requests are not valid by it",
+        "detected a wrong clock: this node rejects valid certificates and signed requests",
         {{"clock", utc_text(own)}});
   }
 }

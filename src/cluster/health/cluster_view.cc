@@ -235,7 +235,7 @@ void ClusterView::complete(ClusterReport& report, MetadataAnswers& answers) cons
   if (!file.exists() && !file.write_error().empty() && report.nodes.size() > 1 &&
       is_sole_founder(node_.local))
     report.alerts.push_back(fmt::format(
-        "node {} failed to write {} ({}) and would found the cluster again after losing its "
+        "node {} failed to write {} ({}) and would bootstrap a new cluster after losing its "
         "storage. Make the directory writable, or set `meta = false` in its own [[nodes]] section",
         node_.local.node_name, file.path(), file.write_error()));
 }

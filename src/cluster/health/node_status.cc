@@ -243,7 +243,7 @@ Result<NodeStatus> decode_node_status(ByteSpan bytes) {
   const std::string_view failure = in.string();
   if (!in.ok() || role > static_cast<std::uint8_t>(raft::ReplicaRole::leader) ||
       version.size() > kVersionMaxBytes || failure.size() > kFailureMaxBytes) {
-    return make_error(ErrorCode::Corruption, "a node's answer to ping cannot be understood");
+    return make_error(ErrorCode::Corruption, "malformed ping response");
   }
   status.replica.role = static_cast<raft::ReplicaRole>(role);
   status.version = version;
@@ -267,8 +267,7 @@ Result<NodeStatus> decode_node_status(ByteSpan bytes) {
     for (shard::DriveInfo& info : status.drives) read_fields(in, leaving_fields(info));
   }
   if (has_more()) is_good = decode_activity(in, status);
-  if (!is_good || !in.ok())
-    return make_error(ErrorCode::Corruption, "a node's answer to ping cannot be understood");
+  if (!is_good || !in.ok()) return make_error(ErrorCode::Corruption, "malformed ping response");
   return status;
 }
 

@@ -27,29 +27,29 @@ void explain_drives(const NodeReport& node, Verdict& verdict) {
     const std::string name = fmt::format("drive {} of node {}", drive.place, node.name);
     if (shard::is_accounted_for(drive) && drive.state == shard::DriveState::failed) {
       verdict.warnings.push_back(
-          fmt::format("{} was given up, and is to be replaced: {}", name, drive.problem));
+          fmt::format("{} is marked as lost and must be replaced: {}", name, drive.problem));
     } else if (drive.state == shard::DriveState::failed) {
       verdict.reasons.push_back(fmt::format(
-          "{} is out of order{}: {}", name,
-          drive.is_given_up ? ", and what it held is being looked for" : "", drive.problem));
+          "{} has failed{}: {}", name,
+          drive.is_given_up ? ", and its shards are being queued for repair" : "", drive.problem));
       is_explained = true;
     } else if (drive.state == shard::DriveState::rebuilding) {
       verdict.reasons.push_back(fmt::format("the index of {} is being rebuilt: {} %", name,
                                             shard::per_cent(drive.rebuild)));
       is_explained = true;
     } else if (drive.is_unreconciled) {
-      verdict.reasons.push_back(fmt::format(
-          "{} is new: what the one before it held is being looked for and rebuilt", name));
+      verdict.reasons.push_back(
+          fmt::format("{} is new: the shards of the previous drive are being rebuilt", name));
       is_explained = true;
     }
     if (drive.state == shard::DriveState::full) {
-      verdict.warnings.push_back(fmt::format("{} is full: it takes no new data", name));
+      verdict.warnings.push_back(fmt::format("{} is full: it accepts no new data", name));
     } else if (drive.state == shard::DriveState::near_full) {
       verdict.warnings.push_back(fmt::format("{} is near full", name));
     }
   }
   if (!node.is_drive_good && !is_explained)
-    verdict.reasons.push_back(fmt::format("the drive of node {} is out of order", node.name));
+    verdict.reasons.push_back(fmt::format("the drive of node {} has failed", node.name));
 }
 
 // Drives that are not what they seem: with the file system all of them are gone.
@@ -61,7 +61,7 @@ void warn_of_shared_file_systems(const NodeReport& node, Verdict& verdict) {
   for (const auto& [file_system, names] : places) {
     if (names.size() < 2) continue;
     verdict.warnings.push_back(
-        fmt::format("the drives {} of node {} lie on one file system, and fail together",
+        fmt::format("the drives {} of node {} share one file system and would fail together",
                     fmt::join(names, ", "), node.name));
   }
 }
@@ -100,10 +100,10 @@ void warn_of_few_voters(const ClusterReport& report, Verdict& verdict) {
   const auto up = std::ranges::count_if(report.nodes, &NodeReport::is_up);
   const auto voters = std::ranges::count_if(report.nodes, &NodeReport::is_voter);
   if (!report.state || up < 3 || voters >= 3) return;
-  verdict.warnings.push_back(fmt::format(
-      "only {} of {} nodes {} for the metadata, and nothing works without a majority of "
-      "them: see `meta ls`, and `meta add` for more",
-      voters, report.nodes.size(), voters == 1 ? "votes" : "vote"));
+  verdict.warnings.push_back(
+      fmt::format("only {} of {} nodes {} for the metadata, and the cluster stops without a quorum "
+                  "of voters: see `meta ls`, and add voters with `meta add`",
+                  voters, report.nodes.size(), voters == 1 ? "votes" : "vote"));
 }
 
 void explain_clocks(const ClusterReport& report, Verdict& verdict) {
@@ -115,7 +115,7 @@ void explain_clocks(const ClusterReport& report, Verdict& verdict) {
         fmt::format("the clock of node {} is {} {} those of most nodes", node.name,
                     duration_text(difference), *node.clock_ahead > 0s ? "ahead of" : "behind");
     if (is_clock_wrong(node)) {
-      verdict.reasons.push_back(text + ": it refuses signed requests. Set it right");
+      verdict.reasons.push_back(text + ": it rejects signed requests. Correct the clock");
     } else {
       verdict.warnings.push_back(text);
     }
@@ -126,7 +126,7 @@ void explain(const ClusterReport& report, int data_spare, Verdict& verdict) {
   for (const NodeReport& node : report.nodes) {
     if (!is_missed(node)) {
       verdict.warnings.push_back(fmt::format(
-          "node {} holds nothing and is not up: it is to join, or a spare one", node.name));
+          "node {} is not up and stores no data: it has not joined yet or is a spare", node.name));
     } else if (!node.is_up) {
       verdict.reasons.push_back(fmt::format("node {} is down: {}", node.name, node.problem));
     } else {
@@ -136,8 +136,8 @@ void explain(const ClusterReport& report, int data_spare, Verdict& verdict) {
     const auto clone = report.clones.find(node.id);
     if (clone != report.clones.end())
       verdict.warnings.push_back(
-          fmt::format("a second process with the identity of node {} was refused: {}. A copy of a "
-                      "machine is to join as a new node",
+          fmt::format("a second process with the identity of node {} was rejected: {}. A cloned "
+                      "machine must join as a new node",
                       node.name, clone->second));
   }
   for (const NodeReport& node : report.nodes) {
@@ -147,19 +147,19 @@ void explain(const ClusterReport& report, int data_spare, Verdict& verdict) {
   }
   explain_clocks(report, verdict);
   if (!verdict.is_writable)
-    verdict.reasons.push_back(fmt::format(
-        "new objects are refused: {} of {} {} have room, and {} are needed. Delete objects, "
-        "or add drives or nodes",
-        places_with_room(report),
-        report.shards_on_one_node > 1 ? drive_count(report) : report.nodes.size(),
-        report.shards_on_one_node > 1 ? "drives" : "nodes", report.write_quorum));
-  if (!report.state) verdict.reasons.emplace_back("the metadata has no leader with a majority");
+    verdict.reasons.push_back(
+        fmt::format("new objects are rejected: {} of {} {} have free space, and {} are required. "
+                    "Delete objects, or add drives or nodes",
+                    places_with_room(report),
+                    report.shards_on_one_node > 1 ? drive_count(report) : report.nodes.size(),
+                    report.shards_on_one_node > 1 ? "drives" : "nodes", report.write_quorum));
+  if (!report.state) verdict.reasons.emplace_back("the metadata has no leader with a quorum");
   if (data_spare < 0)
     verdict.reasons.emplace_back("some data has too few shards on nodes that are up");
   warn_of_few_voters(report, verdict);
   if (report.copies.whole < report.copies.wanted)
     verdict.reasons.push_back(
-        fmt::format("{} of {} copies of the metadata {} in order{}{}", report.copies.whole,
+        fmt::format("{} of {} copies of the metadata {} in sync{}{}", report.copies.whole,
                     report.copies.wanted, report.copies.whole == 1 ? "is" : "are",
                     report.copies.problem.empty() ? "" : ": ", report.copies.problem));
   if (report.rs.parity_shards == 0 || has_unprotected_chunks(report))
@@ -168,25 +168,25 @@ void explain(const ClusterReport& report, int data_spare, Verdict& verdict) {
   for (const NodeRecord& node : report.state->nodes) {
     if (!report.state->unsettled_nodes.contains(node.node)) continue;
     verdict.reasons.push_back(fmt::format(
-        "what node {} held, which is gone, is being looked for: see `job ls` for the rebalance",
+        "the shards of removed node {} are being rebuilt: see `job ls` for the rebalance",
         node.name));
   }
   verdict.warnings.insert(verdict.warnings.end(), report.notes.begin(), report.notes.end());
   for (const std::string& node : report.upgrade.refused) {
     verdict.warnings.push_back(fmt::format(
-        "node {} is refused: its build does not know feature level {} of the cluster; "
-        "install {} or "
-        "a later one",
+        "node {} is rejected: its build does not support feature level {} of the cluster; install "
+        "{} or later",
         node, static_cast<std::uint32_t>(report.state->feature_level), report.upgrade.build));
   }
   for (const NodeReport& node : report.nodes) {
     if (node.is_up && node.heal.reports_waiting > 0)
       verdict.reasons.push_back(
-          fmt::format("node {} has met {} damaged shards and is reporting them", node.name,
+          fmt::format("node {} has found {} damaged shards and is reporting them", node.name,
                       node.heal.reports_waiting));
   }
   if (verdict.repair_pending > 0) {
-    verdict.reasons.push_back(fmt::format("{} chunks wait for repair", verdict.repair_pending));
+    verdict.reasons.push_back(
+        fmt::format("{} chunks are waiting for repair", verdict.repair_pending));
   }
 }
 

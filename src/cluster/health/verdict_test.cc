@@ -171,7 +171,7 @@ TEST(Status, drives_are_named_with_what_is_wrong_with_them) {
   report.nodes[1].is_drive_good = false;
   verdict = judge(report);
   EXPECT_EQ(verdict.state, State::degraded);
-  EXPECT_THAT(verdict.reasons, ElementsAre("drive /mnt/b of node n2 is out of order: 8 errors"));
+  EXPECT_THAT(verdict.reasons, ElementsAre("drive /mnt/b of node n2 has failed: 8 errors"));
 }
 
 TEST(Status, a_voter_that_has_stopped_is_degraded_and_one_failure_less) {
@@ -193,7 +193,7 @@ TEST(Status, without_room_for_new_data_it_is_degraded) {
   const Verdict verdict = judge(report);
   EXPECT_EQ(verdict.state, State::degraded);
   EXPECT_TRUE(verdict.is_readable);
-  EXPECT_THAT(verdict.reasons, ElementsAre(HasSubstr("new objects are refused: 1 of 3 nodes")));
+  EXPECT_THAT(verdict.reasons, ElementsAre(HasSubstr("new objects are rejected: 1 of 3 nodes")));
   drive.state = shard::DriveState::near_full;
   report.nodes[1].drives.push_back(drive);  // a second one
   EXPECT_EQ(judge(report).state, State::healthy);
@@ -204,7 +204,7 @@ TEST(Status, a_second_process_with_a_nodes_identity_is_named) {
   report.clones[report.nodes[1].id] = "web3";
   const Verdict verdict = judge(report);
   EXPECT_EQ(verdict.state, State::healthy);
-  EXPECT_THAT(verdict.warnings, ElementsAre(HasSubstr("identity of node n2 was refused: web3")));
+  EXPECT_THAT(verdict.warnings, ElementsAre(HasSubstr("identity of node n2 was rejected: web3")));
 }
 
 TEST(Status, with_more_parity_than_voters_can_lose_the_voters_decide) {
@@ -257,9 +257,9 @@ TEST(Status, drives_on_one_file_system_are_named) {
   for (std::size_t i = 0; i < 3; ++i) report.nodes[0].drives[i].status.file_system = 10 + i;
   EXPECT_EQ(judge(report).warnings, judge(small_cluster(1, 3)).warnings);
   report.nodes[0].drives[2].status.file_system = 10;
-  EXPECT_THAT(
-      judge(report).warnings,
-      ::testing::Contains("the drives a, c of node n1 lie on one file system, and fail together"));
+  EXPECT_THAT(judge(report).warnings,
+              ::testing::Contains(
+                  "the drives a, c of node n1 share one file system and would fail together"));
 }
 
 TEST(MayFail, the_drive_with_the_metadata_is_as_any_other_when_there_are_copies) {
@@ -287,7 +287,7 @@ TEST(MayFail, a_drive_that_is_out_of_order_is_not_its_whole_node) {
     EXPECT_EQ(verdict.state, State::degraded);
     EXPECT_TRUE(verdict.is_readable);
     EXPECT_EQ(verdict.drive_failures_left, 0U);
-    EXPECT_EQ(verdict.may_fail, "nothing more: drive b of node n1 is out of order: 8 errors");
+    EXPECT_EQ(verdict.may_fail, "nothing more: drive b of node n1 has failed: 8 errors");
     fail_drive(report.nodes.back(), 0);
     EXPECT_FALSE(judge(report).is_readable);
   }
@@ -324,7 +324,7 @@ TEST(MayFail, a_chunk_waits_for_the_shard_of_a_drive_that_was_replaced) {
     report.waiting.push_back({layout, {}});
     EXPECT_TRUE(judge(report).is_readable);
     EXPECT_EQ(judge(report).drive_failures_left, 0U);
-    EXPECT_EQ(judge(report).may_fail, "nothing more: 1 chunks wait for repair");
+    EXPECT_EQ(judge(report).may_fail, "nothing more: 1 chunks are waiting for repair");
   }
 }
 
@@ -364,7 +364,7 @@ TEST(MayFail, drives_of_one_node_take_the_shards_of_a_chunk) {
   report.nodes[0].drives[1].state = shard::DriveState::full;
   const Verdict verdict = judge(report);
   EXPECT_FALSE(verdict.is_writable);
-  EXPECT_THAT(verdict.reasons, ElementsAre(HasSubstr("refused: 1 of 3 drives have room")));
+  EXPECT_THAT(verdict.reasons, ElementsAre(HasSubstr("rejected: 1 of 3 drives have free space")));
 }
 
 TEST(MayFail, without_parity_nothing_may) {
@@ -381,7 +381,7 @@ TEST(Status, damage_that_is_not_in_the_repair_queue_yet_is_no_health) {
   report.nodes[1].heal.reports_waiting = 2;
   const Verdict verdict = judge(report);
   EXPECT_EQ(verdict.state, State::degraded);
-  EXPECT_THAT(verdict.reasons, ElementsAre(HasSubstr("node n2 has met 2 damaged shards")));
+  EXPECT_THAT(verdict.reasons, ElementsAre(HasSubstr("node n2 has found 2 damaged shards")));
 }
 
 // Five voters and RS(3,2): two nodes may fail.

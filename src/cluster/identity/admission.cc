@@ -81,22 +81,22 @@ Result<void> Admission::admit(const Holder& holder, Audience audience,
   const std::lock_guard lock(mutex_);
   if (audience == Audience::everyone) {
     if (holder.role != Role::none || !rules_.is_by_operators) return {};
-    return refused("this certificate says neither node nor operator nor monitor");
+    return refused("this certificate has no node, operator or monitor role");
   }
   if (holder.role == Role::monitoring)
-    return refused("a monitor reads status, metrics and health, and nothing else");
+    return refused("a monitor certificate can only read status, metrics and health");
   if (!is_informed_)
-    return make_error(
-        ErrorCode::Unavailable,
-        "who may do this is not known yet: the metadata were not read since this node "
-        "was started");
+    return make_error(ErrorCode::Unavailable,
+                      "cannot authorize the request: this node has not read the metadata since it "
+                      "started. Retry later");
   if (holder.role == Role::operating || !rules_.is_by_operators) return {};
   if (audience == Audience::its_node && is_own(holder, node_in_path)) return {};
   const bool is_self = holder.role == Role::node && holder.node == self_;
   if (audience == Audience::serving_node && is_self) return {};
   return refused(
-      "this needs the certificate of an operator, and was asked with that of " + holder.to_text() +
-      ". `predastore cert operator NAME` makes one; PREDASTORE_OPERATOR names it to the commands");
+      "this request requires an operator certificate, but used the certificate of " +
+      holder.to_text() +
+      ". Create one with `predastore cert operator NAME` and select it with PREDASTORE_OPERATOR");
 }
 
 }  // namespace predastore::cluster

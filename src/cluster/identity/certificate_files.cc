@@ -47,7 +47,7 @@ Task<Result<void>> CertificateFiles::run_once() {
     const bool is_known = seen_.cert_pem.empty();
     seen_ = {};
     if (!is_known)
-      telemetry::log_warn("cannot read the " + kind_ + " certificate, the old one stays",
+      telemetry::log_warn("failed to read the " + kind_ + " certificate; kept the previous one",
                           {{"error", pair.error().to_string()}});
     co_return pair.error();
   }
@@ -56,9 +56,9 @@ Task<Result<void>> CertificateFiles::run_once() {
   taken_ = use_(seen_);
   if (taken_) record_expiry();
   if (taken_)
-    telemetry::log_info("load a new " + kind_ + " certificate", {{"file", certificate_file_}});
+    telemetry::log_info("loaded a new " + kind_ + " certificate", {{"file", certificate_file_}});
   else
-    telemetry::log_warn("cannot use the new " + kind_ + " certificate, the old one stays",
+    telemetry::log_warn("failed to load the new " + kind_ + " certificate; kept the previous one",
                         {{"file", certificate_file_}, {"error", taken_.error().to_string()}});
   co_return taken_;
 }

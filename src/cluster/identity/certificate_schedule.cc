@@ -19,7 +19,7 @@ const crypto::CertificatePair& CertificateSchedule::select(std::int64_t now_ms) 
     const Result<void> renewed = renew(now_ms);
     if (renewed) {
       failure_.clear();
-      telemetry::log_info("renew the node's certificate", {{"signed_by", "node key"}});
+      telemetry::log_info("renewed the node certificate", {{"signed_by", "node key"}});
     } else if (failure_ != renewed.error().detail) {
       failure_ = renewed.error().detail;
       telemetry::log_error("failed to renew the node certificate", {{"error", failure_}});

@@ -73,7 +73,7 @@ Task<Result<void>> GroupGuard::open(Access access) {
   auto memory = co_await load_group_memory(env_.files, path, access_.cluster);
   if (!memory && memory.error().code != ErrorCode::Corruption) co_return memory.error();
   if (!memory)
-    telemetry::log_error("forget which groups were replaced",
+    telemetry::log_error("failed to read the list of replaced Raft groups",
                          {{"file", path}, {"error", memory.error().to_string()}});
   const GroupMemory before = memory ? *memory : GroupMemory{};
   memory_ = before;
@@ -83,9 +83,9 @@ Task<Result<void>> GroupGuard::open(Access access) {
   if (is_replaced(own_group()))
     co_return make_error(
         ErrorCode::InvalidArgument,
-        fmt::format("{0}/meta belongs to a group of replicas that an operator's recovery has "
-                    "replaced. Move this directory away and start the node: it gets the metadata "
-                    "from the others, and its drives are used again",
+        fmt::format("{0}/meta belongs to a Raft group that a metadata recovery has replaced. Move "
+                    "this directory aside and start the node: it fetches the metadata from the "
+                    "other nodes and reuses its drives",
                     access_.data_directory));
   co_await save();
   co_return Result<void>{};
@@ -135,7 +135,7 @@ Task<void> GroupGuard::save() {
   const auto saved =
       co_await store_group_memory(env_.files, group_memory_file(access_.data_directory), memory_);
   if (!saved)
-    telemetry::log_error("could not write down which groups were replaced",
+    telemetry::log_error("failed to write the list of replaced Raft groups",
                          {{"error", saved.error().to_string()}});
 }
 
@@ -159,11 +159,11 @@ void GroupGuard::hear(NodeId peer, const GroupNews& news) {
   }
   if (is_replaced(own_group()) && refusal_.empty()) {
     refusal_ = fmt::format(
-        "{}/meta belongs to a group of replicas that an operator's recovery has replaced, as {} "
-        "says. Move this directory away and start the node again: it gets the metadata from the "
-        "others, and its drives are used again",
+        "{}/meta belongs to a Raft group that a metadata recovery has replaced, according to {}. "
+        "Move this directory aside and restart the node: it fetches the metadata from the other "
+        "nodes and reuses its drives",
         access_.data_directory, telemetry::node_name(peer));
-    telemetry::log_error("take part in nothing more", {{"reason", refusal_}});
+    telemetry::log_error("stopped participating in the cluster", {{"reason", refusal_}});
   }
   rollback_.observe(peer, news.group == own_group() ? news.commit_index : 0);
   refuse_if_rolled_back();
@@ -172,8 +172,8 @@ void GroupGuard::hear(NodeId peer, const GroupNews& news) {
   peers_[peer] = {news.group, env_.clock.now()};
   look_for_others();
   if (!is_refused() && !was_foreign && is_foreign(news.group))
-    telemetry::log_warn("refuse a node", {{"node", telemetry::node_name(peer)},
-                                          {"reason", check(peer).error().detail}});
+    telemetry::log_warn("rejected a node", {{"node", telemetry::node_name(peer)},
+                                            {"reason", check(peer).error().detail}});
   if (is_unsaved_ || is_refused() || rollback_.has_suspects()) wake();
 }
 
@@ -190,17 +190,16 @@ Result<void> GroupGuard::check(NodeId peer) const {
   const auto known = peers_.find(peer);
   if (known == peers_.end()) {
     if (!is_strict()) return {};
-    return make_error(ErrorCode::Unavailable,
-                      "it has not said yet which group of replicas it belongs to");
+    return make_error(ErrorCode::Unavailable, "the node has not reported its Raft group yet");
   }
   if (!is_foreign(known->second.group)) return {};
   return make_error(
       ErrorCode::Unavailable,
       is_replaced(known->second.group)
-          ? "its metadata belongs to a group of replicas that an operator's recovery has replaced. "
-            "Move its meta directory away and start it: its drives are then used again"
-          : "its metadata belongs to another group of replicas. Of the two, move the meta "
-            "directories of the nodes that are wrong away and start them again");
+          ? "its metadata belongs to a Raft group that a metadata recovery has replaced. Move its "
+            "meta directory aside and start it: the node reuses its drives"
+          : "its metadata belongs to another Raft group. Choose the group to keep, move the meta "
+            "directories of the other group's nodes aside, and restart those nodes");
 }
 
 Result<void> GroupGuard::admit(NodeId peer, rpc::MessageType type) {

@@ -14,7 +14,7 @@ constexpr std::size_t kSizeMaxBytes = 4 + 4 + 16 + 8 + 8 + 4 + 8 * kReplacedGrou
 
 Error damaged(const char* what) {
   return make_error(ErrorCode::Corruption,
-                    std::string("the memory of replaced groups has ") + what);
+                    std::string("corrupt list of replaced Raft groups: ") + what);
 }
 
 void fail(Decoder& in) { (void)in.raw(in.remaining() + 1); }
@@ -75,17 +75,17 @@ std::string encode_group_memory(const GroupMemory& memory) {
 
 Result<GroupMemory> decode_group_memory(ByteSpan bytes) {
   Decoder in(bytes);
-  if (as_text(in.raw(4)) != kMagic) return damaged("another magic");
+  if (as_text(in.raw(4)) != kMagic) return damaged("invalid magic");
   const auto crc = in.le<std::uint32_t>();
-  if (!in.ok() || crc != digest::crc32(bytes.subspan(8))) return damaged("another checksum");
+  if (!in.ok() || crc != digest::crc32(bytes.subspan(8))) return damaged("checksum mismatch");
   GroupMemory memory;
   const ByteSpan cluster = in.raw(sizeof(ClusterId));
-  if (!in.ok()) return damaged("another length");
+  if (!in.ok()) return damaged("invalid length");
   memory.cluster = ClusterId::from(cluster);
   memory.group = in.le<std::uint64_t>();
   memory.next = in.le<std::uint64_t>();
   memory.replaced = decode_groups(in);
-  if (!in.finished()) return damaged("another length");
+  if (!in.finished()) return damaged("invalid length");
   return memory;
 }
 
@@ -96,7 +96,7 @@ Task<Result<GroupMemory>> load_group_memory(FileSystem& files, std::string path,
   const auto bytes = co_await read_file(files, std::move(path), kSizeMaxBytes);
   if (!bytes) {
     if (bytes.error().code == ErrorCode::NotFound) co_return none;
-    if (bytes.error().code == ErrorCode::InvalidArgument) co_return damaged("another length");
+    if (bytes.error().code == ErrorCode::InvalidArgument) co_return damaged("invalid length");
     co_return bytes.error();
   }
   PREDA_CO_TRY(GroupMemory memory, decode_group_memory(*bytes));

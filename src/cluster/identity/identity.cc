@@ -43,12 +43,11 @@ Task<Result<void>> Identity::run_once() {
   const PresenceRound round = co_await ask_all();
   if (is_stopping()) co_return Result<void>{};
   if (round.is_refused()) {
-    access_.refuse(fmt::format(
-        "another process with the identity of this node has been there for {} s, at {}. If this "
-        "machine is a copy, give it an empty data directory and have it join as a new node; if "
-        "it "
-        "replaces the other one, stop that first",
-        round.other_held_ms() / 1000, round.other()));
+    access_.refuse(
+        fmt::format("another process with the identity of this node has been running for {} s, at "
+                    "{}. If this machine is a clone, join it as a new node with an empty data "
+                    "directory; if it replaces the other machine, stop that machine first",
+                    round.other_held_ms() / 1000, round.other()));
     is_clone_ = true;
     co_return Result<void>{};
   }
@@ -111,7 +110,7 @@ Task<void> Identity::ask(NodeId node, Instant deadline, PresenceRound* round) {
 void Identity::note(const PresenceRound& round) {
   if (round.other().empty()) return;
   if (own_clone_ != round.other())
-    telemetry::log_warn("another process has the identity of this node, and is refused",
+    telemetry::log_warn("rejected another process with the identity of this node",
                         {{"where", round.other()}});
   own_clone_ = round.other();
   own_clone_heard_ = env_.clock.now();
@@ -127,7 +126,7 @@ Task<void> Identity::answer(rpc::Call call) {
   const std::size_t known = book_.clones(env_.clock.now()).size();
   PresenceAnswer answer = book_.hear(call.peer(), *presence, env_.clock.now());
   if (book_.clones(env_.clock.now()).size() > known)
-    telemetry::log_warn("two processes have the identity of one node; the second is refused",
+    telemetry::log_warn("rejected a second process with the identity of a node",
                         {{"node", telemetry::node_name(call.peer())},
                          {"first", presence->where},
                          {"second", answer.other}});

@@ -56,11 +56,11 @@ Result<JoinRecord> claim_join(const std::optional<JoinRecord>& stored, const Joi
                               std::int64_t now_ms) {
   if (!is_hex(claim.token, kTokenDigits) || !is_hex(claim.machine, kMachineDigits))
     return make_error(ErrorCode::InvalidArgument,
-                      "\"token\" and \"machine\" are to be 16 and 32 hexadecimal digits");
-  if (!stored) return make_error(ErrorCode::NotFound, "no token was made for this node");
+                      "\"token\" and \"machine\" must be 16 and 32 hexadecimal digits");
+  if (!stored) return make_error(ErrorCode::NotFound, "no join token was issued for this node");
   JoinRecord record = *stored;
   if (record.token != claim.token)
-    return make_error(ErrorCode::Conflict, "another token was made for this node");
+    return make_error(ErrorCode::Conflict, "a different join token was issued for this node");
   if (!record.machine.empty() && record.machine != claim.machine)
     return make_error(ErrorCode::Conflict,
                       "the token was used already, by another machine or for another directory");
@@ -72,9 +72,9 @@ Result<JoinRecord> claim_join(const std::optional<JoinRecord>& stored, const Joi
 
 Result<JoinRecord> issued_token(std::string token, std::int64_t expires_ms, std::int64_t now_ms) {
   if (!is_hex(token, kTokenDigits))
-    return make_error(ErrorCode::InvalidArgument, "\"token\" is to be 16 hexadecimal digits");
+    return make_error(ErrorCode::InvalidArgument, "\"token\" must be 16 hexadecimal digits");
   if (expires_ms <= now_ms)
-    return make_error(ErrorCode::InvalidArgument, "a token that has expired already");
+    return make_error(ErrorCode::InvalidArgument, "the token's expiry time must be in the future");
   return JoinRecord{std::move(token), expires_ms, {}};
 }
 

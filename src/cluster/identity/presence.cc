@@ -106,7 +106,7 @@ Result<Presence> decode_presence(ByteSpan bytes) {
   presence.where = in.string();
   presence.groups = decode_group_news(in);
   if (!in.ok() || presence.incarnation == 0 || presence.where.size() > kWhereMaxBytes)
-    return make_error(ErrorCode::Corruption, "a node's presence cannot be understood");
+    return make_error(ErrorCode::Corruption, "malformed presence request");
   return presence;
 }
 
@@ -128,7 +128,7 @@ Result<PresenceAnswer> decode_presence_answer(ByteSpan bytes) {
   answer.other = in.string();
   answer.groups = decode_group_news(in);
   if (!in.ok() || answer.other.size() > kWhereMaxBytes)
-    return make_error(ErrorCode::Corruption, "the answer to a presence cannot be understood");
+    return make_error(ErrorCode::Corruption, "malformed presence response");
   return answer;
 }
 

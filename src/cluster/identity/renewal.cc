@@ -51,9 +51,9 @@ Task<Result<void>> Renewal::renew_if_due() {
     written = renewed.error();
   }
   if (written)
-    telemetry::log_info("renew the node's certificate", {{"file", certificate_file_}});
+    telemetry::log_info("renewed the node certificate", {{"file", certificate_file_}});
   else
-    telemetry::log_warn("cannot renew the node's certificate",
+    telemetry::log_warn("failed to renew the node certificate",
                         {{"file", certificate_file_}, {"error", written.error().to_string()}});
   co_return written;
 }

@@ -32,7 +32,7 @@ Task<Result<void>> WaitingIdentities::put(NodeId node, std::string serial, std::
                        !sealed.empty() && sealed.size() <= kSealedMaxBytes;
   if (!is_good)
     co_return make_error(ErrorCode::InvalidArgument,
-                         "\"identity\" is to be base64, and \"serial\" hexadecimal digits");
+                         "\"identity\" must be base64, and \"serial\" must be hexadecimal");
   const PendingIdentity identity{std::move(serial), std::move(sealed)};
   meta::SettingChange change{kPendingIdentity.key(meta::settings::id_of(node)), std::nullopt,
                              identity.encode()};

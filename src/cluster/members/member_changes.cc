@@ -48,14 +48,14 @@ Task<Result<std::string>> MemberReplica::answer(MemberRequest request, NodeId pe
     }
     case MemberRequestKind::list: {
       // Only the leader knows how far the others are; and it may not know yet that it is none.
-      if (!leads()) co_return make_error(ErrorCode::NotLeader, "this node does not lead");
+      if (!leads()) co_return make_error(ErrorCode::NotLeader, "this node is not the leader");
       PREDA_CO_TRY([[maybe_unused]] const std::uint64_t index, co_await read_barrier(deadline));
-      if (!leads()) co_return make_error(ErrorCode::NotLeader, "this node does not lead");
+      if (!leads()) co_return make_error(ErrorCode::NotLeader, "this node is not the leader");
       co_return encode_group_status(group());
     }
     case MemberRequestKind::join: {
       if (group().group != request.group)
-        co_return make_error(ErrorCode::Conflict, "a replica of another group");
+        co_return make_error(ErrorCode::Conflict, "the replica belongs to another Raft group");
       PREDA_CO_TRY(const bool is_settled, co_await take_place(request.replica, peer, deadline));
       co_return std::string(1, is_settled ? kSettled : '\0');
     }
@@ -90,7 +90,7 @@ Task<Result<void>> MemberReplica::prepare(std::uint64_t group) {
     PREDA_CO_CHECK(co_await become_another(group));
   }
   if (identity_->group != group)
-    co_return make_error(ErrorCode::Conflict, "the node has a replica of another group");
+    co_return make_error(ErrorCode::Conflict, "the node has a replica of another Raft group");
   co_return Result<void>{};
 }
 
@@ -99,11 +99,13 @@ Task<Result<void>> MemberReplica::prepare(std::uint64_t group) {
 // caught up (promotions.h). In this order no node ever has two votes, of which it could lose both.
 // What there is to do is in the metadata at every moment, so that the next leader goes on.
 Task<Result<bool>> MemberReplica::take_place(raft::VoterId replica, NodeId node, Instant deadline) {
-  if (!leads()) co_return make_error(ErrorCode::NotLeader, "this node does not lead");
-  if (is_changing_) co_return make_error(ErrorCode::Unavailable, "another change is under way");
+  if (!leads()) co_return make_error(ErrorCode::NotLeader, "this node is not the leader");
+  if (is_changing_)
+    co_return make_error(ErrorCode::Unavailable,
+                         "another membership change is in progress; retry later");
   const std::vector<raft::MemberStatus> replicas = replicas_of(group(), node);
   if (replicas.empty())
-    co_return make_error(ErrorCode::NotFound, "the node is no member of the group");
+    co_return make_error(ErrorCode::NotFound, "the node is not a member of the Raft group");
   const auto is_other = [replica](const raft::MemberStatus& each) {
     return each.member.id != replica;
   };
@@ -119,7 +121,7 @@ Task<Result<bool>> MemberReplica::take_place(raft::VoterId replica, NodeId node,
   }
   is_changing_ = false;
   if (!changed) co_return changed.error();
-  telemetry::log_info("a replica takes the place of the one that its node has lost",
+  telemetry::log_info("replaced the lost metadata replica of a node",
                       {{"node", telemetry::node_name(node)}, {"replica", replica.value()}});
   co_return false;
 }
@@ -135,8 +137,10 @@ Task<Result<void>> MemberReplica::remove_old(raft::MemberStatus old, NodeId node
 Task<Result<void>> MemberReplica::change_here(Kind kind, NodeId node, Instant deadline) {
   while (is_changing_ && !stopping_.is_stopping() && env_.clock.now() < deadline)
     (void)co_await stopping_.sleep_until(std::min(deadline, env_.clock.now() + kChangeLook));
-  if (!leads()) co_return make_error(ErrorCode::NotLeader, "this node does not lead");
-  if (is_changing_) co_return make_error(ErrorCode::Unavailable, "another change is under way");
+  if (!leads()) co_return make_error(ErrorCode::NotLeader, "this node is not the leader");
+  if (is_changing_)
+    co_return make_error(ErrorCode::Unavailable,
+                         "another membership change is in progress; retry later");
   is_changing_ = true;
   Result<void> changed;
   if (kind == Kind::add_learner) {
@@ -144,7 +148,7 @@ Task<Result<void>> MemberReplica::change_here(Kind kind, NodeId node, Instant de
   } else {
     const std::vector<raft::MemberStatus> replicas = replicas_of(group(), node);
     if (replicas.empty())
-      changed = make_error(ErrorCode::NotFound, "the node has no replica in the group");
+      changed = make_error(ErrorCode::NotFound, "the node has no replica in the Raft group");
     for (const raft::MemberStatus& each : replicas) {
       if (!changed) break;
       const bool is_meant = kind == Kind::remove ||
@@ -160,14 +164,16 @@ Task<Result<void>> MemberReplica::change_here(Kind kind, NodeId node, Instant de
 
 Task<Result<void>> MemberReplica::add_here(NodeId node, Instant deadline) {
   if (!replicas_of(group(), node).empty())
-    co_return make_error(ErrorCode::AlreadyExists, "the node has a replica in the group already");
+    co_return make_error(ErrorCode::AlreadyExists,
+                         "the node already has a replica in the Raft group");
   MemberRequest request;
   request.kind = MemberRequestKind::prepare;
   request.group = group().group;
   PREDA_CO_TRY(const Buffer bytes, co_await ask(node, request, deadline));
   PREDA_CO_TRY(const MemberState prepared, decode_member_state(bytes));
   if (!prepared.has_replica || prepared.group != request.group)
-    co_return make_error(ErrorCode::Unavailable, "the node could not make a replica");
+    co_return make_error(ErrorCode::Unavailable,
+                         "the node failed to create a replica; check its log");
   co_return co_await change_members({Kind::add_learner, prepared.replica, node}, deadline);
 }
 

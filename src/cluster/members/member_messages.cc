@@ -9,7 +9,7 @@ constexpr std::uint8_t kVersion = 1;
 constexpr std::size_t kMemberBytes = 8 + 8 + 1 + 8;
 
 Error nonsense(const char* what) {
-  return make_error(ErrorCode::Corruption, std::string("a message about members with ") + what);
+  return make_error(ErrorCode::Corruption, std::string("invalid membership message: ") + what);
 }
 
 std::uint8_t bit(bool value, int position) {
@@ -19,7 +19,7 @@ std::uint8_t bit(bool value, int position) {
 Result<void> check_version(Decoder& in) {
   const auto version = in.le<std::uint8_t>();
   if (in.ok() && version != kVersion)
-    return make_error(ErrorCode::Unsupported, "a message about members of another version");
+    return make_error(ErrorCode::Unsupported, "unsupported membership message version");
   return {};
 }
 
@@ -43,12 +43,12 @@ Result<MemberRequest> decode_member_request(ByteSpan bytes) {
   request.replica = raft::VoterId{in.le<std::uint64_t>()};
   request.node = NodeId{in.le<std::uint64_t>()};
   const auto change = in.le<std::uint8_t>();
-  if (!in.finished()) return nonsense("another length than it says");
+  if (!in.finished()) return nonsense("length mismatch");
   if (kind < static_cast<std::uint8_t>(MemberRequestKind::state) ||
       kind > static_cast<std::uint8_t>(MemberRequestKind::transfer))
-    return nonsense("an unknown kind");
+    return nonsense("unknown type");
   if (change > static_cast<std::uint8_t>(raft::MemberChange::Kind::remove))
-    return nonsense("an unknown change");
+    return nonsense("unknown change");
   request.kind = static_cast<MemberRequestKind>(kind);
   request.change = static_cast<raft::MemberChange::Kind>(change);
   return request;
@@ -76,7 +76,7 @@ Result<MemberState> decode_member_state(ByteSpan bytes) {
   state.group = in.le<std::uint64_t>();
   state.replica = raft::VoterId{in.le<std::uint64_t>()};
   state.term = in.le<std::uint64_t>();
-  if (!in.finished() || flags > 15) return nonsense("another length than it says");
+  if (!in.finished() || flags > 15) return nonsense("length mismatch");
   return state;
 }
 
@@ -104,13 +104,13 @@ Result<raft::GroupStatus> decode_group_status(ByteSpan bytes) {
   group.last_index = in.le<std::uint64_t>();
   const auto count = in.le<std::uint32_t>();
   if (!in.ok() || count > raft::kMembersMax || in.remaining() != count * kMemberBytes)
-    return nonsense("another length than it says");
+    return nonsense("length mismatch");
   for (std::uint32_t i = 0; i < count; ++i) {
     raft::MemberStatus each;
     each.member.id = raft::VoterId{in.le<std::uint64_t>()};
     each.member.node = NodeId{in.le<std::uint64_t>()};
     const auto flags = in.le<std::uint8_t>();
-    if (flags > 7) return nonsense("an unknown flag");
+    if (flags > 7) return nonsense("unknown flag");
     each.member.is_voter = (flags & 1) != 0;
     each.is_heard = (flags & 2) != 0;
     each.needs_snapshot = (flags & 4) != 0;

@@ -89,13 +89,13 @@ Task<Result<void>> MemberReplica::open_what_is_there() {
   }
   if ((*identity)->cluster != options_.cluster)
     co_return make_error(ErrorCode::InvalidArgument,
-                         options_.directory + ": the metadata of another cluster");
+                         options_.directory + ": contains the metadata of another cluster");
   auto opened = co_await open_inner(**identity);
   if (opened || opened.error().code != ErrorCode::Corruption) co_return opened;
   problem_ = opened.error().to_string();
   raft::Copies* const copies = options_.replica.copies;
   if (copies != nullptr) (void)co_await copies->leave(problem_);
-  telemetry::log_error("this node's replica of the metadata is damaged; it waits to be replaced",
+  telemetry::log_error("found the local metadata replica damaged; waiting for its replacement",
                        {{"node", telemetry::node_name(options_.self)}, {"error", problem_}});
   co_return Result<void>{};
 }
@@ -154,7 +154,7 @@ Task<Result<std::string>> MemberReplica::propose(std::string command, Instant de
 Task<Result<std::uint64_t>> MemberReplica::read_barrier(Instant deadline) {
   const auto inner = inner_;
   if (inner == nullptr || needs_remote())
-    co_return make_error(ErrorCode::NotLeader, "this node has no replica that hears a leader");
+    co_return make_error(ErrorCode::NotLeader, "this node has no replica connected to a leader");
   co_return co_await inner->read_barrier(deadline);
 }
 
@@ -233,7 +233,7 @@ Task<void> MemberReplica::give_up() {
   co_await lost->stop();
   if (stopping_.is_stopping()) co_return;
   problem_ = lost->status().failure;
-  telemetry::log_error("this node's replica of the metadata is damaged; it waits to be replaced",
+  telemetry::log_error("found the local metadata replica damaged; waiting for its replacement",
                        {{"node", telemetry::node_name(options_.self)}, {"error", problem_}});
   inner_.reset();
   identity_.reset();
@@ -249,11 +249,11 @@ Task<void> MemberReplica::reopen() {
   raft::ReplicaIdentity identity = *identity_;
   const auto opened = co_await open_inner(std::move(identity));
   if (opened) {
-    telemetry::log_info("opened the replica of the metadata again",
+    telemetry::log_info("reopened the metadata replica",
                         {{"node", telemetry::node_name(options_.self)}});
   } else {
     telemetry::log_error(
-        "cannot open the replica of the metadata again",
+        "failed to reopen the metadata replica",
         {{"node", telemetry::node_name(options_.self)}, {"error", opened.error().to_string()}});
   }
 }
@@ -303,7 +303,7 @@ Task<void> MemberReplica::decide() {
     if (state->is_leader) {
       const auto became = co_await become_another(state->group);
       if (!became && became.error().code != ErrorCode::Unavailable)
-        telemetry::log_error("could not make a new replica",
+        telemetry::log_error("failed to create a metadata replica",
                              {{"error", became.error().to_string()}});
       co_return;
     }
@@ -319,7 +319,7 @@ Task<void> MemberReplica::decide() {
   first.first = options_.first_voters;
   const auto became = co_await become(std::move(first));
   if (!became)
-    telemetry::log_error("could not make the first replica",
+    telemetry::log_error("failed to create the first metadata replica",
                          {{"error", became.error().to_string()}});
 }
 
@@ -354,7 +354,8 @@ Task<Result<void>> MemberReplica::become_another(std::uint64_t group) {
 // crash before the second finds what it found this time, one after it the new replica.
 Task<Result<void>> MemberReplica::become(raft::ReplicaIdentity identity) {
   if (is_becoming_ || stopping_.is_stopping() || inner_ != nullptr)
-    co_return make_error(ErrorCode::Unavailable, "not now");
+    co_return make_error(ErrorCode::Unavailable,
+                         "the replica is already open, opening or stopping");
   is_becoming_ = true;
   Result<void> done;
   if (state_machine_.applied_index() > 0) done = co_await state_machine_.clear();
@@ -362,7 +363,7 @@ Task<Result<void>> MemberReplica::become(raft::ReplicaIdentity identity) {
   if (done) done = co_await raft::store_identity(env_.files, path, identity);
   if (done) done = co_await remove_old_logs(raft_directory_of(options_.directory, identity));
   if (done) {
-    telemetry::log_info("made a replica of the metadata",
+    telemetry::log_info("created a metadata replica",
                         {{"node", telemetry::node_name(options_.self)},
                          {"replica", identity.id.value()},
                          {"first", !identity.first.empty()}});

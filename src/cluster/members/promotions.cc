@@ -56,7 +56,7 @@ Task<bool> Promotions::is_done(NodeId node, Instant deadline) {
   const auto promoted =
       co_await members_.change_node(raft::MemberChange::Kind::promote, node, deadline);
   if (promoted)
-    telemetry::log_info("a replica that took the place of a voter votes",
+    telemetry::log_info("promoted a replacement replica to voter",
                         {{"node", telemetry::node_name(node)}});
   co_return promoted.has_value();
 }

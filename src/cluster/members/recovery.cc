@@ -50,8 +50,7 @@ Task<Result<std::uint64_t>> begin_group(Environment env, std::string directory,
   PREDA_CO_TRY(const auto log, co_await raft::EntryLog::open(env.files, std::move(options)));
   PREDA_CO_TRY(const auto vote, co_await raft::VoteFile::open(env.files, directory));
   if (log->terms().last_index() < applied_index || log->terms().base_index() > applied_index)
-    co_return make_error(ErrorCode::Corruption,
-                         directory + ": the log does not belong to the state");
+    co_return make_error(ErrorCode::Corruption, directory + ": the log does not match the state");
   const std::uint64_t term = std::max(vote->state().term, log->terms().last_term()) + 1;
   PREDA_CO_CHECK(co_await vote->write({term, std::nullopt}));
   PREDA_CO_CHECK(co_await log->force_configuration(std::move(configuration)));
@@ -73,9 +72,9 @@ Task<Result<Recovered>> recover_metadata(Environment env, LocalNode local, OpenK
   const std::string directory = local.data_dir + "/meta";
   const std::string identity_file = directory + "/replica";
   PREDA_CO_TRY(const auto old, co_await raft::load_identity(env.files, identity_file));
-  if (!old) co_return make_error(ErrorCode::NotFound, directory + ": there is no replica here");
+  if (!old) co_return make_error(ErrorCode::NotFound, directory + ": no metadata replica found");
   if (old->cluster != local.cluster_id)
-    co_return make_error(ErrorCode::InvalidArgument, directory + ": it is of another cluster");
+    co_return make_error(ErrorCode::InvalidArgument, directory + ": belongs to another cluster");
   Recovered recovered;
   {  // Whoever has the state open is running.
     PREDA_CO_TRY(const auto state, co_await meta::StateMachine::open_in(env, directory + "/state",

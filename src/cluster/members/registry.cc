@@ -78,7 +78,7 @@ Task<void> Registry::tell_own_address(const meta::Topology* topology) {
   changed.s3_address = own_.s3_address;
   changed.admin_address = own_.admin_address;
   const auto told = co_await topology_.put_node(changed, env_.clock.now() + kLookTimeout);
-  telemetry::log_info("tell the cluster the new address of this node",
+  telemetry::log_info("announced the new address of this node",
                       {{"from", known->cluster_address},
                        {"to", own_.cluster_address},
                        {"error", told ? std::string{} : told.error().to_string()}});

@@ -34,11 +34,11 @@ Task<void> RemoteReplica::stop() {
 }
 
 Task<Result<std::string>> RemoteReplica::propose(std::string /*command*/, Instant /*deadline*/) {
-  co_return make_error(ErrorCode::NotLeader, "this node is no voter");
+  co_return make_error(ErrorCode::NotLeader, "this node is not a voter");
 }
 
 Task<Result<std::uint64_t>> RemoteReplica::read_barrier(Instant /*deadline*/) {
-  co_return make_error(ErrorCode::NotLeader, "this node is no voter");
+  co_return make_error(ErrorCode::NotLeader, "this node is not a voter");
 }
 
 // One question while nothing changes.

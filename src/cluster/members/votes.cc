@@ -66,10 +66,9 @@ Task<Result<void>> Votes::run_once() {
   const auto step = next_vote_step(nodes, aim);
   if (!step || is_stopping()) co_return Result<void>{};
   PREDA_CO_CHECK(co_await members_.change_node(step->kind, step->node, deadline));
-  telemetry::log_info("hand on a vote for the metadata",
-                      {{"node", telemetry::node_name(step->node)},
-                       {"now", name_of(step->kind)},
-                       {"voters_wanted", aim}});
+  telemetry::log_info("changed the metadata voters", {{"node", telemetry::node_name(step->node)},
+                                                      {"now", name_of(step->kind)},
+                                                      {"voters_wanted", aim}});
   co_return Result<void>{};
 }
 

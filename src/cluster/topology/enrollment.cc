@@ -22,8 +22,8 @@ Task<Result<void>> take_drives(meta::MetaService& meta, NodeId node, std::string
   PREDA_CO_TRY(const meta::ClusterState state, co_await meta.cluster_state(deadline));
   if (state.feature_level < feature::kDriveReuse)
     co_return make_error(ErrorCode::Conflict,
-                         "drives of removed nodes are taken from feature level 4 on; `predastore "
-                         "status` shows what it waits for");
+                         "reusing the drives of a removed node requires feature level 4; "
+                         "`predastore status` shows what blocks the upgrade");
   PREDA_CO_TRY(const meta::Topology topology, co_await meta.topology(deadline));
   const auto found = std::ranges::find(topology.nodes, id, &NodeRecord::node);
   if (found == topology.nodes.end())
@@ -31,7 +31,7 @@ Task<Result<void>> take_drives(meta::MetaService& meta, NodeId node, std::string
   if (!found->is_departed)
     co_return make_error(
         ErrorCode::Conflict,
-        "node " + found->name + " was not removed: start it as it is, and it has its drives");
+        "node " + found->name + " was not removed: start it unchanged to use its drives");
   co_return co_await repair::kReturnedNode.put(meta, removed, deadline, id_of(node));
 }
 
@@ -41,7 +41,7 @@ Result<NodeId> parse_node_id(std::string_view hex) {
   std::uint64_t value = 0;
   const char* end = hex.data() + hex.size();
   if (hex.size() != 16 || std::from_chars(hex.data(), end, value, 16).ptr != end)
-    return make_error(ErrorCode::InvalidArgument, "\"id\" is to be 16 hexadecimal digits");
+    return make_error(ErrorCode::InvalidArgument, "\"id\" must be 16 hexadecimal digits");
   return NodeId{value};
 }
 
@@ -52,7 +52,7 @@ Result<NodeRecord> find_node(const meta::Topology& topology, const std::string& 
     if (found == nullptr || found->is_departed) found = &node;
   }
   if (found != nullptr) return *found;
-  return make_error(ErrorCode::NotFound, "there is no node \"" + name + "\"");
+  return make_error(ErrorCode::NotFound, "the cluster has no node \"" + name + "\"");
 }
 
 // The node is written last, so that a registered node can always join with its token.

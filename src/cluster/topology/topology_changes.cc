@@ -65,8 +65,9 @@ std::string refusal_of(const TopologyRequest& order, const repair::ShapePlan& pl
     (is_loss ? needs_loss : needs_force) = true;
     text += (text.empty() ? "" : "; ") + objection.why;
   }
-  if (needs_loss) text += ". With --lose-data the node goes, and what only it has is lost";
-  if (needs_force) text += ". With --force it is done all the same";
+  if (needs_loss)
+    text += ". Pass --lose-data to remove the node and lose the data that depends on it";
+  if (needs_force) text += ". Pass --force to proceed anyway";
   return text;
 }
 
@@ -106,7 +107,8 @@ Task<Result<TopologyOutcome>> TopologyChanges::apply_staged(TopologyRequest requ
     const bool is_applied = epoch.value() > 1 && sum == ring_checksum(current.topology.ring,
                                                                       RingEpoch{epoch.value() - 1});
     if (!is_applied)
-      co_return make_error(ErrorCode::Conflict, "there is no change of the ring to be applied");
+      co_return make_error(ErrorCode::Conflict,
+                           "no ring change is staged; stage one with `predastore ring assign`");
     TopologyOutcome repeated{.epoch = epoch};
     PREDA_CO_TRY(repeated.job, co_await repeat_rebalance());
     co_return repeated;
@@ -114,11 +116,10 @@ Task<Result<TopologyOutcome>> TopologyChanges::apply_staged(TopologyRequest requ
   const StagedRing& staged = *current.staged;
   const std::string staged_sum = ring_checksum(staged.ring, epoch);
   if (sum.empty() ? version != staged.version : sum != staged_sum)
-    co_return make_error(
-        ErrorCode::Conflict,
-        fmt::format(
-            "something else is staged, as version {} with the sum {}; see `predastore ring show`",
-            staged.version, staged_sum));
+    co_return make_error(ErrorCode::Conflict,
+                         fmt::format("a different ring change is staged, as version {} with the "
+                                     "sum {}; see `predastore ring show`",
+                                     staged.version, staged_sum));
   request.wish.verb = ShapeVerb::apply;
   request.wish.ring = staged.ring;
   request.wish.staged = staged.text;
@@ -206,7 +207,7 @@ Task<Result<ClusterReport>> TopologyChanges::look_at_nodes(meta::Topology topolo
     if (unknown == topology.nodes.end()) co_return report;
     if (env_.clock.now() >= until)
       co_return make_error(ErrorCode::Unavailable,
-                           "node " + unknown->name + " is not known here yet; come again");
+                           "node " + unknown->name + " is not known to this node yet; retry later");
     co_await sleep_for(env_.clock, kAskAgainAfter);
   }
 }
@@ -284,8 +285,9 @@ Task<Result<void>> TopologyChanges::wait_until_known() {
     });
     if (behind == report.nodes.end()) co_return Result<void>{};
     if (env_.clock.now() >= until)
-      co_return make_error(ErrorCode::Unavailable,
-                           "node " + behind->name + " does not know all nodes yet; come again");
+      co_return make_error(
+          ErrorCode::Unavailable,
+          "node " + behind->name + " has not received the node list yet; retry later");
     co_await sleep_for(env_.clock, kAskAgainAfter);
   }
 }

@@ -40,7 +40,8 @@ Task<Result<void>> Upgrades::run_once() {
   Result<void> led;
   if (peers_.self().is_leader()) led = co_await lead(state, &record, deadline);
   if (!led && !is_stopping())
-    telemetry::log_warn("look after the feature level", {{"error", led.error().to_string()}});
+    telemetry::log_warn("failed to check or raise the feature level",
+                        {{"error", led.error().to_string()}});
   note_refused(state, record);
   co_return led;
 }
@@ -89,12 +90,12 @@ void Upgrades::note_refused(const meta::ClusterState& state, const meta::Upgrade
   std::map<NodeId, std::string> refused;
   for (const NodeId node : plan.refused) {
     const std::string text = fmt::format(
-        "the cluster is at feature level {}, which build {} of this node does not know: install "
-        "build {} or a later one",
+        "the cluster is at feature level {}, which build {} of this node does not support: install "
+        "build {} or later",
         number_of(state.feature_level), record.nodes.at(node).name,
         meta::build_with(record, state.feature_level));
     if (!refused_.contains(node))
-      telemetry::log_error("refuse a node",
+      telemetry::log_error("rejected a node",
                            {{"node", telemetry::node_name(node)}, {"reason", text}});
     refused.emplace(node, text);
   }
