@@ -65,8 +65,7 @@ Task<void> send_response(http::Exchange& exchange, Response& response,
   const Result<void> sent = co_await send_stream(exchange, *response.stream);
   co_await response.stream->close();
   if (sent) co_return;
-  telemetry::log_warn("a backup of the metadata ended early",
-                      {{"error", sent.error().to_string()}});
+  telemetry::log_warn("failed to send a metadata backup", {{"error", sent.error().to_string()}});
   exchange.abort();  // so that the client cannot mistake the stream for complete
 }
 
@@ -99,19 +98,21 @@ Task<Result<Response>> AdminApi::execute(http::Exchange& exchange, RouteMatch ma
   const std::string path{exchange.request().path()};
   const std::string& method = exchange.request().method;
   const auto holder = crypto::holder_of(exchange.peer_certificate_pem());
-  if (!holder) co_return error_response(403, "this needs a certificate of the cluster");
+  if (!holder)
+    co_return error_response(403,
+                             "this request requires a client certificate issued by the cluster CA");
   Caller caller{*holder, exchange.remote_address()};
   const Result<void> admitted = co_await authorize(*holder, match);
   if (!admitted) {
-    telemetry::log_warn("refuse administration", {{"by", holder->to_text()},
-                                                  {"method", method},
-                                                  {"path", path},
-                                                  {"remote", caller.address},
-                                                  {"reason", admitted.error().detail}});
+    telemetry::log_warn("denied an admin request", {{"by", holder->to_text()},
+                                                    {"method", method},
+                                                    {"path", path},
+                                                    {"remote", caller.address},
+                                                    {"reason", admitted.error().detail}});
     co_return admitted.error();
   }
-  if (!match.is_path_known) co_return error_response(404, "there is nothing at " + path);
-  if (match.route == nullptr) co_return error_response(405, "this method is not understood here");
+  if (!match.is_path_known) co_return error_response(404, "no such admin API path: " + path);
+  if (match.route == nullptr) co_return error_response(405, "method not allowed for this path");
   std::string body;
   if (match.route->method != "GET") {
     telemetry::log_info("administration", {{"by", holder->to_text()},

@@ -66,7 +66,7 @@ Task<Result<Response>> Dispatcher::dispatch(RouteMatch match, Caller caller, std
   const Call call{services_, object_names_, std::move(caller), std::move(match.parameters)};
   const std::vector<std::string_view> verbs = path_segments(row.verbs);
   if (!verbs.empty() && std::ranges::count(verbs, call.parameters.back()) == 0)
-    co_return make_error(ErrorCode::NotFound, "there is nothing at this path");
+    co_return make_error(ErrorCode::NotFound, "no such resource");
   if (row.options.feature > feature::kBase) {
     PREDA_CO_TRY(const auto state, co_await call.meta.cluster_state(call.deadline()));
     if (state.feature_level < row.options.feature)

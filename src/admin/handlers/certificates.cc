@@ -18,11 +18,13 @@ Task<Result<api::RevokedCertificates>> list_revoked(const Call& call) {
 Task<Result<api::RevokedCertificates>> revoke_certificate(const Call& call) {
   const std::string& serial = call.parameters[0];
   if (serial.size() > 40 || serial.find_first_not_of("0123456789abcdef") != std::string::npos)
-    co_return make_error(ErrorCode::InvalidArgument,
-                         "a serial number is up to 40 hexadecimal digits, as `cert show` has it");
+    co_return make_error(
+        ErrorCode::InvalidArgument,
+        "the serial number must have at most 40 hexadecimal digits, as shown by `cert show`");
   if (call.caller.holder.serial == serial)
-    co_return make_error(ErrorCode::Conflict,
-                         "that is the certificate you ask with; ask with another one");
+    co_return make_error(
+        ErrorCode::Conflict,
+        "cannot revoke the certificate used for this request; use another operator certificate");
   PREDA_CO_CHECK(
       co_await kRevokedBy.put(call.meta, call.caller.holder.to_text(), call.deadline(), serial));
   co_return co_await list_revoked(call);

@@ -56,7 +56,7 @@ api::Heal heal_totals(const repair::HealProgress& progress, const meta::ClusterS
 Task<Result<api::Heal>> get_heal(const Call& call) {
   const cluster::ClusterReport report = co_await call.poll_nodes();
   if (!report.state)
-    co_return make_error(ErrorCode::Unavailable, "the metadata has no leader with a majority");
+    co_return make_error(ErrorCode::Unavailable, "the metadata has no leader with a quorum");
   const repair::HealProgress progress = leader_progress(report);
   std::set<ObjectId> damaged;
   for (const repair::DamagedChunk& chunk : progress.damaged) damaged.insert(chunk.object_id);

@@ -108,7 +108,8 @@ Task<Result<api::Job>> create_job(const Call& call, api::StartJob request) {
   const std::array kinds{JobKind::rs_migrate, JobKind::rebalance};
   const auto kind = std::ranges::find(kinds, request.kind, job_kind_name);
   if (kind == kinds.end())
-    co_return make_error(ErrorCode::InvalidArgument, "\"kind\" is none that can be started");
+    co_return make_error(ErrorCode::InvalidArgument,
+                         "\"kind\" is not a job type that can be started");
   if (*kind == JobKind::rs_migrate && !request.bucket.empty()) {
     PREDA_CO_CHECK(co_await call.meta.get_bucket(request.bucket, call.deadline()));
   }
@@ -124,7 +125,7 @@ Task<Result<api::Job>> change_job(const Call& call) {
   std::uint64_t number = 0;
   const auto parsed = std::from_chars(text.data(), text.data() + text.size(), number);
   if (parsed.ec != std::errc{} || parsed.ptr != text.data() + text.size())
-    co_return make_error(ErrorCode::InvalidArgument, "\"" + text + "\" is no number");
+    co_return make_error(ErrorCode::InvalidArgument, "\"" + text + "\" is not a number");
   const JobState state = verb == "pause"    ? JobState::paused
                          : verb == "cancel" ? JobState::cancelled
                                             : JobState::running;
@@ -136,7 +137,8 @@ Task<Result<api::Job>> change_job(const Call& call) {
 Task<Result<api::RateLimit>> put_rate(const Call& call, meta::Setting<std::uint64_t> setting,
                                       api::RateLimit request) {
   if (request.bytes_per_second.value_or(-1) < 0)
-    co_return make_error(ErrorCode::InvalidArgument, "\"bytes_per_second\" is to be a number");
+    co_return make_error(ErrorCode::InvalidArgument,
+                         "\"bytes_per_second\" must be a non-negative number");
   const auto rate = static_cast<std::uint64_t>(*request.bytes_per_second);
   PREDA_CO_CHECK(co_await setting.put(call.meta, rate, call.deadline()));
   co_return request;
@@ -164,7 +166,7 @@ Task<void> record_job_starter(const Call& call, JobId job) {
     if (stored) co_return;
     if (stored.error().code != ErrorCode::Conflict) break;
   }
-  telemetry::log_warn("cannot store who started a job",
+  telemetry::log_warn("failed to record who started a job",
                       {{"job", job.value()}, {"error", stored.error().to_string()}});
 }
 

@@ -35,20 +35,20 @@ Task<Result<api::KeyWithSecret>> create_key(const Call& call, api::CreateKey req
   key.description = std::move(request.description);
   key.created_ms = key.changed_ms = call.env.clock.wall_now().time_since_epoch().count();
   PREDA_CO_CHECK(co_await call.keys.create(key, call.deadline()));
-  log_key_change("make access key", call, key.id);
+  log_key_change("created an access key", call, key.id);
   co_return with_secret(key);
 }
 
 Task<Result<void>> remove_key(const Call& call) {
   const Result<void> removed = co_await call.keys.remove(call.parameters[0], call.deadline());
-  if (removed) log_key_change("remove access key", call, call.parameters[0]);
+  if (removed) log_key_change("removed an access key", call, call.parameters[0]);
   co_return removed;
 }
 
 Task<Result<api::Key>> set_key_enabled(const Call& call, bool is_enabled) {
   PREDA_CO_TRY(const auto key,
                co_await call.keys.set_enabled(call.parameters[0], is_enabled, call.deadline()));
-  log_key_change(is_enabled ? "enable access key" : "disable access key", call, key.id);
+  log_key_change(is_enabled ? "enabled an access key" : "disabled an access key", call, key.id);
   co_return key_body(key);
 }
 Task<Result<api::Key>> enable_key(const Call& call) { return set_key_enabled(call, true); }
@@ -56,7 +56,7 @@ Task<Result<api::Key>> disable_key(const Call& call) { return set_key_enabled(ca
 
 Task<Result<api::KeyWithSecret>> rotate_key(const Call& call) {
   PREDA_CO_TRY(const auto key, co_await call.keys.rotate(call.parameters[0], call.deadline()));
-  log_key_change("give access key a new secret", call, key.id);
+  log_key_change("rotated an access key", call, key.id);
   co_return with_secret(key);
 }
 

@@ -50,7 +50,7 @@ Task<Result<api::Members>> change_member(const Call& call) {
     return each.name == name || id_of(each.node) == name;
   });
   if (node == topology.nodes.end())
-    co_return make_error(ErrorCode::NotFound, "there is no node \"" + name + "\"");
+    co_return make_error(ErrorCode::NotFound, "the cluster has no node \"" + name + "\"");
   if (node->is_departed && verb != MemberVerb::remove)
     co_return make_error(ErrorCode::Conflict, "the node has departed");
   PREDA_CO_CHECK(

@@ -25,7 +25,8 @@ Error invalid_option(std::string why) {
 Result<std::optional<Compression>> compression_option(const std::optional<std::string>& text) {
   if (!text) return std::optional<Compression>{};
   if (const auto compression = parse_compression(*text)) return compression;
-  return invalid_option("\"compression\" is none, lz4, snappy, zstd, or (of a bucket) default");
+  return invalid_option(
+      "\"compression\" must be none, lz4, snappy, zstd, or (for a bucket) default");
 }
 
 // `uses` is sorted by bucket name.
@@ -85,7 +86,8 @@ Task<Result<BucketRecord>> store_bucket_options(const Call& call, meta::BucketOp
 }
 
 Task<Result<api::Bucket>> change_bucket(const Call& call, api::SetBucket request) {
-  if (api::has_no_fields(request)) co_return invalid_option("the body changes nothing");
+  if (api::has_no_fields(request))
+    co_return invalid_option("the request specifies no setting to change");
   meta::BucketOptions options;
   options.bucket = call.parameters[0];
   PREDA_CO_TRY(options.compression, compression_option(request.compression));
@@ -95,10 +97,10 @@ Task<Result<api::Bucket>> change_bucket(const Call& call, api::SetBucket request
   if (request.quota) {
     options.quota_bytes = parse_size(*request.quota).value_or(0);
     if (*options.quota_bytes == 0 && *request.quota != "none")
-      co_return invalid_option("\"quota\" is a size such as 10GiB, or none");
+      co_return invalid_option("\"quota\" must be a size such as 10GiB, or none");
   }
   PREDA_CO_TRY(auto bucket, co_await store_bucket_options(call, std::move(options)));
-  telemetry::log_info("change the options of a bucket",
+  telemetry::log_info("changed bucket settings",
                       {{"bucket", bucket.name}, {"compression", name_of(bucket.compression)}});
   co_return co_await with_usage(call, std::move(bucket));
 }
@@ -120,33 +122,35 @@ Task<Result<api::Cluster>> show_cluster(const Call& call) {
 // Only an operator may exclude the nodes, which proves that an administrator remains.
 Task<Result<void>> set_administrators(const Call& call, std::string admins) {
   if (admins != meta::kByOperators && admins != meta::kByNodes)
-    co_return invalid_option("\"admin\" is operators or nodes");
+    co_return invalid_option("\"admin\" must be operators or nodes");
   PREDA_CO_TRY(const auto state, co_await call.meta.cluster_state(call.deadline()));
   if (state.feature_level < feature::kOperators)
     co_return make_error(ErrorCode::Conflict,
-                         "the cluster has feature level 1, whose builds know no operators; see "
-                         "`predastore cluster set --upgrade`");
+                         "the cluster has feature level 1, which does not support operator "
+                         "certificates; see `predastore cluster set --upgrade`");
   if (admins == meta::kByOperators && call.caller.holder.role != crypto::Role::operating)
     co_return make_error(ErrorCode::Conflict,
-                         "ask for this with an operator's certificate, or nobody could administer "
-                         "the cluster any more; `predastore cert operator NAME` makes one");
+                         "this change requires an operator certificate, to prevent a lockout; "
+                         "create one with `predastore cert operator NAME`");
   co_return co_await kAdministeredBy.put(call.meta, admins, call.deadline());
 }
 
 Task<Result<api::Cluster>> change_cluster(const Call& call, api::SetCluster request) {
-  if (api::has_no_fields(request)) co_return invalid_option("the body changes nothing");
+  if (api::has_no_fields(request))
+    co_return invalid_option("the request specifies no setting to change");
   meta::ClusterOptions options;
   PREDA_CO_TRY(options.compression, compression_option(request.compression));
   if (request.sweep) options.is_sweep_off = !*request.sweep;
   if (const auto bytes = request.inline_max_bytes) {
     if (*bytes < 0 || std::cmp_greater(*bytes, kInlineMaxBytes))
-      co_return invalid_option("\"inline_max_bytes\" is a number from 0 to " +
+      co_return invalid_option("\"inline_max_bytes\" must be a number from 0 to " +
                                std::to_string(kInlineMaxBytes));
     options.inline_max_bytes = static_cast<std::uint32_t>(*bytes);
   }
   std::optional<meta::UpgradeWish> upgrade;
   if (request.upgrade) upgrade = meta::parse_upgrade_wish(*request.upgrade);
-  if (request.upgrade && !upgrade) co_return invalid_option("\"upgrade\" is auto, now or hold");
+  if (request.upgrade && !upgrade)
+    co_return invalid_option("\"upgrade\" must be auto, now or hold");
 
   if (request.admin) {
     PREDA_CO_CHECK(co_await set_administrators(call, *request.admin));
@@ -158,7 +162,7 @@ Task<Result<api::Cluster>> change_cluster(const Call& call, api::SetCluster requ
   if (upgrade) {
     PREDA_CO_CHECK(co_await meta::wish_upgrade(&call.meta, *upgrade, call.deadline()));
   }
-  telemetry::log_info("change the options of the cluster", {{"options", encode_json(request)}});
+  telemetry::log_info("changed cluster settings", {{"options", encode_json(request)}});
   co_return co_await show_cluster(call);
 }
 

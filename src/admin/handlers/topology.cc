@@ -62,7 +62,7 @@ Task<Result<api::RegisteredNode>> put_node(const Call& call, api::PutNode reques
 Task<Result<api::JoinedNode>> join_node(const Call& call, api::JoinNode request) {
   PREDA_CO_TRY(const auto topology, co_await call.meta.topology(call.deadline()));
   PREDA_CO_TRY(const NodeRecord node, cluster::find_node(topology, call.parameters[0]));
-  if (node.is_departed) co_return make_error(ErrorCode::NotFound, "there is nothing at this path");
+  if (node.is_departed) co_return make_error(ErrorCode::NotFound, "no such resource");
   const cluster::JoinRequest join{
       node.node, {request.token, request.machine}, request.drives_of, request.done};
   PREDA_CO_TRY(const auto identity, co_await cluster::join_node(call.env.clock, call.meta, join));
