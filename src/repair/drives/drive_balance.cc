@@ -88,16 +88,16 @@ Task<void> DriveBalance::look() {
 
 void DriveBalance::note(const Pass& pass) {
   if (pass.moved > 0)
-    telemetry::log_info("move shards between drives",
+    telemetry::log_info("moved shards between drives",
                         {{"from", to_hex(pass.from.span())}, {"count", pass.moved}});
   if (pass.failed > 0)
-    telemetry::log_warn("shards of a drive could not be moved",
+    telemetry::log_warn("failed to move shards off a drive",
                         {{"from", to_hex(pass.from.span())}, {"count", pass.failed}});
   obstacles_.erase(pass.from);
   if (!pass.is_leaving || pass.moved > 0 || pass.homeless == 0) return;
   obstacles_[pass.from] = fmt::format(
-      "{}{} shards with {} bytes have no other drive to go to: each is full, out of order, or has "
-      "a shard of the same chunk",
+      "{}{} shards with {} bytes have no other drive to move to: each is full, offline, or has a "
+      "shard of the same chunk",
       pass.is_hopeless() ? "at least " : "", pass.homeless, pass.homeless_bytes);
 }
 
@@ -114,7 +114,7 @@ Task<DriveBalance::Pass> DriveBalance::relieve(DriveId from) {
   const auto ended = co_await move_all(&pass);
   if (!ended && !is_stopping()) {
     ++pass.failed;
-    telemetry::log_warn("moving shards between drives ended early",
+    telemetry::log_warn("failed to complete drive balancing",
                         {{"error", ended.error().to_string()}});
   }
   co_return pass;

@@ -34,7 +34,7 @@ class DriveCare::Shards final : public OwnShards {
   }
   Task<Result<void>> remove(std::vector<shard::ShardRemoval> removals, Instant deadline) override {
     if (may_sweep_ && !may_sweep_())
-      co_return make_error(ErrorCode::Unavailable, "the drives are looked through first");
+      co_return make_error(ErrorCode::Unavailable, "the drives must be scanned first");
     co_return co_await drives_.remove(std::move(removals), deadline);
   }
   bool is_whole() const override { return drives_.is_whole(); }
@@ -139,7 +139,7 @@ Task<Result<void>> DriveCare::compare_with_marks() {
     was_rebuilt = was_rebuilt || drive.status.was_rebuilt;
     const auto mark = std::ranges::find(marks, drive.id, &meta::DriveMark::drive);
     if (mark == marks.end() || mark->sequence <= drive.opened_sequence) continue;
-    telemetry::log_error("a drive is behind what it was: keep its shards from readers",
+    telemetry::log_error("detected a rolled-back drive; suspended shard reads",
                          {{"drive", to_hex(drive.id.span())},
                           {"sequence", drive.opened_sequence},
                           {"was", mark->sequence}});
@@ -159,11 +159,11 @@ void DriveCare::request_reconcile(bool is_behind, bool was_rebuilt) {
     if (std::ranges::find(unreconciled_, id) == unreconciled_.end()) unreconciled_.push_back(id);
   }
   if (is_behind) {
-    reconciler_.request("a drive is behind what it was");
+    reconciler_.request("a drive was rolled back");
   } else if (unreconciled_.size() > known) {
-    reconciler_.request("a drive was replaced, given up, or was away");
+    reconciler_.request("a drive was replaced, lost or offline");
   } else if (was_rebuilt) {
-    reconciler_.request("the index of a drive was made again");
+    reconciler_.request("the index of a drive was rebuilt");
   } else {
     reconciler_.request("a drive was opened");
   }
@@ -192,7 +192,7 @@ Task<Result<void>> DriveCare::finish_reconcile() {
     }
     PREDA_CO_CHECK(
         co_await meta_.report_drives(self_, std::move(marks), env_.clock.now() + kCallTimeout));
-    telemetry::log_info("readers may have the shards again", {{"drives", rolled_back_.size()}});
+    telemetry::log_info("resumed shard reads", {{"drives", rolled_back_.size()}});
     rolled_back_.clear();
     gate_.open();
   }

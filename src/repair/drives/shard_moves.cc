@@ -172,7 +172,7 @@ Task<Result<void>> ShardMoves::look_at_all() {
   std::optional<ShardKey> after;
   while (!stop_.is_stopping()) {
     if (!drives_.is_whole())
-      co_return make_error(ErrorCode::Unavailable, "a drive is out of order or being opened");
+      co_return make_error(ErrorCode::Unavailable, "a drive is offline or being opened");
     PREDA_CO_TRY(auto page, co_await drives_.inventory(after, kPageSize));
     if (page.empty()) co_return Result<void>{};
     after = page.back().key;
@@ -180,7 +180,7 @@ Task<Result<void>> ShardMoves::look_at_all() {
     PREDA_CO_CHECK(co_await look_at(std::move(page)));
     if (is_last) co_return Result<void>{};
   }
-  co_return make_error(ErrorCode::Cancelled, "the node stops");
+  co_return make_error(ErrorCode::Cancelled, "the node is stopping");
 }
 
 Task<Result<void>> ShardMoves::look_at(std::vector<shard::ShardInfo> page) {

@@ -50,7 +50,7 @@ Task<Result<RepairAnswer>> ChunkRepair::repair(RepairOrder order) {
   Throttle throttle{env_, stop_, order.bytes_per_second, load_};
   auto answer = co_await repair_chunk(order, &throttle);
   if (!answer && !is_away(answer.error()) && answer.error().code != ErrorCode::Conflict) {
-    telemetry::log_warn("repair of a chunk failed",
+    telemetry::log_warn("failed to repair a chunk",
                         {{"object", name}, {"detail", answer.error().to_string()}});
   }
   co_return answer;
@@ -140,7 +140,7 @@ Task<Result<Incarnation>> ChunkRepair::incarnation_of(const ChunkLayout& layout,
                                             std::min(deadline, env_.clock.now() + kStatTimeout));
     if (info) co_return info->stamp.incarnation;
   }
-  co_return make_error(ErrorCode::Unavailable, "no store with a shard of the chunk answers");
+  co_return make_error(ErrorCode::Unavailable, "no node with a shard of the chunk is reachable");
 }
 
 // Reads every shard of the chunk and says which are to be written anew.
@@ -169,7 +169,7 @@ Task<Result<Incarnation>> ChunkRepair::verify_role(const ChunkLayout& layout, Sh
   const ShardKey key = key_of(layout, role);
   PREDA_CO_TRY(const shard::ShardInfo info, co_await shards_.stat(place.node, key, deadline));
   if (info.stamp.write_id != place.write_id)
-    co_return make_error(ErrorCode::Corruption, "another try is stored");
+    co_return make_error(ErrorCode::Corruption, "the stored shard has a different write id");
   PREDA_CO_CHECK(co_await chunk::read_whole(&shards_, place.node, key, place.write_id,
                                             info.segment_count, deadline));
   co_return info.stamp.incarnation;
@@ -238,7 +238,8 @@ Result<RepairAnswer> ChunkRepair::not_rebuilt(const ChunkLayout& layout, const E
   answer.shards_needed = layout.rs.data_shards;
   if (error.code == ErrorCode::NoSpace) {
     if (!std::exchange(is_room_told_, true))
-      telemetry::log_warn("no room for rebuilt shards", {{"error", error.to_string()}});
+      telemetry::log_warn("failed to store rebuilt shards: not enough free space",
+                          {{"error", error.to_string()}});
     answer.outcome = RepairOutcome::waiting;
     return answer;
   }
@@ -249,7 +250,7 @@ Result<RepairAnswer> ChunkRepair::not_rebuilt(const ChunkLayout& layout, const E
   const bool is_hopeless = error.code == ErrorCode::Corruption || is_short;
   if (!is_hopeless || error.code == ErrorCode::Conflict) return error;
   if (found.is_thorough) {
-    telemetry::log_error("a chunk is damaged beyond its parity",
+    telemetry::log_error("failed to repair a chunk: too many shards are damaged",
                          {{"object", to_hex(layout.object_id.span().last(8))}});
   }
   answer.outcome = RepairOutcome::unrepairable;

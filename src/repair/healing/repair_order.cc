@@ -21,8 +21,7 @@ Result<RepairOrder> decode_repair_order(ByteSpan bytes) {
   order.bytes_per_second = in.le<std::uint64_t>();
   const auto damaged = in.le<std::uint8_t>();
   order.is_damaged = damaged == 1;
-  if (!in.ok() || damaged > 1)
-    return make_error(ErrorCode::Corruption, "an order to repair that is cut short");
+  if (!in.ok() || damaged > 1) return make_error(ErrorCode::Corruption, "malformed repair request");
   order.object_id = ObjectId::from(id);
   return order;
 }
@@ -42,7 +41,7 @@ Result<RepairAnswer> decode_repair_answer(ByteSpan bytes) {
   answer.shards_needed = in.le<std::uint8_t>();
   if (!in.ok() || outcome < static_cast<std::uint8_t>(RepairOutcome::repaired) ||
       outcome > static_cast<std::uint8_t>(RepairOutcome::gone))
-    return make_error(ErrorCode::Corruption, "an answer about a repair that cannot be read");
+    return make_error(ErrorCode::Corruption, "malformed repair response");
   answer.outcome = static_cast<RepairOutcome>(outcome);
   return answer;
 }

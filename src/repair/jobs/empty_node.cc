@@ -31,8 +31,9 @@ Task<Result<void>> check_node_is_empty(Clock& clock, meta::MetaService& meta, No
                                                                  clock.now() + kCallTimeout));
     for (const ChunkLayout& layout : page.layouts) {
       if (std::ranges::any_of(layout.places, is_there))
-        co_return make_error(ErrorCode::Conflict,
-                             "shards are still on the node; its job is not done");
+        co_return make_error(
+            ErrorCode::Conflict,
+            "shards are still on the node; wait for its job (`predastore job ls`)");
     }
     after = std::move(page.next_after);
   } while (!after.empty() && clock.now() < until);
@@ -41,8 +42,8 @@ Task<Result<void>> check_node_is_empty(Clock& clock, meta::MetaService& meta, No
   PREDA_CO_TRY(const meta::Topology topology, co_await meta.topology(clock.now() + kCallTimeout));
   if (is_left_behind(topology, node)) co_return Result<void>{};
   co_return make_error(ErrorCode::Unavailable,
-                       "not all chunks could be looked at; come again when the job is done and its "
-                       "garbage is removed, a few minutes later");
+                       "failed to check all chunks; retry a few minutes after the job is done, "
+                       "when its garbage has been collected");
 }
 
 }  // namespace predastore::repair

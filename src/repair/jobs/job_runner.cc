@@ -29,14 +29,14 @@ bool JobControl::has_clients() const { return runner_.throttle_.has_clients(); }
 
 Task<Result<void>> JobControl::step(std::uint64_t bytes) {
   if (!is_stopped() && bytes > 0) co_await runner_.throttle_.pass(bytes);
-  if (is_stopped()) co_return make_error(ErrorCode::Cancelled, "the job is not ours any more");
+  if (is_stopped()) co_return make_error(ErrorCode::Cancelled, "this node no longer runs the job");
   const Instant now = runner_.env_.clock.now();
   if (now - reported_ < runner_.options_.report_interval) co_return Result<void>{};
   reported_ = now;
   const auto told = co_await report(JobState::running);
   // Without a leader there is nobody to tell; what is done is done all the same.
   if (!told && !is_passing(told.error().code)) co_return told;
-  if (is_stopped()) co_return make_error(ErrorCode::Cancelled, "the job is not ours any more");
+  if (is_stopped()) co_return make_error(ErrorCode::Cancelled, "this node no longer runs the job");
   co_return Result<void>{};
 }
 
@@ -64,9 +64,9 @@ Task<Result<void>> JobControl::repeat(JobPassOptions options,
     if (done.failed == 0) continue;
     futile = done.changed == 0 ? futile + 1 : 0;
     if (futile == options.futile_max)
-      co_return make_error(
-          ErrorCode::Internal,
-          std::to_string(done.failed) + " " + options.failure + "; the last: " + progress().detail);
+      co_return make_error(ErrorCode::Internal, std::to_string(done.failed) + " " +
+                                                    options.failure +
+                                                    "; last error: " + progress().detail);
     PREDA_CO_CHECK(co_await wait(options.delay));
   }
 }
@@ -154,7 +154,8 @@ Task<void> JobRunner::run_job(JobRecord job) {
   }
   JobControl control{*this, std::move(*claimed)};
   control.reported_ = env_.clock.now();
-  telemetry::log_info("work on a job", {{"job", id.value()}, {"claim", control.job().claim}});
+  telemetry::log_info("started work on a job",
+                      {{"job", id.value()}, {"claim", control.job().claim}});
   const Work& work = works_.at(control.job().kind);
   const auto result = co_await work(&control);
   if (!control.is_lost_) {
@@ -166,7 +167,7 @@ Task<void> JobRunner::run_job(JobRecord job) {
       if (!is_passing(result.error().code)) state = JobState::failed;
     }
     (void)co_await control.report(state);
-    telemetry::log_info("end work on a job",
+    telemetry::log_info("stopped work on a job",
                         {{"job", id.value()},
                          {"state", static_cast<int>(state)},
                          {"items", control.progress().items_done},

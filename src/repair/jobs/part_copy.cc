@@ -24,7 +24,7 @@ Task<Result<std::vector<ChunkLayout>>> PartCopy::run(ObjectPart part,
     copied.push_back(std::move(copy));
   }
   if (part.etag_md5.size() == 16 && md5_.finish() != part.etag_md5)
-    co_return make_error(ErrorCode::Corruption, "the bytes of a part have another MD5");
+    co_return make_error(ErrorCode::Corruption, "part MD5 mismatch");
   co_return copied;
 }
 
@@ -32,7 +32,7 @@ Task<Result<std::vector<ChunkLayout>>> PartCopy::run_inline(ObjectPart part, Buf
   std::vector<Buffer> pieces{bytes};
   co_await hash(std::move(pieces));
   if (part.etag_md5.size() == 16 && md5_.finish() != part.etag_md5)
-    co_return make_error(ErrorCode::Corruption, "the bytes of a part have another MD5");
+    co_return make_error(ErrorCode::Corruption, "part MD5 mismatch");
   const std::uint64_t size = bytes.size();
   PREDA_CO_TRY(const std::unique_ptr<chunk::ChunkWriter> writer,
                begin(ChunkIndex{static_cast<std::uint32_t>(part.part_number.value()) << 16}));
@@ -88,7 +88,7 @@ Task<Result<void>> PartCopy::copy_bytes(const ChunkLayout& from, chunk::ChunkWri
       crc64nvme_ = digest::crc64nvme(piece, crc64nvme_);
       // The proof comes before the last bytes are handed over.
       if (piece_size == left && crc64nvme_ != from.crc64nvme)
-        co_return make_error(ErrorCode::Corruption, "the bytes of a chunk have another checksum");
+        co_return make_error(ErrorCode::Corruption, "chunk checksum mismatch");
       PREDA_CO_CHECK(co_await put(std::move(piece), left, writer));
       left -= piece_size;
     }

@@ -127,7 +127,8 @@ Task<Result<void>> Rebalancer::try_chunk(JobControl* control, Pass* pass, ChunkL
   const Instant deadline = env_.clock.now() + options_.chunk_timeout;
   const std::vector<NodeId> wanted = wanted_nodes(layout, pass->ring);
   if (wanted.empty())
-    co_return make_error(ErrorCode::Unsupported, "the ring has fewer nodes than the chunk shards");
+    co_return make_error(ErrorCode::Unsupported,
+                         "the ring has too few nodes for the chunk's scheme");
   const std::vector<ShardMove> moves = moves_to(layout, wanted);
   PREDA_CO_CHECK(take_room(layout, moves));
   meta::SwapLayout swap;
@@ -159,9 +160,8 @@ Result<void> Rebalancer::take_room(const ChunkLayout& layout, const std::vector<
   const std::uint64_t shard_bytes = (layout.size_bytes + k - 1) / k;
   for (const ShardMove& move : moves) {
     if (move.is_missing || chunks_.health().take_room_for_moves(move.to, shard_bytes)) continue;
-    return make_error(ErrorCode::NoSpace,
-                      "node " + telemetry::node_name(move.to) +
-                          " is too full: give it a lower weight, or the cluster more room");
+    return make_error(ErrorCode::NoSpace, "node " + telemetry::node_name(move.to) +
+                                              " is too full: lower its weight, or add capacity");
   }
   return {};
 }
@@ -214,7 +214,7 @@ Task<Result<Rebalancer::Placed>> Rebalancer::place_anew(JobControl* control, con
     if (is_gone(move)) placed.layout.places[move.role.value()] = planned.places[move.role.value()];
   }
   if (!chunk::settle_drives(placed.layout).empty())
-    co_return make_error(ErrorCode::Unavailable, "a node has no drive of its own for each shard");
+    co_return make_error(ErrorCode::Unavailable, "a node lacks a separate drive for each shard");
   co_return placed;
 }
 
@@ -244,7 +244,7 @@ Task<Result<ChunkLayout>> Rebalancer::rebuild(JobControl* control, const Pass* p
   for (const chunk::RebuildTarget& target : targets) {
     const ShardPlace& place = rebuilt->places[target.role.value()];
     if (place.node != target.node || place.is_missing)
-      co_return make_error(ErrorCode::Unavailable, "a node does not take its shard");
+      co_return make_error(ErrorCode::Unavailable, "a node failed to store its shard");
   }
   control->progress().bytes_done += read_bytes;
   PREDA_CO_CHECK(co_await control->step(0));
@@ -258,7 +258,7 @@ Task<Result<std::uint64_t>> Rebalancer::report_lost(ChunkLayout layout, std::vec
   PREDA_CO_TRY(const meta::RepairItem item,
                co_await meta_.repair_item(layout.object_id, layout.chunk_index, deadline));
   if (item.layout.generation != layout.generation)
-    co_return make_error(ErrorCode::Conflict, "the layout has changed meanwhile");
+    co_return make_error(ErrorCode::Conflict, "the layout was changed concurrently");
   std::erase_if(lost, [&item](const ShardKey& key) {
     return std::ranges::find(item.damaged, key.role) != item.damaged.end();
   });
@@ -276,7 +276,7 @@ Task<Result<shard::ShardStamp>> Rebalancer::stamp_of(ChunkLayout layout, Instant
                                             std::min(deadline, call_deadline()));
     if (info) co_return info->stamp;
   }
-  co_return make_error(ErrorCode::Unavailable, "no store with a shard of the chunk answers");
+  co_return make_error(ErrorCode::Unavailable, "no node with a shard of the chunk is reachable");
 }
 
 // The records as they are, under a write id of this try. Nothing is decoded: each was checked
@@ -290,7 +290,7 @@ Task<Result<Rebalancer::Copied>> Rebalancer::copy_shard(JobControl* control, con
   const WriteId held = layout.places[move.role.value()].write_id;
   auto info = co_await shards_.stat(move.from, key, std::min(deadline, call_deadline()));
   if (info && info->stamp.write_id != held)
-    info = make_error(ErrorCode::NotFound, "another shard is stored");
+    info = make_error(ErrorCode::NotFound, "the stored shard has a different write id");
   if (!info) {
     if (info.error().code == ErrorCode::NotFound) lost->push_back(key);
     co_return info.error();
@@ -308,7 +308,7 @@ Task<Result<Rebalancer::Copied>> Rebalancer::copy_shard(JobControl* control, con
     auto segments = co_await shards_.fetch(move.from, key, held, SegmentIndex{next_segment},
                                            shard::kFetchSegmentsMax, call_deadline());
     if (segments && segments->empty())
-      segments = make_error(ErrorCode::Corruption, "the shard is shorter than its commit");
+      segments = make_error(ErrorCode::Corruption, "the shard is shorter than its committed size");
     if (!segments) {
       if (segments.error().code == ErrorCode::Corruption) lost->push_back(key);
       co_return segments.error();

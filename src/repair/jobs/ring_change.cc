@@ -15,7 +15,7 @@ bool names(const RingRecord& ring, NodeId node) {
 Result<RingRecord> with_node(RingRecord ring, NodeId node, std::uint32_t weight, std::string zone) {
   if (weight == 0 || weight > ring::kWeightMax)
     return make_error(ErrorCode::InvalidArgument,
-                      "a weight is 1 to " + std::to_string(ring::kWeightMax));
+                      "the weight must be from 1 to " + std::to_string(ring::kWeightMax));
   bool is_known = false;
   std::set<SlotId> used;
   for (RingSlot& slot : ring.slots) {
@@ -36,16 +36,15 @@ Result<RingRecord> with_node(RingRecord ring, NodeId node, std::uint32_t weight,
 }
 
 Result<RingRecord> without_node(RingRecord ring, NodeId node) {
-  if (!names(ring, node)) return make_error(ErrorCode::NotFound, "the ring does not name the node");
+  if (!names(ring, node)) return make_error(ErrorCode::NotFound, "the node is not in the ring");
   std::erase_if(ring.slots, [node](const RingSlot& slot) { return slot.node == node; });
   return ring;
 }
 
 Result<RingRecord> with_replaced(RingRecord ring, NodeId before, NodeId after) {
-  if (!names(ring, before))
-    return make_error(ErrorCode::NotFound, "the ring does not name the node");
+  if (!names(ring, before)) return make_error(ErrorCode::NotFound, "the node is not in the ring");
   if (names(ring, after))
-    return make_error(ErrorCode::AlreadyExists, "the new node has slots of its own");
+    return make_error(ErrorCode::AlreadyExists, "the new node is already in the ring");
   for (RingSlot& slot : ring.slots) {
     if (slot.node == before) slot.node = after;
   }

@@ -160,7 +160,7 @@ void RsMigration::note(JobControl* control, JobPass* pass, const std::string& na
   ++pass->failed;
   ++progress.errors;
   progress.detail = name + ": " + moved.error().to_string();
-  telemetry::log_warn("change of the scheme of an object failed",
+  telemetry::log_warn("failed to migrate an object to the new scheme",
                       {{"object", name}, {"detail", moved.error().to_string()}});
 }
 

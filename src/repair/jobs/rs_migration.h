@@ -18,7 +18,7 @@ struct RsMigrationOptions {
   std::size_t batch_layouts = 256;  // of one command
   PartCopyOptions copy;
   Duration call_timeout = 10s;
-  JobPassOptions passes{.failure = "objects keep their scheme"};
+  JobPassOptions passes{.failure = "objects could not be migrated"};
 };
 
 // Brings the objects of a bucket (or of all) to the bucket's RS scheme: whatever part of an object

@@ -242,7 +242,7 @@ Task<Result<void>> Adopter::finish(AdoptResult result) {
       static_cast<std::uint32_t>(std::ranges::count_if(topology.nodes, &NodeRecord::is_departed));
   change.ring = std::move(topology.ring);
   PREDA_CO_CHECK(co_await meta_.change_shape(std::move(change), deadline));
-  telemetry::log_info("looked through the drives of a removed node",
+  telemetry::log_info("scanned the drives of a removed node",
                       {{"adopted_shards", result.adopted},
                        {"unnamed_chunks", result.unnamed_chunks},
                        {"unnamed_bytes", result.unnamed_bytes}});
@@ -252,7 +252,7 @@ Task<Result<void>> Adopter::finish(AdoptResult result) {
 Task<Result<void>> Adopter::report(AdoptResult result) {
   const Instant deadline = env_.clock.now() + options_.call_timeout;
   PREDA_CO_CHECK(co_await kAdoptionResult.put(meta_, result, deadline, setting_id_));
-  telemetry::log_info("looked through the drives after the metadata was restored",
+  telemetry::log_info("scanned the drives after a metadata restore",
                       {{"adopted_shards", result.adopted},
                        {"unnamed_chunks", result.unnamed_chunks},
                        {"unnamed_bytes", result.unnamed_bytes}});

@@ -65,12 +65,13 @@ Task<void> Reconciler::look_for_request() {
       co_await kReconcileRequests.get(meta_, env_.clock.now() + options_.call_timeout);
   if (!found) co_return;
   const std::uint64_t count = found->value_or(0);
-  if (seen_requests_.value_or(count) != count) request("an operator asked for it");
+  if (seen_requests_.value_or(count) != count) request("requested by an operator");
   seen_requests_ = count;
 }
 
 Task<Result<std::size_t>> Reconciler::reconcile_once() {
-  if (status_.is_running) co_return make_error(ErrorCode::Unavailable, "a pass is under way");
+  if (status_.is_running)
+    co_return make_error(ErrorCode::Unavailable, "a reconcile pass is in progress");
   status_.is_running = true;
   auto done = co_await reconcile_pages();
   status_.is_running = false;
@@ -79,7 +80,8 @@ Task<Result<std::size_t>> Reconciler::reconcile_once() {
     telemetry::log_info("reconciled", {{"chunks", status_.chunks_compared},
                                        {"missing_shards", status_.shards_missing}});
   } else if (!is_stopping()) {
-    telemetry::log_warn("reconcile ended early", {{"error", done.error().to_string()}});
+    telemetry::log_warn("failed to complete the reconcile pass",
+                        {{"error", done.error().to_string()}});
   }
   co_return done;
 }
@@ -93,7 +95,7 @@ Task<Result<std::size_t>> Reconciler::reconcile_pages() {
   do {
     if (is_stopping()) co_return make_error(ErrorCode::Cancelled, "stopped");
     if (!shards_.is_whole())
-      co_return make_error(ErrorCode::Unavailable, "a drive is out of order or being opened");
+      co_return make_error(ErrorCode::Unavailable, "a drive is offline or being opened");
     PREDA_CO_TRY(meta::LayoutPage page,
                  co_await meta_.layouts_on(options_.self, after, options_.page_size,
                                            env_.clock.now() + options_.call_timeout));

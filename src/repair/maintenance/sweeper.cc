@@ -28,7 +28,7 @@ Task<Result<void>> Sweeper::run_once() {
   const auto swept = co_await sweep_once();
   if (swept) co_return Result<void>{};
   if (swept.error().code != ErrorCode::Unavailable)
-    telemetry::log_warn("sweep ended early", {{"error", swept.error().to_string()}});
+    telemetry::log_warn("failed to complete the sweep", {{"error", swept.error().to_string()}});
   co_return swept.error();
 }
 
@@ -37,8 +37,7 @@ Task<Result<std::size_t>> Sweeper::sweep_once() {
   status_.is_running = true;
   auto swept = co_await sweep_pages();
   status_.is_running = false;
-  if (swept && *swept > 0)
-    telemetry::log_info("sweep shards that nothing names", {{"count", *swept}});
+  if (swept && *swept > 0) telemetry::log_info("deleted orphaned shards", {{"count", *swept}});
   co_return swept;
 }
 

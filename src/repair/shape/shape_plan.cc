@@ -96,7 +96,7 @@ Result<void> activate(const ShapeFacts& facts, const ShapeWish& wish, ShapePlan&
   }
   const std::string name = name_of(facts, wish.node);
   plan.notes.push_back(fmt::format(
-      "node {0} gets no data, since the ring does not name it: `predastore ring assign {0}`",
+      "node {0} receives no data because it is not in the ring: run `predastore ring assign {0}`",
       name));
   return {};
 }
@@ -110,9 +110,10 @@ Result<void> replace(const ShapeFacts& facts, const ShapeWish& wish, ShapePlan& 
   const std::string old_name = name_of(facts, wish.node);
   const std::string new_name = name_of(facts, wish.with);
   if (wish.node == wish.with) return conflict("a node cannot replace itself");
-  if (!is_up(facts, wish.with)) return conflict("the new node is not up");
+  if (!is_up(facts, wish.with)) return conflict("the new node is not up; start it first");
   if (facts.topology.draining.contains(wish.with))
-    return conflict(fmt::format("node {0} drains; `predastore node activate {0}` first", new_name));
+    return conflict(
+        fmt::format("node {0} is draining; run `predastore node activate {0}` first", new_name));
   if (wish.is_dead) {
     PREDA_CHECK(check_dead(facts, wish.node));
   }
@@ -122,19 +123,19 @@ Result<void> replace(const ShapeFacts& facts, const ShapeWish& wish, ShapePlan& 
   } else {
     std::vector<RingSlot> place = last_place(facts, wish.node);
     if (place.empty())
-      return conflict(fmt::format(
-          "node {} has no place that another one could take; `predastore ring assign {}` gives the "
-          "new node one",
-          old_name, new_name));
+      return conflict(
+          fmt::format("node {} has no ring slot to take over; run `predastore ring assign {}` to "
+                      "add the new node",
+                      old_name, new_name));
     if (names(ring, wish.with))
-      return make_error(ErrorCode::AlreadyExists, "the new node has slots of its own");
+      return make_error(ErrorCode::AlreadyExists, "the new node is already in the ring");
     plan.change.ring = with_place(ring, std::move(place), wish.with);
   }
   const NodeState to = wish.is_dead ? NodeState::departed : NodeState::draining;
   plan.change.nodes.push_back({wish.node, state_of(facts, wish.node), to});
   if (!wish.is_dead)
     plan.notes.push_back(
-        fmt::format("when its job has ended: `predastore node remove {}`", old_name));
+        fmt::format("when the job is done, run `predastore node remove {}`", old_name));
   return {};
 }
 
@@ -144,7 +145,10 @@ Result<void> remove(const ShapeFacts& facts, const ShapeWish& wish, ShapePlan& p
   if (wish.is_dead) {
     PREDA_CHECK(check_dead(facts, wish.node));
   } else if (is_named || !facts.topology.draining.contains(wish.node)) {
-    return conflict("the node is to be drained first, or to be dead (--dead)");
+    return conflict(
+        fmt::format("cannot remove node {0}: it has not been drained. Run `predastore node drain "
+                    "{0}`, or pass --dead if it has failed permanently",
+                    name_of(facts, wish.node)));
   }
   if (is_named) {
     PREDA_TRY(plan.change.ring, without_node(ring, wish.node));
@@ -176,7 +180,7 @@ std::string text_of(RsConfig rs) {
 Result<void> check_width(const ShapeFacts& facts, std::size_t count) {
   for (const RsConfig rs : facts.topology.schemes) {
     if (rs.width() > count)
-      return conflict(fmt::format("there are chunks of {}, and the ring would have {} nodes",
+      return conflict(fmt::format("existing chunks use {}, but the ring would have {} nodes",
                                   text_of(rs), count));
   }
   for (const auto& [rs, bucket] : facts.schemes) {
@@ -264,7 +268,7 @@ void weigh_moves(const ShapeFacts& facts, const ShapeMoves& moves, ShapePlan* pl
   for (const auto& [id, bytes] : moves.bytes_into) {
     const ShapeNode* node = find(facts, id);
     if (node == nullptr || !node->is_up || bytes <= node->room_bytes) continue;
-    std::string why = fmt::format("node {} would get {:.1f} MiB and has room for {:.1f} MiB",
+    std::string why = fmt::format("node {} would receive {:.1f} MiB but has space for {:.1f} MiB",
                                   node->name, static_cast<double>(bytes) / kMiB,
                                   static_cast<double>(node->room_bytes) / kMiB);
     const auto slot = std::ranges::find(plan->change.ring->slots, id, &RingSlot::node);
@@ -273,7 +277,7 @@ void weigh_moves(const ShapeFacts& facts, const ShapeMoves& moves, ShapePlan* pl
       const auto weight = static_cast<std::uint64_t>(0.9 * static_cast<double>(slot->weight) *
                                                      static_cast<double>(node->room_bytes) /
                                                      static_cast<double>(bytes));
-      if (weight > 0) why += fmt::format("; it has enough for a weight of {}", weight);
+      if (weight > 0) why += fmt::format("; its space allows a weight of {}", weight);
     }
     plan->objections.push_back({Consent::force, std::move(why)});
   }
@@ -285,15 +289,15 @@ void weigh_loss(const DataLeft& left, std::string_view node, ShapePlan* plan) {
         {Consent::lose_data,
          fmt::format("without node {}, {}{} chunks would have too few shards on nodes that are up. "
                      "Start it, or other nodes that are down, and wait until `predastore heal "
-                     "status` has nothing left",
+                     "status` shows no pending repairs",
                      node, left.is_known ? "" : "at least ", left.chunks_short)});
   } else if (!left.is_known) {
     plan->objections.push_back(
         {Consent::lose_data,
-         fmt::format("whether chunks would have too few shards without node {} could not be found "
-                     "out in time. Start other nodes that are down, and wait until the rebalance "
-                     "and healing have ended",
-                     node)});
+         fmt::format(
+             "timed out checking whether chunks would have too few shards without node {}. Start "
+             "other nodes that are down, and wait until the rebalance and repair have finished",
+             node)});
   }
 }
 

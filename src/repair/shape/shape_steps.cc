@@ -20,7 +20,7 @@ Task<Result<JobId>> ensure_job(Clock& clock, meta::MetaService& meta) {
                                                                       clock.now() + kCallTimeout));
     co_return resumed.id;
   }
-  co_return make_error(ErrorCode::Unavailable, "the job has just ended; come again");
+  co_return make_error(ErrorCode::Unavailable, "the job has just ended; retry the request");
 }
 
 }  // namespace
