@@ -14,7 +14,8 @@ namespace {
 constexpr std::size_t kBucketsAtOnce = 1000;
 
 Error no_documents() {
-  return make_error(ErrorCode::Unsupported, "settings of buckets need feature level 2");
+  return make_error(ErrorCode::Unsupported,
+                    "bucket settings require feature level 2; finish the cluster upgrade first");
 }
 
 }  // namespace
@@ -100,7 +101,9 @@ Task<Result<BucketRecord>> BucketService::set_bucket_options(BucketOptions optio
   if (options.quota_bytes) {
     PREDA_CO_TRY(const bool is_known, co_await has_reached(feature::kBucketUsage, deadline));
     if (!is_known)
-      co_return make_error(ErrorCode::Unsupported, "quotas of buckets need feature level 3");
+      co_return make_error(
+          ErrorCode::Unsupported,
+          "bucket quotas require feature level 3; finish the cluster upgrade first");
   }
   contexts_->forget(options.bucket);
   pb::SetBucketOptions request;

@@ -113,7 +113,8 @@ Task<Result<UploadRecord>> ObjectService::create_upload(UploadRecord upload,
     if (needed > FeatureLevel::first) {
       PREDA_CO_TRY(const WriteContext context, co_await write_context(upload.bucket, deadline.at));
       if (context.feature_level < needed)
-        co_return make_error(ErrorCode::Unsupported, "a checksum that older nodes do not know");
+        co_return make_error(ErrorCode::Unsupported,
+                             "the checksum algorithm is unsupported until all nodes are upgraded");
     }
   }
   const auto now_ms = static_cast<std::uint64_t>(env_.clock.wall_now().time_since_epoch().count());

@@ -204,7 +204,7 @@ Task<Result<std::vector<DriveMark>>> RepairService::drive_marks(NodeId node, Ins
   std::vector<DriveMark> marks;
   for (const pb::StoredDriveMark& found : response.marks()) {
     if (found.drive().size() != sizeof(DriveId))
-      co_return make_error(ErrorCode::Corruption, "the id of a drive");
+      co_return make_error(ErrorCode::Corruption, "invalid drive id");
     DriveMark& mark = marks.emplace_back();
     mark.drive = DriveId::from(as_bytes(found.drive()));
     mark.sequence = found.sequence();

@@ -52,7 +52,7 @@ void list_objects(State& state, Incarnation incarnation, const pb::ListObjects& 
     }
     auto key = keys::object_name(cursor.key());
     if (!key) {
-      state.view().fail(make_error(ErrorCode::Corruption, "the key of an object"));
+      state.view().fail(make_error(ErrorCode::Corruption, "invalid object key in the metadata"));
       break;
     }
     ++count;

@@ -27,7 +27,7 @@ Result<void> run_handler(State& state, const pb::Query& query, pb::QueryAnswer& 
   if (query.has_##field()) return handler(state, query.field(), *answer.mutable_##response_field());
   PREDA_META_QUERIES(PREDA_ROW)
 #undef PREDA_ROW
-  return make_error(ErrorCode::Unsupported, "a query that this node does not know");
+  return make_error(ErrorCode::Unsupported, "unsupported metadata query");
 }
 
 Result<void> answer_from(State& state, const pb::Query& query, pb::QueryAnswer& answer) {
@@ -52,11 +52,11 @@ Result<std::string> answer_query(kv::KeyValueStore& store, StateCache& cache,
                                 ? *google::protobuf::Arena::CreateMessage<pb::QueryAnswer>(&arena)
                                 : plain;
   if (!is_parsed) {
-    set_error(answer, make_error(ErrorCode::InvalidArgument, "a query that cannot be read"));
+    set_error(answer, make_error(ErrorCode::InvalidArgument, "malformed metadata query"));
     return answer.SerializeAsString();
   }
   if (query.version() != kQueryVersion) {
-    set_error(answer, make_error(ErrorCode::Unsupported, "a query of an unknown version"));
+    set_error(answer, make_error(ErrorCode::Unsupported, "unsupported metadata query version"));
     return answer.SerializeAsString();
   }
   StateView view{store};

@@ -93,7 +93,7 @@ Result<void> answer_layouts_after(State& state, const pb::LayoutsAfter& query,
 // with them.
 Result<void> answer_layouts_of(State& state, const pb::LayoutsOf& query, pb::NamedLayouts& out) {
   if (query.chunk_keys_size() > static_cast<int>(kLayoutsOfMax))
-    return make_error(ErrorCode::InvalidArgument, "more chunks than one query may name");
+    return make_error(ErrorCode::InvalidArgument, "too many chunks in one query");
   const pb::System system = state.system();
   out.set_write_epoch(system.write_epoch());
   out.set_write_epochs(system.limits().write_epochs());

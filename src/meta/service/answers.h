@@ -34,9 +34,9 @@ inline std::vector<std::string> strings_of(
 }
 
 inline Result<void> parse_answer(std::string_view bytes, pb::QueryAnswer& answer) {
-  note_work("the answer to a query of the metadata");
+  note_work("metadata query response");
   if (!answer.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
-    return make_error(ErrorCode::Corruption, "an answer that cannot be read");
+    return make_error(ErrorCode::Corruption, "malformed metadata response");
   return {};
 }
 
@@ -47,7 +47,7 @@ inline bool is_passing(ErrorCode code) {
 }
 
 inline Error broken_answer() {
-  return make_error(ErrorCode::Internal, "an answer without what was asked for");
+  return make_error(ErrorCode::Internal, "incomplete metadata response");
 }
 
 }  // namespace predastore::meta

@@ -303,7 +303,7 @@ void expect_the_altered_one_stops(bool is_leader) {
   is_new.if_none_match_any = true;
   (void)put("k", is_new);  // there it is new, at the others it is not
   ASSERT_TRUE(cluster.world.run_until([&] { return !failure_at(altered).empty(); }, 200s));
-  EXPECT_NE(failure_at(altered).find("the metadata is another"), std::string::npos)
+  EXPECT_NE(failure_at(altered).find("the metadata differs"), std::string::npos)
       << failure_at(altered);
   EXPECT_TRUE(others_go_on());
   ASSERT_TRUE(put("more"));

@@ -108,7 +108,7 @@ Task<Result<void>> Duties::initialise(Instant deadline) {
                co_await replica_.read_barrier(deadline));
   if (state_.is_initialised()) co_return Result<void>{};
   if (!options_.bootstrap)
-    co_return make_error(ErrorCode::Unavailable, "nothing to initialise the cluster with");
+    co_return make_error(ErrorCode::Unavailable, "this node has no bootstrap configuration");
   pb::Initialise command = initialise_command(*options_.bootstrap);
   auto answer = co_await client_.submit(std::move(command), deadline);
   if (!answer && answer.error().code != ErrorCode::AlreadyExists)

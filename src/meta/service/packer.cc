@@ -46,8 +46,10 @@ Task<ProposeOutcome> Packer::submit(pb::Proposal proposal, Instant deadline) {
     const bool is_waiting = std::find(waiting_.begin(), waiting_.end(), waiter) != waiting_.end();
     waiter->is_given_up = true;
     if (is_waiting)
-      co_return ProposeOutcome::refused(make_error(ErrorCode::Unavailable, "not proposed in time"));
-    co_return ProposeOutcome::open(make_error(ErrorCode::TimedOut, "no answer of the log in time"));
+      co_return ProposeOutcome::refused(
+          make_error(ErrorCode::Unavailable, "timed out before the command was proposed"));
+    co_return ProposeOutcome::open(
+        make_error(ErrorCode::TimedOut, "timed out waiting for the commit"));
   }
   co_return std::move(*waiter->outcome);
 }
@@ -78,7 +80,7 @@ Packer::Waiters Packer::take() {
 }
 
 Task<void> Packer::propose(Waiters waiters) {
-  note_work("an entry of the metadata's log");
+  note_work("metadata log entry");
   pb::Entry entry;
   entry.set_version(kEntryVersion);
   const WallTime now = options_.stamp_time ? options_.stamp_time() : env_.clock.wall_now();
@@ -101,7 +103,8 @@ Task<void> Packer::propose(Waiters waiters) {
       outcome.answer = std::move(*answers.mutable_answers(static_cast<int>(i)));
       outcome.log_time_ms = answers.log_time_ms();
     } else if (result) {
-      outcome = ProposeOutcome::open(make_error(ErrorCode::Internal, "an unreadable answer"));
+      outcome =
+          ProposeOutcome::open(make_error(ErrorCode::Internal, "malformed metadata response"));
     } else {
       const ErrorCode code = result.error().code;
       const bool is_refused = code == ErrorCode::NotLeader || code == ErrorCode::Unavailable;

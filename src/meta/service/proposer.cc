@@ -66,7 +66,7 @@ Task<Result<pb::Answer>> Proposer::execute(std::shared_ptr<Session> session, pb:
   while (env_.clock.now() < deadline.at) {
     // Its client may have sent the same through another node since, and then something newer.
     if (deadline.is_wanted && !deadline.is_wanted()) {
-      last = make_error(ErrorCode::Unavailable, "the client no longer waits");
+      last = make_error(ErrorCode::Unavailable, "the client disconnected");
       break;
     }
     if (session != nullptr) proposal.set_acknowledged(*session->open.begin() - 1);
@@ -82,7 +82,7 @@ Task<Result<pb::Answer>> Proposer::execute(std::shared_ptr<Session> session, pb:
       last = std::move(checked).error();
       // The first try of a number cannot have been executed under a session that is gone.
       if (is_lost && !is_open)
-        co_return make_error(ErrorCode::Unavailable, "the session had expired");
+        co_return make_error(ErrorCode::Unavailable, "the metadata session expired");
       if (last.code != ErrorCode::Unavailable) co_return last;
     } else {
       is_open = is_open || outcome.kind == ProposeOutcome::Kind::open;
@@ -117,7 +117,7 @@ Task<Result<std::shared_ptr<Proposer::Session>>> Proposer::session(Instant deadl
   while (session_ == nullptr) {
     if (is_opening_) {
       if (!co_await opened_.wait_until(deadline))
-        co_return make_error(ErrorCode::Unavailable, "no session in time");
+        co_return make_error(ErrorCode::Unavailable, "timed out opening a metadata session");
       continue;
     }
     is_opening_ = true;
@@ -163,7 +163,8 @@ Task<ProposeOutcome> Proposer::attempt(pb::Proposal proposal, Instant deadline) 
 Task<ProposeOutcome> Proposer::forward(pb::Proposal proposal, Instant deadline) {
   std::string bytes = proposal.SerializeAsString();
   if (bytes.size() > rpc::kBodyMaxBytes)
-    co_return ProposeOutcome::refused(make_error(ErrorCode::Internal, "a command too large"));
+    co_return ProposeOutcome::refused(
+        make_error(ErrorCode::Internal, "the metadata command is too large"));
   Buffer body = Buffer::take(std::move(bytes));
   auto result = co_await leader_.propose(std::move(body), deadline);
   if (!result && result.error().code == ErrorCode::NotLeader)
@@ -171,10 +172,12 @@ Task<ProposeOutcome> Proposer::forward(pb::Proposal proposal, Instant deadline) 
   if (!result) co_return ProposeOutcome::open(std::move(result).error());
   pb::ProposeAnswer answer;
   if (!answer.ParseFromArray(result->data(), static_cast<int>(result->size())))
-    co_return ProposeOutcome::open(make_error(ErrorCode::Internal, "an unreadable answer"));
+    co_return ProposeOutcome::open(make_error(ErrorCode::Internal, "malformed metadata response"));
   if (answer.was_refused()) {
     auto refusal = check_code(answer.answer());
-    if (refusal) co_return ProposeOutcome::open(make_error(ErrorCode::Internal, "no reason"));
+    if (refusal)
+      co_return ProposeOutcome::open(
+          make_error(ErrorCode::Internal, "rejected without an error code"));
     ProposeOutcome refused = ProposeOutcome::refused(std::move(refusal).error());
     refused.is_busy = answer.is_busy();
     co_return refused;

@@ -71,7 +71,8 @@ Task<Result<void>> QueryClient::catch_up_until(Instant deadline) {
   const bool is_leader = leads();
   const Instant now = env_.clock.now();
   if (!is_leader) {
-    if (now < local_again_at_) co_return make_error(ErrorCode::Unavailable, "this replica lags");
+    if (now < local_again_at_)
+      co_return make_error(ErrorCode::Unavailable, "this replica is behind the leader");
     deadline = std::min(deadline, now + kLocalTimeout);
     // After a pause one read tries whether it keeps up again, and the others do not wait for that.
     if (local_again_at_ != Instant{}) local_again_at_ = now + kLocalPause;

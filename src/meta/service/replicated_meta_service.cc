@@ -103,7 +103,7 @@ Task<void> Service::serve_propose(rpc::Call call) {
   const Buffer& body = call.body();
   if (!proposal.ParseFromArray(body.data(), static_cast<int>(body.size())) ||
       proposal.command().version() != kCommandVersion) {
-    Error unknown = make_error(ErrorCode::Unsupported, "a proposal that this node does not know");
+    Error unknown = make_error(ErrorCode::Unsupported, "unsupported metadata proposal");
     co_await call.answer(std::move(unknown));
     co_return;
   }

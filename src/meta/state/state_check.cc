@@ -96,11 +96,10 @@ Task<bool> StateCheck::compare() {
     if (hash != own->hash) most = std::max(most, count);
   }
   if (most == 0) co_return false;
-  const std::string detail = "at entry " + std::to_string(index) +
-                             " the metadata is another than " + std::to_string(most) +
-                             " others have, and as " + std::to_string(counts[own->hash] - 1) +
-                             " others have";
-  telemetry::log_error("replicas differ",
+  const std::string detail = "at entry " + std::to_string(index) + " the metadata differs from " +
+                             std::to_string(most) + " other replicas and matches " +
+                             std::to_string(counts[own->hash] - 1) + " other replicas";
+  telemetry::log_error("detected diverged metadata replicas",
                        {{"node", telemetry::node_name(self_)}, {"detail", detail}});
   if (most > counts[own->hash]) state_.refuse(make_error(ErrorCode::Corruption, detail));
   co_return false;

@@ -97,9 +97,9 @@ template <class Work>
 Task<std::invoke_result_t<Work&>> StateMachine::use(Work work) {
   while (!begin_use()) {
     if (!env_.clock.is_on_loop())
-      co_return make_error(ErrorCode::Unavailable, "the state is being replaced");
+      co_return make_error(ErrorCode::Unavailable, "a metadata snapshot is being installed");
     if (!is_replacing_)
-      co_return make_error(ErrorCode::Corruption, "the state could not be opened");
+      co_return make_error(ErrorCode::Corruption, "failed to open the metadata store");
     co_await changed_.wait();
   }
   auto result = co_await run_blocking(env_.blocking, std::move(work));
@@ -152,13 +152,13 @@ Task<Result<void>> StateMachine::finish_replacing() {
 
 Task<Result<void>> StateMachine::install(std::string directory) {
   if (directory_.empty())
-    co_return make_error(ErrorCode::Unsupported, "this state has no directory");
+    co_return make_error(ErrorCode::Unsupported, "the metadata store has no directory");
   co_return co_await replace(std::move(directory));
 }
 
 Task<Result<void>> StateMachine::clear() {
   if (directory_.empty())
-    co_return make_error(ErrorCode::Unsupported, "this state has no directory");
+    co_return make_error(ErrorCode::Unsupported, "the metadata store has no directory");
   const std::string empty = directory_ + ".empty";
   PREDA_CO_CHECK(co_await env_.files.remove_tree(empty));
   PREDA_CO_CHECK(co_await env_.files.create_directories(empty));
@@ -167,7 +167,7 @@ Task<Result<void>> StateMachine::clear() {
 
 Task<Result<raft::StatePoint>> StateMachine::checkpoint(std::string directory) {
   if (directory_.empty())
-    co_return make_error(ErrorCode::Unsupported, "this state has no directory");
+    co_return make_error(ErrorCode::Unsupported, "the metadata store has no directory");
   PREDA_CO_CHECK(co_await writing_.acquire(1, kNever));
   const SemaphoreHold hold{writing_, 1};
   const raft::StatePoint point{applied_index_, applied_term_};
@@ -286,7 +286,7 @@ void StateMachine::publish(const Applied& applied) {
 
 bool StateMachine::query_at_once(const pb::Query& query, pb::QueryAnswer& answer) {
   if (is_refusing_ || !begin_use()) return false;
-  note_work("a query of the metadata in memory");
+  note_work("cached metadata query");
   const bool is_answered = answer_at_once(*store_, cache_, query, answer);
   end_use();
   return is_answered;
