@@ -144,7 +144,8 @@ Task<void> Node::stop() {
   co_await stop_stores();
   if (options_.copies) co_await options_.copies->close();
   const Result<void> closed = co_await parts.drives->close();
-  if (!closed) telemetry::log_warn("close the drives", {{"error", closed.error().to_string()}});
+  if (!closed)
+    telemetry::log_warn("failed to close drives", {{"error", closed.error().to_string()}});
 }
 
 // The first key of a new cluster comes from a file that every node has; whichever node is first
@@ -250,7 +251,7 @@ Task<Result<void>> Node::open_state() {
   const std::string aside = directory + ".damaged";
   auto opened = co_await meta::StateMachine::open_in(metadata_env_, directory, options_.open_kv);
   if (!opened && opened.error().code == ErrorCode::Corruption) {
-    telemetry::log_error("put damaged metadata aside and make it again",
+    telemetry::log_error("failed to open damaged metadata; moving it aside to rebuild it",
                          {{"directory", aside}, {"error", opened.error().to_string()}});
     PREDA_CO_CHECK(co_await env_.files.remove_tree(aside));
     PREDA_CO_CHECK(co_await env_.files.rename(directory, aside));

@@ -154,8 +154,8 @@ void Node::open_control_plane() {
       [this] { return parts_->server.was_reached(); });
   parts_->registry->when_removed([this] {
     telemetry::log_error(
-        "this node was removed from the cluster: it serves nothing any more; "
-        "`predastore node join --drives-of` gives its data back",
+        "this node was removed from the cluster and stopped serving; `predastore node join "
+        "--drives-of` recovers its data",
         {{"node", telemetry::node_name(config().node_id)}});
     give_up();
   });

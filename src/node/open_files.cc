@@ -39,12 +39,11 @@ Result<FileShares> share_files(std::size_t limit, std::size_t drive_count,
   const std::size_t needed =
       storage_min + kAdminConnectionsMin + std::min(kS3ConnectionsMin, s3_connections_max);
   if (limit < needed)
-    return make_error(
-        ErrorCode::InvalidArgument,
-        fmt::format("this process may open {} files, and the node needs {} for its drives, better "
-                    "65536: raise the limit (ulimit -n, LimitNOFILE= of a systemd service, "
-                    "--ulimit nofile= of a container)",
-                    limit, needed));
+    return make_error(ErrorCode::InvalidArgument,
+                      fmt::format("the open file limit is {}, but the node needs {} for its drives "
+                                  "(65536 recommended): raise the limit (ulimit -n, LimitNOFILE= "
+                                  "of a systemd service, --ulimit nofile= of a container)",
+                                  limit, needed));
   // What is left goes to connections first, but for a quarter, and then to storage.
   const std::size_t rest = limit - storage_min;
   const std::size_t tables_more = stores * (kTablesMax - kTablesMin);

@@ -14,14 +14,14 @@ namespace {
 volatile std::sig_atomic_t late_exit_code = 0;
 
 void end_now(int) {
-  constexpr std::string_view kWord = "predastore: ended at once\n";
+  constexpr std::string_view kWord = "predastore: stopped immediately\n";
   write_last_words(kWord);
   ::_exit(0);
 }
 
 void end_late(int) {
   constexpr std::string_view kWord =
-      "predastore: ended without waiting any longer for what hangs; nothing acknowledged is lost\n";
+      "predastore: shutdown timed out; no acknowledged write is lost\n";
   write_last_words(kWord);
   ::_exit(late_exit_code);
 }

@@ -74,7 +74,7 @@ class LongWork {
     if (now < again_at_) return;
     again_at_ = now + 10s;
     telemetry::log_warn(
-        "the event loop was held up",
+        "the event loop stalled",
         {{"by", what.empty() ? std::string_view{"unknown work"} : what},
          {"took_us", std::chrono::duration_cast<std::chrono::microseconds>(took).count()},
          {"times", std::exchange(count_, 0)}});
@@ -96,9 +96,10 @@ Result<void> choose_io(ProductionHost& host, const std::string& wanted) {
   const std::string_view name =
       choice.backend == IoBackend::io_uring ? std::string_view{"io_uring"} : "threads";
   if (choice.reason.empty()) {
-    telemetry::log_info("choose file backend", {{"backend", name}});
+    telemetry::log_info("selected the file backend", {{"backend", name}});
   } else {
-    telemetry::log_info("choose file backend", {{"backend", name}, {"reason", choice.reason}});
+    telemetry::log_info("selected the file backend",
+                        {{"backend", name}, {"reason", choice.reason}});
   }
   return {};
 }
@@ -127,7 +128,7 @@ Result<FileShares> share_open_files(const Config& config) {
   PREDA_TRY(const FileShares shares,
             share_files(raise_file_limit(), drives_of(config).size(), wanted));
   if (shares.s3_connections < wanted)
-    telemetry::log_warn("allow fewer S3 connections: the limit of open files is low",
+    telemetry::log_warn("reduced the S3 connection limit because the open file limit is low",
                         {{"open_files", shares.limit},
                          {"connections", shares.s3_connections},
                          {"configured", wanted}});

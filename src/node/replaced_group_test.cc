@@ -81,13 +81,12 @@ TEST_F(ReplacedGroup, hosts_that_come_back_are_refused_and_are_taken_in_without_
     const auto are_refused = [test] { return test->refused_.size() == 2; };
     const bool refused = co_await test->await(are_refused);
     EXPECT_TRUE(refused);
-    EXPECT_NE(test->refused_[NodeId{2}].find("an operator's recovery has replaced"),
-              std::string::npos)
+    EXPECT_NE(test->refused_[NodeId{2}].find("a metadata recovery has replaced"), std::string::npos)
         << test->refused_[NodeId{2}];
     EXPECT_FALSE(test->refused_.contains(NodeId{1}));
     const auto asked = co_await test->nodes_[0]->ping(NodeId{3}, test->now() + 10s);
     EXPECT_FALSE(asked.has_value());
-    EXPECT_NE(asked.error().detail.find("Move its meta directory away"), std::string::npos)
+    EXPECT_NE(asked.error().detail.find("Move its meta directory aside"), std::string::npos)
         << asked.error().detail;
     co_await test->stop(1);
     co_await test->stop(2);

@@ -63,14 +63,14 @@ constexpr Duration kEndsWithin = 1800ms;
 constexpr Duration kReadyWithin = 10s;
 
 [[noreturn]] void refuse_to_run(const std::string& reason) {
-  telemetry::log_error("end: this node is not to take part", {{"reason", reason}});
+  telemetry::log_error("stopped because the cluster rejected this node", {{"reason", reason}});
   telemetry::flush_log();
   ::_exit(permanent_failure_exit_code());
 }
 
 // The next start finds the metadata on another drive.
 [[noreturn]] void leave_to_next_start(const std::string& reason) {
-  telemetry::log_error("end: the next start goes on with a copy of the metadata",
+  telemetry::log_error("stopped for a metadata failover; the next start uses a standby copy",
                        {{"reason", reason}});
   telemetry::flush_log();
   ::_exit(1);
@@ -116,13 +116,13 @@ class Process {
                                     {"admin", config_.admin_address}});
       print_banner();
       env_.clock.cancel(ready_timer_);
-      tell_service_manager(fmt::format("READY=1\nSTATUS=serves S3 at {}", config_.s3_address));
+      tell_service_manager(fmt::format("READY=1\nSTATUS=serving S3 at {}", config_.s3_address));
       co_await wait_for_signal();
-      tell_service_manager("STOPPING=1\nSTATUS=ends requests in progress");
+      tell_service_manager("STOPPING=1\nSTATUS=finishing requests in progress");
       telemetry::log_info("stop", {{"node", config_.node_name}});
     } else {
       env_.clock.cancel(ready_timer_);
-      telemetry::log_error("cannot start", {{"error", opened.error().to_string()}});
+      telemetry::log_error("failed to start", {{"error", opened.error().to_string()}});
       if (node_) end_unserved(opened.error());
     }
     end_at_once_on_signals();
@@ -135,7 +135,7 @@ class Process {
  private:
   Task<Result<void>> open() {
     for (const std::string& exposed : exposed_secrets(config_))
-      telemetry::log_warn("a secret is exposed", {{"reason", exposed}});
+      telemetry::log_warn("found an exposed secret", {{"reason", exposed}});
     PREDA_CO_TRY(ca_pem_, load_text(config_.ca_file));
     PREDA_CO_TRY(certificate_, co_await node_certificate_.load(ca_pem_));
     PREDA_CO_CHECK(co_await open_transport());
@@ -167,7 +167,7 @@ class Process {
     co_await wait_for_port(env_, admin_at, PortKind::Tcp);
     PREDA_CO_CHECK(listen_admin(admin_at));
     ready_timer_ = env_.clock.call_at(env_.clock.now() + kReadyWithin, [] {
-      tell_service_manager("READY=1\nSTATUS=waits for a majority of the nodes");
+      tell_service_manager("READY=1\nSTATUS=waiting for a metadata quorum");
     });
     node_certificate_.start(node_->tasks(), [this](const auto& pair) { return use(pair); });
     co_await node_->wait_until_running();
@@ -311,7 +311,7 @@ class Process {
       if (error || signal != SIGHUP) co_return;
       tell_reloading(env_.clock.now());
       telemetry::reopen_log_file();
-      telemetry::log_info("look at the files again", {{"node", config_.node_name}});
+      telemetry::log_info("received a reload request", {{"node", config_.node_name}});
       read_log_level();
       node_certificate_.reload();
       if (s3_certificate_) s3_certificate_->wake();
@@ -326,7 +326,7 @@ class Process {
     if (check.config) {
       set_log_level(*check.config);
     } else {
-      telemetry::log_error("the configuration cannot be read again",
+      telemetry::log_error("failed to reload the configuration",
                            {{"error", text ? check.report(config_.path) : text.error().detail}});
     }
   }
@@ -428,7 +428,7 @@ Task<Result<void>> run_process(ProductionHost& host, LoopThreads& other_loops, C
   auto place = co_await find_metadata(host.environment(), std::move(config), std::move(make_drive),
                                       leave_to_next_start);
   if (!place) {
-    telemetry::log_error("cannot start", {{"error", place.error().to_string()}});
+    telemetry::log_error("failed to start", {{"error", place.error().to_string()}});
     end_unserved(place.error());
   }
   if (const auto mounted = check_mounted(place->config, place->config.data_dir); !mounted)

@@ -47,7 +47,7 @@ class Checker {
       problem(error.source(), std::string(error.description()));
       return finish();
     } catch (const std::logic_error&) {
-      problem({}, "the file is not TOML");
+      problem({}, "the file is not valid TOML");
       return finish();
     }
     known_keys(
@@ -101,7 +101,7 @@ class Checker {
       if (const auto meant = did_you_mean(key.str(), known)) {
         message += fmt::format("; did you mean \"{}\"?", *meant);
       } else {
-        message += fmt::format("; known here: {}", fmt::join(known, ", "));
+        message += fmt::format("; valid names: {}", fmt::join(known, ", "));
       }
       problem(key.source(), std::move(message));
     }
@@ -114,7 +114,7 @@ class Checker {
     const toml::node* node = root.get(name);
     if (node == nullptr) return kNone;
     if (!node->is_table()) {
-      problem(node->source(), fmt::format("\"{}\" is to be a section: [{}]", name, name));
+      problem(node->source(), fmt::format("\"{}\" must be a section: [{}]", name, name));
       return kNone;
     }
     known_keys(*node->as_table(), name, known);
@@ -130,7 +130,7 @@ class Checker {
       return std::nullopt;
     }
     if (!node->is_string()) {
-      problem(node->source(), fmt::format("{}.{} is to be text in quotes", section, key));
+      problem(node->source(), fmt::format("{}.{} must be a quoted string", section, key));
       return std::nullopt;
     }
     if (node->as_string()->get().empty()) {
@@ -151,9 +151,9 @@ class Checker {
     const auto value = text(table, section, key, true);
     if (!value) return;
     if (!is_address(*value)) {
-      problem(
-          table.get(key)->source(),
-          fmt::format("{}.{} = \"{}\" is no address; HOST:PORT is meant", section, key, *value));
+      problem(table.get(key)->source(),
+              fmt::format("{}.{} = \"{}\" is not a valid address; use HOST:PORT", section, key,
+                          *value));
     }
     target = *value;
   }
@@ -167,7 +167,7 @@ class Checker {
     const auto raw = from_hex(*value);
     if (!raw || raw->size() != Size) {
       problem(table.get(key)->source(),
-              fmt::format("{}.{} is to be {} hexadecimal digits", section, key, 2 * Size));
+              fmt::format("{}.{} must be {} hexadecimal digits", section, key, 2 * Size));
       return std::nullopt;
     }
     std::array<std::byte, Size> bytes{};
@@ -193,14 +193,13 @@ class Checker {
       value = static_cast<std::uint64_t>(node->as_integer()->get());
     if (node->is_string()) value = parse_size(node->as_string()->get());
     if (!value) {
-      problem(
-          node->source(),
-          fmt::format("{}.{} is to be a whole number, or text such as \"64MiB\"", section, key));
+      problem(node->source(),
+              fmt::format("{}.{} must be an integer, or a string such as \"64MiB\"", section, key));
       return fallback;
     }
     if (*value < low || *value > high) {
-      problem(node->source(), fmt::format("{}.{} = {} is out of range; {} to {} is possible",
-                                          section, key, *value, low, high));
+      problem(node->source(), fmt::format("{}.{} = {} is out of range; use {} to {}", section, key,
+                                          *value, low, high));
       return fallback;
     }
     return *value;
@@ -262,7 +261,7 @@ class Checker {
                                        ? storage.get("near_full_percent")
                                        : storage.get("full_percent");
       problem(at->source(),
-              fmt::format("storage.near_full_percent = {} is to be below storage.full_percent = {}",
+              fmt::format("storage.near_full_percent = {} must be below storage.full_percent = {}",
                           config_.near_full_percent, config_.full_percent));
     }
   }
@@ -270,10 +269,11 @@ class Checker {
   void read_rs(const toml::table& root) {
     const toml::table& rs = section(root, "rs", {"data", "parity", "automatic"});
     if (const toml::node* automatic = rs.get("automatic")) {
-      if (!automatic->is_boolean()) problem(automatic->source(), "rs.automatic is true or false");
+      if (!automatic->is_boolean())
+        problem(automatic->source(), "rs.automatic must be true or false");
       config_.is_rs_automatic = automatic->value_or(false);
       if (config_.is_rs_automatic && rs.size() > 1)
-        problem(automatic->source(), "rs.automatic = true leaves no choice of data and parity");
+        problem(automatic->source(), "rs.automatic = true conflicts with rs.data and rs.parity");
     }
     config_.rs.data_shards =
         static_cast<std::uint8_t>(number(rs, "rs", "data", 2, 1, kDataShardsMax));
@@ -289,8 +289,8 @@ class Checker {
     const toml::table& table = section(root, in, {key});
     std::string value = text(table, in, key, false).value_or(known.front());
     if (std::find(known.begin(), known.end(), value) == known.end())
-      problem(table.get(key)->source(), fmt::format("{}.{} = \"{}\" is not known; known: {}", in,
-                                                    key, value, fmt::join(known, ", ")));
+      problem(table.get(key)->source(), fmt::format("{}.{} = \"{}\" is invalid; valid values: {}",
+                                                    in, key, value, fmt::join(known, ", ")));
     return value;
   }
 
@@ -313,25 +313,24 @@ class Checker {
     const toml::node* node = root.get("drive");
     if (node == nullptr) return;
     if (!node->is_array_of_tables()) {
-      problem(node->source(), "drives are named in [[drive]] sections, one each");
+      problem(node->source(), "each drive must have its own [[drive]] section");
       return;
     }
     for (const char* const key : {"drives", "drive_capacity_bytes"}) {
       if (storage.contains(key))
-        problem(
-            storage.get(key)->source(),
-            fmt::format("storage.{} is for drives without [[drive]] sections; give each section "
-                        "its path and capacity instead",
-                        key));
+        problem(storage.get(key)->source(),
+                fmt::format("storage.{} conflicts with [[drive]] sections; set path and capacity "
+                            "in each section instead",
+                            key));
     }
     std::map<std::string, std::size_t> lines;
     for (const toml::node& element : *node->as_array()) read_drive(*element.as_table(), lines);
     const bool is_any_staying = std::ranges::any_of(
         config_.drives, [](const DriveEntry& drive) { return !drive.is_leaving; });
     if (!config_.drives.empty() && !is_any_staying)
-      problem(node->source(), "every [[drive]] has drain = true: one at least has to stay");
+      problem(node->source(), "every [[drive]] has drain = true: at least one must remain");
     if (config_.drives.size() > shard::kDrivesMax)
-      problem(node->source(), fmt::format("{} drives are too many; 1 to {} are possible",
+      problem(node->source(), fmt::format("{} drives are too many; configure 1 to {}",
                                           config_.drives.size(), shard::kDrivesMax));
   }
 
@@ -341,20 +340,20 @@ class Checker {
     path(table, "drive", "path", entry.directory);
     entry.capacity_bytes = number(table, "drive", "capacity", 0, 0, INT64_MAX);
     if (const toml::node* const drain = table.get("drain")) {
-      if (!drain->is_boolean()) problem(drain->source(), "drive.drain is to be true or false");
+      if (!drain->is_boolean()) problem(drain->source(), "drive.drain must be true or false");
       entry.is_leaving = drain->value_or(false);
     }
     if (entry.directory.empty()) return;
     if (entry.directory.size() > 1 && entry.directory.back() == '/') entry.directory.pop_back();
     entry.place = table.get("path")->as_string()->get();
     const toml::source_region at = table.get("path")->source();
-    if (entry.place.find('\n') != std::string::npos) problem(at, "drive.path is to be one line");
+    if (entry.place.find('\n') != std::string::npos) problem(at, "drive.path must be one line");
     const auto [first, is_new] = lines.try_emplace(entry.directory, at.begin.line);
     if (!is_new)
-      problem(at, fmt::format("drive.path = \"{}\" is named twice, in line {} as well", entry.place,
-                              first->second));
+      problem(at,
+              fmt::format("drive.path = \"{}\" duplicates line {}", entry.place, first->second));
     if (entry.directory == config_.data_dir)
-      problem(at, "drive.path is storage.data_dir; a drive needs a directory of its own");
+      problem(at, "drive.path equals storage.data_dir; a drive needs a separate directory");
     config_.drives.push_back(std::move(entry));
   }
 
@@ -370,15 +369,15 @@ class Checker {
     const bool is_account =
         config_.s3_account_id.size() == 12 &&
         std::ranges::all_of(config_.s3_account_id, [](char c) { return c >= '0' && c <= '9'; });
-    if (!is_account) problem(s3.source(), "s3.account_id has 12 digits, in quotes");
+    if (!is_account) problem(s3.source(), "s3.account_id must be 12 digits, in quotes");
     path(s3, "s3", "root_key_file", config_.root_key_file, false);
     path(s3, "s3", "tls_certificate", config_.s3_tls_certificate_file, false);
     path(s3, "s3", "tls_key", config_.s3_tls_key_file, false);
     if (config_.s3_tls_certificate_file.empty() != config_.s3_tls_key_file.empty())
-      problem(s3.source(), "s3.tls_certificate and s3.tls_key go together");
+      problem(s3.source(), "s3.tls_certificate and s3.tls_key must be set together");
     if (const toml::node* version_2 = s3.get("signature_v2")) {
       if (!version_2->is_boolean())
-        problem(version_2->source(), "s3.signature_v2 is true or false");
+        problem(version_2->source(), "s3.signature_v2 must be true or false");
       config_.s3_takes_signature_v2 = version_2->value_or(true);
     }
     config_.s3_domains = {"localhost"};
@@ -386,13 +385,13 @@ class Checker {
     if (domains == nullptr) return;
     config_.s3_domains.clear();
     if (!domains->is_array()) {
-      problem(domains->source(), "s3.domains is to be a list of host names");
+      problem(domains->source(), "s3.domains must be a list of host names");
       return;
     }
     for (const toml::node& element : *domains->as_array()) {
       const auto domain = element.value<std::string>();
       if (!element.is_string() || !is_domain(*domain)) {
-        problem(element.source(), "s3.domains is to be a list of host names in lower case");
+        problem(element.source(), "s3.domains must be a list of host names in lower case");
         continue;
       }
       config_.s3_domains.push_back(*domain);
@@ -453,7 +452,7 @@ class Checker {
     const toml::node* node = root.get("nodes");
     if (node == nullptr || !node->is_array_of_tables()) {
       problem(node == nullptr ? root.source() : node->source(),
-              "the nodes of the cluster are missing: one [[nodes]] section each");
+              "no nodes are configured: add one [[nodes]] section for each node");
       return;
     }
     std::set<NodeId> ids;
@@ -468,15 +467,15 @@ class Checker {
       address(table, "nodes", "s3", entry.s3_address);
       address(table, "nodes", "admin", entry.admin_address);
       if (const toml::node* voter = table.get("meta"); voter != nullptr) {
-        if (!voter->is_boolean()) problem(voter->source(), "nodes.meta is to be true or false");
+        if (!voter->is_boolean()) problem(voter->source(), "nodes.meta must be true or false");
         entry.has_meta = voter->value_or(true);
       }
       entry.drives =
           static_cast<std::uint32_t>(number(table, "nodes", "drives", 1, 1, shard::kDrivesMax));
       if (entry.id != NodeId{} && !ids.insert(entry.id).second)
-        problem(table.source(), "this node's id is that of another one");
+        problem(table.source(), "duplicate node id");
       if (!entry.name.empty() && !names.insert(entry.name).second) {
-        problem(table.source(), fmt::format("a second node is called \"{}\"", entry.name));
+        problem(table.source(), fmt::format("duplicate node name \"{}\"", entry.name));
       }
       node_lines_.push_back(table.source().begin.line);
       config_.nodes.push_back(std::move(entry));
@@ -498,10 +497,9 @@ class Checker {
     const std::uint64_t bytes =
         config_.tunables.stripes_in_flight * config_.rs.width() * kSegmentSizeBytes;
     if (stripes && bytes > config_.limits.put_memory_bytes)
-      problem(stripes.node()->source(),
-              fmt::format("limits.stripes_in_flight: one upload takes {} bytes, "
-                          "limits.put_memory_bytes is {}",
-                          bytes, config_.limits.put_memory_bytes));
+      problem(stripes.node()->source(), fmt::format("limits.stripes_in_flight: one upload needs {} "
+                                                    "bytes, but limits.put_memory_bytes is {}",
+                                                    bytes, config_.limits.put_memory_bytes));
   }
 
   void check_together(const toml::table& root) {
@@ -515,7 +513,7 @@ class Checker {
       problem(
           rs_at,
           fmt::format("rs.data = {} and rs.parity = {} need {} nodes, the file has {} (lines {}); "
-                      "with fewer nodes say how many drives each has, as in nodes.drives = {}",
+                      "with fewer nodes, set the drive count of each, as in nodes.drives = {}",
                       config_.rs.data_shards, config_.rs.parity_shards, config_.rs.width(),
                       config_.nodes.size(), fmt::join(node_lines_, ", "), config_.rs.width()));
     }
@@ -566,7 +564,7 @@ Result<toml::table> parse_toml(const std::string& text, const std::string& path)
   } catch (const toml::parse_error& error) {
     return make_error(ErrorCode::InvalidArgument, path + ": " + std::string(error.description()));
   } catch (const std::logic_error&) {
-    return make_error(ErrorCode::InvalidArgument, path + ": the file is not TOML");
+    return make_error(ErrorCode::InvalidArgument, path + ": the file is not valid TOML");
   }
 }
 
@@ -579,8 +577,9 @@ Result<RootKey> load_root_key(const std::string& path) {
   key.access_key_id = table["access_key_id"].value_or(std::string{});
   key.secret_access_key = table["secret_access_key"].value_or(std::string{});
   if (key.access_key_id.empty() || key.secret_access_key.empty()) {
-    return make_error(ErrorCode::InvalidArgument,
-                      path + " is to hold access_key_id = \"...\" and secret_access_key = \"...\"");
+    return make_error(
+        ErrorCode::InvalidArgument,
+        path + " must contain access_key_id = \"...\" and secret_access_key = \"...\"");
   }
   return key;
 }

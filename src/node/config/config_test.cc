@@ -67,7 +67,7 @@ TEST(Config, backend_and_upkeep_have_defaults_and_are_checked) {
       replaced(good_text(), "[rs]",
                "[io]\nbackend = \"uring\"\n[upkeep]\nscrub_bytes_per_second = 1\n[rs]"),
       "f");
-  EXPECT_THAT(wrong.report("f"), HasSubstr("io.backend = \"uring\" is not known"));
+  EXPECT_THAT(wrong.report("f"), HasSubstr("io.backend = \"uring\" is invalid"));
   EXPECT_THAT(wrong.report("f"), HasSubstr("upkeep.scrub_bytes_per_second = 1 is out of range"));
 }
 
@@ -129,7 +129,7 @@ TEST(Config, tunables_have_defaults_and_bounds_and_fit_together) {
   EXPECT_THAT(wrong.report("f"), HasSubstr("more than an eighth of drive drives/0"));
   std::string wide = replaced(good_text(), "data = 2\nparity = 1", "data = 16\nparity = 8");
   wide += "[limits]\nput_memory_bytes = \"16MiB\"\nstripes_in_flight = 32\n";
-  EXPECT_THAT(check_config(wide, "f").report("f"), HasSubstr("one upload takes 50331648 bytes"));
+  EXPECT_THAT(check_config(wide, "f").report("f"), HasSubstr("one upload needs 50331648 bytes"));
 }
 
 TEST(Config, how_much_of_the_log_of_the_metadata_is_kept_has_a_default_and_bounds) {
@@ -162,7 +162,7 @@ TEST(Config, an_automatic_scheme_follows_the_nodes_and_leaves_no_choice) {
   EXPECT_TRUE(follows.config->is_rs_automatic);
   EXPECT_EQ(follows.config->rs, automatic_rs(follows.config->nodes.size()));
   const auto both = check_config(replaced(good_text(), scheme, "automatic = true\ndata = 2"), "f");
-  EXPECT_THAT(both.report("f"), HasSubstr("leaves no choice"));
+  EXPECT_THAT(both.report("f"), HasSubstr("conflicts with rs.data"));
   EXPECT_FALSE(check_config(good_text(), "f").config->is_rs_automatic);
 }
 
@@ -199,7 +199,7 @@ TEST(Config, tls_and_domains_of_s3) {
   EXPECT_THAT(with("account_id = \"1234\"\n").report("f"), HasSubstr("12 digits"));
   EXPECT_FALSE(with("signature_v2 = false\n").config->s3_takes_signature_v2);
   EXPECT_THAT(with("signature_v2 = 0\n").report("f"), HasSubstr("true or false"));
-  EXPECT_THAT(with("tls_key = \"k\"\n").report("f"), HasSubstr("go together"));
+  EXPECT_THAT(with("tls_key = \"k\"\n").report("f"), HasSubstr("must be set together"));
   for (const char* domains : {"\"a\"", "[1]", "[\"\"]", "[\".a\"]", "[\"a.\"]", "[\"A\"]",
                               "[\"a..b\"]", "[\"10.0.0.1\"]", "[\"a b\"]"}) {
     EXPECT_THAT(with(std::string{"domains = "} + domains + "\n").report("f"),
@@ -218,8 +218,9 @@ TEST(Config, all_problems_are_told_at_once_with_their_place) {
   EXPECT_THAT(
       report,
       HasSubstr("p.toml:18:1: error: unknown key \"party\" in [rs]; did you mean \"parity\"?"));
-  EXPECT_THAT(report, HasSubstr("p.toml:10:6: error: listen.s3 = \"nowhere\" is no address"));
-  EXPECT_THAT(report, HasSubstr("p.toml:7:6: error: node.id is to be 16 hexadecimal digits"));
+  EXPECT_THAT(report,
+              HasSubstr("p.toml:10:6: error: listen.s3 = \"nowhere\" is not a valid address"));
+  EXPECT_THAT(report, HasSubstr("p.toml:7:6: error: node.id must be 16 hexadecimal digits"));
   EXPECT_EQ(check.problems.size(), 3U) << report;
 }
 
@@ -308,27 +309,27 @@ TEST(Config, what_is_wrong_with_drives_is_said_where_it_is) {
     return check.report("f");
   };
   EXPECT_THAT(problem("[[drive]]\npath = \"/mnt/a\"\n[[drive]]\npath = \"/mnt/x/../a/\"\n"),
-              HasSubstr("f:18:8: error: drive.path = \"/mnt/x/../a/\" is named twice, in line 16"));
+              HasSubstr("f:18:8: error: drive.path = \"/mnt/x/../a/\" duplicates line 16"));
   EXPECT_THAT(problem("[[drive]]\n"), HasSubstr("f:15:1: error: \"path\" is missing in [drive]"));
   EXPECT_THAT(problem("[[drive]]\npath = 5\n"),
-              HasSubstr("f:16:8: error: drive.path is to be text"));
+              HasSubstr("f:16:8: error: drive.path must be a quoted string"));
   EXPECT_THAT(problem("[[drive]]\npath = \"/a\"\nsize = 5\n"),
               HasSubstr("f:17:1: error: unknown key \"size\" in [drive]"));
   EXPECT_THAT(problem("[[drive]]\npath = \"/a\"\ncapacity = \"much\"\n"),
-              HasSubstr("f:17:12: error: drive.capacity is to be a whole number"));
+              HasSubstr("f:17:12: error: drive.capacity must be an integer"));
   EXPECT_THAT(problem("[[drive]]\npath = \"/a\"\ndrain = true\n"),
               HasSubstr("every [[drive]] has drain = true"));
   EXPECT_THAT(problem("[[drive]]\npath = \"/a\"\ndrain = 1\n"),
-              HasSubstr("f:17:9: error: drive.drain is to be true or false"));
+              HasSubstr("f:17:9: error: drive.drain must be true or false"));
   EXPECT_THAT(problem("[[drive]]\npath = \"data\"\n"),
-              HasSubstr("f:16:8: error: drive.path is storage.data_dir"));
+              HasSubstr("f:16:8: error: drive.path equals storage.data_dir"));
   EXPECT_THAT(problem("drives = 2\n[[drive]]\npath = \"/a\"\n"),
-              HasSubstr("f:15:10: error: storage.drives is for drives without [[drive]] sections"));
+              HasSubstr("f:15:10: error: storage.drives conflicts with [[drive]] sections"));
   EXPECT_THAT(problem("drives = 33\n"), HasSubstr("f:15:10: error: storage.drives = 33 is out of"));
   EXPECT_THAT(problem("drive = 3\n"), HasSubstr("unknown key \"drive\" in [storage]"));
-  EXPECT_THAT(problem("[drive]\npath = \"/a\"\n"), HasSubstr("in [[drive]] sections, one each"));
+  EXPECT_THAT(problem("[drive]\npath = \"/a\"\n"), HasSubstr("its own [[drive]] section"));
   EXPECT_THAT(problem("near_full_percent = 96\n"),
-              HasSubstr("f:15:21: error: storage.near_full_percent = 96 is to be below "
+              HasSubstr("f:15:21: error: storage.near_full_percent = 96 must be below "
                         "storage.full_percent = 95"));
   EXPECT_THAT(problem("full_percent = 100\n"), HasSubstr("f:15:16: error: storage.full_percent"));
 }

@@ -35,16 +35,17 @@ void check_addresses(const Config& config, std::vector<std::string>& problems) {
     for (const Address& address : addresses) {
       const std::string name = fmt::format("{} of node {}", address.key, node.name);
       if (is_every_address(address.text)) {
-        problems.push_back(fmt::format(
-            "{} is {}, which is for [listen]: the other nodes need an address that they can reach",
-            name, address.text));
+        problems.push_back(
+            fmt::format("{} is {}, which is valid only in [listen]: use an address that the other "
+                        "nodes can reach",
+                        name, address.text));
         continue;
       }
       const auto [first, is_new] =
           owners.emplace(fmt::format("{} {}", address.protocol, address.text), name);
       if (!is_new)
         problems.push_back(
-            fmt::format("{} is {}, and so is {}", name, address.text, first->second));
+            fmt::format("{} is {}, which conflicts with {}", name, address.text, first->second));
     }
   }
 }
@@ -76,10 +77,10 @@ void check_files(const Config& config, std::vector<std::string>& problems) {
   if (!certificate) return;
   const auto node = crypto::node_of_certificate(*certificate);
   if (!node) {
-    problems.push_back(fmt::format("{} is no node's certificate: {}", config.certificate_file,
+    problems.push_back(fmt::format("{} is not a node certificate: {}", config.certificate_file,
                                    node.error().detail));
   } else if (*node != config.node_id) {
-    problems.push_back(fmt::format("{} is the certificate of node {:016x}, not of this one",
+    problems.push_back(fmt::format("{} is the certificate of node {:016x}, not of this node",
                                    config.certificate_file, node->value()));
   } else {
     check_key_matches(config.certificate_file, config.key_file, problems);
@@ -104,9 +105,7 @@ std::vector<std::string> exposed_secrets(const Config& config) {
     const auto status = std::filesystem::status(file, error);
     if (error || !exists(status) || (status.permissions() & kOfEverybody) == perms::none) continue;
     exposed.push_back(
-        fmt::format("every user of this machine can read or write {0}, which is secret: "
-                    "chmod o-rwx {0}",
-                    file));
+        fmt::format("the secret file {0} is accessible to all users: run chmod o-rwx {0}", file));
   }
   return exposed;
 }
@@ -121,7 +120,7 @@ std::vector<std::string> shared_file_systems(const Config& config) {
   std::vector<std::string> shared;
   for (const auto& [file_system, names] : directories) {
     if (names.size() > 1)
-      shared.push_back(fmt::format("the drives {} lie on one file system, and fail together",
+      shared.push_back(fmt::format("the drives {} share one file system and would fail together",
                                    fmt::join(names, ", ")));
   }
   return shared;

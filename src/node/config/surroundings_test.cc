@@ -39,7 +39,8 @@ TEST(Surroundings, addresses_of_nodes_are_reachable_and_their_own) {
   const auto problems = check_surroundings(config);
   EXPECT_THAT(problems, Contains(HasSubstr("cluster of node n1 is 0.0.0.0:7700")));
   EXPECT_THAT(problems, Contains(HasSubstr("admin of node n2 is [::]:7800")));
-  EXPECT_THAT(problems, Contains("s3 of node n2 is 10.0.0.1:9000, and so is s3 of node n1"));
+  EXPECT_THAT(problems,
+              Contains("s3 of node n2 is 10.0.0.1:9000, which conflicts with s3 of node n1"));
 }
 
 // QUIC is UDP, the others are TCP.

@@ -18,7 +18,7 @@ std::string ConfigCheck::report(std::string_view path) const {
 std::string_view encoding_problem(std::string_view text) {
   const bool is_utf16 = text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff") ||
                         text.find('\0') != std::string_view::npos;
-  return is_utf16 ? "the file is not in UTF-8, but in UTF-16 or no text: save it as UTF-8" : "";
+  return is_utf16 ? "the file is UTF-16 or binary: save it as UTF-8" : "";
 }
 
 }  // namespace predastore::node

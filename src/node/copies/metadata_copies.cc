@@ -89,9 +89,9 @@ Task<Result<void>> refuse_newest(Environment env, std::string data_dir,
   if (there.empty()) co_return Result<void>{};
   co_return make_error(
       ErrorCode::AlreadyExists,
-      fmt::format("the newest metadata of this node is there, and a start goes on with it; when "
-                  "only the majority is lost, `meta recover` loses less than a backup. To restore, "
-                  "take these directories away first: {}",
+      fmt::format("this node still has its newest metadata and can start with it. If only the "
+                  "quorum is lost, `meta recover` loses less data than a backup. To restore, move "
+                  "these directories aside first: {}",
                   there));
 }
 

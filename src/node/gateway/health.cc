@@ -87,7 +87,7 @@ Task<std::string> Health::problem(Probe probe) {
   }
   const bool needs_catch_up = probe == Probe::ready && problem_.empty() && !is_stopping_;
   if (needs_catch_up) co_await check_caught_up();
-  if (is_stopping_) co_return "it is about to stop";
+  if (is_stopping_) co_return "the node is stopping";
   co_return needs_catch_up ? catch_up_problem_ : problem_;
 }
 
@@ -109,20 +109,20 @@ Task<void> Health::look() {
   const Instant deadline = env_.clock.now() + kLookTimeout;
   std::string found;
   const auto read = co_await sources_.read_metadata(deadline);
-  if (!read) found = "the metadata cannot be read: " + read.error().detail;
+  if (!read) found = "failed to read the metadata: " + read.error().detail;
   if (found.empty()) {
     const std::vector<Duration> offsets = co_await sources_.clock_offsets(deadline);
     const auto others = std::ranges::count_if(offsets, [](Duration offset) {
       return offset > cluster::kClockToleranceMax || offset < -cluster::kClockToleranceMax;
     });
     if (2 * static_cast<std::size_t>(others) > sources_.node_count())
-      found = "the clock of this node is wrong, as most others see it";
+      found = "the clock of this node differs from that of most other nodes";
   }
   if (found.empty() != problem_.empty()) {
     if (found.empty()) {
-      telemetry::log_info("serve again", {});
+      telemetry::log_info("health check recovered", {});
     } else {
-      telemetry::log_warn("tell load balancers to go elsewhere", {{"why", found}});
+      telemetry::log_warn("health check failed", {{"why", found}});
     }
   }
   problem_ = std::move(found);

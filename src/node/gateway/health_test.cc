@@ -97,7 +97,7 @@ class HealthTest : public ::testing::Test {
 TEST_F(HealthTest, a_node_serves_while_it_reads_the_metadata) {
   EXPECT_EQ(problem(), "");
   around_.metadata = make_error(ErrorCode::Unavailable, "no leader is known");
-  EXPECT_EQ(problem(), "the metadata cannot be read: no leader is known");
+  EXPECT_EQ(problem(), "failed to read the metadata: no leader is known");
 }
 
 TEST_F(HealthTest, the_clock_is_wrong_when_most_others_say_so) {
@@ -127,7 +127,7 @@ TEST_F(HealthTest, many_questions_are_one_look_and_none_after_it_stops) {
   for (int i = 0; i < 100; ++i) EXPECT_EQ(run_until_done(host_.loop, health.problem()), "");
   EXPECT_LT(around_.reads, 50);
   health.stop();
-  EXPECT_EQ(run_until_done(host_.loop, health.problem()), "it is about to stop");
+  EXPECT_EQ(run_until_done(host_.loop, health.problem()), "the node is stopping");
 }
 
 TEST_F(HealthTest, a_node_without_a_cluster_is_live_but_not_ready) {
