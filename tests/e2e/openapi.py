@@ -93,6 +93,6 @@ def check_routes(client, document):
             for verb in verbs:
                 where = re.sub(r"\{(\w+)\}", lambda match: NAMES[match.group(1)], path.replace("{verb}", verb))
                 status, text = client.ask(method.upper(), where, {})
-                if status == 405 or "there is nothing" in text:
+                if status == 405 or "no such admin API path" in text or "no such resource" in text:
                     found.append(f"{method.upper()} {where}: {status} {text}")
     return found

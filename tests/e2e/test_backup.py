@@ -39,7 +39,7 @@ class BackupTest(harness.ClusterTest):
         """All nodes have compared their drives with the restored metadata."""
         def note():
             return next((line for line in self.cluster.status()[1]["warnings"] if "restored from a backup" in line
-                         and "3 nodes have looked" in line), None)
+                         and "3 nodes have scanned" in line), None)
         return wait_for("the drives are looked through", note, 300)
 
 
@@ -110,7 +110,7 @@ class Restore(BackupTest):
 
         def restore():
             return self.cluster.run("meta", "restore", backup, "--config", config, "--yes", check=False)
-        self.assertIn("there is a replica here", restore().stderr)
+        self.assertIn("a replica already exists", restore().stderr)
         for damaged in (whole[:-1], whole[:len(whole) // 2], whole[:60] + b"?" + whole[61:], whole + b"?", b""):
             backup.write_bytes(damaged)
             done = restore()

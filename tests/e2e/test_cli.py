@@ -103,7 +103,7 @@ class WithCluster(harness.ClusterTest):
         self.assertEqual(self.cluster.run("config", "check", config).returncode, 0)
         text = config.read_text()
         for right, wrong, complaint in ((f'cluster = "127.0.0.1:{self.cluster.s3_port - harness.CLUSTER_BELOW}"',
-                                         f'cluster = "0.0.0.0:{self.cluster.s3_port - harness.CLUSTER_BELOW}"', "is for [listen]"),
+                                         f'cluster = "0.0.0.0:{self.cluster.s3_port - harness.CLUSTER_BELOW}"', "valid only in [listen]"),
                                         ('certificate = "', 'certificate = "missing-', "cannot read")):
             self.assertIn(right, text)
             config.with_name("wrong.toml").write_text(text.replace(right, wrong))
@@ -117,7 +117,7 @@ class WithCluster(harness.ClusterTest):
         self.addCleanup(config.write_text, text)
         config.write_text(text + '[log]\nlevel = "error"\n')
         os.kill(self.cluster.pid(3), signal.SIGHUP)
-        harness.wait_for("SIGHUP is heard", lambda: "look at the files again" in log.read_text(), 10)
+        harness.wait_for("SIGHUP is heard", lambda: "received a reload request" in log.read_text(), 10)
         time.sleep(0.5)
         quiet = log.stat().st_size
         self.cluster.boto3(3).list_buckets()

@@ -107,17 +107,17 @@ class ThreeNodes(WithDrives):
         self.assertEqual([path.name for path in mine.iterdir()], ["letter"])
         self.assertIn("is a drive of this node already", self.refuse("add", places[-1]))
         self.assertIn("already", self.refuse("add", f"{places[-1]}/../{places[-1].rsplit('/')[-1]}/"))
-        self.assertIn("lies in the drive", self.refuse("add", f"{places[-1]}/below"))
+        self.assertIn("is inside the drive", self.refuse("add", f"{places[-1]}/below"))
         if os.geteuid() == 0:  # a file over /etc/fstab needs root
             point, fstab = self.cluster.base / "point", self.cluster.base / "fstab"
             point.mkdir()
             fstab.write_text(f"LABEL=none {point} ext4 defaults 0 2\n")
             script = f"mount --bind {fstab} /etc/fstab && exec {BINARY} drive add {point}/data --config {self.config()}"
             done = subprocess.run(["unshare", "--mount", "sh", "-c", script], capture_output=True, text=True, timeout=60)
-            self.assertRegex(done.stderr, "is to be a mount point.*nothing is mounted")
+            self.assertRegex(done.stderr, "is a mount point.*nothing is mounted")
             self.assertEqual(list(point.iterdir()), [])
         self.assertEqual(self.drive("remove", "/nowhere", check=False).returncode, 4)
-        self.assertIn("works", self.refuse("replace", places[0]))
+        self.assertIn("is in service", self.refuse("replace", places[0]))
         self.cluster.kill(1)
         self.assertIn("no node took the request", self.refuse("remove", places[0]))
         self.cluster.start(1)

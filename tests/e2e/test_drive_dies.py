@@ -77,7 +77,7 @@ class ADriveDies(JoinedClusterTest):
         status = self.cluster.wait_healthy()
         self.assertEqual(self.drive()["state"], "failed")
         self.assertEqual(status["failures_left"], 1)
-        self.assertTrue(any("was given up" in text for text in status["warnings"]), status["warnings"])
+        self.assertTrue(any("is marked as lost" in text for text in status["warnings"]), status["warnings"])
         text = self.cluster.run("status", "--dir", self.cluster.dir).stdout
         self.assertRegex(text, r"drives/1 +given up")
         for gone, others in ((3, (1, 2)), (1, (2, 3))):

@@ -134,7 +134,7 @@ class Disks(unittest.TestCase):
         shutil.rmtree(self.directory / "data/meta")
         for directory in self.directories:
             shutil.rmtree(directory / "metadata/copy", ignore_errors=True)
-        assert_rejected("no copy of the metadata")
+        assert_rejected("no in-sync metadata copy")
 
     @unittest.skipUnless(os.environ.get(PRIVATE_MOUNTS), "only root may mount")
     def test_nothing_is_written_beneath_a_mount_point(self):

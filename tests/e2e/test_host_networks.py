@@ -84,7 +84,7 @@ class Hosts(unittest.TestCase):
                 self.assertLess(took, ANSWER_MAX)
         code, status = self.cluster.status(near)
         self.assertEqual((code, status["state"]), (10, "degraded"), status)
-        self.assertIn('"event":"lost a node"', self.cluster.log_of(near))
+        self.assertIn('"event":"lost the connection to a node"', self.cluster.log_of(near))
 
     def test_c_one_direction_fails(self):
         leader = self.leader()

@@ -105,7 +105,7 @@ class Replaced(Members):
         harness.wait_for("its silence is noticed", lambda: not self.of(others[0])[0]["heard"], 60)
         refused = self.ask("meta", "remove", others[1], check=False)
         self.assertNotEqual(refused.returncode, 0)
-        self.assertIn("majority", refused.stderr)
+        self.assertIn("lose quorum", refused.stderr)
         unknown = self.ask("meta", "add", "n9", check=False)
         self.assertEqual(unknown.returncode, 4, unknown.stderr)
         self.assertEqual(self.names_of_voters(), ["n1", "n2", "n3"])
@@ -181,7 +181,7 @@ class Recovered(Members):
         ledger.put(self.cluster.boto3(2), bucket, "after", Pattern(1000, 90 * KIB))
         self.cluster.demo("start", 3, timeout=180, check=False)
         harness.wait_for("the third host is refused, and says why",
-                         lambda: "an operator's recovery has replaced" in self.cluster.log_file(3).read_text(), 120)
+                         lambda: "a metadata recovery has replaced" in self.cluster.log_file(3).read_text(), 120)
         harness.wait_for("its process has ended", lambda: not self.cluster.is_running(3), 60)
         self.assertRegex(json.dumps(self.cluster.status()[1]["reasons"]), "node n3 is down")
         shutil.move(self.data(3) / "meta", self.data(3) / "meta.old")

@@ -151,7 +151,7 @@ class Demo(harness.ClusterTest):
         self.cluster.kill(1)
         shutil.rmtree(data / "meta", ignore_errors=True)
         said = self.refuse(*restore)
-        self.assertIn("take these directories away first", said)
+        self.assertIn("move these directories aside first", said)
         self.cluster.start(1)
         self.assertEqual(self.names(), ["a", "b"])
         harness.wait_for("a copy is there", has_copy, 240)
@@ -159,7 +159,7 @@ class Demo(harness.ClusterTest):
 
         # Two of three drives go, with the metadata that is in use.
         self.cluster.kill(1)
-        kept = re.findall('"a copy of the metadata is in order","drive":"(.*?)"', self.cluster.log_file(1).read_text())[-1]
+        kept = re.findall('"synchronized a metadata copy","drive":"(.*?)"', self.cluster.log_file(1).read_text())[-1]
         for path in data.glob("drives/*"):
             if str(path) != kept:
                 shutil.rmtree(path)

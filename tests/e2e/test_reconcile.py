@@ -148,7 +148,7 @@ class Reconcile(JoinedClusterTest):
         shutil.copytree(old, drives)
         self.cluster.start(2)
         wait_for("node 2 has found that its drive is behind",
-                 lambda: "a drive is behind what it was" in self.cluster.log_file(2).read_text(), 120)
+                 lambda: "detected a rolled-back drive" in self.cluster.log_file(2).read_text(), 120)
         found = wait_for("reconcile has found what is gone", lambda: (self.upkeep(2) or {}).get("missing_shards"), 120)
         harness.log(f"{found} shards missing")
         self.assertGreaterEqual(found, 20)

@@ -84,7 +84,7 @@ class Replace(JoinedClusterTest):
         self.assertNotIn("staged", reverted)
         refused = self.cluster.run("ring", "apply", "--version", staged["staged"]["version"], "--dir", self.cluster.dir, check=False)
         self.assertNotEqual(refused.returncode, 0)
-        self.assertIn("no change", refused.stderr)
+        self.assertIn("no ring change", refused.stderr)
         self.assertEqual(self.ask("ring", "show")["current"], before["current"])
 
 

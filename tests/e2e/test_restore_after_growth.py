@@ -60,7 +60,7 @@ class RestoreAfterGrowth(unittest.TestCase):
         self.command("meta", "restore", self.base / "backup", "--yes")
         self.start(self.drives)
         wait_for("the restore completes", lambda: self.status()["state"] == "healthy", 180)
-        self.assertIn("1 nodes have looked", " ".join(self.status()["warnings"]))
+        self.assertIn("1 nodes have scanned", " ".join(self.status()["warnings"]))
         wait_for("all drives hold their shards", self.is_striped, 180)
 
     def test_objects_are_readable_and_redundant_after_the_restore(self):

@@ -134,7 +134,7 @@ class Roles(harness.ClusterTest):
         self.shorten(certificate)
         self.cluster.start(2)
         self.assertNotIn("certificate", warnings())
-        self.assertIn("renew the node's certificate", self.cluster.log_file(2).read_text())
+        self.assertIn("renewed the node certificate", self.cluster.log_file(2).read_text())
         self.cluster.wait_healthy()
 
     def test_silent_connections_do_not_stop_the_administration(self):
@@ -175,7 +175,7 @@ class Roles(harness.ClusterTest):
         config.write_text(head + "[[nodes]]" + re.sub(r":at (\d+)", r':\1"', nodes))
         refused = self.cluster.run("key", "ls", "--config", config, check=False)
         self.assertEqual(refused.returncode, 6, refused)
-        self.assertIn("answers there, not", refused.stderr)
+        self.assertIn("the server is node", refused.stderr)
 
 
 if __name__ == "__main__":

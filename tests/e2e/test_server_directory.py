@@ -40,7 +40,7 @@ class ServerDirectory(unittest.TestCase):
         done = subprocess.run([BINARY, "server", *map(str, words)], capture_output=True, text=True, timeout=60,
                               env={**os.environ, **(env or {})})
         self.assertNotEqual(done.returncode, 0, done)
-        self.assertNotIn("cannot start", done.stderr)
+        self.assertNotIn("failed to start", done.stderr)
         return done.stderr
 
     def serve(self, *words):
@@ -208,7 +208,7 @@ class ServerDirectory(unittest.TestCase):
         script = f"mount --bind {fstab} /etc/fstab && exec {BINARY} server {drive}/data"
         done = subprocess.run(["unshare", "--mount", "sh", "-c", script], capture_output=True, text=True, timeout=60)
         self.assertEqual(done.returncode, 1, done)
-        self.assertRegex(done.stderr, rf"{re.escape(str(drive))} is to be a mount point.*nothing is mounted")
+        self.assertRegex(done.stderr, rf"{re.escape(str(drive))} is a mount point.*nothing is mounted")
         self.assertEqual(list(drive.iterdir()), [])
 
 

@@ -80,7 +80,7 @@ class Shape(harness.ClusterTest):
         self.command("ring", "revert")
         refused = self.command("node", "remove", "n5", "--dry-run", check=False)
         self.assertEqual(refused.returncode, 1)
-        self.assertIn("drained first", refused.stderr)
+        self.assertIn("has not been drained", refused.stderr)
 
     def test_with_two_nodes_down_it_says_what_would_be_lost(self):
         self.cluster.kill(4)
