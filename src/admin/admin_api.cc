@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "admin/error_text.h"
 #include "telemetry/log.h"
 
 namespace predastore::admin {
@@ -75,7 +76,8 @@ Task<void> AdminApi::handle(http::Exchange& exchange) {
   const RouteMatch match = find_route(exchange.request().method, exchange.request().path());
   Result<Response> response = co_await execute(exchange, match);
   if (!response)
-    response = error_response(http_status_of(response.error().code), response.error().to_string());
+    response = error_response(http_status_of(response.error().code),
+                              operator_error_text(response.error()));
   const std::string_view content_type =
       response->status < 400 ? match.route->options.content_type : kJsonContentType;
   co_await send_response(exchange, *response, content_type);
