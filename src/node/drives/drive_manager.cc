@@ -30,11 +30,12 @@ Result<void> check_metadata_stays(const Config& running, const Config& wanted) {
       return entry.directory == drive.directory && !entry.is_leaving;
     });
     if (!stays)
-      return make_error(ErrorCode::Conflict,
-                        fmt::format("the metadata of this node is in use on this drive. Stop the "
-                                    "node, rename {}, and start the node: it goes on with another "
-                                    "copy. Then remove the drive",
-                                    running.data_dir));
+      return make_error(
+          ErrorCode::Conflict,
+          fmt::format(
+              "the metadata of this node is in use on this drive. Stop the node, rename {}, and "
+              "start the node: it fails over to another copy. Then remove the drive",
+              running.data_dir));
   }
   return {};
 }

@@ -75,7 +75,7 @@ Result<std::size_t> find_section(const Lines& lines, const Config& config,
   const std::vector<DriveEntry> drives = drives_of(config);
   if (headers.size() != drives.size())
     return make_error(ErrorCode::InvalidArgument,
-                      "the drives in " + config.path + " are not in sections of their own");
+                      "the drives in " + config.path + " are not in separate [[drive]] sections");
   const auto found = std::ranges::find(drives, directory, &DriveEntry::directory);
   if (found == drives.end())
     return make_error(

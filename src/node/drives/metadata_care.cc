@@ -45,12 +45,12 @@ void MetadataCare::look() {
   const raft::Copies* const copies = copies_;
   const bool can_fail_over = leave_ && copies != nullptr && copies->has_standby();
   if (late && can_fail_over && late_looks_ < kLooksToLeave) {
-    if (late_looks_++ == 0) leave_("the drive of the metadata does not answer");
+    if (late_looks_++ == 0) leave_("the metadata drive is not responding");
     return;
   }
   if (late) {
     telemetry::log_error(
-        "end: the drive of the metadata does not answer",
+        "stopped because the metadata drive is not responding",
         {{"call", late->what}, {"seconds", late->taken / std::chrono::seconds{1}}});
     telemetry::flush_log();
     ::_exit(1);

@@ -45,8 +45,8 @@ Result<void> give_to_node(const Config& config, const std::string& path) {
   if (::geteuid() != 0 || ::stat(config.data_dir.c_str(), &owner) != 0) return {};
   if (::stat(path.c_str(), &now) == 0 && now.st_uid == owner.st_uid) return {};
   if (::chown(path.c_str(), owner.st_uid, owner.st_gid) == 0) return {};
-  return make_error(ErrorCode::Io, fmt::format("{} cannot be given to the owner of {}: {}", path,
-                                               config.data_dir, std::strerror(errno)));
+  return make_error(ErrorCode::Io, fmt::format("failed to change the owner of {} to that of {}: {}",
+                                               path, config.data_dir, std::strerror(errno)));
 }
 
 }  // namespace
@@ -69,8 +69,8 @@ bool is_same_place(const std::string& left, const std::string& right) {
 Result<void> check_fstab(const std::string& path) {
   if (const auto point = unmounted_point(path))
     return make_error(ErrorCode::Conflict,
-                      fmt::format("{} is to be a mount point (/etc/fstab), and nothing is mounted "
-                                  "there: {} would lie beneath it. Mount it first",
+                      fmt::format("{} is a mount point in /etc/fstab, but nothing is mounted "
+                                  "there. Mount it before using {}",
                                   *point, path));
   return {};
 }
@@ -82,12 +82,12 @@ Result<void> check_new_drive(const Config& config, const std::string& path) {
     const fs::path other = resolved_path(drive.directory);
     if (place != other && is_within(place, other))
       return make_error(ErrorCode::Conflict,
-                        fmt::format("{} lies in the drive {}", path, drive.directory));
+                        fmt::format("{} is inside the drive {}", path, drive.directory));
   }
   std::error_code error;
   if (fs::exists(place / "drive.id", error)) return check_identity(config, place.string());
   if (fs::exists(place, error) && !fs::is_directory(place, error))
-    return make_error(ErrorCode::Conflict, path + " is no directory");
+    return make_error(ErrorCode::Conflict, path + " is not a directory");
   if (!is_unused(place.string()))
     return make_error(ErrorCode::Conflict,
                       path + " has other files; an empty directory becomes a new drive");
@@ -101,7 +101,7 @@ Result<void> prepare_drive(const Config& config, const std::string& path) {
   if (fs::exists(place / "drive.id", error)) return {};
   fs::create_directories(place, error);
   if (error)
-    return make_error(ErrorCode::Io, fmt::format("cannot make {}: {}", path, error.message()));
+    return make_error(ErrorCode::Io, fmt::format("failed to create {}: {}", path, error.message()));
   return give_to_node(config, place.string());
 }
 

@@ -58,10 +58,10 @@ Task<Result<void>> Node::open_drives() {
   options.make_access = guard_mounts(config(), options_.make_drive);
   options.store.open_index = options_.open_kv;
   options.store.on_damage = [this](const shard::Damage& damage) {
-    telemetry::log_warn("find damage on the drive", {{"drive", to_hex(damage.drive.span())},
-                                                     {"file", damage.file_id.value()},
-                                                     {"offset", damage.offset_bytes},
-                                                     {"detail", damage.detail}});
+    telemetry::log_warn("found damaged data on a drive", {{"drive", to_hex(damage.drive.span())},
+                                                          {"file", damage.file_id.value()},
+                                                          {"offset", damage.offset_bytes},
+                                                          {"detail", damage.detail}});
     if (damage.key) note_damage(*damage.key);
   };
   options.store.is_damage_told = [this] {
