@@ -143,7 +143,7 @@ Result<void> Condition::add_value(std::string_view text, bool has_variables) {
 }
 
 bool Condition::holds(MatchState& state) const {
-  const Context::Values values = state.context.find(key);
+  const Context::Values values = state.find(key);
   if (op.type == Type::null) return matches_value(*this, values.empty() ? "true" : "false", state);
   if (values.empty() && op.if_exists) return true;
   const auto satisfies = [&](const std::string& value) {

@@ -105,7 +105,7 @@ std::optional<std::string> Pattern::expand(MatchState& state) const {
   std::string expanded;
   std::size_t copied = 0;
   for (const Variable& variable : variables_) {
-    Context::Values values = state.context.find(variable.key);
+    Context::Values values = state.find(variable.key);
     if (values.empty() && variable.fallback) values.push_back(*variable.fallback);
     if (values.size() != 1 || !state.spend(values[0].size() + variable.key.size()) ||
         values[0].find_first_of(kWildcards) != kNone)
@@ -117,6 +117,7 @@ std::optional<std::string> Pattern::expand(MatchState& state) const {
 }
 
 bool Pattern::matches(std::string_view text, MatchState& state) const {
+  if (!state.spend(1)) return false;
   if (is_literal()) return text == text_;
   if (!text.starts_with(literal_prefix())) return false;
   if (variables_.empty())

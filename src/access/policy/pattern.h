@@ -18,6 +18,10 @@ struct MatchState {
   std::int64_t budget = 4'000'000;
 
   bool spend(std::size_t steps) { return (budget -= static_cast<std::int64_t>(steps)) >= 0; }
+  Context::Values find(std::string_view key) {
+    constexpr std::size_t kLookupSteps = 256;
+    return spend(kLookupSteps) ? context.find(key) : Context::Values{};
+  }
   bool is_exhausted() const { return budget < 0; }
 };
 

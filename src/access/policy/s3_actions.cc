@@ -24,14 +24,18 @@ constexpr auto kOtherActions = std::to_array<std::string_view>({
     "AbortMultipartUpload", "BypassGovernanceRetention", "CreateBucket",
     "CreateBucketMetadataTableConfiguration", "DeleteBucket",
     "DeleteBucketMetadataTableConfiguration", "DeleteBucketPolicy", "DeleteBucketWebsite",
-    "DeleteObject", "DeleteObjectTagging", "DeleteObjectVersion", "DeleteObjectVersionTagging",
-    "GetBucketLocation", "GetBucketMetadataTableConfiguration", "GetBucketPolicyStatus",
+    "DeleteObject", "DeleteObjectAnnotation", "DeleteObjectTagging", "DeleteObjectVersion",
+    "DeleteObjectVersionTagging", "GetBucketDefaultStorageClass", "GetBucketLocation",
+    "GetBucketMetadataTableConfiguration", "GetBucketPolicyStatus", "GetObjectAnnotation",
     "GetObjectAttributes", "GetObjectTorrent", "GetObjectVersion", "GetObjectVersionAttributes",
     "GetObjectVersionForReplication", "GetObjectVersionTorrent", "InitiateReplication",
     "ListAllMyBuckets", "ListBucket", "ListBucketMultipartUploads", "ListBucketVersions",
-    "ListMultipartUploadParts", "ListTagsForResource", "ObjectOwnerOverrideToBucketOwner",
-    "PauseReplication", "ReplicateDelete", "ReplicateObject", "ReplicateTags", "RestoreObject",
-    "TagResource", "UntagResource", "UpdateObjectEncryption",
+    "ListMultipartUploadParts", "ListObjectAnnotations", "ListTagsForResource",
+    "ObjectOwnerOverrideToBucketOwner", "PauseReplication", "PutBucketDefaultStorageClass",
+    "PutObjectAnnotation", "ReplicateDelete", "ReplicateObject", "ReplicateTags", "RestoreObject",
+    "TagResource", "UntagResource", "UpdateBucketMetadataAnnotationTableConfiguration",
+    "UpdateBucketMetadataInventoryTableConfiguration",
+    "UpdateBucketMetadataJournalTableConfiguration", "UpdateObjectEncryption",
 });
 // clang-format on
 
