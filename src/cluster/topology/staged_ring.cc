@@ -130,8 +130,8 @@ Task<Result<repair::RingPreview::Counts>> preview_ring(Clock& clock, meta::MetaS
   while (preview.counts().chunks < kPreviewChunksMax) {
     PREDA_CO_TRY(const std::vector<ChunkLayout> page,
                  co_await meta.layouts_after(after, kLayoutsPerPage, clock.now() + kRingTimeout));
-    if (page.size() < kLayoutsPerPage) break;
     for (const ChunkLayout& layout : page) preview.add(layout);
+    if (page.size() < kLayoutsPerPage) break;
     after = chunk_key(page.back().object_id, page.back().chunk_index);
   }
   co_return preview.counts();
