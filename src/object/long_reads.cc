@@ -43,7 +43,8 @@ LongReads::Read::Read(LongReads& reads, std::shared_ptr<ReadSubject> subject)
 
 Task<void> LongReads::watch() {
   while (!reads_.empty()) {
-    if (!co_await stop_.sleep_for(interval_)) break;
+    const bool has_elapsed = co_await stop_.sleep_for(interval_);
+    if (!has_elapsed) break;
     std::vector<std::shared_ptr<ReadSubject>> subjects;
     for (const auto& [since, subject] : reads_) {
       if (env_.clock.now() - since < interval_) break;

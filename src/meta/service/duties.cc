@@ -160,7 +160,9 @@ Task<void> Duties::count_use() {
 // An error is not the end: the log still has everything, and the next flush is tried in its time.
 Task<void> Duties::flush() {
   Instant last = env_.clock.now();
-  while (co_await stop_.sleep_for(kFlushLook)) {
+  for (;;) {
+    const bool has_elapsed = co_await stop_.sleep_for(kFlushLook);
+    if (!has_elapsed) break;
     const std::uint64_t bytes = state_.bytes_since_flush();
     const Instant now = env_.clock.now();
     const bool is_due =
@@ -174,7 +176,9 @@ Task<void> Duties::flush() {
 
 Task<void> Duties::keep_session() {
   const Duration interval = options_.write_epoch_interval * kKeepAliveEpochs;
-  while (co_await stop_.sleep_for(interval)) {
+  for (;;) {
+    const bool has_elapsed = co_await stop_.sleep_for(interval);
+    if (!has_elapsed) break;
     const Instant now = env_.clock.now();
     co_await proposer_.keep_alive(now - interval, now + kDutyTimeout);
   }
