@@ -115,12 +115,16 @@ class DriveRoutes(harness.ClusterTest):
             ("n2/add", self.cluster.dir / "n3/data/drives/0", 409),
             ("n2/replace", next(iter(self.drives())), 409),
             ("n2/remove", missing, 404),
-            ("n9/add", missing, 404),
+            ("n9/add", missing, 409),
         ):
             status, body = self.request("POST", route, {"path": str(path)})
             self.assertEqual(status, expected, (route, path, body))
         self.assertEqual(self.file.read_text(), before)
         self.assertFalse(missing.exists())
+
+    def test_an_unknown_node_is_a_conflict(self):
+        self.assertEqual(self.request("GET", "n9")[0], 409)
+        self.assertEqual(self.request("POST", "n9", {})[0], 409)
 
     def test_a_node_certificate_manages_only_its_own_drives(self):
         self.assertEqual(self.request("GET", "n1", identity="n1/node")[0], 200)

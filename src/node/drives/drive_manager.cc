@@ -136,7 +136,7 @@ Task<Result<std::string>> DriveManager::change(ConfigFile file, admin::DriveCall
   }
   removal_errors_.erase(edit.place);
   if (!edit.removal_error.empty()) removal_errors_[edit.place] = edit.removal_error;
-  PREDA_CO_CHECK(co_await commit(edit, std::move(replaced)));
+  PREDA_CO_CHECK(co_await commit(call.verb, edit, std::move(replaced)));
   if (!edit.removal_error.empty()) co_return make_error(ErrorCode::Conflict, edit.removal_error);
   if (call.verb == DriveVerb::remove) drained_.insert({call.path, edit.place});
   co_return edit.place;
@@ -144,7 +144,7 @@ Task<Result<std::string>> DriveManager::change(ConfigFile file, admin::DriveCall
 
 // Order of writes: the configuration file, the drive list, the metadata copies, the saved files.
 // After a crash in between, the next start applies the file.
-Task<Result<void>> DriveManager::commit(DriveEdit edit, std::string replaced) {
+Task<Result<void>> DriveManager::commit(DriveVerb verb, DriveEdit edit, std::string replaced) {
   PREDA_CO_CHECK(check_metadata_stays(parts_.node.config(), edit.after.config));
   PREDA_CO_CHECK(co_await check_enough_drives(edit.after.config));
   PREDA_CO_CHECK(co_await store_file(edit.before, edit.after));
@@ -158,6 +158,7 @@ Task<Result<void>> DriveManager::commit(DriveEdit edit, std::string replaced) {
   if (changed && parts_.copies != nullptr) changed = co_await parts_.copies->apply_drive_changes();
   parts_.balance.look_now();
   co_await parts_.saver.save_now();
+  if (verb == DriveVerb::reload) co_return changed;  // its status codes are a stable interface
   // A foreign drive or an unknown disk format is a fault of neither the request nor the file.
   const bool is_foreign = !changed && (changed.error().code == ErrorCode::InvalidArgument ||
                                        changed.error().code == ErrorCode::Unsupported);

@@ -36,7 +36,7 @@ class DriveManager final : public PeriodicTask {
   admin::api::DriveList list() const;
   Task<Result<void>> finish_removal(admin::api::Drive drive);
   Task<Result<std::string>> change(ConfigFile file, admin::DriveCall call);
-  Task<Result<void>> commit(DriveEdit edit, std::string replaced);
+  Task<Result<void>> commit(admin::DriveVerb verb, DriveEdit edit, std::string replaced);
   Task<Result<void>> check_enough_drives(Config wanted);
   Task<Result<ConfigFile>> load_file();
   Task<Result<void>> store_file(const ConfigFile& from, const ConfigFile& to);

@@ -37,7 +37,7 @@ Task<Result<admin::api::DriveList>> DriveRouter::execute(std::string node_name,
   const std::vector<NodeRecord> nodes = node_.registry().nodes();
   const auto owner = std::ranges::find(nodes, node_name, &NodeRecord::name);
   if (owner == nodes.end())
-    co_return make_error(ErrorCode::NotFound, "the cluster has no node " + node_name);
+    co_return make_error(ErrorCode::Conflict, "the cluster has no node " + node_name);
   const auto reached = co_await node_.ping(owner->node, clock_.now() + kOwnerPingTimeout);
   if (!reached)
     co_return make_error(ErrorCode::Unavailable, fmt::format("node {} is unreachable", node_name));
