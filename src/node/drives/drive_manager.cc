@@ -97,7 +97,7 @@ Task<Result<void>> DriveManager::run_once() {
   const admin::api::DriveList running = list();
   for (const admin::api::Drive& drive : running.drives) {
     if (!drive.leaving || is_stopping()) continue;
-    if (drive.state != "failed") drained_.insert(drive.place);
+    if (drive.state != "failed" && drive.state != "rebuilding") drained_.insert(drive.place);
     if (!has_drain_ended(drive)) continue;
     const Result<void> finished = co_await finish_removal(drive);
     if (finished) continue;
