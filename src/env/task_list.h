@@ -24,6 +24,9 @@ class TaskList {
     group_.spawn(worker.run());
   }
 
+  // Lists a task that a worker runs and stops itself.
+  void add_nested(const PeriodicTask& task) { periodic_.push_back(&task); }
+
   // Does not wait.
   void stop() const {
     for (const auto& stop_worker : stops_) stop_worker();

@@ -105,7 +105,12 @@ void Node::start_tasks() {
   parts.tasks.start(*parts.care, options_.run_repair);
   parts.tasks.start(*parts.balance, options_.run_repair);
   parts.tasks.start(*parts.adopter, options_.run_repair);
-  if (options_.run_repair) parts.growing->start(parts.tasks);
+  if (options_.run_repair) {
+    parts.tasks.add_nested(parts.repairer->healer());
+    parts.tasks.add_nested(parts.care->sweeper());
+    parts.tasks.add_nested(parts.care->reconciler());
+    parts.growing->start(parts.tasks);
+  }
   parts.tasks.start(*parts.promotions);
   parts.tasks.start(*parts.votes);
   parts.tasks.start(*parts.automatic_growth);

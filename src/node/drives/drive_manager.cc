@@ -43,7 +43,7 @@ Result<void> check_metadata_stays(const Config& running, const Config& wanted) {
 }  // namespace
 
 DriveManager::DriveManager(Environment env, Parts parts)
-    : PeriodicTask(env.clock, {"drive_removal", kRemovalInterval}),
+    : PeriodicTask(env.clock, {"drive-removal", kRemovalInterval}),
       env_(env),
       parts_(std::move(parts)),
       changes_(env.clock, 1) {}

@@ -64,7 +64,7 @@ shard::DriveMap next_drive_map(const Config& config, const std::vector<shard::Dr
 }  // namespace
 
 NodeSaver::NodeSaver(Environment env, const Config& config, shard::DriveSet& drives)
-    : PeriodicTask(env.clock, {"save_configuration", kSaveInterval, true}),
+    : PeriodicTask(env.clock, {"save-configuration", kSaveInterval, true}),
       env_(env),
       config_(config),
       drives_(drives),

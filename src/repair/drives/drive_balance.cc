@@ -23,7 +23,7 @@ constexpr std::size_t kHomelessMax = 1000;
 
 DriveBalance::DriveBalance(Environment env, DriveBalanceOptions options, meta::MetaService& meta,
                            shard::DriveSet& drives)
-    : PeriodicTask(env.clock, {"drive_balance", options.interval}),
+    : PeriodicTask(env.clock, {"drive-balance", options.interval}),
       env_(env),
       options_(std::move(options)),
       meta_(meta),

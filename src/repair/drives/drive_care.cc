@@ -50,7 +50,7 @@ class DriveCare::Shards final : public OwnShards {
 
 DriveCare::DriveCare(Environment env, NodeId self, DriveCareOptions options,
                      meta::MetaService& meta, shard::DriveSet& drives, shard::GatedShards& gate)
-    : PeriodicTask(env.clock, {"drive_marks", options.report_interval, true}),
+    : PeriodicTask(env.clock, {"drive-marks", options.report_interval, true}),
       env_(env),
       self_(self),
       options_(std::move(options)),

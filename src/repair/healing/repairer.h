@@ -65,6 +65,8 @@ class Repairer {
   HealStatus status() const;
   std::uint64_t garbage_removed() const { return garbage_removed_; }  // shards
 
+  const Healer& healer() const { return healer_; }
+
  private:
   Task<void> run_garbage();
   // What it rests after a round that took so long, for clients come first.
