@@ -6,6 +6,7 @@
 #include <optional>
 #include <vector>
 
+#include "iam/oidc/provider_keys.h"
 #include "node/config/config.h"
 #include "node/gateway/health.h"
 #include "node/gateway/s3_loop.h"
@@ -48,13 +49,15 @@ class S3Service {
     std::unique_ptr<S3Loop> loop;  // used there
   };
 
-  S3Loop::Parts parts(const Options& options, s3::Services services, access::AccessKeys& keys);
+  S3Loop::Parts parts(const Options& options, s3::Services services,
+                      access::AccessCache& identities);
   Task<Result<void>> open_other(const Options* options, const OtherLoop* loop);
   Health::Sources health_sources();
   const Config& config() const { return node_.config(); }
 
   Environment env_;
   Node& node_;
+  iam::oidc::ProviderKeys provider_keys_{env_};
   S3Metrics metrics_;
   Health health_;
   // Of all loops.
@@ -62,6 +65,8 @@ class S3Service {
   std::shared_ptr<std::atomic<std::size_t>> waiting_;
   std::shared_ptr<std::atomic<std::uint64_t>> access_log_bytes_ =
       std::make_shared<std::atomic<std::uint64_t>>(0);
+  std::shared_ptr<access::BucketCache::Changes> bucket_changes_ =
+      std::make_shared<access::BucketCache::Changes>();
   std::unique_ptr<S3Loop> own_;
   std::vector<Other> others_;
 };
