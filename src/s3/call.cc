@@ -53,7 +53,8 @@ S3Error from_auth_error(const AuthError& error) {
 Task<S3Result<void>> Call::reserve(std::uint64_t bytes) {
   const Instant patience_ends = services.env.clock.now() + kDocumentPatience;
   const Result<void> acquired = co_await documents.acquire(bytes, patience_ends);
-  if (!acquired) co_return to_s3_error(make_overload_error("memory of documents"));
+  if (!acquired)
+    co_return to_s3_error(make_overload_error("not enough memory for request documents"));
   reserved = SemaphoreHold{documents, bytes};
   co_return S3Result<void>{};
 }

@@ -58,7 +58,7 @@ S3Result<void> check_whole(const ObjectChecksum& whole, std::uint64_t size_bytes
   if (!type.empty() && whole.algorithm != ChecksumAlgorithm::none &&
       !http::equal_ignoring_case(type, checksum_type_name(whole.type))) {
     return S3Error{S3Code::InvalidRequest,
-                   "The checksum type of the complete request is not that of the upload."};
+                   "The checksum type of the complete request does not match that of the upload."};
   }
   if (const std::string* expected = headers.find("x-amz-mp-object-size")) {
     if (parse_decimal(*expected) != size_bytes) {

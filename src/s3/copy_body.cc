@@ -29,7 +29,7 @@ class CopyBody::Sink final : public object::BodySink {
     // Bounded by the time-outs of whoever writes the copy: it reads on, or stop() is called.
     while (body_.queued_bytes_ >= kCopyWindowBytes && !body_.is_stopped_)
       co_await body_.changed_.wait();
-    if (body_.is_stopped_) co_return make_error(ErrorCode::Cancelled, "the copy was given up");
+    if (body_.is_stopped_) co_return make_error(ErrorCode::Cancelled, "the copy was aborted");
     body_.queued_bytes_ += bytes.size();
     body_.queue_.push_back(std::move(bytes));
     body_.changed_.notify_all();

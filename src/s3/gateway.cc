@@ -156,7 +156,7 @@ Task<void> Gateway::refuse(http::Exchange& exchange, Turns::Start why) {
   const Instant now = services_.env.clock.now();
   if (now - refusal_logged_at_ < 1s) co_return;
   refusal_logged_at_ = now;
-  telemetry::log_warn("refuse requests: there are more than can be served",
+  telemetry::log_warn("rejected requests because the node is overloaded",
                       {{"refused", std::exchange(refused_, 0)}, {"waiting", turns_.waiting()}});
 }
 

@@ -26,7 +26,7 @@ void log_refusal(const http::ErrorPage& page, const S3Error& error, const std::s
   // A crowd at the door is counted; a line for each would make things worse.
   const auto level =
       page.head.status == 503 ? telemetry::LogLevel::debug : telemetry::LogLevel::info;
-  telemetry::log(level, "refuse what is no request",
+  telemetry::log(level, "rejected an HTTP request",
                  {{"request_id", request_id},
                   {"status", page.head.status},
                   {"code", error.name()},

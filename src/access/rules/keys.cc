@@ -13,7 +13,8 @@ constexpr std::size_t kGeneratedSecretLength = 40;
 
 Result<const Record*> put_key(Transaction& transaction, pb::AccessKey key) {
   if (key.secret().size() < 8 || key.secret().size() > 256)
-    return make_error(ErrorCode::InvalidArgument, "a secret access key has 8 to 256 characters");
+    return make_error(ErrorCode::InvalidArgument,
+                      "a secret access key must have 8 to 256 characters");
   PREDA_CHECK(check_text("description", key.description(), 256));
   if (!transaction.state().is_enabled() && (!key.policy().empty() || key.expires_ms() != 0))
     return access_control_unavailable();

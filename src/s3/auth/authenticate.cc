@@ -132,7 +132,7 @@ Signer::Place place_of(bool is_presigned) {
 AuthError metadata_unavailable(const Error& error) {
   return refuse(AuthErrorKind::ServiceUnavailable,
                 "This node cannot read the metadata of the cluster now (" + error.detail +
-                    "). Please try again, or ask another node.");
+                    "). Please try again, or use another node.");
 }
 
 bool is_anonymous_form(const http::Headers& fields) {
@@ -352,7 +352,7 @@ struct Authenticator::Impl {
     const Payload payload = std::get<Payload>(std::move(mode));
     if (payload.mode == PayloadMode::aws_chunked && payload.is_signed) {
       co_return refuse(AuthErrorKind::InvalidRequest,
-                       "Signature Version 2 has no signatures of chunks.");
+                       "Signature Version 2 does not support signed chunks.");
     }
     auto found = co_await find_credential(claim.access_key_id, request.headers(), deadline);
     if (auto* error = std::get_if<AuthError>(&found)) co_return std::move(*error);

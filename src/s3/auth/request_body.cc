@@ -69,13 +69,14 @@ std::optional<std::uint64_t> VerifiedBody::size_bytes() const {
 Error VerifiedBody::refuse(AuthError error) {
   has_failed_ = true;
   Error result = make_error(ErrorCode::InvalidArgument,
-                            "the body was refused: " + std::string(name_of(error.kind)));
+                            "the body was rejected: " + std::string(name_of(error.kind)));
   failure_ = std::move(error);
   return result;
 }
 
 Task<Result<Buffer>> VerifiedBody::read(std::size_t max_bytes) {
-  if (has_failed_) co_return make_error(ErrorCode::InvalidArgument, "the body was refused before");
+  if (has_failed_)
+    co_return make_error(ErrorCode::InvalidArgument, "the body was already rejected");
   if (is_done_ || max_bytes == 0) co_return Buffer{};
   Result<Piece> piece = co_await next_piece(max_bytes);
   if (!piece) {

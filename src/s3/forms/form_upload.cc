@@ -87,7 +87,7 @@ Error FormUpload::refuse(AuthErrorKind kind, std::string message, const char* li
     failure_->fields = {{"ProposedSize", std::to_string(size_bytes_)},
                         {limit_name, std::to_string(limit)}};
   }
-  return make_error(ErrorCode::InvalidArgument, "the file of the form was refused");
+  return make_error(ErrorCode::InvalidArgument, "the file of the form was rejected");
 }
 
 Task<Result<Buffer>> FormUpload::read_file(std::size_t max_bytes) {
@@ -103,7 +103,7 @@ Task<Result<Buffer>> FormUpload::read_file(std::size_t max_bytes) {
     if (!decoder_.needs_piece()) continue;
     PREDA_CO_TRY(Buffer piece, co_await exchange_.body().read(kFilePieceBytes));
     if (piece.empty())
-      co_return refuse(AuthErrorKind::IncompleteBody, "The form ends before its file does");
+      co_return refuse(AuthErrorKind::IncompleteBody, "The form data is truncated");
     decoder_.add_piece(std::move(piece));
   }
   Buffer bytes = ready_.slice(0, std::min(max_bytes, ready_.size()));

@@ -205,10 +205,11 @@ Task<void> AccessLog::write(std::string bucket, Batch batch) {
   *options_.held_bytes -= batch.text.size();
   if (stored) co_return;
   lost_lines_ += batch.lines;
-  telemetry::log_warn("lose a part of an access log", {{"bucket", bucket},
-                                                       {"target", batch.target.bucket},
-                                                       {"lines", batch.lines},
-                                                       {"error", stored.error().to_string()}});
+  telemetry::log_warn("failed to deliver access log lines",
+                      {{"bucket", bucket},
+                       {"target", batch.target.bucket},
+                       {"lines", batch.lines},
+                       {"error", stored.error().to_string()}});
 }
 
 std::string AccessLog::key_of(const std::string& bucket, const Batch& batch) {

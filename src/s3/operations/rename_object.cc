@@ -43,7 +43,7 @@ S3Result<std::string> client_token(const http::Headers& headers) {
   const std::string token(headers.get("x-amz-client-token"));
   const bool is_visible = std::ranges::all_of(token, [](char c) { return c > ' ' && c < '\x7f'; });
   if (token.size() > kClientTokenMaxBytes || !is_visible)
-    return invalid_argument("A client token has at most 64 visible characters of ASCII.",
+    return invalid_argument("The client token must have at most 64 visible ASCII characters.",
                             "x-amz-client-token", token);
   return token;
 }

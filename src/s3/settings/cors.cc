@@ -50,7 +50,7 @@ S3Result<void> check_element(const Element& element) {
   }
   const bool is_header = element.name == "AllowedHeader" || element.name == "ExposeHeader";
   if (is_header && !is_token(element.text))
-    return invalid(element.name + " \"" + element.text + "\" is not the name of a header.");
+    return invalid(element.name + " \"" + element.text + "\" is not a valid header name.");
   // It is sent back as it is.
   const bool is_number = element.name != "MaxAgeSeconds" || parse_decimal(element.text).has_value();
   if (!is_number || (element.name == "ID" && element.text.size() > kIdMaxBytes))
