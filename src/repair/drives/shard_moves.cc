@@ -177,7 +177,9 @@ Task<Result<void>> ShardMoves::look_at_all() {
     PREDA_CO_TRY(auto page, co_await drives_.inventory(after, kPageSize));
     if (page.empty()) co_return Result<void>{};
     after = page.back().key;
+    const bool is_last = page.size() < kPageSize;
     PREDA_CO_CHECK(co_await look_at(std::move(page)));
+    if (is_last) co_return Result<void>{};
   }
   co_return make_error(ErrorCode::Cancelled, "the node stops");
 }
