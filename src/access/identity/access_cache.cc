@@ -52,7 +52,8 @@ Task<Result<Credential>> AccessCache::lookup(std::string key_id, std::string tok
     PREDA_CO_CHECK(co_await renew(age_max_ / 2, deadline));
   }
   Credential credential = resolve(key_id, token);
-  if (credential.identity != nullptr) co_return credential;
+  if (credential.identity != nullptr || credential.status == Credential::Status::expired_token)
+    co_return credential;
   for (;;) {
     const bool is_pending = store_.is_pending(key_id);
     PREDA_CO_CHECK(co_await renew(0s, deadline));

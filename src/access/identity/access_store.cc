@@ -10,6 +10,7 @@ namespace predastore::access {
 namespace {
 
 constexpr std::uint64_t kRetryDelayMaxMs = 20;
+constexpr Duration kSharedErrorMargin = 1s;
 constexpr std::size_t kChangeMaxBytes = 4 << 20;
 
 Result<AccessStatePtr> with_rows(const AccessState* base, const pb::AccessPage& page) {
@@ -90,8 +91,12 @@ Task<Result<AccessStore::Snapshot>> AccessStore::snapshot(Duration age_max, Inst
   Result<AccessStatePtr> state = co_await read(deadline);
   is_reading_ = false;
   read_finished_.notify_all();
-  if (!state) co_return read_error_.emplace(std::move(state).error());
   read_error_.reset();
+  if (!state) {
+    // If this caller merely ran out of time, the waiters try again with their own deadlines.
+    if (env_.clock.now() + kSharedErrorMargin < deadline) read_error_ = state.error();
+    co_return std::move(state).error();
+  }
   next.state = *std::move(state);
   snapshot_ = std::move(next);
   co_return snapshot_;

@@ -62,6 +62,16 @@ TEST_F(AccessStoreTest, an_old_state_is_not_used_while_the_metadata_is_unreachab
   EXPECT_EQ(lookup(here_, key).status, Status::valid);
 }
 
+TEST_F(AccessStoreTest, a_short_deadline_of_one_reader_does_not_fail_the_others) {
+  meta_.replica().is_leader = false;
+  clock_.call_at(clock_.now() + 1s, [this] { meta_.replica().is_leader = true; });
+  const auto impatient = std::make_shared<std::optional<Result<AccessStatePtr>>>();
+  for (const Duration timeout : {100ms, 200ms})
+    world_.start(here_.store().latest(clock_.now() + timeout), impatient);
+  EXPECT_TRUE(run(here_.store().latest(soon())));
+  EXPECT_FALSE(impatient->value());
+}
+
 TEST_F(AccessStoreTest, concurrent_changes_of_two_nodes_are_serialized) {
   TaskGroup group{env_.executor, clock_};
   for (const char* prefix : {"a", "b", "c"}) {

@@ -55,6 +55,13 @@ class Provisioner {
       PREDA_CO_CHECK(co_await node_.keys().put(std::move(key), deadline()));
       telemetry::log_info("stored the root key from the environment");
     }
+    PREDA_CO_TRY(const auto found, co_await node_.access().lookup(id, "", deadline()));
+    if (found.identity != nullptr && found.identity->type != access::Identity::Type::root)
+      telemetry::log_warn(
+          "the key from the environment is not a root key, because it belongs to a user or "
+          "predates "
+          "feature level 7. For IAM, use a new key id or `predastore key create --root`",
+          {{"access_key_id", id}});
     if (previous == id) co_return Result<void>{};
     if (previous) {
       Result<void> removed = co_await node_.keys().remove(*previous, deadline());
