@@ -192,6 +192,7 @@ class AuthMatrix : public GatewayTest {
     }
     request.head.headers.set("Host", "127.0.0.1:" + std::to_string(server_->port()));
     if (info.level >= Level::control) request.head.headers.add("x-amz-account-id", "000000000000");
+    if (info.selector == "acl") request.head.headers.add("x-amz-acl", "private");
     if (!info.selecting_header.empty())
       request.head.headers.add(std::string(info.selecting_header), "/bucket/key");
     return request;

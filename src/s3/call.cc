@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/overload.h"
+#include "s3/authorization/authorizer.h"
 
 namespace predastore::s3 {
 namespace {
@@ -61,6 +62,8 @@ Task<S3Result<void>> Call::reserve(std::uint64_t bytes) {
 Task<S3Result<Buffer>> read_document(Call& call, std::size_t max_bytes) {
   if (const Buffer* document = call.permit.document()) {
     call.bytes_in += document->size();
+    PREDA_CO_CHECK(
+        co_await call.authorizer.approve_document(call.permit, *document, call.deadline()));
     co_return *document;
   }
   if (!call.request.announces_body()) co_return Buffer{};
@@ -70,6 +73,7 @@ Task<S3Result<Buffer>> read_document(Call& call, std::size_t max_bytes) {
   PREDA_CO_CHECK(co_await call.reserve(2 * announced));
   PREDA_CO_TRY(Buffer document, co_await read_body(call.request, max_bytes));
   call.bytes_in += document.size();
+  PREDA_CO_CHECK(co_await call.authorizer.approve_document(call.permit, document, call.deadline()));
   co_return document;
 }
 

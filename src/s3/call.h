@@ -117,7 +117,8 @@ class LimitedBody : public object::BodySource {
 
 S3Error from_auth_error(const AuthError& error);
 
-// An XML body of at most `max_bytes`; empty when the request has none.
+// An XML body of at most `max_bytes`; empty when the request has none. The client sets the pace, so
+// the permit is renewed afterwards, which invalidates references into it.
 Task<S3Result<Buffer>> read_document(Call& call, std::size_t max_bytes);
 // The same for a small body, outside the memory budget of documents.
 Task<S3Result<Buffer>> read_body(AuthenticatedRequest& request, std::size_t max_bytes);

@@ -41,24 +41,35 @@ Task<S3Result<Permit>> Authorizer::decide(const AccessRequest& request, Freshnes
   Permit permit{endpoint_, request};
   if (last_state_ != permit.state_) last_state_ = permit.state_;
   const std::string& name = request.targets.address.bucket;
-  const bool is_enabled = permit.state().is_enabled();
-  if (!is_enabled || name.empty() || request.has_action("s3:CreateBucket")) {
-    permit.bucket_ = default_bucket(name, permit.identity());
+  if (!permit.state().is_enabled() || name.empty() || request.has_action("s3:CreateBucket")) {
+    permit.source_bucket_ = permit.bucket_ = default_bucket(name, permit.identity());
     permit.is_confirmed_ = true;
   } else {
-    PREDA_CO_TRY(permit.bucket_, co_await find_bucket(name, freshness, deadline));
-  }
-  const std::optional<CopySource>& source = request.targets.source;
-  if (source) permit.source_bucket_ = permit.bucket_;
-  if (source && is_enabled && source->bucket != name) {
-    auto found = co_await find_bucket(source->bucket, freshness, deadline);
-    if (!found) co_return about_source(found.error(), *source);
-    permit.source_bucket_ = *std::move(found);
+    if (freshness == Freshness::current && request.authenticated.signer().is_anonymous()) {
+      // Anyone can send these, so most are rejected without a read of the metadata.
+      PREDA_CO_CHECK(co_await load_buckets(permit, Freshness::cached, deadline));
+      const S3Result<void> screened = permit.evaluate();
+      if (!screened && !permit.facts_.is_pending()) co_return screened.error();
+    }
+    PREDA_CO_CHECK(co_await load_buckets(permit, freshness, deadline));
   }
   S3Result<void> outcome = permit.evaluate();
   if (permit.facts_.is_pending()) outcome = co_await evaluate_with_facts(permit, deadline);
   if (!outcome) co_return std::move(outcome).error();
   co_return std::move(permit);
+}
+
+Task<S3Result<void>> Authorizer::load_buckets(Permit& permit, Freshness freshness,
+                                              Instant deadline) {
+  const Targets& targets = permit.request_.targets;
+  PREDA_CO_TRY(permit.bucket_, co_await find_bucket(targets.address.bucket, freshness, deadline));
+  permit.source_bucket_ = permit.bucket_;
+  if (targets.source && targets.source->bucket != targets.address.bucket) {
+    auto found = co_await find_bucket(targets.source->bucket, freshness, deadline);
+    if (!found) co_return about_source(found.error(), *targets.source);
+    permit.source_bucket_ = *std::move(found);
+  }
+  co_return S3Result<void>{};
 }
 
 // Evaluates until the decision lacks no fact. Each round loads at least one of the four.
@@ -104,39 +115,48 @@ Task<S3Result<void>> Authorizer::load_object(ObjectFact& fact, access::BucketAcc
 
 Task<Result<void>> Authorizer::approve_commit(Permit& permit, ObjectRecord& record,
                                               Instant deadline) {
-  if (!permit.state().is_enabled()) co_return Result<void>{};
-  const std::string& name = permit.request_.targets.address.bucket;
-  const auto state = as_s3(co_await identities_.state(deadline));
-  if (!state) co_return commit_refusal(state.error());
-  auto bucket = co_await find_bucket(name, Freshness::cached, deadline);
-  const auto is_outdated = [&] {
-    return bucket ? (*bucket)->incarnation != record.incarnation
-                  : bucket.error().code == S3Code::NoSuchBucket;
-  };
-  if (is_outdated()) bucket = co_await find_bucket(name, Freshness::current, deadline);
-  if (is_outdated()) co_return commit_refusal(S3Code::NoSuchBucket);
-  if (!bucket) co_return commit_refusal(bucket.error());
-
-  if (*state != permit.state_ && !permit.request_.authenticated.signer().is_anonymous()) {
-    const std::string token{permit.request_.headers().get(kSecurityTokenHeader)};
-    const auto now =
-        as_s3(co_await identities_.lookup(permit.identity().access_key_id, token, deadline));
-    if (!now) co_return commit_refusal(now.error());
-    // A session only has to be valid when its request starts.
-    if (now->status != access::Credential::Status::expired_token) {
-      if (now->identity == nullptr || now->identity->unique_id != permit.identity().unique_id)
-        co_return make_error(ErrorCode::Unauthorized, "the credentials were revoked");
-      permit.identity_ = now->identity;
-    }
-  }
-  if (*state != permit.state_ || *bucket != permit.bucket_) {
-    permit.state_ = *state;
-    permit.bucket_ = *bucket;
-    const S3Result<void> outcome = co_await evaluate_with_facts(permit, deadline);
-    if (!outcome) co_return commit_refusal(outcome.error());
-  }
+  const S3Result<void> renewed = co_await renew(permit, record.incarnation, deadline);
+  if (!renewed) co_return commit_refusal(renewed.error());
   permit.set_ownership(record.headers);
   co_return Result<void>{};
+}
+
+Task<S3Result<void>> Authorizer::approve_document(Permit& permit, Buffer document,
+                                                  Instant deadline) {
+  if (!permit.state().is_enabled()) co_return S3Result<void>{};
+  permit.facts_.document.value = std::move(document);
+  co_return co_await renew(permit, permit.bucket().incarnation, deadline);
+}
+
+// `incarnation` is zero for an operation without an existing bucket.
+Task<S3Result<void>> Authorizer::renew(Permit& permit, Incarnation incarnation, Instant deadline) {
+  PREDA_CO_TRY(const auto state, as_s3(co_await identities_.state(deadline)));
+  if (!state->is_enabled()) co_return S3Result<void>{};
+  access::BucketAccessPtr bucket = permit.bucket_;
+  if (incarnation.value() != 0) {
+    bucket = buckets_.get(permit.bucket().name).value_or(nullptr);
+    if (bucket == nullptr || bucket->incarnation != incarnation) {
+      PREDA_CO_TRY(bucket,
+                   co_await find_bucket(permit.bucket().name, Freshness::current, deadline));
+    }
+    if (bucket->incarnation != incarnation) co_return S3Code::NoSuchBucket;
+  }
+  if (state == permit.state_ && bucket == permit.bucket_) co_return S3Result<void>{};
+
+  if (!permit.request_.authenticated.signer().is_anonymous()) {
+    const std::string token{permit.request_.headers().get(kSecurityTokenHeader)};
+    PREDA_CO_TRY(const auto now, as_s3(co_await identities_.lookup(permit.identity().access_key_id,
+                                                                   token, deadline)));
+    // A session only has to be valid when its request starts.
+    if (now.status != access::Credential::Status::expired_token) {
+      if (now.identity == nullptr || !(now.identity->secret == permit.identity().secret))
+        co_return S3Error{S3Code::AccessDenied, "The credentials were revoked during the request."};
+      permit.identity_ = now.identity;
+    }
+  }
+  permit.state_ = state;
+  permit.bucket_ = bucket;
+  co_return co_await evaluate_with_facts(permit, deadline);
 }
 
 // Incarnations never repeat, so one that exists before and after a read existed during it.

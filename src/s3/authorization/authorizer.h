@@ -28,6 +28,8 @@ class Authorizer {
   // Before an upload commits: decides again if the caller or the bucket has changed, and sets the
   // record's owner and ACL. Unauthorized, or NotFound if the record's bucket no longer exists.
   Task<Result<void>> approve_commit(Permit& permit, ObjectRecord& record, Instant deadline);
+  // The same after the request's XML or JSON body has arrived.
+  Task<S3Result<void>> approve_document(Permit& permit, Buffer document, Instant deadline);
   // After a read: NoSuchBucket unless its result came from the permit's incarnation of the bucket.
   Task<S3Result<void>> confirm_read(Permit& permit, Instant deadline);
 
@@ -40,6 +42,8 @@ class Authorizer {
   access::AccessCache& identities() { return identities_; }
 
  private:
+  Task<S3Result<void>> load_buckets(Permit& permit, Freshness freshness, Instant deadline);
+  Task<S3Result<void>> renew(Permit& permit, Incarnation incarnation, Instant deadline);
   Task<S3Result<void>> evaluate_with_facts(Permit& permit, Instant deadline);
   Task<S3Result<void>> load_object(ObjectFact& fact, access::BucketAccessPtr bucket,
                                    std::string key);

@@ -2,6 +2,9 @@
 
 #include <gmock/gmock.h>
 
+#include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/write.hpp>
+
 #include "object/buffer_body.h"
 #include "s3/settings/settings.h"
 #include "s3/testing/access_fixture.h"
@@ -280,6 +283,39 @@ TEST_F(Authorization, an_upload_is_decided_again_before_it_commits) {
   objects_->before_commit = [&] { return disable_key(user.id); };
   EXPECT_EQ(send_as(user, "PUT", "/bucket/key", {}, "x").code(), "AccessDenied");
   EXPECT_EQ(send("GET", "/bucket/key").body, "body");
+}
+
+TEST_F(Authorization, a_request_is_decided_again_after_its_document) {
+  const auto user = add_user(statement("Allow", "s3:*", "*"));
+  const std::string body = tagging_xml({{"t", "1"}});
+  http::RequestHead head{"PUT",
+                         "/bucket/key?tagging",
+                         1,
+                         {{"Host", "h"}, {"Content-Length", std::to_string(body.size())}}};
+  testing::sign(head, body, {user.id, user.secret}, host_.loop.clock().wall_now());
+  wait_for_reports();
+  boost::asio::ip::tcp::socket slow{host_.loop.executor()};
+  slow.connect({boost::asio::ip::make_address("127.0.0.1"), server_->port()});
+  boost::asio::write(slow, boost::asio::buffer(http::format_request_head(head).value()));
+  while (gateway_->in_flight() == 0 || gateway_->running() > 0)
+    wait(sleep_for(host_.loop.clock(), 1ms));
+  wait(disable_key(user.id));
+  boost::asio::write(slow, boost::asio::buffer(body));
+  ++sent_count_;
+  wait_for_reports();
+  EXPECT_EQ(reports_.back().code, "AccessDenied");
+}
+
+TEST_F(Authorization, a_rename_cannot_evade_a_write_once_policy) {
+  put("/bucket/new", "x");
+  const auto user =
+      add_user(statement("Allow", "s3:*", "*", only_if("Null", "s3:if-none-match", "false")));
+  const auto rename_unless = [&](const std::string& etag) {
+    return status(user, "PUT", "/bucket/key?renameObject",
+                  {{"x-amz-rename-source", "new"}, {"If-None-Match", etag}});
+  };
+  EXPECT_EQ(rename_unless("other"), 403U);
+  EXPECT_EQ(rename_unless("*"), 412U);
 }
 
 TEST_F(Authorization, logging_needs_a_writable_target_in_the_same_account) {

@@ -5,8 +5,6 @@
 
 #include "s3/auth/sigv4.h"
 #include "s3/authorization/acl_syntax.h"
-#include "s3/authorization/client.h"
-#include "s3/xml_requests.h"
 
 namespace predastore::s3 {
 namespace {
@@ -66,9 +64,8 @@ KeyValues ConditionKeys::find(std::string_view key) const {
 
 KeyValues ConditionKeys::global_key(std::string_view name) const {
   const http::Exchange& exchange = request_.exchange;
-  if (name == "sourceip") return unless_empty(client_of(exchange, endpoint_.trusted_proxies).ip);
-  if (name == "securetransport")
-    return truth_value(client_of(exchange, endpoint_.trusted_proxies).is_secure);
+  if (name == "sourceip") return unless_empty(client().ip);
+  if (name == "securetransport") return truth_value(client().is_secure);
   if (name == "referer") return if_present(exchange.request().headers.find("referer"));
   if (name == "useragent") return if_present(exchange.request().headers.find("user-agent"));
   if (name == "currenttime") return {iso8601(request_.received)};
@@ -77,9 +74,9 @@ KeyValues ConditionKeys::global_key(std::string_view name) const {
   if (name == "viaawsservice") return truth_value(false);
   if (name == "principalisawsservice" && !request_.authenticated.signer().is_anonymous())
     return truth_value(false);
-  if (strip_prefix(name, "requesttag/")) return tag_values(requested_bucket_tags(), name);
+  if (strip_prefix(name, "requesttag/")) return tag_values(requested_bucket().tags, name);
   if (name != "tagkeys") return {};
-  if (!request_.has_action("s3:UntagResource")) return tag_names(requested_bucket_tags());
+  if (!request_.has_action("s3:UntagResource")) return tag_names(requested_bucket().tags);
   KeyValues removed;
   for (const Query::Parameter& parameter : request_.query.parameters()) {
     if (parameter.name == kTagKeysParameter) removed.push_back(parameter.value);
@@ -95,21 +92,25 @@ KeyValues ConditionKeys::s3_key(std::string_view name) const {
     return if_present(request_.query.find(name));
   }
   if (name == "versionid") return unless_empty(scope_.version.value_or(""));
-  if (strip_prefix(name, "existingobjecttag/"))
-    return scope_.object == nullptr ? KeyValues{} : tag_values(stored_tags(*scope_.object), name);
-  if (strip_prefix(name, "requestobjecttag/")) return tag_values(requested_object_tags(), name);
-  if (name == "requestobjecttagkeys") return tag_names(requested_object_tags());
-  if (name == "locationconstraint" && request_.has_action("s3:CreateBucket")) {
-    const auto parsed = parse_create_bucket(document());
-    return parsed ? unless_empty(parsed->location_constraint) : KeyValues{};
+  if (scope_.object != nullptr && strip_prefix(name, "existingobjecttag/")) {
+    if (!existing_tags_) existing_tags_ = stored_tags(*scope_.object);
+    return tag_values(*existing_tags_, name);
   }
+  if (const bool is_list = name == "requestobjecttagkeys";
+      is_list || strip_prefix(name, "requestobjecttag/")) {
+    if (!requested_tags_) requested_tags_ = requested_object_tags();
+    return is_list ? tag_names(*requested_tags_) : tag_values(*requested_tags_, name);
+  }
+  if (name == "locationconstraint") return unless_empty(requested_bucket().location_constraint);
   if (name == "objectcreationoperation" && request_.has_action("s3:PutObject"))
     return truth_value(operation.selector != "uploads" && operation.selector2 != "partNumber");
   if (name.starts_with("x-amz-")) return header_key(name);
+  // A rename accepts ETags too, but only "*" prevents an overwrite.
+  if (name == "if-none-match" && request_.headers().get(name) != "*") return {};
   if ((name == "if-match" || name == "if-none-match") && operation.name != "DeleteObjects")
     return unless_empty(request_.headers().get(name));
   if (name == "tlsversion") {
-    if (client_of(request_.exchange, endpoint_.trusted_proxies).is_proxied) return {};
+    if (client().is_proxied) return {};
     const http::TlsSession session = request_.exchange.tls_session();
     std::string_view version = session.version;
     strip_prefix(version, "TLSv");
@@ -157,11 +158,20 @@ Tags ConditionKeys::requested_object_tags() const {
   return valid_tags(parse_tagging_header(request_.headers().get(meta::kTaggingHeader)));
 }
 
-Tags ConditionKeys::requested_bucket_tags() const {
-  if (request_.has_action("s3:TagResource")) return valid_tags(parse_tag_resource(document()));
-  if (!request_.has_action("s3:CreateBucket")) return {};
-  const auto parsed = parse_create_bucket(document());
-  return parsed ? parsed->tags : Tags{};
+const CreateBucketDocument& ConditionKeys::requested_bucket() const {
+  if (requested_bucket_) return *requested_bucket_;
+  CreateBucketDocument& bucket = requested_bucket_.emplace();
+  if (request_.has_action("s3:TagResource"))
+    bucket.tags = valid_tags(parse_tag_resource(document()));
+  if (request_.has_action("s3:CreateBucket")) {
+    if (auto parsed = parse_create_bucket(document())) bucket = *std::move(parsed);
+  }
+  return bucket;
+}
+
+const Client& ConditionKeys::client() const {
+  if (!client_) client_ = client_of(request_.exchange, endpoint_.trusted_proxies);
+  return *client_;
 }
 
 std::string_view ConditionKeys::document() const {

@@ -8,7 +8,9 @@
 #include "access/policy/context.h"
 #include "access/policy/ip_range.h"
 #include "s3/authorization/access_request.h"
+#include "s3/authorization/client.h"
 #include "s3/tagging.h"
+#include "s3/xml_requests.h"
 
 namespace predastore::s3 {
 
@@ -40,13 +42,19 @@ class ConditionKeys final : public access::policy::Context {
   Values signature_key(std::string_view name) const;
   Values header_key(std::string_view name) const;
   Tags requested_object_tags() const;
-  Tags requested_bucket_tags() const;
+  const CreateBucketDocument& requested_bucket() const;
+  const Client& client() const;
   std::string_view document() const;
 
   const Endpoint& endpoint_;
   const AccessRequest& request_;
   RequestFacts& facts_;
   const ActionScope& scope_;
+  // A policy can test hundreds of keys, so each input is parsed once.
+  mutable std::optional<Tags> existing_tags_;
+  mutable std::optional<Tags> requested_tags_;
+  mutable std::optional<CreateBucketDocument> requested_bucket_;
+  mutable std::optional<Client> client_;
 };
 
 }  // namespace predastore::s3

@@ -70,7 +70,7 @@ S3Result<void> Permit::check_expected_owners() const {
   };
   if (request_.operation.level == Level::account) return check("x-amz-account-id", *bucket_);
   PREDA_CHECK(check("x-amz-expected-bucket-owner", *bucket_));
-  return check("x-amz-source-expected-bucket-owner", source_bucket_ ? *source_bucket_ : *bucket_);
+  return check("x-amz-source-expected-bucket-owner", *source_bucket_);
 }
 
 S3Result<void> Permit::check_operation() {
@@ -276,8 +276,8 @@ void Permit::set_ownership(access::StoredHeaders& headers) const {
 S3Error Permit::conceal(S3Error error) {
   const std::optional<CopySource>& source = request_.targets.source;
   if (error.code != S3Code::NoSuchKey || !(source || request_.operation.is_read())) return error;
-  const auto listable = require({"s3:ListBucket", source ? *source_bucket_ : *bucket_},
-                                {.prefix = source ? source->key : object_key()});
+  const auto listable =
+      require({"s3:ListBucket", *source_bucket_}, {.prefix = source ? source->key : object_key()});
   if (!listable) return listable.error();
   return error;
 }

@@ -67,7 +67,7 @@ class Permit {
   access::AccessStatePtr state_;
   access::IdentityPtr identity_;
   access::BucketAccessPtr bucket_;
-  access::BucketAccessPtr source_bucket_;
+  access::BucketAccessPtr source_bucket_;  // without a source, the same bucket
   RequestFacts facts_;
   access::StoredHeaders ownership_;  // of the new object
   bool is_confirmed_ = false;

@@ -57,9 +57,9 @@ Task<S3Result<Reply>> get_object_acl(Call& call) {
 }
 
 Task<S3Result<Reply>> put_object_acl(Call& call) {
-  const access::BucketAccess& bucket = call.permit.bucket();
   PREDA_CO_TRY(const Buffer document, co_await read_document(call, kSmallBodyMaxBytes));
   PREDA_CO_TRY(const ObjectRecord record, co_await find_object(call));
+  const access::BucketAccess& bucket = call.permit.bucket();
   const std::string& owner = bucket.object_account(call.permit.state(), record.headers);
   PREDA_CO_TRY(const auto acl, acl_to_store(call, document.text(), owner));
   // s3cmd copies the private ACL after every copy, and fails if that is rejected.
