@@ -76,12 +76,13 @@ void add_cluster(Page& page, const cluster::ClusterReport& report,
              {{"state", "up"}});
   page.gauge(nodes, "", of(total - verdict.nodes_up), {{"state", "down"}});
   add_cluster_drives(page, report);
-  page.gauge("predastore_cluster_health_status", "0 healthy, 1 degraded, 2 unavailable.",
+  page.gauge("predastore_cluster_health_status",
+             "Cluster health: 0 healthy, 1 degraded, 2 unavailable.",
              static_cast<double>(verdict.state));
   page.gauge("predastore_cluster_failures_left",
-             "More nodes that may fail with all data still readable.", verdict.failures_left);
+             "Additional node failures that leave all data readable.", verdict.failures_left);
   const std::string capacity = "predastore_capacity_bytes";
-  page.gauge(capacity, "Of all nodes that are up.", of(raw), {{"kind", "raw"}});
+  page.gauge(capacity, "Capacity of the nodes that are up, by kind.", of(raw), {{"kind", "raw"}});
   page.gauge(capacity, "", of(raw) * report.rs.data_shards / report.rs.width(),
              {{"kind", "usable"}});
   page.gauge(capacity, "", of(used), {{"kind", "used"}});
@@ -89,7 +90,7 @@ void add_cluster(Page& page, const cluster::ClusterReport& report,
   page.gauge("predastore_objects", "Objects in all buckets.", of(report.state->object_count));
   page.gauge("predastore_repair_pending_chunks", "Chunks with missing or damaged shards.",
              of(report.state->repair_pending));
-  page.gauge("predastore_garbage_pending_objects", "Object records whose shards are to be deleted.",
+  page.gauge("predastore_garbage_pending_objects", "Object records whose shards await deletion.",
              of(report.state->garbage_pending));
   if (report.backup) {
     page.gauge("predastore_backup_age_seconds",
@@ -100,14 +101,15 @@ void add_cluster(Page& page, const cluster::ClusterReport& report,
   }
   if (!report.uploads) return;
   const meta::OpenUploads& uploads = *report.uploads;
-  page.gauge("predastore_multipart_uploads", "Neither completed nor aborted.", of(uploads.count));
-  page.gauge("predastore_multipart_uploads_old", "Of them, those begun more than a day ago.",
+  page.gauge("predastore_multipart_uploads", "Incomplete multipart uploads.", of(uploads.count));
+  page.gauge("predastore_multipart_uploads_old", "Incomplete multipart uploads older than one day.",
              of(uploads.old_count));
-  page.gauge("predastore_multipart_uploads_bytes", "Of their parts, without parity.",
-             of(uploads.bytes));
+  page.gauge("predastore_multipart_uploads_bytes",
+             "Size of incomplete multipart uploads, excluding parity.", of(uploads.bytes));
   const std::int64_t age_ms =
       uploads.count == 0 ? 0 : report.uploads_counted_ms - uploads.oldest_ms;
-  page.gauge("predastore_multipart_uploads_oldest_seconds", "Since the oldest of them began.",
+  page.gauge("predastore_multipart_uploads_oldest_seconds",
+             "Age of the oldest incomplete multipart upload.",
              static_cast<double>(std::max<std::int64_t>(age_ms, 0)) / 1000);
 }
 
@@ -115,50 +117,51 @@ void add_buckets(Page& page, const std::vector<meta::BucketUse>& largest) {
   for (const meta::BucketUse& use : largest) {
     if (use.is_counting) continue;
     const Labels labels{{"bucket", use.bucket}};
-    page.gauge("predastore_bucket_objects", "Of the hundred buckets that hold most.",
+    page.gauge("predastore_bucket_objects", "Objects in each of the 100 largest buckets.",
                of(use.objects), labels);
     const std::string bytes = "predastore_bucket_bytes";
-    page.gauge(bytes, "Without parity, of the same buckets; parts are of uploads under way.",
+    page.gauge(bytes, "Size of each of the 100 largest buckets by kind, excluding parity.",
                of(use.object_bytes), {{"bucket", use.bucket}, {"kind", "objects"}});
     page.gauge(bytes, "", of(use.part_bytes), {{"bucket", use.bucket}, {"kind", "parts"}});
     if (use.quota_bytes > 0)
-      page.gauge("predastore_bucket_quota_bytes", "Of them, those with a quota.",
-                 of(use.quota_bytes), labels);
+      page.gauge("predastore_bucket_quota_bytes",
+                 "Quota of each of the 100 largest buckets, if set.", of(use.quota_bytes), labels);
   }
 }
 
 void add_drives(Page& page, const std::vector<shard::DriveInfo>& drives) {
   for (const shard::DriveInfo& drive : drives) {
     const Labels labels{{"drive", drive.place}};
-    page.gauge("predastore_drive_available", "1 when this drive of this node takes part.",
+    page.gauge("predastore_drive_available", "1 if the drive is online.",
                drive.status.is_available ? 1 : 0, labels);
     page.gauge("predastore_drive_reconciled", "0 while a new drive may lack shards.",
                drive.is_unreconciled ? 0 : 1, labels);
-    page.gauge("predastore_drive_given_up", "1 when what it held is made again elsewhere.",
+    page.gauge("predastore_drive_given_up", "1 if the drive is marked as lost.",
                drive.is_given_up ? 1 : 0, labels);
-    page.gauge("predastore_drive_rebuild_files",
-               "Whose records the index has, while it is rebuilt.", of(drive.rebuild.files_done),
+    page.gauge("predastore_drive_rebuild_files", "Shard files scanned by the index rebuild.",
+               of(drive.rebuild.files_done), labels);
+    page.gauge("predastore_drive_rebuild_files_expected",
+               "Shard files that the index rebuild must scan, or 0.", of(drive.rebuild.files_total),
                labels);
-    page.gauge("predastore_drive_rebuild_files_expected", "0 while it is not being rebuilt.",
-               of(drive.rebuild.files_total), labels);
-    page.gauge("predastore_drive_capacity_bytes", "Of this drive.", of(drive.status.capacity_bytes),
-               labels);
-    page.gauge("predastore_drive_used_bytes", "By shard files, garbage included.",
+    page.gauge("predastore_drive_capacity_bytes", "Capacity of the drive.",
+               of(drive.status.capacity_bytes), labels);
+    page.gauge("predastore_drive_used_bytes", "Size of shard files, including garbage.",
                of(drive.status.used_bytes), labels);
-    page.gauge("predastore_drive_live_bytes", "Of these, records that count.",
+    page.gauge("predastore_drive_live_bytes", "Size of live records in shard files.",
                of(drive.status.live_bytes), labels);
   }
 }
 
 // Of all drives of this node together.
 void add_drive(Page& page, const shard::DriveStatus& drive) {
-  page.gauge("predastore_drive_queued_bytes", "Taken and not yet written.", of(drive.queued_bytes));
-  page.gauge("predastore_drive_shard_files", "Shard files on this node's drive.",
+  page.gauge("predastore_drive_queued_bytes", "Bytes queued for writing.", of(drive.queued_bytes));
+  page.gauge("predastore_drive_shard_files", "Shard files on this node's drives.",
              of(drive.shard_file_count));
-  page.counter("predastore_drive_written_bytes_total", "Written to shard files.",
+  page.counter("predastore_drive_written_bytes_total", "Bytes written to shard files.",
                of(drive.written_bytes));
-  page.counter("predastore_drive_read_bytes_total", "Read from shard files.", of(drive.read_bytes));
-  page.counter("predastore_drive_groups_total", "Groups of records written.",
+  page.counter("predastore_drive_read_bytes_total", "Bytes read from shard files.",
+               of(drive.read_bytes));
+  page.counter("predastore_drive_groups_total", "Group commits to shard files.",
                of(drive.group_count));
   page.counter("predastore_drive_syncs_total", "Syncs of shard files.", of(drive.sync_count));
   const std::string errors = "predastore_drive_errors_total";
@@ -170,23 +173,23 @@ void add_drive(Page& page, const shard::DriveStatus& drive) {
 }
 
 void add_upkeep(Page& page, const repair::UpkeepStatus& upkeep) {
-  page.counter("predastore_sweep_removed_total", "Shards that nothing named, deleted by this node.",
+  page.counter("predastore_sweep_removed_total", "Orphaned shards deleted by this node.",
                of(upkeep.sweep.removed));
-  page.counter("predastore_sweep_removed_bytes_total", "Their logical bytes.",
+  page.counter("predastore_sweep_removed_bytes_total", "Logical bytes of deleted orphaned shards.",
                of(upkeep.sweep.removed_bytes));
-  page.counter("predastore_sweep_shards_total", "Shards that the sweep looked at.",
+  page.counter("predastore_sweep_shards_total", "Shards checked by the sweep.",
                of(upkeep.sweep.looked_at));
-  page.counter("predastore_sweep_passes_total", "Sweeps of all of this node's drives.",
+  page.counter("predastore_sweep_passes_total", "Completed sweeps of this node's drives.",
                of(upkeep.sweep.passes));
-  page.counter("predastore_reconcile_passes_total", "Comparisons of layouts and drives that ended.",
+  page.counter("predastore_reconcile_passes_total", "Completed reconcile passes.",
                of(upkeep.reconcile.passes));
   page.counter("predastore_reconcile_missing_total",
-               "Shards that layouts named and this node did not have.",
+               "Missing shards found by reconcile passes on this node.",
                of(upkeep.reconcile.shards_missing_total));
-  page.gauge("predastore_reconcile_running", "1 while this node compares.",
+  page.gauge("predastore_reconcile_running", "1 while a reconcile pass is running.",
              upkeep.reconcile.is_running ? 1 : 0);
   page.gauge("predastore_drives_rolled_back",
-             "Drives that opened behind what they were and are not reconciled.",
+             "Drives that were rolled back and are not reconciled yet.",
              of(upkeep.drives_rolled_back));
 }
 
@@ -194,62 +197,65 @@ void add_upkeep(Page& page, const repair::UpkeepStatus& upkeep) {
 void add_heal(Page& page, const repair::HealStatus& heal) {
   page.counter("predastore_heal_chunks_total", "Chunks that this node has repaired.",
                of(heal.chunks_repaired));
-  page.counter("predastore_heal_bytes_total", "Their logical bytes.", of(heal.bytes_repaired));
-  page.gauge("predastore_client_requests", "Requests for bytes, now or within the last second.",
+  page.counter("predastore_heal_bytes_total", "Logical bytes of repaired chunks.",
+               of(heal.bytes_repaired));
+  page.gauge("predastore_client_requests", "Client data requests active within the last second.",
              heal.clients.in_flight);
   page.gauge("predastore_client_requests_late",
-             "Of them, those that wait too long for the cluster.", heal.clients.late);
+             "Client data requests that the cluster is serving too slowly.", heal.clients.late);
   const repair::HealProgress& progress = heal.progress;
   if (!progress.is_leading) return;
-  page.gauge("predastore_heal_paused", "1 while an operator wants no healing.",
-             progress.is_paused ? 1 : 0);
-  page.gauge("predastore_heal_left_chunks", "Chunks that are to be repaired.",
+  page.gauge("predastore_heal_paused", "1 while repair is paused.", progress.is_paused ? 1 : 0);
+  page.gauge("predastore_heal_left_chunks", "Chunks that remain to be repaired.",
              of(progress.chunks_left));
-  page.gauge("predastore_heal_left_bytes", "Their logical bytes.", of(progress.bytes_left));
-  page.gauge("predastore_heal_waiting_chunks", "Of them, those that wait for a node.",
+  page.gauge("predastore_heal_left_bytes", "Logical bytes that remain to be repaired.",
+             of(progress.bytes_left));
+  page.gauge("predastore_heal_waiting_chunks", "Chunks whose repair is waiting for a node.",
              of(progress.chunks_waiting));
-  page.gauge("predastore_heal_unrepairable_chunks", "Damaged beyond what parity gives.",
+  page.gauge("predastore_heal_unrepairable_chunks", "Chunks with too few intact shards to repair.",
              of(progress.chunks_unrepairable));
-  page.gauge("predastore_heal_bytes_per_second", "Repaired in the last seconds, by all nodes.",
+  page.gauge("predastore_heal_bytes_per_second", "Recent repair throughput of all nodes.",
              of(progress.bytes_per_second));
 }
 
 void add_process(Page& page, const LocalNumbers& local) {
   page.gauge("predastore_build_info", "Always 1; the version is in the label.", 1,
              {{"version", local.version}});
-  page.gauge("predastore_raft_term", "This voter's term.", of(local.raft_term));
-  page.gauge("predastore_raft_commit_index", "What this voter knows to be committed.",
+  page.gauge("predastore_raft_term", "Raft term of this replica.", of(local.raft_term));
+  page.gauge("predastore_raft_commit_index", "Raft commit index of this replica.",
              of(local.raft_commit_index));
-  page.gauge("predastore_raft_applied_index", "What this voter has applied.",
+  page.gauge("predastore_raft_applied_index", "Last Raft log index applied by this replica.",
              of(local.raft_applied_index));
-  page.gauge("predastore_raft_is_leader", "1 on the leader.", local.is_raft_leader ? 1 : 0);
+  page.gauge("predastore_raft_is_leader", "1 if this node is the Raft leader.",
+             local.is_raft_leader ? 1 : 0);
   page.gauge("predastore_s3_connections", "Open connections of S3 clients.",
              of(local.s3.connections));
-  page.counter("predastore_s3_connections_total", "Connections accepted.", of(local.s3.accepted));
-  page.counter("predastore_s3_connections_refused_total", "Connections above the limit.",
-               of(local.s3.refused));
-  page.counter("predastore_s3_http_requests_total", "Requests with a head that could be read.",
+  page.counter("predastore_s3_connections_total", "S3 connections accepted.",
+               of(local.s3.accepted));
+  page.counter("predastore_s3_connections_refused_total",
+               "S3 connections rejected at the connection limit.", of(local.s3.refused));
+  page.counter("predastore_s3_http_requests_total", "HTTP requests with valid headers.",
                of(local.s3.requests));
-  page.counter("predastore_s3_http_bad_requests_total", "Requests that were no HTTP.",
+  page.counter("predastore_s3_http_bad_requests_total", "Malformed HTTP requests.",
                of(local.s3.bad_requests));
-  page.counter("predastore_s3_timeouts_total", "Connections closed because nothing moved.",
+  page.counter("predastore_s3_timeouts_total", "S3 connections closed after a timeout.",
                of(local.s3.timeouts));
   page.counter("predastore_access_log_lines_lost_total",
-               "Lines of buckets' access logs that could not be written.",
+               "Bucket access log lines that could not be written.",
                of(local.access_log_lines_lost));
   page.gauge("process_resident_memory_bytes", "Resident memory.", of(local.resident_memory_bytes));
   page.gauge("process_open_fds", "Open file descriptors.", of(local.open_files));
   page.counter("predastore_log_lines_dropped_total",
-               "Lines that nobody read in time, or that could not be written.",
+               "Log lines dropped because the output blocked or failed.",
                of(local.dropped_log_lines));
   page.gauge("predastore_certificate_end_timestamp_seconds",
-             "When the certificate of this node expires, since 1970.",
+             "Expiry of the node certificate, in Unix time.",
              static_cast<double>(local.certificate_ends_ms) / 1000);
   if (local.s3_certificate_ends_ms != 0)
     page.gauge("predastore_s3_certificate_end_timestamp_seconds",
-               "When the S3 certificate of this node expires, since 1970.",
+               "Expiry of this node's S3 certificate, in Unix time.",
                static_cast<double>(local.s3_certificate_ends_ms) / 1000);
-  page.counter("process_cpu_seconds_total", "User and system time.", local.cpu_seconds);
+  page.counter("process_cpu_seconds_total", "User and system CPU time.", local.cpu_seconds);
 }
 
 }  // namespace

@@ -31,21 +31,21 @@ struct S3Metrics::Families {
   prometheus::Family<prometheus::Histogram>& durations =
       prometheus::BuildHistogram()
           .Name("predastore_s3_request_duration_seconds")
-          .Help("From the request's head to the end of its answer.")
+          .Help("Time from the request headers to the end of the response.")
           .Register(registry);
   prometheus::Counter& received = prometheus::BuildCounter()
                                       .Name("predastore_s3_received_bytes_total")
-                                      .Help("Of request bodies.")
+                                      .Help("Bytes received in S3 request bodies.")
                                       .Register(registry)
                                       .Add({});
   prometheus::Counter& sent = prometheus::BuildCounter()
                                   .Name("predastore_s3_sent_bytes_total")
-                                  .Help("Of answers' bodies.")
+                                  .Help("Bytes sent in S3 response bodies.")
                                   .Register(registry)
                                   .Add({});
   prometheus::Counter& aborted = prometheus::BuildCounter()
                                      .Name("predastore_s3_aborted_answers_total")
-                                     .Help("Answers that broke off after their first byte.")
+                                     .Help("S3 responses aborted after their first byte.")
                                      .Register(registry)
                                      .Add({});
 
