@@ -3,9 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <filesystem>
-#include <functional>
 #include <map>
 #include <set>
 #include <stdexcept>
@@ -23,13 +21,12 @@
 #include "base/text.h"
 #include "model/limits.h"
 #include "model/rs_scheme.h"
+#include "node/config/config_schema.h"
 #include "ring/ring.h"
 #include "shard/drives/drive_identity.h"
 
 namespace predastore::node {
-
 namespace {
-
 bool is_address(std::string_view text) { return parse_host_port(text).has_value(); }
 
 // Collects problems while it takes the keys of one file apart.
@@ -69,6 +66,7 @@ class Checker {
     check_together(root);
     return finish();
   }
+  const ConfigSchema& schema() const { return schema_; }
 
  private:
   void problem(const toml::source_region& where, std::string message) {
@@ -94,6 +92,7 @@ class Checker {
 
   void known_keys(const toml::table& table, const std::string& section,
                   const std::vector<std::string>& known) {
+    for (const std::string& key : known) schema_.try_emplace(section + "." + key);
     for (const auto& [key, value] : table) {
       if (std::find(known.begin(), known.end(), key.str()) != known.end()) continue;
       std::string message = fmt::format("unknown {} \"{}\"{}", section.empty() ? "section" : "key",
@@ -111,6 +110,7 @@ class Checker {
   const toml::table& section(const toml::table& root, const std::string& name,
                              const std::vector<std::string>& known) {
     static const toml::table kNone;
+    known_keys(kNone, name, known);  // records the schema even if the section is missing
     const toml::node* node = root.get(name);
     if (node == nullptr) return kNone;
     if (!node->is_table()) {
@@ -123,6 +123,7 @@ class Checker {
 
   std::optional<std::string> text(const toml::table& table, const std::string& section,
                                   const std::string& key, bool is_required) {
+    schema_[section + "." + key].is_required = is_required;
     const toml::node* node = table.get(key);
     if (node == nullptr) {
       if (is_required)
@@ -186,6 +187,7 @@ class Checker {
 
   std::uint64_t number(const toml::table& table, const std::string& section, const std::string& key,
                        std::uint64_t fallback, std::uint64_t low, std::uint64_t high) {
+    schema_[section + "." + key].number = {fallback, low, high};
     const toml::node* node = table.get(key);
     if (node == nullptr) return fallback;
     std::optional<std::uint64_t> value;
@@ -286,6 +288,7 @@ class Checker {
   // The only key of a section: one of `known`, of which the first is the default.
   std::string choice(const toml::table& root, const std::string& in, const std::string& key,
                      const std::vector<std::string>& known) {
+    schema_[in + "." + key].choices = known;
     const toml::table& table = section(root, in, {key});
     std::string value = text(table, in, key, false).value_or(known.front());
     if (std::find(known.begin(), known.end(), value) == known.end())
@@ -546,20 +549,17 @@ class Checker {
 
   std::filesystem::path directory_;
   Config config_;
+  ConfigSchema schema_;
   std::vector<ConfigProblem> problems_;
   std::vector<std::size_t> node_lines_;
 };
 
 }  // namespace
 
-// A host name that a bucket's name may stand before.
-bool is_domain(std::string_view text) {
-  const bool has_letter = std::ranges::any_of(text, [](char c) { return c >= 'a' && c <= 'z'; });
-  const bool is_clean = std::ranges::all_of(text, [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-' || c == '.';
-  });
-  return has_letter && is_clean && text.front() != '.' && text.back() != '.' &&
-         text.find("..") == std::string_view::npos;
+ConfigSchema config_schema() {
+  Checker checker{""};
+  checker.run("server.threads = 1\n[[drive]]\n[[nodes]]");  // these are read only if present
+  return checker.schema();
 }
 
 ConfigCheck check_config(std::string_view text, const std::string& path) {

@@ -1,9 +1,21 @@
 // Text files as they are, and what is wrong with them.
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "node/config/config.h"
 
 namespace predastore::node {
+
+// A host name that a bucket's name may stand before.
+bool is_domain(std::string_view text) {
+  const bool has_letter = std::ranges::any_of(text, [](char c) { return c >= 'a' && c <= 'z'; });
+  const bool is_clean = std::ranges::all_of(text, [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-' || c == '.';
+  });
+  return has_letter && is_clean && text.front() != '.' && text.back() != '.' &&
+         text.find("..") == std::string_view::npos;
+}
 
 std::string ConfigCheck::report(std::string_view path) const {
   std::string text;
