@@ -17,8 +17,9 @@
 #include "cli/cluster/revoke_command.h"
 #include "cli/cluster/topology_commands.h"
 #include "cli/commands.h"
-#include "cli/demo/demo_layout.h"
+#include "cli/debug/debug_commands.h"
 #include "cli/drives/drive_commands.h"
+#include "cli/examples.h"
 #include "cli/exit_codes.h"
 #include "cli/installed.h"
 #include "cli/joining/first_node.h"
@@ -34,7 +35,7 @@ namespace {
 struct Parsed {
   std::function<int()> command;
   DemoOptions demo;
-  std::string directory = kDemoDirectory;
+  std::string directory;
   std::uint32_t number = 0;
   bool is_spare = false;
   std::string config_file;
@@ -48,10 +49,9 @@ struct Parsed {
   std::string shard_file;
 };
 
-CLI::Option* add_directory(CLI::App& app, std::string& directory) {
-  return app.add_option("--dir", directory, "Where the local cluster is")
-      ->envname("PREDASTORE_DEMO_DIR")
-      ->capture_default_str();
+void add_demo_directory(CLI::App& app, Parsed& parsed) {
+  app.add_option("--dir", parsed.demo.directory,
+                 "Use this demo directory (default: PREDASTORE_DEMO_DIR, or predastore-demo)");
 }
 
 void choose(CLI::App& app, Parsed& parsed, std::function<int()> command) {
@@ -61,92 +61,103 @@ void choose(CLI::App& app, Parsed& parsed, std::function<int()> command) {
 void add_node_command(CLI::App& demo, Parsed& parsed, const std::string& name,
                       const std::string& help, int (*run)(const std::string&, std::uint32_t)) {
   CLI::App* app = demo.add_subcommand(name, help);
-  app->add_option("NODE", parsed.number, "Number of the node, counted from 1")->required();
-  add_directory(*app, parsed.directory);
-  choose(*app, parsed, [&parsed, run] { return run(parsed.directory, parsed.number); });
+  app->add_option("NODE", parsed.number, "Node number, starting at 1")->required();
+  add_demo_directory(*app, parsed);
+  choose(*app, parsed, [&parsed, run] { return run(parsed.demo.directory, parsed.number); });
 }
 
 void add_cluster_command(CLI::App& demo, Parsed& parsed, const std::string& name,
                          const std::string& help, int (*run)(const std::string&)) {
   CLI::App* app = demo.add_subcommand(name, help);
-  add_directory(*app, parsed.directory);
-  choose(*app, parsed, [&parsed, run] { return run(parsed.directory); });
+  add_demo_directory(*app, parsed);
+  choose(*app, parsed, [&parsed, run] { return run(parsed.demo.directory); });
 }
 
 void add_demo(CLI::App& root, Parsed& parsed) {
-  CLI::App* demo = root.add_subcommand("demo", "A local cluster of real server processes");
+  CLI::App* demo = root.add_subcommand("demo", "Run a local cluster for evaluation and tests");
   demo->require_subcommand(0, 1);
   DemoOptions& options = parsed.demo;
-  auto* nodes =
-      demo->add_option("--nodes", options.node_count, "How many nodes")->capture_default_str();
-  auto* rs = demo->add_option("--rs", options.rs, "Reed-Solomon scheme, DATA+PARITY")
+  options.directory = default_demo_directory();
+  auto* nodes = demo->add_option("--nodes", options.node_count, "Set the number of nodes")
+                    ->capture_default_str();
+  auto* rs = demo->add_option("--rs", options.rs, "Set the Reed-Solomon scheme, as DATA+PARITY")
                  ->capture_default_str();
   auto* port = demo->add_option("--s3-port", options.s3_port,
-                                "S3 port of node 1; node i has this + i - 1. The cluster's and the "
-                                "administration's ports lie 1300 and 1200 below")
+                                "Set the S3 port of node 1; further nodes use the next ports. The "
+                                "cluster and admin ports are 1300 and 1200 lower")
                    ->capture_default_str();
-  auto* drives = demo->add_option("--drives", options.drive_count, "How many drives a node")
-                     ->capture_default_str();
-  demo->add_option("--drive-capacity", options.drive_capacity,
-                   "What a drive may store, such as 256MiB (default: what the file system has)");
-  demo->add_flag("--tls", options.has_tls,
-                 "S3 over HTTPS, with an authority of its own (`demo env` names it to clients)");
+  auto* drives =
+      demo->add_option("--drives", options.drive_count, "Set the number of drives per node")
+          ->capture_default_str();
+  demo->add_option(
+      "--drive-capacity", options.drive_capacity,
+      "Limit each drive to this size, such as 256MiB (default: the file system's size)");
+  demo->add_flag("--tls", options.has_tls, "Serve S3 over HTTPS with a generated test CA");
   demo->add_option("--settings", options.settings_file,
-                   "A TOML file with more sections for the configuration of every node, such as "
-                   "[epochs]");
-  demo->add_flag("--detach", options.is_detached, "Return when the cluster is ready");
-  add_directory(*demo, parsed.directory);
+                   "Add the sections of this TOML file to every node's configuration");
+  demo->add_flag("--detach", options.is_detached,
+                 "Run in the background, and return when the cluster is ready");
+  add_demo_directory(*demo, parsed);
   demo->footer(
-      "A DIR that exists is started again with its data.\n\n"
+      "Each node is a separate server process. An existing demo restarts with its data.\n\n"
       "EXAMPLES\n"
-      "  Three nodes that survive the loss of one, until Ctrl-C:\n"
+      "  Run three nodes until Ctrl-C:\n"
       "    predastore demo\n"
-      "  Five nodes with RS(3,2) in the background, beside the first cluster:\n"
+      "  Run a second cluster with five nodes in the background:\n"
       "    predastore demo --nodes 5 --rs 3+2 --s3-port 9100 --dir /tmp/five --detach\n"
-      "  Point S3 clients at it:\n"
-      "    eval \"$(predastore demo env)\" && aws s3 ls\n"
-      "  Lose a node and get it back:\n"
-      "    predastore demo kill 2 && predastore demo start 2\n\n"
-      "SEE ALSO\n  predastore status, predastore server");
+      "  Configure S3 clients, and test the cluster:\n"
+      "    eval \"$(predastore demo env)\"\n"
+      "    predastore demo check\n"
+      "  Simulate failures:\n"
+      "    predastore demo kill 2\n"
+      "    predastore demo start 2\n"
+      "    predastore demo pause 3\n"
+      "    predastore demo resume 3\n"
+      "  Add a node, and stop the cluster:\n"
+      "    predastore demo add\n"
+      "    predastore demo stop\n\n"
+      "SEE ALSO\n"
+      "  predastore status, predastore server");
   demo->callback([&parsed, demo, nodes, rs, port, drives] {
     if (!demo->get_subcommands().empty()) return;
-    parsed.demo.directory = parsed.directory;
     parsed.demo.has_node_count = nodes->count() > 0;
     parsed.demo.has_rs = rs->count() > 0;
     parsed.demo.has_drive_count = drives->count() > 0;
     parsed.demo.has_s3_port = port->count() > 0;
     parsed.command = [&parsed] { return demo_run(parsed.demo); };
   });
-  add_cluster_command(*demo, parsed, "env", "Print what S3 clients need, for `eval`", demo_env);
-  add_node_command(*demo, parsed, "kill", "End a node's process at once (SIGKILL)", demo_kill);
-  add_node_command(*demo, parsed, "start", "Start a node's process with its data", demo_start);
-  add_node_command(*demo, parsed, "pause", "Let a node's process stand still", demo_pause);
-  add_node_command(*demo, parsed, "resume", "Let a paused process go on", demo_resume);
-  add_cluster_command(*demo, parsed, "stop", "Stop all nodes; the data stays", demo_stop);
+  add_cluster_command(*demo, parsed, "env",
+                      "Print the endpoint and credentials as an export command", demo_env);
+  add_node_command(*demo, parsed, "kill", "Kill a node (SIGKILL)", demo_kill);
+  add_node_command(*demo, parsed, "start", "Start a stopped node", demo_start);
+  add_node_command(*demo, parsed, "pause", "Suspend a node (SIGSTOP)", demo_pause);
+  add_node_command(*demo, parsed, "resume", "Resume a suspended node", demo_resume);
+  add_cluster_command(*demo, parsed, "stop", "Stop all nodes and keep their data", demo_stop);
   CLI::App* add = demo->add_subcommand("add", "Add a node to the cluster and to its ring");
-  add_directory(*add, parsed.directory);
-  add->add_flag("--spare", parsed.is_spare, "Not to the ring: it is to replace another one");
-  choose(*add, parsed, [&parsed] { return demo_add(parsed.directory, parsed.is_spare); });
+  add_demo_directory(*add, parsed);
+  add->add_flag("--spare", parsed.is_spare,
+                "Keep the node out of the ring, so that it can replace another node");
+  choose(*add, parsed, [&parsed] { return demo_add(parsed.demo.directory, parsed.is_spare); });
   add_cluster_command(*demo, parsed, "check", "Store an object and read it through every node",
                       demo_check);
 }
 
 void add_status(CLI::App& root, Parsed& parsed) {
   CLI::App* app =
-      root.add_subcommand("status", "Nodes, leader, whether all data is readable, repair work");
-  app->add_option("--output", parsed.output, "table or json")
+      root.add_subcommand("status", "Show cluster health, redundancy, nodes and pending repairs");
+  app->add_option("--output", parsed.output, "Select the output format")
       ->check(CLI::IsMember({"table", "json"}))
       ->capture_default_str();
-  app->add_option("--config", parsed.config_file, "A node's TOML file (instead of --dir)");
-  add_directory(*app, parsed.directory);
+  add_lookup_options(*app, parsed.config_file, parsed.directory);
   app->footer(
-      "Every node is asked; the best answer is shown. Exit codes: 0 healthy, 10 degraded, 11\n"
-      "unavailable.\n\n"
+      "Queries all nodes and combines their responses.\n"
+      "Exit codes: 0 healthy, 10 degraded, 11 unavailable.\n\n"
       "EXAMPLES\n"
       "    predastore status\n"
       "    predastore status --output json --dir /tmp/five | jq .failures_left\n"
       "    predastore status --config /etc/predastore/predastore.toml\n\n"
-      "SEE ALSO\n  predastore demo");
+      "SEE ALSO\n"
+      "  predastore health, predastore debug bundle");
   choose(*app, parsed, [&parsed] {
     parsed.status.config_file = parsed.config_file;
     parsed.status.directory = parsed.directory;
@@ -160,11 +171,10 @@ CLI::App* add_key_command(CLI::App& keys, Parsed& parsed, const std::string& act
   CLI::App* app = keys.add_subcommand(action, help);
   if (action != "create" && action != "ls")
     app->add_option("ID", parsed.key.id, "The access key id")->required();
-  app->add_option("--output", parsed.output, "table or json")
+  app->add_option("--output", parsed.output, "Select the output format")
       ->check(CLI::IsMember({"table", "json"}))
       ->capture_default_str();
-  app->add_option("--config", parsed.config_file, "A node's TOML file (instead of --dir)");
-  add_directory(*app, parsed.directory);
+  add_lookup_options(*app, parsed.config_file, parsed.directory);
   choose(*app, parsed, [&parsed, action] {
     parsed.key.action = action;
     parsed.key.config_file = parsed.config_file;
@@ -176,35 +186,35 @@ CLI::App* add_key_command(CLI::App& keys, Parsed& parsed, const std::string& act
 }
 
 void add_key(CLI::App& root, Parsed& parsed) {
-  CLI::App* keys = root.add_subcommand("key", "The access keys of S3");
+  CLI::App* keys = root.add_subcommand("key", "Manage S3 access keys");
   keys->require_subcommand(1);
   CLI::App* create =
-      add_key_command(*keys, parsed, "create", "Make a key; its secret is shown once");
-  create->add_option("--description", parsed.key.description, "What it is for");
+      add_key_command(*keys, parsed, "create", "Create a key and print its secret once");
+  create->add_option("--description", parsed.key.description, "Describe the purpose of the key");
   add_key_command(*keys, parsed, "ls", "List the keys, without secrets");
-  add_key_command(*keys, parsed, "enable", "Let a key be used again");
-  add_key_command(*keys, parsed, "disable", "Refuse a key, and keep it");
-  add_key_command(*keys, parsed, "rotate", "Give a key a new secret, which is shown once");
-  add_key_command(*keys, parsed, "rm", "Remove a key for good");
+  add_key_command(*keys, parsed, "enable", "Enable a disabled key");
+  add_key_command(*keys, parsed, "disable", "Disable a key without deleting it");
+  add_key_command(*keys, parsed, "rotate", "Replace the secret of a key and print it once");
+  add_key_command(*keys, parsed, "rm", "Delete a key permanently");
   keys->footer(
-      "All gateways go by a change within 5 seconds, and without a restart. To change the key of "
-      "a\n"
-      "program that runs: create a second one, give it that, and disable the first.\n\n"
+      "Changes reach all nodes within 5 seconds. To change an application's key without\n"
+      "downtime, create a second key, switch the application, and disable the first.\n\n"
       "EXAMPLES\n"
       "    predastore key create --description backup\n"
-      "    predastore key ls --output json --config /etc/predastore/predastore.toml\n"
+      "    predastore key ls --output json\n"
       "    predastore key disable PSEXAMPLEEXAMPLE1234\n"
-      "    predastore key rotate PSEXAMPLEEXAMPLE1234");
+      "    predastore key enable PSEXAMPLEEXAMPLE1234\n"
+      "    predastore key rotate PSEXAMPLEEXAMPLE1234\n"
+      "    predastore key rm PSEXAMPLEEXAMPLE1234");
 }
 
 CLI::App* add_options_command(CLI::App& parent, Parsed& parsed, const std::string& action,
                               const std::string& help, int (*run)(const OptionsCommand&)) {
   CLI::App* app = parent.add_subcommand(action, help);
-  app->add_option("--output", parsed.output, "table or json")
+  app->add_option("--output", parsed.output, "Select the output format")
       ->check(CLI::IsMember({"table", "json"}))
       ->capture_default_str();
-  app->add_option("--config", parsed.config_file, "A node's TOML file (instead of --dir)");
-  add_directory(*app, parsed.directory);
+  add_lookup_options(*app, parsed.config_file, parsed.directory);
   choose(*app, parsed, [&parsed, action, run] {
     parsed.options.action = action;
     parsed.options.config_file = parsed.config_file;
@@ -216,23 +226,24 @@ CLI::App* add_options_command(CLI::App& parent, Parsed& parsed, const std::strin
 }
 
 void add_bucket(CLI::App& root, Parsed& parsed) {
-  CLI::App* bucket = root.add_subcommand("bucket", "What a bucket holds, and how it is stored");
+  CLI::App* bucket = root.add_subcommand("bucket", "Manage bucket storage settings and quotas");
   bucket->require_subcommand(1);
-  CLI::App* show =
-      add_options_command(*bucket, parsed, "show", "One bucket, or all of them", bucket_options);
-  show->add_option("NAME", parsed.options.bucket, "The bucket (default: all)");
-  CLI::App* set = add_options_command(*bucket, parsed, "set",
-                                      "Change how new objects are stored, or "
-                                      "how much the bucket may hold",
-                                      bucket_options);
-  set->add_option("NAME", parsed.options.bucket, "The bucket")->required();
-  set->add_option("--compression", parsed.options.compression, "Of new objects")
+  CLI::App* show = add_options_command(*bucket, parsed, "show", "Show bucket usage and settings",
+                                       bucket_options);
+  show->add_option("NAME", parsed.options.bucket, "Bucket name (default: all buckets)");
+  CLI::App* set = add_options_command(
+      *bucket, parsed, "set", "Change the storage settings or quota of a bucket", bucket_options);
+  set->add_option("NAME", parsed.options.bucket, "Bucket name")->required();
+  set->add_option("--compression", parsed.options.compression,
+                  "Compress new objects with this algorithm")
       ->check(CLI::IsMember({"default", "none", "lz4", "snappy", "zstd"}));
-  set->add_option("--rs", parsed.options.rs, "Reed-Solomon scheme of new objects, DATA+PARITY");
-  set->add_option("--quota", parsed.options.quota,
-                  "What objects and parts of uploads may have in all, such as 10GiB, or none");
+  set->add_option("--rs", parsed.options.rs,
+                  "Set the Reed-Solomon scheme of new objects, as DATA+PARITY");
+  set->add_option(
+      "--quota", parsed.options.quota,
+      "Limit the total size of objects and open uploads: a size such as 10GiB, or none");
   bucket->footer(
-      "New objects go by it within a second; those that are there stay as they are.\n\n"
+      "Settings apply to new objects within a second. Existing objects do not change.\n\n"
       "EXAMPLES\n"
       "    predastore bucket show\n"
       "    predastore bucket set logs --compression zstd\n"
@@ -241,60 +252,60 @@ void add_bucket(CLI::App& root, Parsed& parsed) {
 }
 
 void add_cluster_init(CLI::App& cluster, Parsed& parsed) {
-  CLI::App* app = cluster.add_subcommand("init", "Make this machine the first node of a cluster");
+  CLI::App* app =
+      cluster.add_subcommand("init", "Create a cluster with this machine as its first node");
   FirstNode& node = parsed.init.node;
-  app->add_option("--name", node.name, "What the node is to be called")->capture_default_str();
+  app->add_option("--name", node.name, "Set the node name")->capture_default_str();
   add_address_options(*app, node.address);
-  app->add_option("--rs", parsed.init.rs,
-                  "1+0: only ever one drive (default: the scheme follows the nodes, up to 2+1)");
+  app->add_option(
+      "--rs", parsed.init.rs,
+      "Pass 1+0 to disable redundancy (default: the scheme grows with the cluster, up to 2+1)");
   node.directory = kInstalledDirectory;
   app->add_option("--dir", node.directory,
-                  "Where its files go. By default the data go to /var/lib/predastore, and the "
-                  "service of the package is started")
+                  "Store the node's files here. With the default, data is stored in "
+                  "/var/lib/predastore and the systemd service is started")
       ->capture_default_str();
   add_start_option(*app, parsed.init.is_started);
   app->footer(
       "EXAMPLES\n"
-      "  Three machines, of which any one may fail:\n"
-      "    predastore cluster init --host 10.0.0.1                      on the first\n"
-      "    predastore node token n2 --host 10.0.0.2 --out n2.token      there, too\n"
-      "    predastore node join --token n2.token                        on the second\n"
-      "  and the last two for n3.\n\n"
-      "SEE ALSO\n  predastore node, predastore server, predastore status");
+      "  On the first machine:\n"
+      "    predastore cluster init --host 10.0.0.1\n"
+      "    predastore node token n2 --host 10.0.0.2 --out n2.token\n"
+      "  On the second machine:\n"
+      "    predastore node join --token n2.token\n\n"
+      "SEE ALSO\n"
+      "  predastore node, predastore server, predastore status");
   choose(*app, parsed, [&parsed] { return cluster_init(parsed.init); });
 }
 
 void add_cluster(CLI::App& root, Parsed& parsed) {
-  CLI::App* cluster =
-      root.add_subcommand("cluster", "Begin a cluster, and what is set for the whole of it");
+  CLI::App* cluster = root.add_subcommand("cluster", "Create a cluster and manage its settings");
   cluster->require_subcommand(1);
   add_cluster_init(*cluster, parsed);
-  add_options_command(*cluster, parsed, "show", "All of it", cluster_options);
-  CLI::App* set = add_options_command(*cluster, parsed, "set", "Change it", cluster_options);
-  set->add_option("--compression", parsed.options.compression, "Of buckets that do not say")
+  add_options_command(*cluster, parsed, "show", "Show cluster settings", cluster_options);
+  CLI::App* set =
+      add_options_command(*cluster, parsed, "set", "Change cluster settings", cluster_options);
+  set->add_option("--compression", parsed.options.compression,
+                  "Set the default compression of buckets")
       ->check(CLI::IsMember({"none", "lz4", "snappy", "zstd"}));
   set->add_option("--inline-max", parsed.options.inline_max_bytes,
-                  "Objects up to this many bytes go with the metadata, 0 to 65536; 0: none do. "
-                  "Those that are "
-                  "there stay, until `rs migrate`")
+                  "Store new objects up to this many bytes in the metadata; 0 disables this. `rs "
+                  "migrate` converts existing objects")
       ->check(CLI::Range(0, 65536));
-  set->add_option(
-         "--sweep", parsed.options.sweep,
-         "Whether shards that nothing names are deleted. It is to be off after metadata was "
-         "recovered by hand, until all that counts is known to be named")
+  set->add_option("--sweep", parsed.options.sweep,
+                  "Delete orphaned shards. After a metadata recovery, leave this off until you "
+                  "have verified that no objects are missing")
       ->check(CLI::IsMember({"on", "off"}));
-  set->add_option(
-         "--upgrade", parsed.options.upgrade,
-         "When the cluster uses what a new build brought, after which no earlier build can "
-         "take part: auto is a day after all nodes run one that knows it, now is as soon as "
-         "they do, hold is not before you say so")
+  set->add_option("--upgrade", parsed.options.upgrade,
+                  "Select when the feature level rises, which prevents a downgrade: one day after "
+                  "all nodes are upgraded (auto), as soon as they are (now), or not yet (hold)")
       ->check(CLI::IsMember({"auto", "now", "hold"}));
-  set->add_option("--admin", parsed.options.admin,
-                  "Whose certificates may administer the cluster: nodes (and operators), or "
-                  "operators and nobody else")
+  set->add_option(
+         "--admin", parsed.options.admin,
+         "Allow administration with operator certificates only, or with node certificates too")
       ->check(CLI::IsMember({"nodes", "operators"}));
   add_options_command(*cluster, parsed, "reconcile",
-                      "Have every node compare its drives with the metadata, now; see `status`",
+                      "Compare every node's drives with the metadata, in the background",
                       cluster_options);
   cluster->footer(
       "EXAMPLES\n"
@@ -308,54 +319,66 @@ void add_cluster(CLI::App& root, Parsed& parsed) {
 }
 
 void add_config(CLI::App& root, Parsed& parsed) {
-  CLI::App* config = root.add_subcommand("config", "Configuration files");
+  CLI::App* config = root.add_subcommand("config", "Validate configuration files");
   config->require_subcommand(1);
-  CLI::App* check = config->add_subcommand("check", "Tell everything that is wrong with a file");
-  check->add_option("FILE", parsed.config_file, "The TOML file of a node")->required();
+  CLI::App* check = config->add_subcommand("check", "List all errors in a configuration file");
+  check->add_option("FILE", parsed.config_file, "Configuration file of a node")->required();
   check->footer(
-      "Messages are FILE:LINE:COLUMN: error: TEXT; with one the exit code is 3.\n\n"
-      "EXAMPLES\n    predastore config check /etc/predastore/predastore.toml");
+      "Prints errors as FILE:LINE:COLUMN: error: TEXT, and exits with 3 if there are any.\n"
+      "Also verifies that keys match their certificates.");
+  config->footer("EXAMPLES\n    predastore config check /etc/predastore/predastore.toml");
   choose(*check, parsed, [&parsed] { return config_check(parsed.config_file); });
 }
 
 void add_cert(CLI::App& root, Parsed& parsed) {
-  CLI::App* cert = root.add_subcommand("cert", "The certificates of nodes, operators and monitors");
+  CLI::App* cert = root.add_subcommand(
+      "cert", "Manage the CA and the certificates of nodes, operators and monitors");
   cert->require_subcommand(1);
   CertOptions& options = parsed.cert;
-  CLI::App* init = cert->add_subcommand("init", "Make the authority of a new cluster");
-  init->add_option("--dir", options.directory, "Where ca.pem and ca.key go")->capture_default_str();
-  init->add_option("--cluster-id", options.cluster_id, "32 hexadecimal digits (default: random)");
-  choose(*init, parsed, [&parsed] { return cert_init(parsed.cert); });
-  CLI::App* issue = cert->add_subcommand("issue", "Make a node's certificate and key");
-  issue->add_option("--dir", options.directory, "Where ca.pem and ca.key are")
+  CLI::App* init = cert->add_subcommand("init", "Create the CA for a manual cluster setup");
+  init->add_option("--dir", options.directory, "Write ca.pem and ca.key to this directory")
       ->capture_default_str();
-  issue->add_option("--node-id", options.node_id, "16 hexadecimal digits (default: random)");
-  issue->add_option("--host", options.hosts, "A name or address of the node; may be repeated")
+  init->add_option("--cluster-id", options.cluster_id,
+                   "Set the cluster id: 32 hexadecimal digits (default: random)");
+  choose(*init, parsed, [&parsed] { return cert_init(parsed.cert); });
+  CLI::App* issue = cert->add_subcommand("issue", "Issue a node certificate and key");
+  issue->add_option("--dir", options.directory, "Read ca.pem and ca.key from this directory")
+      ->capture_default_str();
+  issue->add_option("--node-id", options.node_id,
+                    "Set the node id: 16 hexadecimal digits (default: random)");
+  issue
+      ->add_option("--host", options.hosts, "Include this host name or IP address; can be repeated")
       ->required();
-  issue->add_option("--out", options.out, "Makes OUT.pem and OUT.key")->required();
+  issue->add_option("--out", options.out, "Write OUT.pem and OUT.key")->required();
   choose(*issue, parsed, [&parsed] { return cert_issue(parsed.cert); });
   const auto add_person = [&](const char* name, const char* help, int (*run)(const CertOptions&)) {
     CLI::App* app = cert->add_subcommand(name, help);
-    app->add_option("NAME", options.name, "Letters, digits and . _ @ -")->required();
-    app->add_option("--dir", options.directory, "Where ca.pem and ca.key are")
+    app->add_option("NAME", options.name, "Name of the holder: letters, digits and . _ @ -")
+        ->required();
+    app->add_option("--dir", options.directory, "Read ca.pem and ca.key from this directory")
         ->capture_default_str();
-    app->add_option("--out", options.out, "Makes OUT.pem and OUT.key (default: NAME)");
+    app->add_option("--out", options.out, "Write OUT.pem and OUT.key (default: NAME)");
     choose(*app, parsed, [&parsed, run] { return run(parsed.cert); });
   };
-  add_person("operator", "Make the certificate of somebody who runs the cluster", cert_operator);
-  add_person("monitor", "Make a certificate that reads status, metrics and health", cert_monitor);
+  add_person("operator", "Issue a certificate with full admin access", cert_operator);
+  add_person("monitor", "Issue a certificate that can read status, metrics and health",
+             cert_monitor);
   CLI::App* renew = cert->add_subcommand(
-      "renew", "Give certificates another year; their keys stay, and running nodes take them up");
-  renew->add_option("FILE", options.files, "The certificates, PEM")->required();
-  renew->add_option("--dir", options.directory, "Where ca.pem and ca.key are")
+      "renew", "Renew certificates without changing their keys; running nodes reload them");
+  renew
+      ->add_option("FILE", options.files,
+                   "Certificates in PEM format; the files keep their owner and mode")
+      ->required();
+  renew->add_option("--dir", options.directory, "Read ca.pem and ca.key from this directory")
       ->capture_default_str();
   renew->add_option("--days", options.lifetime_days, "Set the validity period, in days from now")
       ->check(CLI::Range(1, 36500))
       ->capture_default_str();
   choose(*renew, parsed, [&parsed] { return cert_renew(parsed.cert); });
   add_revoke_command(*cert, &parsed.command);
-  CLI::App* show = cert->add_subcommand("show", "Whose certificate a file is");
-  show->add_option("FILE", options.file, "A certificate, PEM")->required();
+  CLI::App* show =
+      cert->add_subcommand("show", "Show the holder, serial number and expiry of a certificate");
+  show->add_option("FILE", options.file, "Certificate in PEM format")->required();
   choose(*show, parsed, [&parsed] { return cert_show(parsed.cert); });
   cert->footer(
       "EXAMPLES\n"
@@ -369,17 +392,19 @@ void add_cert(CLI::App& root, Parsed& parsed) {
 }
 
 void add_drive_tools(CLI::App& root, Parsed& parsed) {
-  CLI::App* check = root.add_subcommand("fsck", "Check the drives of a node that is not running");
-  auto* data = check->add_option("--data", parsed.fsck.data_directory, "The node's data directory");
+  CLI::App* check = root.add_subcommand("fsck", "Verify the drives of a stopped node");
+  auto* data = check->add_option("--data", parsed.fsck.data_directory,
+                                 "Check only the drives below this data directory");
   auto* config = check->add_option("--config", parsed.fsck.config_file,
-                                   "Or its TOML file, for drives that are elsewhere");
+                                   "Check all drives in this configuration file");
   data->excludes(config);
-  check->add_flag("--repair-kv", parsed.fsck.repair_kv, "Write the local KV anew from the files");
+  check->add_flag("--repair-kv", parsed.fsck.repair_kv,
+                  "Rebuild the shard index from the shard files");
   check->footer(
-      "Reads every shard file whole, and holds the local KV against them. Exit code 1 with a line\n"
-      "for each problem.\n\n"
+      "Verifies drive identities, shard files, shard indexes and metadata copies.\n"
+      "Prints one line per problem, and exits with 1 if there are any.\n\n"
       "EXAMPLES\n"
-      "    predastore fsck --data predastore-demo/n1/data\n"
+      "    predastore fsck --config /etc/predastore/predastore.toml\n"
       "    predastore fsck --data predastore-demo/n1/data --repair-kv");
   choose(*check, parsed, [&parsed] {
     if (parsed.fsck.data_directory.empty() && parsed.fsck.config_file.empty())
@@ -387,9 +412,10 @@ void add_drive_tools(CLI::App& root, Parsed& parsed) {
     return fsck(parsed.fsck);
   });
   CLI::App* inspect_file =
-      root.add_subcommand("inspect", "Print a shard file: header, records, footer");
-  inspect_file->add_option("FILE", parsed.shard_file, "A path that ends in shards/<name>.shard")
+      root.add_subcommand("inspect", "Print the header, records and footer of a shard file");
+  inspect_file->add_option("FILE", parsed.shard_file, "Path that ends in shards/NAME.shard")
       ->required();
+  inspect_file->footer("EXAMPLES\n    predastore inspect s3/data/drives/0/shards/NAME.shard");
   choose(*inspect_file, parsed, [&parsed] { return inspect(parsed.shard_file); });
 }
 
@@ -410,19 +436,13 @@ int fail(int code, const std::string& message) {
   return code;
 }
 
-int run(int argc, const char* const* argv) {
-  CLI::App root{"Predastore: an S3-compatible, erasure-coded object store.", "predastore"};
+namespace {
+
+void add_commands(CLI::App& root, Parsed& parsed) {
+  root.name("predastore");
+  root.description("Predastore: an S3-compatible, erasure-coded object store.");
   root.require_subcommand(1);
   root.set_version_flag("--version", version_text());
-  root.footer(
-      "EXAMPLES\n"
-      "    predastore server /tmp/s3       an S3 server for this machine\n"
-      "    predastore demo                 a local cluster of three nodes\n"
-      "    predastore status               how it is\n"
-      "    predastore demo --help          kill, pause and start its nodes\n\n"
-      "Exit codes: 0 ok, 1 failed, 2 usage, 3 configuration, 4 not found, 6 unreachable,\n"
-      "10 degraded, 11 unavailable, 130 interrupted.");
-  Parsed parsed;
   add_server_commands(root, &parsed.command);
   add_demo(root, parsed);
   add_status(root, parsed);
@@ -432,6 +452,7 @@ int run(int argc, const char* const* argv) {
   add_config(root, parsed);
   add_cert(root, parsed);
   add_drive_tools(root, parsed);
+  add_debug_commands(root, &parsed.command);
   bench::add_command(root, &parsed.command);
   add_growth_commands(root, &parsed.command);
   add_heal_commands(root, &parsed.command);
@@ -443,6 +464,30 @@ int run(int argc, const char* const* argv) {
     print_version();
     return kExitOk;
   });
+  root.footer(
+      "EXAMPLES\n"
+      "    predastore server ./s3    # run a single node\n"
+      "    predastore demo           # run a local cluster of three nodes\n"
+      "    predastore status         # show cluster health\n"
+      "    predastore version\n\n"
+      "Exit codes: 0 ok, 1 failed, 2 usage, 3 configuration, 4 not found, 6 unreachable,\n"
+      "10 degraded, 11 unavailable, 130 interrupted.");
+  distribute_examples(root);
+}
+
+}  // namespace
+
+void visit_command_tree(const std::function<void(CLI::App&)>& visit) {
+  CLI::App root;
+  Parsed parsed;
+  add_commands(root, parsed);
+  visit(root);
+}
+
+int run(int argc, const char* const* argv) {
+  CLI::App root;
+  Parsed parsed;
+  add_commands(root, parsed);
   try {
     root.parse(argc, argv);
   } catch (const CLI::ParseError& error) {
@@ -453,7 +498,7 @@ int run(int argc, const char* const* argv) {
   } catch (const std::system_error& error) {
     // EPIPE is of fmt::print: nobody reads the output any more.
     if (error.code().value() == EPIPE) return kExitFailed;
-    return fail(kExitFailed, fmt::format("the system refuses: {}", error.what()));
+    return fail(kExitFailed, fmt::format("a system call failed: {}", error.what()));
   }
 }
 

@@ -22,7 +22,7 @@ void print(const std::string& drive, const shard::FsckReport& report) {
     fmt::print("{}: and {} more\n", drive, report.problems.size() - kProblemsShown);
   fmt::print("{}: {} files, {} records, {} shards, {} bytes used, {} live{}; {} problems\n", drive,
              report.file_count, report.record_count, report.shard_count, report.used_bytes,
-             report.live_bytes, report.is_index_repaired ? ", kv written anew" : "",
+             report.live_bytes, report.is_index_repaired ? ", index rebuilt" : "",
              report.problems.size());
 }
 
@@ -46,7 +46,7 @@ Task<Result<NodeDrives>> find_drives(Environment env, FsckCommand options) {
   }
   const std::string drives = options.data_directory + "/drives";
   PREDA_CO_TRY(const auto names, co_await env.files.list(drives));
-  if (names.empty()) co_return make_error(ErrorCode::NotFound, "no drive in " + drives);
+  if (names.empty()) co_return make_error(ErrorCode::NotFound, "found no drive in " + drives);
   found.config.data_dir = options.data_directory;
   for (const std::string& name : names) {
     found.places.push_back({drives + "/" + name, "drives/" + name});
@@ -111,8 +111,8 @@ int fsck(const FsckCommand& options) {
                      : problems.error().code == ErrorCode::InvalidArgument ? kExitConfig
                                                                            : kExitFailed;
     return fail(code, problems.error().to_string() +
-                          " (--data is a node's data directory, --config its file; the node must "
-                          "not be running)");
+                          ". Check that the node is stopped, and that --data is its data directory "
+                          "or --config its configuration file");
   }
   return *problems == 0 ? kExitOk : kExitFailed;
 }

@@ -81,8 +81,8 @@ Result<void> give_to_service(const std::string& directory) {
     if (name == "ca.key" || name == "operator.key") continue;
     if (::lchown(entry.path().c_str(), owner.st_uid, owner.st_gid) != 0)
       return make_error(ErrorCode::Io,
-                        fmt::format("cannot give {} to the owner of {}: {}", entry.path().string(),
-                                    directory, std::strerror(errno)));
+                        fmt::format("cannot change the owner of {} to the owner of {}: {}",
+                                    entry.path().string(), directory, std::strerror(errno)));
   }
   if (error)
     return make_error(ErrorCode::Io, fmt::format("cannot read {}: {}", directory, error.message()));
@@ -132,8 +132,8 @@ Result<bool> start_node(const std::string& config_file, bool is_wanted) {
   std::fflush(stdout);
   if (run_systemctl() != 0)
     return make_error(ErrorCode::Internal,
-                      fmt::format("{0} could not be started: journalctl -u {0}", kUnit));
-  fmt::print("the node runs, and starts with this machine ({})\n", kUnit);
+                      fmt::format("failed to start {0}. See `journalctl -u {0}`", kUnit));
+  fmt::print("started {} and enabled it at boot\n", kUnit);
   return true;
 }
 

@@ -59,7 +59,7 @@ int bucket_options(const OptionsCommand& command) {
   const bool is_change = command.action == "set";
   const bool is_one = is_change || !command.bucket.empty();
   if (is_one && !is_bucket_name(command.bucket))
-    return fail(kExitUsage, fmt::format("\"{}\" is no name of a bucket", command.bucket));
+    return fail(kExitUsage, fmt::format("\"{}\" is not a valid bucket name", command.bucket));
   const ClusterChoice cluster = chosen_cluster(command);
   if (!is_one) return call_cluster(cluster, api::kListBuckets).print(cluster, print_buckets);
   if (!is_change)
@@ -69,7 +69,7 @@ int bucket_options(const OptionsCommand& command) {
   if (!command.rs.empty()) request.rs = command.rs;
   if (!command.quota.empty()) request.quota = command.quota;
   if (api::has_no_fields(request))
-    return fail(kExitUsage, "say what is to be set, such as --compression zstd");
+    return fail(kExitUsage, "specify a setting to change, such as --compression zstd");
   return call_cluster(cluster, api::kSetBucket, {command.bucket}, request)
       .print(cluster, print_bucket);
 }
@@ -86,7 +86,7 @@ int cluster_options(const OptionsCommand& command) {
   if (!command.upgrade.empty()) request.upgrade = command.upgrade;
   if (!command.admin.empty()) request.admin = command.admin;
   if (api::has_no_fields(request))
-    return fail(kExitUsage, "say what is to be set, such as --compression zstd");
+    return fail(kExitUsage, "specify a setting to change, such as --compression zstd");
   return print_settings(cluster, call_cluster(cluster, api::kSetCluster, {}, request));
 }
 

@@ -17,8 +17,8 @@
 #include "cli/server/cluster_secret.h"
 #include "cli/server/config_update.h"
 #include "cli/server/new_node.h"
-#include "node/drives/mount_points.h"
 #include "node/drives/drive_sections.h"
+#include "node/drives/mount_points.h"
 #include "node/drives/new_drive.h"
 
 namespace predastore::cli {
@@ -100,10 +100,10 @@ Result<node::Config> apply_plan(const ServerSettings& settings, DriveSurvey& sur
     fmt::print("updated {}\n", config.path);
   }
   if (!plan.new_drives.empty())
-    fmt::print("new drives of the node in {}: {}\n", plan.files.home,
+    fmt::print("added drives to the node in {}: {}\n", plan.files.home,
                fmt::join(plan.new_drives, ", "));
   if (config.s3_address != planned.s3_address)
-    fmt::print("the node moves to {}\n", config.s3_address);
+    fmt::print("changed the S3 address to {}\n", config.s3_address);
   PREDA_CHECK(mend(config));
   return config;
 }
@@ -111,9 +111,11 @@ Result<node::Config> apply_plan(const ServerSettings& settings, DriveSurvey& sur
 Result<std::vector<std::string>> find_directories(const ServerSettings& settings,
                                                   DriveSurvey& survey) {
   if (!settings.listen && settings.s3_port != 0 && settings.s3_port <= kClusterPortBelow)
-    return make_error(ErrorCode::InvalidArgument,
-                      fmt::format("--s3-port is to be above {}, since other ports lie below it",
-                                  kClusterPortBelow));
+    return make_error(
+        ErrorCode::InvalidArgument,
+        fmt::format(
+            "--s3-port must be above {}, because the cluster and admin ports are derived from it",
+            kClusterPortBelow));
   std::vector<std::string> found;
   for (const std::string& name : settings.directories) {
     std::string directory = survey.at(name).path;
@@ -121,10 +123,12 @@ Result<std::vector<std::string>> find_directories(const ServerSettings& settings
       const bool is_within =
           (directory + "/").starts_with(other + "/") || (other + "/").starts_with(directory + "/");
       if (is_within)
-        return make_error(ErrorCode::InvalidArgument,
-                          directory == other
-                              ? fmt::format("{} is named twice", directory)
-                              : fmt::format("{} and {} lie in each other", other, directory));
+        return make_error(
+            ErrorCode::InvalidArgument,
+            directory == other
+                ? fmt::format("{} is specified twice", directory)
+                : fmt::format("{} and {} overlap. Use a separate directory for each drive", other,
+                              directory));
     }
     found.push_back(std::move(directory));
   }

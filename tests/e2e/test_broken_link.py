@@ -35,7 +35,7 @@ class BrokenLink(unittest.TestCase):
         return self.cluster.boto3(node, config={"retries": {"max_attempts": 0}})
 
     def is_link_reported(self):
-        return any("does not reach" in reason for reason in self.cluster.status()[1]["reasons"])
+        return any("cannot reach node" in reason for reason in self.cluster.status()[1]["reasons"])
 
     def test_new_objects_are_readable_through_every_node(self):
         follower = self.leader % 3 + 1

@@ -187,7 +187,7 @@ class WithCluster(harness.ClusterTest):
         self.assertEqual(openapi.check_routes(client, document), [])
 
     def test_a_round_trip_through_every_node(self):
-        self.assertIn("all good", self.cluster.demo("check").stdout)
+        self.assertIn("check passed", self.cluster.demo("check").stdout)
 
     def test_the_benchmark_moves_the_right_bytes_in_every_mode(self):
         sizes = {"list": "0", "multipart": "11MiB", "mixed": "4KiB:70,300KiB:30"}
@@ -211,7 +211,7 @@ class WithCluster(harness.ClusterTest):
         with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as stranger:
             for payload in (b"", b"x", b"\xc0" + b"\0" * 1199, bytes(range(256)) * 4):
                 stranger.sendto(payload, ("127.0.0.1", self.cluster.s3_port - harness.CLUSTER_BELOW))
-        self.assertIn("all good", self.cluster.demo("check").stdout)
+        self.assertIn("check passed", self.cluster.demo("check").stdout)
 
 
 if __name__ == "__main__":

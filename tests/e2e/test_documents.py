@@ -85,6 +85,8 @@ class Documents(unittest.TestCase):
             pasted = next(line for line in process.stdout if "export " in line)
             harness.wait_for("S3 answers", lambda: subprocess.run(self.network.command(1, "curl", "-s", "http://127.0.0.1:9000"),
                                                                  capture_output=True, check=False).returncode == 0, 60)
+            for status in {"predastore status", *re.findall("`(predastore status.*?)`", (harness.ROOT / "README.md").read_text(encoding="utf-8"))}:
+                harness.wait_for(status, lambda: "1 of 1 nodes up" in self.on("n1", f"{status} || true"), 60)
             if shutil.which("aws") is None:
                 self.skipTest("aws is missing; the server runs")
             self.assertTrue(self.on("n1", f"{pasted}\n{client}").endswith("hello\n"))

@@ -119,7 +119,7 @@ class ThreeNodes(WithDrives):
         self.assertEqual(self.drive("remove", "/nowhere", check=False).returncode, 4)
         self.assertIn("works", self.refuse("replace", places[0]))
         self.cluster.kill(1)
-        self.assertIn("no node took the request", self.refuse("remove", places[0]))
+        self.assertIn("no node accepted the request", self.refuse("remove", places[0]))
         self.cluster.start(1)
         self.cluster.wait_healthy()
 

@@ -79,7 +79,7 @@ class ADriveDies(JoinedClusterTest):
         self.assertEqual(status["failures_left"], 1)
         self.assertTrue(any("was given up" in text for text in status["warnings"]), status["warnings"])
         text = self.cluster.run("status", "--dir", self.cluster.dir).stdout
-        self.assertRegex(text, r"drives/1 +given up")
+        self.assertRegex(text, r"drives/1 +lost")
         for gone, others in ((3, (1, 2)), (1, (2, 3))):
             self.cluster.kill(gone)
             for number in others:

@@ -130,7 +130,7 @@ class DriveRoutes(harness.ClusterTest):
     def test_the_cli_edits_the_file_for_a_stopped_or_sandboxed_server(self):
         path = self.cluster.base / "offline"
         self.cluster.kill(2)
-        self.assertIn("the file is changed", self.local("add", path, check=False).stderr)
+        self.assertIn("file was updated", self.local("add", path, check=False).stderr)
         self.addCleanup(self.cluster.start, 2)
         script = (
             'mount --bind "$1/data" "$1/data" && mount --rbind "$1" "$1" '

@@ -184,7 +184,7 @@ class FirstNodes(unittest.TestCase):
         for worker in workers:
             worker.start()
 
-        self.assertIn("by itself", machines.join(2))
+        self.assertIn("automatically", machines.join(2))
         harness.wait_for("the scheme follows", lambda: self.rs_of("grows") == "1+1", 300)
         machines.kill(1)  # while objects follow; it has the only vote
         machines.start(1)

@@ -100,7 +100,7 @@ class Hosts(unittest.TestCase):
 
                 def is_named():
                     code, status = self.cluster.status()
-                    return code == 10 and any("does not reach" in reason for reason in status["reasons"])
+                    return code == 10 and any("cannot reach node" in reason for reason in status["reasons"])
                 harness.wait_for("status names the path", is_named, 30)
                 self.assertEqual(self.health(follower), 200)  # it serves through the third
                 self.network.heal()

@@ -88,7 +88,7 @@ class Https(harness.ClusterTest):
         self.assertEqual(done.stdout, b"over https")
 
     def test_the_demo_itself_and_its_nodes(self):
-        self.assertIn("all good", self.cluster.demo("check").stdout)
+        self.assertIn("check passed", self.cluster.demo("check").stdout)
         self.cluster.kill(3)
         self.cluster.start(3)
         self.assertIn("AWS_CA_BUNDLE=", self.cluster.demo("env").stdout)

@@ -63,7 +63,7 @@ class Join(Growing):
 
         self.assert_refused(self.join(token[:600] + token[604:], home, check=False), "damaged")
         self.assert_refused(self.join(token.replace("-2.", "-7.", 1), home, check=False), "version 7")
-        self.assert_refused(self.join("hello", home, check=False), "no join token")
+        self.assert_refused(self.join("hello", home, check=False), "not a join token")
         self.assertFalse(home.exists())
 
         broken = "\n".join(token[at:at + 76] for at in range(0, len(token), 76))  # as mail brings it
@@ -81,7 +81,7 @@ class Join(Growing):
         elsewhere = self.cluster.base / "elsewhere"
         self.assert_refused(self.join(token, elsewhere, check=False), "used already")
         self.assertEqual([path.name for path in self.cluster.base.glob("elsewhere*")], [])
-        self.assert_refused(self.join(token, home, check=False), "is a node's already")
+        self.assert_refused(self.join(token, home, check=False), "already contains a node")
 
         self.cluster.nodes += 1
         self.cluster.start(4)

@@ -126,7 +126,7 @@ class Roles(harness.ClusterTest):
         warnings = lambda: "\n".join(self.cluster.status()[1]["warnings"])
         self.assertNotIn("certificate", warnings())
         self.shorten(certificate)
-        harness.wait_for("status warns", lambda: "the certificate of node n2 (serial 4711) ends at" in warnings(), 20)
+        harness.wait_for("status warns", lambda: "the certificate of node n2 (serial 4711) expires at" in warnings(), 20)
         self.cluster.run("cert", "renew", certificate, "--dir", self.cluster.dir)
         harness.wait_for("it is in use", lambda: "certificate" not in warnings(), 20)
         # By itself where the authority's key is: when the node starts, and once an hour.

@@ -128,8 +128,8 @@ class ServerDirectory(unittest.TestCase):
         other.mkdir()
         (other / "letter").write_text("dear")
         self.assertIn("has other files", self.refuse(self.directory, other))
-        self.assertIn("named twice", self.refuse(self.directory, f"{self.directory}/"))
-        self.assertIn("lie in each other", self.refuse(self.directory, self.directory / "below"))
+        self.assertIn("specified twice", self.refuse(self.directory, f"{self.directory}/"))
+        self.assertIn("overlap", self.refuse(self.directory, self.directory / "below"))
         self.assertEqual(list(self.directory.iterdir()), [])
         self.assertEqual([path.name for path in other.iterdir()], ["letter"])
 
@@ -180,7 +180,7 @@ class ServerDirectory(unittest.TestCase):
         self.process = self.serve()
         self.first_answer()
         harness.wait_for("the new drive has the lost shards", lambda: self.status().get("drive_failures_left") == 1, 240)
-        self.assertIn("is a drive of a node that is not here", self.refuse(self.directories[0]))
+        self.assertIn("is a drive of a node whose configuration was not found", self.refuse(self.directories[0]))
 
     def test_three_directories_are_three_drives(self):
         ledger = Ledger()
@@ -196,7 +196,7 @@ class ServerDirectory(unittest.TestCase):
         self.assertIn("exclude each other", self.refuse(self.directory, "--config", "x.toml"))
         self.assertIn("exclude each other", self.refuse(self.directory, env={"PREDASTORE_CONFIG": "x.toml"}))
         self.assertIn("a DIR, or --config", self.refuse())
-        self.assertIn("go with DIR", self.refuse("--config", "x.toml", "--host", "10.0.0.1"))
+        self.assertIn("require DIR", self.refuse("--config", "x.toml", "--host", "10.0.0.1"))
         self.assertFalse(self.directory.exists())
 
     @unittest.skipIf(os.geteuid() != 0, "a file over /etc/fstab needs root")

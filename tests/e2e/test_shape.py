@@ -62,7 +62,7 @@ class Shape(harness.ClusterTest):
         said = self.command(*words, "--dry-run", check=False)
         self.assertEqual(self.shape(), before, words)
         self.assertEqual(said.returncode, 1 if plan["refused"] else 0, said)
-        for part in ("moves ", "nodes that may fail: ", " meanwhile, ", "nothing was changed"):
+        for part in ("moves ", "nodes that may fail: ", " during the change, ", "nothing was changed"):
             self.assertIn(part, said.stdout, words)
         for objection in plan["objections"]:
             self.assertIn(objection["reason"], said.stdout)

@@ -8,6 +8,7 @@
 #include <memory>
 
 #include "cli/bench/runner.h"
+#include "cli/cluster/cluster_lookup.h"
 #include "cli/commands.h"
 #include "cli/demo/demo_layout.h"
 #include "cli/exit_codes.h"
@@ -29,18 +30,30 @@ struct Words {
   std::string part_size = "16MiB";
   std::string payload = "unsigned";
   std::string output = "table";
+  std::string config_file;
   std::string directory;
   Options options;
 };
 
-Result<void> use_demo(Words& words) {
-  PREDA_TRY(const DemoLayout demo, load_demo(words.directory));
-  PREDA_TRY(const node::RootKey key, node::load_root_key(demo.nodes.front().root_key_file));
+Result<void> use_cluster(Words& words) {
+  PREDA_TRY(const ClusterLocation location, locate_cluster(words.config_file, words.directory));
+  PREDA_TRY(const node::Config config, config_of_cluster(location.config_file, {}));
   Options& options = words.options;
-  options.access_key_id = key.access_key_id;
-  options.secret_access_key = key.secret_access_key;
-  options.region = demo.nodes.front().region;
+  if (!config.root_key_file.empty()) {
+    PREDA_TRY(const node::RootKey key, node::load_root_key(config.root_key_file));
+    options.access_key_id = key.access_key_id;
+    options.secret_access_key = key.secret_access_key;
+  }
+  options.region = config.region;
   if (!options.endpoints.empty()) return {};
+  if (location.demo_directory.empty()) {
+    const char* const scheme = config.s3_tls_certificate_file.empty() ? "http://" : "https://";
+    for (const node::NodeEntry& entry : config.nodes) {
+      if (entry.id == config.node_id) options.endpoints.push_back(scheme + entry.s3_address);
+    }
+    return {};
+  }
+  PREDA_TRY(const DemoLayout demo, load_demo(location.demo_directory));
   for (std::uint32_t number = 1; number <= demo.nodes.size(); ++number) {
     PREDA_TRY(const S3Endpoint endpoint, demo.s3_endpoint(number));
     options.endpoints.push_back(endpoint.url());
@@ -71,12 +84,14 @@ Result<Options> checked(Words& words) {
   options.sign_payload = words.payload == "signed";
   options.is_json = words.output == "json";
   options.show_progress = !options.is_json && isatty(STDERR_FILENO) == 1;
-  if (!words.directory.empty()) {
-    PREDA_CHECK(use_demo(words));
+  // A benchmark loads its target, so the target is never selected implicitly.
+  if (!words.directory.empty() || !words.config_file.empty()) {
+    PREDA_CHECK(use_cluster(words));
   }
   if (options.endpoints.empty())
-    return make_error(ErrorCode::InvalidArgument,
-                      "where to? Give --endpoint, AWS_ENDPOINT_URL, or --dir of a demo cluster");
+    return make_error(
+        ErrorCode::InvalidArgument,
+        "no endpoint was specified. Pass --endpoint, --dir or --config, or set AWS_ENDPOINT_URL");
   std::string missing;
   if (options.access_key_id.empty()) missing = "--access-key or AWS_ACCESS_KEY_ID";
   if (options.secret_access_key.empty())
@@ -84,14 +99,16 @@ Result<Options> checked(Words& words) {
         std::string{missing.empty() ? "" : ", and "} + "--secret-key or AWS_SECRET_ACCESS_KEY";
   if (!missing.empty())
     return make_error(ErrorCode::InvalidArgument,
-                      "with which access key? Give " + missing + ", or --dir of a demo cluster");
+                      "credentials are missing. Specify " + missing +
+                          ", or select a cluster with --dir or --config");
   if (!is_safe_in_a_path(options.bucket + options.prefix))
     return make_error(ErrorCode::InvalidArgument,
-                      "--bucket and --prefix may have letters, digits, and . _ - / only");
+                      "--bucket and --prefix may contain only letters, digits and . _ - /");
   if (options.mode == Mode::ranged && (options.range_bytes == 0 || options.sizes.max() == 0))
-    return make_error(ErrorCode::InvalidArgument, "a range of nothing cannot be read");
+    return make_error(ErrorCode::InvalidArgument,
+                      "--range-size and --size must be greater than 0 in ranged mode");
   if (options.mode == Mode::multipart && options.part_bytes < (5u << 20))
-    return make_error(ErrorCode::InvalidArgument, "S3 takes parts from 5MiB on (--part-size)");
+    return make_error(ErrorCode::InvalidArgument, "--part-size must be at least 5MiB");
   return options;
 }
 
@@ -109,50 +126,63 @@ int run(Words& words) {
 
 void add_where(CLI::App& app, Words& words) {
   Options& options = words.options;
-  app.add_option("--endpoint", options.endpoints, "http://HOST:PORT; more than one: in turn")
+  app.add_option("--endpoint", options.endpoints,
+                 "Send requests to this URL; repeat to use several endpoints")
       ->delimiter(',')
       ->envname("AWS_ENDPOINT_URL");
-  app.add_option("--access-key", options.access_key_id, "Access key id")
+  app.add_option("--access-key", options.access_key_id, "Sign with this access key id")
       ->envname("AWS_ACCESS_KEY_ID");
-  app.add_option("--secret-key", options.secret_access_key, "Its secret")
+  app.add_option("--secret-key", options.secret_access_key, "Sign with this secret key")
       ->envname("AWS_SECRET_ACCESS_KEY");
-  app.add_option("--region", options.region, "Region that is signed for")
+  app.add_option("--region", options.region, "Sign for this region")
       ->envname("AWS_DEFAULT_REGION")
       ->capture_default_str();
-  app.add_option("--ca-file", options.ca_file, "For https: the authority's certificate, PEM");
-  app.add_option("--dir", words.directory, "A local cluster of `demo`, instead of these");
-  app.add_option("--bucket", options.bucket, "Made when it is not there")->capture_default_str();
-  app.add_option("--prefix", options.prefix, "Of all keys")->capture_default_str();
+  app.add_option("--ca-file", options.ca_file, "Trust the CA in this PEM file for HTTPS");
+  app.add_option("--dir", words.directory,
+                 "Use the endpoints and root key of this server or demo directory");
+  app.add_option("--config", words.config_file,
+                 "Use the endpoint and root key of the node with this configuration file");
+  app.add_option("--bucket", options.bucket, "Use this bucket, and create it if necessary")
+      ->capture_default_str();
+  app.add_option("--prefix", options.prefix, "Add this prefix to all object keys")
+      ->capture_default_str();
 }
 
 void add_load(CLI::App& app, Words& words) {
   Options& options = words.options;
-  app.add_option("--size", words.size, "Of objects: 64KiB, or a mix, 4KiB:70,1MiB:30")
+  app.add_option("--size", words.size,
+                 "Set the object size, such as 64KiB, or a weighted mix, such as 4KiB:70,1MiB:30")
       ->capture_default_str();
-  app.add_option("--concurrency", options.concurrency, "Connections with one request each")
+  app.add_option("--concurrency", options.concurrency, "Set the number of concurrent requests")
       ->check(CLI::Range(1u, 10'000u))
       ->capture_default_str();
-  app.add_option("--duration", words.duration, "How long is measured")->capture_default_str();
-  app.add_option("--warm-up", words.warm_up, "How long not yet")->capture_default_str();
-  app.add_option("--objects", options.objects, "Made before, for modes that read or delete");
-  app.add_option("--requests", options.requests_max, "Stop after so many");
+  app.add_option("--duration", words.duration, "Measure for this duration")->capture_default_str();
+  app.add_option("--warm-up", words.warm_up, "Run for this duration before measuring")
+      ->capture_default_str();
+  app.add_option("--objects", options.objects,
+                 "Create this many objects for modes that read or delete");
+  app.add_option("--requests", options.requests_max, "Stop after this many requests");
   app.add_option("--rate", options.rate_per_s,
-                 "Requests a second that are due whatever the server does; latency then counts "
-                 "from when they were due")
+                 "Schedule this many requests per second (open loop), and measure latency from the "
+                 "scheduled time")
       ->check(CLI::NonNegativeNumber);
   app.add_option("--timeout", words.timeout,
-                 "After which a client gives up and closes its connection (default: none)");
-  app.add_flag("--each-second", options.shows_seconds, "The answers of each second, too");
-  app.add_option("--range-size", words.range_size, "Of `ranged`")->capture_default_str();
-  app.add_option("--part-size", words.part_size, "Of `multipart`")->capture_default_str();
-  app.add_option("--payload", words.payload, "unsigned, or signed with the SHA-256 of each body")
+                 "Abort a request after this duration (default: no timeout)");
+  app.add_flag("--each-second", options.shows_seconds,
+               "Also print the request counts of each second");
+  app.add_option("--range-size", words.range_size, "Set the range size of ranged mode")
+      ->capture_default_str();
+  app.add_option("--part-size", words.part_size, "Set the part size of multipart mode")
+      ->capture_default_str();
+  app.add_option("--payload", words.payload,
+                 "Select whether signatures include the SHA-256 of the body")
       ->check(CLI::IsMember({"unsigned", "signed"}))
       ->capture_default_str();
-  app.add_flag("--verify", options.verify, "Compare every byte that is read");
+  app.add_flag("--verify", options.verify, "Verify all downloaded data");
   app.add_flag("--prepared", options.is_prepared,
-               "The objects are there from an earlier run with --keep: make and remove none");
-  app.add_flag("--keep", options.keep, "Leave the objects there");
-  app.add_option("--output", words.output, "table or json")
+               "Reuse the objects of an earlier run with --keep, and do not delete them");
+  app.add_flag("--keep", options.keep, "Keep the objects after the run");
+  app.add_option("--output", words.output, "Select the output format")
       ->check(CLI::IsMember({"table", "json"}))
       ->capture_default_str();
 }
@@ -161,22 +191,22 @@ void add_load(CLI::App& app, Words& words) {
 
 void add_command(CLI::App& root, std::function<int()>* command) {
   auto words = std::make_shared<Words>();
-  CLI::App* app = root.add_subcommand("bench", "Measure an S3 server under load");
+  CLI::App* app = root.add_subcommand("bench", "Benchmark an S3 server");
   app->add_option("MODE", words->mode,
                   "get, put, mixed, list, stat, delete, multipart, ranged or hot-key")
       ->required();
   add_where(*app, *words);
   add_load(*app, *words);
   app->footer(
-      "Works with any S3 server. Exit code 1 when a request failed.\n\n"
+      "Works with any S3 server. Exits with 1 if a request failed.\n\n"
       "EXAMPLES\n"
       "    predastore bench put --dir predastore-demo --size 64MiB --concurrency 8\n"
       "    predastore bench get --endpoint http://127.0.0.1:9000 --size 4KiB --concurrency 64\n"
       "    predastore bench mixed --size 4KiB:70,1MiB:30 --rate 500 --duration 60s\n"
-      "    predastore bench put --size 4KiB --rate 5000 --concurrency 2000 --timeout 1s "
-      "--each-second\n"
+      "    predastore bench put --rate 5000 --concurrency 2000 --timeout 1s --each-second\n"
       "    predastore bench list --objects 100000 --size 0 --output json\n\n"
-      "SEE ALSO\n  predastore demo, docs/reference/performance.md");
+      "SEE ALSO\n"
+      "  predastore demo, docs/reference/performance.md");
   app->callback([words, command] { *command = [words] { return run(*words); }; });
 }
 

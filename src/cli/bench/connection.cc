@@ -112,7 +112,7 @@ Task<Result<void>> Connection::read_body(const Call& call, Answer* answer) {
       answer->text += piece.text();
     if (is_compared &&
         !pattern_.matches(call.key, call.pattern_offset_bytes + answer->body_bytes, piece.bytes()))
-      co_return make_error(ErrorCode::Corruption, "wrong bytes in " + call.key);
+      co_return make_error(ErrorCode::Corruption, "data mismatch in object " + call.key);
     answer->body_bytes += piece.size();
   }
   co_return Result<void>{};

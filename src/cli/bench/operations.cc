@@ -86,7 +86,7 @@ Task<Result<Done>> Operations::get_range(std::string key, std::uint64_t offset_b
   call.range = fmt::format("bytes={}-{}", offset_bytes, offset_bytes + size_bytes - 1);
   PREDA_CO_TRY(const Answer answer, co_await connection_.send(std::move(call)));
   if (answer.status != 206 || answer.body_bytes != size_bytes)
-    co_return make_error(ErrorCode::Corruption, "not the range that was asked for");
+    co_return make_error(ErrorCode::Corruption, "the response does not match the requested range");
   co_return Done{answer.body_bytes, 0, answer.first_byte};
 }
 

@@ -40,7 +40,8 @@ Result<Mode> parse_mode(const std::string& text) {
     if (text == name) return mode;
     known += known.empty() ? name : std::string(", ") + name;
   }
-  return make_error(ErrorCode::InvalidArgument, "unknown mode \"" + text + "\": one of " + known);
+  return make_error(ErrorCode::InvalidArgument,
+                    "unknown mode \"" + text + "\". Use one of " + known);
 }
 
 std::string name_of(Mode mode) {
@@ -71,8 +72,9 @@ Result<std::uint64_t> parse_size(const std::string& text) {
         return static_cast<std::uint64_t>(bytes);
     }
   }
-  return make_error(ErrorCode::InvalidArgument,
-                    "\"" + text + "\" is no size: write it like 64KiB, 10MiB or 4096");
+  return make_error(
+      ErrorCode::InvalidArgument,
+      "\"" + text + "\" is not a valid size. Use a value such as 64KiB, 10MiB or 4096");
 }
 
 std::string size_text(std::uint64_t bytes) {
@@ -97,8 +99,9 @@ Result<Duration> parse_duration(const std::string& text) {
         return Duration(static_cast<std::int64_t>(number * factor));
     }
   }
-  return make_error(ErrorCode::InvalidArgument,
-                    "\"" + text + "\" is no duration: write it like 30s, 500ms or 2m");
+  return make_error(
+      ErrorCode::InvalidArgument,
+      "\"" + text + "\" is not a valid duration. Use a value such as 30s, 500ms or 2m");
 }
 
 Result<SizeMix> SizeMix::parse(const std::string& text) {
@@ -116,8 +119,9 @@ Result<SizeMix> SizeMix::parse(const std::string& text) {
           std::from_chars(weight.data(), weight.data() + weight.size(), parsed.weight);
       if (error != std::errc{} || rest != weight.data() + weight.size() || parsed.weight == 0 ||
           parsed.weight > 1'000'000)
-        return make_error(ErrorCode::InvalidArgument,
-                          "\"" + weight + "\" is no weight of a size: a number from 1 on");
+        return make_error(
+            ErrorCode::InvalidArgument,
+            "\"" + weight + "\" is not a valid weight. Use an integer from 1 to 1000000");
       entry.resize(colon);
     }
     PREDA_TRY(parsed.size_bytes, parse_size(entry));

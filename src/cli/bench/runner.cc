@@ -109,7 +109,7 @@ Task<Result<Done>> Runner::perform(Worker* worker, Work work) {
       co_return co_await operations.get_range(work.key, offset, size);
     }
   }
-  co_return make_error(ErrorCode::Internal, "no such work");
+  co_return make_error(ErrorCode::Internal, "unknown benchmark operation");
 }
 
 Instant Runner::next_due() {
@@ -205,7 +205,8 @@ Task<Result<void>> Runner::prepare() {
   for (const auto& worker : workers_) group.spawn(prepare_some(worker.get()));
   static_cast<void>(co_await group.join());
   if (!prepare_error_.empty())
-    co_return make_error(ErrorCode::Unavailable, "cannot make the objects: " + prepare_error_);
+    co_return make_error(ErrorCode::Unavailable,
+                         "cannot create the benchmark objects: " + prepare_error_);
   co_return Result<void>{};
 }
 
@@ -220,7 +221,8 @@ Task<void> Runner::clean_up() {
     std::vector<std::string> some(begin, begin + static_cast<std::ptrdiff_t>(count));
     const Result<Done> removed = co_await workers_.front()->operations.remove_all(std::move(some));
     if (!removed) {
-      fmt::print(stderr, "bench: objects are left: {}\n", removed.error().detail);
+      fmt::print(stderr, "bench: failed to delete the benchmark objects: {}\n",
+                 removed.error().detail);
       co_return;
     }
   }

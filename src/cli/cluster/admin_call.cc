@@ -52,7 +52,7 @@ RawReply call_cluster(const ClusterChoice& cluster, std::string_view method, std
   if (response->status >= 400) return {fail(exit_code_of(response->status), response->error())};
   std::string json = printable_json(response->body);
   if (api::Empty any; response->status != 204 && !decode_json(json, any))
-    return {fail(kExitFailed, "the answer is no JSON object")};
+    return {fail(kExitFailed, "the admin API returned invalid JSON. Check the server's log")};
   return {kExitOk, std::move(json)};
 }
 

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <filesystem>
 #include <list>
 #include <memory>
 #include <set>
@@ -14,8 +13,6 @@
 #include "cli/cluster/certificate_report.h"
 #include "cli/cluster/identity.h"
 #include "cli/cluster/status_view.h"
-#include "cli/demo/demo_layout.h"
-#include "cli/installed.h"
 #include "cluster/members/members_file.h"
 #include "env/run_task.h"
 #include "env/sync.h"
@@ -61,6 +58,7 @@ class Questions {
     if (const auto own = crypto::holder_of(options_.tls->identity.cert_pem))
       certificates_.add_client(*own);
     StatusAnswer answer{std::move(all.json), std::move(all.state), std::move(problems_), {}};
+    answer.views = std::move(views_);
     certificates_.apply_to(answer);
     co_return answer;
   }
@@ -103,7 +101,7 @@ class Questions {
     if (!response) co_return std::move(response).error();
     if (response->head.status != 200)
       co_return make_error(ErrorCode::Unavailable,
-                           fmt::format("it answered {}", response->head.status));
+                           fmt::format("the admin API returned HTTP {}", response->head.status));
     std::string status{response->body.text()};
     certificates_.add_node(node.name, presented, status);
     co_return status;
@@ -163,10 +161,13 @@ Task<Result<AdminAnswer>> try_nodes(Environment env, http::ClientOptions options
     if (attempt.is_open)
       co_return make_error(
           ErrorCode::Internal,
-          problem + "; whether it was done is not known, look before you repeat it");
+          problem +
+              ". The outcome is unknown: check whether the change was applied before you retry");
     problems += (problems.empty() ? "" : "\n  ") + problem;
   }
-  co_return make_error(ErrorCode::Unavailable, "no node took the request:\n  " + problems);
+  co_return make_error(
+      ErrorCode::Unavailable,
+      "no node accepted the request. Check the cluster with `predastore status`:\n  " + problems);
 }
 
 // A whole answer or none: the server ends it without its last chunk when something fails.
@@ -215,7 +216,7 @@ Task<Result<void>> fetch_from_any(Environment env, http::ClientOptions options,
     problems +=
         fmt::format("\n  {} ({}): {}", node.name, node.admin_address, fetched.error().to_string());
   }
-  co_return make_error(ErrorCode::Unavailable, "no node gave it:" + problems);
+  co_return make_error(ErrorCode::Unavailable, "the download failed on every node:" + problems);
 }
 
 Result<http::ClientOptions> member_options(const node::Config& config) {
@@ -241,18 +242,6 @@ std::vector<node::NodeEntry> load_known_nodes(ProductionHost& host, const node::
   return nodes;
 }
 
-Error no_cluster_in(const std::string& directory) {
-  const std::string saved = directory + "/metadata/node/predastore.toml";
-  std::error_code error;
-  const std::string advice =
-      std::filesystem::exists(saved, error)
-          ? "This is a drive of a node: pass --config " + saved
-          : "Pass --dir DIR or --config FILE. If the first drive has failed or is not mounted, "
-            "pass --config OTHER_DRIVE/metadata/node/predastore.toml";
-  return make_error(ErrorCode::NotFound,
-                    fmt::format("found no cluster configuration in {}. {}", directory, advice));
-}
-
 }  // namespace
 
 Result<StatusAnswer> ask_status(ProductionHost& host, const node::Config& config) {
@@ -264,7 +253,7 @@ Result<StatusAnswer> ask_status(ProductionHost& host, const node::Config& config
 
 std::string AdminAnswer::error() const {
   const std::string message = decode_response<api::ErrorBody>(body).error;
-  return message.empty() ? fmt::format("it answered {}", status) : message;
+  return message.empty() ? fmt::format("the admin API returned HTTP {}", status) : message;
 }
 
 Result<AdminAnswer> call_admin(ProductionHost& host, const node::Config& config, std::string method,
@@ -292,44 +281,6 @@ Result<void> download_admin(ProductionHost& host, const node::Config& config, st
   return run_until_done(host.loop,
                         fetch_from_any(host.environment(), std::move(options), std::move(nodes),
                                        std::move(target), std::move(path)));
-}
-
-Result<node::Config> config_of_cluster(const std::string& config_file,
-                                       const std::string& directory) {
-  if (config_file.empty() && directory == kDemoDirectory) {
-    if (const auto selected = config_from_environment()) return config_of_cluster(*selected, {});
-  }
-  std::error_code error;
-  const bool is_installed = config_file.empty() && directory == kDemoDirectory &&
-                            !demo_exists(directory) &&
-                            std::filesystem::exists(kInstalledConfig, error);
-  if (error == std::errc::permission_denied)
-    return make_error(
-        ErrorCode::NotFound,
-        fmt::format(
-            "cannot read {}: permission denied. Run the command as root, or pass --config or --dir",
-            kInstalledConfig));
-  if (is_installed) return config_of_cluster(kInstalledConfig, {});
-  const std::string own_config = directory + "/predastore.toml";
-  if (config_file.empty() && !demo_exists(directory) && std::filesystem::exists(own_config, error))
-    return config_of_cluster(own_config, {});
-  if (config_file.empty()) {
-    if (directory != kDemoDirectory && !demo_exists(directory)) return no_cluster_in(directory);
-    PREDA_TRY(DemoLayout layout, load_demo(directory));
-    node::Config config = layout.nodes.front();
-    // Nodes that were added later are in their own configurations only.
-    for (const node::Config& other : layout.nodes) {
-      const auto own = std::ranges::find(other.nodes, other.node_id, &node::NodeEntry::id);
-      if (own == other.nodes.end()) continue;
-      if (std::ranges::find(config.nodes, own->id, &node::NodeEntry::id) == config.nodes.end())
-        config.nodes.push_back(*own);
-    }
-    return config;
-  }
-  PREDA_TRY(const std::string text, node::load_text(config_file));
-  node::ConfigCheck check = node::check_config(text, config_file);
-  if (!check.config) return make_error(ErrorCode::InvalidArgument, check.report(config_file));
-  return std::move(*check.config);
 }
 
 }  // namespace predastore::cli

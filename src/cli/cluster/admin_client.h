@@ -4,6 +4,8 @@
 #include <vector>
 
 #include "base/host_port.h"
+#include "cli/cluster/cluster_lookup.h"
+#include "cli/cluster/status_view.h"
 #include "env/host.h"
 #include "node/config/config.h"
 
@@ -15,12 +17,16 @@ struct StatusAnswer {
   std::string state;                  // "unavailable" without an answer
   std::vector<std::string> problems;  // of the nodes that did not answer
   std::vector<std::string> warnings;  // certificates that end soon: of the nodes, and the one shown
+  std::vector<NodeView> views{};      // the individual responses
 };
 
 // Asks all nodes at once, also those that the answers name, and combines what they see (see
 // status_view.h). `config` is that of any node; identity.h says whose certificate is shown. Runs
 // the loop of `host`. Errors: the certificate or its key cannot be read.
 Result<StatusAnswer> ask_status(ProductionHost& host, const node::Config& config);
+
+// The output of `status --output json`.
+std::string status_json(const node::Config& config, const StatusAnswer& answer);
 
 // What a node answered to a request to its administration.
 struct AdminAnswer {
@@ -41,11 +47,5 @@ Result<AdminAnswer> call_admin(ProductionHost& host, const node::Config& config,
 // call_admin().
 Result<void> download_admin(ProductionHost& host, const node::Config& config, std::string target,
                             std::string path);
-
-// The configuration of some node of the cluster that the user means: that of the file, or (without
-// one) of the demo in `directory`. Who names neither, and has no demo here, means the node that the
-// package runs on this machine. NotFound, InvalidArgument.
-Result<node::Config> config_of_cluster(const std::string& config_file,
-                                       const std::string& directory);
 
 }  // namespace predastore::cli

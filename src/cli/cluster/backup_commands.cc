@@ -6,8 +6,8 @@
 #include <string>
 
 #include "admin/api/metadata.h"
-#include "cli/cluster/admin_call.h"
 #include "backup/restore.h"
+#include "cli/cluster/admin_call.h"
 #include "cli/cluster/admin_client.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_options.h"
@@ -37,7 +37,7 @@ struct Parsed {
 using Shared = std::shared_ptr<Parsed>;
 
 std::string summary_of(const backup::BackupCheck& backup) {
-  return fmt::format("{} objects, {} records, {}; of {} UTC, feature level {}, made by build {}",
+  return fmt::format("{} objects, {} records, {}; created at {} UTC, feature level {}, build {}",
                      backup.object_count, backup.record_count,
                      size_text(static_cast<double>(backup.size_bytes)),
                      time_text(static_cast<std::int64_t>(backup.head.made_ms)),
@@ -60,7 +60,7 @@ int backup(const Parsed& parsed) {
   FileSystem* files = &host.files;
   const auto checked = run_until_done(host.loop, backup::check_backup(files, parsed.file));
   if (!checked) return fail(kExitFailed, parsed.file + ": " + checked.error().to_string());
-  fmt::print("{}: {}\nIt holds the secret keys of S3: keep it as you keep those.\n", parsed.file,
+  fmt::print("{}: {}\nThe backup contains S3 secret keys. Store it securely.\n", parsed.file,
              summary_of(*checked));
   return kExitOk;
 }
@@ -93,9 +93,10 @@ int restore(const Parsed& parsed) {
     const auto checked = run_until_done(host.loop, backup::check_backup(files, parsed.file));
     if (!checked) return fail(exit_code_of(checked.error()), checked.error().to_string());
     fmt::print("{}: {}\n", parsed.file, summary_of(*checked));
-    return fail(kExitUsage,
-                "this begins the cluster's metadata anew from that; what was written since has no "
-                "names then. Read docs/guides/runbooks.md, then come again with --yes");
+    return fail(
+        kExitUsage,
+        "a restore resets the cluster's metadata to this backup, and objects written since then "
+        "become inaccessible. Read docs/guides/runbooks.md, then repeat the command with --yes");
   }
   const auto restored =
       run_until_done(host.loop, restore_here(host.environment(), *check.config, parsed.file));
@@ -104,11 +105,12 @@ int restore(const Parsed& parsed) {
       "restored: {}\n"
       "next: start all nodes. The other nodes need empty metadata directories. The leader assigns "
       "votes automatically; check with `predastore meta ls`.\n"
-      "`status` tells what was written since; `heal status` names what was deleted since.\n"
-      "Access keys that were disabled or removed since are good again: see `key ls`.\n"
+      "`status` reports data written after the backup; `heal status` lists objects deleted after "
+      "it.\n"
+      "Access keys that were disabled or removed after the backup are valid again: check `key "
+      "ls`.\n"
       "Users and policies are those of the backup, and all temporary credentials are invalid.\n"
-      "The sweep is off, so that nothing without a name is deleted, until `predastore cluster set "
-      "--sweep on`\n",
+      "The sweep is off: orphaned shards are kept until `predastore cluster set --sweep on`.\n",
       summary_of(restored->backup));
   return kExitOk;
 }
@@ -130,7 +132,7 @@ void print_schedule(const api::BackupState& state) {
         "the first backup is pending, so the target is not verified yet. To see the result, run "
         "`predastore meta schedule` without --endpoint in a minute\n");
   }
-  if (!last.problem.empty()) fmt::print("the last try failed: {}\n", last.problem);
+  if (!last.problem.empty()) fmt::print("the last attempt failed: {}\n", last.problem);
 }
 
 int run_schedule(const Parsed& parsed) {
@@ -156,22 +158,24 @@ int run_schedule(const Parsed& parsed) {
 void add_schedule(CLI::App& meta, const Shared& parsed) {
   CLI::App* app =
       add_asking_command(meta, parsed, "schedule",
-                         "Store backups in a bucket of another store, regularly", run_schedule);
+                         "Show or set the schedule for backups to another S3 store", run_schedule);
   app->add_option("--endpoint", parsed->schedule.endpoint,
-                  "http://HOST[:PORT] or https:// of that store");
-  app->add_option("--bucket", parsed->schedule.bucket, "Where they go");
-  app->add_option("--prefix", parsed->schedule.prefix, "Of their keys, such as predastore/");
-  app->add_option("--region", parsed->schedule.region, "Of the bucket")->capture_default_str();
+                  "Send backups to the S3 store at this URL");
+  app->add_option("--bucket", parsed->schedule.bucket, "Store backups in this bucket");
+  app->add_option("--prefix", parsed->schedule.prefix,
+                  "Add this prefix to the object keys, such as predastore/");
+  app->add_option("--region", parsed->schedule.region, "Sign requests for this region")
+      ->capture_default_str();
   app->add_option("--key-file", parsed->key_file,
-                  "TOML of access_key_id and secret_access_key for that store");
-  app->add_option("--ca", parsed->ca_file, "PEM of its authority, if the system does not know it");
-  app->add_option("--every-hours", parsed->schedule.every_hours, "Between backups")
+                  "Read access_key_id and secret_access_key from this TOML file");
+  app->add_option("--ca", parsed->ca_file, "Trust the CA in this PEM file for HTTPS");
+  app->add_option("--every-hours", parsed->schedule.every_hours, "Set the interval between backups")
       ->check(CLI::Range(1, 24 * 365))
       ->capture_default_str();
-  app->add_option("--keep", parsed->schedule.keep, "How many, the newest ones")
+  app->add_option("--keep", parsed->schedule.keep, "Retain this many backups")
       ->check(CLI::Range(1, 500))
       ->capture_default_str();
-  app->add_flag("--off", parsed->is_off, "No more");
+  app->add_flag("--off", parsed->is_off, "Disable scheduled backups");
 }
 
 }  // namespace
@@ -179,19 +183,17 @@ void add_schedule(CLI::App& meta, const Shared& parsed) {
 void add_backup_commands(CLI::App& meta, std::function<int()>* command) {
   auto parsed = std::make_shared<Parsed>();
   parsed->command = command;
-  parsed->cluster.directory = "predastore-demo";
-  add_asking_command(meta, parsed, "backup",
-                     "Write a consistent copy of the metadata of the running cluster to a file",
+  add_asking_command(meta, parsed, "backup", "Write a consistent backup of the metadata to a file",
                      backup)
-      ->add_option("FILE", parsed->file, "The file to make; it holds secret keys")
+      ->add_option("FILE", parsed->file, "File to create; it contains secret keys")
       ->required();
   CLI::App* app = meta.add_subcommand(
-      "restore", "Begin the metadata anew from a backup, when those of all nodes are lost");
-  app->add_option("FILE", parsed->file, "As `meta backup` made it")->required();
+      "restore", "Restore the metadata from a backup after all replicas were lost");
+  app->add_option("FILE", parsed->file, "Backup file")->required();
   app->add_option("--config", parsed->cluster.config_file,
-                  "The TOML file of one node, which is not running")
+                  "Restore on the stopped node with this configuration file")
       ->required();
-  app->add_flag("--yes", parsed->is_sure, "Do it; otherwise the backup is only checked");
+  app->add_flag("--yes", parsed->is_sure, "Confirm the restore; otherwise only verify the backup");
   app->callback([parsed] { *parsed->command = [parsed] { return restore(*parsed); }; });
   add_schedule(meta, parsed);
 }

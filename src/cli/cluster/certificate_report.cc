@@ -37,7 +37,7 @@ void CertificateReport::add_node(const std::string& name, const crypto::Holder& 
   const auto status = decode_response<api::Status>(status_json);
   add_s3(name, status.s3_certificate_ends_ms.value_or(0));
   if (presented.ends_ms - now_ms_ > kExpiryNoticeMs) return;
-  const std::string expiry = fmt::format("the certificate of node {} (serial {}) ends at {} UTC",
+  const std::string expiry = fmt::format("the certificate of node {} (serial {}) expires at {} UTC",
                                          name, presented.serial, time_text(presented.ends_ms));
   const std::string obstacle = renewal_obstacle(status);
   if (obstacle.empty()) {

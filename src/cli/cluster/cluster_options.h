@@ -11,29 +11,34 @@
 
 namespace predastore::cli {
 
+// The arguments of locate_cluster().
+inline void add_lookup_options(CLI::App& app, std::string& config_file, std::string& directory) {
+  app.add_option("--config", config_file, "Select the cluster by a node's configuration file");
+  app.add_option("--dir", directory, "Select the cluster by its server or demo directory");
+}
+
 // --output, --config and --dir, as all commands that talk to the administration have them.
 inline void add_cluster_options(CLI::App& app, ClusterChoice& cluster) {
-  app.add_option("--output", cluster.output, "table or json")
+  app.add_option("--output", cluster.output, "Select the output format")
       ->check(CLI::IsMember({"table", "json"}))
       ->capture_default_str();
-  app.add_option("--config", cluster.config_file, "A node's TOML file (instead of --dir)");
-  app.add_option("--dir", cluster.directory, "Where the local cluster is")
-      ->envname("PREDASTORE_DEMO_DIR")
-      ->capture_default_str();
+  add_lookup_options(app, cluster.config_file, cluster.directory);
 }
 
 // --host and the ports of a node.
 inline void add_address_options(CLI::App& app, NodeAddress& address) {
-  app.add_option("--host", address.host, "The address of its host")->required();
-  app.add_option("--s3-port", address.s3_port, "Where it serves S3")->capture_default_str();
-  app.add_option("--cluster-port", address.cluster_port, "Where it listens to nodes")
+  app.add_option("--host", address.host, "Advertise this host name or IP address for the node")
+      ->required();
+  app.add_option("--s3-port", address.s3_port, "Set the S3 port")->capture_default_str();
+  app.add_option("--cluster-port", address.cluster_port,
+                 "Set the UDP port for traffic between nodes")
       ->capture_default_str();
-  app.add_option("--admin-port", address.admin_port, "Where its administration is")
+  app.add_option("--admin-port", address.admin_port, "Set the admin API port")
       ->capture_default_str();
 }
 
 inline void add_start_option(CLI::App& app, bool& is_started) {
-  app.add_flag("!--no-start", is_started, "Do not start the service of the package");
+  app.add_flag("!--no-start", is_started, "Do not start the systemd service");
 }
 
 // A command that asks the cluster. `Parsed` has the options of a family of commands: its `cluster`,

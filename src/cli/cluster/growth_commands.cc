@@ -48,7 +48,7 @@ std::string job_line(const api::Job& job) {
 
 void print_jobs(const api::JobList& list) {
   fmt::print("{:>4}  {:<11}  {:<20}  {:<9}  {:>7}  {:>9}  {:>10}  {:>12}  {:>8}  {:<16}  {}\n",
-             "ID", "KIND", "OF", "STATE", "DONE", "CHANGED", "BYTES", "RATE", "LEFT", "BY",
+             "ID", "KIND", "TARGET", "STATE", "DONE", "CHANGED", "BYTES", "RATE", "LEFT", "BY",
              "DETAIL");
   for (const api::Job& job : list.jobs) fmt::print("{}", job_line(job));
 }
@@ -73,7 +73,9 @@ int watch(const Parsed& parsed, std::uint64_t id) {
     if (reply.exit_code != kExitOk) return reply.exit_code;
     const std::vector<api::Job>& jobs = reply.body.jobs;
     const auto job = std::ranges::find(jobs, id, &api::Job::id);
-    if (job == jobs.end()) return fail(kExitNotFound, fmt::format("there is no job {}", id));
+    if (job == jobs.end())
+      return fail(kExitNotFound,
+                  fmt::format("job {} was not found. List the jobs with `predastore job ls`", id));
     const std::string line =
         parsed.cluster.is_json() ? job_json(reply, job - jobs.begin()) : job_line(*job);
     if (line != last) fmt::print("{}", line);
@@ -94,30 +96,35 @@ int set_job_rate(const Parsed& parsed) {
 }
 
 void add_jobs(CLI::App& root, const Shared& parsed) {
-  CLI::App* job = root.add_subcommand("job", "Background work: migration, rebalancing");
+  CLI::App* job = root.add_subcommand("job", "Manage migration and rebalance jobs");
   job->require_subcommand(1);
   add_asking_command(*job, parsed, "ls", "List the jobs", job_ls);
   const auto with_id = [&](CLI::App* app) {
-    app->add_option("ID", parsed->job, "As `job ls` shows it")->required();
+    app->add_option("ID", parsed->job, "Job id, as shown by `job ls`")->required();
   };
-  with_id(add_asking_command(*job, parsed, "watch", "Follow a job until it ends",
+  with_id(add_asking_command(*job, parsed, "watch", "Show the progress of a job until it finishes",
                              [](const Parsed& p) { return watch(p, p.job); }));
-  for (const std::string verb : {"pause", "resume", "cancel"}) {
-    with_id(add_asking_command(*job, parsed, verb, "Have a job " + verb + "d",
+  const auto add_verb = [&](const std::string& verb, const char* help) {
+    with_id(add_asking_command(*job, parsed, verb, help,
                                [verb](const Parsed& p) { return change_job(p, verb); }));
-  }
-  with_id(add_asking_command(*job, parsed, "retry", "Have a job that failed go on at once",
-                             [](const Parsed& p) { return change_job(p, "retry"); }));
-  add_asking_command(*job, parsed, "rate", "How many bytes a second all jobs may move together",
+  };
+  add_verb("pause", "Pause a job");
+  add_verb("resume", "Resume a paused job");
+  add_verb("cancel", "Cancel a job");
+  add_verb("retry", "Retry a failed job immediately");
+  add_asking_command(*job, parsed, "rate", "Limit the combined transfer rate of all jobs",
                      set_job_rate)
-      ->add_option("BYTES", parsed->rate, "0: without a limit")
+      ->add_option("BYTES", parsed->rate, "Bytes per second; 0 removes the limit")
       ->required();
   job->footer(
-      "Jobs survive the node that works on them: the next leader goes on where it was.\n\n"
+      "After a failover, the new leader resumes all jobs.\n\n"
       "EXAMPLES\n"
       "    predastore job ls\n"
       "    predastore job watch 3\n"
-      "    predastore job pause 3 && predastore job resume 3\n"
+      "    predastore job pause 3\n"
+      "    predastore job resume 3\n"
+      "    predastore job cancel 3\n"
+      "    predastore job retry 3\n"
       "    predastore job rate 67108864");
 }
 
@@ -125,7 +132,7 @@ void add_jobs(CLI::App& root, const Shared& parsed) {
 
 int migrate(const Parsed& parsed) {
   if (parsed.is_all == !parsed.name.empty())
-    return fail(kExitUsage, "either a bucket or --all is to be named");
+    return fail(kExitUsage, "specify either a bucket or --all");
   const auto reply = call_cluster(parsed.cluster, api::kStartJob, {},
                                   {.kind = "rs-migrate", .bucket = parsed.name});
   if (reply.exit_code == kExitOk && parsed.is_watched) return watch(parsed, reply.body.id);
@@ -133,16 +140,17 @@ int migrate(const Parsed& parsed) {
 }
 
 void add_rs(CLI::App& root, const Shared& parsed) {
-  CLI::App* rs = root.add_subcommand("rs", "Reed-Solomon schemes");
+  CLI::App* rs = root.add_subcommand("rs", "Migrate objects between Reed-Solomon schemes");
   rs->require_subcommand(1);
-  CLI::App* app = add_asking_command(*rs, parsed, "migrate",
-                                     "Bring old objects to the scheme of their bucket", migrate);
-  app->add_option("BUCKET", parsed->name, "Whose objects");
-  app->add_flag("--all", parsed->is_all, "Those of all buckets");
-  app->add_flag("--watch", parsed->is_watched, "Follow the job until it ends");
+  CLI::App* app =
+      add_asking_command(*rs, parsed, "migrate",
+                         "Re-encode existing objects with the scheme of their bucket", migrate);
+  app->add_option("BUCKET", parsed->name, "Bucket name");
+  app->add_flag("--all", parsed->is_all, "Migrate all buckets");
+  app->add_flag("--watch", parsed->is_watched, "Show the progress until the job finishes");
   rs->footer(
-      "A job in the background: every object is read, proved by its checksums, written anew and\n"
-      "exchanged; it can be read and overwritten at any time meanwhile.\n\n"
+      "A background job reads, verifies and rewrites each object. Clients can read and\n"
+      "overwrite objects during the migration.\n\n"
       "EXAMPLES\n"
       "    predastore bucket set photos --rs 3+2\n"
       "    predastore rs migrate photos --watch");
@@ -157,14 +165,15 @@ int set_rate_limit(const ClusterChoice& cluster,
   const char* end = rate.data() + rate.size();
   const auto parsed = std::from_chars(rate.data(), end, bytes);
   if (parsed.ec != std::errc{} || parsed.ptr != end)
-    return fail(kExitUsage, fmt::format("\"{}\" is no number of bytes a second", rate));
+    return fail(
+        kExitUsage,
+        fmt::format("\"{}\" is not a valid rate. Specify bytes per second as an integer", rate));
   return call_cluster(cluster, endpoint, {}, {static_cast<std::int64_t>(bytes)}).print_json();
 }
 
 void add_growth_commands(CLI::App& root, std::function<int()>* command) {
   auto parsed = std::make_shared<Parsed>();
   parsed->command = command;
-  parsed->cluster.directory = "predastore-demo";
   add_jobs(root, parsed);
   add_rs(root, parsed);
 }

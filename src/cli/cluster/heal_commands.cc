@@ -33,11 +33,11 @@ void print_nodes(const api::Heal& heal) {
 
 void print_damaged(const api::Heal& heal) {
   if (heal.chunks_unrepairable == 0) return;
-  fmt::print("{} chunks are damaged beyond their parity; nothing of them is deleted:\n",
+  fmt::print("{} chunks have too few intact shards for repair; their remaining shards are kept:\n",
              heal.chunks_unrepairable);
   for (const api::DamagedChunk& chunk : heal.damaged) {
     if (chunk.key) fmt::print("  {}/{}\n  ", chunk.bucket.value_or(""), *chunk.key);
-    fmt::print("  object id {}  chunk {}  {} good shards of the {} it needs\n", chunk.object_id,
+    fmt::print("  object id {}  chunk {}  {} intact shards, {} required\n", chunk.object_id,
                chunk.chunk, chunk.shards_good, chunk.shards_needed);
   }
 }
@@ -47,14 +47,14 @@ void print_heal(const api::Heal& heal) {
   fmt::print("state      {}\n", heal.state);
   fmt::print("done       {:.1f} %, {} chunks, {}\n", heal.percent, heal.chunks_done,
              size_text(heal.bytes_done));
-  fmt::print("left       {} chunks, {}; {} of them wait\n", heal.chunks_left,
-             size_text(heal.bytes_left), heal.chunks_waiting);
-  fmt::print("rate       {}/s of at most {}\n", size_text(heal.bytes_per_second),
-             limit == 0 ? "any" : size_text(limit) + "/s");
+  fmt::print("left       {} chunks, {}; {} waiting\n", heal.chunks_left, size_text(heal.bytes_left),
+             heal.chunks_waiting);
+  fmt::print("rate       {}/s, limit {}\n", size_text(heal.bytes_per_second),
+             limit == 0 ? "none" : size_text(limit) + "/s");
   fmt::print("time left  {}\n",
              heal.seconds_left ? fmt::format("{:.0f} s", *heal.seconds_left) : "-");
   for (const api::RedundancyLevel& level : heal.by_redundancy)
-    fmt::print("  {} chunks have {} shards to spare\n", level.chunks, level.shards_to_spare);
+    fmt::print("  {} chunks can lose {} more shards\n", level.chunks, level.shards_to_spare);
   print_damaged(heal);
   print_nodes(heal);
 }
@@ -72,32 +72,32 @@ int set_rate(const Parsed& parsed) {
 void add_heal_commands(CLI::App& root, std::function<int()>* command) {
   auto parsed = std::make_shared<Parsed>();
   parsed->command = command;
-  parsed->cluster.directory = "predastore-demo";
-  CLI::App* heal = root.add_subcommand("heal", "The repair of what is missing or damaged");
+  CLI::App* heal = root.add_subcommand("heal", "Monitor and control shard repair");
   heal->require_subcommand(1);
-  add_asking_command(*heal, parsed, "status",
-                     "How far it is, what is left, what cannot be repaired", heal_status);
+  add_asking_command(*heal, parsed, "status", "Show repair progress and unrepairable chunks",
+                     heal_status);
   const auto add_verb = [&](const std::string& verb, const char* help) {
     add_asking_command(*heal, parsed, verb, help, [verb](const Parsed& p) {
       return call_cluster(p.cluster, api::kChangeHeal, {verb}).print(p.cluster, print_heal);
     });
   };
-  add_verb("start", "Look on all drives for what is missing, and heal it");
-  add_verb("pause", "Repair nothing until it is resumed");
-  add_verb("resume", "Go on");
-  add_asking_command(*heal, parsed, "rate",
-                     "How many bytes of chunks a second all nodes may repair together", set_rate)
-      ->add_option("BYTES", parsed->rate, "0: without a limit")
+  add_verb("start", "Scan all drives for missing shards and repair them");
+  add_verb("pause", "Pause repair");
+  add_verb("resume", "Resume repair");
+  add_asking_command(*heal, parsed, "rate", "Limit the combined repair rate of all nodes", set_rate)
+      ->add_option("BYTES", parsed->rate, "Bytes per second; 0 removes the limit")
       ->required();
   heal->footer(
-      "Healing begins by itself. While clients are at work it has a quarter of its rate, and less\n"
-      "while their requests are late.\n\n"
+      "Repair starts automatically. It uses a quarter of its rate limit while clients are\n"
+      "active, and less while their requests are slow.\n\n"
       "EXAMPLES\n"
       "    predastore heal status\n"
-      "    predastore heal start && predastore heal status --output json\n"
-      "    predastore heal pause && predastore heal resume\n"
+      "    predastore heal start\n"
+      "    predastore heal pause\n"
+      "    predastore heal resume\n"
       "    predastore heal rate 67108864\n\n"
-      "SEE ALSO\n  predastore status, predastore job");
+      "SEE ALSO\n"
+      "  predastore status, predastore job");
 }
 
 }  // namespace predastore::cli

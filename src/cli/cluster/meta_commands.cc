@@ -45,7 +45,7 @@ std::int64_t lag_of(const api::Member& member, const api::Members& group) {
 int show(const Parsed& parsed, const Reply<api::Members>& reply) {
   return reply.print(parsed.cluster, [](const api::Members& group) {
     constexpr const char* kLine = "{:<8}  {:<16}  {:<16}  {:<7}  {:<5}  {:>12}  {}\n";
-    fmt::print(kLine, "NAME", "NODE", "REPLICA", "ROLE", "HEARD", "LACKS", "");
+    fmt::print(kLine, "NAME", "NODE", "REPLICA", "ROLE", "UP", "LAG", "");
     for (const api::Member& member : group.members) {
       const char* role = member.leads ? "leader" : member.votes ? "voter" : "learner";
       fmt::print(kLine, member.name, member.node, member.replica, role, member.heard ? "yes" : "no",
@@ -73,7 +73,7 @@ int add_member(const Parsed& parsed) {
   // The leader may have been faster: it gives nodes votes by itself.
   const bool is_there = added.exit_code != 0 && has_replica(parsed);
   if ((added.exit_code != 0 && !is_there) || parsed.is_learner) return show(parsed, added);
-  fmt::print(stderr, "{} learns; it votes when it has caught up\n", parsed.name);
+  fmt::print(stderr, "{} is a learner and becomes a voter when it has caught up\n", parsed.name);
   for (;;) {
     const auto listed = call_cluster(parsed.cluster, api::kListMembers);
     if (listed.exit_code != 0 && listed.exit_code != kExitUnreachable) return listed.exit_code;
@@ -108,18 +108,17 @@ int recover_here(const Parsed& parsed) {
     return kExitConfig;
   }
   if (!parsed.is_sure)
-    return fail(
-        kExitUsage,
-        "this makes a new group of what this node's replica has; what it has not seen is "
-        "lost, and the other replicas can never be used again: read docs/guides/runbooks.md, "
-        "then come again with --yes");
+    return fail(kExitUsage,
+                "recovery creates a new Raft group from this node's replica. Changes that this "
+                "replica lacks are lost, and the other replicas become permanently unusable. Read "
+                "docs/guides/runbooks.md, then repeat the command with --yes");
   ProductionHost host{2};
   const auto recovered = run_until_done(host.loop, recover(host.environment(), *check.config));
   if (!recovered) return fail(kExitFailed, recovered.error().to_string());
   fmt::print(
       "replica {:016x} is the only voter of the new group {:016x}; its log ends at {}\n"
-      "next: remove the meta directory of every other node and start all; they get replicas and "
-      "votes by themselves\n"
+      "next: remove the meta directory of every other node and start all nodes. The leader assigns "
+      "replicas and votes automatically\n"
       "recently revoked keys and permissions may be valid again; temporary credentials are not\n"
       "the sweep is off until `predastore cluster set --sweep on`\n",
       recovered->identity.id.value(), recovered->identity.group, recovered->last_index);
@@ -131,48 +130,53 @@ int recover_here(const Parsed& parsed) {
 void add_meta_commands(CLI::App& root, std::function<int()>* command) {
   auto parsed = std::make_shared<Parsed>();
   parsed->command = command;
-  parsed->cluster.directory = "predastore-demo";
-  CLI::App* meta = root.add_subcommand("meta", "The replicas of the metadata");
+  CLI::App* meta = root.add_subcommand("meta", "Manage metadata replicas and backups");
   meta->require_subcommand(1);
   add_asking_command(
-      *meta, parsed, "ls", "List them, as the leader sees them",
+      *meta, parsed, "ls", "List the replicas with their role and lag",
       [](const Parsed& p) { return show(p, call_cluster(p.cluster, api::kListMembers)); });
   const auto named = [&](CLI::App* app) {
-    app->add_option("NODE", parsed->name, "Its name, or its id")->required();
+    app->add_option("NODE", parsed->name, "Node name or id")->required();
     return app;
   };
-  named(
-      add_asking_command(*meta, parsed, "add", "Have a node keep a replica that votes", add_member))
-      ->add_flag("--learner", parsed->is_learner, "Let it learn only; `meta promote` later");
+  named(add_asking_command(*meta, parsed, "add", "Add a voting replica on a node", add_member))
+      ->add_flag("--learner", parsed->is_learner, "Add the replica as a non-voting learner");
   const std::pair<const char*, const char*> verbs[] = {
-      {"promote", "Let a replica that has caught up vote"},
-      {"demote", "Let a replica learn and not vote"},
-      {"remove", "Take a node's replica out of the group"},
-      {"transfer", "Have the replica of this node lead"}};
+      {"promote", "Promote a learner that has caught up to a voter"},
+      {"demote", "Demote a voter to a learner"},
+      {"remove", "Remove a node's replica from the Raft group"},
+      {"transfer", "Transfer leadership to a node"}};
   for (const auto& [verb, help] : verbs) {
     const std::string name = verb;
     named(add_asking_command(*meta, parsed, name, help,
                              [name](const Parsed& p) { return show(p, change(p, name)); }));
   }
   CLI::App* recover = meta->add_subcommand(
-      "recover",
-      "Make a new group of the replica of a stopped node; for when the majority is lost");
-  recover->add_option("--config", parsed->cluster.config_file, "The node's TOML file")->required();
+      "recover", "Create a new Raft group from one replica after a permanent loss of quorum");
+  recover
+      ->add_option("--config", parsed->cluster.config_file,
+                   "Recover from the stopped node with this configuration file")
+      ->required();
   recover->add_flag("--yes", parsed->is_sure,
-                    "Do it; otherwise it is only said what would be done");
+                    "Confirm the recovery; otherwise only describe its effects");
   recover->callback([parsed] { *parsed->command = [parsed] { return recover_here(*parsed); }; });
   add_backup_commands(*meta, command);
   meta->footer(
-      "One change at a time; each is refused, with the reason, when it would cost the majority.\n\n"
+      "Membership changes run one at a time. A change that would break the quorum is rejected.\n\n"
       "EXAMPLES\n"
       "    predastore meta ls\n"
-      "    predastore meta add n4 && predastore meta remove n2\n"
+      "    predastore meta add n4\n"
+      "    predastore meta promote n4\n"
+      "    predastore meta demote n2\n"
+      "    predastore meta remove n2\n"
       "    predastore meta transfer n1\n"
+      "    predastore meta recover --config /etc/predastore/predastore.toml\n"
       "    predastore meta backup /backup/metadata\n"
       "    predastore meta schedule --endpoint https://s3.example.org --bucket backups --key-file "
       "key.toml\n"
-      "    predastore meta restore /backup/metadata --config n1/predastore.toml\n\n"
-      "SEE ALSO\n  predastore node, predastore status");
+      "    predastore meta restore /backup/metadata --config /etc/predastore/predastore.toml\n\n"
+      "SEE ALSO\n"
+      "  predastore node, predastore status");
 }
 
 }  // namespace predastore::cli

@@ -38,11 +38,10 @@ int revoke(const Parsed& parsed) {
 void add_revoke_command(CLI::App& cert, std::function<int()>* command) {
   auto parsed = std::make_shared<Parsed>();
   parsed->command = command;
-  parsed->cluster.directory = "predastore-demo";
   add_asking_command(cert, parsed, "revoke",
-                     "Refuse a certificate everywhere, from the next second on", revoke)
+                     "Revoke a certificate on all nodes, or list revoked certificates", revoke)
       ->add_option("SERIAL", parsed->serial,
-                   "As `cert show` says it (default: list what was revoked)");
+                   "Serial number from `cert show`; omit it to list revoked certificates");
 }
 
 }  // namespace predastore::cli

@@ -20,10 +20,10 @@ std::string duration_text(double seconds) {
 void print_moves(const api::Moves& moves) {
   fmt::print("moves {}{} shards of {} chunks, {}", moves.estimated ? "about " : "", moves.shards,
              moves.chunks, size_text(moves.bytes));
-  if (moves.seconds) fmt::print(", in {} at the present rate", duration_text(*moves.seconds));
+  if (moves.seconds) fmt::print(", in {} at the current rate", duration_text(*moves.seconds));
   fmt::print("\n");
   for (const auto& [name, incoming] : moves.into)
-    fmt::print("  {:<8}  gets {}, has room for {}\n", name, size_text(incoming.bytes),
+    fmt::print("  {:<8}  receives {}, has {} free\n", name, size_text(incoming.bytes),
                size_text(incoming.room_bytes));
 }
 
@@ -34,10 +34,10 @@ void print_notes(const api::TopologyChange& result) {
 
 void print_plan(const api::TopologyChange& plan) {
   if (plan.moves) print_moves(*plan.moves);
-  fmt::print("nodes that may fail: {} meanwhile, {} afterwards\n", plan.failures_during.value_or(0),
-             plan.failures_after.value_or(0));
+  fmt::print("nodes that may fail: {} during the change, {} afterwards\n",
+             plan.failures_during.value_or(0), plan.failures_after.value_or(0));
   for (const api::Objection& objection : plan.objections.value_or(std::vector<api::Objection>{}))
-    fmt::print("refused without {}: {}\n",
+    fmt::print("rejected without {}: {}\n",
                objection.consent == "lose_data" ? "--lose-data" : "--force", objection.reason);
   print_notes(plan);
   fmt::print("nothing was changed\n");
@@ -55,9 +55,10 @@ void print_completed(const api::TopologyChange& result) {
 }  // namespace
 
 void add_consent_options(CLI::App& app, api::Consent& consent) {
-  app.add_flag("--dry-run", consent.dry_run, "Say what it moves and costs, and change nothing");
+  app.add_flag("--dry-run", consent.dry_run,
+               "Show the planned moves and their impact without changing anything");
   app.add_flag("--force", consent.force,
-               "Even if writes stop or nodes get full by it, which is refused otherwise");
+               "Proceed even if writes would stop or a node would run out of space");
 }
 
 int print_topology_change(const ClusterChoice& cluster, const api::Consent& consent,

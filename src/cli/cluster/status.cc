@@ -45,8 +45,8 @@ std::string drive_lines(const api::NodeStatus& node) {
     if (node.drives.size() == 1 && state == "ok" && !is_new) continue;
     std::string shown = is_new && state == "ok" ? "new" : state;
     if (state == "rebuilding") shown += fmt::format(" {} %", drive.rebuilt_per_cent.value_or(0));
-    if (drive.leaving && (state == "ok" || state == "near_full")) shown = "leaving";
-    if (drive.given_up) shown = "given up";
+    if (drive.leaving && (state == "ok" || state == "near_full")) shown = "draining";
+    if (drive.given_up) shown = "lost";
     out += fmt::format("        {:<44}  {:<16}  {} of {}\n", drive.place, shown,
                        size_text(drive.used_bytes), size_text(drive.capacity_bytes));
   }
@@ -59,14 +59,14 @@ std::string upgrade_line(const api::Status& all) {
   const api::Upgrade& upgrade = *all.upgrade;
   const std::uint32_t level = all.feature_level.value_or(0);
   if (!upgrade.waits_for.empty())
-    return fmt::format("upgrade  feature level {}; the next one waits for a later build on {}\n",
+    return fmt::format("upgrade  feature level {}; the next level requires an upgrade of {}\n",
                        level, fmt::join(upgrade.waits_for, ", "));
   const std::uint32_t next = upgrade.next_level.value_or(0);
   if (next == 0) return {};
   if (upgrade.held)
-    return fmt::format("upgrade  feature level {}, held; all nodes know {}\n", level, next);
+    return fmt::format("upgrade  feature level {}, held; all nodes support {}\n", level, next);
   const std::int64_t minutes = (upgrade.seconds_left.value_or(0) + 59) / 60;
-  return fmt::format("upgrade  feature level {}, {} in {} h {} min; no earlier build after that\n",
+  return fmt::format("upgrade  feature level {}, {} in {} h {} min; no downgrade after that\n",
                      level, next, minutes / 60, minutes % 60);
 }
 
@@ -93,11 +93,17 @@ std::string with_warnings(const std::string& text, const std::vector<std::string
 
 }  // namespace
 
+std::string status_json(const node::Config& config, const StatusAnswer& answer) {
+  return with_warnings(answer.json.empty() ? nobody_answers(config, answer) : answer.json,
+                       answer.warnings);
+}
+
 std::string status_text(const std::string& text) {
   api::Status all;
-  if (!decode_json(text, all, {.filter = printable})) return "the answer is no JSON object\n";
+  if (!decode_json(text, all, {.filter = printable}))
+    return "the admin API returned invalid JSON\n";
   const bool is_silent = !decode_response<SilentStatus>(text).answered.value_or(true);
-  const char* data = is_silent      ? "no node answers, so nothing is known of the data"
+  const char* data = is_silent      ? "no node is reachable, so the state of the data is unknown"
                      : all.readable ? "all data readable"
                                     : "NOT all data readable";
   std::string out = fmt::format("cluster  {}  {} of {} nodes up, {}", upper(all.state),
@@ -106,13 +112,13 @@ std::string status_text(const std::string& text) {
     out += fmt::format(" ({}, can lose {} more)", all.rs, all.failures_left.value_or(0));
   if (!all.may_fail.empty()) out += fmt::format("\nmay fail {}", all.may_fail);
   out += fmt::format("\nraft     leader {}, term {}\n", all.leader.value_or("none"), all.term);
-  out += fmt::format("data     {} objects, {} chunks wait for repair\n", all.objects,
+  out += fmt::format("data     {} objects, {} chunks pending repair\n", all.objects,
                      all.repair_pending);
   out += upgrade_line(all);
   out +=
       fmt::format("{:<6}  {:<21}  {:<21}  {:<10}  {}\n", "NODE", "ADDRESS", "S3", "STATE", "USED");
   for (const api::NodeStatus& node : all.nodes) out += node_line(node) + drive_lines(node);
-  for (const std::string& reason : all.reasons) out += fmt::format("because  {}\n", reason);
+  for (const std::string& reason : all.reasons) out += fmt::format("reason   {}\n", reason);
   for (const std::string& warning : all.warnings) out += fmt::format("warning  {}\n", warning);
   return out;
 }
@@ -126,13 +132,12 @@ int status(const StatusOptions& options) {
   ProductionHost host{1};
   auto answer = ask_status(host, *config);
   if (!answer) return fail(kExitConfig, answer.error().detail);
-  if (answer->json.empty()) answer->json = nobody_answers(*config, *answer);
-  answer->json = with_warnings(answer->json, answer->warnings);
+  answer->json = status_json(*config, *answer);
   if (options.is_json) {
     while (!answer->json.empty() && answer->json.back() == '\n') answer->json.pop_back();
     fmt::print("{}\n", printable_json(answer->json));
   } else {
-    fmt::print("{}", status_text(answer->json));
+    fmt::print("{}{}", status_text(answer->json), failing_task_lines(answer->views));
   }
   return exit_code_of(answer->state);
 }

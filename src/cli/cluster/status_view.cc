@@ -131,7 +131,7 @@ CombinedView combine_views(const std::vector<NodeView>& views) {
   if (state == "healthy" && (is_disputed || !paths.empty())) state = "degraded";
   for (const FailingPath& path : paths) {
     answer.add_reason(
-        fmt::format("node {} does not reach node {}: {}", path.from, path.to, path.problem));
+        fmt::format("node {} cannot reach node {}: {}", path.from, path.to, path.problem));
   }
   if (is_disputed && paths.empty())
     answer.add_reason("the nodes do not agree on the state of the cluster");
@@ -152,6 +152,30 @@ std::vector<node::NodeEntry> nodes_in(const std::string& text) {
     }
   }
   return result;
+}
+
+node::NodeEntry responder_of(const NodeView& view) {
+  for (const node::NodeEntry& entry : nodes_in(view.json)) {
+    if (entry.id == view.node) return entry;
+  }
+  node::NodeEntry unlisted;
+  unlisted.id = view.node;
+  unlisted.name = fmt::format("{:016x}", view.node.value());
+  return unlisted;
+}
+
+std::string failing_task_lines(const std::vector<NodeView>& views) {
+  std::set<std::string> lines;
+  for (const NodeView& view : views) {
+    api::Status status;
+    if (!decode_json(view.json, status, {.filter = printable})) continue;
+    for (const api::TaskStatus& task : status.tasks) {
+      if (task.enabled && task.last_error)
+        lines.insert(fmt::format("task     \"{}\" is failing on node {}: {}\n", task.name,
+                                 responder_of(view).name, *task.last_error));
+    }
+  }
+  return fmt::format("{}", fmt::join(lines, ""));
 }
 
 }  // namespace predastore::cli

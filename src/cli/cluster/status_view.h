@@ -82,5 +82,10 @@ CombinedView combine_views(const std::vector<NodeView>& views);
 
 // Where the nodes are that an answer names: id, name and administration address.
 std::vector<node::NodeEntry> nodes_in(const std::string& json);
+// The entry of the node that sent `view`. Its name is its id if the node does not list itself.
+node::NodeEntry responder_of(const NodeView& view);
+
+// One line for each enabled background task whose last run failed. A node reports only its own.
+std::string failing_task_lines(const std::vector<NodeView>& views);
 
 }  // namespace predastore::cli

@@ -40,14 +40,14 @@ TEST(StatusView, a_node_that_is_cut_off_is_outvoted) {
   const CombinedView all = combine_views(
       {view(1, "unavailable", {2, 3}), view(2, "degraded", {1}), view(3, "degraded", {1})});
   EXPECT_EQ(all.state, "degraded");
-  EXPECT_THAT(all.json, HasSubstr("node n2 does not reach node n1: silent"));
+  EXPECT_THAT(all.json, HasSubstr("node n2 cannot reach node n1: silent"));
 }
 
 TEST(StatusView, a_link_that_fails_is_named_though_most_nodes_see_none) {
   const CombinedView all = combine_views({view(3, "healthy"), view(4, "healthy", {}, 4),
                                           view(1, "degraded", {2}, 4), view(2, "healthy", {}, 4)});
   EXPECT_EQ(all.state, "degraded");
-  EXPECT_THAT(all.json, HasSubstr("node n1 does not reach node n2: silent"));
+  EXPECT_THAT(all.json, HasSubstr("node n1 cannot reach node n2: silent"));
 }
 
 // It has the old list, and answers as if nothing had happened.
@@ -61,10 +61,19 @@ TEST(StatusView, a_removed_node_does_not_count) {
 TEST(StatusText, no_answer_is_not_said_to_be_lost_data) {
   const std::string silent =
       status_text(R"({"state":"unavailable","answered":false,"readable":false,"nodes":[]})");
-  EXPECT_NE(silent.find("no node answers"), std::string::npos) << silent;
+  EXPECT_NE(silent.find("no node is reachable"), std::string::npos) << silent;
   EXPECT_EQ(silent.find("NOT all data"), std::string::npos) << silent;
   const std::string lost = status_text(R"({"state":"unavailable","readable":false,"nodes":[]})");
   EXPECT_NE(lost.find("NOT all data readable"), std::string::npos) << lost;
+}
+
+TEST(StatusText, failing_tasks_of_any_node_are_listed) {
+  std::vector<NodeView> views{view(1, "healthy"), view(2, "healthy")};
+  EXPECT_EQ(failing_task_lines(views), "");
+  views[1].json.insert(1, R"("tasks":[{"name":"sweep","enabled":true},
+      {"name":"backup","enabled":true,"last_error":"timed out"},
+      {"name":"growth","enabled":false,"last_error":"not the leader"}],)");
+  EXPECT_EQ(failing_task_lines(views), "task     \"backup\" is failing on node n2: timed out\n");
 }
 
 TEST(StatusView, the_lowest_redundancy_of_any_node_is_shown_with_its_reason) {

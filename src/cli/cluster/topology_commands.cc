@@ -62,8 +62,9 @@ int change_node(const Parsed& parsed, const std::string& verb) {
 
 // A local cluster does not start the node again.
 void note_departed(const Parsed& parsed) {
-  if (!parsed.cluster.config_file.empty()) return;
-  const auto layout = load_demo(parsed.cluster.directory);
+  const auto location = locate_cluster(parsed.cluster.config_file, parsed.cluster.directory);
+  if (!location || location->demo_directory.empty()) return;
+  const auto layout = load_demo(location->demo_directory);
   if (!layout) return;
   for (std::uint32_t number = 1; number <= layout->nodes.size(); ++number) {
     if (layout->nodes[number - 1].node_name == parsed.name)
@@ -82,51 +83,58 @@ int replace_node(const Parsed& parsed) { return change_node(parsed, "replace"); 
 // The three ways into the cluster.
 void add_joining(CLI::App& node, const Shared& parsed) {
   CLI::App* added = add_asking_command(
-      node, parsed, "add", "Make a new node's files here and register it", [](const Parsed& p) {
+      node, parsed, "add", "Register a new node and generate its files", [](const Parsed& p) {
         NodeAddOptions options = p.added;
         options.name = p.name;
         return node_add(p.cluster, options);
       });
-  added->add_option("NAME", parsed->name, "What it is to be called")->required();
-  added->add_option("--ca", parsed->added.ca_directory, "Where ca.pem and ca.key are")->required();
+  added->add_option("NAME", parsed->name, "Name of the new node")->required();
+  added
+      ->add_option("--ca", parsed->added.ca_directory, "Read ca.pem and ca.key from this directory")
+      ->required();
   add_address_options(*added, parsed->added.address);
-  added->add_option("--out", parsed->added.out, "The directory to make, for that host")->required();
+  added->add_option("--out", parsed->added.out, "Write the node's files to this new directory")
+      ->required();
   CLI::App* token = add_asking_command(
-      node, parsed, "token", "Register a new node and make its join token", [](const Parsed& p) {
+      node, parsed, "token", "Register a new node and create its join token", [](const Parsed& p) {
         NodeTokenOptions options = p.token;
         options.name = p.name;
         return node_token(p.cluster, options);
       });
-  token->add_option("NAME", parsed->name, "What it is to be called")->required();
-  token->add_option("--ca", parsed->token.ca_directory,
-                    "Where ca.pem and ca.key are (default: where the configuration has ca.pem)");
+  token->add_option("NAME", parsed->name, "Name of the new node")->required();
+  token->add_option(
+      "--ca", parsed->token.ca_directory,
+      "Read ca.pem and ca.key from this directory (default: the directory of cluster.ca)");
   add_address_options(*token, parsed->token.address);
-  token->add_option("--valid-hours", parsed->token.valid_hours, "In which it can be used")
+  token
+      ->add_option("--valid-hours", parsed->token.valid_hours,
+                   "Set the validity period of the token")
       ->check(CLI::Range(1, 24 * 365))
       ->capture_default_str();
   token->add_option("--out", parsed->token.out,
-                    "The file to make, for its owner only (default: standard output)");
-  CLI::App* joined = node.add_subcommand("join", "Make this machine the node of a token");
+                    "Write the token to this new file, with mode 0600 (default: standard output)");
+  CLI::App* joined = node.add_subcommand("join", "Join this machine to a cluster with a token");
   joined
-      ->add_option("--token", parsed->joined.token_file, "The file of the token; -: standard input")
+      ->add_option("--token", parsed->joined.token_file,
+                   "Read the token from this file; - is standard input")
       ->required();
   joined
       ->add_option("--data", parsed->joined.directory,
-                   "The directory to make: configuration, certificates and data. By default the "
-                   "data go to /var/lib/predastore, and the service of the package is started")
+                   "Store the node's files here. With the default, data is stored in "
+                   "/var/lib/predastore and the systemd service is started")
       ->capture_default_str();
   add_start_option(*joined, parsed->joined.is_started);
   joined->add_option("--drives-of", parsed->joined.drives_of,
-                     "The configuration of a removed node on this machine: its data comes back");
+                     "Reuse the drives of the removed node with this configuration file");
   joined->callback([parsed] { *parsed->command = [parsed] { return node_join(parsed->joined); }; });
 }
 
 void add_nodes(CLI::App& root, const Shared& parsed) {
-  CLI::App* node = root.add_subcommand("node", "The nodes of the cluster");
+  CLI::App* node = root.add_subcommand("node", "Add, replace and decommission nodes");
   node->require_subcommand(1);
-  add_asking_command(*node, parsed, "ls", "List them", node_ls);
+  add_asking_command(*node, parsed, "ls", "List the nodes", node_ls);
   const auto named = [&](CLI::App* app) {
-    app->add_option("NAME", parsed->name, "Its name, or its id")->required();
+    app->add_option("NAME", parsed->name, "Node name or id")->required();
     return app;
   };
   add_joining(*node, parsed);
@@ -134,35 +142,37 @@ void add_nodes(CLI::App& root, const Shared& parsed) {
   const auto dead = [&](CLI::App* app, const char* help) {
     app->add_flag("--dead", parsed->is_dead, help);
     app->add_flag("--lose-data", parsed->consent.lose_data,
-                  "Even if chunks have too few shards without it");
+                  "With --dead: proceed even if chunks would have too few shards");
   };
   consent(named(add_asking_command(*node, parsed, "drain",
-                                   "Move everything off a node, and place nothing there any more",
+                                   "Move all data off a node and stop placing data on it",
                                    [](const Parsed& p) { return change_node(p, "drain"); })));
   consent(named(add_asking_command(*node, parsed, "activate",
-                                   "Take a drain back: the node gets its place again",
+                                   "Cancel a drain and return the node to the ring",
                                    [](const Parsed& p) { return change_node(p, "activate"); })));
-  CLI::App* removed = named(
-      add_asking_command(*node, parsed, "remove",
-                         "Take a drained node, or one that is dead, out for good", remove_node));
-  dead(removed, "It is down and will not come back");
+  CLI::App* removed = named(add_asking_command(
+      *node, parsed, "remove", "Permanently remove a drained or failed node", remove_node));
+  dead(removed, "Confirm that the node has failed permanently");
   consent(removed);
-  CLI::App* replaced = named(
-      add_asking_command(*node, parsed, "replace",
-                         "Give the place of a node to another one, and drain it", replace_node));
-  replaced->add_option("--with", parsed->with, "The new node")->required();
-  dead(replaced, "It is down and will not come back: remove it as well");
+  CLI::App* replaced = named(add_asking_command(
+      *node, parsed, "replace", "Assign a node's ring slot to another node, and drain the old node",
+      replace_node));
+  replaced->add_option("--with", parsed->with, "Use this node as the replacement")->required();
+  dead(replaced, "Confirm that the old node has failed permanently, and remove it");
   consent(replaced);
   node->footer(
       "EXAMPLES\n"
       "    predastore node ls\n"
-      "    predastore node add n4 --ca ca --host 10.0.0.4 --out n4 --config n1/predastore.toml\n"
+      "    predastore node add n4 --ca ca --host 10.0.0.4 --out n4\n"
       "    predastore node token n4 --host 10.0.0.4 --out n4.token\n"
-      "    predastore node join --token n4.token                               on 10.0.0.4\n"
-      "    predastore node drain n2 && predastore job ls && predastore node remove n2\n"
+      "    predastore node join --token n4.token    # on the new machine\n"
+      "    predastore node drain n2\n"
+      "    predastore node activate n2\n"
+      "    predastore node remove n2                # after the drain has finished\n"
       "    predastore node remove n3 --dead\n"
       "    predastore node replace n3 --with n4 --dry-run\n\n"
-      "SEE ALSO\n  predastore ring, predastore job, predastore demo add");
+      "SEE ALSO\n"
+      "  predastore ring, predastore job, predastore demo add");
 }
 
 // ---- the ring
@@ -209,7 +219,8 @@ int assign(const Parsed& parsed) {
 
 int apply(const Parsed& parsed) {
   if (parsed.version == 0 && parsed.sum.empty())
-    return fail(kExitUsage, "say what is to be applied: --sum, as `ring show` prints it");
+    return fail(kExitUsage,
+                "specify the staged change with --sum, as printed by `predastore ring show`");
   const api::ApplyRing request{parsed.consent, parsed.sum, parsed.version};
   const auto reply = call_cluster(parsed.cluster, api::kApplyRing, {}, request);
   return print_topology_change(parsed.cluster, parsed.consent, reply);
@@ -220,38 +231,45 @@ int rebalance(const Parsed& parsed) {
 }
 
 void add_ring(CLI::App& root, const Shared& parsed) {
-  CLI::App* ring = root.add_subcommand("ring", "Which nodes hold what");
+  CLI::App* ring = root.add_subcommand("ring", "Stage, review and apply data placement changes");
   ring->require_subcommand(1);
   add_asking_command(
-      *ring, parsed, "show", "The ring, a change that is staged, and what moves",
+      *ring, parsed, "show", "Show the ring, staged changes and pending moves",
       [](const Parsed& p) { return show_ring(p, call_cluster(p.cluster, api::kShowRing)); });
-  CLI::App* staged = add_asking_command(
-      *ring, parsed, "assign", "Stage a change: a node in, out, or of another weight", assign);
-  staged->add_option("NODE", parsed->name, "Its name, or its id")->required();
-  staged->add_option("--weight", parsed->weight,
-                     "Per cent of what a usual node holds (default: as it is; 100 for a new one)");
+  CLI::App* staged =
+      add_asking_command(*ring, parsed, "assign",
+                         "Stage a change of a node's ring membership, weight or zone", assign);
+  staged->add_option("NODE", parsed->name, "Node name or id")->required();
+  staged->add_option(
+      "--weight", parsed->weight,
+      "Set the node's relative share of data (default: unchanged; 100 for a new node)");
   // An empty one is a zone as well: none.
   staged->add_option_function<std::string>(
       "--zone", [parsed](const std::string& zone) { parsed->zone = zone; },
-      "No zone holds more shards of a chunk than it must (default: as it is)");
-  staged->add_flag("--remove", parsed->is_removed, "Take it out of the ring");
-  staged->add_flag("--dry-run", parsed->consent.dry_run, "Show it, and stage nothing");
-  CLI::App* applied = add_asking_command(
-      *ring, parsed, "apply", "Make the staged change the ring, and move what it moves", apply);
-  applied->add_option("--sum", parsed->sum, "Of the change that you mean, as `ring show` says");
-  applied->add_option("--version", parsed->version, "Instead of the sum: the version alone");
+      "Set the node's failure domain; shards are spread across zones (default: unchanged)");
+  staged->add_flag("--remove", parsed->is_removed, "Remove the node from the ring");
+  staged->add_flag("--dry-run", parsed->consent.dry_run, "Show the change without staging it");
+  CLI::App* applied = add_asking_command(*ring, parsed, "apply",
+                                         "Apply the staged changes and start a rebalance", apply);
+  applied->add_option("--sum", parsed->sum,
+                      "Apply only if the staged changes have this checksum from `ring show`");
+  applied->add_option("--version", parsed->version,
+                      "Identify the staged changes by version instead of --sum");
   add_consent_options(*applied, parsed->consent);
-  add_asking_command(*ring, parsed, "revert", "Forget what is staged", [](const Parsed& p) {
+  add_asking_command(*ring, parsed, "revert", "Discard the staged changes", [](const Parsed& p) {
     return show_ring(p, call_cluster(p.cluster, api::kRevertRing));
   });
-  add_asking_command(*ring, parsed, "rebalance",
-                     "Start the job that moves what is not where it belongs", rebalance);
+  add_asking_command(*ring, parsed, "rebalance", "Start a job that moves misplaced shards",
+                     rebalance);
   ring->footer(
       "EXAMPLES\n"
       "    predastore ring show\n"
       "    predastore ring assign n4 --weight 200 --zone east\n"
-      "    predastore ring apply --sum 5f0c21d9a4be\n\n"
-      "SEE ALSO\n  predastore node, predastore job");
+      "    predastore ring apply --sum 5f0c21d9a4be\n"
+      "    predastore ring revert\n"
+      "    predastore ring rebalance\n\n"
+      "SEE ALSO\n"
+      "  predastore node, predastore job");
 }
 
 }  // namespace
@@ -259,7 +277,6 @@ void add_ring(CLI::App& root, const Shared& parsed) {
 void add_topology_commands(CLI::App& root, std::function<int()>* command) {
   auto parsed = std::make_shared<Parsed>();
   parsed->command = command;
-  parsed->cluster.directory = "predastore-demo";
   add_nodes(root, parsed);
   add_ring(root, parsed);
 }

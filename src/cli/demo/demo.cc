@@ -79,10 +79,11 @@ Result<void> matches(const DemoOptions& options, const DemoLayout& layout) {
   const node::Config& first = layout.nodes.front();
   const std::string rs = fmt::format("{}+{}", first.rs.data_shards, first.rs.parity_shards);
   const auto differs = [&](const std::string& what, const std::string& is) {
-    return make_error(ErrorCode::InvalidArgument,
-                      fmt::format("the cluster in {} was made with {} {}; leave the option out, or "
-                                  "choose another --dir",
-                                  layout.directory, what, is));
+    return make_error(
+        ErrorCode::InvalidArgument,
+        fmt::format(
+            "the cluster in {} was created with {} {}. Omit the option, or choose another --dir",
+            layout.directory, what, is));
   };
   if (options.has_node_count && options.node_count != layout.nodes.size())
     return differs("--nodes", std::to_string(layout.nodes.size()));
@@ -90,9 +91,11 @@ Result<void> matches(const DemoOptions& options, const DemoLayout& layout) {
   if (options.has_drive_count && options.drive_count != first.drive_count)
     return differs("--drives", std::to_string(first.drive_count));
   if (options.has_tls && !layout.has_tls())
-    return make_error(ErrorCode::InvalidArgument,
-                      fmt::format("the cluster in {} was made without --tls; choose another --dir",
-                                  layout.directory));
+    return make_error(
+        ErrorCode::InvalidArgument,
+        fmt::format(
+            "the cluster in {} was created without --tls. Omit the option, or choose another --dir",
+            layout.directory));
   const auto at = parse_host_port(first.s3_address);
   if (options.has_s3_port && at && at->port != options.s3_port)
     return differs("--s3-port", std::to_string(at->port));
@@ -122,15 +125,16 @@ Result<void> wait_until_ready(const DemoLayout& layout) {
     for (std::uint32_t number = 1; number <= layout.nodes.size(); ++number) {
       if (!layout.is_departed(number) && !running_server(layout, number))
         return make_error(ErrorCode::Unavailable,
-                          fmt::format("node {} ended; the end of {}:\n{}", number,
+                          fmt::format("node {} exited. Last lines of {}:\n{}", number,
                                       layout.log_file(number), log_tail(layout, number, 5)));
     }
     if (is_ready(host, layout, key)) return {};
     if (host.environment().clock.now() >= deadline)
       return make_error(
           ErrorCode::TimedOut,
-          fmt::format("the cluster did not get ready; see the logs in {}/n*/server.log",
-                      layout.directory));
+          fmt::format(
+              "timed out waiting for the cluster to start. See the logs in {}/n*/server.log",
+              layout.directory));
     std::this_thread::sleep_for(kLookAgainAfter);
   }
 }
@@ -161,7 +165,7 @@ Result<std::uint32_t> start_all(const DemoLayout& layout, StartOptions options) 
 
 std::string what_may_fail(const DemoLayout& layout) {
   if (layout.nodes.front().rs.parity_shards == 0) return "nothing may fail: 1+0 has no redundancy";
-  return command_of(layout, "kill 2") + "      and then read again: nothing is lost";
+  return command_of(layout, "kill 2") + "      # simulate a node failure";
 }
 
 void print_banner(const DemoLayout& layout) {
@@ -201,7 +205,7 @@ void watch(const DemoLayout& layout, const sigset_t& signals) {
     for (std::uint32_t number = 1; number <= layout.nodes.size(); ++number) {
       const bool is_running = running_server(layout, number).has_value();
       if (!is_running && was_running[number])
-        fmt::print(stderr, "node {} has ended; `{}` starts it again\n", number,
+        fmt::print(stderr, "node {} exited. Restart it with `{}`\n", number,
                    command_of(layout, fmt::format("start {}", number)));
       was_running[number] = is_running;
       any = any || is_running;
@@ -225,7 +229,7 @@ int run_in_foreground(const DemoLayout& layout) {
     return fail(kExitFailed, started ? ready.error().detail : started.error().detail);
   }
   print_banner(layout);
-  fmt::print("\nCtrl-C stops the cluster; its data stays.\n");
+  fmt::print("\nCtrl-C stops the cluster and keeps its data.\n");
   std::fflush(stdout);
   watch(layout, signals);
   fmt::print(stderr, "stopping\n");
@@ -252,7 +256,7 @@ int with_node(const std::string& directory, std::uint32_t number, Action action)
   const auto layout = load_demo(directory);
   if (!layout) return fail(kExitNotFound, layout.error().detail);
   if (number < 1 || number > layout->nodes.size())
-    return fail(kExitNotFound, fmt::format("there is no node {}; the cluster has nodes 1 to {}",
+    return fail(kExitNotFound, fmt::format("node {} does not exist. The cluster has nodes 1 to {}",
                                            number, layout->nodes.size()));
   const Result<void> done = action(*layout);
   if (!done)
@@ -298,9 +302,11 @@ int demo_kill(const std::string& directory, std::uint32_t number) {
     const auto pid = running_server(layout, number);
     PREDA_CHECK(signal_server(layout, number, SIGKILL));
     if (pid && !wait_for_end(*pid, milliseconds{10'000}))
-      return make_error(ErrorCode::TimedOut, "the process is still there");
+      return make_error(
+          ErrorCode::TimedOut,
+          "the server process did not exit within 10 seconds. Check for blocked disk I/O");
     ::unlink(layout.pid_file(number).c_str());
-    fmt::print("node {} is killed\nnext: {}\n", number,
+    fmt::print("node {} was killed\nnext: {}\n", number,
                command_of(layout, fmt::format("start {}", number)));
     return {};
   });
@@ -316,14 +322,15 @@ int demo_start(const std::string& directory, std::uint32_t number) {
       ::waitpid(pid, nullptr, WNOHANG);
       if (!running_server(layout, number))
         return make_error(ErrorCode::Unavailable,
-                          fmt::format("node {} ended; the end of {}:\n{}", number,
+                          fmt::format("node {} exited. Last lines of {}:\n{}", number,
                                       layout.log_file(number), log_tail(layout, number, 5)));
       if (host.environment().clock.now() >= deadline)
-        return make_error(ErrorCode::TimedOut, fmt::format("node {} does not answer", number));
+        return make_error(ErrorCode::TimedOut,
+                          fmt::format("node {} is not responding. See its server.log", number));
       std::this_thread::sleep_for(kLookAgainAfter);
     }
-    fmt::print("node {} runs (pid {})\nnext: {} status --dir {}\n", number, pid, program_name(),
-               layout.directory);
+    fmt::print("node {} is running (pid {})\nnext: {} status --dir {}\n", number, pid,
+               program_name(), layout.directory);
     return {};
   });
 }
@@ -340,7 +347,7 @@ int demo_pause(const std::string& directory, std::uint32_t number) {
 int demo_resume(const std::string& directory, std::uint32_t number) {
   return with_node(directory, number, [number](const DemoLayout& layout) -> Result<void> {
     PREDA_CHECK(signal_server(layout, number, SIGCONT));
-    fmt::print("node {} goes on\nnext: {} status --dir {}\n", number, program_name(),
+    fmt::print("node {} was resumed\nnext: {} status --dir {}\n", number, program_name(),
                layout.directory);
     return {};
   });
@@ -350,8 +357,8 @@ int demo_stop(const std::string& directory) {
   const auto layout = load_demo(directory);
   if (!layout) return fail(kExitNotFound, layout.error().detail);
   const std::uint32_t count = stop_servers(*layout, kStopPatience);
-  fmt::print("stopped {} nodes; `{} demo --dir {}` starts them with their data\n", count,
-             program_name(), layout->directory);
+  fmt::print("stopped {} nodes. Restart them with `{} demo --dir {}`\n", count, program_name(),
+             layout->directory);
   return kExitOk;
 }
 

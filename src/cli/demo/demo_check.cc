@@ -19,8 +19,8 @@ Result<std::string> expect(Result<S3Answer> answer, unsigned low, unsigned high,
                            const std::string& what) {
   if (!answer) return std::move(answer).error();
   if (answer->status < low || answer->status > high)
-    return make_error(ErrorCode::Internal, fmt::format("{} was answered with {}: {}", what,
-                                                       answer->status, answer->body));
+    return make_error(ErrorCode::Internal,
+                      fmt::format("{} returned HTTP {}: {}", what, answer->status, answer->body));
   return std::move(answer->body);
 }
 
@@ -38,7 +38,7 @@ Result<void> round_trip(ProductionHost& host, const DemoLayout& layout, const no
   // The bucket may be there from before: AWS answers 200 in us-east-1, 409 elsewhere.
   auto made = send(first, "PUT", kBucketPath, "");
   if (!made || made->status != 409) {
-    PREDA_CHECK(expect(std::move(made), 200, 200, "making a bucket"));
+    PREDA_CHECK(expect(std::move(made), 200, 200, "CreateBucket"));
   }
   PREDA_CHECK(expect(send(first, "PUT", object_path, bytes), 200, 200, "PUT"));
   for (std::uint32_t number = 1; number <= layout.nodes.size(); ++number) {
@@ -46,10 +46,11 @@ Result<void> round_trip(ProductionHost& host, const DemoLayout& layout, const no
     PREDA_TRY(const std::string back,
               expect(send(endpoint, "GET", object_path, ""), 200, 200, "GET"));
     if (back != bytes)
-      return make_error(ErrorCode::Corruption, "other bytes came back through " + endpoint.address);
+      return make_error(ErrorCode::Corruption,
+                        "the test object has wrong contents when read through " + endpoint.address);
   }
   PREDA_CHECK(expect(send(first, "DELETE", object_path, ""), 200, 204, "DELETE"));
-  PREDA_CHECK(expect(send(first, "GET", object_path, ""), 404, 404, "GET of what was deleted"));
+  PREDA_CHECK(expect(send(first, "GET", object_path, ""), 404, 404, "GET of the deleted object"));
   return {};
 }
 
@@ -63,8 +64,9 @@ int demo_check(const std::string& directory) {
   ProductionHost host{1};
   const Result<void> done = round_trip(host, *layout, *key);
   if (!done) return fail(kExitFailed, done.error().to_string());
-  fmt::print("stored an object of {} bytes, read it back through {} nodes, deleted it: all good\n",
-             kObjectSizeBytes, layout->nodes.size());
+  fmt::print(
+      "check passed: stored an object of {} bytes, read it back through {} nodes and deleted it\n",
+      kObjectSizeBytes, layout->nodes.size());
   return kExitOk;
 }
 

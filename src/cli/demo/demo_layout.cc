@@ -30,7 +30,7 @@ Result<void> make_directory(const std::string& path) {
   std::error_code error;
   fs::create_directories(path, error);
   if (error)
-    return make_error(ErrorCode::Io, fmt::format("cannot make {}: {}", path, error.message()));
+    return make_error(ErrorCode::Io, fmt::format("cannot create {}: {}", path, error.message()));
   return {};
 }
 
@@ -87,27 +87,27 @@ Result<void> write_all(const DemoPlan& plan, const std::string& directory) {
 
 Result<void> check_plan(const DemoPlan& plan) {
   if (plan.node_count < 1 || plan.node_count > kDemoNodesMax)
-    return make_error(ErrorCode::InvalidArgument,
-                      fmt::format("--nodes {} is out of range; 1 to {} is possible",
-                                  plan.node_count, kDemoNodesMax));
+    return make_error(
+        ErrorCode::InvalidArgument,
+        fmt::format("--nodes {} is out of range. Use 1 to {}", plan.node_count, kDemoNodesMax));
   if (std::uint64_t{plan.node_count} * plan.drive_count < plan.rs.width())
     return make_error(
         ErrorCode::InvalidArgument,
-        fmt::format("--rs {}+{} needs {} nodes or drives at least, --nodes is {} and --drives {}",
-                    plan.rs.data_shards, plan.rs.parity_shards, plan.rs.width(), plan.node_count,
-                    plan.drive_count));
+        fmt::format(
+            "--rs {}+{} needs {} nodes or drives in total, but --nodes is {} and --drives is {}",
+            plan.rs.data_shards, plan.rs.parity_shards, plan.rs.width(), plan.node_count,
+            plan.drive_count));
   if (plan.drive_count < 1 || plan.drive_count > shard::kDrivesMax)
     return make_error(ErrorCode::InvalidArgument,
-                      fmt::format("--drives {} is out of range; 1 to {} is possible",
-                                  plan.drive_count, shard::kDrivesMax));
+                      fmt::format("--drives {} is out of range. Use 1 to {}", plan.drive_count,
+                                  shard::kDrivesMax));
   const std::uint32_t low = kClusterPortBelow + 1;
   const std::uint32_t high = 65536 - plan.node_count;
   if (plan.s3_port < low || plan.s3_port > high)
-    return make_error(
-        ErrorCode::InvalidArgument,
-        fmt::format("--s3-port {} is out of range; {} to {} is possible, since the cluster's and "
-                    "the administration's ports lie {} and {} below",
-                    plan.s3_port, low, high, kClusterPortBelow, kAdminPortBelow));
+    return make_error(ErrorCode::InvalidArgument,
+                      fmt::format("--s3-port {} is out of range. Use {} to {}, because the cluster "
+                                  "and admin ports are {} and {} lower",
+                                  plan.s3_port, low, high, kClusterPortBelow, kAdminPortBelow));
   return {};
 }
 
@@ -149,11 +149,10 @@ bool demo_exists(const std::string& directory) {
 
 Result<DemoLayout> load_demo(const std::string& directory) {
   if (!demo_exists(directory))
-    return make_error(
-        ErrorCode::NotFound,
-        fmt::format("there is no demo cluster in {}; `predastore demo --dir {}` makes "
-                    "one",
-                    directory, directory));
+    return make_error(ErrorCode::NotFound,
+                      fmt::format("found no demo cluster in {}. Pass --dir, or create the demo "
+                                  "with `predastore demo --dir {}`",
+                                  directory, directory));
   DemoLayout layout;
   std::error_code error;
   layout.directory = fs::absolute(directory, error).lexically_normal().string();
@@ -193,7 +192,7 @@ Result<void> move_up(const fs::path& fresh, const fs::path& whole) {
   }
   if (error)
     return make_error(ErrorCode::Io,
-                      fmt::format("cannot make {}: {}", whole.string(), error.message()));
+                      fmt::format("cannot create {}: {}", whole.string(), error.message()));
   fs::remove(fresh, error);
   return {};
 }
@@ -207,13 +206,15 @@ Result<void> make_demo(const DemoPlan& plan) {
   fs::path whole = target;
   if (!whole.has_filename()) whole = whole.parent_path();
   if (!is_unused(whole.string()))
-    return make_error(ErrorCode::AlreadyExists,
-                      fmt::format("{} is not empty and holds no demo cluster", whole.string()));
+    return make_error(
+        ErrorCode::AlreadyExists,
+        fmt::format("{} is not empty and contains no demo cluster. Choose another --dir",
+                    whole.string()));
   const bool is_there = fs::exists(whole, error);
   const fs::path base = is_there ? whole : whole.parent_path();
   PREDA_CHECK(make_directory(base.string()));
   std::string fresh = (base / ".predastore-demo-XXXXXX").string();
-  if (::mkdtemp(fresh.data()) == nullptr) return file_error("make a directory", fresh);
+  if (::mkdtemp(fresh.data()) == nullptr) return file_error("create directory", fresh);
   Result<void> written = write_all(plan, fresh);
   if (written && is_there) {
     written = move_up(fresh, whole);
@@ -221,7 +222,7 @@ Result<void> make_demo(const DemoPlan& plan) {
     fs::rename(fresh, whole, error);
     if (error)
       written = make_error(ErrorCode::Io,
-                           fmt::format("cannot make {}: {}", whole.string(), error.message()));
+                           fmt::format("cannot create {}: {}", whole.string(), error.message()));
   }
   if (!written) fs::remove_all(fresh, error);
   return written;
@@ -250,7 +251,7 @@ Result<void> replace_file(const std::string& path, const std::string& text) {
 Result<void> write_new_file(const std::string& path, const std::string& text, bool is_private) {
   const int fd =
       ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, is_private ? 0600 : 0644);
-  if (fd < 0) return file_error("make", path);
+  if (fd < 0) return file_error("create", path);
   std::size_t done = 0;
   while (done < text.size()) {
     const ssize_t count = ::write(fd, text.data() + done, text.size() - done);

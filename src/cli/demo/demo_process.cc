@@ -113,7 +113,7 @@ bool is_paused(pid_t pid) { return state_of(pid) == 'T'; }
 Result<pid_t> start_server(const DemoLayout& layout, std::uint32_t number, StartOptions options) {
   if (const auto pid = running_server(layout, number))
     return make_error(ErrorCode::AlreadyExists,
-                      fmt::format("node {} is running already (pid {})", number, *pid));
+                      fmt::format("node {} is already running (pid {})", number, *pid));
   const int log_fd =
       ::open(layout.log_file(number).c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
   if (log_fd < 0) return system_error("cannot open " + layout.log_file(number));

@@ -62,7 +62,8 @@ Result<api::DriveList> DriveClient::send(const admin::DriveCall& call) {
   if (answer.status >= 400) return drive_error_of(answer);
   api::DriveList drives;
   if (!decode_json(answer.body, drives) || drives.drives.empty())
-    return make_error(ErrorCode::Internal, "the node's answer cannot be read");
+    return make_error(ErrorCode::Internal,
+                      "the node returned an invalid drive list. Check its log");
   return drives;
 }
 
@@ -84,9 +85,9 @@ Result<api::DriveList> DriveClient::edit_locally(const admin::DriveCall& call) {
   if (drives.error().code == ErrorCode::Internal) return drives;  // the outcome is unknown
   if (drives.error().code == ErrorCode::Unavailable)
     return make_error(ErrorCode::Unavailable,
-                      replaces ? "the node does not answer. It takes the drive when it starts"
-                               : "the file is changed, but the node does not answer. It acts on "
-                                 "the file when it starts");
+                      replaces ? "the node is unreachable. It will use the drive at its next start"
+                               : "the configuration file was updated, but the node is unreachable. "
+                                 "The change takes effect at its next start");
   PREDA_CHECK(node::rewrite_file(config_.path, edit.after.text, file.text));
   return make_error(ErrorCode::Conflict, drives.error().detail);
 }

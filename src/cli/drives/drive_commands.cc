@@ -7,9 +7,9 @@
 #include <memory>
 
 #include "cli/cluster/answer_fields.h"
+#include "cli/cluster/cluster_options.h"
 #include "cli/drives/drive_client.h"
 #include "cli/exit_codes.h"
-#include "cli/installed.h"
 #include "cli/terminal.h"
 #include "node/drives/drive_edit.h"
 #include "node/drives/mount_points.h"
@@ -27,8 +27,7 @@ constexpr Duration kLookInterval = 1s;
 constexpr int kRemovalTries = 5;
 
 struct DriveCommand {
-  std::string config_file = config_from_environment().value_or(kInstalledConfig);
-  std::string output = "table";
+  ClusterChoice cluster;
   std::string node;
   std::string path;
   std::uint64_t capacity_bytes = 0;
@@ -48,11 +47,11 @@ int fail_with(const Error& error) {
 std::string note_on(const admin::api::Drive& drive) {
   if (drive.removal_error) return *drive.removal_error;
   if (!drive.obstacle.empty()) return drive.obstacle;
-  return drive.leaving ? "leaves: its shards go to the other drives" : drive.problem;
+  return drive.leaving ? "draining to the other drives" : drive.problem;
 }
 
 void print_drives(admin::api::DriveList all, const DriveCommand& command) {
-  if (command.output == "json") {
+  if (command.cluster.is_json()) {
     all.changed.reset();
     fmt::print("{}\n", printable_json(encode_json(all)));
     return;
@@ -110,8 +109,19 @@ Result<admin::api::DriveList> wait_for_removal(DriveClient& client, const std::s
   }
 }
 
+Result<node::ConfigFile> load_node_config(const DriveCommand& command) {
+  const ClusterChoice& cluster = command.cluster;
+  PREDA_TRY(const ClusterLocation location,
+            locate_cluster(cluster.config_file, cluster.directory, LookupOrder::node_first));
+  if (!location.demo_directory.empty() && command.node.empty())
+    return make_error(ErrorCode::NotFound,
+                      fmt::format("{} is a demo cluster. Select a node with --node or --config",
+                                  location.demo_directory));
+  return node::ConfigFile::load(node::resolved_path(location.config_file));
+}
+
 Result<admin::api::DriveList> run_drive_command(DriveVerb verb, const DriveCommand& command) {
-  PREDA_TRY(const auto file, node::ConfigFile::load(node::resolved_path(command.config_file)));
+  PREDA_TRY(const auto file, load_node_config(command));
   admin::DriveCall call{verb, command.path, command.capacity_bytes};
   if (command.node.empty() && verb != DriveVerb::list) {
     PREDA_TRY(call.path, prepare_local_path(file, call));
@@ -126,12 +136,8 @@ Result<admin::api::DriveList> run_drive_command(DriveVerb verb, const DriveComma
 CLI::App* add_command(CLI::App& parent, const Shared& parsed, std::function<int()>* command,
                       const std::string& name, const std::string& help, DriveVerb verb) {
   CLI::App* app = parent.add_subcommand(name, help);
-  app->add_option("--config", parsed->config_file, "The node's TOML file, on its own machine")
-      ->capture_default_str();
+  add_cluster_options(*app, parsed->cluster);
   app->add_option("--node", parsed->node, "Manage the drives of this node, from any machine");
-  app->add_option("--output", parsed->output, "table or json")
-      ->check(CLI::IsMember({"table", "json"}))
-      ->capture_default_str();
   app->callback([parsed, command, verb] {
     *command = [parsed, verb] {
       const auto drives = run_drive_command(verb, *parsed);
@@ -147,24 +153,36 @@ CLI::App* add_command(CLI::App& parent, const Shared& parsed, std::function<int(
 
 void add_drive_commands(CLI::App& root, std::function<int()>* command) {
   auto parsed = std::make_shared<DriveCommand>();
-  CLI::App* drive = root.add_subcommand("drive", "The drives of a node, while it runs");
+  CLI::App* drive =
+      root.add_subcommand("drive", "Add, replace and remove the drives of a running node");
   drive->require_subcommand(1);
-  add_command(*drive, parsed, command, "ls", "List the drives and what is on them",
+  add_command(*drive, parsed, command, "ls", "List the drives with their state and usage",
               DriveVerb::list);
-  CLI::App* adding = add_command(*drive, parsed, command, "add",
-                                 "Take an empty directory as a new drive", DriveVerb::add);
-  adding->add_option("PATH", parsed->path, "A directory on the new drive")->required();
-  adding->add_option("--capacity", parsed->capacity_bytes, "Bytes that it may fill; 0: all")
+  CLI::App* adding =
+      add_command(*drive, parsed, command, "add",
+                  "Add an empty directory as a drive, or cancel a removal", DriveVerb::add);
+  adding->add_option("PATH", parsed->path, "Directory on the new disk")->required();
+  adding
+      ->add_option("--capacity", parsed->capacity_bytes,
+                   "Limit the drive to this size; 0 uses the file system's size")
       ->transform(CLI::AsSizeValue(false));
-  adding->footer("EXAMPLE\n    predastore drive add /mnt/d4");
   CLI::App* replacing =
       add_command(*drive, parsed, command, "replace",
-                  "Take the drive that is now in the place of a failed one", DriveVerb::replace);
-  replacing->add_option("PATH", parsed->path, "Where the failed one was")->required();
+                  "Use the disk that is mounted in place of a failed drive", DriveVerb::replace);
+  replacing->add_option("PATH", parsed->path, "Path of the failed drive")->required();
   CLI::App* removing =
       add_command(*drive, parsed, command, "remove",
-                  "Move all shards of a drive to the others, and let it go", DriveVerb::remove);
-  removing->add_option("PATH", parsed->path, "The drive")->required();
+                  "Move all shards to the other drives and release a drive", DriveVerb::remove);
+  removing->add_option("PATH", parsed->path, "Path of the drive")->required();
+  drive->footer(
+      "An interrupted removal continues on the server. If the server cannot write its\n"
+      "configuration file, repeat the command.\n\n"
+      "EXAMPLES\n"
+      "    predastore drive ls\n"
+      "    predastore drive ls --node n2\n"
+      "    predastore drive add /mnt/d4\n"
+      "    predastore drive replace /mnt/d2\n"
+      "    predastore drive remove /mnt/d3");
 }
 
 }  // namespace predastore::cli

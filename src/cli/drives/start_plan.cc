@@ -103,17 +103,17 @@ class StartPlanner {
     }
     for (const std::string& directory : named_) {
       if (survey_.at(directory).exists) continue;
-      return make_error(ErrorCode::Conflict,
-                        fmt::format("{} does not exist, and the node's configuration was not "
-                                    "found. Check the spelling, and "
-                                    "name the directory with its predastore.toml",
-                                    directory));
+      return make_error(
+          ErrorCode::Conflict,
+          fmt::format("{} does not exist, and the node's configuration was not found. Check the "
+                      "spelling, and specify the directory that contains predastore.toml",
+                      directory));
     }
     const auto drive = std::ranges::find_if(
         named_, [this](const std::string& directory) { return is_own_drive(directory); });
     return make_error(ErrorCode::Conflict,
-                      fmt::format("{} is a drive of a node that is not here: name the directory "
-                                  "with its predastore.toml as well",
+                      fmt::format("{} is a drive of a node whose configuration was not found. Also "
+                                  "specify the directory that contains predastore.toml",
                                   *drive));
   }
 

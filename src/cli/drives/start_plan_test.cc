@@ -130,7 +130,7 @@ TEST_F(StartPlanTest, drives_without_a_map_are_recognized) {
 TEST_F(StartPlanTest, a_mistyped_directory_is_rejected_and_a_further_one_is_added) {
   EXPECT_THAT(plan("abx"), HasSubstr("Check the spelling"));
   EXPECT_THAT(plan("xbc"), HasSubstr(at('x') + " does not exist"));
-  EXPECT_THAT(plan("bc"), HasSubstr("name the directory with its predastore.toml"));
+  EXPECT_THAT(plan("bc"), HasSubstr("directory that contains predastore.toml"));
   EXPECT_EQ(plan("a"), "abc");
   EXPECT_EQ(plan("abcx"), "abcx");
   EXPECT_FALSE(fs::exists(at('x')));

@@ -25,7 +25,7 @@ Result<ClusterId> cluster_id_of(const std::string& text) {
   }
   const auto raw = from_hex(text);
   if (!raw || raw->size() != sizeof(ClusterId))
-    return make_error(ErrorCode::InvalidArgument, "--cluster-id is to be 32 hexadecimal digits");
+    return make_error(ErrorCode::InvalidArgument, "--cluster-id must be 32 hexadecimal digits");
   return ClusterId::from(as_bytes(*raw));
 }
 
@@ -40,7 +40,7 @@ Result<NodeId> node_id_of(const std::string& text) {
   const auto parsed = std::from_chars(text.data(), text.data() + text.size(), value, 16);
   if (text.size() != 16 || parsed.ec != std::errc{} || parsed.ptr != text.data() + 16 || value == 0)
     return make_error(ErrorCode::InvalidArgument,
-                      "--node-id is to be 16 hexadecimal digits, not all zero");
+                      "--node-id must be 16 hexadecimal digits, not all zero");
   return NodeId{value};
 }
 
@@ -57,7 +57,7 @@ Result<void> make_directory(const std::filesystem::path& path) {
   if (!error) std::filesystem::permissions(path, std::filesystem::perms::owner_all, error);
   if (!error) return {};
   return make_error(ErrorCode::Io,
-                    fmt::format("cannot make {}: {}", path.string(), error.message()));
+                    fmt::format("cannot create {}: {}", path.string(), error.message()));
 }
 
 // OUT.pem and OUT.key.
@@ -76,10 +76,10 @@ Result<void> init(const CertOptions& options) {
   PREDA_CHECK(write_new_file(options.directory + "/ca.pem", authority.cert_pem(), false));
   PREDA_CHECK(write_first_operator(options.directory, authority));
   fmt::print(
-      "cluster id   {0}\nauthority    {1}/ca.pem (for every node)\nits key      {1}/ca.key (for "
-      "nobody: keep it off the nodes)\noperator     {1}/operator.pem and operator.key (who has "
-      "them "
-      "runs the cluster)\n"
+      "cluster id   {0}\n"
+      "CA           {1}/ca.pem (copy it to every node)\n"
+      "CA key       {1}/ca.key (secret; keep it off the nodes)\n"
+      "operator     {1}/operator.pem and operator.key (full admin access)\n"
       "note: node certificates can administer the cluster too, unless operator.pem is next to\n"
       "      ca.pem on every node at the first start. To restrict administration later, run\n"
       "      `predastore cluster set --admin operators` as an operator.\n"
@@ -117,12 +117,12 @@ Result<void> show(const CertOptions& options) {
   const auto holder = crypto::holder_of(pem);
   if (!holder || holder->role == crypto::Role::none) {
     return make_error(ErrorCode::Internal,
-                      options.file + " is the certificate of no node, operator or monitor");
+                      options.file + " is not a node, operator or monitor certificate");
   }
   const std::string uri = holder->role == crypto::Role::node
                               ? crypto::node_uri(holder->node)
                               : crypto::holder_uri(holder->role, holder->name);
-  fmt::print("{}: {} ({})\nserial  {}\nends    {} UTC\n", options.file, holder->to_text(), uri,
+  fmt::print("{}: {} ({})\nserial  {}\nexpires {} UTC\n", options.file, holder->to_text(), uri,
              holder->serial, time_text(holder->ends_ms));
   return {};
 }
@@ -135,7 +135,7 @@ Result<void> renew(const CertOptions& options) {
     if (!renewed) return make_error(renewed.error().code, file + ": " + renewed.error().detail);
     PREDA_CHECK(replace_file(file, *renewed));
     PREDA_TRY(const crypto::Holder holder, crypto::holder_of(*renewed));
-    fmt::print("{}: {}, until {} UTC\n", file, holder.to_text(), time_text(holder.ends_ms));
+    fmt::print("{}: {}, valid until {} UTC\n", file, holder.to_text(), time_text(holder.ends_ms));
   }
   return {};
 }

@@ -34,13 +34,14 @@ Result<void> prepare(const std::string& directory) {
     return {};
   }
   if (!is_unused(directory))
-    return make_error(ErrorCode::AlreadyExists, fmt::format("{} is not empty", directory));
+    return make_error(ErrorCode::AlreadyExists,
+                      fmt::format("{} is not empty. Use an empty or new directory", directory));
   if (!fs::exists(directory, error)) {
     fs::create_directories(directory, error);
     if (!error) fs::permissions(directory, fs::perms::owner_all, error);
     if (error)
       return make_error(ErrorCode::Io,
-                        fmt::format("cannot make {}: {}", directory, error.message()));
+                        fmt::format("cannot create {}: {}", directory, error.message()));
   }
   return write_new_file(directory + kMark, {}, true);
 }
@@ -48,8 +49,8 @@ Result<void> prepare(const std::string& directory) {
 Result<void> check(const FirstNode& wanted) {
   if (!wanted.rs || wanted.rs->width() == 1) return {};
   return make_error(ErrorCode::InvalidArgument,
-                    fmt::format("{} needs {} nodes, and a cluster begins with one. Leave --rs out: "
-                                "then the scheme follows, up to 2+1 with three nodes",
+                    fmt::format("{} needs {} nodes, but a new cluster has one. Omit --rs: the "
+                                "scheme then grows with the cluster, up to 2+1 with three nodes",
                                 to_text(*wanted.rs), wanted.rs->width()));
 }
 
@@ -135,18 +136,18 @@ int cluster_init(const ClusterInitOptions& options) {
   const node::ConfigCheck check = node::check_config(*text, config_file);
   if (!check.config) return fail(kExitConfig, check.report(config_file));
   fmt::print(
-      "a new cluster: node {0}, S3 at http://{1}, all of it in {2}\n"
-      "its first access key, for S3 clients (it is in {2}/root_key.toml too):\n"
+      "created a new cluster: node {0}, S3 at http://{1}, configuration in {2}\n"
+      "credentials for S3 clients (also saved in {2}/root_key.toml):\n"
       "  {3}\n",
       wanted.name, check.config->s3_address, wanted.directory,
       client_environment(*check.config, *key));
   const auto started = start_node(config_file, options.is_started);
   if (!started) return fail(kExitFailed, started.error().detail);
   if (*started && !wait_until_it_leads(*check.config))
-    return fail(kExitFailed, "the node does not answer yet; see its log: journalctl -u predastore");
+    return fail(kExitFailed, "the node is not responding yet. See `journalctl -u predastore`");
   fmt::print(
-      "for each further machine: predastore node token NAME --host ADDRESS here, and `predastore "
-      "node join` there\n");
+      "to add a machine, run `predastore node token NAME --host ADDRESS` here, then `predastore "
+      "node join` on that machine\n");
   return kExitOk;
 }
 

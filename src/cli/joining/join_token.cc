@@ -27,7 +27,8 @@ constexpr std::uint8_t kHasHttps = 1;
 constexpr std::uint8_t kIsRsAutomatic = 2;
 
 Error damaged(const char* what) {
-  return make_error(ErrorCode::Corruption, fmt::format("the token is damaged: {}", what));
+  return make_error(ErrorCode::Corruption,
+                    fmt::format("the token is damaged: {}. Copy it again", what));
 }
 
 // ---- PEM without what can be made again, so that a token fits a line of a terminal
@@ -41,7 +42,7 @@ Result<std::string> der_of(const std::string& pem, std::string_view label) {
     if (auto der = from_base64(base64)) return *std::move(der);
   }
   return make_error(ErrorCode::InvalidArgument,
-                    fmt::format("what is to be a {} is not one block of PEM", label));
+                    fmt::format("expected exactly one PEM block of type {}", label));
 }
 
 std::string pem_of(ByteSpan der, std::string_view label) {
@@ -167,7 +168,7 @@ Result<JoinToken> token_of(std::string_view version, std::string_view body) {
     token.seal_key = in.seal_key();
   }
   token.peers = in.peers();
-  if (!in.is_finished()) return damaged("it says what no token says");
+  if (!in.is_finished()) return damaged("it contains an invalid field");
   return token;
 }
 
@@ -184,7 +185,8 @@ Result<std::string> encode_join_token(const JoinToken& token) {
   PREDA_TRY(const std::string key, der_of(token.certificate.key_pem, kPrivateKey));
   const auto number = from_hex(token.number);
   if (!number || token.number.size() != kNumberDigits || token.peers.empty())
-    return make_error(ErrorCode::InvalidArgument, "a token without a number or without peers");
+    return make_error(ErrorCode::InvalidArgument,
+                      "cannot create a token without an id and at least one peer");
   Encoder out;
   out.le(Decoder{as_bytes(*number)}.be<std::uint64_t>());
   out.le(static_cast<std::uint64_t>(token.expires_ms)).raw(token.cluster.span());
@@ -206,7 +208,8 @@ Result<std::string> encode_join_token(const JoinToken& token) {
   // What cannot be read again is found by the one who makes it.
   if (const auto again = decode_join_token(text); !again)
     return make_error(ErrorCode::InvalidArgument,
-                      "a name, an address or a key that a token cannot hold");
+                      "cannot create the token: names, addresses and keys must have 1 to 255 ASCII "
+                      "characters, without spaces, quotes or backslashes");
   return text;
 }
 
@@ -216,20 +219,20 @@ Result<JoinToken> decode_join_token(std::string_view text) {
   const std::size_t dot = line.find('.');
   if (!line.starts_with(kKind) || dot == std::string::npos)
     return make_error(ErrorCode::InvalidArgument,
-                      fmt::format("this is no join token; one begins with {}", kKind));
+                      fmt::format("the input is not a join token. A token starts with {}", kKind));
   const std::string_view version = std::string_view{line}.substr(0, dot).substr(kKind.size());
   if (version != kVersion && version != kFirstVersion) {
     return make_error(ErrorCode::Unsupported,
-                      fmt::format("the token is of version {}, and this program knows versions up "
-                                  "to {}",
+                      fmt::format("the token has version {}, but this release supports versions up "
+                                  "to {}. Upgrade Predastore on this machine",
                                   version.substr(0, kNumberDigits), kVersion));
   }
   const auto sealed = from_base64(std::string_view{line}.substr(dot + 1));
-  if (!sealed || sealed->size() < sizeof(std::uint32_t)) return damaged("it is not whole");
+  if (!sealed || sealed->size() < sizeof(std::uint32_t)) return damaged("it is incomplete");
   const std::size_t size = sealed->size() - sizeof(std::uint32_t);
   const std::string_view body = std::string_view{*sealed}.substr(0, size);
   if (std::string_view{*sealed}.substr(size) != checksum_of(version, body))
-    return damaged("its checksum is wrong, so it is not whole or was changed");
+    return damaged("checksum mismatch");
   return token_of(version, body);
 }
 

@@ -49,7 +49,7 @@ int put_into_ring(const ClusterChoice& cluster, const std::string& name) {
   const auto assigned = call_cluster(cluster, api::kAssignNode, {}, {.node = name});
   if (assigned.exit_code != 0) return assigned.exit_code;
   const std::optional<api::StagedRing>& staged = assigned.body.staged;
-  if (!staged) return fail(kExitFailed, "the ring names the node already");
+  if (!staged) return fail(kExitFailed, "the node is already in the ring");
   const api::ApplyRing request{api::Consent{}, staged->sum, staged->version};
   const auto applied = call_cluster(cluster, api::kApplyRing, {}, request);
   if (applied.exit_code != 0) return applied.exit_code;
@@ -69,7 +69,8 @@ int wait_until_taken_in(const ClusterChoice& cluster, const std::string& name) {
     }
     std::this_thread::sleep_for(kLookAgainAfter);
   }
-  return fail(kExitFailed, "the cluster has not given the new node a place");
+  return fail(kExitFailed,
+              "timed out waiting for the new node to enter the ring. Check `predastore status`");
 }
 
 }  // namespace
@@ -85,7 +86,8 @@ int register_node(const ClusterChoice& cluster, const node::NodeEntry& entry, ap
 
 Result<std::vector<node::NodeEntry>> current_nodes(const api::NodeList& answer) {
   std::vector<node::NodeEntry> nodes;
-  if (answer.nodes.empty()) return make_error(ErrorCode::Internal, "the answer names no nodes");
+  if (answer.nodes.empty())
+    return make_error(ErrorCode::Internal, "the admin API returned an empty node list");
   for (const api::RegisteredNode& listed : answer.nodes) {
     if (listed.state == "departed") continue;
     node::NodeEntry entry;
@@ -175,11 +177,12 @@ int start_demo_node(const std::string& directory, std::uint32_t number,
   const auto started = start_server(*layout, number, StartOptions{});
   if (!started) return fail(kExitFailed, started.error().detail);
   if (!wait_until_it_answers(*layout, number))
-    return fail(kExitFailed, fmt::format("node {} does not answer; the end of {}:\n{}", number,
+    return fail(kExitFailed, fmt::format("node {} is not responding. Last lines of {}:\n{}", number,
                                          layout->log_file(number), log_tail(*layout, number, 5)));
   if (!wait_until_it_is_up(cluster, entry.name))
-    return fail(kExitFailed, "the others do not see the new node");
-  fmt::print("node {} runs: S3 on {}://{}\n", number, layout->has_tls() ? "https" : "http",
+    return fail(kExitFailed,
+                "the other nodes cannot reach the new node. Check `predastore status`");
+  fmt::print("node {} is running: S3 on {}://{}\n", number, layout->has_tls() ? "https" : "http",
              entry.s3_address);
   return kExitOk;
 }
@@ -209,11 +212,12 @@ int demo_add(const std::string& directory, bool is_spare) {
   const auto layout = load_demo(directory);
   if (!layout) return fail(kExitNotFound, layout.error().detail);
   const auto number = static_cast<std::uint32_t>(layout->nodes.size() + 1);
-  if (number > kDemoNodesMax) return fail(kExitUsage, "a demo has no room for more nodes");
+  if (number > kDemoNodesMax)
+    return fail(kExitUsage, "cannot add a node: the demo has reached its maximum size");
   const bool is_taken_in =
       layout->nodes.front().is_rs_automatic && number <= cluster::kAutomaticNodes;
   if (is_taken_in && is_spare)
-    return fail(kExitUsage, "a cluster of fewer than three nodes has no spare ones");
+    return fail(kExitUsage, "--spare requires a cluster of at least three nodes");
   ClusterChoice cluster;
   cluster.directory = layout->directory;
   const auto answer = call_cluster(cluster, api::kListNodes);

@@ -121,14 +121,15 @@ Result<void> make_node_directory(const std::string& directory, const NodeFiles& 
   const std::string fresh = directory + ".new";
   std::error_code error;
   if (fs::exists(directory, error))
-    return make_error(ErrorCode::AlreadyExists, fmt::format("{} is there already", directory));
+    return make_error(ErrorCode::AlreadyExists,
+                      fmt::format("{} already exists. Choose a new directory", directory));
   fs::remove_all(fresh, error);
   fs::create_directories(fresh, error);
-  if (error) return make_error(ErrorCode::Io, fmt::format("cannot make {}", fresh));
+  if (error) return make_error(ErrorCode::Io, fmt::format("cannot create {}", fresh));
   Result<void> written = write_node_files(fresh, files);
   if (written) {
     fs::rename(fresh, directory, error);
-    if (error) written = make_error(ErrorCode::Io, fmt::format("cannot make {}", directory));
+    if (error) written = make_error(ErrorCode::Io, fmt::format("cannot create {}", directory));
   }
   if (!written) fs::remove_all(fresh, error);
   return written;

@@ -166,7 +166,8 @@ Result<std::optional<OldDrives>> old_drives(const std::string& config_file,
   const node::ConfigCheck check = node::check_config(text, config_file);
   if (!check.config) return make_error(ErrorCode::InvalidArgument, check.report(config_file));
   if (check.config->cluster_id != token.cluster)
-    return make_error(ErrorCode::InvalidArgument, config_file + " is of another cluster");
+    return make_error(ErrorCode::InvalidArgument,
+                      config_file + " belongs to another cluster. Check --drives-of");
   old = OldDrives{check.config->node_id, node::drives_of(*check.config)};
   std::error_code error;
   for (node::DriveEntry& drive : old->drives)
@@ -179,7 +180,10 @@ void keep_owner(const std::string& drive) {
   struct stat owner{};
   if (::stat(drive.c_str(), &owner) != 0) return;
   if (::chown((drive + "/drive.id").c_str(), owner.st_uid, owner.st_gid) != 0)
-    fmt::print(stderr, "{}/drive.id must be readable for the server\n", drive);
+    fmt::print(
+        stderr,
+        "warning: cannot change the owner of {}/drive.id. Ensure that the server can read it\n",
+        drive);
 }
 
 // When the cluster knows that they come: before, it might take their shards for leftovers. A drive
@@ -187,8 +191,8 @@ void keep_owner(const std::string& drive) {
 Result<void> take_drives(const OldDrives& old, const JoinToken& token, const AdminAnswer& answer) {
   if (!decode_response<api::JoinedNode>(answer.body).drives_of)
     return make_error(ErrorCode::Unsupported,
-                      "the node that answered is of a build that takes no drives of removed "
-                      "nodes: upgrade the cluster, and repeat the command");
+                      "the cluster's release does not support --drives-of. Upgrade the cluster and "
+                      "repeat the command");
   ProductionHost host{1};
   for (const node::DriveEntry& drive : old.drives) {
     const shard::DriveHandover handover{token.cluster, old.node, token.node.id, drive.directory};
@@ -197,7 +201,7 @@ Result<void> take_drives(const OldDrives& old, const JoinToken& token, const Adm
     if (done) keep_owner(drive.directory);
     if (done) continue;
     if (done.error().code == ErrorCode::InvalidArgument) return done;
-    fmt::print(stderr, "drive {} is left out: {}\n", drive.directory, done.error().to_string());
+    fmt::print(stderr, "skipped drive {}: {}\n", drive.directory, done.error().to_string());
   }
   return {};
 }
@@ -208,11 +212,13 @@ Result<void> check_directory(const std::string& directory) {
   if (fs::exists(directory + kConfigFile, error))
     return make_error(
         ErrorCode::AlreadyExists,
-        fmt::format("{} is a node's already; start it, or choose another directory", directory));
+        fmt::format("{} already contains a node. Start that node, or choose another directory",
+                    directory));
   const bool was_begun =
       fs::exists(directory + kClaimFile, error) || fs::exists(directory + "/" + kClaimFresh, error);
   if (!was_begun && !is_unused(directory))
-    return make_error(ErrorCode::AlreadyExists, fmt::format("{} is not empty", directory));
+    return make_error(ErrorCode::AlreadyExists,
+                      fmt::format("{} is not empty. Use an empty or new directory", directory));
   return {};
 }
 
@@ -238,14 +244,14 @@ Result<void> write_attempt(const std::string& directory, const JoinToken& token,
   if (!fs::exists(directory, error)) {
     fs::create_directories(directory, error);
     if (!error) fs::permissions(directory, fs::perms::owner_all, error);
-    if (error) return make_error(ErrorCode::Io, fmt::format("cannot make {}", directory));
+    if (error) return make_error(ErrorCode::Io, fmt::format("cannot create {}", directory));
   }
   remove_files(directory);
   // By a rename, so that the number of an earlier attempt is never gone.
   const std::string fresh = directory + "/" + kClaimFresh;
   PREDA_CHECK(write_new_file(fresh, token.number + " " + machine, true));
   fs::rename(fresh, directory + kClaimFile, error);
-  if (error) return make_error(ErrorCode::Io, fmt::format("cannot write into {}", directory));
+  if (error) return make_error(ErrorCode::Io, fmt::format("cannot write to {}", directory));
   NodeFiles files;
   files.cluster = token.cluster;
   files.node = token.node;
@@ -284,7 +290,9 @@ Result<void> take_identity(const std::string& directory, const JoinToken& token,
   const std::string text = decode_response<api::JoinedNode>(answer.body).identity.value_or("");
   const auto sealed = from_base64(text);
   if (text.empty() || !sealed)
-    return make_error(ErrorCode::Internal, "the cluster has no certificate for this node");
+    return make_error(
+        ErrorCode::Internal,
+        "the cluster has no certificate for this node. Remove the node and create a new token");
   PREDA_TRY(const std::string opened, crypto::unseal(token.seal_key, *sealed));
   const std::size_t key_at = std::min(opened.find("-----BEGIN PRIVATE KEY"), opened.size());
   std::error_code ignored;
@@ -324,14 +332,16 @@ Result<void> join(const JoinToken& token, const std::string& directory,
   const bool is_unheard = !answer && answer.error().code != ErrorCode::Internal;
   if (is_refused || is_unheard) remove_attempt(directory, is_ours);
   if (answer && answer->status == 403)
-    return make_error(ErrorCode::Conflict,
-                      "the cluster refuses: the token was used already, or taken back");
+    return make_error(
+        ErrorCode::Conflict,
+        "the cluster rejected the join: the token was used already or revoked. Create a new token");
   if (is_refused)
     return make_error(answer->status == 404 ? ErrorCode::NotFound : ErrorCode::Conflict,
-                      "the cluster refuses: " + answer->error());
+                      "the cluster rejected the join: " + answer->error());
   if (!answer && !is_unheard)
-    return make_error(ErrorCode::Internal,
-                      answer.error().detail + "\nrepeat the command: it goes on with " + directory);
+    return make_error(
+        ErrorCode::Internal,
+        answer.error().detail + "\nrepeat the command to resume the join in " + directory);
   if (!answer) return answer.error();
   if (!token.seal_key.empty()) {
     PREDA_CHECK(take_identity(directory, token, *answer));
@@ -349,10 +359,10 @@ Result<void> join(const JoinToken& token, const std::string& directory,
   if (token.seal_key.empty()) return {};
   const auto done = claim(directory + kConfigFile, token, machine, true, {});
   if (!done || done->status >= 400)
-    fmt::print(stderr,
-               "the cluster could not be told that it is done: the token is to be kept "
-               "secret until {} UTC\n",
-               time_text(token.expires_ms));
+    fmt::print(
+        stderr,
+        "warning: failed to confirm the join to the cluster. Keep the token secret until {} UTC\n",
+        time_text(token.expires_ms));
   return {};
 }
 
@@ -363,18 +373,19 @@ bool is_taken_in(const JoinToken& token) {
 
 int finish_join(const JoinToken& token, const std::string& directory, bool is_started) {
   const std::string config = directory + "/predastore.toml";
-  fmt::print("node {} (id {:016x}) has joined; all that is its own is in {}\n", token.node.name,
+  fmt::print("node {} (id {:016x}) has joined; its configuration is in {}\n", token.node.name,
              token.node.id.value(), directory);
   if (token.has_https)
-    fmt::print("the others serve S3 over HTTPS: put tls_certificate and tls_key into [s3] of {}\n",
+    fmt::print("the other nodes serve S3 over HTTPS: set s3.tls_certificate and s3.tls_key in {}\n",
                config);
   const auto started = start_node(config, is_started);
   if (!started) return fail(kExitFailed, started.error().detail);
   if (is_taken_in(token)) {
-    fmt::print("when it runs, the cluster gives it its share by itself: predastore status\n");
+    fmt::print(
+        "the cluster assigns data to the running node automatically. Check `predastore status`\n");
   } else {
     fmt::print(
-        "      and when it runs, as an operator (PREDASTORE_OPERATOR names the certificate):\n"
+        "      when the node is up, run with an operator certificate (PREDASTORE_OPERATOR):\n"
         "      predastore ring assign {1} --config {0}\n"
         "      predastore ring apply --sum SUM --config {0}\n",
         config, token.node.name);
@@ -389,8 +400,8 @@ int node_token(const ClusterChoice& cluster, const NodeTokenOptions& options) {
   if (!like) return fail(kExitConfig, like.error().detail);
   if (is_on_loopback(*like) && !options.address.host.starts_with("127."))
     return fail(kExitFailed,
-                fmt::format("the cluster listens at {} only, where {} cannot reach it. Start its "
-                            "node once with `predastore server DIR --host ADDRESS`",
+                fmt::format("the cluster listens only on {}, which {} cannot reach. Restart its "
+                            "node with `predastore server DIR --host ADDRESS`",
                             like->cluster_address, options.address.host));
   const auto answer = call_cluster(cluster, api::kListNodes);
   if (answer.exit_code != 0) return answer.exit_code;
@@ -419,9 +430,9 @@ int node_token(const ClusterChoice& cluster, const NodeTokenOptions& options) {
   }
   if (options.out.empty()) fmt::print("{}\n", *line);
   fmt::print(stderr,
-             "node {} (id {:016x}) is registered; its token is good once, until {} UTC\n"
-             "Whoever has the token is this node: treat it as a password.\n"
-             "next, on its machine: predastore node join --token {}\n",
+             "node {} (id {:016x}) is registered; its token is valid for one join until {} UTC\n"
+             "The token grants this node's identity: treat it as a password.\n"
+             "next, on the new machine: predastore node join --token {}\n",
              options.name, token->node.id.value(), time_text(token->expires_ms),
              options.out.empty() ? "FILE" : options.out);
   return kExitOk;
@@ -434,8 +445,8 @@ int node_join(const NodeJoinOptions& options) {
   if (!token) return fail(kExitFailed, token.error().detail);
   // By this machine's clock, for a clear word; the cluster goes by its own.
   if (now_ms() >= token->expires_ms)
-    return fail(kExitFailed, fmt::format("the token expired at {} UTC; `predastore node remove {} "
-                                         "--dead` and make another one",
+    return fail(kExitFailed, fmt::format("the token expired at {} UTC. Run `predastore node remove "
+                                         "{} --dead` and create a new token",
                                          time_text(token->expires_ms), token->node.name));
   std::error_code error;
   std::string directory = fs::absolute(options.directory, error).lexically_normal().string();

@@ -29,7 +29,7 @@ Result<std::string> local_s3_url(const HealthOptions& options) {
   const auto config = config_of_cluster(options.config_file, options.directory);
   if (config)
     return (config->s3_tls_certificate_file.empty() ? "" : "https://") + config->s3_address;
-  if (!options.config_file.empty() || options.directory != kDemoDirectory) return config.error();
+  if (!options.config_file.empty() || !options.directory.empty()) return config.error();
   // A node that is waiting for its peers has no configuration yet.
   Variables variables = Variables::of_process();
   PREDA_TRY(const auto listen, load_listen_address({}, variables));

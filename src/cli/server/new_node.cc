@@ -100,11 +100,11 @@ void print_new_node(const FirstNode& created, node::Config config, const node::R
   }
   config.s3_address = config.nodes.front().s3_address;  // clients cannot use a wildcard address
   const std::size_t drives = created.more_drives.size() + 1;
-  fmt::print("a new cluster of one node in {}{}, S3 at http://{}\n", created.directory,
+  fmt::print("created a new cluster of one node in {}{}, S3 at http://{}\n", created.directory,
              drives == 1 ? "" : fmt::format(" with {} drives ({})", drives, to_text(config.rs)),
              config.s3_address);
   if (created.generates_key)
-    fmt::print("its access key is shown this once (and kept in {}/root_key.toml):\n  {}\n",
+    fmt::print("credentials for S3 clients (shown once, and saved in {}/root_key.toml):\n  {}\n",
                created.directory, client_environment(config, key));
 }
 

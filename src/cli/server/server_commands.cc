@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <memory>
 
 #include "cli/commands.h"
-#include "cli/demo/demo_layout.h"
 #include "cli/exit_codes.h"
 #include "cli/server/health_check.h"
 #include "cli/server/server_settings.h"
@@ -33,14 +33,11 @@ int start_server_process(const ServerFlags& flags) {
   return serve_directories(*settings, flags.log_file);
 }
 
-void add_server_command(CLI::App& root, std::function<int()>* command) {
-  const auto flags = std::make_shared<ServerFlags>();
-  CLI::App* app = root.add_subcommand("server", "Run one node");
+void add_server_flags(CLI::App* app, ServerFlags* flags) {
   app->add_option("DIR", flags->directories,
                   "Store the node here, and initialize it on first start. Further directories are "
                   "further drives; disk{1...4} is expanded");
-  app->add_option("--config", flags->config_file, "Use this TOML file instead of DIR")
-      ->envname("PREDASTORE_CONFIG");
+  app->add_option("--config", flags->config_file, "Use this TOML file instead of DIR");
   app->add_option("--listen", flags->listen,
                   "With DIR: serve S3 on HOST:PORT, or on all addresses with :PORT");
   app->add_option("--host", flags->host,
@@ -56,6 +53,13 @@ void add_server_command(CLI::App& root, std::function<int()>* command) {
   // MinIO's flags for its console and log format are hidden and have no effect.
   app->add_option("--console-address")->group("");
   app->add_flag("--quiet,--json,--anonymous")->group("");
+}
+
+void add_server_command(CLI::App& root, std::function<int()>* command) {
+  const auto flags = std::make_shared<ServerFlags>();
+  CLI::App* app = root.add_subcommand("server", "Run one node");
+  add_server_flags(app, flags.get());
+  app->get_option("--config")->envname("PREDASTORE_CONFIG");
   app->footer(
       "ENVIRONMENT\n"
       "  Each variable can also be given as NAME_FILE.\n"
@@ -66,8 +70,8 @@ void add_server_command(CLI::App& root, std::function<int()>* command) {
       "    PREDASTORE_PEERS, PREDASTORE_CLUSTER_SECRET              form a cluster\n"
       "    PREDASTORE_METRICS_LISTEN                                serve /metrics over HTTP\n\n"
       "EXAMPLES\n"
-      "    predastore server /tmp/s3      an S3 server for this machine; prints its access key\n"
-      "    predastore server /mnt/a /mnt/b /mnt/c      with three drives, of which one may fail\n"
+      "    predastore server ./s3                    # prints credentials on first start\n"
+      "    predastore server /mnt/a /mnt/b /mnt/c    # tolerates one drive failure\n"
       "    predastore server --config /etc/predastore/predastore.toml\n\n"
       "SEE ALSO\n  predastore cluster init, predastore config check, predastore demo");
   app->callback([flags, command] { *command = [flags] { return start_server_process(*flags); }; });
@@ -75,7 +79,6 @@ void add_server_command(CLI::App& root, std::function<int()>* command) {
 
 void add_health_command(CLI::App& root, std::function<int()>* command) {
   const auto options = std::make_shared<HealthOptions>();
-  options->directory = kDemoDirectory;
   CLI::App* app = root.add_subcommand("health", "Check whether a node serves S3 requests");
   app->add_option("ADDRESS", options->address,
                   "Check this HOST:PORT or URL (default: the local node)");
@@ -99,6 +102,19 @@ void add_health_command(CLI::App& root, std::function<int()>* command) {
 }
 
 }  // namespace
+
+std::optional<ServerFlags> parse_server_flags(std::vector<std::string> arguments) {
+  ServerFlags flags;
+  CLI::App app;
+  add_server_flags(&app, &flags);
+  std::ranges::reverse(arguments);  // CLI11 consumes a vector from its end
+  try {
+    app.parse(arguments);
+  } catch (const CLI::ParseError&) {
+    return std::nullopt;
+  }
+  return flags;
+}
 
 void add_server_commands(CLI::App& root, std::function<int()>* command) {
   add_server_command(root, command);

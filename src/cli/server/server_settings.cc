@@ -212,8 +212,9 @@ Result<void> check_config_flags(const ServerFlags& flags) {
             "DIR and a configuration ({}, from --config or PREDASTORE_CONFIG) exclude each other",
             flags.config_file));
   if (!flags.host.empty() || !flags.listen.empty() || flags.s3_port != 0)
-    return make_error(ErrorCode::InvalidArgument,
-                      "--listen, --host and --s3-port go with DIR; a configuration has [listen]");
+    return make_error(
+        ErrorCode::InvalidArgument,
+        "--listen, --host and --s3-port require DIR. With --config, edit the [listen] section");
   return {};
 }
 

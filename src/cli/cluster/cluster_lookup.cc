@@ -1,0 +1,129 @@
+#include "cli/cluster/cluster_lookup.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+#include <map>
+#include <optional>
+
+#include "cli/cluster/running_servers.h"
+#include "cli/demo/demo_layout.h"
+#include "cli/installed.h"
+#include "cli/terminal.h"
+#include "node/drives/drive_edit.h"
+
+namespace predastore::cli {
+namespace {
+
+std::string demo_directory_variable() {
+  const char* const value = std::getenv("PREDASTORE_DEMO_DIR");
+  return value == nullptr ? "" : value;
+}
+
+Result<ClusterLocation> locate_in(const std::string& directory) {
+  if (demo_exists(directory)) return ClusterLocation{directory + "/n1/predastore.toml", directory};
+  std::error_code error;
+  const std::string file = directory + "/predastore.toml";
+  if (std::filesystem::exists(file, error)) return ClusterLocation{file};
+  const std::string saved = directory + "/metadata/node/predastore.toml";
+  const std::string advice =
+      std::filesystem::exists(saved, error)
+          ? "This is a drive of a node: pass --config " + saved
+          : "Pass --dir DIR or --config FILE. If the first drive has failed or is not mounted, "
+            "pass --config OTHER_DRIVE/metadata/node/predastore.toml";
+  return make_error(ErrorCode::NotFound,
+                    fmt::format("found no cluster configuration in {}. {}", directory, advice));
+}
+
+// Keyed by the option that selects each candidate. The nodes of a demo are one candidate.
+std::map<std::string, ClusterLocation> candidates_among(const RunningServers& servers) {
+  std::map<std::string, ClusterLocation> candidates;
+  for (const RunningServer& server : servers.own) {
+    const auto home = std::filesystem::path{server.config_file}.parent_path();
+    const std::string parent = home.parent_path();
+    std::error_code error;
+    if (server.config_file.empty()) {
+      candidates[fmt::format("process {}, whose configuration was not found", server.pid)] = {};
+    } else if (demo_exists(parent) && std::filesystem::exists(home / "server.pid", error)) {
+      candidates["--dir " + parent] = {parent + "/n1/predastore.toml", parent};
+    } else {
+      candidates["--config " + server.config_file] = {server.config_file};
+    }
+  }
+  return candidates;
+}
+
+Result<ClusterLocation> locate_running(bool is_installation_unreadable) {
+  // All requests of a command must reach the same cluster, even if servers start or stop meanwhile.
+  static std::optional<ClusterLocation> selected;
+  if (selected) return *selected;
+  const RunningServers servers = find_running_servers();
+  // Another user's server may be the installed node, which takes precedence.
+  if (is_installation_unreadable && (servers.own.empty() || servers.has_other_users))
+    return make_error(ErrorCode::NotFound,
+                      fmt::format("cannot read {}: permission denied. Run the command as root, or "
+                                  "pass --config or --dir",
+                                  kInstalledConfig));
+  const auto candidates = candidates_among(servers);
+  if (candidates.empty())
+    return make_error(ErrorCode::NotFound,
+                      fmt::format("found no cluster configuration in ./{} or {}, and no running "
+                                  "server of this user. Pass --dir DIR or --config FILE",
+                                  kDemoDirectory, kInstalledConfig));
+  const auto& [option, location] = *candidates.begin();
+  if (candidates.size() > 1 || location.config_file.empty()) {
+    std::string message =
+        "cannot select a cluster automatically. Pass --dir or --config. Running servers:";
+    for (const auto& candidate : candidates) message.append("\n  ").append(candidate.first);
+    return make_error(ErrorCode::NotFound, message);
+  }
+  fmt::print(stderr, "predastore: using {}\n", printable(option));
+  selected = location;
+  return location;
+}
+
+}  // namespace
+
+Result<ClusterLocation> locate_cluster(const std::string& config_file, const std::string& directory,
+                                       LookupOrder order) {
+  if (!config_file.empty()) return ClusterLocation{config_file};
+  if (!directory.empty()) return locate_in(directory);
+  const std::optional<std::string> configured = config_from_environment();
+  std::error_code error;
+  const bool is_installed = std::filesystem::exists(kInstalledConfig, error);
+  if (order == LookupOrder::node_first && (configured || is_installed))
+    return ClusterLocation{configured.value_or(kInstalledConfig)};
+  if (const std::string named = demo_directory_variable(); !named.empty()) return locate_in(named);
+  if (configured) return ClusterLocation{*configured};
+  if (is_installed && !demo_exists(kDemoDirectory)) return ClusterLocation{kInstalledConfig};
+  if (auto local = locate_in(kDemoDirectory)) return local;
+  return locate_running(error == std::errc::permission_denied);
+}
+
+Result<node::Config> config_of_cluster(const std::string& config_file,
+                                       const std::string& directory) {
+  PREDA_TRY(const ClusterLocation location, locate_cluster(config_file, directory));
+  if (location.demo_directory.empty()) {
+    PREDA_TRY(auto file, node::ConfigFile::load(location.config_file));
+    return std::move(file.config);
+  }
+  PREDA_TRY(const DemoLayout layout, load_demo(location.demo_directory));
+  node::Config config = layout.nodes.front();
+  // Nodes that were added later are in their own configurations only.
+  for (const node::Config& other : layout.nodes) {
+    const auto own = std::ranges::find(other.nodes, other.node_id, &node::NodeEntry::id);
+    if (own == other.nodes.end()) continue;
+    if (std::ranges::find(config.nodes, own->id, &node::NodeEntry::id) == config.nodes.end())
+      config.nodes.push_back(*own);
+  }
+  return config;
+}
+
+std::string default_demo_directory() {
+  const std::string named = demo_directory_variable();
+  return named.empty() ? kDemoDirectory : named;
+}
+
+}  // namespace predastore::cli

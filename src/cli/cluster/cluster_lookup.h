@@ -1,0 +1,30 @@
+#pragma once
+
+#include <string>
+
+#include "base/result.h"
+#include "node/config/config.h"
+
+namespace predastore::cli {
+
+struct ClusterLocation {
+  std::string config_file{};     // in a demo, that of the first node
+  std::string demo_directory{};  // empty unless a complete demo was selected
+};
+
+// Commands that manage this machine's hardware prefer its node to a demo.
+enum class LookupOrder { demo_first, node_first };
+
+// Selects the cluster of a command from --config and --dir, which may be empty, and from the other
+// sources in docs/reference/command_line.md. NotFound if there is none, or several are running.
+Result<ClusterLocation> locate_cluster(const std::string& config_file, const std::string& directory,
+                                       LookupOrder order = LookupOrder::demo_first);
+
+// The configuration of one node of that cluster. NotFound, InvalidArgument.
+Result<node::Config> config_of_cluster(const std::string& config_file,
+                                       const std::string& directory);
+
+// The directory of `demo` commands without --dir.
+std::string default_demo_directory();
+
+}  // namespace predastore::cli

@@ -1,0 +1,91 @@
+#include "cli/cluster/running_servers.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <filesystem>
+#include <sstream>
+
+#include "cli/server/ranges.h"
+#include "cli/server/server_commands.h"
+#include "env/text_file.h"
+#include "node/drives/saved_files.h"
+#include "shard/drives/drive_identity.h"
+
+namespace predastore::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+// Empty if the process has exited or is inaccessible.
+fs::path link_target(const fs::path& link) {
+  std::error_code ignored;
+  return fs::read_symlink(link, ignored);
+}
+
+std::vector<std::string> load_command_line(const fs::path& process) {
+  const auto text = load_text(process / "cmdline");
+  std::istringstream stream{text ? *text : std::string{}};
+  std::vector<std::string> words;
+  for (std::string word; std::getline(stream, word, '\0');) words.push_back(word);
+  return words;
+}
+
+// Includes the real uid, because any user can choose the arguments of a setuid program.
+bool runs_as_caller(const fs::path& process) {
+  const auto status = load_text(process / "status");
+  return status &&
+         status->find(fmt::format("\nUid:\t{0}\t{0}\t", ::geteuid())) != std::string::npos;
+}
+
+bool shares_root_and_network(const fs::path& process) {
+  std::error_code ignored;
+  return link_target(process / "ns/net") == link_target("/proc/self/ns/net") &&
+         fs::equivalent(process / "root", "/", ignored);
+}
+
+std::string config_file_of(const ServerFlags& flags, const fs::path& working_directory) {
+  if (!flags.config_file.empty()) return node::absolute_path(working_directory / flags.config_file);
+  for (const std::string& pattern : flags.directories) {
+    std::vector<std::string> directories{pattern};
+    if (const auto expanded = expand_ranges(pattern, shard::kDrivesMax))
+      directories.insert(directories.end(), expanded->begin(), expanded->end());
+    for (const std::string& directory : directories) {
+      const fs::path file = working_directory / directory / node::kHomeConfigFile;
+      std::error_code ignored;
+      if (fs::exists(file, ignored)) return node::resolved_path(file);
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+RunningServers find_running_servers() {
+  RunningServers servers;
+  std::error_code error;
+  for (fs::directory_iterator entry{"/proc", error}, end; !error && entry != end;
+       entry.increment(error)) {
+    const fs::path& process = entry->path();
+    RunningServer server{.pid = process.filename()};
+    if (server.pid.find_first_not_of("0123456789") != std::string::npos) continue;
+    const std::vector<std::string> words = load_command_line(process);
+    if (words.size() < 2 || words[1] != "server" ||
+        !fs::path{words[0]}.filename().string().starts_with("predastore"))
+      continue;
+    if (!runs_as_caller(process)) {
+      servers.has_other_users = true;
+      continue;
+    }
+    if (!shares_root_and_network(process)) continue;
+    if (const auto flags = parse_server_flags({words.begin() + 2, words.end()}))
+      server.config_file = config_file_of(*flags, link_target(process / "cwd"));
+    // --log-file redirects standard error too.
+    if (std::error_code ignored; fs::is_regular_file(process / "fd/2", ignored))
+      server.log_file = link_target(process / "fd/2");
+    servers.own.push_back(std::move(server));
+  }
+  return servers;
+}
+
+}  // namespace predastore::cli

@@ -1,0 +1,24 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+namespace predastore::cli {
+
+struct RunningServer {
+  std::string pid{};
+  std::string config_file{};  // empty if the command line does not lead to one
+  std::string log_file{};     // empty unless standard error is a regular file
+};
+
+struct RunningServers {
+  // Only processes with the caller's user, root directory and network namespace. Other users must
+  // not be able to redirect a command, and the paths and addresses of a container do not apply.
+  std::vector<RunningServer> own{};
+  bool has_other_users = false;
+};
+
+// Finds `predastore server` processes in /proc, so a crash leaves no stale registration behind.
+RunningServers find_running_servers();
+
+}  // namespace predastore::cli
