@@ -79,6 +79,9 @@ class RequestRun {
   s3::QueryResponse response(const Result<void>& result) && {
     s3::QueryResponse reply;
     if (action_ != nullptr) reply.action = action_->name;
+    reply.api = api_.name;
+    if (web_identity_)
+      reply.web_identity = web_identity_->provider_arn + ":" + web_identity_->subject;
     reply.checks = std::move(outcome_.checks);
     s3::XmlWriter& xml = outcome_.xml;
     if (result) {

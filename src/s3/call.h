@@ -22,6 +22,7 @@
 namespace predastore::s3 {
 
 class Authorizer;
+struct PageRead;
 
 // What every operation works on; all of it outlives the gateway.
 struct Services {
@@ -75,6 +76,7 @@ struct Call {
   std::string log_detail{};                     // why a streamed answer broke off
   std::optional<std::uint64_t> object_bytes{};  // the whole size of the object
   std::vector<AlsoDone> also_done{};
+  const PageRead* page = nullptr;  // set if a website reads the object
 
   meta::BucketService& buckets() const { return services.buckets; }
   object::ObjectStore& objects() const { return services.objects; }

@@ -5,14 +5,14 @@
 #include <utility>
 #include <variant>
 
-#include "base/host_port.h"
 #include "env/work_note.h"
 #include "s3/forms/form_upload.h"
-#include "s3/logging/access_log.h"
-#include "s3/logging/access_record.h"
+#include "s3/gateway_trace.h"
 #include "s3/logging/redaction.h"
 #include "s3/names.h"
 #include "s3/refusals.h"
+#include "s3/throttling/paced_exchange.h"
+#include "s3/website/website_request.h"
 #include "s3/xml_writer.h"
 #include "telemetry/log.h"
 
@@ -52,39 +52,6 @@ std::optional<std::string> boundary_of_form(const ParsedRequest& request) {
 
 }  // namespace
 
-// What the log line and the metrics say, gathered along the way.
-struct Gateway::Trace {
-  std::string request_id;
-  Instant started;
-  std::string_view operation = "Unknown";
-  access::Credential caller;  // without an identity until the request is authenticated
-  std::vector<AccessCheck> checks;
-  std::string bucket;
-  std::string key;
-  std::string upload_id;
-  unsigned status = 0;
-  std::string_view code;
-  std::string detail;
-  bool is_aborted = false;
-  std::uint64_t bytes_in = 0;
-  std::uint64_t bytes_out = 0;
-  SemaphoreHold reserved;
-  std::optional<std::uint64_t> object_bytes;
-  std::vector<AlsoDone> also_done;
-  http::Headers cors;  // of the answer, whatever it is
-  Level level = Level::service;
-
-  std::string_view access_key_id() const {
-    return caller.identity ? std::string_view{caller.identity->access_key_id} : std::string_view{};
-  }
-  std::string requester() const {
-    if (access_key_id().empty()) return {};
-    if (caller.state->is_enabled()) return caller.identity->arn;
-    return "arn:aws:iam::" + caller.identity->account.id + ":user/" +
-           caller.identity->access_key_id;
-  }
-};
-
 Gateway::Gateway(Services services, access::AccessCache& identities, GatewayOptions options)
     : services_(services),
       options_(std::move(options)),
@@ -96,6 +63,7 @@ Gateway::Gateway(Services services, access::AccessCache& identities, GatewayOpti
                   options_.bucket_changes),
       documents_(services.env.executor, services.env.clock, documents_of(options_)),
       cors_(services.env, services.buckets, options_.settings_kept_for),
+      websites_(services.buckets),
       turns_(services.env.clock, turn_limits(options_)) {
   PREDA_ASSERT(options_.document_bytes >= kDocumentBytesMin);
 }
@@ -104,19 +72,28 @@ http::Handler Gateway::handler() {
   return [this](http::Exchange& exchange) { return handle(exchange); };
 }
 
-Task<void> Gateway::handle(http::Exchange& exchange) {
+http::Handler Gateway::website_handler() {
+  return [this](http::Exchange& exchange) { return handle_api(exchange, "website"); };
+}
+
+Task<void> Gateway::handle_api(http::Exchange& unpaced, std::string_view api) {
+  PacedExchange exchange{unpaced, services_.env.clock};
   Trace trace;
+  trace.api = api;
+  trace.exchange = &exchange;
+  trace.request_id = make_request_id();
   trace.started = services_.env.clock.now();
   const Turns::Start start = co_await turns_.begin(exchange);
   if (start != Turns::Start::now) {
-    co_await refuse(exchange, start);
+    co_await refuse(exchange, start, trace);
     co_return;
   }
-  trace.request_id = make_request_id();
   ++in_flight_;
   exchange.tell_waits(
       [this, &exchange](bool is_waiting) { turns_.tell_wait(exchange, is_waiting); });
-  S3Result<Reply> outcome = co_await serve(exchange, trace);
+  auto serving =
+      trace.is_website() ? WebsiteRequest::serve(*this, exchange, trace) : serve(exchange, trace);
+  S3Result<Reply> outcome = co_await std::move(serving);
   const bool was_in_vain =
       turns_.waiting() > 0 && !exchange.has_sent_head() && exchange.is_given_up();
   co_await answer(exchange, std::move(outcome), trace);
@@ -127,7 +104,7 @@ Task<void> Gateway::handle(http::Exchange& exchange) {
 
 // As cheap as can be: under overload most requests end here. Each is counted, and a line a second
 // says how many there were.
-Task<void> Gateway::refuse(http::Exchange& exchange, Turns::Start why) {
+Task<void> Gateway::refuse(http::Exchange& exchange, Turns::Start why, Trace& trace) {
   const bool is_gone = why == Turns::Start::client_gone;
   RequestReport over;
   over.operation = "Unknown";
@@ -135,7 +112,7 @@ Task<void> Gateway::refuse(http::Exchange& exchange, Turns::Start why) {
   over.status = is_gone ? kClientGoneStatus : 503;
   over.is_aborted = is_gone;
   // It may be there after all: when this process stood still, nobody knows.
-  const std::string request_id = make_request_id();
+  const std::string& request_id = trace.request_id;
   http::ResponseHead head;
   head.status = 503;
   head.headers = identifying_headers(request_id, options_.host_id);
@@ -152,6 +129,9 @@ Task<void> Gateway::refuse(http::Exchange& exchange, Turns::Start why) {
   over.bytes_out = body.size();
   (void)co_await exchange.respond(std::move(head), std::move(body));
   if (options_.on_request) options_.on_request(over);
+  trace.status = over.status;
+  trace.code = over.code;
+  if (options_.on_decided) audit(exchange, trace);
   ++refused_;
   const Instant now = services_.env.clock.now();
   if (now - refusal_logged_at_ < 1s) co_return;
@@ -180,6 +160,7 @@ Task<S3Result<Reply>> Gateway::serve(http::Exchange& exchange, Trace& trace) {
     trace.key = redact_credentials(trace.key);
     if (!routed) co_return S3Code::AccessDenied;
   }
+  PREDA_CO_CHECK(throttle(trace));
   if (!routed) co_return routed.error();
   co_return co_await operate(exchange, request, *routed, parsed.query(), trace);
 }
@@ -211,10 +192,15 @@ Task<S3Result<Reply>> Gateway::serve_query(http::Exchange& exchange, const Parse
                          client_of(exchange, options_.trusted_proxies),
                          std::string{parsed.headers().get("user-agent")},
                          trace.request_id};
-    response = co_await options_.query_service(std::move(request));
+    if (const S3Result<void> admitted = throttle(trace); admitted)
+      response = co_await options_.query_service(std::move(request));
+    else
+      response = query_error(admitted.error(), trace.request_id);
   } else {
     response = query_error(from_auth_error(std::get<AuthError>(outcome)), trace.request_id);
   }
+  trace.api = response.api;
+  trace.web_identity = std::move(response.web_identity);
   trace.operation = response.action;
   trace.code = response.error_code;
   trace.checks = std::move(response.checks);
@@ -275,6 +261,7 @@ Task<S3Result<Reply>> Gateway::serve_form(http::Exchange& exchange, std::string 
   PREDA_CO_CHECK(check_key(address.key));
   trace.key = address.key;
   trace.operation = operation->name;
+  PREDA_CO_CHECK(throttle(trace));
   const Route routed{operation, {std::move(address)}};
   co_return co_await operate(exchange, request, routed, query, trace);
 }
@@ -312,6 +299,19 @@ S3Result<Gateway::Route> Gateway::find_route(const ParsedRequest& parsed, Trace&
   trace.upload_id = parsed.query().get("uploadId");
   PREDA_TRY(Targets targets, Targets::decode(*operation, std::move(address), head.headers));
   return Route{operation, std::move(targets)};
+}
+
+// Only object data is paced: a delayed listing would hold memory that all users share.
+S3Result<void> Gateway::throttle(Trace& trace) {
+  const access::Identity* caller = trace.caller.identity.get();
+  if (caller == nullptr || !RateLimiter::is_limited(*caller)) return {};
+  const bool is_transfer = trace.operation == "GetObject" || trace.operation == "PutObject" ||
+                           trace.operation == "UploadPart" || trace.operation == "PostObject";
+  PREDA_TRY(auto bandwidth,
+            options_.rate_limiter->admit(*caller, is_transfer, services_.env.clock.now()));
+  trace.exchange->pace(std::move(bandwidth),
+                       [this, &trace] { turns_.end(*trace.exchange, false); });
+  return {};
 }
 
 // A request that fails on cached bucket settings is repeated with the current ones, so a new bucket
@@ -362,6 +362,7 @@ Task<S3Result<Reply>> Gateway::run(const AccessRequest& request, Permit& permit,
             documents_,
             trace.reserved,
             common_headers(trace)};
+  call.page = trace.page;
   note_work(operation.name);
   S3Result<Reply> outcome = co_await operation.handler(call);
   if (operation.level == Level::bucket &&
@@ -453,6 +454,9 @@ Task<void> Gateway::answer_error(http::Exchange& exchange, S3Error error, Trace&
   for (const auto& [name, value] : error.details) {
     // SDKs find their way with this one, on HEAD too, which has no body to tell it.
     if (name == "Region") head.headers.add("x-amz-bucket-region", value);
+    // An unknown id may be a secret key in the wrong field, and is not logged.
+    if (name == "AWSAccessKeyId" && error.code == S3Code::SignatureDoesNotMatch)
+      trace.rejected_key_id = value;
     if (name == "Allow") head.headers.add("Allow", value);
     if (name == "ActualObjectSize") head.headers.add("Content-Range", "bytes */" + value);
     if (name == "ResourceType" && error.code == S3Code::MethodNotAllowed)
@@ -470,83 +474,6 @@ Task<void> Gateway::answer_error(http::Exchange& exchange, S3Error error, Trace&
   trace.bytes_out = body.size();
   Result<void> sent = co_await exchange.respond(std::move(head), std::move(body));
   if (!sent) trace.is_aborted = true;
-}
-
-void Gateway::report(http::Exchange& exchange, const Trace& trace) {
-  const Duration duration = services_.env.clock.now() - trace.started;
-  const auto duration_us = std::chrono::duration_cast<std::chrono::microseconds>(duration).count();
-  telemetry::log_often(trace.status >= 500 ? telemetry::LogLevel::warn : telemetry::LogLevel::info,
-                       "served request",
-                       {{"request_id", trace.request_id},
-                        {"operation", trace.operation},
-                        {"method", exchange.request().method},
-                        {"bucket", trace.bucket},
-                        {"key", trace.key},
-                        {"status", trace.status},
-                        {"code", trace.code},
-                        {"bytes_in", trace.bytes_in},
-                        {"bytes_out", trace.bytes_out},
-                        {"duration_us", duration_us},
-                        {"aborted", trace.is_aborted},
-                        {"detail", trace.detail},
-                        {"access_key_id", trace.access_key_id()},
-                        {"remote", exchange.remote_address()}});
-  if (options_.access_log != nullptr) log_access(exchange, trace, duration);
-  if (options_.on_decided) {
-    const Client client = client_of(exchange, options_.trusted_proxies);
-    options_.on_decided({trace.request_id, trace.operation, trace.caller.identity.get(), client.ip,
-                         trace.checks, trace.status, trace.code});
-  }
-  if (!options_.on_request) return;
-  RequestReport over{trace.operation, trace.code,     trace.status,   trace.is_aborted,
-                     duration,        trace.bytes_in, trace.bytes_out};
-  options_.on_request(over);
-}
-
-// One line, and one for each thing that the request did besides.
-void Gateway::log_access(http::Exchange& exchange, const Trace& trace, Duration duration) {
-  const http::RequestHead& head = exchange.request();
-  const S3Result<Address> address = address_of(head);
-  if (!address || address->bucket.empty()) return;
-  AccessLog& log = *options_.access_log;
-  const bool is_known = !trace.access_key_id().empty() || trace.status < 400;
-  const auto wants = [&](const std::string& bucket) {
-    return log.wants(bucket, is_known && trace.code != "NoSuchBucket");
-  };
-  const bool is_wanted =
-      wants(address->bucket) || std::ranges::any_of(trace.also_done, [&](const AlsoDone& other) {
-        return wants(other.bucket);
-      });
-  if (!is_wanted) return;
-  AccessRecord record = record_of(exchange);
-  record.owner = authorizer_.known_owner(address->bucket);
-  record.bucket = address->bucket;
-  record.received = services_.env.clock.wall_now() -
-                    std::chrono::duration_cast<std::chrono::milliseconds>(duration);
-  record.requester = trace.requester();
-  if (!options_.trusted_proxies.empty())
-    record.remote_address = url_host(client_of(exchange, options_.trusted_proxies).ip);
-  record.request_id = trace.request_id;
-  record.operation = logged_operation(trace.operation, head.method, address->level);
-  // A presigned URL whose '?' was escaped arrives as an anonymous request for a long key.
-  record.key = trace.key.empty() ? redact_credentials(address->key) : trace.key;
-  record.status = trace.status;
-  record.error_code = trace.code;
-  record.bytes_sent = trace.bytes_out;
-  record.object_bytes = trace.object_bytes;
-  record.total_ms = std::chrono::duration_cast<std::chrono::milliseconds>(duration).count();
-  record.host_id = options_.host_id;
-  record.region = options_.region;
-  if (wants(record.bucket)) log.add(record.bucket, access_line(record));
-  for (const AlsoDone& other : trace.also_done) {
-    if (!wants(other.bucket)) continue;
-    record.operation = other.operation;
-    record.owner = authorizer_.known_owner(other.bucket);
-    record.bucket = other.bucket;
-    record.key = other.key;
-    record.object_bytes = other.object_bytes;
-    log.add(other.bucket, access_line(record));
-  }
 }
 
 http::Headers Gateway::common_headers(const Trace& trace) const {

@@ -14,7 +14,9 @@
 #include "s3/call.h"
 #include "s3/query_protocol.h"
 #include "s3/settings/cors_cache.h"
+#include "s3/throttling/rate_limiter.h"
 #include "s3/turns.h"
+#include "s3/website/website_cache.h"
 #include "s3/xml_requests.h"
 
 namespace predastore::s3 {
@@ -62,6 +64,7 @@ struct GatewayOptions {
   // Shared by the gateways of a node, so that a change holds on all its loops immediately.
   std::shared_ptr<access::BucketCache::Changes> bucket_changes =
       std::make_shared<access::BucketCache::Changes>();
+  std::shared_ptr<RateLimiter> rate_limiter = std::make_shared<RateLimiter>();  // of the node
   AccessLog* access_log = nullptr;  // outlives the gateway; null: none is kept
 };
 
@@ -74,20 +77,23 @@ class Gateway {
   Gateway(const Gateway&) = delete;
   Gateway& operator=(const Gateway&) = delete;
 
-  Task<void> handle(http::Exchange& exchange);
+  Task<void> handle(http::Exchange& exchange) { return handle_api(exchange, "s3"); }
   http::Handler handler();  // refers to this gateway
+  http::Handler website_handler();
   std::uint32_t in_flight() const { return in_flight_; }
   // Without those that wait for their turn or for their client.
   std::size_t running() const { return turns_.working(); }
 
  private:
   struct Trace;
+  class WebsiteRequest;
   struct Route {
     const OperationInfo* operation;
     Targets targets;
   };
+  Task<void> handle_api(http::Exchange& unpaced, std::string_view api);
   // Instead of serving it, and before anything of it is looked at.
-  Task<void> refuse(http::Exchange& exchange, Turns::Start why);
+  Task<void> refuse(http::Exchange& exchange, Turns::Start why, Trace& trace);
   Task<S3Result<Reply>> serve(http::Exchange& exchange, Trace& trace);
   Task<S3Result<Reply>> preflight(http::Exchange& exchange, Trace& trace);
   // A browser's form: its key and its signature are in its body.
@@ -96,6 +102,7 @@ class Gateway {
   Task<S3Result<Reply>> serve_query(http::Exchange& exchange, const ParsedRequest& parsed,
                                     Trace& trace);
   S3Result<Route> find_route(const ParsedRequest& parsed, Trace& trace) const;
+  S3Result<void> throttle(Trace& trace);  // applies the caller's rate limits
   // The only way to an operation's handler.
   Task<S3Result<Reply>> operate(http::Exchange& exchange, AuthenticatedRequest& authenticated,
                                 const Route& routed, const Query& query, Trace& trace);
@@ -106,6 +113,7 @@ class Gateway {
   Task<void> answer(http::Exchange& exchange, S3Result<Reply> outcome, Trace& trace);
   Task<void> answer_error(http::Exchange& exchange, S3Error error, Trace& trace);
   void report(http::Exchange& exchange, const Trace& trace);
+  void audit(const http::Exchange& exchange, const Trace& trace) const;
   void log_access(http::Exchange& exchange, const Trace& trace, Duration duration);
   http::Headers common_headers(const Trace& trace) const;
   std::string make_request_id();
@@ -116,6 +124,7 @@ class Gateway {
   Authorizer authorizer_;
   Semaphore documents_;
   CorsCache cors_;
+  WebsiteCache websites_;
   std::uint32_t in_flight_ = 0;
   Turns turns_;
   std::uint64_t refused_ = 0;  // since the last line about it

@@ -32,6 +32,8 @@ struct QueryResponse {
   std::string_view action = "Unknown";
   std::string_view error_code{};
   std::vector<AccessCheck> checks{};
+  std::string_view api = "iam";
+  std::string web_identity{};  // the provider and subject of a verified token
 };
 
 using QueryService = std::function<Task<QueryResponse>(QueryRequest request)>;

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "access/identity/identity.h"
+#include "http/message.h"
 
 namespace predastore::s3 {
 
@@ -16,7 +17,7 @@ struct AccessCheck {
   std::string reason{};  // names the deciding statement
 };
 
-// A finished S3, IAM or STS request, for auditing. Valid during the call that receives it.
+// A finished request to the gateway, for auditing. Valid during the call that receives it.
 struct DecidedRequest {
   std::string_view request_id;
   std::string_view operation;
@@ -25,6 +26,10 @@ struct DecidedRequest {
   std::span<const AccessCheck> checks;  // empty if the request failed before the decision
   unsigned status;
   std::string_view error_code;
+  std::string_view api;            // "s3", "website", "iam" or "sts"
+  const http::RequestHead& head;   // contains credentials
+  std::string_view access_key_id;  // also if the signature was wrong
+  std::string_view web_identity;
 };
 
 }  // namespace predastore::s3

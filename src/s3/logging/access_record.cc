@@ -119,6 +119,7 @@ std::string access_line(const AccessRecord& record) {
 std::string logged_operation(std::string_view name, std::string_view method, Level level) {
   if (name == "CopyObject") return "REST.COPY.OBJECT";
   if (name == "UploadPartCopy") return "REST.COPY.PART";
+  if (name == "Website") return fmt::format("WEBSITE.{}.OBJECT", method);
   if (name.starts_with("Preflight")) return "REST.OPTIONS.PREFLIGHT";
   std::string type = level == Level::object ? "OBJECT" : "BUCKET";
   const auto special =

@@ -2,6 +2,7 @@
 
 #include "s3/authorization/authorizer.h"
 #include "s3/read_plan.h"
+#include "s3/website/page_read.h"
 
 namespace predastore::s3 {
 
@@ -41,6 +42,7 @@ S3Result<ReadPlan> plan_permitted_read(Call& call, const ObjectRecord& record,
                                        std::uint64_t parts_begin) {
   PREDA_CHECK(call.permit.confirm(record));
   call.object_bytes = record.size_bytes;
+  if (call.page != nullptr) return call.page->plan(record, call.headers());
   // Otherwise anyone could have a public object served as a web page.
   for (const Query::Parameter& parameter : call.query.parameters()) {
     if (parameter.name.starts_with("response-") && call.request.signer().is_anonymous()) {

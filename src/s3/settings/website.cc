@@ -90,7 +90,39 @@ S3Result<void> check_index(const Element& root) {
   return invalid_argument("The IndexDocument Suffix is not well formed", "IndexDocument", suffix);
 }
 
+RoutingRule read_routing_rule(const Element& redirect, const Element* condition) {
+  const auto status = [](std::string_view text, unsigned fallback) {
+    return static_cast<unsigned>(parse_decimal(text).value_or(fallback));
+  };
+  RoutingRule rule;
+  if (condition != nullptr) {
+    rule.prefix = condition->text_of("KeyPrefixEquals");
+    rule.error_status = status(condition->text_of("HttpErrorCodeReturnedEquals"), 0);
+  }
+  rule.redirect_status = status(redirect.text_of("HttpRedirectCode"), 301);
+  rule.protocol = redirect.text_of("Protocol");
+  rule.host = redirect.text_of("HostName");
+  if (const Element* key = redirect.find("ReplaceKeyWith")) rule.new_key = key->text;
+  if (const Element* prefix = redirect.find("ReplaceKeyPrefixWith")) rule.new_prefix = prefix->text;
+  return rule;
+}
+
 }  // namespace
+
+S3Result<Website> read_website(std::string_view stored) {
+  PREDA_TRY(const Element root, parse_by(kDocument, stored));
+  Website site;
+  if (const Element* redirect = root.find("RedirectAllRequestsTo"))
+    site.redirect_all = read_routing_rule(*redirect, nullptr);
+  if (const Element* index = root.find("IndexDocument"))
+    site.index_suffix = index->text_of("Suffix");
+  if (const Element* error = root.find("ErrorDocument")) site.error_key = error->text_of("Key");
+  if (const Element* rules = root.find("RoutingRules")) {
+    for (const Element& rule : rules->children)
+      site.rules.push_back(read_routing_rule(*rule.find("Redirect"), rule.find("Condition")));
+  }
+  return site;
+}
 
 S3Result<std::string> check_website(std::string_view document, std::string_view /*bucket*/) {
   PREDA_TRY(const Element root, parse_by(kDocument, document));

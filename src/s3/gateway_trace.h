@@ -1,0 +1,53 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "s3/gateway.h"
+
+namespace predastore::s3 {
+
+class PacedExchange;
+
+// What the log line and the metrics say, gathered along the way.
+struct Gateway::Trace {
+  std::string request_id;
+  Instant started;
+  std::string_view operation = "Unknown";
+  access::Credential caller;  // without an identity until the request is authenticated
+  std::vector<AccessCheck> checks;
+  std::string bucket;
+  std::string key;
+  std::string upload_id;
+  unsigned status = 0;
+  std::string_view code;
+  std::string detail;
+  bool is_aborted = false;
+  std::uint64_t bytes_in = 0;
+  std::uint64_t bytes_out = 0;
+  SemaphoreHold reserved;
+  std::optional<std::uint64_t> object_bytes;
+  std::vector<AlsoDone> also_done;
+  http::Headers cors;  // of the answer, whatever it is
+  Level level = Level::service;
+  std::string_view api = "s3";
+  std::string rejected_key_id;  // an existing key with a wrong signature
+  std::string web_identity;
+  PacedExchange* exchange = nullptr;
+  const PageRead* page = nullptr;  // while a website reads an object
+
+  bool is_website() const { return api == "website"; }
+  std::string_view access_key_id() const {
+    return caller.identity ? std::string_view{caller.identity->access_key_id} : std::string_view{};
+  }
+  std::string requester() const {
+    if (access_key_id().empty()) return {};
+    if (caller.state->is_enabled()) return caller.identity->arn;
+    return "arn:aws:iam::" + caller.identity->account.id + ":user/" +
+           caller.identity->access_key_id;
+  }
+};
+
+}  // namespace predastore::s3

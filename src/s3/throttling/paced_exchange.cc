@@ -1,0 +1,49 @@
+#include "s3/throttling/paced_exchange.h"
+
+#include <algorithm>
+
+namespace predastore::s3 {
+
+http::BodyReader& PacedExchange::body() {
+  if (bandwidth_ == nullptr) return inner_.body();
+  return *this;
+}
+
+Task<Result<void>> PacedExchange::write(BufferChain chain) {
+  if (bandwidth_ == nullptr || chain.empty()) return inner_.write(std::move(chain));
+  return write_slices(std::move(chain));
+}
+
+Task<Result<Buffer>> PacedExchange::read(std::size_t max_bytes) {
+  const std::size_t size_bytes = std::min(max_bytes, slice_bytes());
+  Result<Buffer> piece = co_await inner_.body().read(size_bytes);
+  if (piece && !piece->empty()) co_await wait_for(piece->size());
+  co_return piece;
+}
+
+Task<Result<void>> PacedExchange::write_slices(BufferChain chain) {
+  for (const Buffer& buffer : chain.buffers()) {
+    for (std::size_t offset = 0; offset < buffer.size();) {
+      BufferChain slice{buffer.slice(offset, std::min(buffer.size() - offset, slice_bytes()))};
+      offset += slice.size();
+      co_await wait_for(slice.size());
+      PREDA_CO_CHECK(co_await inner_.write(std::move(slice)));
+    }
+  }
+  co_return Result<void>{};
+}
+
+Task<void> PacedExchange::wait_for(std::size_t size_bytes) {
+  const Instant now = clock_.now();
+  const Instant due = bandwidth_->reserve(size_bytes, now);
+  if (due <= now) co_return;
+  if (on_delay_) std::exchange(on_delay_, nullptr)();
+  co_await sleep_until(clock_, due);
+}
+
+// Slices of 20 ms keep all transfers of a user moving, so that none of them times out.
+std::size_t PacedExchange::slice_bytes() const {
+  return std::clamp<std::size_t>(bandwidth_->rate() / 50, 1, std::size_t{1} << 20);
+}
+
+}  // namespace predastore::s3
