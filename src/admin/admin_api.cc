@@ -74,9 +74,14 @@ Task<void> send_response(http::Exchange& exchange, Response& response,
 
 Task<void> AdminApi::handle(http::Exchange& exchange) {
   const RouteMatch match = find_route(exchange.request().method, exchange.request().path());
-  Result<Response> response = co_await execute(exchange, match);
+  AuditedRequest audited{exchange.request().method, exchange.request().path(),
+                         exchange.remote_address()};
+  if (match.route != nullptr) audited.action = match.route->action;
+  Result<Response> response = co_await execute(exchange, match, audited);
   if (!response)
     response = error_response(http_status_of(response.error().code), response.error().to_string());
+  audited.status = response->status;
+  if (audit_) audit_(audited);
   const std::string_view content_type =
       response->status < 400 ? match.route->options.content_type : kJsonContentType;
   co_await send_response(exchange, *response, content_type);
@@ -95,13 +100,17 @@ Task<Result<void>> AdminApi::authorize(const crypto::Holder& holder, const Route
   co_return admission_.admit(holder, is_forwarded ? Audience::operators : audience, node);
 }
 
-Task<Result<Response>> AdminApi::execute(http::Exchange& exchange, RouteMatch match) {
+Task<Result<Response>> AdminApi::execute(http::Exchange& exchange, RouteMatch match,
+                                         AuditedRequest& audited) {
   const std::string path{exchange.request().path()};
   const std::string& method = exchange.request().method;
   const auto holder = crypto::holder_of(exchange.peer_certificate_pem());
   if (!holder) co_return error_response(403, "this needs a certificate of the cluster");
   Caller caller{*holder, exchange.remote_address()};
   const Result<void> admitted = co_await authorize(*holder, match);
+  audited.holder = *holder;
+  audited.is_allowed = admitted.has_value();
+  audited.reason = admitted ? "allowed by the role of the certificate" : admitted.error().detail;
   if (!admitted) {
     telemetry::log_warn("refuse administration", {{"by", holder->to_text()},
                                                   {"method", method},

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "admin/audited_request.h"
 #include "admin/dispatcher.h"
 #include "cluster/identity/admission.h"
 #include "http/server.h"
@@ -10,21 +11,24 @@ namespace predastore::admin {
 // dispatcher. Used on one loop; outlives the server that calls it.
 class AdminApi {
  public:
-  AdminApi(Services services, cluster::Admission& admission)
+  AdminApi(Services services, cluster::Admission& admission, AuditHook audit = nullptr)
       : clock_(services.env.clock),
         node_name_(services.node_name),
         admission_(admission),
+        audit_(std::move(audit)),
         dispatcher_(std::move(services)) {}
 
   Task<void> handle(http::Exchange& exchange);
 
  private:
   Task<Result<void>> authorize(const crypto::Holder& holder, const RouteMatch& match);
-  Task<Result<Response>> execute(http::Exchange& exchange, RouteMatch match);
+  Task<Result<Response>> execute(http::Exchange& exchange, RouteMatch match,
+                                 AuditedRequest& audited);
 
   Clock& clock_;
   std::string node_name_;
   cluster::Admission& admission_;
+  AuditHook audit_;
   Dispatcher dispatcher_;
 };
 

@@ -237,6 +237,11 @@ void add_process(Page& page, const LocalNumbers& local) {
   page.counter("predastore_access_log_lines_lost_total",
                "Lines of buckets' access logs that could not be written.",
                of(local.access_log_lines_lost));
+  page.counter("predastore_audit_lines_lost_total",
+               "Audit log lines that found the queue full or that the webhook rejected.",
+               of(local.audit_lines_lost));
+  page.counter("predastore_s3_rate_limited_total", "Requests rejected by a user's rate limit.",
+               of(local.rate_limited_requests));
   page.gauge("process_resident_memory_bytes", "Resident memory.", of(local.resident_memory_bytes));
   page.gauge("process_open_fds", "Open file descriptors.", of(local.open_files));
   page.counter("predastore_log_lines_dropped_total",

@@ -27,6 +27,8 @@ struct LocalNumbers {
   std::uint64_t open_files = 0;
   std::uint64_t dropped_log_lines = 0;
   std::uint64_t access_log_lines_lost = 0;
+  std::uint64_t audit_lines_lost = 0;
+  std::uint64_t rate_limited_requests = 0;
   std::int64_t certificate_ends_ms = 0;
   std::int64_t s3_certificate_ends_ms = 0;  // 0 without HTTPS
   std::string certificate_renewal_problem;

@@ -123,7 +123,8 @@ std::size_t threads_needed(const Config& config) {
 
 // Connections get what storage does not need.
 Result<FileShares> share_open_files(const Config& config) {
-  const std::size_t wanted = config.limits.connections_max;
+  const std::size_t ports = website_address_of(config).empty() ? 1 : 2;
+  const std::size_t wanted = ports * config.limits.connections_max;
   PREDA_TRY(const FileShares shares,
             share_files(raise_file_limit(), drives_of(config).size(), wanted));
   if (shares.s3_connections < wanted)

@@ -31,6 +31,7 @@
 #include "env/run_task.h"
 #include "http/server.h"
 #include "net/quic_transport.h"
+#include "node/audit/audit_log.h"
 #include "node/config/surroundings.h"
 #include "node/copies/metadata_copies.h"
 #include "node/drives/drive_router.h"
@@ -137,6 +138,7 @@ class Process {
   Task<Result<void>> open() {
     for (const std::string& exposed : exposed_secrets(config_))
       telemetry::log_warn("a secret is exposed", {{"reason", exposed}});
+    PREDA_CO_CHECK(audit_.open(config_));
     PREDA_CO_TRY(ca_pem_, load_text(config_.ca_file));
     PREDA_CO_TRY(certificate_, co_await node_certificate_.load(ca_pem_));
     PREDA_CO_CHECK(co_await open_transport());
@@ -189,6 +191,7 @@ class Process {
   Task<Result<void>> open_s3() {
     S3Service::Options options;
     options.connections_max = files_.s3_connections;
+    options.audit = audit_.gateway_hook();
     if (!config_.s3_tls_certificate_file.empty()) {
       s3_certificate_ = std::make_unique<cluster::CertificateFiles>(
           env_, "S3", config_.s3_tls_certificate_file, config_.s3_tls_key_file);
@@ -291,7 +294,8 @@ class Process {
     services.local_numbers = [this] { return local_numbers(); };
     services.node_name = config_.node_name;
     services.drives = std::bind_front(&DriveRouter::execute, &node_->drive_router());
-    admin_api_ = std::make_unique<admin::AdminApi>(std::move(services), admission_);
+    admin_api_ =
+        std::make_unique<admin::AdminApi>(std::move(services), admission_, audit_.admin_hook());
     http::ServerOptions options;
     options.address = at.host;
     options.port = at.port;
@@ -353,6 +357,7 @@ class Process {
       co_await transport_->stop();
     }
     (void)co_await tasks_.join();
+    audit_.close();
   }
 
   admin::LocalNumbers local_numbers() const {
@@ -376,7 +381,9 @@ class Process {
       numbers.certificate_ends_ms = holder->ends_ms;
     numbers.certificate_renewal_problem = node_certificate_.renewal_problem(admission_);
     if (s3_certificate_) numbers.s3_certificate_ends_ms = s3_certificate_->expiry_ms();
+    numbers.audit_lines_lost = audit_.lost_lines();
     if (!is_s3_open_) return numbers;
+    numbers.rate_limited_requests = s3_->rate_limited_requests();
     numbers.s3 = s3_->stats();
     numbers.access_log_lines_lost = s3_->lost_log_lines();
     numbers.more = s3_->metrics();
@@ -400,6 +407,7 @@ class Process {
   Config config_;
   std::shared_ptr<raft::Copies> copies_;
   const FileShares files_;
+  AuditLog audit_{env_.clock};
   cluster::Admission admission_;
   cluster::NodeCertificate node_certificate_;
   std::string ca_pem_;

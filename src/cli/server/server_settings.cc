@@ -13,6 +13,7 @@
 #include "cli/joining/host_check.h"
 #include "cli/server/ranges.h"
 #include "model/bucket_name.h"
+#include "node/audit/audit_sink.h"
 #include "shard/drives/drive_identity.h"
 
 namespace predastore::cli {
@@ -79,6 +80,18 @@ Result<std::optional<node::RootKey>> load_declared_key(Variables& variables) {
   return std::optional<node::RootKey>{};
 }
 
+Result<void> load_audit_options(Variables& variables, node::StartupOptions& startup) {
+  PREDA_TRY(const NamedValue file, variables.load({"PREDASTORE_AUDIT_LOG"}));
+  PREDA_TRY(const NamedValue webhook, variables.load({"PREDASTORE_AUDIT_WEBHOOK"}));
+  PREDA_TRY(const NamedValue token, variables.load({"PREDASTORE_AUDIT_WEBHOOK_TOKEN"}));
+  if (!webhook.text.empty() && !node::is_webhook_url(webhook.text))
+    return webhook.invalid("invalid URL. Use http(s)://HOST[:PORT][/PATH]");
+  startup.audit_file = file.text;
+  startup.audit_webhook = webhook.text;
+  startup.audit_webhook_token = token.text;
+  return {};
+}
+
 Result<node::StartupOptions> load_startup_options(Variables& variables) {
   node::StartupOptions startup;
   PREDA_TRY(startup.root_key, load_declared_key(variables));
@@ -95,6 +108,10 @@ Result<node::StartupOptions> load_startup_options(Variables& variables) {
   PREDA_TRY(const NamedValue metrics, variables.load({"PREDASTORE_METRICS_LISTEN"}));
   PREDA_TRY(const auto metrics_at, parse_listen(metrics));
   if (metrics_at) startup.metrics_address = metrics_at->to_string();
+  PREDA_TRY(const NamedValue website, variables.load({"PREDASTORE_WEBSITE_LISTEN"}));
+  PREDA_TRY(const auto website_at, parse_listen(website));
+  if (website_at) startup.website_address = website_at->to_string();
+  PREDA_CHECK(load_audit_options(variables, startup));
   return startup;
 }
 

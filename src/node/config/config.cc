@@ -9,20 +9,13 @@
 #include <map>
 #include <set>
 #include <stdexcept>
-// toml++ 3.3 trips its own assertions over some broken files; those must not stop the process.
-#define TOML_EXCEPTIONS 1
-#define TOML_ASSERT(expression) \
-  ((expression) ? static_cast<void>(0) : throw std::logic_error("not TOML near: " #expression))
-#define TOML_ENABLE_FORMATTERS 0
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wterminate"
-#include <toml++/toml.h>
-#pragma GCC diagnostic pop
 
 #include "base/host_port.h"
 #include "base/text.h"
 #include "model/limits.h"
 #include "model/rs_scheme.h"
+#include "node/audit/audit_sink.h"
+#include "node/config/toml.h"
 #include "ring/ring.h"
 #include "shard/drives/drive_identity.h"
 
@@ -53,7 +46,7 @@ class Checker {
     known_keys(
         root, "",
         {"cluster", "node", "server", "listen", "storage", "drive", "io", "log", "upkeep", "rs",
-         "s3", "limits", "epochs", "repair", "metadata", "ring", "nodes", "access_log"});
+         "s3", "limits", "epochs", "repair", "metadata", "ring", "nodes", "access_log", "audit"});
     read_identity(root);
     read_server(root);
     read_listen(root);
@@ -61,6 +54,7 @@ class Checker {
     read_rs(root);
     read_upkeep(root);
     read_s3(root);
+    read_audit(root);
     read_limits(root);
     read_repair(root);
     read_metadata(root);
@@ -234,10 +228,11 @@ class Checker {
   }
 
   void read_listen(const toml::table& root) {
-    const toml::table& listen = required(root, "listen", {"s3", "cluster", "admin"});
+    const toml::table& listen = required(root, "listen", {"s3", "cluster", "admin", "website"});
     address(listen, "listen", "s3", config_.s3_address);
     address(listen, "listen", "cluster", config_.cluster_address);
     address(listen, "listen", "admin", config_.admin_address);
+    if (listen.contains("website")) address(listen, "listen", "website", config_.website_address);
   }
 
   void read_storage(const toml::table& root) {
@@ -411,6 +406,20 @@ class Checker {
     }
   }
 
+  void read_audit(const toml::table& root) {
+    const toml::table& audit = section(
+        root, "audit", {"file", "file_bytes", "old_files", "webhook", "webhook_token_file"});
+    AuditOptions& out = config_.audit;
+    path(audit, "audit", "file", out.file, false);
+    out.file_bytes = number(audit, "audit", "file_bytes", out.file_bytes, 1 << 20, INT64_MAX);
+    out.old_files =
+        static_cast<std::uint32_t>(number(audit, "audit", "old_files", out.old_files, 1, 1000));
+    out.webhook = text(audit, "audit", "webhook", false).value_or("");
+    if (!out.webhook.empty() && !is_webhook_url(out.webhook))
+      problem(audit.get("webhook")->source(), "audit.webhook must be http(s)://HOST[:PORT][/PATH]");
+    path(audit, "audit", "webhook_token_file", out.webhook_token_file, false);
+  }
+
   void read_limits(const toml::table& root) {
     const toml::table& limits = section(root, "limits",
                                         {"put_memory_bytes", "get_memory_bytes", "connections",
@@ -566,35 +575,6 @@ ConfigCheck check_config(std::string_view text, const std::string& path) {
   if (const std::string_view problem = encoding_problem(text); !problem.empty())
     return ConfigCheck{{}, {{1, 1, std::string{problem}}}};
   return Checker{path}.run(text);
-}
-
-namespace {
-
-Result<toml::table> parse_toml(const std::string& text, const std::string& path) {
-  if (const std::string_view problem = encoding_problem(text); !problem.empty())
-    return make_error(ErrorCode::InvalidArgument, path + ": " + std::string{problem});
-  try {
-    return toml::parse(text, std::string_view{path});
-  } catch (const toml::parse_error& error) {
-    return make_error(ErrorCode::InvalidArgument, path + ": " + std::string(error.description()));
-  } catch (const std::logic_error&) {
-    return make_error(ErrorCode::InvalidArgument, path + ": the file is not TOML");
-  }
-}
-
-}  // namespace
-
-Result<RootKey> load_root_key(const std::string& path) {
-  PREDA_TRY(const std::string text, load_text(path));
-  PREDA_TRY(const toml::table table, parse_toml(text, path));
-  RootKey key;
-  key.access_key_id = table["access_key_id"].value_or(std::string{});
-  key.secret_access_key = table["secret_access_key"].value_or(std::string{});
-  if (key.access_key_id.empty() || key.secret_access_key.empty()) {
-    return make_error(ErrorCode::InvalidArgument,
-                      path + " is to hold access_key_id = \"...\" and secret_access_key = \"...\"");
-  }
-  return key;
 }
 
 }  // namespace predastore::node

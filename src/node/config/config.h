@@ -69,6 +69,15 @@ struct RepairTimes {
   std::uint32_t reconcile_seconds = 7 * 24 * 3600;
 };
 
+// The audit log is off without a file and a webhook.
+struct AuditOptions {
+  std::string file{};
+  std::uint64_t file_bytes = std::uint64_t{128} << 20;
+  std::uint32_t old_files = 7;
+  std::string webhook{};
+  std::string webhook_token_file{};
+};
+
 struct RootKey {
   std::string access_key_id;
   std::string secret_access_key;
@@ -80,6 +89,11 @@ struct StartupOptions {
   std::vector<std::string> buckets{};
   std::size_t peer_count = 0;     // of PREDASTORE_PEERS
   std::string metrics_address{};  // empty: only the admin port serves metrics
+  // Unless empty, these override the file.
+  std::string website_address{};
+  std::string audit_file{};
+  std::string audit_webhook{};
+  std::string audit_webhook_token{};
 };
 
 inline constexpr std::uint32_t kLoopsMax = 16;
@@ -97,6 +111,7 @@ struct Config {
   std::string s3_address;
   std::string cluster_address;
   std::string admin_address;
+  std::string website_address;  // see website_address_of()
   std::string data_dir;
   std::uint32_t drive_count = 1;           // in data_dir/drives/<d>, unless there are `drives`
   std::uint64_t drive_capacity_bytes = 0;  // of each; 0: what the file system has
@@ -119,6 +134,7 @@ struct Config {
   bool s3_takes_signature_v2 = true;
   std::string s3_account_id;               // 12 digits
   std::uint32_t access_log_seconds = 300;  // between the objects of a bucket's access log
+  AuditOptions audit;
   Limits limits;
   Tunables tunables;
   RepairTimes repair;
@@ -130,6 +146,12 @@ struct Config {
   bool is_saved_on_drives = false;  // see NodeSaver
   StartupOptions startup{};
 };
+
+// Empty if the node serves no websites.
+inline const std::string& website_address_of(const Config& config) {
+  const std::string& declared = config.startup.website_address;
+  return declared.empty() ? config.website_address : declared;
+}
 
 struct ConfigProblem {
   std::size_t line = 1;

@@ -48,6 +48,16 @@ std::string replaced(std::string text, const std::string& from, const std::strin
   return text.replace(at, from.size(), to);
 }
 
+TEST(Config, the_audit_log_is_off_by_default_and_its_keys_are_checked) {
+  EXPECT_EQ(check_config(good_text(), "f").config->audit.file, "");
+  const ConfigCheck set = check_config(good_text() + "[audit]\nfile = 'a'\nold_files = 2", "d/f");
+  ASSERT_TRUE(set.config.has_value()) << set.report("f");
+  EXPECT_EQ(set.config->audit.file, "d/a");
+  EXPECT_EQ(set.config->audit.old_files, 2U);
+  EXPECT_THAT(check_config(good_text() + "[audit]\nwebhook = 'logs'", "f").report("f"),
+              HasSubstr("audit.webhook must be"));
+}
+
 TEST(Config, backend_and_upkeep_have_defaults_and_are_checked) {
   const ConfigCheck defaults = check_config(good_text(), "f");
   ASSERT_TRUE(defaults.config.has_value());

@@ -67,6 +67,7 @@ void check_files(const Config& config, std::vector<std::string>& problems) {
     files.push_back(config.s3_tls_key_file);
     check_key_matches(config.s3_tls_certificate_file, config.s3_tls_key_file, problems);
   }
+  if (!config.audit.webhook_token_file.empty()) files.push_back(config.audit.webhook_token_file);
   for (const std::string& file : files) {
     const auto text = load_text(file);
     if (!text) problems.push_back(text.error().detail);
@@ -99,7 +100,8 @@ std::vector<std::string> exposed_secrets(const Config& config) {
   using std::filesystem::perms;
   constexpr perms kOfEverybody = perms::others_read | perms::others_write;
   std::vector<std::string> exposed;
-  for (const std::string& file : {config.key_file, config.s3_tls_key_file, config.root_key_file}) {
+  for (const std::string& file : {config.key_file, config.s3_tls_key_file, config.root_key_file,
+                                  config.audit.webhook_token_file}) {
     std::error_code error;
     const auto status = std::filesystem::status(file, error);
     if (error || !exists(status) || (status.permissions() & kOfEverybody) == perms::none) continue;

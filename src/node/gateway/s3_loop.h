@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 
 #include "access/identity/access_cache.h"
 #include "env/environment.h"
@@ -23,6 +24,7 @@ class S3Loop {
     s3::AccessLogOptions access_log;
     http::ServerOptions server;
     ProbeCheck problem;
+    std::optional<http::ServerOptions> website{};
   };
 
   // With a port: of `server`. Without: behind another one, see http::Server::share().
@@ -33,6 +35,7 @@ class S3Loop {
   Task<void> stop(Instant deadline);  // as http::Server::stop()
 
   http::Server& server() { return *server_; }
+  http::Server* website() { return website_.get(); }  // null if websites are not served
   const s3::AccessLog& access_log() const { return access_log_; }
 
  private:
@@ -41,6 +44,8 @@ class S3Loop {
   s3::AccessLog access_log_;
   s3::Gateway gateway_;
   std::unique_ptr<http::Server> server_;
+  std::unique_ptr<http::Server> website_;
+  TaskGroup website_stop_;
   TaskGroup tasks_;
 };
 

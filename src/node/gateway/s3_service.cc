@@ -16,6 +16,7 @@ namespace {
 // From so many loops on the first one has no clients: it has the metadata, the drives and the other
 // nodes, and those who ask for the state of the cluster do not wait behind large transfers.
 constexpr std::size_t kLoopsToSpareOne = 4;
+constexpr std::size_t kPacedTransfersMax = 64;  // of one user
 
 bool has_clients_at_home(std::size_t other_loops) { return 1 + other_loops < kLoopsToSpareOne; }
 
@@ -66,6 +67,8 @@ S3Loop::Parts S3Service::parts(const Options& options, s3::Services services,
   gateway.documents = documents_;
   gateway.host_id = config().node_name;
   gateway.on_request = count;
+  gateway.on_decided = options.audit;
+  gateway.rate_limiter = rate_limiter_;
   gateway.query_service = iam::make_service(services.env, identities, provider_keys_);
   s3::AccessLogOptions log;
   log.region = config().region;
@@ -77,10 +80,22 @@ S3Loop::Parts S3Service::parts(const Options& options, s3::Services services,
   server.port = options.at.port;
   server.connections_max = options.connections_max;
   server.error_page = s3::refusal_pages(env_.random, config().node_name, count);
-  return {services, identities, std::move(gateway), std::move(log), std::move(server), {}};
+  return {services, identities, std::move(gateway), std::move(log), std::move(server),
+          {},       website_};
 }
 
 Task<Result<void>> S3Service::open(Options options) {
+  if (const std::string& address = website_address_of(config()); !address.empty()) {
+    const ListenAddress at = co_await find_listen_address(env_, address);
+    co_await wait_for_port(env_, at, PortKind::Tcp);
+    options.connections_max /= 2;
+    website_.emplace();
+    website_->address = at.host;
+    website_->port = at.port;
+    website_->connections_max = options.connections_max;
+  }
+  rate_limiter_ = std::make_shared<s3::RateLimiter>(
+      std::clamp<std::size_t>(options.connections_max / 4, 1, kPacedTransfersMax));
   for (const OtherLoop& loop : options.other_loops) {
     PREDA_CO_CHECK(co_await open_other(&options, &loop));
   }
@@ -92,6 +107,11 @@ Task<Result<void>> S3Service::open(Options options) {
   for (const Other& other : others_) servers.push_back(&other.loop->server());
   if (!servers.empty())
     own_->server().share(std::move(servers), has_clients_at_home(others_.size()));
+  if (website_ && !others_.empty()) {
+    std::vector<http::Server*> websites;
+    for (const Other& other : others_) websites.push_back(other.loop->website());
+    own_->website()->share(std::move(websites), has_clients_at_home(others_.size()));
+  }
   own_->run();
   co_return Result<void>{};
 }

@@ -26,9 +26,10 @@ class S3Service {
   };
   struct Options {
     ListenAddress at;
-    std::size_t connections_max = 0;
+    std::size_t connections_max = 0;  // of the S3 and website ports together
     std::optional<http::TlsServerOptions> tls;
     std::vector<OtherLoop> other_loops;
+    std::function<void(const s3::DecidedRequest&)> audit;
   };
 
   S3Service(Environment env, Node& node);
@@ -41,6 +42,7 @@ class S3Service {
   Result<void> reload_tls(const crypto::CertificatePair& pair);
   http::ServerStats stats() const;
   std::uint64_t lost_log_lines() const;
+  std::uint64_t rate_limited_requests() const { return rate_limiter_->rejected_count(); }
   std::vector<prometheus::MetricFamily> metrics() const { return metrics_.collect(); }
 
  private:
@@ -67,6 +69,8 @@ class S3Service {
       std::make_shared<std::atomic<std::uint64_t>>(0);
   std::shared_ptr<access::BucketCache::Changes> bucket_changes_ =
       std::make_shared<access::BucketCache::Changes>();
+  std::shared_ptr<s3::RateLimiter> rate_limiter_;
+  std::optional<http::ServerOptions> website_;
   std::unique_ptr<S3Loop> own_;
   std::vector<Other> others_;
 };

@@ -1,0 +1,147 @@
+#include "node/audit/audit_log.h"
+
+#include <algorithm>
+#include <initializer_list>
+#include <span>
+#include <utility>
+
+#include "base/host_port.h"
+#include "s3/dates.h"
+#include "s3/logging/redaction.h"
+#include "telemetry/log.h"
+
+namespace predastore::node {
+namespace {
+
+constexpr std::size_t kAuditedPathBytes = 3200;  // the longest key, percent-encoded
+constexpr std::size_t kAuditedHeaderBytes = 256;
+
+void append_fields(std::string& line, std::initializer_list<telemetry::Field> fields) {
+  for (const telemetry::Field& field : fields) {
+    if (line.back() != '{') line += ',';
+    field.append_to(line);
+  }
+}
+
+void append_if_known(std::string& line, std::string_view name, std::string_view text) {
+  if (!text.empty()) append_fields(line, {{name, text}});
+}
+
+// The limit keeps an unauthenticated client from filling the queue with a few requests.
+std::string client_text(std::string_view text, std::size_t max_bytes = kAuditedHeaderBytes) {
+  return s3::redact_credentials(text.substr(0, max_bytes));
+}
+
+std::string_view overall_decision(std::span<const s3::AccessCheck> checks, unsigned status) {
+  const auto allowed = std::ranges::count(checks, true, &s3::AccessCheck::is_allowed);
+  if (allowed < std::ssize(checks)) return allowed > 0 && status < 400 ? "partial" : "denied";
+  if (status == 403) return "denied";  // for example by the public access block
+  return allowed > 0 || status < 400 ? "allowed" : "none";
+}
+
+void finish_line(std::string& line, std::span<const s3::AccessCheck> checks, unsigned status) {
+  append_fields(line, {{"status", status}, {"decision", overall_decision(checks, status)}});
+  line += R"(,"checks":[)";
+  for (const s3::AccessCheck& check : checks) {
+    line += line.back() == '[' ? "{" : ",{";
+    append_fields(line,
+                  {{"action", check.action},
+                   {"resource", std::string_view{check.resource}.substr(0, kAuditedPathBytes)},
+                   {"allowed", check.is_allowed},
+                   {"reason", check.reason}});
+    line += '}';
+  }
+  line += "]}\n";
+}
+
+std::string describe_request(std::string line, const s3::DecidedRequest& request) {
+  append_fields(line, {{"api", request.api},
+                       {"request_id", request.request_id},
+                       {"operation", request.operation},
+                       {"address", request.source_ip}});
+  if (const access::Identity* caller = request.identity) {
+    const bool is_anonymous = caller->access_key_id.empty();
+    append_if_known(line, "principal", is_anonymous ? "anonymous" : caller->arn);
+  }
+  append_if_known(line, "access_key_id", request.access_key_id);
+  append_if_known(line, "web_identity", request.web_identity);
+  const http::RequestHead& head = request.head;
+  append_fields(line, {{"method", client_text(head.method)},
+                       {"host", client_text(head.headers.get("host"))},
+                       {"path", client_text(head.path(), kAuditedPathBytes)}});
+  append_if_known(line, "user_agent", client_text(head.headers.get("user-agent")));
+  append_if_known(line, "error", request.error_code);
+  finish_line(line, request.checks, request.status);
+  return line;
+}
+
+std::string describe_request(std::string line, const admin::AuditedRequest& request) {
+  append_fields(line, {{"api", "admin"}, {"address", host_part(request.address)}});
+  if (request.holder) {
+    append_fields(
+        line, {{"principal", request.holder->to_text()}, {"certificate", request.holder->serial}});
+  }
+  const std::string path = client_text(request.path, kAuditedPathBytes);
+  append_fields(line, {{"method", client_text(request.method)}, {"path", path}});
+  std::vector<s3::AccessCheck> checks;
+  if (!request.action.empty())
+    checks.push_back({std::string{request.action}, path, request.is_allowed, request.reason});
+  finish_line(line, checks, request.status);
+  return line;
+}
+
+}  // namespace
+
+Result<void> AuditLog::open(const Config& config) {
+  node_name_ = config.node_name;
+  const AuditOptions& options = config.audit;
+  const StartupOptions& startup = config.startup;
+  const std::string& path = startup.audit_file.empty() ? options.file : startup.audit_file;
+  if (!path.empty()) {
+    PREDA_TRY(auto file, open_audit_file(path, options.file_bytes, options.old_files));
+    add(std::move(file));
+  }
+  const std::string& url = startup.audit_webhook.empty() ? options.webhook : startup.audit_webhook;
+  if (url.empty()) return {};
+  std::string token = startup.audit_webhook_token;
+  if (token.empty() && !options.webhook_token_file.empty()) {
+    PREDA_TRY(token, load_text(options.webhook_token_file));
+  }
+  PREDA_TRY(auto webhook, open_audit_webhook(url, std::move(token)));
+  add(std::move(webhook));
+  return {};
+}
+
+void AuditLog::add(std::unique_ptr<AuditSink> sink) {
+  queues_.push_back(std::make_unique<AuditQueue>(std::move(sink), AuditQueue::Options{}));
+}
+
+std::function<void(const s3::DecidedRequest&)> AuditLog::gateway_hook() {
+  if (queues_.empty()) return nullptr;
+  return [this](const auto& request) { push(describe_request(start_line(), request)); };
+}
+
+admin::AuditHook AuditLog::admin_hook() {
+  if (queues_.empty()) return nullptr;
+  return [this](const auto& request) { push(describe_request(start_line(), request)); };
+}
+
+std::uint64_t AuditLog::lost_lines() const {
+  std::uint64_t count = 0;
+  for (const auto& queue : queues_) count += queue->lost_lines();
+  return count;
+}
+
+std::string AuditLog::start_line() const {
+  std::string line = "{";
+  line.reserve(1024);
+  append_fields(line, {{"time", s3::iso8601(clock_.wall_now().time_since_epoch().count())},
+                       {"node", node_name_}});
+  return line;
+}
+
+void AuditLog::push(const std::string& line) {
+  for (const auto& queue : queues_) queue->push(line);
+}
+
+}  // namespace predastore::node

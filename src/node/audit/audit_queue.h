@@ -1,0 +1,53 @@
+#pragma once
+
+#include <atomic>
+#include <condition_variable>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <string_view>
+
+#include "env/clock.h"
+#include "env/thread_pool.h"
+#include "node/audit/audit_sink.h"
+
+namespace predastore::node {
+
+// Delivers lines in order to one sink, on a dedicated thread. A failed batch is retried; lines that
+// find the queue full are dropped and counted. Any thread.
+class AuditQueue {
+ public:
+  struct Options {
+    std::size_t capacity_bytes = std::size_t{16} << 20;
+    Duration retry_interval = 1s;
+    Duration drain_timeout = 500ms;
+  };
+
+  AuditQueue(std::unique_ptr<AuditSink> sink, Options options);
+  ~AuditQueue();  // delivers the remaining lines, without retries and until `drain_timeout`
+
+  void push(std::string_view line);  // with its newline; never waits for the sink
+  std::uint64_t lost_lines() const { return lost_lines_; }
+
+ private:
+  void run();
+  std::string take_batch();  // empty: stopped and drained
+  bool deliver(std::string_view batch);
+
+  const std::unique_ptr<AuditSink> sink_;
+  const Options options_;
+  std::atomic<std::uint64_t> lost_lines_ = 0;
+  bool is_failing_ = false;  // used by the thread only
+  std::mutex mutex_;
+  std::condition_variable has_work_;
+  std::condition_variable drained_;
+  std::deque<std::string> batches_;
+  std::size_t queued_bytes_ = 0;
+  bool is_stopping_ = false;
+  bool is_drained_ = false;
+  ThreadPool thread_{1};  // last, so that it is joined first
+};
+
+}  // namespace predastore::node

@@ -1,0 +1,147 @@
+#include "node/audit/audit_sink.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdio>
+#include <system_error>
+#include <tuple>
+#include <utility>
+
+#include "s3client/transport.h"
+
+namespace predastore::node {
+namespace {
+
+// Opens the file for each batch, so that other tools may rename or delete it at any time.
+class AuditFile final : public AuditSink {
+ public:
+  AuditFile(std::string path, std::uint64_t max_bytes, std::uint32_t old_files)
+      : path_(std::move(path)), max_bytes_(max_bytes), old_files_(old_files) {}
+
+  Result<void> write(std::string_view lines) override {
+    if (is_full_for(lines.size())) {
+      PREDA_CHECK(rotate());
+    }
+    const int fd = ::open(path_.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
+    if (fd < 0) return failure("open");
+    Result<void> written = append(fd, lines);
+    if (::close(fd) != 0 && written) return failure("close");
+    return written;
+  }
+
+ private:
+  // Links and devices, such as /dev/stdout, are never renamed.
+  bool is_full_for(std::size_t more_bytes) const {
+    struct stat status{};
+    return ::lstat(path_.c_str(), &status) == 0 && S_ISREG(status.st_mode) && status.st_size > 0 &&
+           static_cast<std::uint64_t>(status.st_size) + more_bytes > max_bytes_;
+  }
+
+  std::string name_of(std::uint32_t age) const {
+    return age == 0 ? path_ : fmt::format("{}.{}", path_, age);
+  }
+
+  // Stops at the first unused name, so that retries of a failed rotation delete nothing more.
+  Result<void> rotate() const {
+    std::uint32_t age = 1;
+    while (age < old_files_ && ::access(name_of(age).c_str(), F_OK) == 0) ++age;
+    for (; age > 0; --age) {
+      if (std::rename(name_of(age - 1).c_str(), name_of(age).c_str()) != 0)
+        return failure("rotate");
+    }
+    return {};
+  }
+
+  // A failed write is undone, so that its retry leaves no partial or duplicate lines.
+  Result<void> append(int fd, std::string_view lines) const {
+    const off_t size_before = ::lseek(fd, 0, SEEK_END);
+    while (!lines.empty()) {
+      const ssize_t count = ::write(fd, lines.data(), lines.size());
+      if (count < 0 && errno == EINTR) continue;
+      if (count < 0) {
+        Error error = failure("write");
+        std::ignore = ::ftruncate(fd, size_before);
+        return error;
+      }
+      lines.remove_prefix(static_cast<std::size_t>(count));
+    }
+    return {};
+  }
+
+  Error failure(std::string_view verb) const {
+    return make_error(ErrorCode::Io, fmt::format("failed to {} the audit log {}: {}", verb, path_,
+                                                 std::generic_category().message(errno)));
+  }
+
+  std::string path_;
+  std::uint64_t max_bytes_;
+  std::uint32_t old_files_;
+};
+
+class AuditWebhook final : public AuditSink {
+ public:
+  AuditWebhook(s3client::HttpRequest request, s3client::TransportOptions options)
+      : request_(std::move(request)),
+        transport_(s3client::make_curl_transport(std::move(options))) {}
+
+  Result<void> write(std::string_view lines) override {
+    request_.body = lines;
+    PREDA_TRY(const s3client::Response response, transport_->send(request_));
+    const unsigned status = response.status;
+    if (status / 100 == 2) return {};
+    const bool rejects_lines = status == 400 || status == 413 || status == 422;
+    return make_error(rejects_lines ? ErrorCode::InvalidArgument : ErrorCode::Unavailable,
+                      fmt::format("the audit webhook returned HTTP status {}", status));
+  }
+  void cancel() override { transport_->cancel(); }
+
+ private:
+  s3client::HttpRequest request_;
+  std::unique_ptr<s3client::Transport> transport_;
+};
+
+bool is_visible_ascii(std::string_view text) {
+  return std::ranges::all_of(text, [](char c) { return c > ' ' && c < 0x7f; });
+}
+
+Result<s3client::Endpoint> webhook_endpoint(const std::string& url) {
+  return s3client::parse_endpoint(url.substr(0, url.find_first_of("/?", sizeof "http://")));
+}
+
+}  // namespace
+
+Result<std::unique_ptr<AuditSink>> open_audit_file(std::string path, std::uint64_t max_bytes,
+                                                   std::uint32_t old_files) {
+  std::unique_ptr<AuditSink> file =
+      std::make_unique<AuditFile>(std::move(path), max_bytes, old_files);
+  PREDA_CHECK(file->write(""));
+  return file;
+}
+
+bool is_webhook_url(const std::string& url) {
+  return is_visible_ascii(url) && webhook_endpoint(url).has_value();
+}
+
+Result<std::unique_ptr<AuditSink>> open_audit_webhook(std::string url, std::string token) {
+  PREDA_TRY(const s3client::Endpoint endpoint, webhook_endpoint(url));
+  token.erase(token.find_last_not_of(" \t\r\n") + 1);
+  if (!is_visible_ascii(token))
+    return make_error(ErrorCode::InvalidArgument,
+                      "the token of the audit webhook must be ASCII text without white space");
+  s3client::HttpRequest request{"POST", std::move(url), {}, {}};
+  request.headers["content-type"] = "application/x-ndjson";
+  if (!token.empty()) request.headers["authorization"] = "Bearer " + token;
+  s3client::TransportOptions options;
+  options.uses_proxy = !endpoint.is_loopback;
+  options.request_timeout = 30s;
+  options.response_max_bytes = std::size_t{1} << 20;
+  return std::unique_ptr<AuditSink>{
+      std::make_unique<AuditWebhook>(std::move(request), std::move(options))};
+}
+
+}  // namespace predastore::node
