@@ -27,19 +27,19 @@ testStorageClassMetadataPutObject testStorageClassMetadataCopyObject testListObj
 testComposeObjectErrorCasesWrapper testCopyObjectV2 testFGetObjectContextV2 testFPutObjectContextV2 testFPutObjectV2
 testGetObjectClosedTwiceV2 testGetObjectContextV2 testGetObjectReadAtFunctionalV2 testGetObjectReadSeekFunctionalV2
 testPutObject0ByteV2 testPutObjectContextV2 testPutObjectNoLengthV2 testPutObjectsUnknownV2 testComposeMultipleSources
-testUserMetadataCopyingWrapper testPresignedPostPolicy
+testUserMetadataCopyingWrapper testPresignedPostPolicy testFunctional testFunctionalV2
 """.split()
 FAILS = {
     "buckets in eu-central-1, and the cluster is one region": """
         testMakeBucketError testMakeBucketErrorV2 testMakeBucketRegions testMakeBucketRegionsV2""",
-    "ACLs are off": "testGetObjectACLContext",
+    "expects MinIO's behaviour, which reports every ACL as private": "testGetObjectACLContext",
 }
 NOT_BUILT = {
     "versioning comes in a later issue": """
         testPutObjectWithVersioning testRemoveMultipleObjectsWithResult testListObjectVersions testStatObjectWithVersioning
         testGetObjectWithVersioning testCopyObjectWithVersioning testConcurrentCopyObjectWithVersioning testComposeObjectWithVersioning
         testRemoveObjectWithVersioning testRemoveObjectsWithVersioning testObjectTaggingWithVersioning testRemoveObjects""",
-    "policies and notifications of buckets come with their settings": "testFunctional testFunctionalV2 testBucketNotification",
+    "bucket notifications are not implemented": "testBucketNotification",
     "an extension of another server": "testGetObjectS3Zip",
 }
 
@@ -75,6 +75,7 @@ class MinioGo(harness.ClusterTest):
 
     def test_its_functional_tests_pass_as_listed(self):
         work = self.build()
+        self.cluster.run("cluster", "set", "--new-buckets", "open", "--dir", self.cluster.dir)  # they set public policies
         env = {**os.environ, "SERVER_ENDPOINT": f"127.0.0.1:{self.cluster.s3_port}", "ACCESS_KEY": self.cluster.env["AWS_ACCESS_KEY_ID"],
                "SECRET_KEY": self.cluster.env["AWS_SECRET_ACCESS_KEY"], "ENABLE_HTTPS": "0", "ENABLE_KMS": "0", "MINT_MODE": "full",
                "RUN_ON_FAIL": "1", "TMPDIR": str(work)}
