@@ -37,6 +37,355 @@ paths:
           description: Success
           content: { text/plain: {} }
         default: { $ref: "#/components/responses/Error" }
+  /v1/accounts:
+    get:
+      operationId: listAccounts
+      summary: "List the accounts"
+      description: "The first account is named `root`."
+      x-audience: operators
+      x-action: predastore:ListAccounts
+      x-feature-level: 7
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/AccountList" } } }
+        default: { $ref: "#/components/responses/Error" }
+    post:
+      operationId: createAccount
+      summary: "Create an account and a key for its root user"
+      x-audience: operators
+      x-action: predastore:CreateAccount
+      x-feature-level: 7
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/CreateAccount" } } }
+      responses:
+        "201":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/AccountWithKey" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/accounts/{account}:
+    delete:
+      operationId: removeAccount
+      summary: "Remove an empty account and its root keys"
+      x-audience: operators
+      x-action: predastore:RemoveAccount
+      x-feature-level: 7
+      parameters:
+        - { name: account, in: path, required: true, schema: { type: string } }
+      responses:
+        "204":
+          description: Success
+        default: { $ref: "#/components/responses/Error" }
+  /v1/accounts/{account}/apply:
+    post:
+      operationId: apply
+      summary: "Create or update buckets and identities"
+      description: "An invalid manifest changes nothing."
+      x-audience: operators
+      x-action: predastore:Apply
+      parameters:
+        - { name: account, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/Manifest" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/AppliedChanges" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/accounts/{account}/explain:
+    post:
+      operationId: explain
+      summary: "Decide an S3 action without running it, and name the deciding statement"
+      x-audience: operators
+      x-action: predastore:Explain
+      x-feature-level: 7
+      parameters:
+        - { name: account, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/Explain" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/Explanation" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/accounts/{account}/groups:
+    get:
+      operationId: listGroups
+      summary: "List the groups"
+      x-audience: operators
+      x-action: predastore:ListGroups
+      x-feature-level: 7
+      parameters:
+        - { name: account, in: path, required: true, schema: { type: string } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/EntityList" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/accounts/{account}/groups/{name}:
+    get:
+      operationId: getGroup
+      summary: "Show a group"
+      x-audience: operators
+      x-action: predastore:GetGroup
+      x-feature-level: 7
+      parameters:
+        - { name: account, in: path, required: true, schema: { type: string } }
+        - { name: name, in: path, required: true, schema: { type: string } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/EntityDetails" } } }
+        default: { $ref: "#/components/responses/Error" }
+    put:
+      operationId: createGroup
+      summary: "Create a group"
+      x-audience: operators
+      x-action: predastore:CreateGroup
+      x-feature-level: 7
+      parameters:
+        - { name: account, in: path, required: true, schema: { type: string } }
+        - { name: name, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/GroupSettings" } } }
+      responses:
+        "204":
+          description: Success
+        default: { $ref: "#/components/responses/Error" }
+    post:
+      operationId: setGroup
+      summary: "Change a group"
+      x-audience: operators
+      x-action: predastore:SetGroup
+      x-feature-level: 7
+      parameters:
+        - { name: account, in: path, required: true, schema: { type: string } }
+        - { name: name, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/GroupSettings" } } }
+      responses:
+        "204":
+          description: Success
+        default: { $ref: "#/components/responses/Error" }
+    delete:
+      operationId: removeGroup
+      summary: "Remove a group that has no members"
+      x-audience: operators
+      x-action: predastore:RemoveGroup
+      x-feature-level: 7
+      parameters:
+        - { name: account, in: path, required: true, schema: { type: string } }
+        - { name: name, in: path, required: true, schema: { type: string } }
+      responses:
+        "204":
+          description: Success
+        default: { $ref: "#/components/responses/Error" }
+  /v1/accounts/{account}/groups/{name}/{verb}:
+    post:
+      operationId: changeGroupMembers
+      summary: "Add or remove members"
+      x-audience: operators
+      x-action: predastore:ChangeGroupMembers
+      x-feature-level: 7
+      parameters:
+        - { name: account, in: path, required: true, schema: { type: string } }
+        - { name: name, in: path, required: true, schema: { type: string } }
+        - { name: verb, in: path, required: true, schema: { type: string, enum: [add, remove] } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/GroupMembers" } } }
+      responses:
+        "204":
+          description: Success
+        default: { $ref: "#/components/responses/Error" }
+  /v1/accounts/{account}/policies:
+    get:
+      operationId: listPolicies
+      summary: "List the managed policies"
+      x-audience: operators
+      x-action: predastore:ListPolicies
+      x-feature-level: 7
+      parameters:
+        - { name: account, in: path, required: true, schema: { type: string } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/EntityList" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/accounts/{account}/policies/{name}:
+    get:
+      operationId: getPolicy
+      summary: "Show a managed policy"
+      x-audience: operators
+      x-action: predastore:GetPolicy
+      x-feature-level: 7
+      parameters:
+        - { name: account, in: path, required: true, schema: { type: string } }
+        - { name: name, in: path, required: true, schema: { type: string } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/EntityDetails" } } }
+        default: { $ref: "#/components/responses/Error" }
+    put:
+      operationId: setPolicy
+      summary: "Create a managed policy, or add a new default version"
+      x-audience: operators
+      x-action: predastore:SetPolicy
+      x-feature-level: 7
+      parameters:
+        - { name: account, in: path, required: true, schema: { type: string } }
+        - { name: name, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/PolicySettings" } } }
+      responses:
+        "204":
+          description: Success
+        default: { $ref: "#/components/responses/Error" }
+    delete:
+      operationId: removePolicy
+      summary: "Remove an unused managed policy"
+      x-audience: operators
+      x-action: predastore:RemovePolicy
+      x-feature-level: 7
+      parameters:
+        - { name: account, in: path, required: true, schema: { type: string } }
+        - { name: name, in: path, required: true, schema: { type: string } }
+      responses:
+        "204":
+          description: Success
+        default: { $ref: "#/components/responses/Error" }
+  /v1/accounts/{account}/policies/{name}/{verb}:
+    post:
+      operationId: changePolicyHolders
+      summary: "Attach or detach a managed policy"
+      x-audience: operators
+      x-action: predastore:ChangePolicyHolders
+      x-feature-level: 7
+      parameters:
+        - { name: account, in: path, required: true, schema: { type: string } }
+        - { name: name, in: path, required: true, schema: { type: string } }
+        - { name: verb, in: path, required: true, schema: { type: string, enum: [attach, detach] } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/PolicyHolders" } } }
+      responses:
+        "204":
+          description: Success
+        default: { $ref: "#/components/responses/Error" }
+  /v1/accounts/{account}/roles:
+    get:
+      operationId: listRoles
+      summary: "List the roles"
+      x-audience: operators
+      x-action: predastore:ListRoles
+      x-feature-level: 7
+      parameters:
+        - { name: account, in: path, required: true, schema: { type: string } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/EntityList" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/accounts/{account}/roles/{name}:
+    get:
+      operationId: getRole
+      summary: "Show a role"
+      x-audience: operators
+      x-action: predastore:GetRole
+      x-feature-level: 7
+      parameters:
+        - { name: account, in: path, required: true, schema: { type: string } }
+        - { name: name, in: path, required: true, schema: { type: string } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/EntityDetails" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/accounts/{account}/roles/{name}/revoke:
+    post:
+      operationId: revokeSessions
+      summary: "Deny all requests of a role's current sessions"
+      x-audience: operators
+      x-action: predastore:RevokeSessions
+      x-feature-level: 7
+      parameters:
+        - { name: account, in: path, required: true, schema: { type: string } }
+        - { name: name, in: path, required: true, schema: { type: string } }
+      responses:
+        "204":
+          description: Success
+        default: { $ref: "#/components/responses/Error" }
+  /v1/accounts/{account}/users:
+    get:
+      operationId: listUsers
+      summary: "List the users"
+      x-audience: operators
+      x-action: predastore:ListUsers
+      x-feature-level: 7
+      parameters:
+        - { name: account, in: path, required: true, schema: { type: string } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/EntityList" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/accounts/{account}/users/{name}:
+    get:
+      operationId: getUser
+      summary: "Show a user"
+      x-audience: operators
+      x-action: predastore:GetUser
+      x-feature-level: 7
+      parameters:
+        - { name: account, in: path, required: true, schema: { type: string } }
+        - { name: name, in: path, required: true, schema: { type: string } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/EntityDetails" } } }
+        default: { $ref: "#/components/responses/Error" }
+    put:
+      operationId: createUser
+      summary: "Create a user"
+      x-audience: operators
+      x-action: predastore:CreateUser
+      x-feature-level: 7
+      parameters:
+        - { name: account, in: path, required: true, schema: { type: string } }
+        - { name: name, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/UserSettings" } } }
+      responses:
+        "204":
+          description: Success
+        default: { $ref: "#/components/responses/Error" }
+    post:
+      operationId: setUser
+      summary: "Change a user"
+      x-audience: operators
+      x-action: predastore:SetUser
+      x-feature-level: 7
+      parameters:
+        - { name: account, in: path, required: true, schema: { type: string } }
+        - { name: name, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/UserSettings" } } }
+      responses:
+        "204":
+          description: Success
+        default: { $ref: "#/components/responses/Error" }
+    delete:
+      operationId: removeUser
+      summary: "Remove a user and its access keys"
+      x-audience: operators
+      x-action: predastore:RemoveUser
+      x-feature-level: 7
+      parameters:
+        - { name: account, in: path, required: true, schema: { type: string } }
+        - { name: name, in: path, required: true, schema: { type: string } }
+      responses:
+        "204":
+          description: Success
+        default: { $ref: "#/components/responses/Error" }
   /v1/buckets:
     get:
       operationId: listBuckets
@@ -63,7 +412,7 @@ paths:
         default: { $ref: "#/components/responses/Error" }
     post:
       operationId: setBucket
-      summary: "Change how a bucket stores new objects"
+      summary: "Change a bucket's storage options or public access"
       description: "All nodes apply the change within a second."
       x-audience: operators
       x-action: predastore:SetBucket
@@ -314,6 +663,21 @@ paths:
           content: { application/json: { schema: { $ref: "#/components/schemas/KeyWithSecret" } } }
         default: { $ref: "#/components/responses/Error" }
   /v1/keys/{id}:
+    put:
+      operationId: importKey
+      summary: "Add an access key with an existing id and secret"
+      x-audience: operators
+      x-action: predastore:ImportKey
+      x-feature-level: 7
+      parameters:
+        - { name: id, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/ImportKey" } } }
+      responses:
+        "201":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/Key" } } }
+        default: { $ref: "#/components/responses/Error" }
     delete:
       operationId: removeKey
       summary: "Remove an access key"
@@ -562,6 +926,27 @@ components:
         cluster's state. 503: nothing was changed; retry. 500: the outcome is unknown.
       content: { application/json: { schema: { $ref: "#/components/schemas/ErrorBody" } } }
   schemas:
+    Account:
+      type: object
+      required: [id, name, canonical_id]
+      properties:
+        id: { type: string, description: "12 digits." }
+        name: { type: string }
+        canonical_id: { type: string, description: "Identifies the account in ACLs." }
+    AccountList:
+      type: object
+      required: [accounts]
+      properties:
+        accounts: { type: array, items: { $ref: "#/components/schemas/Account" }, description: "Sorted by id." }
+    AccountWithKey:
+      type: object
+      required: [id, name, canonical_id, access_key_id, secret_access_key]
+      properties:
+        id: { type: string, description: "12 digits." }
+        name: { type: string }
+        canonical_id: { type: string, description: "Identifies the account in ACLs." }
+        access_key_id: { type: string, description: "Of the account's root user." }
+        secret_access_key: { type: string, description: "No other response contains the secret." }
     AddDrive:
       type: object
       additionalProperties: false
@@ -569,6 +954,18 @@ components:
       properties:
         path: { type: string, description: "The absolute path of an empty directory." }
         capacity_bytes: { type: integer, minimum: 0, description: "0 uses the entire file system." }
+    AppliedChange:
+      type: object
+      required: [action, kind, name]
+      properties:
+        action: { type: string, enum: [create, update] }
+        kind: { type: string, enum: [bucket, group, key, policy, user] }
+        name: { type: string }
+    AppliedChanges:
+      type: object
+      required: [changes]
+      properties:
+        changes: { type: array, items: { $ref: "#/components/schemas/AppliedChange" } }
     ApplyRing:
       type: object
       properties:
@@ -617,11 +1014,19 @@ components:
         objects: { type: integer, minimum: 0, description: "Usage is absent until it is counted after an upgrade." }
         object_bytes: { type: integer, minimum: 0, description: "Without parity." }
         part_bytes: { type: integer, minimum: 0, description: "Of incomplete multipart uploads." }
+        is_public: { type: boolean, description: "Whether a policy or ACL grants anything to everyone. Absent in lists." }
     BucketList:
       type: object
       required: [buckets]
       properties:
         buckets: { type: array, items: { $ref: "#/components/schemas/Bucket" }, description: "Sorted by name." }
+    BucketSettings:
+      type: object
+      description: "A field that is present replaces the stored value."
+      additionalProperties: false
+      properties:
+        is_public: { type: boolean, description: "Whether everyone may read the objects." }
+        policy: { type: string, description: "The bucket policy; empty removes it." }
     ChangeNode:
       type: object
       properties:
@@ -632,7 +1037,7 @@ components:
         with: { type: string, description: "For replace: the new node." }
     Cluster:
       type: object
-      required: [admin, compression, sweep, inline_max_bytes, write_epoch, commit_epochs, garbage_epochs, feature_level]
+      required: [admin, compression, sweep, inline_max_bytes, write_epoch, commit_epochs, garbage_epochs, feature_level, new_buckets, minio_clients]
       properties:
         admin: { type: string, enum: [operators, nodes], description: "Whose certificates may administer; `nodes` includes operators." }
         compression: { type: string, enum: [none, lz4, snappy, zstd], description: "The default for buckets." }
@@ -642,11 +1047,26 @@ components:
         commit_epochs: { type: integer, minimum: 0, description: "A commit that is this many write epochs old is rejected." }
         garbage_epochs: { type: integer, minimum: 0, description: "How long garbage is kept for readers." }
         feature_level: { type: integer, minimum: 0 }
+        new_buckets: { type: string, enum: [private, open], description: "Open buckets start with ACLs enabled and no public access block." }
+        minio_clients: { type: boolean, description: "Whether AssumeRole and ListBuckets follow MinIO's rules." }
+    CreateAccount:
+      type: object
+      additionalProperties: false
+      required: [name]
+      properties:
+        name: { type: string }
+        id: { type: string, description: "12 digits; random by default." }
     CreateKey:
       type: object
+      description: "Without `user` and `root`, the owner is a new user `key-ID` that may use all of S3."
       additionalProperties: false
       properties:
         description: { type: string, description: "At most 256 bytes." }
+        account: { type: string, description: "A name or id; the first account by default." }
+        user: { type: string }
+        root: { type: boolean }
+        policy: { type: string, description: "A document that limits the owner's permissions." }
+        expires_ms: { type: integer, description: "Since 1970; 0 is never." }
     DamagedChunk:
       type: object
       required: [object_id, chunk, shards_good, shards_needed]
@@ -701,6 +1121,36 @@ components:
         leaving: { type: boolean, description: "Its shards are moving to the other drives." }
         rebuilt_per_cent: { type: integer, minimum: 0, description: "The progress of an index rebuild." }
         problem: { type: string }
+    Entity:
+      type: object
+      description: "A user, group, role or managed policy."
+      required: [name, arn, created_ms]
+      properties:
+        name: { type: string }
+        arn: { type: string }
+        created_ms: { type: integer }
+    EntityDetails:
+      type: object
+      description: "Fields that do not apply to the kind of entity are empty."
+      required: [name, arn, created_ms, policies, inline_policies, boundary, groups, keys, used_by, requests_per_second, bytes_per_second, document]
+      properties:
+        name: { type: string }
+        arn: { type: string }
+        created_ms: { type: integer }
+        policies: { type: array, items: { type: string }, description: "The attached managed policies." }
+        inline_policies: { type: object, additionalProperties: { type: string }, description: "Documents by name." }
+        boundary: { type: string, description: "The managed policy that limits the permissions." }
+        groups: { type: array, items: { type: string } }
+        keys: { type: array, items: { type: string } }
+        used_by: { type: array, items: { type: string }, description: "KIND/NAME of a group's members or a policy's holders." }
+        requests_per_second: { type: integer, minimum: 0 }
+        bytes_per_second: { type: integer, minimum: 0 }
+        document: { type: string, description: "A managed policy's default version, or a role's trust policy." }
+    EntityList:
+      type: object
+      required: [entities]
+      properties:
+        entities: { type: array, items: { $ref: "#/components/schemas/Entity" } }
     EpochUse:
       type: object
       required: [epoch, chunks]
@@ -712,6 +1162,39 @@ components:
       required: [error]
       properties:
         error: { type: string }
+    Explain:
+      type: object
+      description: "Exactly one of `user`, `role`, `key` and `anonymous` selects the caller."
+      additionalProperties: false
+      required: [action, resource]
+      properties:
+        action: { type: string, description: "An S3 action, such as s3:GetObject." }
+        resource: { type: string, description: "BUCKET, BUCKET/KEY, an S3 ARN, or `*` for the account." }
+        user: { type: string }
+        role: { type: string }
+        key: { type: string }
+        anonymous: { type: boolean }
+        context: { type: array, items: { type: string }, description: "The request's condition keys, as KEY=VALUE." }
+    Explanation:
+      type: object
+      required: [allowed, reason, missing_keys]
+      properties:
+        allowed: { type: boolean }
+        reason: { type: string, description: "Names the deciding statement, if there is one." }
+        missing_keys: { type: array, items: { type: string }, description: "Condition keys that were tested but had no value." }
+    GroupMembers:
+      type: object
+      additionalProperties: false
+      required: [users]
+      properties:
+        users: { type: array, items: { type: string } }
+    GroupSettings:
+      type: object
+      description: "A field that is present replaces the stored value."
+      additionalProperties: false
+      properties:
+        policy: { type: string, description: "The inline policy `permissions`; empty removes it." }
+        policies: { type: array, items: { type: string }, description: "Names of managed policies." }
     Heal:
       type: object
       required: [state, percent, chunks_done, chunks_left, chunks_waiting, chunks_unrepairable, bytes_done, bytes_left, bytes_per_second, limit_bytes_per_second, elapsed_seconds, by_redundancy, damaged, nodes]
@@ -745,6 +1228,19 @@ components:
       required: [serving]
       properties:
         serving: { type: boolean }
+    ImportKey:
+      type: object
+      additionalProperties: false
+      required: [secret_access_key]
+      properties:
+        description: { type: string, description: "At most 256 bytes." }
+        account: { type: string, description: "A name or id; the first account by default." }
+        user: { type: string }
+        root: { type: boolean }
+        policy: { type: string, description: "A document that limits the owner's permissions." }
+        expires_ms: { type: integer, description: "Since 1970; 0 is never." }
+        secret_access_key: { type: string, description: "8 to 256 bytes." }
+        enabled: { type: boolean }
     IncomingBytes:
       type: object
       required: [bytes, room_bytes]
@@ -805,6 +1301,10 @@ components:
         created_ms: { type: integer, description: "Since 1970; 0 if unknown." }
         secret_changed_ms: { type: integer }
         description: { type: string }
+        account: { type: string, description: "The account's name. This and the following fields describe listed and new keys, from feature level 7 on." }
+        user: { type: string, description: "Absent for a key of the root user." }
+        expires_ms: { type: integer }
+        has_policy: { type: boolean, description: "Whether a key policy limits the owner's permissions." }
     KeyList:
       type: object
       required: [keys]
@@ -819,6 +1319,10 @@ components:
         created_ms: { type: integer, description: "Since 1970; 0 if unknown." }
         secret_changed_ms: { type: integer }
         description: { type: string }
+        account: { type: string, description: "The account's name. This and the following fields describe listed and new keys, from feature level 7 on." }
+        user: { type: string, description: "Absent for a key of the root user." }
+        expires_ms: { type: integer }
+        has_policy: { type: boolean, description: "Whether a key policy limits the owner's permissions." }
         secret_access_key: { type: string, description: "No other response contains the secret." }
     LastBackup:
       type: object
@@ -832,6 +1336,17 @@ components:
         problem: { type: string, description: "Why the last attempt failed; empty if it succeeded." }
         scheduled_ms: { type: integer, minimum: 0, description: "When the schedule was set." }
         ring_epoch: { type: integer, minimum: 0, description: "At the last successful backup." }
+    Manifest:
+      type: object
+      description: "Resources to create or update, by name."
+      additionalProperties: false
+      properties:
+        policies: { type: object, additionalProperties: { $ref: "#/components/schemas/PolicySettings" } }
+        groups: { type: object, additionalProperties: { $ref: "#/components/schemas/GroupSettings" } }
+        users: { type: object, additionalProperties: { $ref: "#/components/schemas/UserSettings" } }
+        keys: { type: object, additionalProperties: { $ref: "#/components/schemas/ImportKey" } }
+        buckets: { type: object, additionalProperties: { $ref: "#/components/schemas/BucketSettings" } }
+        dry_run: { type: boolean, description: "Validates and reports the changes without applying them." }
     Member:
       type: object
       required: [node, name, replica, votes, leads, heard, needs_snapshot, stored_index]
@@ -897,6 +1412,19 @@ components:
       properties:
         reason: { type: string }
         consent: { type: string, enum: [force, lose_data], description: "The field that overrides the objection." }
+    PolicyHolders:
+      type: object
+      additionalProperties: false
+      properties:
+        users: { type: array, items: { type: string } }
+        groups: { type: array, items: { type: string } }
+        roles: { type: array, items: { type: string } }
+    PolicySettings:
+      type: object
+      additionalProperties: false
+      required: [policy]
+      properties:
+        policy: { type: string, description: "The JSON document." }
     PutNode:
       type: object
       required: [id, name, cluster]
@@ -1001,6 +1529,7 @@ components:
         compression: { type: string, enum: [default, none, lz4, snappy, zstd] }
         rs: { type: string, description: "Such as 3+2. Rejected if the ring is too small." }
         quota: { type: string, description: "Such as 10GiB, or `none`. Existing objects are kept." }
+        is_public: { type: boolean, description: "True lets everyone read the objects. False blocks all public access." }
     SetCluster:
       type: object
       description: "At least one field must be present."
@@ -1012,6 +1541,8 @@ components:
         sweep: { type: boolean }
         upgrade: { type: string, enum: [auto, now, hold], description: "When the feature level rises: a day after all nodes support it, as soon as they do, or never." }
         admin: { type: string, enum: [operators, nodes], description: "Only an operator can set `operators`." }
+        new_buckets: { type: string, enum: [private, open] }
+        minio_clients: { type: boolean }
     ShardCounts:
       type: object
       required: [before, after]
@@ -1116,3 +1647,13 @@ components:
         reconcile_expected_chunks: { type: integer, minimum: 0, description: "From the previous pass; 0 if unknown." }
         missing_shards: { type: integer, minimum: 0, description: "Queued for repair by the current or last pass." }
         rolled_back_drives: { type: integer, minimum: 0, description: "Stale drives, unreadable until reconciled." }
+    UserSettings:
+      type: object
+      description: "A field that is present replaces the stored value."
+      additionalProperties: false
+      properties:
+        policy: { type: string, description: "The inline policy `permissions`; empty removes it." }
+        policies: { type: array, items: { type: string }, description: "Names of managed policies." }
+        groups: { type: array, items: { type: string } }
+        requests_per_second: { type: integer, minimum: 0, description: "Per node; 0 is unlimited." }
+        bytes_per_second: { type: integer, minimum: 0, description: "Per node; 0 is unlimited." }

@@ -121,6 +121,8 @@ constexpr Route route(api::Endpoint<Request, Body> endpoint, Audience audience,
 // The sections of the table, each defined next to its handlers in handlers/.
 std::span<const Route> status_routes();
 std::span<const Route> key_routes();
+std::span<const Route> account_routes();
+std::span<const Route> identity_routes();
 std::span<const Route> job_routes();
 std::span<const Route> heal_routes();
 std::span<const Route> topology_routes();

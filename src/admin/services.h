@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "access/access_keys.h"
+#include "access/identity/access_cache.h"
 #include "admin/drive_call.h"
 #include "admin/metrics.h"
 #include "backup/scheduled_backups.h"
@@ -22,9 +23,14 @@ struct Services {
   cluster::ClusterView& view;
   cluster::Membership& membership;
   access::AccessKeys& keys;
+  access::AccessCache& identities;
   backup::ScheduledBackups& backups;
   std::function<LocalNumbers()> local_numbers{};
   std::string node_name{};
+  std::string region{};
+  std::function<RsConfig()> bucket_rs{};  // of new buckets
+  // Makes this node's gateway reload the access settings of all buckets.
+  std::function<void()> invalidate_buckets = [] {};
   // Runs a drive command on any node.
   std::function<Task<Result<api::DriveList>>(std::string node, DriveCall call)> drives{};
 };

@@ -9,6 +9,7 @@
 #include <system_error>
 
 #include "base/build_name.h"
+#include "cli/access/access_commands.h"
 #include "cli/bench/command.h"
 #include "cli/cluster/cluster_options.h"
 #include "cli/cluster/growth_commands.h"
@@ -42,7 +43,6 @@ struct Parsed {
   ClusterInitOptions init;
   StatusOptions status;
   std::string output = "table";
-  KeyCommand key;
   OptionsCommand options;
   CertOptions cert;
   FsckCommand fsck;
@@ -166,48 +166,6 @@ void add_status(CLI::App& root, Parsed& parsed) {
   });
 }
 
-CLI::App* add_key_command(CLI::App& keys, Parsed& parsed, const std::string& action,
-                          const std::string& help) {
-  CLI::App* app = keys.add_subcommand(action, help);
-  if (action != "create" && action != "ls")
-    app->add_option("ID", parsed.key.id, "The access key id")->required();
-  app->add_option("--output", parsed.output, "Select the output format")
-      ->check(CLI::IsMember({"table", "json"}))
-      ->capture_default_str();
-  add_lookup_options(*app, parsed.config_file, parsed.directory);
-  choose(*app, parsed, [&parsed, action] {
-    parsed.key.action = action;
-    parsed.key.config_file = parsed.config_file;
-    parsed.key.directory = parsed.directory;
-    parsed.key.is_json = parsed.output == "json";
-    return key(parsed.key);
-  });
-  return app;
-}
-
-void add_key(CLI::App& root, Parsed& parsed) {
-  CLI::App* keys = root.add_subcommand("key", "Manage S3 access keys");
-  keys->require_subcommand(1);
-  CLI::App* create =
-      add_key_command(*keys, parsed, "create", "Create a key and print its secret once");
-  create->add_option("--description", parsed.key.description, "Describe the purpose of the key");
-  add_key_command(*keys, parsed, "ls", "List the keys, without secrets");
-  add_key_command(*keys, parsed, "enable", "Enable a disabled key");
-  add_key_command(*keys, parsed, "disable", "Disable a key without deleting it");
-  add_key_command(*keys, parsed, "rotate", "Replace the secret of a key and print it once");
-  add_key_command(*keys, parsed, "rm", "Delete a key permanently");
-  keys->footer(
-      "Changes reach all nodes within 5 seconds. To change an application's key without\n"
-      "downtime, create a second key, switch the application, and disable the first.\n\n"
-      "EXAMPLES\n"
-      "    predastore key create --description backup\n"
-      "    predastore key ls --output json\n"
-      "    predastore key disable PSEXAMPLEEXAMPLE1234\n"
-      "    predastore key enable PSEXAMPLEEXAMPLE1234\n"
-      "    predastore key rotate PSEXAMPLEEXAMPLE1234\n"
-      "    predastore key rm PSEXAMPLEEXAMPLE1234");
-}
-
 CLI::App* add_options_command(CLI::App& parent, Parsed& parsed, const std::string& action,
                               const std::string& help, int (*run)(const OptionsCommand&)) {
   CLI::App* app = parent.add_subcommand(action, help);
@@ -242,12 +200,17 @@ void add_bucket(CLI::App& root, Parsed& parsed) {
   set->add_option(
       "--quota", parsed.options.quota,
       "Limit the total size of objects and open uploads: a size such as 10GiB, or none");
+  set->add_flag("--public", parsed.options.is_public,
+                "Let everyone download the objects, without a key");
+  set->add_flag("--private", parsed.options.is_private, "Block all public access")
+      ->excludes("--public");
   bucket->footer(
       "Settings apply to new objects within a second. Existing objects do not change.\n\n"
       "EXAMPLES\n"
       "    predastore bucket show\n"
       "    predastore bucket set logs --compression zstd\n"
       "    predastore bucket set logs --quota 10GiB\n"
+      "    predastore bucket set assets --public\n"
       "    predastore bucket set photos --rs 3+2 && predastore rs migrate photos");
 }
 
@@ -304,6 +267,13 @@ void add_cluster(CLI::App& root, Parsed& parsed) {
          "--admin", parsed.options.admin,
          "Allow administration with operator certificates only, or with node certificates too")
       ->check(CLI::IsMember({"nodes", "operators"}));
+  set->add_option("--new-buckets", parsed.options.new_buckets,
+                  "Create buckets with public access blocked and ACLs disabled (private), or "
+                  "without these restrictions (open)")
+      ->check(CLI::IsMember({"private", "open"}));
+  set->add_option("--minio-clients", parsed.options.minio_clients,
+                  "Follow MinIO's rules for ListBuckets and for AssumeRole without a role")
+      ->check(CLI::IsMember({"on", "off"}));
   add_options_command(*cluster, parsed, "reconcile",
                       "Compare every node's drives with the metadata, in the background",
                       cluster_options);
@@ -446,7 +416,7 @@ void add_commands(CLI::App& root, Parsed& parsed) {
   add_server_commands(root, &parsed.command);
   add_demo(root, parsed);
   add_status(root, parsed);
-  add_key(root, parsed);
+  add_access_commands(root, &parsed.command);
   add_bucket(root, parsed);
   add_cluster(root, parsed);
   add_config(root, parsed);

@@ -54,16 +54,6 @@ int status(const StatusOptions& options);
 // The answer of the administration for people.
 std::string status_text(const std::string& json);
 
-struct KeyCommand {
-  std::string action;       // create, ls, enable, disable, rotate, rm
-  std::string id;           // but for create and ls
-  std::string description;  // of create
-  std::string config_file;  // one of the two
-  std::string directory;
-  bool is_json = false;
-};
-int key(const KeyCommand& command);
-
 // `bucket` and `cluster`: what operators set in the replicated metadata.
 struct OptionsCommand {
   std::string action;       // show, set, reconcile
@@ -75,6 +65,10 @@ struct OptionsCommand {
   std::string upgrade;      // "auto", "now", "hold"; empty: as it is
   std::string admin;        // "operators", "nodes"; empty: as it is
   std::optional<std::uint32_t> inline_max_bytes;
+  std::string new_buckets;    // "private", "open"; empty: unchanged
+  std::string minio_clients;  // "on", "off"; empty: unchanged
+  bool is_public = false;
+  bool is_private = false;
   std::string config_file;  // one of the two
   std::string directory;
   bool is_json = false;

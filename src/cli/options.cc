@@ -36,7 +36,10 @@ void print_buckets(const api::BucketList& list) {
   }
 }
 
-void print_bucket(const api::Bucket& bucket) { print_buckets({.buckets = {bucket}}); }
+void print_bucket(const api::Bucket& bucket) {
+  print_buckets({.buckets = {bucket}});
+  if (bucket.is_public == true) fmt::print("\nThe bucket is public.\n");
+}
 
 // Prints exactly the settings that the server has, whichever release it runs.
 int print_settings(const ClusterChoice& cluster, const RawReply& reply) {
@@ -68,6 +71,7 @@ int bucket_options(const OptionsCommand& command) {
   if (!command.compression.empty()) request.compression = command.compression;
   if (!command.rs.empty()) request.rs = command.rs;
   if (!command.quota.empty()) request.quota = command.quota;
+  if (command.is_public || command.is_private) request.is_public = command.is_public;
   if (api::has_no_fields(request))
     return fail(kExitUsage, "specify a setting to change, such as --compression zstd");
   return call_cluster(cluster, api::kSetBucket, {command.bucket}, request)
@@ -85,6 +89,8 @@ int cluster_options(const OptionsCommand& command) {
   if (!command.sweep.empty()) request.sweep = command.sweep == "on";
   if (!command.upgrade.empty()) request.upgrade = command.upgrade;
   if (!command.admin.empty()) request.admin = command.admin;
+  if (!command.new_buckets.empty()) request.new_buckets = command.new_buckets;
+  if (!command.minio_clients.empty()) request.minio_clients = command.minio_clients == "on";
   if (api::has_no_fields(request))
     return fail(kExitUsage, "specify a setting to change, such as --compression zstd");
   return print_settings(cluster, call_cluster(cluster, api::kSetCluster, {}, request));

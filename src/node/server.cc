@@ -286,10 +286,15 @@ class Process {
   Result<void> listen_admin(const ListenAddress& at) {
     admission_rules_ = std::make_unique<cluster::AdmissionRules>(env_, node_->meta(), admission_);
     node_->tasks().start(*admission_rules_);
-    admin::Services services{env_,          node_->meta(),   node_->view(), node_->membership(),
-                             node_->keys(), node_->backups()};
+    admin::Services services{env_,          node_->meta(),   node_->view(),   node_->membership(),
+                             node_->keys(), node_->access(), node_->backups()};
     services.local_numbers = [this] { return local_numbers(); };
     services.node_name = config_.node_name;
+    services.region = config_.region;
+    services.bucket_rs = [this] { return node_->rs(); };
+    services.invalidate_buckets = [this] {
+      if (s3_) s3_->invalidate_buckets();
+    };
     services.drives = std::bind_front(&DriveRouter::execute, &node_->drive_router());
     admin_api_ = std::make_unique<admin::AdminApi>(std::move(services), admission_);
     http::ServerOptions options;

@@ -15,6 +15,7 @@ import unittest
 import urllib.request
 
 import harness
+import iam_clients
 import openapi
 
 
@@ -183,7 +184,12 @@ class WithCluster(harness.ClusterTest):
         client = openapi.Client(self.cluster.s3_port - harness.ADMIN_BELOW, member)
         document = openapi.load()
         self.cluster.boto3().create_bucket(Bucket="described")
-        self.assertEqual(openapi.check_answers(client, document, {"name": "described", "node": "n1"}), [])
+        iam = iam_clients.client(self.cluster, "iam")
+        iam.create_user(UserName="described")
+        iam.create_group(GroupName="described")
+        iam.create_policy(PolicyName="described", PolicyDocument=iam_clients.allow("s3:*"))
+        iam.create_role(RoleName="described", AssumeRolePolicyDocument=iam_clients.allow("sts:AssumeRole", Principal={"AWS": "0" * 12}))
+        self.assertEqual(openapi.check_answers(client, document, {"account": "root", "name": "described", "node": "n1"}), [])
         self.assertEqual(openapi.check_routes(client, document), [])
 
     def test_a_round_trip_through_every_node(self):

@@ -83,7 +83,7 @@ class Keys(harness.ClusterTest):
             log = self.cluster.log_file(node).read_text()
             for secret in secrets:
                 self.assertNotIn(secret, log)
-        self.assertIn("make access key", self.cluster.log_file(1).read_text())
+        self.assertIn("created an access key", self.cluster.log_file(1).read_text())
 
     def test_the_first_key_can_be_disabled_and_stays_so_when_nodes_start_again(self):
         first = self.cluster.env["AWS_ACCESS_KEY_ID"], self.cluster.env["AWS_SECRET_ACCESS_KEY"]

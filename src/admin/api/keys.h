@@ -10,8 +10,16 @@ struct Key {
   std::int64_t created_ms = 0;  // Since 1970; 0 if unknown.
   std::int64_t secret_changed_ms = 0;
   std::string description{};
+  // The account's name. This and the following fields describe listed and new keys, from feature
+  // level 7 on.
+  std::optional<std::string> account{};
+  std::optional<std::string> user{};  // Absent for a key of the root user.
+  std::optional<std::int64_t> expires_ms{};
+  std::optional<bool> has_policy{};  // Whether a key policy limits the owner's permissions.
 };
-BOOST_DESCRIBE_STRUCT(Key, (), (access_key_id, enabled, created_ms, secret_changed_ms, description))
+BOOST_DESCRIBE_STRUCT(Key, (),
+                      (access_key_id, enabled, created_ms, secret_changed_ms, description, account,
+                       user, expires_ms, has_policy))
 
 struct KeyWithSecret : Key {
   std::string secret_access_key{};  // No other response contains the secret.
@@ -23,13 +31,26 @@ struct KeyList {
 };
 BOOST_DESCRIBE_STRUCT(KeyList, (), (keys))
 
+// Without `user` and `root`, the owner is a new user `key-ID` that may use all of S3.
 struct CreateKey {
-  std::string description{};  // At most 256 bytes.
+  std::optional<std::string> description{};  // At most 256 bytes.
+  std::optional<std::string> account{};      // A name or id; the first account by default.
+  std::optional<std::string> user{};
+  std::optional<bool> root{};
+  std::optional<std::string> policy{};       // A document that limits the owner's permissions.
+  std::optional<std::int64_t> expires_ms{};  // Since 1970; 0 is never.
 };
-BOOST_DESCRIBE_STRUCT(CreateKey, (), (description))
+BOOST_DESCRIBE_STRUCT(CreateKey, (), (description, account, user, root, policy, expires_ms))
+
+struct ImportKey : CreateKey {
+  std::string secret_access_key{};  // Required. 8 to 256 bytes.
+  std::optional<bool> enabled{};
+};
+BOOST_DESCRIBE_STRUCT(ImportKey, (CreateKey), (secret_access_key, enabled))
 
 inline constexpr Endpoint<Empty, KeyList> kListKeys{"GET", "/v1/keys"};
 inline constexpr Endpoint<CreateKey, KeyWithSecret> kCreateKey{"POST", "/v1/keys"};
+inline constexpr Endpoint<ImportKey, Key> kImportKey{"PUT", "/v1/keys/{id}"};
 inline constexpr Endpoint<Empty, Empty> kRemoveKey{"DELETE", "/v1/keys/{id}"};
 inline constexpr Endpoint<Empty, Key> kEnableKey{"POST", "/v1/keys/{id}/enable"};
 inline constexpr Endpoint<Empty, Key> kDisableKey{"POST", "/v1/keys/{id}/disable"};

@@ -14,10 +14,12 @@ struct Bucket {
   std::optional<std::uint64_t> objects{};  // Usage is absent until it is counted after an upgrade.
   std::optional<std::uint64_t> object_bytes{};  // Without parity.
   std::optional<std::uint64_t> part_bytes{};    // Of incomplete multipart uploads.
+  // Whether a policy or ACL grants anything to everyone. Absent in lists.
+  std::optional<bool> is_public{};
 };
 BOOST_DESCRIBE_STRUCT(Bucket, (),
                       (name, created_ms, region, rs, compression, quota_bytes, objects,
-                       object_bytes, part_bytes))
+                       object_bytes, part_bytes, is_public))
 
 struct BucketList {
   std::vector<Bucket> buckets{};  // Sorted by name.
@@ -29,8 +31,10 @@ struct SetBucket {
   std::optional<std::string> compression{};  // One of: default, none, lz4, snappy, zstd.
   std::optional<std::string> rs{};           // Such as 3+2. Rejected if the ring is too small.
   std::optional<std::string> quota{};        // Such as 10GiB, or `none`. Existing objects are kept.
+  // True lets everyone read the objects. False blocks all public access.
+  std::optional<bool> is_public{};
 };
-BOOST_DESCRIBE_STRUCT(SetBucket, (), (compression, rs, quota))
+BOOST_DESCRIBE_STRUCT(SetBucket, (), (compression, rs, quota, is_public))
 
 struct Cluster {
   // One of: operators, nodes. Whose certificates may administer; `nodes` includes operators.
@@ -42,10 +46,13 @@ struct Cluster {
   std::uint64_t commit_epochs = 0;   // A commit that is this many write epochs old is rejected.
   std::uint64_t garbage_epochs = 0;  // How long garbage is kept for readers.
   std::uint32_t feature_level = 0;
+  // One of: private, open. Open buckets start with ACLs enabled and no public access block.
+  std::string new_buckets{};
+  bool minio_clients = false;  // Whether AssumeRole and ListBuckets follow MinIO's rules.
 };
 BOOST_DESCRIBE_STRUCT(Cluster, (),
                       (admin, compression, sweep, inline_max_bytes, write_epoch, commit_epochs,
-                       garbage_epochs, feature_level))
+                       garbage_epochs, feature_level, new_buckets, minio_clients))
 
 // At least one field must be present.
 struct SetCluster {
@@ -58,9 +65,12 @@ struct SetCluster {
   std::optional<std::string> upgrade{};
   // One of: operators, nodes. Only an operator can set `operators`.
   std::optional<std::string> admin{};
+  std::optional<std::string> new_buckets{};  // One of: private, open.
+  std::optional<bool> minio_clients{};
 };
 BOOST_DESCRIBE_STRUCT(SetCluster, (),
-                      (compression, reconcile, inline_max_bytes, sweep, upgrade, admin))
+                      (compression, reconcile, inline_max_bytes, sweep, upgrade, admin, new_buckets,
+                       minio_clients))
 
 bool has_no_fields(const auto& request) { return encode_json(request) == "{}"; }
 

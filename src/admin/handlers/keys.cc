@@ -1,6 +1,7 @@
 #include "admin/api/keys.h"
 
-#include "admin/route.h"
+#include "access/rules/keys.h"
+#include "admin/access/requests.h"
 #include "telemetry/log.h"
 
 namespace predastore::admin {
@@ -23,20 +24,48 @@ void log_key_change(const char* event, const Call& call, std::string_view id) {
   telemetry::log_info(event, {{"access_key_id", id}, {"remote", call.caller.address}});
 }
 
+api::Key with_owner(const access::AccessState& state, const access::pb::AccessKey& key) {
+  api::Key body{key.id(), key.is_enabled(), key.created_ms(), key.changed_ms(), key.description()};
+  if (!state.is_enabled()) return body;
+  if (const auto* account = state.find_account(key.account())) body.account = account->name;
+  if (const auto* user = state.find_by_id(key.user())) body.user = user->entity().name();
+  if (key.expires_ms() != 0) body.expires_ms = key.expires_ms();
+  body.has_policy = !key.policy().empty();
+  return body;
+}
+
 Task<Result<api::KeyList>> list_keys(const Call& call) {
-  PREDA_CO_TRY(const auto keys, co_await call.keys.list(call.deadline()));
+  PREDA_CO_TRY(const auto state, co_await call.identities.latest(call.deadline()));
   api::KeyList list;
-  for (const access::AccessKey& key : keys) list.keys.push_back(key_body(key));
+  for (const access::Record* record : state->list(access::records::kKeys))
+    list.keys.push_back(with_owner(*state, record->key()));
   co_return list;
 }
 
+Task<Result<api::Key>> store_new_key(const Call& call, std::string id, api::ImportKey request) {
+  api::Key created;
+  AccountEdit edit = [&](AccountEditor& editor) -> Result<void> {
+    if (access::get_key(editor.state(), id)) return access::already_exists("access key", id);
+    PREDA_TRY(const access::Record* record, editor.put_key(id, request));
+    created = with_owner(editor.state(), record->key());
+    return {};
+  };
+  const std::string account = request.account.value_or(api::kFirstAccount);
+  PREDA_CO_CHECK(co_await edit_account(call, account, std::move(edit)));
+  log_key_change("created an access key", call, id);
+  co_return created;
+}
+
 Task<Result<api::KeyWithSecret>> create_key(const Call& call, api::CreateKey request) {
-  PREDA_CO_TRY(access::AccessKey key, access::make_access_key());
-  key.description = std::move(request.description);
-  key.created_ms = key.changed_ms = call.env.clock.wall_now().time_since_epoch().count();
-  PREDA_CO_CHECK(co_await call.keys.create(key, call.deadline()));
-  log_key_change("make access key", call, key.id);
-  co_return with_secret(key);
+  PREDA_CO_TRY(const auto generated, access::generate_key());
+  const api::ImportKey complete{std::move(request), generated.secret()};
+  PREDA_CO_TRY(api::Key key, co_await store_new_key(call, generated.id(), complete));
+  api::KeyWithSecret body{std::move(key), generated.secret()};
+  co_return body;
+}
+
+Task<Result<api::Key>> import_key(const Call& call, api::ImportKey request) {
+  return store_new_key(call, call.parameters[0], std::move(request));
 }
 
 Task<Result<void>> remove_key(const Call& call) {
@@ -67,7 +96,13 @@ std::span<const Route> key_routes() {
       route<list_keys>(api::kListKeys, Audience::operators, "predastore:ListKeys",
                        "List the S3 access keys, without their secrets."),
       route<create_key>(api::kCreateKey, Audience::operators, "predastore:CreateKey",
-                        "Create an access key. All nodes accept it within 5 s.", {.status = 201}),
+                        "Create an access key. All nodes accept it within 5 s.",
+                        {.status = 201, .body_bytes_max = kPolicyRequestMaxBytes}),
+      route<import_key>(api::kImportKey, Audience::operators, "predastore:ImportKey",
+                        "Add an access key with an existing id and secret.",
+                        {.feature = feature::kAccessControl,
+                         .status = 201,
+                         .body_bytes_max = kPolicyRequestMaxBytes}),
       route<remove_key>(api::kRemoveKey, Audience::operators, "predastore:RemoveKey",
                         "Remove an access key. All nodes reject it within 5 s.", {.status = 204}),
       route<enable_key>(api::kEnableKey, Audience::operators, "predastore:EnableKey",

@@ -2,7 +2,10 @@
 
 #include <algorithm>
 
-#include "admin/route.h"
+#include "access/rules/accounts.h"
+#include "admin/access/apply.h"
+#include "admin/access/bucket_plan.h"
+#include "admin/access/requests.h"
 #include "base/text.h"
 #include "meta/administration.h"
 #include "meta/service/upgrade.h"
@@ -44,10 +47,15 @@ api::Bucket bucket_body(const BucketRecord& bucket, std::span<const meta::Bucket
   return body;
 }
 
-Task<Result<api::Bucket>> with_usage(const Call& call, BucketRecord bucket) {
+Task<Result<api::Bucket>> bucket_details(const Call& call, BucketRecord bucket) {
   const auto uses = co_await call.meta.bucket_uses(0, call.deadline());
-  if (!uses) co_return bucket_body(bucket, {});
-  co_return bucket_body(bucket, *uses);
+  api::Bucket body = uses ? bucket_body(bucket, *uses) : bucket_body(bucket, {});
+  const auto state = co_await call.identities.state(call.deadline());
+  if (!state || !(*state)->is_enabled()) co_return body;
+  const auto settings =
+      co_await access::load_bucket_access(call.meta, bucket.name, call.deadline(), nullptr);
+  if (settings) body.is_public = is_bucket_public(**state, **settings);
+  co_return body;
 }
 
 Task<Result<api::BucketList>> show_buckets(const Call& call) {
@@ -60,7 +68,7 @@ Task<Result<api::BucketList>> show_buckets(const Call& call) {
 
 Task<Result<api::Bucket>> show_bucket(const Call& call) {
   PREDA_CO_TRY(auto bucket, co_await call.meta.get_bucket(call.parameters[0], call.deadline()));
-  co_return co_await with_usage(call, std::move(bucket));
+  co_return co_await bucket_details(call, std::move(bucket));
 }
 
 // Marks an explicit scheme as chosen before setting it, so that automatic growth cannot replace it.
@@ -98,14 +106,21 @@ Task<Result<api::Bucket>> change_bucket(const Call& call, api::SetBucket request
       co_return invalid_option("\"quota\" is a size such as 10GiB, or none");
   }
   PREDA_CO_TRY(auto bucket, co_await store_bucket_options(call, std::move(options)));
+  if (request.is_public.has_value()) {
+    const ApplyTarget target{call.env, call.meta, call.identities};
+    Result<void> changed = co_await set_bucket_public(target, bucket.name, *request.is_public);
+    call.invalidate_buckets();
+    PREDA_CO_CHECK(with_admin_error(std::move(changed)));
+  }
   telemetry::log_info("change the options of a bucket",
                       {{"bucket", bucket.name}, {"compression", name_of(bucket.compression)}});
-  co_return co_await with_usage(call, std::move(bucket));
+  co_return co_await bucket_details(call, std::move(bucket));
 }
 
 Task<Result<api::Cluster>> show_cluster(const Call& call) {
   PREDA_CO_TRY(const auto state, co_await call.meta.cluster_state(call.deadline()));
   PREDA_CO_TRY(const auto admins, co_await kAdministeredBy.get(call.meta, call.deadline()));
+  PREDA_CO_TRY(const auto identities, co_await call.identities.latest(call.deadline()));
   api::Cluster body{.admin = admins.value_or(meta::kByNodes),
                     .compression = std::string{name_of(state.compression)},
                     .sweep = !state.is_sweep_off,
@@ -113,7 +128,9 @@ Task<Result<api::Cluster>> show_cluster(const Call& call) {
                     .write_epoch = state.write_epoch.value(),
                     .commit_epochs = state.write_epochs,
                     .garbage_epochs = state.garbage_epochs,
-                    .feature_level = static_cast<std::uint32_t>(state.feature_level)};
+                    .feature_level = static_cast<std::uint32_t>(state.feature_level),
+                    .new_buckets = identities->options().are_new_buckets_open ? "open" : "private",
+                    .minio_clients = identities->options().has_minio_clients};
   co_return body;
 }
 
@@ -133,6 +150,17 @@ Task<Result<void>> set_administrators(const Call& call, std::string admins) {
   co_return co_await kAdministeredBy.put(call.meta, admins, call.deadline());
 }
 
+Task<Result<void>> set_access_options(const Call& call, const api::SetCluster& request) {
+  return edit_identities(call, [request](access::Transaction& transaction) -> Result<void> {
+    if (request.new_buckets && request.new_buckets != "open" && request.new_buckets != "private")
+      return invalid_option("\"new_buckets\" must be private or open");
+    access::AccessOptions options = transaction.state().options();
+    if (request.new_buckets) options.are_new_buckets_open = request.new_buckets == "open";
+    options.has_minio_clients = request.minio_clients.value_or(options.has_minio_clients);
+    return access::set_options(transaction, options);
+  });
+}
+
 Task<Result<api::Cluster>> change_cluster(const Call& call, api::SetCluster request) {
   if (api::has_no_fields(request)) co_return invalid_option("the body changes nothing");
   meta::ClusterOptions options;
@@ -148,6 +176,9 @@ Task<Result<api::Cluster>> change_cluster(const Call& call, api::SetCluster requ
   if (request.upgrade) upgrade = meta::parse_upgrade_wish(*request.upgrade);
   if (request.upgrade && !upgrade) co_return invalid_option("\"upgrade\" is auto, now or hold");
 
+  if (request.new_buckets || request.minio_clients.has_value()) {
+    PREDA_CO_CHECK(co_await set_access_options(call, request));
+  }
   if (request.admin) {
     PREDA_CO_CHECK(co_await set_administrators(call, *request.admin));
   }
@@ -170,9 +201,9 @@ std::span<const Route> option_routes() {
                           "List the storage options and usage of all buckets."),
       route<show_bucket>(api::kGetBucket, Audience::operators, "predastore:GetBucket",
                          "Show the storage options and usage of a bucket."),
-      route<change_bucket>(
-          api::kSetBucket, Audience::operators, "predastore:SetBucket",
-          "Change how a bucket stores new objects. All nodes apply the change within a second."),
+      route<change_bucket>(api::kSetBucket, Audience::operators, "predastore:SetBucket",
+                           "Change a bucket's storage options or public access. All nodes apply "
+                           "the change within a second."),
       route<show_cluster>(api::kGetCluster, Audience::operators, "predastore:GetCluster",
                           "Show the cluster settings."),
       route<change_cluster>(api::kSetCluster, Audience::operators, "predastore:SetCluster",

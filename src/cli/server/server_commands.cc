@@ -49,6 +49,9 @@ void add_server_flags(CLI::App* app, ServerFlags* flags) {
   app->add_option(
       "--log-file", flags->log_file,
       "Write the log to this file, and rotate it to FILE.1 at 64 MiB (default: standard error)");
+  app->add_option("--apply", flags->apply_file,
+                  "Apply this file before serving requests; see `predastore apply`")
+      ->envname("PREDASTORE_APPLY");
   app->add_option("--address", flags->listen, "Same as --listen");
   // MinIO's flags for its console and log format are hidden and have no effect.
   app->add_option("--console-address")->group("");
@@ -64,7 +67,7 @@ void add_server_command(CLI::App& root, std::function<int()>* command) {
       "ENVIRONMENT\n"
       "  Each variable can also be given as NAME_FILE.\n"
       "    PREDASTORE_ROOT_ACCESS_KEY, PREDASTORE_ROOT_SECRET_KEY   the root key\n"
-      "    PREDASTORE_BUCKETS                                       buckets to create\n"
+      "    PREDASTORE_BUCKETS                                       buckets: NAME[:public],...\n"
       "    PREDASTORE_REGION, PREDASTORE_DOMAINS                    s3.region, s3.domains\n"
       "    PREDASTORE_DIR, PREDASTORE_LISTEN, PREDASTORE_HOST       DIR, --listen, --host\n"
       "    PREDASTORE_PEERS, PREDASTORE_CLUSTER_SECRET              form a cluster\n"

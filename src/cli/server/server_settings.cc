@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "access/access_keys.h"
+#include "cli/access/manifest_file.h"
 #include "cli/joining/host_check.h"
 #include "cli/server/ranges.h"
 #include "model/bucket_name.h"
@@ -79,19 +80,44 @@ Result<std::optional<node::RootKey>> load_declared_key(Variables& variables) {
   return std::optional<node::RootKey>{};
 }
 
-Result<node::StartupOptions> load_startup_options(Variables& variables) {
+// Each item is NAME, NAME:public or NAME:private.
+Result<void> add_declared_buckets(const NamedValue& list, admin::api::Manifest& manifest) {
+  for (const std::string& item : list.items()) {
+    const std::string name = item.substr(0, item.find(':'));
+    const std::string suffix = item.substr(name.size());
+    if (!is_bucket_name(name))
+      return list.invalid(
+          fmt::format("invalid bucket name \"{}\". Use 3 to 63 lowercase letters, digits, dots and "
+                      "hyphens, with a letter or digit at each end",
+                      name));
+    if (!suffix.empty() && suffix != ":public" && suffix != ":private")
+      return list.invalid(
+          fmt::format("invalid item \"{}\". Use NAME, NAME:public or NAME:private", item));
+    auto& buckets = manifest.buckets;
+    auto entry =
+        std::ranges::find_if(buckets, [&](const auto& each) { return each.first == name; });
+    if (entry == buckets.end()) entry = buckets.emplace(entry, name, admin::api::BucketSettings{});
+    if (suffix.empty()) continue;
+    const bool is_public = suffix == ":public";
+    if (entry->second.is_public == !is_public)
+      return list.invalid("bucket " + name + " is declared as both public and private");
+    entry->second.is_public = is_public;
+  }
+  return {};
+}
+
+Result<node::StartupOptions> load_startup_options(const ServerFlags& flags, Variables& variables) {
   node::StartupOptions startup;
   PREDA_TRY(startup.root_key, load_declared_key(variables));
   PREDA_TRY(const NamedValue buckets,
             variables.load({"PREDASTORE_BUCKETS", "MINIO_DEFAULT_BUCKETS"}));
-  startup.buckets = buckets.items();
-  for (const std::string& name : startup.buckets) {
-    if (!is_bucket_name(name))
-      return buckets.invalid(
-          fmt::format("invalid bucket name \"{}\". Use 3 to 63 lowercase letters, digits, dots and "
-                      "hyphens, with a letter or digit at each end",
-                      name));
+  admin::api::Manifest manifest;
+  if (!flags.apply_file.empty()) {
+    PREDA_TRY(manifest, load_manifest(flags.apply_file, variables));
   }
+  PREDA_CHECK(add_declared_buckets(buckets, manifest));
+  if (!flags.apply_file.empty() || !manifest.buckets.empty())
+    startup.manifest = std::make_shared<const admin::api::Manifest>(std::move(manifest));
   PREDA_TRY(const NamedValue metrics, variables.load({"PREDASTORE_METRICS_LISTEN"}));
   PREDA_TRY(const auto metrics_at, parse_listen(metrics));
   if (metrics_at) startup.metrics_address = metrics_at->to_string();
@@ -230,7 +256,7 @@ Result<ServerSettings> load_server_settings(const ServerFlags& flags, Variables&
     PREDA_CHECK(check_config_flags(flags));
     variables.discard("MINIO_");  // they belong to another server on this machine
   }
-  PREDA_TRY(settings.startup, load_startup_options(variables));
+  PREDA_TRY(settings.startup, load_startup_options(flags, variables));
   PREDA_CHECK(load_peers(variables, hostname, settings));
   return settings;
 }

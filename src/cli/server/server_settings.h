@@ -22,6 +22,7 @@ struct ServerFlags {
   std::string listen{};
   std::uint16_t s3_port = 0;
   std::string log_file{};
+  std::string apply_file{};
 };
 
 // Flags and environment variables, combined and validated: docs/reference/environment.md. An empty

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,6 +15,10 @@
 #include "model/ids.h"
 #include "model/layout.h"
 #include "model/limits.h"
+
+namespace predastore::admin::api {
+struct Manifest;
+}
 
 namespace predastore::node {
 
@@ -77,8 +82,8 @@ struct RootKey {
 // Settings from the environment of `predastore server`: docs/reference/environment.md.
 struct StartupOptions {
   std::optional<RootKey> root_key{};
-  std::vector<std::string> buckets{};
-  std::size_t peer_count = 0;     // of PREDASTORE_PEERS
+  std::shared_ptr<const admin::api::Manifest> manifest{};  // null: nothing to apply
+  std::size_t peer_count = 0;                              // of PREDASTORE_PEERS
   std::string metrics_address{};  // empty: only the admin port serves metrics
 };
 

@@ -38,6 +38,9 @@ class S3Service {
   // What open() has begun. Lets requests under way finish until `deadline`.
   Task<void> stop(Instant deadline);
 
+  void invalidate_buckets() {
+    for (auto& changes : *bucket_changes_) ++changes;
+  }
   Result<void> reload_tls(const crypto::CertificatePair& pair);
   http::ServerStats stats() const;
   std::uint64_t lost_log_lines() const;

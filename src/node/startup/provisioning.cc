@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "access/access_keys.h"
+#include "admin/access/apply.h"
 #include "cluster/growth/automatic_growth_plan.h"
 #include "cluster/members/founders.h"
 #include "meta/settings.h"
@@ -32,10 +33,8 @@ class Provisioner {
     if (wanted_.root_key) {
       PREDA_CO_CHECK(co_await store_root_key(&*wanted_.root_key));
     }
-    for (const std::string& name : wanted_.buckets) {
-      PREDA_CO_CHECK(co_await create_bucket(name));
-    }
-    co_return Result<void>{};
+    if (wanted_.manifest == nullptr) co_return Result<void>{};
+    co_return co_await apply_manifest();
   }
 
  private:
@@ -75,21 +74,27 @@ class Provisioner {
     co_return Result<void>{};
   }
 
-  Task<Result<void>> create_bucket(std::string name) {
-    const auto found = co_await node_.meta().get_bucket(name, deadline());
-    if (found) co_return Result<void>{};
-    if (found.error().code != ErrorCode::NotFound) co_return found.error();
-    BucketRecord bucket;
-    bucket.name = name;
-    bucket.incarnation = Incarnation{env_.random.next_u64() | 1U};  // never zero
-    bucket.created_ms = env_.clock.wall_now().time_since_epoch().count();
-    bucket.owner = "root";  // the first account
-    bucket.rs = node_.rs();
-    bucket.region = node_.config().region;
-    meta::WriteDeadline until{deadline()};
-    const auto created = co_await node_.meta().create_bucket(std::move(bucket), std::move(until));
-    if (!created && created.error().code != ErrorCode::AlreadyExists) co_return created.error();
-    if (created) telemetry::log_info("created a bucket", {{"bucket", name}});
+  Task<Result<void>> apply_manifest() {
+    const admin::ApplyTarget target{env_, node_.meta(), node_.access(), node_.rs(),
+                                    node_.config().region};
+    const auto applied = co_await admin::apply_manifest(target, *wanted_.manifest);
+    if (!applied) co_return co_await tolerate_rejection(applied.error());
+    for (const admin::api::AppliedChange& change : applied->changes)
+      telemetry::log_info(
+          "applied a declared change",
+          {{"action", change.action}, {"kind", change.kind}, {"name", change.name}});
+    co_return Result<void>{};
+  }
+
+  // S3 clients can cause a rejection, for example by deleting a group that the manifest refers to.
+  // That must not keep a cluster with data from restarting, and neither must an unfinished upgrade.
+  Task<Result<void>> tolerate_rejection(Error error) {
+    if (error.code != ErrorCode::InvalidArgument && error.code != ErrorCode::Unsupported)
+      co_return error;
+    PREDA_CO_TRY(const auto buckets, co_await node_.meta().list_buckets(deadline()));
+    if (buckets.empty()) co_return error;
+    telemetry::log_error("failed to apply the declared buckets and users; serving without them",
+                         {{"error", error.detail}});
     co_return Result<void>{};
   }
 
@@ -107,12 +112,13 @@ Task<Result<void>> provision(Environment env, Node* node,
   // A peer always answers probes, because its liveness must not depend on the other peers.
   const bool is_peer = node->config().startup.peer_count > 1;
   Instant log_at = env.clock.now() + kAnswerProbesAfter;
+  Result<void> applied;
   for (bool is_slow = false;;) {
     if ((is_peer || is_slow) && !probes.is_started()) {
       PREDA_CO_CHECK(co_await probes.start(node->config().s3_address, s3_tls));
     }
-    const Result<void> applied = co_await provisioner.apply();
-    if (applied) break;
+    applied = co_await provisioner.apply();
+    if (applied || applied.error().code == ErrorCode::InvalidArgument) break;
     if (env.clock.now() >= log_at) {
       telemetry::log_warn("waiting to create the root key and buckets",
                           {{"reason", applied.error().to_string()}});
@@ -123,7 +129,8 @@ Task<Result<void>> provision(Environment env, Node* node,
     co_await sleep_for(env.clock, pause);
   }
   co_await probes.stop();
-  co_return Result<void>{};
+  if (!applied) applied.error().detail.insert(0, "cannot apply the declared buckets and users: ");
+  co_return applied;
 }
 
 }  // namespace predastore::node

@@ -1,0 +1,217 @@
+#include "admin/access/apply.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "access/rules/accounts.h"
+#include "admin/access/account_editor.h"
+#include "admin/access/bucket_plan.h"
+#include "model/bucket_name.h"
+
+namespace predastore::admin {
+namespace {
+
+constexpr int kBucketAttemptsMax = 8;
+
+template <class T>
+Result<T> about_entry(std::string_view kind, const std::string& name, Result<T> result) {
+  if (result) return result;
+  return make_error(ErrorCode::InvalidArgument,
+                    fmt::format("{} {}: {}", kind, name, result.error().detail));
+}
+
+// One bucket of a manifest, and its last known state.
+class DeclaredBucket {
+ public:
+  using Writes = std::vector<meta::BucketDocumentChange>;
+
+  // An empty `account` accepts any owner, and does not create the bucket.
+  DeclaredBucket(const ApplyTarget& target, std::string account, std::string name,
+                 api::BucketSettings settings)
+      : target_(target),
+        account_(std::move(account)),
+        name_(std::move(name)),
+        settings_(std::move(settings)) {}
+
+  const std::string& name() const { return name_; }
+  bool exists() const { return exists_; }
+
+  // A missing bucket gets the state in which it would be created.
+  Task<Result<void>> load(const access::AccessState& state) {
+    auto found = co_await fetch(state.is_enabled());
+    exists_ = found.has_value();
+    if (found) {
+      stored_ = *std::move(found);
+      co_return Result<void>{};
+    }
+    if (found.error().code != ErrorCode::NotFound || account_.empty()) co_return found.error();
+    if (!is_bucket_name(name_))
+      co_return make_error(ErrorCode::InvalidArgument, "invalid bucket name: " + name_);
+    stored_ = {};
+    stored_.bucket.name = name_;
+    stored_.bucket.incarnation = Incarnation{target_.env.random.next_u64() | 1U};  // never zero
+    stored_.bucket.created_ms = target_.env.clock.wall_now().time_since_epoch().count();
+    stored_.bucket.owner = access::bucket_owner_name(state, account_);
+    stored_.bucket.rs = target_.rs;
+    stored_.bucket.region = target_.region;
+    for (const auto& document : access::new_bucket_documents(state))
+      stored_.documents.insert(document);
+    co_return Result<void>{};
+  }
+
+  Result<Writes> plan(const access::AccessState& state) const {
+    if (!account_.empty() && access::owning_account(state, stored_.bucket.owner) != account_)
+      return make_error(ErrorCode::InvalidArgument,
+                        "bucket " + name_ + " belongs to another account");
+    return about_entry("bucket", name_, plan_bucket_access(state, stored_, settings_));
+  }
+
+  // Every write is conditional. After a concurrent change, the plan is computed again.
+  Task<Result<void>> update(const access::AccessState& state) {
+    for (int attempt = 1;; ++attempt) {
+      PREDA_CO_TRY(Writes writes, plan(state));
+      Result<void> written = co_await write(std::move(writes));
+      if (written || attempt == kBucketAttemptsMax) co_return written;
+      const ErrorCode code = written.error().code;
+      if (code != ErrorCode::Conflict && code != ErrorCode::AlreadyExists) co_return written;
+      PREDA_CO_CHECK(co_await load(state));
+    }
+  }
+
+ private:
+  Task<Result<meta::BucketWithDocuments>> fetch(bool has_documents) {
+    static const std::vector<std::string> kNames{access::kPolicyDocument,
+                                                 access::kPublicAccessDocument};
+    if (has_documents)
+      co_return co_await target_.buckets.get_bucket_documents(name_, kNames, target_.deadline());
+    meta::BucketWithDocuments found;
+    PREDA_CO_TRY(found.bucket, co_await target_.buckets.get_bucket(name_, target_.deadline()));
+    co_return found;
+  }
+
+  // A new bucket is created together with its documents, so it never exists without its policy.
+  Task<Result<void>> write(Writes writes) {
+    meta::WriteDeadline until{target_.deadline()};
+    if (exists_) {
+      until.incarnation = stored_.bucket.incarnation;
+      for (meta::BucketDocumentChange& change : writes) {
+        PREDA_CO_CHECK(co_await target_.buckets.set_bucket_document(std::move(change), until));
+      }
+      co_return Result<void>{};
+    }
+    for (const meta::BucketDocumentChange& change : writes) {
+      stored_.documents.erase(change.name);
+      if (change.value) stored_.documents.emplace(change.name, *change.value);
+    }
+    const meta::BucketDocuments documents(stored_.documents.begin(), stored_.documents.end());
+    PREDA_CO_CHECK(co_await target_.buckets.create_bucket_with(stored_.bucket, documents, until));
+    co_return Result<void>{};
+  }
+
+  const ApplyTarget& target_;
+  std::string account_;
+  std::string name_;
+  api::BucketSettings settings_;
+  bool exists_ = false;
+  meta::BucketWithDocuments stored_;
+};
+
+bool needs_access_control(const api::Manifest& manifest) {
+  return !manifest.policies.empty() || !manifest.groups.empty() || !manifest.users.empty() ||
+         !manifest.keys.empty() || std::ranges::any_of(manifest.buckets, [](const auto& bucket) {
+           return bucket.second.is_public == true || bucket.second.policy;
+         });
+}
+
+// Each kind refers only to the kinds before it.
+Result<void> put_identities(AccountEditor editor, const api::Manifest& manifest) {
+  for (const auto& [name, managed] : manifest.policies) {
+    PREDA_CHECK(about_entry("policy", name, editor.put_policy(name, managed.policy)));
+  }
+  for (const auto& [name, group] : manifest.groups) {
+    PREDA_CHECK(
+        about_entry("group", name, editor.put_principal(access::Entity::GROUP, name, {group})));
+  }
+  for (const auto& [name, user] : manifest.users) {
+    PREDA_CHECK(about_entry("user", name, editor.put_principal(access::Entity::USER, name, user)));
+  }
+  for (const auto& [id, key] : manifest.keys) {
+    if (key.account)
+      return make_error(ErrorCode::InvalidArgument,
+                        "key " + id + ": a manifest cannot specify a key's account");
+    PREDA_CHECK(about_entry("key", id, editor.put_key(id, key)));
+  }
+  return {};
+}
+
+// Also validates the buckets, whose policies can name the users of this transaction.
+Result<api::AppliedChanges> planned_changes(const access::Transaction& transaction,
+                                            const std::vector<DeclaredBucket>& buckets) {
+  api::AppliedChanges planned;
+  const auto add = [&](bool exists, std::string_view kind, const std::string& name) {
+    planned.changes.push_back({exists ? "update" : "create", std::string{kind}, name});
+  };
+  for (const access::Transaction::Change& change : transaction.changes()) {
+    const access::Entity& entity = change.after->entity();
+    if (change.after->stored.has_key())
+      add(change.before != nullptr, "key", change.after->key().id());
+    else
+      add(change.before != nullptr, access::records::kind_name(entity.kind()), entity.name());
+  }
+  for (const DeclaredBucket& bucket : buckets) {
+    PREDA_TRY(const auto writes, bucket.plan(transaction.state()));
+    if (!bucket.exists() || !writes.empty()) add(bucket.exists(), "bucket", bucket.name());
+  }
+  return planned;
+}
+
+}  // namespace
+
+Task<Result<api::AppliedChanges>> apply_manifest(const ApplyTarget& target,
+                                                 const api::Manifest& manifest) {
+  PREDA_CO_TRY(const auto before, co_await target.identities.latest(target.deadline()));
+  if (!before->is_enabled() && needs_access_control(manifest))
+    co_return access::access_control_unavailable();
+  PREDA_CO_TRY(const access::Record* owner, access::get_account(*before, target.account));
+  std::vector<DeclaredBucket> buckets;
+  for (const auto& entry : manifest.buckets) {
+    buckets.emplace_back(target, owner->account.id, entry.first, entry.second);
+    PREDA_CO_CHECK(co_await buckets.back().load(*before));
+  }
+
+  api::AppliedChanges applied;
+  access::Edit edit = [&](access::Transaction& transaction) -> Result<void> {
+    // A dry run edits a copy, so the transaction stays empty.
+    std::optional<access::Transaction> copy;
+    access::Transaction& edited = manifest.dry_run ? copy.emplace(transaction) : transaction;
+    PREDA_CHECK(put_identities({edited, owner->account.id}, manifest));
+    PREDA_TRY(applied, planned_changes(edited, buckets));
+    return {};
+  };
+  PREDA_CO_CHECK(co_await target.identities.change(std::move(edit), target.deadline()));
+  if (manifest.dry_run || applied.changes.empty()) co_return applied;
+
+  PREDA_CO_TRY(const auto after, co_await target.identities.latest(target.deadline()));
+  for (DeclaredBucket& bucket : buckets) {
+    const Result<void> updated = co_await bucket.update(*after);
+    if (!updated)
+      co_return make_error(
+          ErrorCode::Internal,
+          fmt::format(
+              "failed to update bucket {}: {}. Earlier changes are stored; apply the file again",
+              bucket.name(), updated.error().to_string()));
+  }
+  co_return applied;
+}
+
+Task<Result<void>> set_bucket_public(const ApplyTarget& target, std::string name, bool is_public) {
+  PREDA_CO_TRY(const auto state, co_await target.identities.latest(target.deadline()));
+  if (!state->is_enabled() && is_public) co_return access::access_control_unavailable();
+  DeclaredBucket bucket{target, {}, std::move(name), {.is_public = is_public}};
+  PREDA_CO_CHECK(co_await bucket.load(*state));
+  co_return co_await bucket.update(*state);
+}
+
+}  // namespace predastore::admin

@@ -1,0 +1,32 @@
+#pragma once
+
+#include <string>
+
+#include "access/identity/access_cache.h"
+#include "admin/api/access.h"
+#include "meta/bucket_service.h"
+
+namespace predastore::admin {
+
+struct ApplyTarget {
+  Environment env;
+  meta::BucketService& buckets;
+  access::AccessCache& identities;
+  RsConfig rs{};  // of new buckets
+  std::string region{};
+  std::string account = api::kFirstAccount;
+
+  Instant deadline() const { return env.clock.now() + 10s; }  // of one step
+};
+
+// Validates the whole manifest, commits its identities atomically, and then updates each bucket.
+// It writes only differences, so it can be repeated after an error and run on several nodes at the
+// same time. InvalidArgument: the manifest does not fit the cluster's state, and a retry cannot
+// help. Unsupported: it needs feature::kAccessControl, as everything but plain buckets does.
+Task<Result<api::AppliedChanges>> apply_manifest(const ApplyTarget& target,
+                                                 const api::Manifest& manifest);
+
+// For an existing bucket of any account.
+Task<Result<void>> set_bucket_public(const ApplyTarget& target, std::string name, bool is_public);
+
+}  // namespace predastore::admin

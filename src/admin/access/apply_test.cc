@@ -1,0 +1,146 @@
+#include "admin/access/apply.h"
+
+#include "access/testing/access_fixture.h"
+#include "admin/access/bucket_plan.h"
+
+namespace predastore::admin {
+namespace {
+
+constexpr const char* kAppPrincipal = "arn:aws:iam::000000000000:user/app";
+
+std::string upload_policy_for(const std::string& principal) {
+  return R"({"Statement":[{"Effect":"Allow","Principal":{"AWS":")" + principal +
+         R"("},"Action":"s3:PutObject","Resource":"arn:aws:s3:::files/*",)"
+         R"("Condition":{"NumericGreaterThan":{"s3:TlsVersion":1.2}}}]})";
+}
+
+class ApplyManifest : public access::AccessFixture {
+ protected:
+  explicit ApplyManifest(FeatureLevel level = kBuildFeatureLevel) : AccessFixture(level) {
+    manifest_.policies = {{"reader", {access::allow_policy("s3:GetObject")}}};
+    manifest_.groups.emplace_back("staff", api::GroupSettings{})
+        .second.policies.emplace(1, "reader");
+    manifest_.users.emplace_back("app", api::UserSettings{}).second.groups.emplace(1, "staff");
+    manifest_.keys = {{key_.id, {{.user = "app"}, key_.secret}}};
+    manifest_.buckets = {{"files", {.policy = upload_policy_for(kAppPrincipal)}}};
+  }
+
+  Result<api::AppliedChanges> apply() { return run(apply_manifest(target_, manifest_)); }
+  Result<void> set_public(bool is_public) {
+    return run(set_bucket_public(target_, "files", is_public));
+  }
+  access::AccessStatePtr state() { return *run(here_.store().latest(soon())); }
+  Result<access::BucketAccessPtr> bucket() {
+    return run(access::load_bucket_access(meta_.service(), "files", soon(), nullptr));
+  }
+  std::string stored_policy() {
+    return *run(meta_.service().get_bucket_document("files", "policy", soon()))->value;
+  }
+
+  access::TestKey key_{"app-key", "app-secret"};
+  api::Manifest manifest_;
+  ApplyTarget target_{env_, meta_.service(), here_.cache(), RsConfig{1, 0}, "us-east-1"};
+};
+
+TEST_F(ApplyManifest, a_second_run_writes_nothing) {
+  manifest_.buckets[0].second.is_public = true;
+  EXPECT_EQ(apply()->changes.size(), 5U);
+  EXPECT_TRUE(may(key_, "s3:GetObject"));
+  const std::pair before{state()->generation(), (*bucket())->changes};
+  EXPECT_TRUE(apply()->changes.empty());
+  EXPECT_EQ(std::pair(state()->generation(), (*bucket())->changes), before);
+}
+
+TEST_F(ApplyManifest, a_dry_run_and_an_invalid_last_entry_change_nothing) {
+  const std::uint64_t generation = state()->generation();
+  manifest_.dry_run = true;
+  EXPECT_EQ(apply()->changes.size(), 5U);
+  manifest_.dry_run = false;
+  manifest_.buckets.emplace_back("other", manifest_.buckets[0].second);
+  EXPECT_EQ(apply().error().code, ErrorCode::InvalidArgument);
+  EXPECT_EQ(state()->generation(), generation);
+  EXPECT_FALSE(bucket());
+}
+
+TEST_F(ApplyManifest, two_nodes_apply_the_same_manifest_concurrently) {
+  const ApplyTarget other{env_, meta_.service(), elsewhere_.cache(), target_.rs, target_.region};
+  const auto apply_on = [](const ApplyTarget* target, const api::Manifest* manifest) -> Task<void> {
+    const auto applied = co_await apply_manifest(*target, *manifest);
+    EXPECT_TRUE(applied) << applied.error().detail;
+  };
+  for (const bool is_public : {false, true, false}) {
+    manifest_.buckets[0].second.is_public = is_public;
+    TaskGroup nodes{env_.executor, env_.clock};
+    nodes.spawn(apply_on(&target_, &manifest_));
+    nodes.spawn(apply_on(&other, &manifest_));
+    ASSERT_TRUE(run(nodes.join()));
+    EXPECT_EQ(is_bucket_public(*state(), **bucket()), is_public);
+    EXPECT_TRUE(apply()->changes.empty());
+  }
+}
+
+TEST_F(ApplyManifest, a_policy_can_change_more_often_than_it_has_versions) {
+  for (int version = 0; version < 8; ++version) {
+    const std::string resource = "arn:aws:s3:::files/" + std::to_string(version);
+    EXPECT_FALSE(may(key_, "s3:GetObject", resource));
+    manifest_.policies[0].second.policy = access::allow_policy("s3:GetObject", resource);
+    ASSERT_TRUE(apply());
+    EXPECT_TRUE(may(key_, "s3:GetObject", resource));
+  }
+}
+
+TEST_F(ApplyManifest, a_key_stays_disabled_and_keeps_its_owner) {
+  ASSERT_TRUE(apply());
+  ASSERT_TRUE(run(here_.keys().set_enabled(key_.id, false, soon())));
+  EXPECT_TRUE(apply()->changes.empty());
+  manifest_.keys[0].second.user.reset();
+  EXPECT_EQ(apply().error().code, ErrorCode::InvalidArgument);
+}
+
+TEST_F(ApplyManifest, another_accounts_bucket_is_rejected) {
+  ASSERT_TRUE(apply());
+  target_.account = "111111111111";
+  run(here_.add_account(target_.account));
+  manifest_.keys.clear();
+  EXPECT_EQ(apply().error().detail, "bucket files belongs to another account");
+}
+
+TEST_F(ApplyManifest, publishing_keeps_other_statements_and_their_principal_ids) {
+  ASSERT_TRUE(apply());
+  const std::string original = stored_policy();
+  ASSERT_TRUE(change([](access::Transaction& transaction) -> Result<void> {
+    transaction.erase(*transaction.state().find_by_arn(kAppPrincipal));
+    return {};
+  }));
+  run(here_.add_user("app", ""));
+  ASSERT_TRUE(set_public(true));
+  EXPECT_TRUE(is_bucket_public(*state(), **bucket()));
+  ASSERT_TRUE(set_public(false));
+  EXPECT_EQ(stored_policy(), original);
+}
+
+TEST_F(ApplyManifest, publishing_does_not_activate_a_blocked_public_statement) {
+  manifest_.buckets[0].second.policy = upload_policy_for("*");
+  EXPECT_FALSE(apply());
+  manifest_.buckets[0].second.is_public = true;
+  ASSERT_TRUE(apply());
+  ASSERT_TRUE(set_public(false));
+  EXPECT_FALSE(set_public(true));
+  EXPECT_FALSE(is_bucket_public(*state(), **bucket()));
+}
+
+class ApplyBeforeUpgrade : public ApplyManifest {
+ protected:
+  ApplyBeforeUpgrade() : ApplyManifest(feature::kShardsByDrive) {}
+};
+
+TEST_F(ApplyBeforeUpgrade, only_plain_buckets_can_be_declared) {
+  EXPECT_EQ(apply().error().code, ErrorCode::Unsupported);
+  manifest_ = {.buckets = {{"files", {}}}};
+  EXPECT_EQ(apply()->changes.size(), 1U);
+  EXPECT_TRUE(apply()->changes.empty());
+  EXPECT_EQ(set_public(true).error().code, ErrorCode::Unsupported);
+}
+
+}  // namespace
+}  // namespace predastore::admin

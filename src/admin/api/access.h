@@ -1,0 +1,183 @@
+#pragma once
+
+#include "admin/api/keys.h"
+
+namespace predastore::admin::api {
+
+struct Account {
+  std::string id{};  // 12 digits.
+  std::string name{};
+  std::string canonical_id{};  // Identifies the account in ACLs.
+};
+BOOST_DESCRIBE_STRUCT(Account, (), (id, name, canonical_id))
+
+struct AccountList {
+  std::vector<Account> accounts{};  // Sorted by id.
+};
+BOOST_DESCRIBE_STRUCT(AccountList, (), (accounts))
+
+struct CreateAccount {
+  std::string name{};  // Required.
+  std::string id{};    // 12 digits; random by default.
+};
+BOOST_DESCRIBE_STRUCT(CreateAccount, (), (name, id))
+
+struct AccountWithKey : Account {
+  std::string access_key_id{};      // Of the account's root user.
+  std::string secret_access_key{};  // No other response contains the secret.
+};
+BOOST_DESCRIBE_STRUCT(AccountWithKey, (Account), (access_key_id, secret_access_key))
+
+// A user, group, role or managed policy.
+struct Entity {
+  std::string name{};
+  std::string arn{};
+  std::int64_t created_ms = 0;
+};
+BOOST_DESCRIBE_STRUCT(Entity, (), (name, arn, created_ms))
+
+struct EntityList {
+  std::vector<Entity> entities{};
+};
+BOOST_DESCRIBE_STRUCT(EntityList, (), (entities))
+
+// Fields that do not apply to the kind of entity are empty.
+struct EntityDetails : Entity {
+  std::vector<std::string> policies{};     // The attached managed policies.
+  JsonMap<std::string> inline_policies{};  // Documents by name.
+  std::string boundary{};                  // The managed policy that limits the permissions.
+  std::vector<std::string> groups{};
+  std::vector<std::string> keys{};
+  std::vector<std::string> used_by{};  // KIND/NAME of a group's members or a policy's holders.
+  std::uint64_t requests_per_second = 0;
+  std::uint64_t bytes_per_second = 0;
+  std::string document{};  // A managed policy's default version, or a role's trust policy.
+};
+BOOST_DESCRIBE_STRUCT(EntityDetails, (Entity),
+                      (policies, inline_policies, boundary, groups, keys, used_by,
+                       requests_per_second, bytes_per_second, document))
+
+// A field that is present replaces the stored value.
+struct GroupSettings {
+  std::optional<std::string> policy{};  // The inline policy `permissions`; empty removes it.
+  std::optional<std::vector<std::string>> policies{};  // Names of managed policies.
+};
+BOOST_DESCRIBE_STRUCT(GroupSettings, (), (policy, policies))
+
+// A field that is present replaces the stored value.
+struct UserSettings : GroupSettings {
+  std::optional<std::vector<std::string>> groups{};
+  std::optional<std::uint64_t> requests_per_second{};  // Per node; 0 is unlimited.
+  std::optional<std::uint64_t> bytes_per_second{};     // Per node; 0 is unlimited.
+};
+BOOST_DESCRIBE_STRUCT(UserSettings, (GroupSettings),
+                      (groups, requests_per_second, bytes_per_second))
+
+struct PolicySettings {
+  std::string policy{};  // Required. The JSON document.
+};
+BOOST_DESCRIBE_STRUCT(PolicySettings, (), (policy))
+
+struct GroupMembers {
+  std::vector<std::string> users{};  // Required.
+};
+BOOST_DESCRIBE_STRUCT(GroupMembers, (), (users))
+
+struct PolicyHolders {
+  std::vector<std::string> users{};
+  std::vector<std::string> groups{};
+  std::vector<std::string> roles{};
+};
+BOOST_DESCRIBE_STRUCT(PolicyHolders, (), (users, groups, roles))
+
+// A field that is present replaces the stored value.
+struct BucketSettings {
+  std::optional<bool> is_public{};      // Whether everyone may read the objects.
+  std::optional<std::string> policy{};  // The bucket policy; empty removes it.
+};
+BOOST_DESCRIBE_STRUCT(BucketSettings, (), (is_public, policy))
+
+// Resources to create or update, by name.
+struct Manifest {
+  JsonMap<PolicySettings> policies{};
+  JsonMap<GroupSettings> groups{};
+  JsonMap<UserSettings> users{};
+  JsonMap<ImportKey> keys{};
+  JsonMap<BucketSettings> buckets{};
+  bool dry_run = false;  // Validates and reports the changes without applying them.
+};
+BOOST_DESCRIBE_STRUCT(Manifest, (), (policies, groups, users, keys, buckets, dry_run))
+
+struct AppliedChange {
+  std::string action{};  // One of: create, update.
+  std::string kind{};    // One of: bucket, group, key, policy, user.
+  std::string name{};
+};
+BOOST_DESCRIBE_STRUCT(AppliedChange, (), (action, kind, name))
+
+struct AppliedChanges {
+  std::vector<AppliedChange> changes{};
+};
+BOOST_DESCRIBE_STRUCT(AppliedChanges, (), (changes))
+
+// Exactly one of `user`, `role`, `key` and `anonymous` selects the caller.
+struct Explain {
+  std::string action{};    // Required. An S3 action, such as s3:GetObject.
+  std::string resource{};  // Required. BUCKET, BUCKET/KEY, an S3 ARN, or `*` for the account.
+  std::string user{};
+  std::string role{};
+  std::string key{};
+  bool anonymous = false;
+  std::vector<std::string> context{};  // The request's condition keys, as KEY=VALUE.
+};
+BOOST_DESCRIBE_STRUCT(Explain, (), (action, resource, user, role, key, anonymous, context))
+
+struct Explanation {
+  bool allowed = false;
+  std::string reason{};                     // Names the deciding statement, if there is one.
+  std::vector<std::string> missing_keys{};  // Condition keys that were tested but had no value.
+};
+BOOST_DESCRIBE_STRUCT(Explanation, (), (allowed, reason, missing_keys))
+
+// {account} is an id or a name. This is the name of the cluster's first account.
+inline constexpr const char* kFirstAccount = "root";
+inline constexpr std::size_t kManifestMaxBytes = std::size_t{2} << 20;  // as JSON
+
+inline constexpr Endpoint<Empty, AccountList> kListAccounts{"GET", "/v1/accounts"};
+inline constexpr Endpoint<CreateAccount, AccountWithKey> kCreateAccount{"POST", "/v1/accounts"};
+inline constexpr Endpoint<Empty, Empty> kRemoveAccount{"DELETE", "/v1/accounts/{account}"};
+inline constexpr Endpoint<Manifest, AppliedChanges> kApply{"POST", "/v1/accounts/{account}/apply"};
+inline constexpr Endpoint<Explain, Explanation> kExplain{"POST", "/v1/accounts/{account}/explain"};
+
+inline constexpr std::string_view kUserPath = "/v1/accounts/{account}/users/{name}";
+inline constexpr Endpoint<Empty, EntityList> kListUsers{"GET", "/v1/accounts/{account}/users"};
+inline constexpr Endpoint<Empty, EntityDetails> kGetUser{"GET", kUserPath};
+inline constexpr Endpoint<UserSettings, Empty> kCreateUser{"PUT", kUserPath};
+inline constexpr Endpoint<UserSettings, Empty> kSetUser{"POST", kUserPath};
+inline constexpr Endpoint<Empty, Empty> kRemoveUser{"DELETE", kUserPath};
+
+inline constexpr std::string_view kGroupPath = "/v1/accounts/{account}/groups/{name}";
+inline constexpr Endpoint<Empty, EntityList> kListGroups{"GET", "/v1/accounts/{account}/groups"};
+inline constexpr Endpoint<Empty, EntityDetails> kGetGroup{"GET", kGroupPath};
+inline constexpr Endpoint<GroupSettings, Empty> kCreateGroup{"PUT", kGroupPath};
+inline constexpr Endpoint<GroupSettings, Empty> kSetGroup{"POST", kGroupPath};
+inline constexpr Endpoint<Empty, Empty> kRemoveGroup{"DELETE", kGroupPath};
+inline constexpr Endpoint<GroupMembers, Empty> kChangeGroupMembers{
+    "POST", "/v1/accounts/{account}/groups/{name}/{verb}", "add/remove"};
+
+inline constexpr std::string_view kPolicyPath = "/v1/accounts/{account}/policies/{name}";
+inline constexpr Endpoint<Empty, EntityList> kListPolicies{"GET",
+                                                           "/v1/accounts/{account}/policies"};
+inline constexpr Endpoint<Empty, EntityDetails> kGetPolicy{"GET", kPolicyPath};
+inline constexpr Endpoint<PolicySettings, Empty> kSetPolicy{"PUT", kPolicyPath};
+inline constexpr Endpoint<Empty, Empty> kRemovePolicy{"DELETE", kPolicyPath};
+inline constexpr Endpoint<PolicyHolders, Empty> kChangePolicyHolders{
+    "POST", "/v1/accounts/{account}/policies/{name}/{verb}", "attach/detach"};
+
+inline constexpr Endpoint<Empty, EntityList> kListRoles{"GET", "/v1/accounts/{account}/roles"};
+inline constexpr Endpoint<Empty, EntityDetails> kGetRole{"GET",
+                                                         "/v1/accounts/{account}/roles/{name}"};
+inline constexpr Endpoint<Empty, Empty> kRevokeSessions{
+    "POST", "/v1/accounts/{account}/roles/{name}/revoke"};
+
+}  // namespace predastore::admin::api

@@ -1,0 +1,80 @@
+#include "access/rules/accounts.h"
+
+#include "access/rules/keys.h"
+#include "admin/access/apply.h"
+#include "admin/access/explain.h"
+#include "admin/access/requests.h"
+
+namespace predastore::admin {
+namespace {
+
+api::Account account_body(const access::Account& account) {
+  return {account.id, account.name, account.canonical_id};
+}
+
+Task<Result<api::AccountList>> list_accounts(const Call& call) {
+  PREDA_CO_TRY(const auto state, co_await call.identities.latest(call.deadline()));
+  api::AccountList list;
+  for (const access::Record* record : state->list(access::records::kAccounts))
+    list.accounts.push_back(account_body(record->account));
+  co_return list;
+}
+
+Task<Result<api::AccountWithKey>> add_account(const Call& call, api::CreateAccount request) {
+  api::AccountWithKey created;
+  access::Edit edit = [&](access::Transaction& transaction) -> Result<void> {
+    PREDA_TRY(const auto* record, access::create_account(transaction, request.name, request.id));
+    PREDA_TRY(auto key, access::generate_key());
+    key.set_account(record->account.id);
+    created = {account_body(record->account), key.id(), key.secret()};
+    PREDA_CHECK(access::create_key(transaction, std::move(key)));
+    return {};
+  };
+  PREDA_CO_CHECK(co_await edit_identities(call, std::move(edit)));
+  co_return created;
+}
+
+Task<Result<void>> remove_account(const Call& call) {
+  PREDA_CO_TRY(const auto buckets, co_await call.meta.list_buckets(call.deadline()));
+  access::Edit edit = [&](access::Transaction& transaction) -> Result<void> {
+    const std::string& name = call.parameters[0];
+    PREDA_TRY(const auto* record, access::get_account(transaction.state(), name));
+    const auto owned = std::ranges::find(buckets, record->account.id, &BucketRecord::owner);
+    if (owned == buckets.end()) return access::delete_account(transaction, name);
+    return make_error(ErrorCode::Conflict, "cannot delete account " + name + ": delete bucket " +
+                                               owned->name + " first");
+  };
+  co_return co_await edit_identities(call, std::move(edit));
+}
+
+Task<Result<api::AppliedChanges>> apply_to_account(const Call& call, api::Manifest manifest) {
+  const ApplyTarget target{call.env,         call.meta,   call.identities,
+                           call.bucket_rs(), call.region, call.parameters[0]};
+  auto applied = co_await apply_manifest(target, manifest);
+  call.invalidate_buckets();
+  co_return with_admin_error(std::move(applied));
+}
+
+}  // namespace
+
+std::span<const Route> account_routes() {
+  static constexpr std::array kRoutes{
+      route<list_accounts>(api::kListAccounts, Audience::operators, "predastore:ListAccounts",
+                           "List the accounts. The first account is named `root`.", kAccessRead),
+      route<add_account>(api::kCreateAccount, Audience::operators, "predastore:CreateAccount",
+                         "Create an account and a key for its root user.",
+                         {.feature = feature::kAccessControl, .status = 201}),
+      route<remove_account>(api::kRemoveAccount, Audience::operators, "predastore:RemoveAccount",
+                            "Remove an empty account and its root keys.", kAccessChange),
+      route<apply_to_account>(
+          api::kApply, Audience::operators, "predastore:Apply",
+          "Create or update buckets and identities. An invalid manifest changes nothing.",
+          {.body_bytes_max = api::kManifestMaxBytes}),
+      route<explain_access>(
+          api::kExplain, Audience::operators, "predastore:Explain",
+          "Decide an S3 action without running it, and name the deciding statement.", kAccessRead),
+  };
+  return kRoutes;
+}
+
+}  // namespace predastore::admin

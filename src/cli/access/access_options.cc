@@ -1,0 +1,103 @@
+#include "cli/access/access_options.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "access/policy/parse.h"
+#include "access/rules/validation.h"
+#include "cli/access/inputs.h"
+
+namespace predastore::cli {
+namespace {
+
+std::string reject_empty(const std::string& value) {
+  // CLI11 reads {} as an empty list.
+  return value.empty() || value == "{}" ? "the value must not be empty" : "";
+}
+
+// Names become segments of a request's path.
+std::string reject_invalid_name(const std::string& value) {
+  const Result<void> checked = access::NameRule{1, 128}.check("name", value);
+  return checked ? "" : checked.error().detail;
+}
+
+}  // namespace
+
+Result<std::optional<std::string>> AccessArguments::load_policy() const {
+  if (!file.empty() && !grants.empty())
+    return make_error(ErrorCode::InvalidArgument,
+                      "a policy file cannot be combined with --read, --write or --read-write");
+  if (file.empty() && grants.empty() && !clears_permissions) return std::optional<std::string>{};
+  PREDA_TRY(std::string document, file.empty() ? policy_from_grants(grants) : load_input(file));
+  if (!file.empty()) {
+    const auto parsed = access::policy::parse_policy(document, {});
+    if (!parsed)
+      return make_error(ErrorCode::InvalidArgument,
+                        fmt::format("malformed policy {}: {}", file, parsed.error().detail));
+  }
+  return std::optional{std::move(document)};
+}
+
+int AccessArguments::confirm(const RawReply& reply, const std::string& message) const {
+  if (reply.exit_code == kExitOk && !cluster.is_json()) fmt::print("{}\n", printable(message));
+  return reply.exit_code;
+}
+
+AccessCommand::AccessCommand(CLI::App& parent, const AccessArgumentsPtr& arguments,
+                             const std::string& name, const std::string& help,
+                             std::function<int(const AccessArguments&)> run)
+    : app_(*add_asking_command(parent, arguments, name, help, std::move(run))),
+      arguments_(*arguments) {}
+
+AccessCommand& AccessCommand::named(const char* help, const char* label) {
+  app_.add_option(label, arguments_.name, help)->required()->check(reject_invalid_name);
+  return *this;
+}
+
+AccessCommand& AccessCommand::in_account() {
+  app_.add_option("--account", arguments_.account, "Use the account with this name or id")
+      ->check(reject_invalid_name)
+      ->capture_default_str();
+  return *this;
+}
+
+AccessCommand& AccessCommand::with_permissions(const char* file_option) {
+  Grants& grants = arguments_.grants;
+  option(
+      "--read", grants.read,
+      "Allow listing and downloading in BUCKET[/PREFIX], or in all buckets with '*'; repeatable");
+  option("--write", grants.write, "Allow uploading and deleting in BUCKET[/PREFIX]; repeatable");
+  option("--read-write", grants.read_write, "Allow both in BUCKET[/PREFIX]; repeatable");
+  app_.add_option(file_option, arguments_.file,
+                  "Read the permissions from this JSON policy file; - is standard input")
+      ->check(reject_empty);
+  return *this;
+}
+
+AccessCommand& AccessCommand::option(const char* name, std::string& value, const char* help) {
+  app_.add_option(name, value, help)->check(reject_empty)->required(*name != '-');
+  return *this;
+}
+
+AccessCommand& AccessCommand::option(const char* name, std::vector<std::string>& values,
+                                     const char* help) {
+  const bool is_positional = *name != '-';
+  app_.add_option(name, values, help)
+      ->check(reject_empty)
+      ->required(is_positional)
+      ->allow_extra_args(is_positional);
+  return *this;
+}
+
+AccessCommand& AccessCommand::flag(const char* name, bool& value, const char* help) {
+  app_.add_flag(name, value, help);
+  return *this;
+}
+
+CLI::App& add_access_family(CLI::App& root, const char* name, const char* help,
+                            const char* footer) {
+  return *root.add_subcommand(name, help)->require_subcommand(1)->footer(footer);
+}
+
+}  // namespace predastore::cli

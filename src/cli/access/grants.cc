@@ -1,0 +1,142 @@
+#include "cli/access/grants.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <string_view>
+
+#include "access/policy/parse.h"
+#include "base/json/codec.h"
+#include "model/bucket_name.h"
+
+namespace predastore::cli {
+namespace {
+
+constexpr std::string_view kUserVariable = "${aws:username}";
+
+struct GrantScope {
+  std::string bucket_arn{};
+  std::string prefix{};  // a pattern that ends with *
+  std::string key{};     // also granted, if not empty
+
+  bool is_whole_bucket() const { return prefix == "*"; }
+};
+
+std::string escape_pattern(std::string_view text) {
+  std::string pattern;
+  for (; !text.empty(); text.remove_prefix(1)) {
+    const char c = text.front();
+    const bool is_special = c == '*' || c == '?' || (c == '$' && !text.starts_with(kUserVariable));
+    pattern += is_special ? fmt::format("${{{}}}", c) : std::string(1, c);
+  }
+  return pattern;
+}
+
+Result<GrantScope> parse_scope(std::string_view text) {
+  if (constexpr std::string_view kUrl = "s3://"; text.starts_with(kUrl))
+    text.remove_prefix(kUrl.size());
+  const std::string_view bucket = text.substr(0, text.find('/'));
+  if (text != "*" && !is_bucket_name(bucket))
+    return make_error(
+        ErrorCode::InvalidArgument,
+        fmt::format(
+            "invalid bucket name in \"{}\". Use BUCKET, BUCKET/PREFIX, or '*' for all buckets",
+            text));
+  std::string_view path = text.substr(std::min(bucket.size() + 1, text.size()));
+  const bool is_prefix = path.empty() || path.ends_with('/') || path.ends_with('*');
+  if (path.ends_with('*')) path.remove_suffix(1);
+  const std::string arn = fmt::format("arn:aws:s3:::{}", bucket);
+  const std::string pattern = escape_pattern(path);
+  // "home/al" must not grant "home/alice/".
+  return is_prefix ? GrantScope{arn, pattern + "*"} : GrantScope{arn, pattern + "/*", pattern};
+}
+
+class GrantWriter {
+ public:
+  void add_read(const GrantScope& scope) {
+    allow(R"("s3:GetObject", "s3:GetObjectVersion", "s3:GetObjectAttributes", )"
+          R"("s3:GetObjectTagging", "s3:GetObjectAcl")",
+          objects_of(scope));
+    std::string condition;
+    if (!scope.is_whole_bucket())
+      condition =
+          R"("Condition": {"StringLike": {"s3:prefix": )" + encode_json(scope.prefix) + "}}";
+    allow(R"("s3:ListBucket", "s3:ListBucketVersions")", {scope.bucket_arn}, condition);
+    add_lookups(scope);
+  }
+
+  void add_write(const GrantScope& scope) {
+    allow(R"("s3:PutObject", "s3:DeleteObject", "s3:PutObjectTagging", "s3:DeleteObjectTagging", )"
+          R"("s3:AbortMultipartUpload", "s3:ListMultipartUploadParts")",
+          objects_of(scope));
+    allow(R"("s3:DeleteObjectVersion")", objects_of(scope),
+          R"("Condition": {"StringEquals": {"s3:versionid": "null"}})");
+    // Some clients, such as rclone, create the bucket before every upload.
+    if (scope.is_whole_bucket())
+      allow(R"("s3:CreateBucket", "s3:ListBucketMultipartUploads")", {scope.bucket_arn});
+    add_lookups(scope);
+  }
+
+  std::string document() const {
+    std::vector<std::string> texts;
+    texts.reserve(statements_.size());
+    for (const Statement& each : statements_)
+      texts.push_back(
+          fmt::format("  {{\"Effect\": \"Allow\",\n   \"Action\": [{}],\n   \"Resource\": {}{}{}}}",
+                      each.actions, encode_json(each.resources),
+                      each.condition.empty() ? "" : ",\n   ", each.condition));
+    return fmt::format("{{\"Version\": \"2012-10-17\", \"Statement\": [\n{}\n]}}",
+                       fmt::join(texts, ",\n"));
+  }
+
+ private:
+  struct Statement {
+    std::string_view actions;
+    std::string condition;
+    std::vector<std::string> resources;
+  };
+
+  static std::vector<std::string> objects_of(const GrantScope& scope) {
+    std::vector<std::string> arns{scope.bucket_arn + "/" + scope.prefix};
+    if (!scope.key.empty()) arns.push_back(scope.bucket_arn + "/" + scope.key);
+    return arns;
+  }
+
+  void add_lookups(const GrantScope& scope) {
+    allow(R"("s3:GetBucketLocation", "s3:GetBucketVersioning")", {scope.bucket_arn});
+    if (scope.bucket_arn.ends_with('*')) allow(R"("s3:ListAllMyBuckets")", {scope.bucket_arn});
+  }
+
+  void allow(std::string_view actions, const std::vector<std::string>& resources,
+             const std::string& condition = {}) {
+    auto same = std::ranges::find_if(statements_, [&](const Statement& each) {
+      return each.actions == actions && each.condition == condition;
+    });
+    if (same == statements_.end())
+      same = statements_.insert(same, Statement{actions, condition, {}});
+    for (const std::string& arn : resources) {
+      if (std::ranges::count(same->resources, arn) == 0) same->resources.push_back(arn);
+    }
+  }
+
+  std::vector<Statement> statements_;
+};
+
+}  // namespace
+
+Result<std::string> policy_from_grants(const Grants& grants) {
+  if (grants.empty()) return std::string{};
+  GrantWriter writer;
+  for (const auto* scopes : {&grants.read, &grants.write, &grants.read_write}) {
+    for (const std::string& text : *scopes) {
+      PREDA_TRY(const GrantScope scope, parse_scope(text));
+      if (scopes != &grants.write) writer.add_read(scope);
+      if (scopes != &grants.read) writer.add_write(scope);
+    }
+  }
+  std::string document = writer.document();
+  PREDA_CHECK(access::policy::parse_policy(document, {}));
+  return document;
+}
+
+}  // namespace predastore::cli

@@ -1,0 +1,23 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+
+namespace predastore::cli {
+
+// The short form of an identity policy. Each scope is `*`, BUCKET or BUCKET/PREFIX; see
+// docs/guides/access.md.
+struct Grants {
+  std::vector<std::string> read{};
+  std::vector<std::string> write{};
+  std::vector<std::string> read_write{};
+
+  bool empty() const { return read.empty() && write.empty() && read_write.empty(); }
+};
+
+// A valid policy document, or an empty string for no grants.
+Result<std::string> policy_from_grants(const Grants& grants);
+
+}  // namespace predastore::cli

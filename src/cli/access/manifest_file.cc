@@ -1,0 +1,299 @@
+#include "cli/access/manifest_file.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <set>
+#include <sstream>
+
+#include "access/access_keys.h"
+#include "access/policy/parse.h"
+#include "access/rules/validation.h"
+#include "base/text.h"
+#include "cli/access/grants.h"
+#include "cli/access/inputs.h"
+#include "model/bucket_name.h"
+#include "node/config/config.h"
+#include "node/config/toml.h"
+
+namespace predastore::cli {
+namespace {
+
+namespace wire = admin::api;
+
+constexpr std::size_t kEntriesMax = 1000;  // of a section or list
+constexpr std::size_t kProblemsMax = 20;
+constexpr std::ptrdiff_t kDotsPerLineMax = 1000;  // toml++ recurses for each part of a dotted key
+
+// Typed access to one table. It reports wrong types, and keys that were never requested.
+class ManifestTable {
+ public:
+  ManifestTable(const toml::table& table, const ManifestSources& sources, node::ConfigCheck& check)
+      : table_(table), sources_(sources), check_(check) {}
+
+  const ManifestSources& sources() const { return sources_; }
+  bool has(std::string_view key) const { return table_.contains(key); }
+
+  // At the key's value, or at the table if it has no such key.
+  void report(std::string_view key, std::string message) {
+    const toml::source_position at = (has(key) ? table_.get(key)->source() : table_.source()).begin;
+    if (check_.problems.size() < kProblemsMax)
+      check_.problems.push_back({at.line, at.column, std::move(message)});
+  }
+  template <class T>
+  bool accept(std::string_view key, const Result<T>& result) {
+    if (!result)
+      report(key, fmt::format("{}{}{}", key, key.empty() ? "" : ": ", result.error().detail));
+    return result.has_value();
+  }
+
+  std::optional<std::string> text(const char* key) {
+    return exact<std::string>(key, "a string in quotes");
+  }
+  std::optional<bool> flag(const char* key) { return exact<bool>(key, "true or false"); }
+
+  std::optional<std::uint64_t> amount(const char* key) {
+    const toml::node* value = find(key);
+    if (value == nullptr) return std::nullopt;
+    const auto number = value->value_exact<std::int64_t>();
+    const auto parsed =
+        parse_size(number ? std::to_string(*number) : value->value_or(std::string{}));
+    if (!parsed)
+      report(key, fmt::format("{} must be a whole number, or a size such as \"10MiB\"", key));
+    return parsed;
+  }
+
+  std::optional<std::vector<std::string>> list(const char* key) {
+    const toml::node* value = find(key);
+    if (value == nullptr) return std::nullopt;
+    if (value->is_string()) return std::vector{value->as_string()->get()};
+    const toml::array* array = value->as_array();
+    if (array == nullptr || array->size() > kEntriesMax ||
+        !(array->empty() || array->is_homogeneous(toml::node_type::string))) {
+      report(key, fmt::format("{} must be a list of at most {} strings", key, kEntriesMax));
+      return std::nullopt;
+    }
+    std::vector<std::string> items;
+    for (const toml::node& item : *array) items.push_back(item.as_string()->get());
+    return items;
+  }
+
+  // The value that the file or variable named by `key` contains.
+  std::optional<std::string> loaded(const char* key, const ManifestSources::Load& load) {
+    const auto name = text(key);
+    if (!name) return std::nullopt;
+    const auto content = load(*name);
+    return accept(key, content) ? std::optional{*content} : std::nullopt;
+  }
+
+  // Reads the tables [KEY.NAME].
+  template <class Settings>
+  JsonMap<Settings> section(const char* key, Settings (*read)(ManifestTable&, const std::string&)) {
+    JsonMap<Settings> entries;
+    for_each_entry(key, [&](ManifestTable& entry, const std::string& name) {
+      entries.emplace_back(name, read(entry, name));
+    });
+    return entries;
+  }
+
+  void reject_unknown_keys() {
+    for (const auto& [key, value] : table_) {
+      if (std::ranges::count(known_, key.str()) > 0) continue;
+      std::string hint = fmt::format("Use one of: {}", fmt::join(known_, ", "));
+      if (value.is_table()) hint += ". Put a name that contains a dot in quotes";
+      if (const auto meant = node::did_you_mean(key.str(), known_))
+        hint = fmt::format("Did you mean \"{}\"?", *meant);
+      report(key.str(), fmt::format("unknown key \"{}\". {}", key.str(), hint));
+    }
+  }
+
+ private:
+  const toml::node* find(const char* key) {
+    known_.emplace_back(key);
+    return table_.get(key);
+  }
+
+  template <class T>
+  std::optional<T> exact(const char* key, const char* expected) {
+    const toml::node* value = find(key);
+    if (value == nullptr) return std::nullopt;
+    if (!value->is<T>()) report(key, fmt::format("{} must be {}", key, expected));
+    return value->value_exact<T>();
+  }
+
+  void for_each_entry(const char* key,
+                      const std::function<void(ManifestTable&, const std::string&)>& visit) {
+    const toml::node* value = find(key);
+    if (value == nullptr) return;
+    const toml::table* entries = value->as_table();
+    if (entries == nullptr ||
+        !(entries->empty() || entries->is_homogeneous(toml::node_type::table)))
+      return report(key, fmt::format("write each entry as a table [{}.NAME]", key));
+    if (entries->size() > kEntriesMax)
+      return report(key,
+                    fmt::format("a file can declare at most {} {}. Split it", kEntriesMax, key));
+    std::set<std::string> names;
+    for (const auto& [name, settings] : *entries) {
+      ManifestTable entry{*settings.as_table(), sources_, check_};
+      if (!names.insert(access::policy::fold_case(name.str())).second)
+        entry.report("", fmt::format("\"{}\" differs from another name only in case", name.str()));
+      visit(entry, std::string{name.str()});
+      entry.reject_unknown_keys();
+    }
+  }
+
+  const toml::table& table_;
+  const ManifestSources& sources_;
+  node::ConfigCheck& check_;
+  std::vector<std::string> known_;
+};
+
+// Only `policy = ""` removes a policy. An empty file is more likely a mistake.
+std::optional<std::string> read_document(ManifestTable& table,
+                                         const access::policy::ParseOptions& options) {
+  auto document = table.text("policy");
+  auto file = table.loaded("policy_file", table.sources().load_file);
+  if (document && file) table.report("policy_file", "specify either policy or policy_file");
+  if (file) table.accept("policy_file", access::policy::parse_policy(*file, options));
+  if (document && !document->empty())
+    table.accept("policy", access::policy::parse_policy(*document, options));
+  return file ? file : document;
+}
+
+std::optional<std::string> read_permissions(ManifestTable& table) {
+  auto document = read_document(table, {});
+  const auto scopes = [&](const char* key) {
+    return table.list(key).value_or(std::vector<std::string>{});
+  };
+  const Grants grants{scopes("read"), scopes("write"), scopes("read_write")};
+  if (!table.has("read") && !table.has("write") && !table.has("read_write")) return document;
+  if (document) table.report("", "a policy document excludes read, write and read_write");
+  const auto generated = policy_from_grants(grants);
+  return table.accept("", generated) ? std::optional{*generated} : std::nullopt;
+}
+
+wire::PolicySettings read_policy(ManifestTable& table, const std::string& name) {
+  table.accept("", access::NameRule{1, 128}.check("policy name", name));
+  wire::PolicySettings managed{read_permissions(table).value_or("")};
+  if (managed.policy.empty())
+    table.report("", "a policy needs read, write, read_write, policy or policy_file");
+  return managed;
+}
+
+wire::GroupSettings read_group(ManifestTable& table, const std::string& name) {
+  table.accept("", access::NameRule{1, 128}.check("group name", name));
+  return {read_permissions(table), table.list("policies")};
+}
+
+wire::UserSettings read_user(ManifestTable& table, const std::string& name) {
+  table.accept("", access::NameRule{}.check("user name", name));
+  return {{read_permissions(table), table.list("policies")},
+          table.list("groups"),
+          table.amount("requests_per_second"),
+          table.amount("bytes_per_second")};
+}
+
+std::string read_secret(ManifestTable& table) {
+  const std::array given{table.has("secret"), table.has("secret_file"), table.has("secret_env")};
+  if (std::ranges::count(given, true) != 1)
+    table.report("", "a key needs exactly one of secret_file, secret_env and secret");
+  for (const auto& secret :
+       {table.text("secret"), table.loaded("secret_file", table.sources().load_file),
+        table.loaded("secret_env", table.sources().load_variable)}) {
+    if (!secret) continue;
+    if (secret->size() >= 8 && access::check_text("secret", *secret, 256)) return *secret;
+    table.report("", "a secret key must be one line of 8 to 256 characters");
+  }
+  return {};
+}
+
+wire::ImportKey read_key(ManifestTable& table, const std::string& id) {
+  if (!access::is_access_key_id(id))
+    table.report("", "an access key id must have 3 to 128 characters of A-Z a-z 0-9 _ . @ + -");
+  wire::ImportKey key;
+  key.secret_access_key = read_secret(table);
+  key.user = table.text("user");
+  key.policy = read_permissions(table);
+  key.enabled = table.flag("enabled");
+  key.description = table.text("description");
+  table.accept("", access::check_text("description", key.description.value_or(""), 256));
+  // A key without a policy is unrestricted, which neither of these cases intends.
+  if (key.policy == "" && !table.has("policy"))
+    table.report("", "the key's permissions are empty. To block the key, set enabled = false");
+  else if (!key.user && key.policy.value_or("").empty())
+    table.report("", "a key needs a user, or permissions such as read_write = [\"BUCKET\"]");
+  if (const auto expires = table.text("expires")) {
+    const auto parsed = parse_expiry(*expires, std::nullopt);
+    if (table.accept("expires", parsed)) key.expires_ms = *parsed;
+  }
+  return key;
+}
+
+wire::BucketSettings read_bucket(ManifestTable& table, const std::string& name) {
+  if (!is_bucket_name(name))
+    table.report(
+        "",
+        fmt::format(
+            "invalid bucket name \"{}\". Use 3 to 63 lowercase letters, digits, dots and hyphens",
+            name));
+  return {table.flag("public"),
+          read_document(table, {.kind = access::policy::PolicyKind::bucket, .bucket = name})};
+}
+
+toml::table parse_manifest_syntax(std::string_view text, node::ConfigCheck& check) {
+  std::set<std::size_t> secret_lines;
+  std::istringstream lines{std::string{text}};
+  std::size_t number = 1;
+  for (std::string line; std::getline(lines, line); ++number) {
+    if (line.find("secret") != std::string::npos) secret_lines.insert(number);
+    if (std::ranges::count(line, '.') <= kDotsPerLineMax) continue;
+    check.problems.push_back({number, 1, "the line is too long. Split it"});
+    return {};
+  }
+  try {
+    return toml::parse(text);
+  } catch (const toml::parse_error& error) {
+    const toml::source_position at = error.source().begin;
+    // The parser's message can quote the value.
+    const std::string_view message =
+        secret_lines.contains(at.line)
+            ? "invalid TOML. Check the quotes, and that the key is not repeated"
+            : error.description();
+    check.problems.push_back({at.line, at.column, std::string{message}});
+  } catch (const std::logic_error&) {
+    check.problems.push_back({1, 1, "the file is not valid TOML"});
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<wire::Manifest> parse_manifest(std::string_view text, const std::string& path,
+                                      const ManifestSources& sources) {
+  node::ConfigCheck check;
+  const toml::table document = parse_manifest_syntax(text, check);
+  ManifestTable root{document, sources, check};
+  wire::Manifest manifest{.policies = root.section("policies", read_policy),
+                          .groups = root.section("groups", read_group),
+                          .users = root.section("users", read_user),
+                          .keys = root.section("keys", read_key),
+                          .buckets = root.section("buckets", read_bucket)};
+  root.reject_unknown_keys();
+  if (check.problems.empty() && encode_json(manifest).size() > wire::kManifestMaxBytes)
+    root.report("", "the file and its policies exceed 2 MiB. Split it");
+  if (check.problems.empty()) return manifest;
+  std::ranges::stable_sort(check.problems, {}, &node::ConfigProblem::line);
+  return make_error(ErrorCode::InvalidArgument, check.report(path));
+}
+
+Result<wire::Manifest> load_manifest(const std::string& path, Variables& variables) {
+  PREDA_TRY(const std::string text, load_input(path));
+  const std::filesystem::path directory = std::filesystem::path{path}.parent_path();
+  const ManifestSources sources{
+      [&](const std::string& name) { return load_input((directory / name).string()); },
+      [&](const std::string& name) { return load_secret_variable(variables, name); }};
+  return parse_manifest(text, path, sources);
+}
+
+}  // namespace predastore::cli

@@ -1,0 +1,99 @@
+#include "cli/access/manifest_file.h"
+
+#include <gtest/gtest.h>
+
+#include "access/policy/evaluate.h"
+#include "access/policy/parse.h"
+#include "cli/access/grants.h"
+#include "cli/access/inputs.h"
+
+namespace predastore::cli {
+namespace {
+
+Result<admin::api::Manifest> parse_test_manifest(const std::string& text) {
+  const auto echo = [](const std::string& name) -> Result<std::string> { return name; };
+  return parse_manifest(text, "a.toml", {echo, echo});
+}
+
+bool grants_allow(const Grants& grants, const char* action, const std::string& path,
+                  const char* prefix = "") {
+  namespace policy = access::policy;
+  const std::array policies{*policy::parse_policy(*policy_from_grants(grants), {})};
+  policy::MapContext keys;
+  keys.add("aws:username", "alice");
+  keys.add("s3:prefix", prefix);
+  const policy::Caller caller{policy::Caller::Type::user, "1"};
+  return policy::evaluate({caller, action, "arn:aws:s3:::" + path, "1", keys}, {policies})
+      .is_allowed();
+}
+
+TEST(ManifestFile, omitted_settings_stay_absent_and_empty_ones_clear) {
+  const auto manifest = parse_test_manifest(
+      "[users.a]\n[users.b]\nread = []\ngroups = []\nbytes_per_second = '1KiB'");
+  ASSERT_TRUE(manifest) << manifest.error().detail;
+  EXPECT_EQ(encode_json(manifest->users),
+            R"({"a":{},"b":{"policy":"","groups":[],"bytes_per_second":1024}})");
+}
+
+TEST(ManifestFile, errors_name_the_problem_and_never_the_secret) {
+  const std::string key = "[keys.abc]\nsecret = '1234567890'\n";
+  const std::vector<std::pair<std::string, std::string>> cases{
+      {"[users.a]\nraed = []", R"(a.toml:2:8: error: unknown key "raed")"},
+      {"[[users]]\nname = 'a'", "[users.NAME]"},
+      {"[users.a]\n[users.A]", "only in case"},
+      {"[users.a]\nread = [1]", "list of"},
+      {"[users.a]\nrequests_per_second = -1", "whole number"},
+      {"[users.a]\npolicy = '{'", "invalid JSON"},
+      {"[users.a]\npolicy_file = ''", "invalid JSON"},
+      {"[buckets.www.example]", "in quotes"},
+      {"[buckets.abc]\npublic = 'false'", "true or false"},
+      {"[policies.a]", "a policy needs"},
+      {key, "needs a user"},
+      {key + "user = 'a'\nread = []", "permissions are empty"},
+      {key + "user = 'a'\nexpires = '30d'", "invalid expiry"},
+      {"[keys.abc]\nsecret = 12345678901234567890123", "invalid TOML"},
+      {std::string(2000, '.'), "too long"}};
+  for (const auto& [text, expected] : cases) {
+    const auto manifest = parse_test_manifest(text);
+    ASSERT_FALSE(manifest) << text;
+    const std::string& message = manifest.error().detail;
+    EXPECT_NE(message.find(expected), std::string::npos) << message;
+    EXPECT_EQ(message.find("1234567890"), std::string::npos) << message;
+  }
+}
+
+TEST(GrantPolicy, a_prefix_is_a_folder_unless_it_ends_with_a_star) {
+  const Grants folder{.read = {"home/al"}};
+  EXPECT_TRUE(grants_allow(folder, "s3:GetObject", "home/al"));
+  EXPECT_TRUE(grants_allow(folder, "s3:GetObject", "home/al/x"));
+  EXPECT_FALSE(grants_allow(folder, "s3:GetObject", "home/alice/x"));
+  EXPECT_TRUE(grants_allow(folder, "s3:ListBucket", "home", "al/"));
+  EXPECT_FALSE(grants_allow(folder, "s3:ListBucket", "home", "al"));
+  EXPECT_TRUE(grants_allow({.read = {"home/al*"}}, "s3:GetObject", "home/alice/x"));
+}
+
+TEST(GrantPolicy, special_characters_are_literal_except_for_the_user_name) {
+  const Grants grants{.read = {"home/*/?\"${x}/", "home/${aws:username}"}};
+  EXPECT_TRUE(grants_allow(grants, "s3:GetObject", "home/*/?\"${x}/a"));
+  EXPECT_FALSE(grants_allow(grants, "s3:GetObject", "home/a/b\"${x}/a"));
+  EXPECT_TRUE(grants_allow(grants, "s3:GetObject", "home/alice/a"));
+  for (const char* scope : {"", "/a", "*/a", "ho*", "Home"})
+    EXPECT_FALSE(policy_from_grants({.read = {scope}})) << scope;
+}
+
+TEST(GrantPolicy, no_grant_allows_changing_access) {
+  for (const char* action : {"s3:PutBucketPolicy", "s3:PutObjectAcl", "s3:DeleteBucket"})
+    EXPECT_FALSE(grants_allow({.read_write = {"*"}}, action, "home/a")) << action;
+  EXPECT_FALSE(grants_allow({.write = {"*"}}, "s3:GetObject", "home/a"));
+  EXPECT_FALSE(grants_allow({.read = {"*"}}, "s3:PutObject", "home/a"));
+}
+
+TEST(KeyExpiry, accepts_durations_and_future_dates) {
+  EXPECT_EQ(*parse_expiry("2h", 5), 7'200'005);
+  EXPECT_EQ(*parse_expiry("1970-01-02", 5), 86'400'000);
+  for (const char* text : {"", "3600", "0d", "-1d", "1w", "1970-01-01", "99999999999999d"})
+    EXPECT_FALSE(parse_expiry(text, 5)) << text;
+}
+
+}  // namespace
+}  // namespace predastore::cli
