@@ -285,7 +285,8 @@ Task<http::Headers> Gateway::find_cors_headers(const http::RequestHead& head) {
   const Instant deadline = services_.env.clock.now() + options_.auth_timeout;
   const auto rules = co_await cors_.rules_of(address->bucket, deadline);
   if (rules == nullptr) co_return http::Headers{};
-  co_return cors_headers(*rules, head.headers.get("origin"), head.method);
+  const std::string* method = head.headers.find("access-control-request-method");
+  co_return cors_headers(*rules, head.headers.get("origin"), method ? *method : head.method);
 }
 
 Task<http::Headers> Gateway::overload_cors_headers(const http::RequestHead& head) {

@@ -1,4 +1,5 @@
 // ACLs in headers, documents and stored form: no crash, and an accepted ACL survives round trips.
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 
@@ -12,7 +13,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const access::AccessState state;
   const auto check = [&](const access::Acl& acl) {
     PREDA_ASSERT(access::Acl::decode(acl.encode()) == acl);
-    PREDA_ASSERT(*s3::parse_acl_document(s3::acl_xml(acl, owner, state), owner, state) == acl);
+    const auto again = s3::parse_acl_document(s3::acl_xml(acl, owner, state), owner, state);
+    PREDA_ASSERT(std::ranges::is_permutation(again->grants, acl.grants));
   };
   if (const auto acl = s3::parse_acl_document(text, owner, state)) check(*acl);
   const auto granted = s3::parse_acl_headers({{"x-amz-grant-read", text}}, {owner, owner}, state);

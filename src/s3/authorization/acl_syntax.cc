@@ -173,6 +173,8 @@ S3Result<Acl> parse_acl_document(std::string_view document, const std::string& o
     PREDA_TRY(Acl::Grant grant, parse_grant(element, state));
     acl.grants.push_back(std::move(grant));
   }
+  // The order has no meaning. Public grants come first, as in canned ACLs.
+  std::ranges::stable_partition(acl.grants, &Acl::Grant::is_public);
   return acl;
 }
 
