@@ -1132,7 +1132,7 @@ components:
     EntityDetails:
       type: object
       description: "Fields that do not apply to the kind of entity are empty."
-      required: [name, arn, created_ms, policies, inline_policies, boundary, groups, keys, used_by, requests_per_second, bytes_per_second, document]
+      required: [name, arn, created_ms, policies, inline_policies, boundary, groups, keys, used_by, requests_per_second, bytes_per_second, document, key_policies]
       properties:
         name: { type: string }
         arn: { type: string }
@@ -1146,6 +1146,7 @@ components:
         requests_per_second: { type: integer, minimum: 0 }
         bytes_per_second: { type: integer, minimum: 0 }
         document: { type: string, description: "A managed policy's default version, or a role's trust policy." }
+        key_policies: { type: object, additionalProperties: { type: string }, description: "The documents that limit a user's keys, by key id." }
     EntityList:
       type: object
       required: [entities]

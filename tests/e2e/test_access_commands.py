@@ -100,6 +100,21 @@ class AccessCommands(DeclaredServerTest):
         self.cli("key create --user missing", code=4)
         self.assertEqual(self.cli("key ls"), keys)
 
+    def test_commands_point_out_ineffective_permissions(self):
+        self.serve()
+        self.cli("key import old --secret-env APP_SECRET --read logs")
+        self.assertRegex(self.cli("user show key-old"), r"(?s)key old is limited to:.*:::logs")
+        notes = self.cli("user set key-old --read photos --output json")
+        self.assertIn("policy AmazonS3FullAccess still applies", notes)
+        self.assertIn("key old is still limited", notes)
+        self.assertIn("logs/KEY", self.cli("policy explain s3:GetObject logs --key old", code=2))
+
+        store = "policy set keep p.json --output json"
+        (self.base / "p.json").write_text(allow("s3:DeleteObjects", Effect="Deny"))
+        self.assertIn("unknown action s3:deleteobjects", self.cli(store))
+        (self.base / "p.json").write_text(allow("s3:DeleteObject", Effect="Deny"))
+        self.assertNotIn("unknown action", self.cli(store))
+
     def test_one_command_makes_a_bucket_public_or_private(self):
         self.serve()
         self.assertEqual(fetch(self.address, "/photos/a/1")[0], 403)

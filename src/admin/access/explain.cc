@@ -109,6 +109,12 @@ Task<Result<api::Explanation>> explain_access(const Call& call, api::Explain req
   const std::string key{path.substr(std::min(name.size() + 1, path.size()))};
   PREDA_CO_TRY(const auto bucket,
                co_await simulated_bucket(call, name, request.action, identity->account.id));
+  const bool is_on_object = request.action.starts_with("s3:GetObject") ||
+                            request.action.starts_with("s3:PutObject") ||
+                            request.action.starts_with("s3:DeleteObject");
+  if (is_on_object && key.empty())
+    co_return make_error(ErrorCode::InvalidArgument,
+                         request.action + " applies to an object: specify " + name + "/KEY");
   access::BucketAction action{request.action, *bucket, key};
   if (request.action.starts_with("s3:ListBucket")) {
     keys.add_default("s3:prefix", key);

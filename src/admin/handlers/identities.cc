@@ -29,8 +29,11 @@ api::EntityDetails entity_details(const access::AccessState& state, const std::s
     body.inline_policies.emplace_back(each.name(), each.text());
   body.boundary = name_by_id(entity.boundary());
   for (const std::string& id : entity.groups()) body.groups.push_back(name_by_id(id));
-  for (const Record* key : access::keys_of(state, account, entity.id()))
+  for (const Record* key : access::keys_of(state, account, entity.id())) {
     body.keys.push_back(key->key().id());
+    if (!key->key().policy().empty())
+      body.key_policies.emplace_back(key->key().id(), key->key().policy());
+  }
   for (const Record* holder : access::referrers_of(state, account, entity.id()))
     body.used_by.push_back(fmt::format("{}/{}", access::records::kind_name(holder->entity().kind()),
                                        holder->entity().name()));

@@ -2,9 +2,11 @@
 
 #include <fmt/format.h>
 
+#include <string_view>
 #include <utility>
 
 #include "access/policy/parse.h"
+#include "access/policy/s3_actions.h"
 #include "access/rules/validation.h"
 #include "cli/access/inputs.h"
 
@@ -22,6 +24,21 @@ std::string reject_invalid_name(const std::string& value) {
   return checked ? "" : checked.error().detail;
 }
 
+// As at AWS, an identity policy may name any action. A misspelled one in a Deny protects nothing.
+void warn_of_unknown_actions(const std::string& file, const access::policy::Policy& policy) {
+  for (const auto& statement : policy.statements) {
+    for (const auto& action : statement.actions.values) {
+      const std::string_view name = action.literal_prefix();
+      if (!action.is_literal() || !name.starts_with("s3:") ||
+          access::policy::matches_s3_action(name) || name == "s3:getaccountpublicaccessblock" ||
+          name == "s3:putaccountpublicaccessblock")
+        continue;
+      fmt::print(stderr, "warning: {}:{}: unknown action {} matches no request\n", printable(file),
+                 statement.line, printable(name));
+    }
+  }
+}
+
 }  // namespace
 
 Result<std::optional<std::string>> AccessArguments::load_policy() const {
@@ -35,6 +52,7 @@ Result<std::optional<std::string>> AccessArguments::load_policy() const {
     if (!parsed)
       return make_error(ErrorCode::InvalidArgument,
                         fmt::format("malformed policy {}: {}", file, parsed.error().detail));
+    warn_of_unknown_actions(file, **parsed);
   }
   return std::optional{std::move(document)};
 }

@@ -41,6 +41,8 @@ void print_entity(const api::EntityDetails& entity) {
   if (!entity.document.empty()) fmt::print("\n{}\n", printable_json(entity.document));
   for (const auto& [name, document] : entity.inline_policies)
     fmt::print("\ninline policy {}:\n{}\n", printable(name), printable_json(document));
+  for (const auto& [id, document] : entity.key_policies)
+    fmt::print("\nkey {} is limited to:\n{}\n", printable(id), printable_json(document));
 }
 
 AccessAction show_action(api::Endpoint<api::Empty, api::EntityDetails> endpoint) {
@@ -91,6 +93,25 @@ AccessAction save_action(api::Endpoint<Settings, api::Empty> endpoint, const cha
         call_cluster(given.cluster, endpoint, {given.account, given.name}, request),
         fmt::format("{} {}", done, given.name));
   };
+}
+
+// Also names the other policies that affect the user's new permissions.
+int user_set(const AccessArguments& given) {
+  const int code = save_action(api::kSetUser, "updated user")(given);
+  const bool sets_permissions =
+      !given.grants.empty() || !given.file.empty() || given.clears_permissions;
+  if (code != kExitOk || !sets_permissions) return code;
+  const auto user = call_cluster(given.cluster, api::kGetUser, {given.account, given.name});
+  for (const std::string& name : user.body.policies)
+    fmt::print(stderr, "note: policy {} still applies. Remove it with `predastore policy detach`\n",
+               name);
+  for (const std::string& name : user.body.groups)
+    fmt::print(stderr, "note: the permissions of group {} still apply\n", name);
+  for (const auto& entry : user.body.key_policies)
+    fmt::print(stderr,
+               "note: key {} is still limited by its own policy. See `predastore user show`\n",
+               printable(entry.first));
+  return kExitOk;
 }
 
 AccessAction members_action(const char* verb) {
@@ -172,8 +193,7 @@ void add_user_commands(CLI::App& root, const AccessArgumentsPtr& arguments) {
   AccessCommand create =
       users.add_create("Create a user", save_action(api::kCreateUser, "created user"));
   create.option("--group", arguments->holders.groups, "Add the user to this group; repeatable");
-  AccessCommand set = users.add_set("Replace a user's permissions or rate limits",
-                                    save_action(api::kSetUser, "updated user"));
+  AccessCommand set = users.add_set("Replace a user's permissions or rate limits", user_set);
   for (AccessCommand* command : {&create, &set}) {
     command->option("--requests-per-second", arguments->requests_per_second,
                     "Limit the request rate on each node; 0 is unlimited");
