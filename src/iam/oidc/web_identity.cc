@@ -60,6 +60,7 @@ Result<std::string> audience_of(const json::object& claims, const access::Record
 
 void add_claims(const json::object& claims, const access::Record& provider, WebIdentity& identity) {
   const std::string prefix = fold_case(provider.entity().name()) + ":";
+  // aws:FederatedProvider; condition keys are stored in lower case.
   identity.claims.push_back({"aws:federatedprovider", provider.arn, true});
   identity.claims.push_back({prefix + "aud", identity.audience, true});
   for (const json::key_value_pair& member : claims) {
