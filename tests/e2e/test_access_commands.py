@@ -16,6 +16,7 @@ from declared_server import (
 )
 from harness import BINARY
 from iam_clients import allow, outcome
+from joined_cluster import JoinedCluster
 
 DENIED = "403 AccessDenied"
 APP_SECRET = "secret-of-the-app"
@@ -220,6 +221,23 @@ class AccessCommands(DeclaredServerTest):
         self.assertRegex(rejected.stderr, "user app: .*group missing")
         self.serve(PREDASTORE_APPLY="a.toml")  # a cluster with data still starts
         self.wait_for("the error is logged", lambda: "group missing" in self.log())
+
+
+class FirstNodeDown(harness.ClusterTest):
+    """The first node's configuration lists no other node, but its machine has the operator key."""
+
+    cluster_class = JoinedCluster
+
+    def test_a_key_can_be_disabled_from_the_first_machine(self):
+        config = self.cluster.dir / "n1/predastore.toml"
+        key = self.cluster.query("key", "create")["access_key_id"]
+        self.cluster.kill(1)
+        disable = ("key", "disable", key, "--config", config)
+        harness.wait_for("another node accepts the command",
+                         lambda: self.cluster.run(*disable, check=False).returncode == 0, 60)
+        listed = self.cluster.run("key", "ls", "--output", "json", "--config", config).stdout
+        disabled = [each for each in json.loads(listed)["keys"] if not each["enabled"]]
+        self.assertEqual([each["access_key_id"] for each in disabled], [key])
 
 
 if __name__ == "__main__":

@@ -37,12 +37,13 @@ int RawReply::print_json() const {
 
 RawReply call_cluster(const ClusterChoice& cluster, std::string_view method, std::string target,
                       std::string body) {
-  const auto config = config_of_cluster(cluster.config_file, cluster.directory);
+  auto config = config_of_cluster(cluster.config_file, cluster.directory);
   if (!config) {
     const bool is_absent = config.error().code == ErrorCode::NotFound;
     return {fail(is_absent ? kExitNotFound : kExitConfig, config.error().detail)};
   }
   ProductionHost host{1};
+  config->nodes = load_known_nodes(host, *config);
   const auto response =
       call_admin(host, *config, std::string{method}, std::move(target), std::move(body));
   if (!response) {

@@ -231,7 +231,8 @@ Result<http::ClientOptions> member_options(const node::Config& config) {
   return options;
 }
 
-// Adds the nodes that joined after the configuration was written, if the members file is readable.
+}  // namespace
+
 std::vector<node::NodeEntry> load_known_nodes(ProductionHost& host, const node::Config& config) {
   std::vector<node::NodeEntry> nodes = config.nodes;
   cluster::MembersFile file{host.files, config.cluster_id, config.path};
@@ -241,8 +242,6 @@ std::vector<node::NodeEntry> load_known_nodes(ProductionHost& host, const node::
   }
   return nodes;
 }
-
-}  // namespace
 
 Result<StatusAnswer> ask_status(ProductionHost& host, const node::Config& config) {
   PREDA_TRY(http::ClientOptions options, member_options(config));
@@ -275,7 +274,7 @@ Result<void> download_admin(ProductionHost& host, const node::Config& config, st
                             std::string path) {
   PREDA_TRY(http::ClientOptions options, member_options(config));
   options.idle_timeout = kChangeTimeout;
-  std::vector<node::NodeEntry> nodes = config.nodes;
+  std::vector<node::NodeEntry> nodes = load_known_nodes(host, config);
   std::ranges::stable_partition(
       nodes, [&](const node::NodeEntry& entry) { return entry.id == config.node_id; });
   return run_until_done(host.loop,

@@ -25,6 +25,9 @@ struct StatusAnswer {
 // the loop of `host`. Errors: the certificate or its key cannot be read.
 Result<StatusAnswer> ask_status(ProductionHost& host, const node::Config& config);
 
+// The configured nodes and, if the members file is readable, those that joined later.
+std::vector<node::NodeEntry> load_known_nodes(ProductionHost& host, const node::Config& config);
+
 // The output of `status --output json`.
 std::string status_json(const node::Config& config, const StatusAnswer& answer);
 

@@ -29,6 +29,7 @@ Error drive_error_of(const AdminAnswer& answer) {
 
 DriveClient::DriveClient(node::Config config, std::string node)
     : config_(std::move(config)), is_local_(node.empty()), node_(std::move(node)) {
+  config_.nodes = load_known_nodes(host_, config_);
   if (!is_local_) return;
   node_ = config_.node_name;
   std::erase_if(config_.nodes, [this](const auto& entry) { return entry.id != config_.node_id; });
