@@ -1,12 +1,15 @@
 #include "cli/cli.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <CLI/CLI.hpp>
 #include <cerrno>
 #include <cstdlib>
 #include <functional>
+#include <string>
 #include <system_error>
+#include <vector>
 
 #include "base/build_name.h"
 #include "cli/access/access_commands.h"
@@ -408,10 +411,26 @@ int fail(int code, const std::string& message) {
 
 namespace {
 
+std::string usage_error_text(const CLI::App* command, const CLI::Error& error) {
+  while (!command->get_subcommands().empty()) command = command->get_subcommands().front();
+  std::string text = error.what();
+  if (command->get_require_subcommand_min() > 0) {
+    const std::vector<std::string> unknown = command->remaining();
+    if (!unknown.empty() && !unknown.front().starts_with('-'))
+      text = fmt::format("Unknown command \"{}\"", printable(unknown.front()));
+    std::vector<std::string> names;
+    for (const CLI::App* child : command->get_subcommands(nullptr))
+      names.push_back(child->get_name());
+    text += fmt::format("\nCommands: {}", fmt::join(names, ", "));
+  }
+  return fmt::format("{}\nRun `{} --help` for more information.\n", text, command_path(*command));
+}
+
 void add_commands(CLI::App& root, Parsed& parsed) {
   root.name("predastore");
   root.description("Predastore: an S3-compatible, erasure-coded object store.");
   root.require_subcommand(1);
+  root.failure_message(usage_error_text);
   root.set_version_flag("--version", version_text());
   add_server_commands(root, &parsed.command);
   add_demo(root, parsed);

@@ -27,6 +27,24 @@ class WithoutCluster(unittest.TestCase):
         for words in ((), ("nothing",), ("demo", "--nodes", "x"), ("demo", "kill"), ("status", "--output", "xml"), ("server",)):
             self.assertEqual(self.run_it(*words).returncode, 2, words)
 
+    def test_an_unknown_command_is_named(self):
+        self.assertIn('Unknown command "stauts"', self.run_it("stauts").stderr)
+        self.assertRegex(self.run_it("drive", "swap").stderr, r"Commands: .*replace.*\nRun `predastore drive --help`")
+
+    def test_common_mistakes_are_explained_and_create_nothing(self):
+        with tempfile.TemporaryDirectory() as base:
+            for advice, *words in (
+                    ("without scheme or port", "cluster", "init", "--host", "127.0.0.1:9000", "--dir", base),
+                    ("not the token itself", "node", "join", "--token", "predastore-join-2.SECRET", "--data", base),
+                    ("cannot write the backup", "meta", "backup", f"{base}/missing/file", "--dir", base),
+                    ("specify a file", "meta", "backup", base, "--dir", base),
+                    ("omit the path", "health", "http://127.0.0.1:1/minio/health/live")):
+                done = self.run_it(*words)
+                self.assertNotEqual(done.returncode, 0, words)
+                self.assertIn(advice, done.stderr)
+                self.assertNotIn("SECRET", done.stderr)
+                self.assertEqual(os.listdir(base), [])
+
     def test_help_has_examples(self):
         for words in (("--help",), ("demo", "--help"), ("status", "--help"), ("server", "--help")):
             done = self.run_it(*words)

@@ -1,9 +1,13 @@
 #include "cli/cluster/backup_commands.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
+#include <cerrno>
+#include <filesystem>
 #include <memory>
 #include <string>
+#include <system_error>
 
 #include "admin/api/metadata.h"
 #include "backup/restore.h"
@@ -49,8 +53,23 @@ int exit_code_of(const Error& error) {
   return error.code == ErrorCode::NotFound ? kExitNotFound : kExitFailed;
 }
 
+// The download would report these local errors as a failure of every node.
+Result<void> check_backup_destination(const std::string& file) {
+  std::error_code error;
+  if (file == "-" || std::filesystem::is_directory(file, error))
+    return make_error(ErrorCode::InvalidArgument,
+                      "specify a file, not a directory or standard output");
+  const std::filesystem::path directory = std::filesystem::path{file}.parent_path() / ".";
+  if (::access(directory.c_str(), W_OK) == 0) return {};
+  return make_error(ErrorCode::Io, std::generic_category().message(errno));
+}
+
 // What was written is read again: a backup that cannot be restored is none.
 int backup(const Parsed& parsed) {
+  const auto writable = check_backup_destination(parsed.file);
+  if (!writable)
+    return fail(kExitFailed, fmt::format("cannot write the backup to {}: {}", parsed.file,
+                                         writable.error().detail));
   const auto config = config_of_cluster(parsed.cluster.config_file, parsed.cluster.directory);
   if (!config) return fail(kExitConfig, config.error().detail);
   ProductionHost host{2};

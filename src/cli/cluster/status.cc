@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cctype>
 #include <cstdio>
 
@@ -22,7 +23,7 @@ std::string upper(std::string text) {
   return text;
 }
 
-std::string node_line(const api::NodeStatus& node) {
+std::string node_line(const api::NodeStatus& node, std::size_t name_width) {
   const bool is_up = node.state == "up";
   const std::string state = !is_up           ? node.unused.value_or(false) ? "unused" : "DOWN"
                             : !node.drive_ok ? "DRIVE"
@@ -32,12 +33,12 @@ std::string node_line(const api::NodeStatus& node) {
   if (is_up) {
     used = size_text(node.used_bytes) + " of " + size_text(node.capacity_bytes);
   }
-  return fmt::format("{:<6}  {:<21}  {:<21}  {:<10}  {}\n", node.name, node.cluster_address,
-                     node.s3_address, state, used);
+  return fmt::format("{:<{}}  {:<21}  {:<21}  {:<10}  {}\n", node.name, name_width,
+                     node.cluster_address, node.s3_address, state, used);
 }
 
 // A node with one good drive needs no lines about it.
-std::string drive_lines(const api::NodeStatus& node) {
+std::string drive_lines(const api::NodeStatus& node, std::size_t name_width) {
   std::string out;
   for (const api::DriveStatus& drive : node.drives) {
     const std::string& state = drive.state;
@@ -47,7 +48,7 @@ std::string drive_lines(const api::NodeStatus& node) {
     if (state == "rebuilding") shown += fmt::format(" {} %", drive.rebuilt_per_cent.value_or(0));
     if (drive.leaving && (state == "ok" || state == "near_full")) shown = "draining";
     if (drive.given_up) shown = "lost";
-    out += fmt::format("        {:<44}  {:<16}  {} of {}\n", drive.place, shown,
+    out += fmt::format("{:<{}}  {:<44}  {:<16}  {} of {}\n", "", name_width, drive.place, shown,
                        size_text(drive.used_bytes), size_text(drive.capacity_bytes));
   }
   return out;
@@ -112,12 +113,16 @@ std::string status_text(const std::string& text) {
     out += fmt::format(" ({}, can lose {} more)", all.rs, all.failures_left.value_or(0));
   if (!all.may_fail.empty()) out += fmt::format("\nmay fail {}", all.may_fail);
   out += fmt::format("\nraft     leader {}, term {}\n", all.leader.value_or("none"), all.term);
-  out += fmt::format("data     {} objects, {} chunks pending repair\n", all.objects,
-                     all.repair_pending);
+  if (!is_silent)
+    out += fmt::format("data     {} objects, {} chunks pending repair\n", all.objects,
+                       all.repair_pending);
   out += upgrade_line(all);
-  out +=
-      fmt::format("{:<6}  {:<21}  {:<21}  {:<10}  {}\n", "NODE", "ADDRESS", "S3", "STATE", "USED");
-  for (const api::NodeStatus& node : all.nodes) out += node_line(node) + drive_lines(node);
+  std::size_t name_width = 6;
+  for (const api::NodeStatus& node : all.nodes) name_width = std::max(name_width, node.name.size());
+  out += fmt::format("{:<{}}  {:<21}  {:<21}  {:<10}  {}\n", "NODE", name_width, "ADDRESS", "S3",
+                     "STATE", "USED");
+  for (const api::NodeStatus& node : all.nodes)
+    out += node_line(node, name_width) + drive_lines(node, name_width);
   for (const std::string& reason : all.reasons) out += fmt::format("reason   {}\n", reason);
   for (const std::string& warning : all.warnings) out += fmt::format("warning  {}\n", warning);
   return out;

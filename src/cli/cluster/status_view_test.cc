@@ -63,8 +63,15 @@ TEST(StatusText, no_answer_is_not_said_to_be_lost_data) {
       status_text(R"({"state":"unavailable","answered":false,"readable":false,"nodes":[]})");
   EXPECT_NE(silent.find("no node is reachable"), std::string::npos) << silent;
   EXPECT_EQ(silent.find("NOT all data"), std::string::npos) << silent;
+  EXPECT_EQ(silent.find("0 objects"), std::string::npos);
   const std::string lost = status_text(R"({"state":"unavailable","readable":false,"nodes":[]})");
   EXPECT_NE(lost.find("NOT all data readable"), std::string::npos) << lost;
+}
+
+TEST(StatusText, the_node_column_fits_the_longest_name) {
+  const std::string text = status_text(
+      R"({"state":"unavailable","readable":false,"nodes":[{"name":"storage-10","state":"down"}]})");
+  EXPECT_NE(text.find("NODE        ADDRESS"), std::string::npos) << text;
 }
 
 TEST(StatusText, failing_tasks_of_any_node_are_listed) {

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <filesystem>
 #include <thread>
@@ -105,6 +106,15 @@ std::string client_environment(const node::Config& config, const node::RootKey& 
 
 int cluster_init(const ClusterInitOptions& options) {
   FirstNode wanted = options.node;
+  const std::string& host = wanted.address.host;
+  // An IPv6 address has at least two colons.
+  if (std::ranges::count(host, ':') == 1 || host.find('/') != std::string::npos ||
+      host.find("]:") != std::string::npos)
+    return fail(
+        kExitUsage,
+        fmt::format(
+            "--host: invalid host \"{}\". Use a name or an IP address, without scheme or port",
+            host));
   if (!options.rs.empty()) {
     const auto rs = parse_rs(options.rs);
     if (!rs) return fail(kExitUsage, rs.error().detail);
@@ -145,6 +155,12 @@ int cluster_init(const ClusterInitOptions& options) {
   if (!started) return fail(kExitFailed, started.error().detail);
   if (*started && !wait_until_it_leads(*check.config))
     return fail(kExitFailed, "the node is not responding yet. See `journalctl -u predastore`");
+  if (is_wildcard_host(host)) {
+    fmt::print(stderr,
+               "warning: other nodes cannot connect to {}. Before you add a node, replace it with "
+               "this machine's address in {}\n",
+               host, config_file);
+  }
   fmt::print(
       "to add a machine, run `predastore node token NAME --host ADDRESS` here, then `predastore "
       "node join` on that machine\n");

@@ -134,6 +134,12 @@ Result<void> add_identity(const node::Config& like, const JoinToken& token,
 // ---- on the new machine
 
 Result<std::string> read_token(const std::string& file) {
+  std::error_code error;
+  // The error for a missing file would print the secret.
+  if (file.starts_with("predastore-join-") && !fs::exists(file, error))
+    return make_error(ErrorCode::NotFound,
+                      "cannot find the token file. Pass --token a file name or - for standard "
+                      "input, not the token itself");
   if (file != "-") return node::load_text(file);
   return std::string{std::istreambuf_iterator<char>{std::cin}, {}};
 }

@@ -49,6 +49,12 @@ Result<HealthProbe> plan_probe(const HealthOptions& options) {
     default_port = is_https ? 443 : 80;
   }
   if (url.ends_with('/')) url.pop_back();
+  if (url.find('/') != std::string::npos)
+    return make_error(
+        ErrorCode::InvalidArgument,
+        fmt::format(
+            "invalid address \"{}\": omit the path, and select the check with --live or --ready",
+            options.address));
   if (url.starts_with(':')) url = fmt::format("127.0.0.1{}", url);
   PREDA_TRY(probe.at, parse_host_port(url, default_port));
   if (is_wildcard_host(probe.at.host)) probe.at.host = "127.0.0.1";

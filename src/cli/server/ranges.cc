@@ -31,6 +31,10 @@ Result<std::vector<std::string>> expand_ranges(std::string_view pattern, std::si
     if (close == std::string_view::npos || pattern[close] == '{') continue;
     const std::string_view range = pattern.substr(open + 1, close - open - 1);
     const std::size_t dots = range.find(kEllipsis);
+    if (dots == std::string_view::npos && range.find("..") != std::string_view::npos)
+      return make_error(
+          ErrorCode::InvalidArgument,
+          fmt::format("invalid range in \"{}\": use three dots, as in {{1...4}}", pattern));
     if (dots == std::string_view::npos) continue;
     const auto first = parse_bound(range.substr(0, dots));
     const auto last = parse_bound(range.substr(dots + kEllipsis.size()));

@@ -69,7 +69,7 @@ TEST(Ranges, expand_in_order_and_keep_leading_zeros) {
               ElementsAre("09/1x", "09/2x", "10/1x", "10/2x"));
   EXPECT_THAT(expand_ranges("{a}{{0...0}...", 1).value(), ElementsAre("{a}{0..."));
   for (const char* pattern :
-       {"{2...1}", "{a...c}", "{...}", "{1...5}", "{0...4294967295}", "{1...3}{1...2}"})
+       {"{1..4}", "{2...1}", "{a...c}", "{...}", "{1...5}", "{0...4294967295}", "{1...3}{1...2}"})
     EXPECT_FALSE(expand_ranges(pattern, 4)) << pattern;
 }
 

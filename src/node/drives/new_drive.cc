@@ -32,8 +32,8 @@ Result<void> check_identity(const Config& config, const std::string& path) {
   if (identity->cluster == config.cluster_id && identity->node == config.node_id) return {};
   const bool is_of_cluster = identity->cluster == config.cluster_id;
   return make_error(ErrorCode::Conflict,
-                    fmt::format("{} is a drive of {} {}; an empty directory becomes a new drive",
-                                path, is_of_cluster ? "node" : "another cluster,",
+                    fmt::format("{} is a drive of {} {}. Use an empty directory", path,
+                                is_of_cluster ? "node" : "another cluster,",
                                 is_of_cluster ? fmt::format("{:016x}", identity->node.value())
                                               : to_hex(identity->cluster.span())));
 }
@@ -89,8 +89,7 @@ Result<void> check_new_drive(const Config& config, const std::string& path) {
   if (fs::exists(place, error) && !fs::is_directory(place, error))
     return make_error(ErrorCode::Conflict, path + " is not a directory");
   if (!is_unused(place.string()))
-    return make_error(ErrorCode::Conflict,
-                      path + " has other files; an empty directory becomes a new drive");
+    return make_error(ErrorCode::Conflict, path + " has other files. Use an empty directory");
   return {};
 }
 
