@@ -8,6 +8,11 @@ import subprocess
 import time
 import unittest
 
+from botocore.auth import SigV4Auth
+from botocore.awsrequest import AWSRequest
+from botocore.credentials import Credentials
+from botocore.httpsession import URLLib3Session
+
 import harness
 from iam_clients import allow, client, outcome
 
@@ -101,6 +106,16 @@ class Iam(harness.ClusterTest):
         for session in sessions:
             for s3 in self.on_all_nodes("s3", session):
                 self.assertEqual(outcome(s3.list_buckets), "ok")
+
+    def test_any_region_is_accepted(self):
+        env = self.cluster.env
+        key = Credentials(env["AWS_ACCESS_KEY_ID"], env["AWS_SECRET_ACCESS_KEY"])
+        for region in ("", "eu-west-1"):
+            request = AWSRequest("POST", self.cluster.endpoint() + "/",
+                                 {"Content-Type": "application/x-www-form-urlencoded"},
+                                 b"Action=GetCallerIdentity&Version=2011-06-15")
+            SigV4Auth(key, "sts", region).add_auth(request)
+            self.assertIn(f"{ACCOUNT}:root", URLLib3Session().send(request.prepare()).text)
 
     def test_policy_versions(self):
         s3 = client(self.cluster, "s3", self.user("versioned"))

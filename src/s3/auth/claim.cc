@@ -84,7 +84,11 @@ bool parse_credential(std::string_view text, SigV4Claim& claim) {
                                        &claim.service, &claim.terminator};
   for (std::size_t i = 0; i < parts.size(); ++i) {
     const auto end = std::min(text.find('/'), text.size());
-    if (end == 0 || (end == text.size()) != (i + 1 == parts.size())) return false;
+    // Clients written for Ceph sign IAM and STS requests with an empty region.
+    const bool may_be_empty =
+        parts[i] == &claim.region && (text.starts_with("/iam/") || text.starts_with("/sts/"));
+    if ((end == 0 && !may_be_empty) || (end == text.size()) != (i + 1 == parts.size()))
+      return false;
     *parts[i] = text.substr(0, end);
     text.remove_prefix(std::min(end + 1, text.size()));
   }
