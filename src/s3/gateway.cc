@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "env/work_note.h"
+#include "meta/access_records.h"
 #include "s3/forms/form_upload.h"
 #include "s3/gateway_trace.h"
 #include "s3/logging/redaction.h"
@@ -48,6 +49,11 @@ std::optional<std::string> boundary_of_form(const ParsedRequest& request) {
       route(head.method, Level::bucket, request.query(), head.headers);
   if (!info || (*info)->name != "PostObject") return std::nullopt;
   return form_boundary(head.headers.get("content-type"));
+}
+
+// Includes disabled and expired keys.
+bool has_key(const access::AccessState& state, const std::string& id) {
+  return state.find(std::string{meta::access_records::kKeys} + id) != nullptr;
 }
 
 }  // namespace
@@ -452,16 +458,23 @@ Task<void> Gateway::answer_error(http::Exchange& exchange, S3Error error, Trace&
   http::ResponseHead head;
   head.status = error.status();
   head.headers = common_headers(trace);
+  std::string unusable_key_id;
   for (const auto& [name, value] : error.details) {
     // SDKs find their way with this one, on HEAD too, which has no body to tell it.
     if (name == "Region") head.headers.add("x-amz-bucket-region", value);
     // An unknown id may be a secret key in the wrong field, and is not logged.
     if (name == "AWSAccessKeyId" && error.code == S3Code::SignatureDoesNotMatch)
       trace.rejected_key_id = value;
+    if (name == "AWSAccessKeyId" && error.code == S3Code::InvalidAccessKeyId)
+      unusable_key_id = value;
     if (name == "Allow") head.headers.add("Allow", value);
     if (name == "ActualObjectSize") head.headers.add("Content-Range", "bytes */" + value);
     if (name == "ResourceType" && error.code == S3Code::MethodNotAllowed)
       head.headers.add("Allow", allowed_methods(value));
+  }
+  if (options_.on_decided && !unusable_key_id.empty()) {
+    const auto state = co_await authorizer_.identities().state(services_.env.clock.now() + 1s);
+    if (state && has_key(**state, unusable_key_id)) trace.rejected_key_id = unusable_key_id;
   }
   if (error.status() == 503) head.headers.add("Retry-After", "1");
   Buffer body;
