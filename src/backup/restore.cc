@@ -178,7 +178,8 @@ Task<Result<void>> check_place(Environment env, std::string directory, cluster::
         ErrorCode::AlreadyExists,
         directory +
             ": a replica already exists. If only the quorum is lost, `meta recover` loses less "
-            "data. To restore, move this directory aside first");
+            "data. To restore, first stop the node if it is running, then move this directory "
+            "aside");
   PREDA_CO_CHECK(co_await env.files.create_directories(directory));
   PREDA_CO_TRY(const std::vector<std::string> names, co_await env.files.list(directory));
   for (const std::string& name : names) {

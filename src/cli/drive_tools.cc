@@ -82,7 +82,7 @@ Task<Result<std::size_t>> check_drives(Environment env, FsckCommand options) {
     reports.push_back({place, std::nullopt});
     if (!report && drives.places.size() == 1) co_return report.error();
     if (!report) {  // the others are looked at all the same
-      fmt::print("drive {}: {}\n", place.place, report.error().to_string());
+      fmt::print("drive {}: {}\n", place.place, report.error().detail);
       ++problems;
       continue;
     }
@@ -110,7 +110,7 @@ int fsck(const FsckCommand& options) {
     const int code = problems.error().code == ErrorCode::NotFound          ? kExitNotFound
                      : problems.error().code == ErrorCode::InvalidArgument ? kExitConfig
                                                                            : kExitFailed;
-    return fail(code, problems.error().to_string() +
+    return fail(code, problems.error().detail +
                           ". Check that the node is stopped, and that --data is its data directory "
                           "or --config its configuration file");
   }
@@ -122,7 +122,7 @@ int inspect(const std::string& file) {
   const auto text = run_until_done(host.loop, shard::describe_file(host.environment(), file));
   if (!text) {
     const int code = text.error().code == ErrorCode::NotFound ? kExitNotFound : kExitFailed;
-    return fail(code, text.error().to_string());
+    return fail(code, text.error().detail);
   }
   fmt::print("{}", *text);
   return kExitOk;

@@ -9,6 +9,7 @@
 #include "cli/commands.h"
 #include "cli/exit_codes.h"
 #include "cli/terminal.h"
+#include "model/feature_level.h"
 
 namespace predastore::cli {
 
@@ -93,7 +94,14 @@ int cluster_options(const OptionsCommand& command) {
   if (!command.minio_clients.empty()) request.minio_clients = command.minio_clients == "on";
   if (api::has_no_fields(request))
     return fail(kExitUsage, "specify a setting to change, such as --compression zstd");
-  return print_settings(cluster, call_cluster(cluster, api::kSetCluster, {}, request));
+  const auto reply = call_cluster(cluster, api::kSetCluster, {}, request);
+  if (reply.exit_code == kExitOk && command.upgrade == "now" &&
+      reply.body.feature_level < static_cast<std::uint32_t>(kBuildFeatureLevel))
+    fmt::print(stderr,
+               "note: the feature level stays at {} until every node supports a higher one. "
+               "`predastore status` shows which nodes need an upgrade\n",
+               reply.body.feature_level);
+  return print_settings(cluster, reply);
 }
 
 }  // namespace predastore::cli

@@ -63,8 +63,9 @@ int serve(node::Config config, const std::string& log_file) {
     return fail(kExitFailed, fmt::format("cannot write {}: {}", log_file, std::strerror(errno)));
   config.is_saved_on_drives = true;
   const auto served = node::run_server(std::move(config));
-  if (!served) return fail(kExitFailed, served.error().to_string());
-  return kExitOk;
+  if (served) return kExitOk;
+  const Error& error = served.error();
+  return fail(kExitFailed, error.detail.empty() ? error.to_string() : error.detail);
 }
 
 int serve(const std::string& config_file, const node::StartupOptions& startup,

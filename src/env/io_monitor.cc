@@ -59,7 +59,7 @@ bool IoMonitor::lacks_means() const {
 }
 
 Result<void> IoMonitor::available() const {
-  if (is_given_up_) return make_error(ErrorCode::Unavailable, "the drive does not answer");
+  if (is_given_up_) return make_error(ErrorCode::Unavailable, "the drive is not responding");
   return {};
 }
 

@@ -158,7 +158,8 @@ int TcpStream::descriptor() const { return const_cast<TcpSocket&>(socket_).nativ
 
 Error TcpStream::failure(const boost::system::error_code& error, const Watchdog& watchdog) {
   if (error == asio::error::operation_aborted) {
-    if (watchdog.has_expired()) return make_error(ErrorCode::TimedOut, "the peer is idle");
+    if (watchdog.has_expired())
+      return make_error(ErrorCode::TimedOut, "timed out waiting for the peer");
     return make_error(ErrorCode::Cancelled, "the connection was closed locally");
   }
   return make_error(ErrorCode::Unavailable, "connection: " + error.message());

@@ -31,6 +31,13 @@ Error socket_error(const char* what) {
                     std::string{what} + ": " + std::system_category().message(errno));
 }
 
+Error bind_error(const SocketAddress& where, int number) {
+  std::string text = "failed to bind the cluster's UDP address " + where.to_string() + ": " +
+                     std::system_category().message(number);
+  text += number == EADDRINUSE ? ". Stop the process that uses it, or change" : ". Check";
+  return make_error(ErrorCode::Io, text + " the cluster address in the node's configuration");
+}
+
 bool set_option(int fd, int level, int name, int value) {
   return ::setsockopt(fd, level, name, &value, sizeof(value)) == 0;
 }
@@ -202,7 +209,7 @@ Result<std::unique_ptr<QuicSocket>> QuicSocket::open(asio::io_context& io,
   // [::] serves IPv4 as well, whatever the system's default is.
   if (is_v6) (void)set_option(result->socket_.native_handle(), IPPROTO_IPV6, IPV6_V6ONLY, 0);
   if (::bind(result->socket_.native_handle(), where.get(), where.size_bytes) != 0)
-    return socket_error("failed to bind the cluster's UDP port");
+    return bind_error(where, errno);
   PREDA_CHECK(result->configure(buffer_bytes));
   return result;
 }

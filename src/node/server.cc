@@ -81,7 +81,8 @@ constexpr Duration kReadyWithin = 10s;
 // Nothing is owed to anybody yet, and an orderly end would first wait for what has just begun.
 [[noreturn]] void end_unserved(const Error& error) {
   telemetry::flush_log();
-  write_last_words(fmt::format("predastore: {}\n", error.to_string()));
+  write_last_words(
+      fmt::format("predastore: {}\n", error.detail.empty() ? error.to_string() : error.detail));
   ::_exit(1);
 }
 
@@ -398,7 +399,7 @@ class Process {
   void print_banner() const {
     if (::isatty(STDOUT_FILENO) == 0) return;
     fmt::print(
-        "predastore {} node {}\n  S3              {}://{}\n  administration  https://{}\n"
+        "predastore {} node {}\n  S3              {}://{}\n  admin API       https://{}\n"
         "  status          predastore status --config {}\n",
         version(), config_.node_name, s3_certificate_ ? "https" : "http", config_.s3_address,
         config_.admin_address, config_.path);

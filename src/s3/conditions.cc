@@ -89,7 +89,7 @@ S3Result<meta::Precondition> write_precondition(const http::Headers& headers) {
   if (const std::string* match = headers.find("if-match")) {
     const std::string_view etag = unquoted_etag(*match);
     if (etag.empty() || etag.find(',') != std::string_view::npos)
-      return invalid_argument("If-Match takes one entity tag.", "If-Match", *match);
+      return invalid_argument("If-Match accepts only one entity tag.", "If-Match", *match);
     precondition.if_match = std::string(etag);
   }
   return precondition;

@@ -110,7 +110,7 @@ class Restore(BackupTest):
 
         def restore():
             return self.cluster.run("meta", "restore", backup, "--config", config, "--yes", check=False)
-        self.assertIn("a replica already exists", restore().stderr)
+        self.assertRegex(restore().stderr, "a replica already exists.*first stop the node")
         for damaged in (whole[:-1], whole[:len(whole) // 2], whole[:60] + b"?" + whole[61:], whole + b"?", b""):
             backup.write_bytes(damaged)
             done = restore()

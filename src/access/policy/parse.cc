@@ -172,7 +172,7 @@ class StatementParser {
       const std::string action = fold_case(value.text);
       if (!is_action(action)) return invalid(value, "action", "expected SERVICE:NAME");
       if (options_.kind == PolicyKind::trust && !action.starts_with("sts:"))
-        return invalid(value, "action", "a trust policy takes only sts: actions");
+        return invalid(value, "action", "a trust policy accepts only sts: actions");
       if (!options_.bucket.empty() && !matches_s3_action(action))
         return invalid(value, "action", "S3 has no such action");
       statement_.actions.values.push_back(Pattern::glob(action));

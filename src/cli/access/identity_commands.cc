@@ -88,7 +88,7 @@ AccessAction save_action(api::Endpoint<Settings, api::Empty> endpoint, const cha
     if (!settings) return fail(kExitUsage, settings.error().detail);
     const Settings& request = *settings;
     if (endpoint.method == "POST" && api::has_no_fields(request))
-      return fail(kExitUsage, "specify what to change, such as --read BUCKET");
+      return fail(kExitUsage, "specify a setting to change, such as --read BUCKET");
     return given.confirm(
         call_cluster(given.cluster, endpoint, {given.account, given.name}, request),
         fmt::format("{} {}", done, given.name));

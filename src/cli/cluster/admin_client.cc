@@ -80,7 +80,7 @@ class Questions {
       views_.push_back({node.id, *std::move(answer)});
     } else {
       problems_.push_back(
-          fmt::format("{} ({}): {}", node.name, node.admin_address, answer.error().to_string()));
+          fmt::format("{} ({}): {}", node.name, node.admin_address, answer.error().detail));
     }
     answered_.notify_all();
   }
@@ -156,8 +156,8 @@ Task<Result<AdminAnswer>> try_nodes(Environment env, http::ClientOptions options
     Attempt attempt = co_await try_node(env, std::move(own_options), node.admin_address,
                                         std::move(own_head), body);
     if (attempt.answer) co_return std::move(attempt.answer);
-    const std::string problem = fmt::format("{} ({}): {}", node.name, node.admin_address,
-                                            attempt.answer.error().to_string());
+    const std::string problem =
+        fmt::format("{} ({}): {}", node.name, node.admin_address, attempt.answer.error().detail);
     if (attempt.is_open)
       co_return make_error(
           ErrorCode::Internal,
@@ -214,7 +214,7 @@ Task<Result<void>> fetch_from_any(Environment env, http::ClientOptions options,
         co_await fetch_file(env, std::move(own_options), node.admin_address, target, path);
     if (fetched) co_return fetched;
     problems +=
-        fmt::format("\n  {} ({}): {}", node.name, node.admin_address, fetched.error().to_string());
+        fmt::format("\n  {} ({}): {}", node.name, node.admin_address, fetched.error().detail);
   }
   co_return make_error(ErrorCode::Unavailable, "the download failed on every node:" + problems);
 }

@@ -78,7 +78,7 @@ int backup(const Parsed& parsed) {
   if (!fetched) return fail(exit_code_of(fetched.error()), fetched.error().detail);
   FileSystem* files = &host.files;
   const auto checked = run_until_done(host.loop, backup::check_backup(files, parsed.file));
-  if (!checked) return fail(kExitFailed, parsed.file + ": " + checked.error().to_string());
+  if (!checked) return fail(kExitFailed, parsed.file + ": " + checked.error().detail);
   fmt::print("{}: {}\nThe backup contains S3 secret keys. Store it securely.\n", parsed.file,
              summary_of(*checked));
   return kExitOk;
@@ -110,7 +110,7 @@ int restore(const Parsed& parsed) {
   if (!parsed.is_sure) {
     FileSystem* files = &host.files;
     const auto checked = run_until_done(host.loop, backup::check_backup(files, parsed.file));
-    if (!checked) return fail(exit_code_of(checked.error()), checked.error().to_string());
+    if (!checked) return fail(exit_code_of(checked.error()), checked.error().detail);
     fmt::print("{}: {}\n", parsed.file, summary_of(*checked));
     return fail(
         kExitUsage,
@@ -119,7 +119,7 @@ int restore(const Parsed& parsed) {
   }
   const auto restored =
       run_until_done(host.loop, restore_here(host.environment(), *check.config, parsed.file));
-  if (!restored) return fail(exit_code_of(restored.error()), restored.error().to_string());
+  if (!restored) return fail(exit_code_of(restored.error()), restored.error().detail);
   fmt::print(
       "restored: {}\n"
       "next: start all nodes. The other nodes need empty metadata directories. The leader assigns "

@@ -31,7 +31,8 @@ Result<ClusterLocation> locate_in(const std::string& directory) {
   const std::string advice =
       std::filesystem::exists(saved, error)
           ? "This is a drive of a node: pass --config " + saved
-          : "Pass --dir DIR or --config FILE. If the first drive has failed or is not mounted, "
+          : "Pass --dir DIR or --config FILE. A new node has no configuration while it waits for "
+            "its peers: check its log. If the first drive has failed or is not mounted, "
             "pass --config OTHER_DRIVE/metadata/node/predastore.toml";
   return make_error(ErrorCode::NotFound,
                     fmt::format("found no cluster configuration in {}. {}", directory, advice));

@@ -114,7 +114,7 @@ int recover_here(const Parsed& parsed) {
                 "docs/guides/runbooks.md, then repeat the command with --yes");
   ProductionHost host{2};
   const auto recovered = run_until_done(host.loop, recover(host.environment(), *check.config));
-  if (!recovered) return fail(kExitFailed, recovered.error().to_string());
+  if (!recovered) return fail(kExitFailed, recovered.error().detail);
   fmt::print(
       "replica {:016x} is the only voter of the new group {:016x}; its log ends at {}\n"
       "next: remove the meta directory of every other node and start all nodes. The leader assigns "

@@ -119,9 +119,10 @@ void add_joining(CLI::App& node, const Shared& parsed) {
                    "Read the token from this file; - is standard input")
       ->required();
   joined
-      ->add_option("--data", parsed->joined.directory,
-                   "Store the node's files here. With the default, data is stored in "
-                   "/var/lib/predastore and the systemd service is started")
+      ->add_option(
+          "--data,--dir", parsed->joined.directory,
+          "Store the node's files here (alias: --dir). With the default, data is stored in "
+          "/var/lib/predastore and the systemd service is started")
       ->capture_default_str();
   add_start_option(*joined, parsed->joined.is_started);
   joined->add_option("--drives-of", parsed->joined.drives_of,

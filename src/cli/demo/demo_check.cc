@@ -63,7 +63,7 @@ int demo_check(const std::string& directory) {
   if (!key) return fail(kExitConfig, key.error().detail);
   ProductionHost host{1};
   const Result<void> done = round_trip(host, *layout, *key);
-  if (!done) return fail(kExitFailed, done.error().to_string());
+  if (!done) return fail(kExitFailed, done.error().detail);
   fmt::print(
       "check passed: stored an object of {} bytes, read it back through {} nodes and deleted it\n",
       kObjectSizeBytes, layout->nodes.size());

@@ -207,7 +207,7 @@ Result<void> take_drives(const OldDrives& old, const JoinToken& token, const Adm
     if (done) keep_owner(drive.directory);
     if (done) continue;
     if (done.error().code == ErrorCode::InvalidArgument) return done;
-    fmt::print(stderr, "skipped drive {}: {}\n", drive.directory, done.error().to_string());
+    fmt::print(stderr, "skipped drive {}: {}\n", drive.directory, done.error().detail);
   }
   return {};
 }

@@ -15,12 +15,12 @@ constexpr Duration kTimeout = 10s;
 
 std::string_view name_of(raft::MemberChange::Kind kind) {
   switch (kind) {
-    case raft::MemberChange::Kind::add_learner: return "learns";
-    case raft::MemberChange::Kind::promote: return "votes";
-    case raft::MemberChange::Kind::demote: return "votes no more";
+    case raft::MemberChange::Kind::add_learner: return "learner";
+    case raft::MemberChange::Kind::promote: return "voter";
+    case raft::MemberChange::Kind::demote: return "demoted to learner";
     case raft::MemberChange::Kind::remove: break;
   }
-  return "has no replica any more";
+  return "removed";
 }
 
 std::vector<VoteNode> nodes_of(const meta::Topology& topology, const raft::GroupStatus& group) {

@@ -207,7 +207,7 @@ Task<Result<ClusterReport>> TopologyChanges::look_at_nodes(meta::Topology topolo
     if (unknown == topology.nodes.end()) co_return report;
     if (env_.clock.now() >= until)
       co_return make_error(ErrorCode::Unavailable,
-                           "node " + unknown->name + " is not known to this node yet; retry later");
+                           "node " + unknown->name + " is still unknown to this node; retry later");
     co_await sleep_for(env_.clock, kAskAgainAfter);
   }
 }

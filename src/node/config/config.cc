@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 #include <stdexcept>
+#include <system_error>
 
 #include "base/host_port.h"
 #include "base/text.h"
@@ -572,6 +573,11 @@ ConfigSchema config_schema() {
 ConfigCheck check_config(std::string_view text, const std::string& path) {
   if (const std::string_view problem = encoding_problem(text); !problem.empty())
     return ConfigCheck{{}, {{1, 1, std::string{problem}}}};
+  // Reading a directory yields an empty text.
+  if (std::error_code ignored; text.empty() && std::filesystem::is_directory(path, ignored)) {
+    const std::string file = std::filesystem::path{path} / "predastore.toml";
+    return ConfigCheck{{}, {{1, 1, "this is a directory. Specify a file, such as " + file}}};
+  }
   return Checker{path}.run(text);
 }
 
