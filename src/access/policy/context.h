@@ -16,6 +16,9 @@ class Context {
  public:
   using Values = std::vector<std::string>;
 
+  Context() = default;
+  Context(const Context&) = default;
+  Context& operator=(const Context&) = default;
   virtual ~Context() = default;
   // `key` is in lower case, including a tag name after "/". An absent key has no values, which
   // differs from one empty value. Dates are ISO 8601 or epoch seconds.
