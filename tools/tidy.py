@@ -71,6 +71,11 @@ def check_source(path, found):
             where = line if rule in ("todo", "tab", "path") else strip_comment(line)
             if re.search(pattern, where):
                 found.append((path, number, rule, f"banned here; use {instead}"))
+    # gcc 12 frees a temporary twice if `?:` creates it in the operand of co_await.
+    code = "\n".join(strip_comment(re.sub(r'"(\\.|[^"\\])*"', '""', line)) for line in lines)
+    for match in re.finditer(r"\bco_await\b(?:(?!\) \{\n)[^;])*\s\? ", code):
+        found.append((path, code.count("\n", 0, match.start()) + 1, "await-conditional",
+                      "`?:` after co_await; store its result in a variable first"))
     if not is_test:
         for number, length in functions(lines):
             if length > FUNCTION_MAX:

@@ -33,7 +33,8 @@ class EnvTest : public ::testing::Test {
 };
 
 Task<void> wait_for(Signal& signal, Instant deadline, std::string& log) {
-  log += co_await signal.wait_until(deadline) ? "n" : "t";
+  const bool is_notified = co_await signal.wait_until(deadline);
+  log += is_notified ? "n" : "t";
 }
 
 TEST_F(EnvTest, a_signal_wakes_by_notice_or_deadline) {

@@ -93,7 +93,8 @@ Task<Result<void>> measure_disk(World& world, std::string directory, Duration du
   while (clock.now() - begun < duration) {
     const Instant before = clock.now();
     const std::uint64_t at = sample.latencies.size();
-    PREDA_CO_CHECK(co_await file->write((is_written_already ? at % kBlocks : at) * 4096, block));
+    const std::uint64_t position = (is_written_already ? at % kBlocks : at) * 4096;
+    PREDA_CO_CHECK(co_await file->write(position, block));
     PREDA_CO_CHECK(co_await file->sync());
     sample.latencies.push_back(clock.now() - before);
   }

@@ -192,8 +192,8 @@ Task<void> Server::serve(std::unique_ptr<net::Stream> stream) {
   }
   const SemaphoreHold slot{slots, 1};
   // One way streams live without a deadline, but their first body may not take for ever.
-  auto body = co_await read_exactly(
-      *stream, size_bytes, deadline == kNever ? env_.clock.now() + kHeadTimeout : deadline);
+  const Instant body_deadline = deadline == kNever ? env_.clock.now() + kHeadTimeout : deadline;
+  auto body = co_await read_exactly(*stream, size_bytes, body_deadline);
   if (!body) co_return;
   while (only_ && *only_ != type) {
     if (!co_await released_.wait_until(deadline)) co_return;

@@ -288,8 +288,8 @@ Task<void> ShapeChanges::change_ring(Look now) {
 Task<void> ShapeChanges::change_job(Look now) {
   const JobRecord* job = now.last_job();
   if (job == nullptr || !is_active(job->state)) co_return;
-  const bool runs = job->state == JobState::running;
-  co_await set_job_state(job->id, runs ? JobState::paused : JobState::running);
+  const JobState toggled = job->state == JobState::running ? JobState::paused : JobState::running;
+  co_await set_job_state(job->id, toggled);
 }
 
 Task<void> ShapeChanges::set_job_state(JobId id, JobState state) {

@@ -200,8 +200,8 @@ Task<Result<void>> fetch_file(Environment env, http::ClientOptions options, std:
   PREDA_CO_CHECK(co_await file->sync());
   PREDA_CO_CHECK(co_await env.files.rename(part, path));
   const std::size_t slash = path.rfind('/');
-  co_return co_await env.files.sync_directory(
-      slash == std::string::npos ? "." : path.substr(0, slash + 1));
+  const std::string directory = slash == std::string::npos ? "." : path.substr(0, slash + 1);
+  co_return co_await env.files.sync_directory(directory);
 }
 
 Task<Result<void>> fetch_from_any(Environment env, http::ClientOptions options,

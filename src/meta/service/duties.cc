@@ -146,7 +146,8 @@ Task<void> Duties::count_use() {
   while (!stop_.is_stopping() && !is_counted) {
     const bool is_due =
         is_leader() && state_.is_initialised() && state_.feature_level() >= feature::kBucketUsage;
-    (void)co_await stop_.sleep_for(is_due ? kCountPause : kFlushLook);
+    const Duration delay = is_due ? kCountPause : kFlushLook;
+    (void)co_await stop_.sleep_for(delay);
     if (stop_.is_stopping() || !is_due) continue;
     pb::CountUse request;
     request.set_records_max(kCountedRecords);

@@ -78,8 +78,9 @@ Task<void> Repairer::run_garbage() {
       garbage_stuck_since_.clear();
     }
     const Instant now = env_.clock.now();
-    (void)co_await stop_.sleep_for(done == 0 ? next_beat(now, options_.garbage_interval) - now
-                                             : rest_after(now - begun));
+    const Duration delay =
+        done == 0 ? next_beat(now, options_.garbage_interval) - now : rest_after(now - begun);
+    (void)co_await stop_.sleep_for(delay);
   }
 }
 
