@@ -67,7 +67,7 @@ class DriveCheck {
     }
     PREDA_CO_CHECK(replay.finish(last_decision_));
     for (const Damage& damage : replay.take_damage()) say(damage);
-    PREDA_CO_CHECK(count());
+    PREDA_CO_CHECK(count(ids));
     PREDA_CO_CHECK(co_await check_index());
     co_return std::move(report_);
   }
@@ -144,7 +144,7 @@ class DriveCheck {
     co_return replay.add(listed);
   }
 
-  Result<void> count() {
+  Result<void> count(const std::vector<ShardFileId>& ids) {
     const auto entries = from_files_->iterate(kShardFamily);
     for (entries->seek({}); entries->valid(); entries->next()) {
       PREDA_TRY(const IndexEntry entry, decode_entry(entries->value()));
@@ -152,7 +152,8 @@ class DriveCheck {
       usage_.add(entry);
     }
     report_.live_bytes = usage_.live_bytes();
-    for (const auto& [id, file] : usage_.files()) {
+    for (const ShardFileId id : ids) {
+      const FileUsage::File file = usage_.get(id);
       if (file.live_bytes > file.size_bytes)
         report_.problems.push_back(shard_file_name(id) + ": live bytes exceed the file size");
     }

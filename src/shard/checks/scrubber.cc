@@ -34,31 +34,19 @@ void Scrubber::stop() {
   wake_.notify_all();
 }
 
-std::vector<ShardFileId> Scrubber::sealed_files() const {
-  std::vector<ShardFileId> files;
-  const auto in_use = writer_->abandoned_files();
-  for (const auto& [id, file] : writer_->usage().files()) {
-    if (file.is_sealed && !in_use.contains(id)) files.push_back(id);
-  }
-  std::ranges::sort(files);
-  return files;
-}
-
 // In the order of ids, so that a pass that was interrupted goes on where it was. A file that is
 // made during a pass behind its position is read in the next one.
 Task<void> Scrubber::run() {
   const auto stored = co_await load_position();
   std::optional<ShardFileId> position = stored ? *stored : std::nullopt;
   while (!stopping_) {
-    const std::vector<ShardFileId> files = sealed_files();
-    const auto next = position ? std::ranges::upper_bound(files, *position) : files.begin();
-    if (next == files.end()) {
-      position.reset();
-      const Instant until = env_.clock.now() + (files.empty() ? Duration{60s} : Duration{1s});
+    const bool is_first = !position;
+    position = writer_->usage().next_sealed(position);
+    if (!position) {
+      const Instant until = env_.clock.now() + (is_first ? Duration{60s} : Duration{1s});
       (void)co_await wake_.wait_until(until);
       continue;
     }
-    position = *next;
     const auto scrubbed = co_await scrub_file(*position, true);
     if (!scrubbed) {
       telemetry::log_warn("failed to scrub a shard file",
@@ -71,10 +59,9 @@ Task<void> Scrubber::run() {
 
 Task<Result<ScrubReport>> Scrubber::run_once() {
   const ScrubReport before = totals_;
-  for (const ShardFileId id : sealed_files()) {
-    if (stopping_) break;
-    if (!writer_->usage().contains(id)) continue;  // compacted meanwhile
-    PREDA_CO_CHECK(co_await scrub_file(id, false));
+  const FileUsage& usage = writer_->usage();
+  for (auto id = usage.next_sealed({}); id && !stopping_; id = usage.next_sealed(id)) {
+    PREDA_CO_CHECK(co_await scrub_file(*id, false));
   }
   ScrubReport report = totals_;
   report.file_count -= before.file_count;
@@ -113,10 +100,7 @@ Task<Result<void>> Scrubber::check_records(ShardFileId id,
                                            std::shared_ptr<const std::vector<RecordHeader>> shared,
                                            bool is_paced) {
   const std::vector<RecordHeader>& records = *shared;
-  const auto live_bytes = [this, id] {
-    const auto found = writer_->usage().files().find(id);
-    return found == writer_->usage().files().end() ? 0 : found->second.live_bytes;
-  };
+  const auto live_bytes = [this, id] { return writer_->usage().get(id).live_bytes; };
   const std::uint64_t live_before = live_bytes();
   auto look = [index = index_, shared] { return find_live(*index, *shared); };
   PREDA_CO_TRY(const std::vector<bool> live, co_await run_blocking(env_.blocking, std::move(look)));

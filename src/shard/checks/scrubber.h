@@ -47,7 +47,6 @@ class Scrubber {
   const ScrubReport& totals() const { return totals_; }
 
  private:
-  std::vector<ShardFileId> sealed_files() const;
   Task<Result<void>> scrub_file(ShardFileId id, bool is_paced);
   Task<Result<void>> check_records(ShardFileId id,
                                    std::shared_ptr<const std::vector<segment::RecordHeader>> shared,

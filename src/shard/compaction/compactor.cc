@@ -41,6 +41,25 @@ void append_place(std::vector<Extent>& extents, const Extent& from, std::uint32_
   add_segment(extents, header);
 }
 
+// What the index holds about the records of one file, by their position in it.
+struct RecordStates {
+  std::vector<bool> is_live;
+  std::map<std::size_t, std::vector<ShardFileId>> dead_commit_files;  // for each tombstone's key
+};
+
+Result<RecordStates> look_up(kv::KeyValueStore& index, const std::vector<RecordHeader>& records) {
+  RecordStates states;
+  PREDA_TRY(states.is_live, find_live(index, records));
+  for (std::size_t i = 0; i < records.size(); ++i) {
+    if (records[i].kind != RecordKind::tombstone) continue;
+    std::vector<ShardFileId>& files = states.dead_commit_files[i];
+    PREDA_TRY(const auto value, index.get(kDeadFamily, encode_shard_key(records[i].key)));
+    if (!value) continue;
+    PREDA_TRY(files, decode_dead(*value));
+  }
+  return states;
+}
+
 }  // namespace
 
 Compactor::Compactor(Environment env, std::shared_ptr<const ShardStoreOptions> options,
@@ -110,9 +129,10 @@ double Compactor::garbage_bytes() const {
 
 std::vector<ShardFileId> Compactor::pick() const {
   std::set<ShardFileId> excluded = writer_->files_in_use();
-  for (const auto& [id, until] : held_back_) {
-    if (env_.clock.now() < until) excluded.insert(id);
-  }
+  const auto is_excluded = [&](ShardFileId id) {
+    const auto held = held_back_.find(id);
+    return excluded.contains(id) || (held != held_back_.end() && env_.clock.now() < held->second);
+  };
   const FileUsage& usage = writer_->usage();
   const double garbage = garbage_bytes();
   const bool is_wasteful =
@@ -123,15 +143,16 @@ std::vector<ShardFileId> Compactor::pick() const {
   std::vector<ShardFileId> picked;
   std::uint64_t live_bytes = 0;
   for (const ShardFileId id : requested_) {
-    if (picked.size() == kVictimsMax || excluded.contains(id) || !usage.contains(id)) continue;
-    live_bytes += usage.files().at(id).live_bytes;
+    if (picked.size() == kVictimsMax) break;
+    if (is_excluded(id) || !usage.contains(id)) continue;
+    live_bytes += usage.get(id).live_bytes;
     picked.push_back(id);
   }
   excluded.insert(picked.begin(), picked.end());
   while (picked.size() < kVictimsMax) {
-    const auto id = usage.most_wasteful(share_min, excluded);
+    const auto id = usage.most_wasteful(share_min, is_excluded);
     if (!id) break;
-    live_bytes += usage.files().at(*id).live_bytes;
+    live_bytes += usage.get(*id).live_bytes;
     if (!picked.empty() && live_bytes > options_->shard_file_size_bytes) break;
     picked.push_back(*id);
     excluded.insert(*id);
@@ -191,34 +212,20 @@ Task<Result<std::size_t>> Compactor::compact(Round& round) {
   co_return co_await remove_victims(round);
 }
 
-Result<bool> Compactor::is_tombstone_needed(kv::KeyValueStore& index, const RecordHeader& record,
-                                            const Situation& situation) {
-  if (record.sequence == situation.last_decision) return true;
-  PREDA_TRY(const auto value, index.get(kDeadFamily, encode_shard_key(record.key)));
-  if (!value) return false;
-  PREDA_TRY(const auto files, decode_dead(*value));
-  return std::ranges::any_of(
-      files, [&](ShardFileId id) { return id != record.file_id && situation.files.contains(id); });
-}
-
 // What is to be copied: live records, and tombstones that are still needed.
 Task<Result<std::vector<bool>>> Compactor::find_kept(const Victim& victim) {
-  // As of now: a file that is made later holds nothing older than a sealed file's tombstone.
-  Situation situation;
-  situation.last_decision = writer_->last_decision();
-  for (const auto& [id, file] : writer_->usage().files()) situation.files.insert(id);
-  auto look = [index = index_, shared = victim.records,
-               situation = std::move(situation)]() -> Result<std::vector<bool>> {
-    const std::vector<RecordHeader>& records = *shared;
-    PREDA_TRY(std::vector<bool> kept, find_live(*index, records));
-    for (std::size_t i = 0; i < kept.size(); ++i) {
-      if (records[i].kind != RecordKind::tombstone) continue;
-      PREDA_TRY(const bool is_needed, is_tombstone_needed(*index, records[i], situation));
-      kept[i] = is_needed;
-    }
-    return kept;
-  };
-  co_return co_await run_blocking(env_.blocking, std::move(look));
+  const Sequence last_decision = writer_->last_decision();
+  auto look = [index = index_, records = victim.records] { return look_up(*index, *records); };
+  PREDA_CO_TRY(RecordStates states, co_await run_blocking(env_.blocking, std::move(look)));
+  for (const auto& [position, files] : states.dead_commit_files) {
+    const RecordHeader& tombstone = (*victim.records)[position];
+    const auto is_other_file = [&](ShardFileId id) {
+      return id != tombstone.file_id && writer_->usage().contains(id);
+    };
+    states.is_live[position] =
+        tombstone.sequence == last_decision || std::ranges::any_of(files, is_other_file);
+  }
+  co_return std::move(states.is_live);
 }
 
 Task<Result<void>> Compactor::copy(Round& round, const Victim& victim) {

@@ -79,10 +79,6 @@ class Compactor {
     std::map<ShardKey, std::vector<Moved>> moved;
     std::set<ShardFileId> given_up;  // victims that stay: their copies are garbage
   };
-  struct Situation {
-    Sequence last_decision;
-    std::set<ShardFileId> files;
-  };
   struct Switch {
     std::map<ShardKey, std::vector<Moved>> moved;
     std::set<ShardFileId> given_up;
@@ -98,9 +94,6 @@ class Compactor {
   Task<Result<std::size_t>> compact(Round& round);
   Task<void> discard_outputs(Round& round);
   Task<Result<std::vector<bool>>> find_kept(const Victim& victim);
-  static Result<bool> is_tombstone_needed(kv::KeyValueStore& index,
-                                          const segment::RecordHeader& record,
-                                          const Situation& situation);
   Task<Result<void>> copy(Round& round, const Victim& victim);
   Task<Result<void>> copy_run(Round& round, std::shared_ptr<File> file,
                               std::vector<segment::RecordHeader> run);

@@ -1,9 +1,11 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <optional>
 #include <set>
-#include <unordered_map>
+#include <utility>
 
 #include "shard/index/shard_index.h"
 
@@ -12,6 +14,9 @@ namespace predastore::shard {
 // How much of each shard file still counts: what compaction decides by. Live are the records of
 // shards in the index; all else (superseded, removed, of tries that were given up, padding,
 // footers, tombstones) is garbage. Kept in memory, counted anew from the index at every open.
+//
+// A drive has up to a million files, so they are ordered by id and by garbage share, and no
+// operation visits all of them.
 class FileUsage {
  public:
   struct File {
@@ -23,24 +28,31 @@ class FileUsage {
     }
   };
 
-  void set_size(ShardFileId id, std::uint64_t size_bytes) { files_[id].size_bytes = size_bytes; }
-  void seal(ShardFileId id) { files_[id].is_sealed = true; }
+  void set_size(ShardFileId id, std::uint64_t size_bytes);
+  void seal(ShardFileId id);
   void forget(ShardFileId id);
-  bool contains(ShardFileId id) const { return files_.contains(id); }
   void add(const IndexEntry& entry) { count(entry, 1); }
   void subtract(const IndexEntry& entry) { count(entry, -1); }
 
-  const std::unordered_map<ShardFileId, File>& files() const { return files_; }
+  bool contains(ShardFileId id) const { return files_.contains(id); }
+  File get(ShardFileId id) const;  // all zeros for an unknown file
+  std::size_t file_count() const { return files_.size(); }
   std::uint64_t live_bytes() const { return live_bytes_; }
-  // The sealed file with the largest share of garbage, at least `share_min` of it; none of
-  // `excluded`.
-  std::optional<ShardFileId> most_wasteful(double share_min,
-                                           const std::set<ShardFileId>& excluded) const;
+  // The sealed file with the lowest id above `after`.
+  std::optional<ShardFileId> next_sealed(std::optional<ShardFileId> after) const;
+  // The sealed file with the largest share of garbage, at least `share_min`, that is not excluded.
+  std::optional<ShardFileId> most_wasteful(
+      double share_min, const std::function<bool(ShardFileId)>& is_excluded) const;
 
  private:
+  using Rank = std::pair<double, ShardFileId>;  // the negated garbage share comes first
+
+  static std::optional<Rank> rank_of(ShardFileId id, const File& file);
+  void replace(ShardFileId id, File& file, const File& changed);
   void count(const IndexEntry& entry, std::int64_t sign);
 
-  std::unordered_map<ShardFileId, File> files_;
+  std::map<ShardFileId, File> files_;
+  std::set<Rank> by_garbage_;  // sealed files
   std::uint64_t live_bytes_ = 0;
 };
 

@@ -67,7 +67,7 @@ DriveWriter::DriveWriter(Environment env, std::shared_ptr<const ShardStoreOption
       used_bytes_(start.used_bytes),
       index_lock_(env.clock, 1),
       usage_(std::move(start.usage)) {
-  counters_.shard_file_count = usage_.files().size();
+  counters_.shard_file_count = usage_.file_count();
 }
 
 std::unique_ptr<ShardWriter> make_shard_writer(std::shared_ptr<DriveWriter> drive,
@@ -383,9 +383,8 @@ void DriveWriter::file_added(ShardFileId id, std::uint64_t size_bytes) {
 }
 
 void DriveWriter::file_removed(ShardFileId id) {
-  const auto found = usage_.files().find(id);
-  if (found == usage_.files().end()) return;
-  used_bytes_ -= std::min(used_bytes_, found->second.size_bytes);
+  if (!usage_.contains(id)) return;
+  used_bytes_ -= std::min(used_bytes_, usage_.get(id).size_bytes);
   usage_.forget(id);
   --counters_.shard_file_count;
 }
