@@ -60,6 +60,10 @@ class KeyValueStore {
   virtual Result<std::optional<std::string>> get(Family family, std::string_view key) = 0;
   virtual Result<void> write(const Batch& batch) = 0;
   virtual std::unique_ptr<Iterator> iterate(Family family) = 0;
+  // For a caller that ignores all keys from `end` on. The store need not skip their tombstones.
+  virtual std::unique_ptr<Iterator> iterate_before(Family family, std::string_view /*end*/) {
+    return iterate(family);
+  }
   virtual Result<void> flush() = 0;  // everything written so far is durable, all families alike
   // A call has met damaged files; what it was about may be missing from now on. Any thread.
   virtual bool is_damaged() const { return false; }

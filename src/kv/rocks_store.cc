@@ -4,6 +4,7 @@
 #include <rocksdb/options.h>
 #include <rocksdb/table.h>
 #include <rocksdb/utilities/checkpoint.h>
+#include <rocksdb/utilities/table_properties_collectors.h>
 #include <rocksdb/write_batch.h>
 
 #include <algorithm>
@@ -72,10 +73,17 @@ class Damage {
   std::shared_ptr<std::atomic<bool>> is_found_ = std::make_shared<std::atomic<bool>>(false);
 };
 
+constexpr std::size_t kTombstoneWindow = 32'768;  // consecutive entries of a table
+
 class RocksIterator final : public Iterator {
  public:
-  RocksIterator(std::unique_ptr<rocksdb::Iterator> iterator, Damage damage)
-      : iterator_(std::move(iterator)), damage_(std::move(damage)) {}
+  // An empty `end` is no bound.
+  RocksIterator(rocksdb::DB& db, rocksdb::ReadOptions options, rocksdb::ColumnFamilyHandle* family,
+                std::string_view end, Damage damage)
+      : end_(end), end_slice_(end_), damage_(std::move(damage)) {
+    if (!end_.empty()) options.iterate_upper_bound = &end_slice_;
+    iterator_.reset(db.NewIterator(options, family));
+  }
   void seek(std::string_view key) override { iterator_->Seek(slice_of(key)); }
   bool valid() const override { return iterator_->Valid(); }
   void next() override { iterator_->Next(); }
@@ -91,6 +99,8 @@ class RocksIterator final : public Iterator {
   }
 
  private:
+  const std::string end_;
+  const rocksdb::Slice end_slice_;  // RocksDB keeps a pointer to it
   std::unique_ptr<rocksdb::Iterator> iterator_;
   mutable Damage damage_;
 };
@@ -149,6 +159,9 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
   bool is_damaged() const override { return damage_.is_found(); }
   std::unique_ptr<Iterator> iterate(Family family) override {
     return iterate_with(read_options(), family);
+  }
+  std::unique_ptr<Iterator> iterate_before(Family family, std::string_view end) override {
+    return iterate_with(read_options(), family, end);
   }
   std::unique_ptr<Iterator> iterate_cached(Family family) override {
     return iterate_with(from_memory(), family);
@@ -240,9 +253,9 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
     if (!status.ok()) return damage_.error_of(status, "get");
     return std::optional<std::string>{std::move(value)};
   }
-  std::unique_ptr<Iterator> iterate_with(const rocksdb::ReadOptions& options, Family family) {
-    return std::make_unique<RocksIterator>(
-        std::unique_ptr<rocksdb::Iterator>(db_->NewIterator(options, handle_of(family))), damage_);
+  std::unique_ptr<Iterator> iterate_with(const rocksdb::ReadOptions& options, Family family,
+                                         std::string_view end = {}) {
+    return std::make_unique<RocksIterator>(*db_, options, handle_of(family), end, damage_);
   }
   Result<bool> has_range_deletions(Family family) {
     rocksdb::TablePropertiesCollection tables;
@@ -365,6 +378,9 @@ Result<std::unique_ptr<KeyValueStore>> open_rocks(RocksOptions options) {
   PREDA_TRY(auto env, make_rocks_env(options.monitor, waits));
   rocksdb::ColumnFamilyOptions family;
   family.write_buffer_size = options.write_buffer_bytes;
+  // Scans step over tombstones, so a table with a long run of them is compacted early.
+  family.table_properties_collector_factories.push_back(
+      rocksdb::NewCompactOnDeletionCollectorFactory(kTombstoneWindow, kTombstoneWindow / 2));
   // Most of what is looked up before it is written is not there, and a filter says so at once.
   family.memtable_whole_key_filtering = true;
   family.memtable_prefix_bloom_size_ratio = kMemtableFilterShare;
