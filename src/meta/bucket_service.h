@@ -29,7 +29,10 @@ struct BucketUse {
   std::uint64_t part_bytes = 0;  // of uploads under way
   bool is_counting = false;      // what was there before is not all in it yet
   std::uint64_t quota_bytes = 0;
-  std::uint64_t bytes() const { return object_bytes + part_bytes; }
+  std::uint64_t noncurrent_versions = 0;  // without delete markers
+  std::uint64_t noncurrent_bytes = 0;
+  std::uint64_t delete_markers = 0;
+  std::uint64_t bytes() const { return object_bytes + noncurrent_bytes + part_bytes; }
 };
 
 // A setting that lies beside the record of its bucket: S3's CORS rules, tags and so on.
@@ -68,6 +71,7 @@ class BucketService : public virtual Client {
  public:
   Task<Result<BucketRecord>> create_bucket(BucketRecord bucket,
                                            WriteDeadline deadline);  // AlreadyExists
+  // `has_object_lock` in a new bucket also enables versioning.
   // With settings from the beginning. Unsupported as of set_bucket_document().
   Task<Result<BucketRecord>> create_bucket_with(BucketRecord bucket, BucketDocuments documents,
                                                 WriteDeadline deadline);
@@ -91,6 +95,12 @@ class BucketService : public virtual Client {
                                                          Instant deadline);
   // Unsupported until the cluster has reached the second feature level.
   Task<Result<void>> set_bucket_document(BucketDocumentChange change, WriteDeadline deadline);
+  // Conflict kBucketState: a bucket with Object Lock cannot be suspended.
+  Task<Result<BucketRecord>> set_versioning(std::string bucket, Versioning versioning,
+                                            WriteDeadline deadline);
+  // Enables Object Lock for good. Conflict kBucketState unless versioning is enabled.
+  Task<Result<BucketRecord>> set_bucket_lock(std::string bucket, DefaultRetention retention,
+                                             WriteDeadline deadline);
 };
 
 }  // namespace predastore::meta

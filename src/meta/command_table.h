@@ -36,6 +36,13 @@
   ROW(SetObjectAcl, set_object_acl, apply_set_object_acl, void, kAccessControl, client)          \
   ROW(RenameObject, rename_object, apply_rename_object, void, kBase, client)                     \
   ROW(MoveParts, move_parts, apply_move_parts, void, kBase, internal)                            \
+  /* Versions and locks */                                                                       \
+  ROW(SetVersioning, set_versioning, apply_set_versioning, pb::Bucket, kVersioning, client)      \
+  ROW(DeleteVersions, delete_versions, apply_delete_versions, pb::DeleteResults, kVersioning,    \
+      client)                                                                                    \
+  ROW(InsertVersion, insert_version, apply_insert_version, pb::Object, kVersioning, client)      \
+  ROW(SetBucketLock, set_bucket_lock, apply_set_bucket_lock, pb::Bucket, kObjectLock, client)    \
+  ROW(SetObjectLock, set_object_lock, apply_set_object_lock, void, kObjectLock, client)          \
   /* Multipart uploads. Nodes also abort expired uploads themselves. */                          \
   ROW(CreateUpload, create_upload, apply_create_upload, pb::Upload, kBase, client)               \
   ROW(PutPart, put_part, apply_put_part, pb::StoredPart, kBase, client)                          \
@@ -75,6 +82,8 @@ template <>
 inline constexpr auto kAnswerField<pb::StoredPart> = &pb::Answer::mutable_part;
 template <>
 inline constexpr auto kAnswerField<pb::Job> = &pb::Answer::mutable_job;
+template <>
+inline constexpr auto kAnswerField<pb::DeleteResults> = &pb::Answer::mutable_delete_results;
 
 struct CommandInfo {
   enum class Origin : std::uint8_t {

@@ -8,6 +8,7 @@
 
 #include "meta/client/client.h"
 #include "meta/layout_reader.h"
+#include "meta/versions.h"
 #include "model/feature_level.h"
 #include "model/layout.h"
 
@@ -23,16 +24,11 @@ struct SetObjectAcl {
   std::string acl;  // stored as headers[kAclHeader]; empty: none
   std::string expected_etag;
   std::int64_t expected_modified_ms = 0;
+  std::string version_id{};  // empty: the current version
 };
 
 // What a write above a bucket's quota fails with, as NoSpace.
 inline constexpr const char* kQuotaDetail = "quota";
-
-// Decided in apply, on the replicated state. `etag` without quotes.
-struct Precondition {
-  std::optional<std::string> if_match;  // an etag or "*"
-  bool if_none_match_any = false;       // If-None-Match: *
-};
 
 struct PutObject {
   std::string bucket;
@@ -66,6 +62,7 @@ struct UploadRecord {
   std::map<std::string, std::string> user_metadata;
   ChecksumAlgorithm checksum_algorithm = ChecksumAlgorithm::none;
   ChecksumType checksum_type = ChecksumType::full_object;
+  ObjectLock lock{};  // of the version that the upload becomes
   friend bool operator==(const UploadRecord&, const UploadRecord&) = default;
 };
 struct CompletePart {
@@ -177,25 +174,26 @@ class ObjectService : public virtual LayoutReader {
 
   Task<Result<ObjectRecord>> put_object(PutObject command,
                                         WriteDeadline deadline);  // as stored, with its time
-  // Chunks that overlap [first_byte, last_byte] of the object; the whole record always.
+  // Chunks that overlap [first_byte, last_byte] of the object; the whole record always. Without a
+  // version id, the current version. meta/versions.h lists the errors.
   Task<Result<ObjectAndLayouts>> get_object(std::string bucket, std::string key,
                                             std::uint64_t first_byte, std::uint64_t last_byte,
-                                            Instant deadline);
+                                            Instant deadline, std::string version_id = {});
   // The same, but of several parts the record has only those that hold these bytes, and the last
   // one; none when first_byte > last_byte.
   Task<Result<ObjectAndLayouts>> get_some_parts(std::string bucket, std::string key,
                                                 std::uint64_t first_byte, std::uint64_t last_byte,
-                                                Instant deadline);
+                                                Instant deadline, std::string version_id = {});
   // The same for the bytes of one part.
   Task<Result<ObjectAndLayouts>> get_part(std::string bucket, std::string key, PartNumber number,
-                                          Instant deadline);
+                                          Instant deadline, std::string version_id = {});
   // Whether each key existed does not matter. One command for all of them.
   Task<Result<void>> delete_objects(std::string bucket, std::vector<std::string> keys,
                                     Precondition precondition, WriteDeadline deadline);
   // The tags of an object, in the form of x-amz-tagging and kept as headers[kTaggingHeader]; empty
   // takes them away. Nothing else of the object changes.
   Task<Result<void>> set_tagging(std::string bucket, std::string key, std::string tagging,
-                                 WriteDeadline deadline);
+                                 WriteDeadline deadline, std::string version_id = {});
   // Conflict if the object was replaced.
   Task<Result<void>> set_acl(SetObjectAcl change, WriteDeadline deadline);
   // The object gets another name, and nothing else of it changes; what had that name is replaced.
@@ -203,6 +201,17 @@ class ObjectService : public virtual LayoutReader {
   // InvalidArgument "client token": it stood for another rename.
   Task<Result<void>> rename_object(RenameObject command, WriteDeadline deadline);
   Task<Result<ListPage>> list_objects(ListQuery query, Instant deadline);
+
+  // One result for each entry, in order. Works at every feature level and in every bucket.
+  Task<Result<std::vector<DeleteResult>>> delete_versions(std::string bucket,
+                                                          std::vector<VersionToDelete> entries,
+                                                          WriteDeadline deadline);
+  // Works at every feature level and in every bucket.
+  Task<Result<VersionPage>> list_versions(VersionQuery query, Instant deadline);
+  // Stores a version or delete marker of another store, keeping the record's id, time, ETag and
+  // lock. Without a position, its time orders it. AlreadyExists if the id is taken.
+  Task<Result<ObjectRecord>> insert_version(PutObject command, WriteDeadline deadline);
+  Task<Result<void>> set_object_lock(ObjectLockChange change, WriteDeadline deadline);
 
   Task<Result<UploadRecord>> create_upload(
       UploadRecord upload, WriteDeadline deadline);  // id and time are set by the service

@@ -24,6 +24,8 @@
   /* queries/object_queries.cc */                                                                  \
   ROW(GetObject, get_object, answer_object, ObjectAnswer, object, kBase, lookup)                   \
   ROW(ListObjects, list_objects, answer_object_page, ObjectPage, object_page, kBase, scan)         \
+  ROW(ListVersions, list_versions, answer_version_page, VersionPage, version_page, kVersioning,    \
+      scan)                                                                                        \
   ROW(GetUpload, get_upload, answer_upload, Upload, upload, kBase, lookup)                         \
   ROW(ListParts, list_parts, answer_part_page, PartPage, part_page, kBase, scan)                   \
   ROW(ListUploads, list_uploads, answer_upload_page, UploadPage, upload_page, kBase, scan)         \

@@ -30,6 +30,7 @@ struct MoveParts {
   std::vector<Move> moves;
   std::vector<ChunkLayout> layouts;  // of every `to`, in order
   WriteEpoch write_epoch;            // taken before the first of their shards was written
+  std::string version_id{};          // of the object; empty: its current version
 };
 
 // Chunks of objects that are there, under rings that were replaced.

@@ -17,9 +17,10 @@ enum class FeatureLevel : std::uint32_t {
   fifth = 5,
   sixth = 6,
   seventh = 7,
+  eighth = 8,
 };
 
-inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::seventh;  // the highest known
+inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::eighth;  // the highest known
 
 // The level that each feature requires. Code compares with these names, not with numbers.
 namespace feature {
@@ -46,6 +47,15 @@ inline constexpr FeatureLevel kSelfRenewal = FeatureLevel::sixth;
 inline constexpr FeatureLevel kDriveForwarding = FeatureLevel::seventh;
 inline constexpr FeatureLevel kOrderedObjectIds = FeatureLevel::seventh;
 inline constexpr FeatureLevel kAccessControl = FeatureLevel::seventh;
+inline constexpr FeatureLevel kVersioning = FeatureLevel::eighth;
+inline constexpr FeatureLevel kObjectLock = FeatureLevel::eighth;
+inline constexpr FeatureLevel kSafeTime = FeatureLevel::eighth;
+inline constexpr FeatureLevel kLifecycle = FeatureLevel::eighth;
+inline constexpr FeatureLevel kStorageClasses = FeatureLevel::eighth;
+inline constexpr FeatureLevel kBucketRestore = FeatureLevel::eighth;
+inline constexpr FeatureLevel kDistributedRepair = FeatureLevel::eighth;
+inline constexpr FeatureLevel kNodeMaintenance = FeatureLevel::eighth;
+inline constexpr FeatureLevel kReplicaReads = FeatureLevel::eighth;
 }  // namespace feature
 
 }  // namespace predastore

@@ -9,7 +9,12 @@ namespace predastore {
 
 using JobId = Strong<std::uint64_t, struct JobIdTag>;  // counted from 1
 
-enum class JobKind : std::uint8_t { rs_migrate = 1, rebalance = 2 };
+enum class JobKind : std::uint8_t {
+  rs_migrate = 1,
+  rebalance = 2,
+  lifecycle = 3,
+  bucket_restore = 4,
+};
 enum class JobState : std::uint8_t { running = 1, paused = 2, done = 3, failed = 4, cancelled = 5 };
 
 // How far a job is. `cursor` means something to its kind only: where a worker goes on.

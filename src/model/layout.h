@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "model/ids.h"
+#include "model/version.h"
 
 namespace predastore {
 
@@ -92,6 +93,18 @@ struct ObjectRecord {
   std::map<std::string, std::string> user_metadata;  // without x-amz-meta-
   std::vector<ObjectPart> parts;
   ObjectChecksum checksum;
+  // Both are set by the metadata. The id is empty if the bucket was never versioned. The position
+  // orders the versions of a key, and is opaque outside src/meta.
+  std::string version_id{};
+  std::string position{};
+  bool is_delete_marker = false;
+  ObjectLock lock{};
+
+  bool is_null_version() const { return version_id.empty() || version_id == kNullVersionId; }
+  // Selects this version in any later state of the bucket.
+  std::string version_selector() const {
+    return version_id.empty() ? std::string{kNullVersionId} : version_id;
+  }
   friend bool operator==(const ObjectRecord&, const ObjectRecord&) = default;
 };
 
@@ -113,6 +126,14 @@ struct BucketRecord {
   std::string region;
   Compression compression = Compression::by_default;
   std::uint64_t quota_bytes = 0;  // that objects and parts may have in all; 0: no limit
+  Versioning versioning = Versioning::never_enabled;
+  Incarnation history{};  // the key range of delete markers and noncurrent versions
+  bool has_foreign_version_ids = false;
+  bool has_object_lock = false;
+  DefaultRetention default_retention{};
+  LifecycleSummary lifecycle{};
+
+  bool was_versioned() const { return versioning != Versioning::never_enabled; }
   friend bool operator==(const BucketRecord&, const BucketRecord&) = default;
 };
 

@@ -47,6 +47,8 @@ const char* job_kind_name(JobKind kind) {
   switch (kind) {
     case JobKind::rs_migrate: return "rs-migrate";
     case JobKind::rebalance: return "rebalance";
+    case JobKind::lifecycle: return "lifecycle";
+    case JobKind::bucket_restore: return "bucket-restore";
   }
   return "unknown";
 }

@@ -34,6 +34,11 @@ Task<Result<BucketRecord>> BucketService::create_bucket_with(BucketRecord bucket
     if (!is_known) co_return no_documents();
   }
   while (bucket.incarnation.value() == 0) bucket.incarnation = Incarnation{env_.random.next_u64()};
+  if (bucket.has_object_lock) bucket.versioning = Versioning::enabled;
+  if (bucket.was_versioned()) {
+    PREDA_CO_CHECK(co_await require_level(feature::kVersioning, "Versioning", deadline.at));
+    bucket.history = Incarnation{env_.random.next_u64() | 1U};
+  }
   contexts_->forget(bucket.name);
   pb::CreateBucket request;
   *request.mutable_bucket() = to_message(bucket);
@@ -132,7 +137,8 @@ Task<Result<std::vector<BucketUse>>> BucketService::bucket_uses(std::uint32_t la
   for (const pb::NamedUse& named : found.uses()) {
     const pb::BucketUse& use = named.use();
     uses.push_back({named.bucket(), use.objects(), use.object_bytes(), use.part_bytes(),
-                    use.is_counting(), named.quota_bytes()});
+                    use.is_counting(), named.quota_bytes(), use.noncurrent_versions(),
+                    use.noncurrent_bytes(), use.delete_markers()});
   }
   co_return uses;
 }

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "meta/client/requests.h"
+#include "meta/client/version_ids.h"
 #include "meta/object_service.h"
 #include "meta/service/answers.h"
 
@@ -10,16 +11,22 @@ namespace predastore::meta {
 namespace {
 
 pb::GetObject get_object_query(const std::string& bucket, const std::string& key,
-                               std::uint64_t first_byte, std::uint64_t last_byte) {
+                               std::uint64_t first_byte, std::uint64_t last_byte,
+                               std::string version_id) {
   pb::GetObject query;
   query.set_bucket(bucket);
   query.set_key(key);
   query.set_first_byte(first_byte);
   query.set_last_byte(last_byte);
+  query.set_version_id(std::move(version_id));
   return query;
 }
 
 Task<Result<ObjectAndLayouts>> find_object(Client* client, pb::GetObject wanted, Instant deadline) {
+  if (!wanted.version_id().empty()) {
+    PREDA_CO_TRY(*wanted.mutable_version_id(),
+                 co_await version_id_to_send(client, wanted.version_id(), deadline));
+  }
   PREDA_CO_TRY(auto response, co_await client->fetch(std::move(wanted), deadline));
   ObjectAndLayouts found;
   PREDA_CO_TRY(found.record, from_message(response.object()));
@@ -35,24 +42,28 @@ Task<Result<ObjectAndLayouts>> find_object(Client* client, pb::GetObject wanted,
 
 Task<Result<ObjectAndLayouts>> ObjectService::get_object(std::string bucket, std::string key,
                                                          std::uint64_t first_byte,
-                                                         std::uint64_t last_byte,
-                                                         Instant deadline) {
-  pb::GetObject wanted = get_object_query(bucket, key, first_byte, last_byte);
+                                                         std::uint64_t last_byte, Instant deadline,
+                                                         std::string version_id) {
+  pb::GetObject wanted =
+      get_object_query(bucket, key, first_byte, last_byte, std::move(version_id));
   return find_object(this, std::move(wanted), deadline);
 }
 
 Task<Result<ObjectAndLayouts>> ObjectService::get_some_parts(std::string bucket, std::string key,
                                                              std::uint64_t first_byte,
                                                              std::uint64_t last_byte,
-                                                             Instant deadline) {
-  pb::GetObject wanted = get_object_query(bucket, key, first_byte, last_byte);
+                                                             Instant deadline,
+                                                             std::string version_id) {
+  pb::GetObject wanted =
+      get_object_query(bucket, key, first_byte, last_byte, std::move(version_id));
   wanted.set_some_parts(true);
   return find_object(this, std::move(wanted), deadline);
 }
 
 Task<Result<ObjectAndLayouts>> ObjectService::get_part(std::string bucket, std::string key,
-                                                       PartNumber number, Instant deadline) {
-  pb::GetObject wanted = get_object_query(bucket, key, 0, ~std::uint64_t{0});
+                                                       PartNumber number, Instant deadline,
+                                                       std::string version_id) {
+  pb::GetObject wanted = get_object_query(bucket, key, 0, ~std::uint64_t{0}, std::move(version_id));
   wanted.set_some_parts(true);
   wanted.set_part_number(number.value());
   return find_object(this, std::move(wanted), deadline);

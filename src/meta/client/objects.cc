@@ -3,6 +3,7 @@
 #include "base/codec.h"
 #include "base/text.h"
 #include "meta/client/requests.h"
+#include "meta/client/version_ids.h"
 #include "meta/client/write_contexts.h"
 #include "meta/object_service.h"
 #include "meta/service/answers.h"
@@ -76,8 +77,21 @@ Task<Result<WriteContext>> ObjectService::fetch_write_context(std::string bucket
 }
 
 Task<Result<ObjectRecord>> ObjectService::put_object(PutObject put, WriteDeadline deadline) {
+  if (put.record.lock != ObjectLock{}) {
+    PREDA_CO_CHECK(co_await require_level(feature::kObjectLock, "Object Lock", deadline.at));
+  }
+  put.record.version_id.clear();  // of a copy's source; apply assigns the new one
   const std::string bucket = put.bucket;
   auto answer = co_await submit(put_object_command(std::move(put)), std::move(deadline));
+  if (!answer) co_return contexts_->after_refusal(bucket, std::move(answer).error());
+  co_return from_message(*answer);
+}
+
+Task<Result<ObjectRecord>> ObjectService::insert_version(PutObject put, WriteDeadline deadline) {
+  const std::string bucket = put.bucket;
+  pb::InsertVersion request;
+  *request.mutable_put() = put_object_command(std::move(put));
+  auto answer = co_await submit(std::move(request), std::move(deadline));
   if (!answer) co_return contexts_->after_refusal(bucket, std::move(answer).error());
   co_return from_message(*answer);
 }
@@ -93,22 +107,27 @@ Task<Result<void>> ObjectService::delete_objects(std::string bucket, std::vector
 }
 
 Task<Result<void>> ObjectService::set_tagging(std::string bucket, std::string key,
-                                              std::string tagging, WriteDeadline deadline) {
+                                              std::string tagging, WriteDeadline deadline,
+                                              std::string version_id) {
   pb::SetTagging request;
+  PREDA_CO_TRY(*request.mutable_version_id(),
+               co_await version_id_to_send(this, std::move(version_id), deadline.at));
   request.set_bucket(std::move(bucket));
   request.set_key(std::move(key));
   request.set_tagging(std::move(tagging));
-  return submit(std::move(request), std::move(deadline));
+  co_return co_await submit(std::move(request), std::move(deadline));
 }
 
 Task<Result<void>> ObjectService::set_acl(SetObjectAcl change, WriteDeadline deadline) {
   pb::SetObjectAcl request;
+  PREDA_CO_TRY(*request.mutable_version_id(),
+               co_await version_id_to_send(this, std::move(change.version_id), deadline.at));
   request.set_bucket(std::move(change.bucket));
   request.set_key(std::move(change.key));
   request.set_acl(std::move(change.acl));
   request.set_expected_etag(std::move(change.expected_etag));
   request.set_expected_modified_ms(change.expected_modified_ms);
-  return submit(std::move(request), std::move(deadline));
+  co_return co_await submit(std::move(request), std::move(deadline));
 }
 
 Task<Result<void>> ObjectService::rename_object(RenameObject rename, WriteDeadline deadline) {
@@ -118,6 +137,9 @@ Task<Result<void>> ObjectService::rename_object(RenameObject rename, WriteDeadli
 // Ids order uploads of one key by the time they began, and cannot be guessed.
 Task<Result<UploadRecord>> ObjectService::create_upload(UploadRecord upload,
                                                         WriteDeadline deadline) {
+  if (upload.lock != ObjectLock{}) {
+    PREDA_CO_CHECK(co_await require_level(feature::kObjectLock, "Object Lock", deadline.at));
+  }
   if (upload.checksum_algorithm != ChecksumAlgorithm::none) {
     const FeatureLevel needed = info_of(upload.checksum_algorithm).feature_level;
     if (needed > FeatureLevel::first) {

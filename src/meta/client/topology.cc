@@ -4,6 +4,7 @@
 #include "base/codec.h"
 #include "meta/bootstrap.h"
 #include "meta/client/requests.h"
+#include "meta/client/version_ids.h"
 #include "meta/service/answers.h"
 #include "meta/topology_service.h"
 
@@ -56,6 +57,8 @@ Task<Result<JobRecord>> TopologyService::set_job_state(JobId id, JobState state,
 
 Task<Result<void>> TopologyService::move_parts(MoveParts move, Instant deadline) {
   pb::MoveParts request;
+  PREDA_CO_TRY(*request.mutable_version_id(),
+               co_await version_id_to_send(this, std::move(move.version_id), deadline));
   request.set_bucket(move.bucket);
   request.set_key(move.key);
   request.set_upload_id(move.upload_id);
@@ -68,7 +71,7 @@ Task<Result<void>> TopologyService::move_parts(MoveParts move, Instant deadline)
   }
   for (const ChunkLayout& layout : move.layouts) *request.add_layouts() = to_message(layout);
   request.set_write_epoch(move.write_epoch.value());
-  return submit(std::move(request), deadline);
+  co_return co_await submit(std::move(request), deadline);
 }
 
 // ---- nodes and rings

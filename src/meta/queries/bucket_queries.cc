@@ -102,7 +102,7 @@ Result<void> answer_bucket_uses(State& state, const pb::GetBucketUses& query, pb
   if (query.largest() > 0) {
     const std::size_t count = std::min<std::size_t>(query.largest(), found.size());
     const auto bytes = [](const pb::NamedUse& named) {
-      return named.use().object_bytes() + named.use().part_bytes();
+      return named.use().object_bytes() + named.use().noncurrent_bytes() + named.use().part_bytes();
     };
     const auto middle = found.begin() + static_cast<std::ptrdiff_t>(count);
     std::ranges::partial_sort(found, middle, std::ranges::greater{}, bytes);

@@ -1,12 +1,12 @@
+#include "meta/queries/listing.h"
+
 #include <algorithm>
 
 #include "meta/queries/queries.h"
+#include "meta/state/version_rows.h"
 
 namespace predastore::meta {
-namespace {
 
-// The common prefix that `key` falls under: up to and with the first delimiter after the prefix.
-// Empty: it falls under none.
 std::string common_prefix_of(std::string_view key, std::string_view prefix,
                              std::string_view delimiter) {
   if (delimiter.empty() || !key.starts_with(prefix)) return {};
@@ -17,13 +17,10 @@ std::string common_prefix_of(std::string_view key, std::string_view prefix,
 
 std::uint32_t entries_max(std::uint32_t asked) { return std::min(asked, kPageEntriesMax); }
 
-// Where the keys of a common prefix (or of all that begin with `text`) end.
 std::string behind(Incarnation incarnation, std::string_view text) {
   return keys::after_prefix(keys::object_prefix(incarnation, text));
 }
 
-// Where the names after `start_after` begin: behind the key itself, or behind the whole common
-// prefix that it is or lies in, for that one's name is not after it.
 std::string first_after(Incarnation incarnation, const std::string& prefix,
                         const std::string& delimiter, const std::string& start_after) {
   const std::string from_prefix = keys::object_prefix(incarnation, prefix);
@@ -34,10 +31,10 @@ std::string first_after(Incarnation incarnation, const std::string& prefix,
   return keys::after_prefix(keys::be64(incarnation.value()) + keys::terminated(start_after));
 }
 
-}  // namespace
-
-void list_objects(State& state, Incarnation incarnation, const pb::ListObjects& query,
+void list_objects(State& state, const BucketRecord& bucket, const pb::ListObjects& query,
                   pb::ObjectPage& page) {
+  const Incarnation incarnation = bucket.incarnation;
+  VersionRows rows{state, bucket};
   const std::uint32_t count_max = entries_max(query.max_entries());
   if (count_max == 0) return;
   const std::string within = keys::object_prefix(incarnation, query.prefix());
@@ -65,7 +62,7 @@ void list_objects(State& state, Incarnation incarnation, const pb::ListObjects& 
       continue;
     }
     pb::ListedObject* listed = page.add_objects();
-    if (!state.parse_listed(cursor.value(), *listed->mutable_object())) break;
+    if (!rows.parse_listed(cursor.value(), *listed->mutable_object())) break;
     bytes += key->size() + cursor.value().size();
     page.set_next_start_after(*key);
     listed->set_key(*std::move(key));

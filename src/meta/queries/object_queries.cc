@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "meta/queries/queries.h"
+#include "meta/state/part_scan.h"
+#include "meta/state/version_rows.h"
 
 namespace predastore::meta {
 namespace {
@@ -58,18 +60,21 @@ pb::GetObject bytes_of_part(pb::GetObject query, const pb::ObjectAnswer& found) 
   return query;
 }
 
-Result<void> all_of_object(State& state, const pb::GetObject& query, Incarnation incarnation,
+Result<void> all_of_object(State& state, const pb::GetObject& query, VersionRows& rows,
                            pb::ObjectAnswer& out) {
-  const auto record = state.find_object(incarnation, query.key());
-  if (!record) return make_error(ErrorCode::NotFound, kNoKey);
-  *out.mutable_object() = to_message(*record);
+  PREDA_TRY(const VersionRow row, rows.find_object(query.key(), query.version_id()));
+  PREDA_TRY(const StoredVersion version, rows.load(query.key(), row));
+  *out.mutable_object() = to_message(version.record);
   std::uint64_t begin = 0;  // of the part within the object
-  for (const ObjectPart& part : record->parts) {
+  for (const ObjectPart& part : version.record.parts) {
     const bool is_whole = part.is_inline() ? add_inline(state, part, query, out)
                                            : add_layouts(state, part, begin, query, out);
     if (!is_whole) {
       // Replaced and its garbage collected while we read, or there is something wrong with it.
-      if (state.find_object(incarnation, query.key()) == record)
+      const auto again = state.view().get(kObjects, row.row_key) == row.row_value
+                             ? rows.load(query.key(), row)
+                             : Result<StoredVersion>{ErrorCode::Unavailable};
+      if (again && again->record == version.record)
         state.view().fail(make_error(ErrorCode::Corruption, "a chunk has no layout"));
       return make_error(ErrorCode::Unavailable, "the object changed while it was looked up");
     }
@@ -78,11 +83,27 @@ Result<void> all_of_object(State& state, const pb::GetObject& query, Incarnation
   return {};
 }
 
+// See pb::GetObject::some_parts.
+Result<void> find_some_parts(State& state, const pb::GetObject& query, VersionRows& rows,
+                             pb::ObjectAnswer& out) {
+  PREDA_TRY(VersionRow row, rows.find_object(query.key(), query.version_id()));
+  out.set_has_some_parts(row.object.parts_elsewhere() > 0);
+  if (out.has_some_parts() && query.first_byte() <= query.last_byte()) {
+    PREDA_TRY(const std::string list, rows.load_part_list(query.key(), row));
+    const PartsWanted wanted{query.first_byte(), query.last_byte(), query.part_number()};
+    auto found = state.view().kept(find_parts(list, wanted));
+    if (!found) return *state.view().failure();
+    for (pb::Part& part : found->parts) *row.object.add_parts() = std::move(part);
+    out.set_parts_begin(found->begin_bytes);
+  }
+  *out.mutable_object() = std::move(row.object);
+  return {};
+}
+
 // Where an object has many parts, reading all of them takes longer than all the rest.
-Result<void> object_with_some_parts(State& state, pb::GetObject query, Incarnation incarnation,
+Result<void> object_with_some_parts(State& state, pb::GetObject query, VersionRows& rows,
                                     pb::ObjectAnswer& out) {
-  if (!state.find_some_parts(incarnation, query, out))
-    return make_error(ErrorCode::NotFound, kNoKey);
+  PREDA_CHECK(find_some_parts(state, query, rows, out));
   if (query.part_number() > 0 && out.has_some_parts()) query = bytes_of_part(query, out);
   std::uint64_t begin = out.parts_begin();
   for (const pb::Part& message : out.object().parts()) {
@@ -92,7 +113,7 @@ Result<void> object_with_some_parts(State& state, pb::GetObject query, Incarnati
     // Replaced a moment ago, perhaps; the whole record tells.
     if (!is_whole) {
       out.Clear();
-      return all_of_object(state, query, incarnation, out);
+      return all_of_object(state, query, rows, out);
     }
     begin += part.size_bytes;
   }
@@ -111,13 +132,14 @@ Result<UploadRecord> find_upload(State& state, const Query& query) {
 
 Result<void> answer_object(State& state, const pb::GetObject& query, pb::ObjectAnswer& out) {
   PREDA_TRY(const BucketRecord found, find_bucket(state, query.bucket()));
-  return query.some_parts() ? object_with_some_parts(state, query, found.incarnation, out)
-                            : all_of_object(state, query, found.incarnation, out);
+  VersionRows rows{state, found};
+  return query.some_parts() ? object_with_some_parts(state, query, rows, out)
+                            : all_of_object(state, query, rows, out);
 }
 
 Result<void> answer_object_page(State& state, const pb::ListObjects& query, pb::ObjectPage& out) {
   PREDA_TRY(const BucketRecord found, find_bucket(state, query.bucket()));
-  list_objects(state, found.incarnation, query, out);
+  list_objects(state, found, query, out);
   return {};
 }
 

@@ -31,7 +31,7 @@ bool answer_at_once(kv::KeyValueStore& store, StateCache& cache, const pb::Query
 Compression default_compression(const pb::System& system);
 
 // One page each. A bounded scan: what lies below a common prefix is skipped, never read.
-void list_objects(State& state, Incarnation incarnation, const pb::ListObjects& query,
+void list_objects(State& state, const BucketRecord& bucket, const pb::ListObjects& query,
                   pb::ObjectPage& page);
 pb::UploadPage list_uploads(State& state, Incarnation incarnation, const pb::ListUploads& query);
 

@@ -51,6 +51,17 @@ std::string unknown_in(std::string_view bytes) {
   return "an entry with fields";
 }
 
+// A leader whose clock is behind must not backdate objects: they would expire or unlock early.
+void advance_time(Transaction& txn, const pb::Entry& entry) {
+  txn.system.set_log_time_ms(std::max(txn.system.log_time_ms(), entry.log_time_ms()));
+  if (entry.is_time_agreed()) {
+    txn.system.set_agreed_time_ms(entry.time_ms());
+    txn.system.set_agreed_log_time_ms(txn.system.log_time_ms());
+  }
+  txn.time_ms = entry.time_ms();
+  if (txn.safe_time_ms() != 0) txn.time_ms = std::max(txn.time_ms, txn.safe_time_ms());
+}
+
 template <class Response>
 Result<pb::Answer> to_answer(Result<Response> response) {
   if (!response) return std::move(response).error();
@@ -85,8 +96,7 @@ Result<std::string> Applier::apply(std::string_view bytes) {
   // A field that is passed over would make another state here than where it is known.
   if (has_unknown_fields(entry) || entry.ByteSizeLong() != bytes.size())
     return unknown(unknown_in(bytes));
-  txn_.time_ms = entry.time_ms();
-  txn_.system.set_log_time_ms(std::max(txn_.system.log_time_ms(), entry.log_time_ms()));
+  advance_time(txn_, entry);
   pb::EntryAnswer answers;
   answers.set_log_time_ms(txn_.system.log_time_ms());
   for (pb::Proposal& proposal : *entry.mutable_proposals()) {

@@ -2,7 +2,7 @@
 #include <set>
 
 #include "base/codec.h"
-#include "meta/state/transaction.h"
+#include "meta/state/versions.h"
 
 namespace predastore::meta {
 namespace {
@@ -15,15 +15,15 @@ std::string text_of(const ObjectId& id) { return std::string{as_text(id.span())}
 // were read: one that was replaced since is left alone, and the new ids are nobody's.
 Result<void> apply_move_parts(Transaction& txn, pb::MoveParts& command) {
   const Incarnation incarnation{command.incarnation()};
-  PREDA_CHECK(find_bucket(txn.state, command.bucket(), incarnation));
+  PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket(), incarnation));
   PREDA_CHECK(check_write_epoch(txn, command.write_epoch()));
-  std::optional<ObjectRecord> object;
+  Versions versions{txn, bucket};
+  std::optional<StoredVersion> object;
   std::vector<PartRecord> stored;
   std::vector<ObjectPart*> owned;
   if (command.upload_id().empty()) {
-    object = txn.state.find_object(incarnation, command.key());
-    if (!object) return make_error(ErrorCode::NotFound, kNoKey);
-    for (ObjectPart& part : object->parts) owned.push_back(&part);
+    PREDA_TRY(object, versions.find_object(command.key(), command.version_id()));
+    for (ObjectPart& part : object->record.parts) owned.push_back(&part);
   } else {
     if (!txn.state.find_upload(incarnation, command.key(), command.upload_id()))
       return make_error(ErrorCode::NotFound, kNoUpload);
@@ -47,7 +47,7 @@ Result<void> apply_move_parts(Transaction& txn, pb::MoveParts& command) {
   }
   PREDA_TRY(const auto layouts, new_layouts(txn, after, command.layouts(), command.write_epoch()));
   if (object) {
-    txn.state.put_object(command.key(), *object);
+    versions.update(command.key(), *object);
   } else {
     for (const PartRecord& record : stored) {
       if (changed.contains(&record.part))

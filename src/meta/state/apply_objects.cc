@@ -2,7 +2,7 @@
 
 #include "digest/hash.h"
 #include "meta/precondition.h"
-#include "meta/state/transaction.h"
+#include "meta/state/versions.h"
 #include "model/limits.h"
 
 namespace predastore::meta {
@@ -69,13 +69,45 @@ Result<void> check_inline(Transaction& txn, const ObjectRecord& record, const st
 }
 
 // An empty value removes the header.
-void set_header(Transaction& txn, const std::string& key, const ObjectRecord& current,
-                const char* name, const std::string& value) {
-  ObjectRecord record = current;
+void set_header(ObjectRecord& record, const char* name, const std::string& value) {
   record.headers.erase(name);
   if (!value.empty()) record.headers[name] = value;
-  txn.state.erase_object(key, current);
-  txn.state.put_object(key, record);
+}
+
+// Checks and stores the data of a PutObject. `store` decides which version it becomes.
+template <class Store>
+Result<pb::Object> put_with_data(Transaction& txn, const BucketRecord& bucket,
+                                 pb::PutObject& command, ObjectRecord record, Store store) {
+  PREDA_CHECK(check_write_epoch(txn, command.write_epoch()));
+  std::uint64_t size_bytes = 0;
+  for (const ObjectPart& part : record.parts) size_bytes += part.size_bytes;
+  if (size_bytes != record.size_bytes)
+    return make_error(ErrorCode::InvalidArgument, "the parts do not add up to the object");
+  Versions versions{txn, bucket};
+  if (bucket.quota_bytes > 0) {
+    const bool replaces = record.is_null_version();
+    PREDA_CHECK(check_quota(txn, bucket, size_bytes,
+                            replaces ? versions.bytes_replaced_by_write(command.key()) : 0));
+  }
+  const bool is_inline = record.parts.size() == 1 && record.parts.front().is_inline();
+  if (is_inline || !command.inline_bytes().empty()) {
+    PREDA_CHECK(check_inline(txn, record, command.inline_bytes()));
+    if (command.layouts_size() > 0)
+      return make_error(ErrorCode::InvalidArgument, "layouts of no part");
+    PREDA_TRY(const ObjectRecord stored, store(versions, std::move(record)));
+    txn.state.put_inline(stored.parts.front().object_id,
+                         std::move(*command.mutable_inline_bytes()));
+    return to_message(stored);
+  }
+  PREDA_TRY(const auto layouts,
+            new_layouts(txn, record.parts, command.layouts(), command.write_epoch()));
+  PREDA_TRY(const ObjectRecord stored, store(versions, std::move(record)));
+  put_new_layouts(txn, layouts);
+  return to_message(stored);
+}
+
+std::optional<ObjectRecord> record_of(const std::optional<StoredVersion>& version) {
+  return version ? std::optional{version->record} : std::nullopt;
 }
 
 }  // namespace
@@ -96,63 +128,36 @@ Result<pb::Object> apply_put_object(Transaction& txn, pb::PutObject& command) {
   PREDA_TRY(ObjectRecord record, from_message(command.object()));
   PREDA_TRY(const BucketRecord bucket,
             find_bucket(txn.state, command.bucket(), record.incarnation));
-  PREDA_CHECK(check_write_epoch(txn, command.write_epoch()));
-  std::uint64_t size_bytes = 0;
-  for (const ObjectPart& part : record.parts) size_bytes += part.size_bytes;
-  if (size_bytes != record.size_bytes)
-    return make_error(ErrorCode::InvalidArgument, "the parts do not add up to the object");
-  if (bucket.quota_bytes > 0) {
-    const auto replaced = txn.state.find_object(record.incarnation, command.key());
-    PREDA_CHECK(check_quota(txn, bucket, size_bytes, replaced ? replaced->size_bytes : 0));
-  }
-  const bool is_inline = record.parts.size() == 1 && record.parts.front().is_inline();
-  if (is_inline || !command.inline_bytes().empty()) {
-    PREDA_CHECK(check_inline(txn, record, command.inline_bytes()));
-    if (command.layouts_size() > 0)
-      return make_error(ErrorCode::InvalidArgument, "layouts of no part");
-    const ObjectId object_id = record.parts.front().object_id;
-    PREDA_TRY(pb::Object stored, store_object(txn, command.key(), std::move(record),
-                                              from_message(command.precondition())));
-    txn.state.put_inline(object_id, std::move(*command.mutable_inline_bytes()));
-    return stored;
-  }
-  PREDA_TRY(const auto layouts,
-            new_layouts(txn, record.parts, command.layouts(), command.write_epoch()));
-  PREDA_TRY(pb::Object stored, store_object(txn, command.key(), std::move(record),
-                                            from_message(command.precondition())));
-  put_new_layouts(txn, layouts);
-  return stored;
+  record.version_id.clear();
+  record.is_delete_marker = false;
+  const Precondition precondition = from_message(command.precondition());
+  return put_with_data(txn, bucket, command, std::move(record),
+                       [&](Versions& versions, ObjectRecord checked) {
+                         return versions.add(command.key(), std::move(checked), precondition);
+                       });
 }
 
-Result<pb::Object> store_object(Transaction& txn, const std::string& key, ObjectRecord record,
-                                const Precondition& precondition) {
-  if (key.empty()) return make_error(ErrorCode::InvalidArgument, "an empty key");
-  const auto current = txn.state.find_object(record.incarnation, key);
-  PREDA_CHECK(check_precondition(current, precondition));
-  record.last_modified_ms = txn.time_ms;
-  if (current) {
-    record.last_modified_ms = overwrite_time_ms(txn, current->last_modified_ms);
-    txn.state.erase_object(key, *current);
-    release(txn, current->parts);
-  } else {
-    txn.system.set_object_count(txn.system.object_count() + 1);
+Result<pb::Object> apply_insert_version(Transaction& txn, pb::InsertVersion& command) {
+  pb::PutObject& put = *command.mutable_put();
+  PREDA_TRY(ObjectRecord record, from_message(put.object()));
+  PREDA_TRY(BucketRecord bucket, find_bucket(txn.state, put.bucket(), record.incarnation));
+  if (!bucket.has_foreign_version_ids && !put.object().version_id().empty() &&
+      !record.is_null_version()) {
+    bucket.has_foreign_version_ids = true;
+    txn.state.put_bucket(bucket);
   }
-  txn.state.put_object(key, record);
-  count_object(txn, key, current ? &*current : nullptr, &record);
-  return to_message(record);
+  return put_with_data(txn, bucket, put, std::move(record),
+                       [&](Versions& versions, ObjectRecord checked) {
+                         return versions.insert(put.key(), std::move(checked));
+                       });
 }
 
 Result<void> apply_delete_objects(Transaction& txn, pb::DeleteObjects& command) {
   PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
   const Precondition precondition = from_message(command.precondition());
+  Versions versions{txn, bucket};
   for (const std::string& key : command.keys()) {
-    const auto current = txn.state.find_object(bucket.incarnation, key);
-    PREDA_CHECK(check_precondition(current, precondition));
-    if (!current) continue;
-    txn.state.erase_object(key, *current);
-    release(txn, current->parts);
-    count_object(txn, key, &*current, nullptr);
-    txn.system.set_object_count(txn.system.object_count() - 1);
+    PREDA_CHECK(versions.delete_key(key, precondition));
   }
   return {};
 }
@@ -163,6 +168,7 @@ Result<void> apply_rename_object(Transaction& txn, pb::RenameObject& command) {
   PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
   if (command.key().empty() || command.source().empty())
     return make_error(ErrorCode::InvalidArgument, "an empty key");
+  if (bucket.was_versioned()) return make_error(ErrorCode::Conflict, kBucketState);
   const std::string token_key =
       keys::completed(bucket.incarnation, "rename " + command.client_token());
   const std::string hash = hash_of(command);
@@ -171,25 +177,20 @@ Result<void> apply_rename_object(Transaction& txn, pb::RenameObject& command) {
     if (done && done->request_hash() == hash) return {};
     if (done) return make_error(ErrorCode::InvalidArgument, kClientToken);
   }
-  const auto source = txn.state.find_object(bucket.incarnation, command.source());
-  if (!source) return make_error(ErrorCode::NotFound, kNoKey);
-  PREDA_CHECK(check_rename_condition(source, command.source_condition()));
-  const auto target = txn.state.find_object(bucket.incarnation, command.key());
-  PREDA_CHECK(check_rename_condition(target, command.condition()));
+  Versions versions{txn, bucket};
+  PREDA_TRY(StoredVersion moved, versions.find_object(command.source(), {}));
+  PREDA_CHECK(check_rename_condition(moved.record, command.source_condition()));
+  PREDA_TRY(const auto target, versions.find(command.key(), {}));
+  PREDA_CHECK(check_rename_condition(record_of(target), command.condition()));
   if (command.key() != command.source()) {
-    txn.state.erase_object(command.source(), *source);
-    ObjectRecord moved = *source;
     if (target) {
+      const std::int64_t replaced_ms = target->record.last_modified_ms;
       if (txn.has_reached(feature::kLaterOverwriteTime) &&
-          moved.last_modified_ms / 1000 <= target->last_modified_ms / 1000)
-        moved.last_modified_ms = overwrite_time_ms(txn, target->last_modified_ms);
-      txn.state.erase_object(command.key(), *target);
-      release(txn, target->parts);
-      txn.system.set_object_count(txn.system.object_count() - 1);
+          moved.record.last_modified_ms / 1000 <= replaced_ms / 1000)
+        moved.record.last_modified_ms = overwrite_time_ms(txn, replaced_ms);
+      PREDA_CHECK(versions.remove(command.key(), *target));
     }
-    txn.state.put_object(command.key(), moved);
-    count_object(txn, command.source(), &*source, nullptr);
-    count_object(txn, command.key(), target ? &*target : nullptr, &moved);
+    versions.rename(command.source(), command.key(), moved);
   }
   if (!command.client_token().empty()) {
     pb::CompletedUpload done;
@@ -214,20 +215,22 @@ Result<void> apply_hold_garbage(Transaction& txn, pb::HoldGarbage& command) {
 // of its bytes.
 Result<void> apply_set_tagging(Transaction& txn, pb::SetTagging& command) {
   PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
-  const auto current = txn.state.find_object(bucket.incarnation, command.key());
-  if (!current) return make_error(ErrorCode::NotFound, kNoKey);
-  set_header(txn, command.key(), *current, kTaggingHeader, command.tagging());
+  Versions versions{txn, bucket};
+  PREDA_TRY(StoredVersion version, versions.find_object(command.key(), command.version_id()));
+  set_header(version.record, kTaggingHeader, command.tagging());
+  versions.update(command.key(), version);
   return {};
 }
 
 Result<void> apply_set_object_acl(Transaction& txn, pb::SetObjectAcl& command) {
   PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
-  const auto current = txn.state.find_object(bucket.incarnation, command.key());
-  if (!current) return make_error(ErrorCode::NotFound, kNoKey);
-  if (current->etag != command.expected_etag() ||
-      current->last_modified_ms != command.expected_modified_ms())
+  Versions versions{txn, bucket};
+  PREDA_TRY(StoredVersion version, versions.find_object(command.key(), command.version_id()));
+  if (version.record.etag != command.expected_etag() ||
+      version.record.last_modified_ms != command.expected_modified_ms())
     return make_error(ErrorCode::Conflict, "the object was replaced");
-  set_header(txn, command.key(), *current, kAclHeader, command.acl());
+  set_header(version.record, kAclHeader, command.acl());
+  versions.update(command.key(), version);
   return {};
 }
 

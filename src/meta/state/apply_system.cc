@@ -2,6 +2,7 @@
 #include "meta/administration.h"
 #include "meta/settings.h"
 #include "meta/state/transaction.h"
+#include "meta/state/version_rows.h"
 #include "model/limits.h"
 
 namespace predastore::meta {
@@ -136,6 +137,9 @@ Result<pb::Bucket> apply_create_bucket(Transaction& txn, pb::CreateBucket& comma
       bucket.rs.parity_shards > kParityShardsMax)
     return make_error(ErrorCode::InvalidArgument, "the RS scheme of a bucket");
   if (txn.state.find_bucket(bucket.name)) return make_error(ErrorCode::AlreadyExists, kNoBucket);
+  if (bucket.was_versioned() != (bucket.history.value() != 0) ||
+      (bucket.has_object_lock && bucket.versioning != Versioning::enabled))
+    return make_error(ErrorCode::InvalidArgument, "inconsistent versioning state of a new bucket");
   bucket.created_ms = txn.time_ms;
   for (const pb::Pair& document : command.documents()) {
     PREDA_CHECK(put_document(txn, bucket.incarnation, document.key(), document.value()));
@@ -148,7 +152,7 @@ Result<pb::Bucket> apply_create_bucket(Transaction& txn, pb::CreateBucket& comma
 
 Result<void> apply_delete_bucket(Transaction& txn, pb::DeleteBucket& command) {
   PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
-  if (txn.state.has_objects(bucket.incarnation))
+  if (!VersionRows{txn.state, bucket}.is_empty())
     return make_error(ErrorCode::Conflict, "the bucket holds objects");
   // As AWS has it, uploads under way do not keep a bucket. There may be many: ticks abort them.
   if (txn.state.has_uploads(bucket.incarnation))

@@ -3,7 +3,8 @@
 
 #include "base/text.h"
 #include "digest/hash.h"
-#include "meta/state/transaction.h"
+#include "meta/state/locks.h"
+#include "meta/state/versions.h"
 
 namespace predastore::meta {
 namespace {
@@ -29,6 +30,7 @@ Result<ObjectRecord> assemble(Transaction& txn, const pb::CompleteUpload& comman
   record.incarnation = upload.incarnation;
   record.headers = upload.headers;
   record.user_metadata = upload.user_metadata;
+  record.lock = upload.lock;
   PREDA_TRY(record.checksum, from_message(command.checksum()));
   digest::Md5 md5;
   std::uint32_t last_number = 0;
@@ -70,6 +72,7 @@ Result<pb::Upload> apply_create_upload(Transaction& txn, pb::CreateUpload& comma
     return make_error(ErrorCode::NotFound, kNoBucket);
   if (upload.key.empty() || upload.upload_id.empty() || upload.upload_id.size() > kUploadIdMaxBytes)
     return make_error(ErrorCode::InvalidArgument, "key or id of an upload");
+  PREDA_CHECK(check_new_lock(bucket, upload.lock));
   upload.incarnation = bucket.incarnation;
   upload.initiated_ms = txn.time_ms;
   if (txn.state.find_upload(upload.incarnation, upload.key, upload.upload_id))
@@ -96,8 +99,8 @@ Result<pb::StoredPart> apply_put_part(Transaction& txn, pb::PutPart& command) {
   BucketRecord allowance = bucket;
   if (bucket.quota_bytes > 0 && txn.has_reached(feature::kPartQuotaCredit)) {
     // Completing the upload frees the object that it replaces, so its parts may use that space.
-    if (const auto replaced = txn.state.find_object(bucket.incarnation, command.key()))
-      allowance.quota_bytes += std::min(replaced->size_bytes, ~bucket.quota_bytes);  // saturates
+    const std::uint64_t replaced = Versions{txn, bucket}.bytes_replaced_by_write(command.key());
+    allowance.quota_bytes += std::min(replaced, ~bucket.quota_bytes);  // saturates
   }
   PREDA_CHECK(
       check_quota(txn, allowance, record.part.size_bytes, current ? current->part.size_bytes : 0));
@@ -129,13 +132,15 @@ Result<pb::Object> apply_complete_upload(Transaction& txn, pb::CompleteUpload& c
        txn.state.parts_after(bucket.incarnation, upload->upload_id, 0, kPartNumberMax)) {
     if (!named.contains(part.part.part_number)) left_over.push_back(std::move(part.part));
   }
-  PREDA_TRY(pb::Object stored, store_object(txn, command.key(), std::move(record),
-                                            from_message(command.precondition())));
+  Versions versions{txn, bucket};
+  PREDA_TRY(ObjectRecord added,
+            versions.add(command.key(), std::move(record), from_message(command.precondition())));
   txn.state.erase_upload(*upload);
   uncount_parts(txn, *upload, left_over);
   release(txn, left_over);
 
-  stored.clear_parts();
+  added.parts.clear();
+  pb::Object stored = to_message(added);
   pb::CompletedUpload completed;
   completed.set_request_hash(hash_of(command));
   *completed.mutable_object() = stored;

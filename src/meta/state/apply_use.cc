@@ -12,6 +12,11 @@ std::uint64_t changed(std::uint64_t now, std::uint64_t added, std::uint64_t remo
   return now + added - std::min(removed, now + added);
 }
 
+std::uint64_t plus(std::uint64_t now, std::int64_t change) {
+  return change < 0 ? changed(now, 0, static_cast<std::uint64_t>(-change))
+                    : now + static_cast<std::uint64_t>(change);
+}
+
 std::optional<BucketRecord> bucket_after(Transaction& txn, const std::string& name) {
   Cursor cursor{txn.state.view(), kBuckets};
   cursor.seek(name.empty() ? std::string{} : name + '\0');
@@ -41,10 +46,10 @@ bool count_bucket(Transaction& txn, Incarnation incarnation, std::size_t& left) 
     return last;
   };
   use->set_counted_objects(next(kObjects, use->counted_objects(), [&](std::string_view value) {
-    pb::Object object;
-    if (!txn.state.parse_listed(value, object)) return;
+    const auto object = txn.state.view().decode<pb::Object>(value);
+    if (!object) return;
     use->set_objects(use->objects() + 1);
-    use->set_object_bytes(use->object_bytes() + object.size_bytes());
+    use->set_object_bytes(use->object_bytes() + object->size_bytes());
   }));
   use->set_counted_parts(next(kParts, use->counted_parts(), [&](std::string_view value) {
     const auto part = txn.state.view().decode<pb::StoredPart>(value);
@@ -66,17 +71,30 @@ void begin_use(Transaction& txn, Incarnation incarnation) {
   if (txn.has_reached(feature::kBucketUsage)) txn.state.put_use(incarnation, pb::BucketUse{});
 }
 
-// While what was there before is being counted, only what lies up to the last record that was
-// looked at is in the count; the rest is found when it is its turn.
-void count_object(Transaction& txn, const std::string& key, const ObjectRecord* before,
-                  const ObjectRecord* after) {
-  const Incarnation incarnation = after != nullptr ? after->incarnation : before->incarnation;
+void begin_history_use(Transaction& txn, Incarnation incarnation) {
+  if (txn.state.find_use(incarnation)) return;
+  pb::BucketUse use;
+  use.set_is_counting(true);
+  txn.state.put_use(incarnation, std::move(use));
+}
+
+// While older objects are being counted, the current objects beyond the cursor are left to
+// CountUse.
+void count_versions(Transaction& txn, Incarnation incarnation, const std::string& key,
+                    const UsageChange& change) {
+  if (!change.has_current && !change.has_history) return;
+  txn.system.set_object_count(plus(txn.system.object_count(), change.objects));
   auto use = txn.state.find_use(incarnation);
   if (!use) return;
-  if (use->is_counting() && keys::object(incarnation, key) > use->counted_objects()) return;
-  use->set_objects(changed(use->objects(), after != nullptr ? 1 : 0, before != nullptr ? 1 : 0));
-  use->set_object_bytes(changed(use->object_bytes(), after != nullptr ? after->size_bytes : 0,
-                                before != nullptr ? before->size_bytes : 0));
+  if (!use->is_counting() || keys::object(incarnation, key) <= use->counted_objects()) {
+    use->set_objects(plus(use->objects(), change.objects));
+    use->set_object_bytes(plus(use->object_bytes(), change.object_bytes));
+  } else if (!change.has_history) {
+    return;
+  }
+  use->set_noncurrent_versions(plus(use->noncurrent_versions(), change.noncurrent_versions));
+  use->set_noncurrent_bytes(plus(use->noncurrent_bytes(), change.noncurrent_bytes));
+  use->set_delete_markers(plus(use->delete_markers(), change.delete_markers));
   txn.state.put_use(incarnation, *std::move(use));
 }
 
@@ -111,8 +129,8 @@ Result<void> check_quota(Transaction& txn, const BucketRecord& bucket, std::uint
   if (bucket.quota_bytes == 0 || added_bytes <= replaced_bytes) return {};
   const auto use = txn.state.find_use(bucket.incarnation);
   if (!use || use->is_counting()) return {};
-  const std::uint64_t grown =
-      use->object_bytes() + use->part_bytes() + (added_bytes - replaced_bytes);
+  const std::uint64_t grown = use->object_bytes() + use->noncurrent_bytes() + use->part_bytes() +
+                              (added_bytes - replaced_bytes);
   if (grown <= bucket.quota_bytes) return {};
   return make_error(ErrorCode::NoSpace, kQuotaDetail);
 }

@@ -30,6 +30,13 @@ std::unique_ptr<kv::Iterator> BatchedStore::iterate(kv::Family family) {
   return store_.iterate(family);
 }
 
+std::unique_ptr<kv::Iterator> BatchedStore::iterate_before(kv::Family family,
+                                                           std::string_view end) {
+  if (const auto committed = commit(); !committed)
+    return std::make_unique<kv::FailedIterator>(committed.error());
+  return store_.iterate_before(family, end);
+}
+
 Result<void> BatchedStore::flush() {
   PREDA_CHECK(commit());
   return store_.flush();

@@ -21,6 +21,7 @@ class BatchedStore final : public kv::KeyValueStore {
   Result<void> take(kv::Batch batch);  // the same without a copy
   // Of a walk the store has to know everything: commits first.
   std::unique_ptr<kv::Iterator> iterate(kv::Family family) override;
+  std::unique_ptr<kv::Iterator> iterate_before(kv::Family family, std::string_view end) override;
   Result<void> flush() override;
   // Atomic, like all batches. What was kept is forgotten.
   Result<void> commit();

@@ -51,7 +51,9 @@ Result<pb::Job> add_job(Transaction& txn, JobKind kind, const std::string& argum
 }  // namespace
 
 Result<pb::Job> apply_start_job(Transaction& txn, pb::StartJob& command) {
-  if (command.kind() == 0 || command.kind() > static_cast<std::uint32_t>(JobKind::rebalance) ||
+  const JobKind last_kind =
+      txn.has_reached(feature::kBucketRestore) ? JobKind::bucket_restore : JobKind::rebalance;
+  if (command.kind() == 0 || command.kind() > static_cast<std::uint32_t>(last_kind) ||
       command.argument().size() > kArgumentMaxBytes)
     return refused("a job that this build does not know");
   return add_job(txn, static_cast<JobKind>(command.kind()), command.argument(), kJobsActiveMax);

@@ -19,6 +19,10 @@ constexpr char kEscape = '\0';
 constexpr char kEscapedZero = '\xFF';
 constexpr char kEnd = '\x01';
 constexpr std::uint64_t kCurrentVersion = 0;
+
+std::string history_key(Incarnation history, std::string_view key, HistoryRow kind) {
+  return be64(history.value()) + terminated(key) + static_cast<char>(kind);
+}
 }  // namespace
 
 std::string escape(std::string_view text) {
@@ -80,6 +84,28 @@ std::optional<std::string> object_name(std::string_view encoded) {
   if (encoded.size() < sizeof(std::uint64_t)) return std::nullopt;
   encoded.remove_prefix(sizeof(std::uint64_t));
   return take_terminated(encoded);
+}
+
+std::string version_parts(Incarnation incarnation, std::string_view key,
+                          std::string_view position) {
+  return be64(incarnation.value()) + terminated(key).append(position);
+}
+std::string current_marker(Incarnation history, std::string_view key) {
+  return history_key(history, key, HistoryRow::current_marker);
+}
+std::string noncurrent(Incarnation history, std::string_view key, std::string_view position) {
+  std::string encoded = history_key(history, key, HistoryRow::noncurrent);
+  for (const char byte : position) encoded.push_back(static_cast<char>(~byte));
+  return encoded;
+}
+std::string version_alias(Incarnation history, std::string_view key, std::string_view version_id) {
+  return history_key(history, key, HistoryRow::alias).append(version_id);
+}
+std::optional<HistoryRow> history_row(std::string_view encoded) {
+  if (encoded.size() < sizeof(std::uint64_t)) return std::nullopt;
+  encoded.remove_prefix(sizeof(std::uint64_t));
+  if (!take_terminated(encoded) || encoded.empty()) return std::nullopt;
+  return static_cast<HistoryRow>(encoded.front());
 }
 
 std::string upload(Incarnation incarnation, std::string_view key, std::string_view upload_id) {

@@ -45,10 +45,20 @@ std::string after_prefix(std::string prefix);
 
 std::string be64(std::uint64_t value);
 
-// objects, object_parts: incarnation, key, version (0: the current one; older ones follow it).
+// objects, object_parts: incarnation, key, eight zero bytes.
 std::string object_prefix(Incarnation incarnation, std::string_view key_prefix);
 std::string object(Incarnation incarnation, std::string_view key);
 std::optional<std::string> object_name(std::string_view encoded);
+
+// object_parts of a version other than the null version: incarnation, key, position.
+std::string version_parts(Incarnation incarnation, std::string_view key, std::string_view position);
+// objects, in the history range of a versioned bucket: history, key, one of these kinds, and more.
+enum class HistoryRow : char { current_marker = 0, noncurrent = 1, alias = 2 };
+std::string current_marker(Incarnation history, std::string_view key);
+// The position is inverted, so that the newest version is first.
+std::string noncurrent(Incarnation history, std::string_view key, std::string_view position);
+std::string version_alias(Incarnation history, std::string_view key, std::string_view version_id);
+std::optional<HistoryRow> history_row(std::string_view encoded);
 
 // uploads: incarnation, key, upload id.
 std::string upload(Incarnation incarnation, std::string_view key, std::string_view upload_id);

@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "base/build_name.h"
+#include "meta/state/position.h"
 #include "model/compression.h"
 
 namespace predastore::meta {
@@ -32,6 +33,12 @@ Error broken(const char* what) { return make_error(ErrorCode::Corruption, what);
 Result<RsConfig> rs_from(std::uint32_t data, std::uint32_t parity) {
   if (data > 255 || parity > 255) return broken("an RS scheme out of range");
   return RsConfig{static_cast<std::uint8_t>(data), static_cast<std::uint8_t>(parity)};
+}
+
+Result<RetentionMode> retention_mode_from(std::uint32_t number) {
+  if (number > static_cast<std::uint32_t>(RetentionMode::compliance))
+    return broken("unknown retention mode");
+  return static_cast<RetentionMode>(number);
 }
 
 }  // namespace
@@ -79,6 +86,42 @@ Result<ObjectPart> from_message(const pb::Part& message) {
   return part;
 }
 
+pb::ObjectLock to_message(const ObjectLock& lock) {
+  pb::ObjectLock message;
+  message.set_mode(static_cast<std::uint32_t>(lock.retention.mode));
+  message.set_retain_until_ms(lock.retention.until_ms);
+  message.set_legal_hold(static_cast<std::uint32_t>(lock.legal_hold));
+  return message;
+}
+Result<ObjectLock> from_message(const pb::ObjectLock& message) {
+  PREDA_TRY(const RetentionMode mode, retention_mode_from(message.mode()));
+  if (message.legal_hold() > static_cast<std::uint32_t>(LegalHold::on))
+    return broken("unknown legal hold status");
+  return ObjectLock{{mode, message.retain_until_ms()},
+                    static_cast<LegalHold>(message.legal_hold())};
+}
+
+pb::DefaultRetention to_message(const DefaultRetention& retention) {
+  pb::DefaultRetention message;
+  message.set_mode(static_cast<std::uint32_t>(retention.mode));
+  message.set_days(retention.days);
+  message.set_years(retention.years);
+  return message;
+}
+Result<DefaultRetention> from_message(const pb::DefaultRetention& message) {
+  PREDA_TRY(const RetentionMode mode, retention_mode_from(message.mode()));
+  return DefaultRetention{mode, message.days(), message.years()};
+}
+
+// Unused fields stay unset, so that objects without versions are encoded as in earlier releases.
+void set_version_fields(const ObjectRecord& record, pb::Object& message) {
+  if (record.version_id.empty()) return;
+  message.set_position(record.position);
+  if (position::from_id(record.version_id) != record.position)
+    message.set_version_id(record.version_id);
+  message.set_is_delete_marker(record.is_delete_marker);
+}
+
 pb::Object to_message(const ObjectRecord& record) {
   pb::Object message;
   message.set_version(kRecordVersion);
@@ -90,6 +133,8 @@ pb::Object to_message(const ObjectRecord& record) {
   set_pairs(record.user_metadata, message.mutable_user_metadata());
   for (const ObjectPart& part : record.parts) *message.add_parts() = to_message(part);
   *message.mutable_checksum() = to_message(record.checksum);
+  set_version_fields(record, message);
+  if (record.lock != ObjectLock{}) *message.mutable_lock() = to_message(record.lock);
   return message;
 }
 Result<ObjectRecord> from_message(const pb::Object& message) {
@@ -106,6 +151,13 @@ Result<ObjectRecord> from_message(const pb::Object& message) {
     record.parts.push_back(std::move(decoded));
   }
   PREDA_TRY(record.checksum, from_message(message.checksum()));
+  if (!message.position().empty() && message.position().size() != position::kBytes)
+    return broken("invalid version position");
+  record.position = message.position();
+  record.version_id =
+      message.version_id().empty() ? position::to_id(record.position) : message.version_id();
+  record.is_delete_marker = message.is_delete_marker();
+  PREDA_TRY(record.lock, from_message(message.lock()));
   return record;
 }
 
@@ -127,6 +179,14 @@ pb::Bucket to_message(const BucketRecord& record) {
   message.set_region(record.region);
   message.set_compression(static_cast<std::uint32_t>(record.compression));
   message.set_quota_bytes(record.quota_bytes);
+  message.set_versioning(static_cast<std::uint32_t>(record.versioning));
+  message.set_history(record.history.value());
+  message.set_has_foreign_version_ids(record.has_foreign_version_ids);
+  message.set_has_object_lock(record.has_object_lock);
+  if (record.default_retention != DefaultRetention{})
+    *message.mutable_default_retention() = to_message(record.default_retention);
+  message.set_lifecycle_generation(record.lifecycle.generation);
+  message.set_lifecycle_first_action_days(record.lifecycle.first_action_days);
   return message;
 }
 Result<BucketRecord> from_message(const pb::Bucket& message) {
@@ -139,6 +199,14 @@ Result<BucketRecord> from_message(const pb::Bucket& message) {
   record.region = message.region();
   PREDA_TRY(record.compression, compression_from(message.compression()));
   record.quota_bytes = message.quota_bytes();
+  if (message.versioning() > static_cast<std::uint32_t>(Versioning::suspended))
+    return broken("unknown versioning state");
+  record.versioning = static_cast<Versioning>(message.versioning());
+  record.history = Incarnation{message.history()};
+  record.has_foreign_version_ids = message.has_foreign_version_ids();
+  record.has_object_lock = message.has_object_lock();
+  PREDA_TRY(record.default_retention, from_message(message.default_retention()));
+  record.lifecycle = {message.lifecycle_generation(), message.lifecycle_first_action_days()};
   return record;
 }
 
@@ -154,6 +222,7 @@ pb::Upload to_message(const UploadRecord& record) {
   set_pairs(record.user_metadata, message.mutable_user_metadata());
   message.set_checksum_algorithm(static_cast<std::uint32_t>(record.checksum_algorithm));
   message.set_checksum_type(static_cast<std::uint32_t>(record.checksum_type));
+  if (record.lock != ObjectLock{}) *message.mutable_lock() = to_message(record.lock);
   return message;
 }
 Result<UploadRecord> from_message(const pb::Upload& message) {
@@ -171,6 +240,7 @@ Result<UploadRecord> from_message(const pb::Upload& message) {
   PREDA_TRY(ObjectChecksum kind, from_message(checksum));
   record.checksum_algorithm = kind.algorithm;
   record.checksum_type = kind.type;
+  PREDA_TRY(record.lock, from_message(message.lock()));
   return record;
 }
 

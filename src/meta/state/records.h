@@ -16,6 +16,8 @@ inline constexpr std::uint32_t kRecordVersion = 1;
 pb::Checksum to_message(const ObjectChecksum& checksum);
 pb::Part to_message(const ObjectPart& part);
 pb::Object to_message(const ObjectRecord& record);
+pb::ObjectLock to_message(const ObjectLock& lock);
+pb::DefaultRetention to_message(const DefaultRetention& retention);
 pb::Bucket to_message(const BucketRecord& record);
 pb::Upload to_message(const UploadRecord& record);
 pb::StoredPart to_message(const PartRecord& record);
@@ -28,11 +30,16 @@ pb::RenameObject to_message(const RenameObject& rename);
 pb::JobProgress to_message(const JobProgress& progress);
 pb::Job to_message(const JobRecord& record);
 
+// The fields that identify a version, as to_message() sets them.
+void set_version_fields(const ObjectRecord& record, pb::Object& message);
+
 Result<ObjectId> object_id_from(std::string_view bytes);
 Result<Compression> compression_from(std::uint32_t number);
 Result<ObjectChecksum> from_message(const pb::Checksum& message);
 Result<ObjectPart> from_message(const pb::Part& message);
 Result<ObjectRecord> from_message(const pb::Object& message);
+Result<ObjectLock> from_message(const pb::ObjectLock& message);
+Result<DefaultRetention> from_message(const pb::DefaultRetention& message);
 Result<BucketRecord> from_message(const pb::Bucket& message);
 Result<UploadRecord> from_message(const pb::Upload& message);
 Result<PartRecord> from_message(const pb::StoredPart& message);
@@ -49,6 +56,13 @@ inline FeatureLevel feature_level_from(std::uint32_t number) {
 }
 inline FeatureLevel feature_level_of(const pb::System& system) {
   return feature_level_from(system.feature_level());
+}
+
+// See Transaction::safe_time_ms().
+inline std::int64_t safe_time_ms_of(const pb::System& system) {
+  if (system.agreed_time_ms() == 0) return 0;
+  return system.agreed_time_ms() +
+         static_cast<std::int64_t>(system.log_time_ms() - system.agreed_log_time_ms());
 }
 
 // The highest version of a record that this build knows, and the one that a record is stored with:

@@ -1,7 +1,6 @@
 #include "meta/state/state.h"
 
 #include "base/codec.h"
-#include "meta/state/part_scan.h"
 
 namespace predastore::meta {
 namespace {
@@ -47,83 +46,11 @@ void State::put_use(Incarnation incarnation, pb::BucketUse use) {
   view_.put(kTopology, keys::bucket_use(incarnation), encode_record(std::move(use)));
 }
 
-bool State::has_objects(Incarnation incarnation) {
-  const std::string prefix = keys::object_prefix(incarnation, {});
-  Cursor cursor{view_, kObjects};
-  cursor.seek(prefix);
-  return cursor.valid_within(prefix);
-}
 bool State::has_uploads(Incarnation incarnation) {
   const std::string prefix = keys::object_prefix(incarnation, {});
   Cursor cursor{view_, kUploads};
   cursor.seek(prefix);
   return cursor.valid_within(prefix);
-}
-
-std::optional<ObjectRecord> State::find_object(Incarnation incarnation, const std::string& key) {
-  const std::string encoded = keys::object(incarnation, key);
-  auto message = view_.get_record<pb::Object>(kObjects, encoded);
-  if (!message) return std::nullopt;
-  if (message->parts_elsewhere() > 0) {
-    auto list = view_.get_record<pb::PartList>(kObjectParts, encoded);
-    if (!list || list->parts_size() != static_cast<int>(message->parts_elsewhere())) {
-      view_.fail(make_error(ErrorCode::Corruption, "the parts of an object are not there"));
-      return std::nullopt;
-    }
-    *message->mutable_parts() = std::move(*list->mutable_parts());
-  }
-  return view_.kept(from_message(*message));
-}
-
-bool State::find_some_parts(Incarnation incarnation, const pb::GetObject& query,
-                            pb::ObjectAnswer& answer) {
-  const std::string encoded = keys::object(incarnation, query.key());
-  auto message = view_.get_record<pb::Object>(kObjects, encoded);
-  if (!message) return false;
-  const bool wants_none = query.first_byte() > query.last_byte();
-  if (message->parts_elsewhere() > 0 && !wants_none) {
-    const auto list = view_.get(kObjectParts, encoded);
-    const PartsWanted wanted{query.first_byte(), query.last_byte(), query.part_number()};
-    auto found = list ? view_.kept(find_parts(*list, wanted)) : std::nullopt;
-    if (!found) {
-      view_.fail(make_error(ErrorCode::Corruption, "the parts of an object are not there"));
-      return false;
-    }
-    for (pb::Part& part : found->parts) *message->add_parts() = std::move(part);
-    answer.set_parts_begin(found->begin_bytes);
-  }
-  answer.set_has_some_parts(message->parts_elsewhere() > 0);
-  *answer.mutable_object() = *std::move(message);
-  return true;
-}
-
-bool State::parse_listed(std::string_view value, pb::Object& into) {
-  if (auto parsed = parse_record(value, into); !parsed) {
-    view_.fail(std::move(parsed).error());
-    return false;
-  }
-  into.clear_parts();
-  return true;
-}
-
-// A listing reads one record a name, so the parts of a multipart object lie elsewhere.
-void State::put_object(const std::string& key, const ObjectRecord& record) {
-  const std::string encoded = keys::object(record.incarnation, key);
-  pb::Object message = to_message(record);
-  if (record.parts.size() > 1) {
-    pb::PartList list;
-    *list.mutable_parts() = std::move(*message.mutable_parts());
-    message.clear_parts();
-    message.set_parts_elsewhere(static_cast<std::uint32_t>(record.parts.size()));
-    view_.put(kObjectParts, encoded, encode_record(std::move(list)));
-  }
-  view_.put(kObjects, encoded, encode_record(std::move(message)));
-}
-
-void State::erase_object(const std::string& key, const ObjectRecord& record) {
-  const std::string encoded = keys::object(record.incarnation, key);
-  if (record.parts.size() > 1) view_.erase(kObjectParts, encoded);
-  view_.erase(kObjects, encoded);
 }
 
 std::optional<std::string> State::find_inline(const ObjectId& object_id) {

@@ -12,8 +12,8 @@
 namespace predastore::meta {
 
 // The records by their names, over a view: the one place that knows which key and family each is
-// under. No rules are decided here (state/apply_*.cc does that). Finds nothing after a failure of
-// the view.
+// under, except for objects (VersionRows). No rules are decided here (state/apply_*.cc does that).
+// Finds nothing after a failure of the view.
 class State {
  public:
   State(StateView& view, StateCache& cache) : view_(view), cache_(cache) {}
@@ -31,19 +31,7 @@ class State {
   // yet.
   std::optional<pb::BucketUse> find_use(Incarnation incarnation);
   void put_use(Incarnation incarnation, pb::BucketUse use);
-  bool has_objects(Incarnation incarnation);
   bool has_uploads(Incarnation incarnation);
-
-  // With all parts.
-  // `query` names the bytes; see pb::GetObject::some_parts. `answer` gets the object.
-  bool find_some_parts(Incarnation incarnation, const pb::GetObject& query,
-                       pb::ObjectAnswer& answer);
-  std::optional<ObjectRecord> find_object(Incarnation incarnation, const std::string& key);
-  // What a listing shows: no parts. False: the view has failed.
-  bool parse_listed(std::string_view value, pb::Object& into);
-  // What was there before has been erased.
-  void put_object(const std::string& key, const ObjectRecord& record);
-  void erase_object(const std::string& key, const ObjectRecord& record);
 
   std::optional<std::string> find_inline(const ObjectId& object_id);
   void put_inline(const ObjectId& object_id, std::string bytes);

@@ -19,6 +19,9 @@ struct Transaction {
 
   // Gates changed rules, so that old log entries replay as before.
   bool has_reached(FeatureLevel level) const { return feature_level_of(system) >= level; }
+  // The last time that a majority of clocks agreed on, plus the log time since then; 0 before the
+  // first agreement. One wrong clock cannot advance it, so locks and lifecycle rules use it.
+  std::int64_t safe_time_ms() const { return safe_time_ms_of(system); }
 
   State& state;
   pb::System system;
@@ -26,6 +29,18 @@ struct Transaction {
   std::int64_t time_ms = 0;                // set by the leader that proposed the entry
   std::optional<Error> fatal_error;        // stops the replica
   std::optional<Incarnation> incarnation;  // of the bucket, if the current command requires one
+  std::uint64_t position_count = 0;        // version positions assigned in this entry
+};
+
+// How a change to the versions of one key affects the usage of its bucket.
+struct UsageChange {
+  bool has_current = false;  // concerns the next two
+  std::int64_t objects = 0;
+  std::int64_t object_bytes = 0;
+  bool has_history = false;  // concerns the rest
+  std::int64_t noncurrent_versions = 0;
+  std::int64_t noncurrent_bytes = 0;
+  std::int64_t delete_markers = 0;
 };
 
 // Rules that the handlers of several features share.
@@ -45,15 +60,13 @@ void erase_documents(Transaction& txn, Incarnation incarnation);
 // ---- apply_objects.cc
 // LastModified for an object that replaces one with the time `replaced_ms`.
 std::int64_t overwrite_time_ms(const Transaction& txn, std::int64_t replaced_ms);
-// Checks the precondition, stores the record, and releases the ids of the replaced object.
-Result<pb::Object> store_object(Transaction& txn, const std::string& key, ObjectRecord record,
-                                const Precondition& precondition);
 
 // ---- apply_use.cc
 void begin_use(Transaction& txn, Incarnation incarnation);
-// Either `before` or `after` may be null.
-void count_object(Transaction& txn, const std::string& key, const ObjectRecord* before,
-                  const ObjectRecord* after);
+// Versions are counted from the start, even if the bucket's older objects are not counted yet.
+void begin_history_use(Transaction& txn, Incarnation incarnation);
+void count_versions(Transaction& txn, Incarnation incarnation, const std::string& key,
+                    const UsageChange& change);
 void count_part(Transaction& txn, Incarnation incarnation, const std::string& upload_id,
                 const ObjectPart* before, const ObjectPart& after);
 void uncount_parts(Transaction& txn, const UploadRecord& upload,

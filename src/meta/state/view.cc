@@ -84,10 +84,11 @@ std::uint64_t StateView::hash(std::uint64_t before) const {
   return hash;
 }
 
-Cursor::Cursor(StateView& view, kv::Family family)
-    : view_(view),
-      stored_(view.from_ == StateView::From::memory ? view.store_.iterate_cached(family)
-                                                    : view.store_.iterate(family)) {
+Cursor::Cursor(StateView& view, kv::Family family, std::string_view end) : view_(view) {
+  if (view.from_ == StateView::From::memory)
+    stored_ = view.store_.iterate_cached(family);
+  else
+    stored_ = end.empty() ? view.store_.iterate(family) : view.store_.iterate_before(family, end);
   const auto changes = view.changes_.find(family);
   if (changes != view.changes_.end()) changes_ = &changes->second;
 }

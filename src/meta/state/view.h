@@ -82,7 +82,8 @@ class StateView {
 // cursor is used.
 class Cursor {
  public:
-  Cursor(StateView& view, kv::Family family);
+  // With an `end`, the caller must ignore all keys from there on.
+  Cursor(StateView& view, kv::Family family, std::string_view end = {});
 
   void seek(std::string_view key);
   bool valid() const { return is_valid_; }

@@ -1,0 +1,227 @@
+#include "meta/state/versions.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/codec.h"
+#include "digest/hash.h"
+#include "meta/state/locks.h"
+#include "meta/state/position.h"
+
+namespace predastore::meta {
+namespace {
+
+// A delete marker counts as absent.
+Result<void> check_current(const std::optional<VersionRow>& current,
+                           const Precondition& precondition) {
+  if (!precondition.if_match && !precondition.if_none_match_any) return {};
+  std::optional<ObjectRecord> object;
+  if (current && !current->object.is_delete_marker())
+    object.emplace().etag = current->object.etag();
+  return check_precondition(object, precondition);
+}
+
+Result<void> check_foreign_version(const ObjectRecord& record) {
+  if (record.version_id.empty() || record.version_id.size() > kVersionIdMaxBytes)
+    return make_error(ErrorCode::InvalidArgument, kMalformedVersionId);
+  if (record.is_delete_marker && (!record.parts.empty() || record.lock != ObjectLock{}))
+    return make_error(ErrorCode::InvalidArgument, "a delete marker cannot have data or a lock");
+  return {};
+}
+
+}  // namespace
+
+Result<std::optional<StoredVersion>> Versions::find(const std::string& key,
+                                                    const std::string& version_id) {
+  PREDA_TRY(const auto row, rows_.find(key, version_id));
+  if (!row) return std::optional<StoredVersion>{};
+  PREDA_TRY(StoredVersion version, rows_.load(key, *row));
+  return std::optional{std::move(version)};
+}
+
+Result<StoredVersion> Versions::find_object(const std::string& key, const std::string& version_id) {
+  PREDA_TRY(const VersionRow row, rows_.find_object(key, version_id));
+  return rows_.load(key, row);
+}
+
+std::uint64_t Versions::bytes_replaced_by_write(const std::string& key) {
+  if (bucket_.versioning == Versioning::enabled) return 0;
+  const auto row = rows_.find(key, std::string{kNullVersionId}).value();
+  return row ? row->object.size_bytes() : 0;
+}
+
+Result<ObjectRecord> Versions::add(const std::string& key, ObjectRecord record,
+                                   const Precondition& precondition) {
+  if (key.empty()) return make_error(ErrorCode::InvalidArgument, "an empty key");
+  PREDA_CHECK(check_new_lock(bucket_, record.lock));
+  std::optional<VersionRow> current = rows_.find_current(key);
+  PREDA_CHECK(check_current(current, precondition));
+  record.last_modified_ms =
+      current ? overwrite_time_ms(txn_, current->object.last_modified_ms()) : txn_.time_ms;
+  record.position = bucket_.was_versioned() ? next_position(key, current) : std::string{};
+  record.version_id = bucket_.versioning == Versioning::suspended
+                          ? std::string{kNullVersionId}
+                          : position::to_id(record.position);
+  if (!record.is_delete_marker && record.lock.retention.mode == RetentionMode::none)
+    record.lock.retention = default_retention_from(bucket_, record.last_modified_ms);
+
+  if (record.is_null_version()) {
+    PREDA_CHECK(replace_null_version(key, current));
+  }
+  if (current) flip(key, *std::move(current));
+  StoredVersion added{std::move(record), true};
+  store(key, added);
+  finish(key);
+  return std::move(added.record);
+}
+
+// The result does not depend on the order in which versions arrive.
+Result<ObjectRecord> Versions::insert(const std::string& key, ObjectRecord record) {
+  if (key.empty()) return make_error(ErrorCode::InvalidArgument, "an empty key");
+  if (!bucket_.was_versioned()) return make_error(ErrorCode::Conflict, kBucketState);
+  PREDA_CHECK(check_foreign_version(record));
+  PREDA_CHECK(check_new_lock(bucket_, record.lock));
+  if (record.position.empty())
+    record.position = position::make(record.last_modified_ms, digest::sha256(record.version_id));
+
+  PREDA_TRY(const auto same_id, find(key, record.version_id));
+  if (same_id && (!record.is_null_version() || same_id->record.position >= record.position))
+    return make_error(ErrorCode::AlreadyExists, kNoVersion);
+  std::optional<VersionRow> current = rows_.find_current(key);
+  if ((current && current->object.position() == record.position) ||
+      rows_.find_noncurrent(key, record.position))
+    return make_error(ErrorCode::InvalidArgument, "another version has this position");
+
+  const bool is_newest = !current || current->object.position() < record.position;
+  if (same_id) {
+    PREDA_CHECK(replace_null_version(key, current));
+  }
+  if (current && is_newest) flip(key, *std::move(current));
+  StoredVersion added{std::move(record), is_newest};
+  store(key, added);
+  finish(key);
+  return std::move(added.record);
+}
+
+Result<std::string> Versions::delete_key(const std::string& key, const Precondition& precondition) {
+  if (bucket_.was_versioned()) {
+    ObjectRecord marker;
+    marker.incarnation = bucket_.incarnation;
+    marker.is_delete_marker = true;
+    PREDA_TRY(ObjectRecord added, add(key, std::move(marker), precondition));
+    return std::move(added.version_id);
+  }
+  const auto current = rows_.find_current(key);
+  PREDA_CHECK(check_current(current, precondition));
+  if (current) {
+    PREDA_TRY(const StoredVersion version, rows_.load(key, *current));
+    PREDA_CHECK(remove(key, version));
+  }
+  return std::string{};
+}
+
+Result<void> Versions::remove(const std::string& key, const StoredVersion& version,
+                              bool bypasses_governance) {
+  PREDA_CHECK(destroy(key, version, bypasses_governance));
+  if (version.is_current && bucket_.was_versioned()) promote(key, version.record.position);
+  finish(key);
+  return {};
+}
+
+void Versions::update(const std::string& key, const StoredVersion& version) {
+  rows_.put(key, version);
+  finish(key);
+}
+
+void Versions::rename(const std::string& source, const std::string& target,
+                      const StoredVersion& version) {
+  PREDA_ASSERT(!bucket_.was_versioned());
+  rows_.erase(source, version);
+  count(false, true, version.record.size_bytes, -1);
+  finish(source);
+  store(target, version);
+  finish(target);
+}
+
+// The only function that destroys a version, so the only one that must check locks.
+Result<void> Versions::destroy(const std::string& key, const StoredVersion& version,
+                               bool bypasses_governance) {
+  const ObjectRecord& record = version.record;
+  PREDA_CHECK(check_removable(record.lock, txn_.safe_time_ms(), bypasses_governance));
+  rows_.erase(key, version);
+  release(txn_, record.parts);
+  released_part_count_ += record.parts.size();
+  count(record.is_delete_marker, version.is_current, record.size_bytes, -1);
+  return {};
+}
+
+// Promotes nothing: the caller stores a newer version. Resets `current` if it was the null version.
+Result<void> Versions::replace_null_version(const std::string& key,
+                                            std::optional<VersionRow>& current) {
+  const bool is_current_null =
+      current && (!bucket_.was_versioned() || current->object.version_id() == kNullVersionId);
+  if (is_current_null) {
+    PREDA_TRY(const StoredVersion version, rows_.load(key, *current));
+    current.reset();
+    return destroy(key, version, false);
+  }
+  if (!current) return {};
+  PREDA_TRY(const auto version, find(key, std::string{kNullVersionId}));
+  return version ? destroy(key, *version, false) : Result<void>{};
+}
+
+void Versions::store(const std::string& key, const StoredVersion& version) {
+  rows_.put(key, version);
+  count(version.record.is_delete_marker, version.is_current, version.record.size_bytes, 1);
+}
+
+void Versions::flip(const std::string& key, VersionRow row) {
+  count(row.object.is_delete_marker(), row.is_current, row.object.size_bytes(), -1);
+  count(row.object.is_delete_marker(), !row.is_current, row.object.size_bytes(), 1);
+  rows_.flip(key, std::move(row));
+}
+
+void Versions::promote(const std::string& key, const std::string& removed_position) {
+  if (auto older = rows_.find_older(key, removed_position)) flip(key, *std::move(older));
+}
+
+// Always above the current version, so the order is that of the log whatever the clocks say. A
+// restore turns back the index and the log time, but not the wall clock too, so no id repeats.
+std::string Versions::next_position(const std::string& key,
+                                    const std::optional<VersionRow>& current) {
+  std::int64_t time_ms = txn_.time_ms;
+  if (current) time_ms = std::max(time_ms, position::time_ms_of(current->object.position()) + 1);
+  Encoder seed;
+  seed.string(txn_.system.cluster_id())
+      .be(txn_.system.applied_term())
+      .be(txn_.system.applied_index())
+      .be(txn_.system.log_time_ms())
+      .be(static_cast<std::uint64_t>(txn_.time_ms))
+      .be(txn_.position_count++)
+      .string(key);
+  return position::make(time_ms, digest::sha256(seed.str()));
+}
+
+void Versions::count(bool is_delete_marker, bool is_current, std::uint64_t size_bytes,
+                     std::int64_t sign) {
+  const std::int64_t bytes = sign * static_cast<std::int64_t>(size_bytes);
+  if (is_delete_marker) {
+    usage_.delete_markers += sign;
+    usage_.has_history = true;
+  } else if (is_current) {
+    usage_.objects += sign;
+    usage_.object_bytes += bytes;
+    usage_.has_current = true;
+  } else {
+    usage_.noncurrent_versions += sign;
+    usage_.noncurrent_bytes += bytes;
+    usage_.has_history = true;
+  }
+}
+
+// Every change to the versions of a key ends here.
+void Versions::finish(const std::string& key) {
+  count_versions(txn_, bucket_.incarnation, key, std::exchange(usage_, {}));
+}
+
+}  // namespace predastore::meta

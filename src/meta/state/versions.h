@@ -1,0 +1,63 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "meta/state/transaction.h"
+#include "meta/state/version_rows.h"
+
+namespace predastore::meta {
+
+// The rules by which apply changes the objects of one bucket, with or without versioning. It keeps
+// rows, usage and garbage consistent. A method that returns an error has changed nothing.
+class Versions {
+ public:
+  // `bucket` outlives this object.
+  Versions(Transaction& txn, const BucketRecord& bucket)
+      : txn_(txn), bucket_(bucket), rows_(txn.state, bucket) {}
+
+  // An empty id selects the current version, which may be a delete marker.
+  Result<std::optional<StoredVersion>> find(const std::string& key, const std::string& version_id);
+  // Errors as of VersionRows::find_object.
+  Result<StoredVersion> find_object(const std::string& key, const std::string& version_id);
+  // The bytes that a write to this key would free.
+  std::uint64_t bytes_replaced_by_write(const std::string& key);
+
+  // Stores a new current version, and returns it with its id, time and lock.
+  Result<ObjectRecord> add(const std::string& key, ObjectRecord record,
+                           const Precondition& precondition);
+  // Stores a version of another store. It becomes current only if its position is the highest.
+  Result<ObjectRecord> insert(const std::string& key, ObjectRecord record);
+  // Adds a delete marker and returns its id. If the bucket was never versioned, removes the object.
+  Result<std::string> delete_key(const std::string& key, const Precondition& precondition);
+  // Destroys a version unless it is locked. The newest remaining version becomes current.
+  Result<void> remove(const std::string& key, const StoredVersion& version,
+                      bool bypasses_governance = false);
+  // Stores changed headers, parts or lock of a version. Its id and size must be unchanged.
+  void update(const std::string& key, const StoredVersion& version);
+  // Only in a bucket that was never versioned. `target` must not exist.
+  void rename(const std::string& source, const std::string& target, const StoredVersion& version);
+
+  std::size_t released_part_count() const { return released_part_count_; }
+
+ private:
+  Result<void> destroy(const std::string& key, const StoredVersion& version,
+                       bool bypasses_governance);
+  Result<void> replace_null_version(const std::string& key, std::optional<VersionRow>& current);
+  void store(const std::string& key, const StoredVersion& version);
+  void flip(const std::string& key, VersionRow row);
+  void promote(const std::string& key, const std::string& removed_position);
+  std::string next_position(const std::string& key, const std::optional<VersionRow>& current);
+  void count(bool is_delete_marker, bool is_current, std::uint64_t size_bytes, std::int64_t sign);
+  void finish(const std::string& key);
+
+  Transaction& txn_;
+  const BucketRecord& bucket_;
+  VersionRows rows_;
+  UsageChange usage_;  // of one key, until finish()
+  std::size_t released_part_count_ = 0;
+};
+
+}  // namespace predastore::meta
