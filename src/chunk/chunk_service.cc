@@ -67,7 +67,9 @@ Result<ChunkTarget> ChunkService::placed(ChunkTarget target, const RingRecord& r
     PREDA_TRY(ring_, ring::Ring::make(ring));
   }
   target.ring_epoch = ring.epoch;
-  target.placement_hash = ring::placement_hash(bucket, key, target.chunk_index);
+  std::string name{key};
+  if (target.is_versioned) name += as_text(target.object_id.span());
+  target.placement_hash = ring::placement_hash(bucket, name, target.chunk_index);
   target.candidates = ring_.candidates(target.placement_hash, ring_.place_count());
   return target;
 }

@@ -33,6 +33,7 @@ struct ChunkTarget {
   ChunkIndex chunk_index;
   RsConfig rs;
   RingEpoch ring_epoch;
+  bool is_versioned = false;  // placed() then spreads the versions of a key over the ring
   std::uint64_t placement_hash = 0;
   std::vector<NodeId> candidates;  // of the ring: K+M by role, then substitutes
   WriteEpoch write_epoch;

@@ -160,6 +160,7 @@ Result<void> Upload::begin_chunk() {
   target.object_id = object_id_;
   target.chunk_index = chunk_index_of(part_number_, finishing_->layouts.size());
   target.rs = rs_;
+  target.is_versioned = context_.bucket.was_versioned();
   target.write_epoch = context_.write_epoch;
   target.incarnation = context_.bucket.incarnation;
   target.compression = context_.compression;

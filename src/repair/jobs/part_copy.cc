@@ -54,6 +54,7 @@ Result<std::unique_ptr<chunk::ChunkWriter>> PartCopy::begin(ChunkIndex chunk_ind
   wanted.rs = target_.context.bucket.rs;
   wanted.write_epoch = target_.context.write_epoch;
   wanted.incarnation = target_.context.bucket.incarnation;
+  wanted.is_versioned = target_.context.bucket.was_versioned();
   wanted.compression = target_.context.compression;
   PREDA_TRY(wanted,
             chunks_.placed(std::move(wanted), target_.context.ring, target_.bucket, target_.key));
