@@ -24,6 +24,7 @@ bool is_refusal(const Error& error) {
   return code == ErrorCode::Conflict || code == ErrorCode::NotFound ||
          code == ErrorCode::Unauthorized || code == ErrorCode::StaleEpoch ||
          code == ErrorCode::Unavailable ||
+         (code == ErrorCode::InvalidArgument && error.detail == meta::kNoObjectLock) ||
          (code == ErrorCode::NoSpace && error.detail == meta::kQuotaDetail);
 }
 
@@ -123,8 +124,13 @@ bool ChunkedObjectStore::needs_shards(const meta::WriteContext& context,
 }
 
 // A body that exceeds the quota on its own may still replace an object that is at least as large.
-Task<Result<void>> ChunkedObjectStore::check_shrinks(const PutRequest& request) {
-  const auto current = co_await head_without_parts(request.bucket, request.key);
+// Only a null version is ever replaced, and only while versioning is not enabled.
+Task<Result<void>> ChunkedObjectStore::check_shrinks(const PutRequest& request,
+                                                     Versioning versioning) {
+  if (versioning == Versioning::enabled)
+    co_return make_error(ErrorCode::NoSpace, meta::kQuotaDetail);
+  ObjectName replaced{request.bucket, request.key, std::string{kNullVersionId}};
+  const auto current = co_await find(std::move(replaced), PartList::omitted);
   if (!current && current.error().code != ErrorCode::NotFound) co_return current.error();
   if (current && request.body->size_bytes().value_or(0) <= current->size_bytes)
     co_return Result<void>{};
@@ -143,7 +149,7 @@ Task<Result<ObjectRecord>> ChunkedObjectStore::put(PutRequest request) {
     PREDA_CO_TRY(context, co_await meta_.fetch_write_context(request.bucket, meta_deadline()));
   }
   if (!check_quota(context.bucket, *request.body)) {
-    PREDA_CO_CHECK(co_await check_shrinks(request));
+    PREDA_CO_CHECK(co_await check_shrinks(request, context.bucket.versioning));
   }
   PREDA_CO_CHECK(co_await check_condition(request.bucket, request.key, request.precondition));
   const Incarnation incarnation = context.bucket.incarnation;
@@ -180,6 +186,7 @@ Task<Result<ObjectRecord>> ChunkedObjectStore::commit(const PutRequest& request,
   command.record.incarnation = incarnation;
   command.record.headers = request.headers;
   command.record.user_metadata = request.user_metadata;
+  command.record.lock = request.lock;
   command.record.checksum = uploaded.part.checksum;
   command.record.parts.push_back(uploaded.part);
   command.layouts = uploaded.layouts;
@@ -225,52 +232,38 @@ Task<Result<meta::PartRecord>> ChunkedObjectStore::put_part(PutPartRequest reque
   co_return stored;
 }
 
-Task<Result<std::unique_ptr<ObjectReader>>> ChunkedObjectStore::get(std::string bucket,
-                                                                    std::string key) {
+Task<Result<meta::ObjectAndLayouts>> ChunkedObjectStore::fetch_first_layouts(const ObjectName& name,
+                                                                             ReadScope scope) {
   const std::uint64_t page = std::uint64_t{options_.layout_page_chunks} * options_.chunk_size_bytes;
-  PREDA_CO_TRY(meta::ObjectAndLayouts found,
-               co_await meta_.get_object(bucket, key, 0, page - 1, meta_deadline()));
+  if (const auto* number = std::get_if<PartNumber>(&scope))
+    return meta_.get_part(name.bucket, name.key, *number, meta_deadline(), name.version_id);
+  if (const auto* range = std::get_if<ByteRange>(&scope)) {
+    const std::uint64_t last = range->first + std::min(range->last - range->first, page - 1);
+    if (last == range->last) {
+      return meta_.get_some_parts(name.bucket, name.key, range->first, last, meta_deadline(),
+                                  name.version_id);
+    }
+    // A longer range needs more parts than those of its first page.
+    return meta_.get_object(name.bucket, name.key, range->first, last, meta_deadline(),
+                            name.version_id);
+  }
+  return meta_.get_object(name.bucket, name.key, 0, page - 1, meta_deadline(), name.version_id);
+}
+
+Task<Result<std::unique_ptr<ObjectReader>>> ChunkedObjectStore::open(ObjectName name,
+                                                                     ReadScope scope) {
+  PREDA_CO_TRY(meta::ObjectAndLayouts found, co_await fetch_first_layouts(name, scope));
   std::unique_ptr<ObjectReader> reader = std::make_unique<ChunkedObjectReader>(
-      *this, std::move(bucket), std::move(key), std::move(found));
+      *this, std::move(name.bucket), std::move(name.key), std::move(found));
   co_return std::move(reader);
 }
 
-Task<Result<std::unique_ptr<ObjectReader>>> ChunkedObjectStore::get_range(std::string bucket,
-                                                                          std::string key,
-                                                                          ByteRange range) {
-  const std::uint64_t page = std::uint64_t{options_.layout_page_chunks} * options_.chunk_size_bytes;
-  const std::uint64_t page_last = range.first + std::min(range.last - range.first, page - 1);
-  PREDA_CO_TRY(meta::ObjectAndLayouts found,
-               co_await meta_.get_some_parts(bucket, key, range.first, page_last, meta_deadline()));
-  // A long one needs more parts than these.
-  if (found.has_some_parts && page_last < range.last)
-    co_return co_await get(std::move(bucket), std::move(key));
-  std::unique_ptr<ObjectReader> reader = std::make_unique<ChunkedObjectReader>(
-      *this, std::move(bucket), std::move(key), std::move(found));
-  co_return std::move(reader);
-}
-
-Task<Result<std::unique_ptr<ObjectReader>>> ChunkedObjectStore::get_part(std::string bucket,
-                                                                         std::string key,
-                                                                         PartNumber number) {
-  PREDA_CO_TRY(meta::ObjectAndLayouts found,
-               co_await meta_.get_part(bucket, key, number, meta_deadline()));
-  std::unique_ptr<ObjectReader> reader = std::make_unique<ChunkedObjectReader>(
-      *this, std::move(bucket), std::move(key), std::move(found));
-  co_return std::move(reader);
-}
-
-Task<Result<ObjectRecord>> ChunkedObjectStore::head_without_parts(std::string bucket,
-                                                                  std::string key) {
-  PREDA_CO_TRY(
-      meta::ObjectAndLayouts found,
-      co_await meta_.get_some_parts(std::move(bucket), std::move(key), 1, 0, meta_deadline()));
-  co_return std::move(found.record);
-}
-
-Task<Result<ObjectRecord>> ChunkedObjectStore::head(std::string bucket, std::string key) {
-  PREDA_CO_TRY(meta::ObjectAndLayouts found,
-               co_await meta_.get_object(std::move(bucket), std::move(key), 1, 0, meta_deadline()));
+Task<Result<ObjectRecord>> ChunkedObjectStore::find(ObjectName name, PartList parts) {
+  const auto query = parts == PartList::complete ? &meta::ObjectService::get_object
+                                                 : &meta::ObjectService::get_some_parts;
+  auto fetching = (meta_.*query)(std::move(name.bucket), std::move(name.key), 1, 0, meta_deadline(),
+                                 std::move(name.version_id));
+  PREDA_CO_TRY(meta::ObjectAndLayouts found, co_await std::move(fetching));
   co_return std::move(found.record);
 }
 

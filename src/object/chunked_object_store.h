@@ -53,13 +53,8 @@ class ChunkedObjectStore final : public ObjectStore {
   static Result<void> check(const ObjectOptions& options);
 
   Task<Result<ObjectRecord>> put(PutRequest request) override;
-  Task<Result<std::unique_ptr<ObjectReader>>> get(std::string bucket, std::string key) override;
-  Task<Result<ObjectRecord>> head(std::string bucket, std::string key) override;
-  Task<Result<std::unique_ptr<ObjectReader>>> get_range(std::string bucket, std::string key,
-                                                        ByteRange range) override;
-  Task<Result<std::unique_ptr<ObjectReader>>> get_part(std::string bucket, std::string key,
-                                                       PartNumber number) override;
-  Task<Result<ObjectRecord>> head_without_parts(std::string bucket, std::string key) override;
+  Task<Result<std::unique_ptr<ObjectReader>>> open(ObjectName name, ReadScope scope) override;
+  Task<Result<ObjectRecord>> find(ObjectName name, PartList parts) override;
   Task<Result<meta::PartRecord>> put_part(PutPartRequest request) override;
   meta::ObjectService& metadata() override { return meta_; }
 
@@ -88,7 +83,8 @@ class ChunkedObjectStore final : public ObjectStore {
   Task<Result<void>> check_condition(std::string bucket, std::string key,
                                      meta::Precondition condition);
   bool needs_shards(const meta::WriteContext& context, const BodySource& body) const;
-  Task<Result<void>> check_shrinks(const PutRequest& request);
+  Task<Result<void>> check_shrinks(const PutRequest& request, Versioning versioning);
+  Task<Result<meta::ObjectAndLayouts>> fetch_first_layouts(const ObjectName& name, ReadScope scope);
   // Copies `request`'s fields, so that the caller can repeat it.
   Task<Result<ObjectRecord>> commit(const PutRequest& request, const Uploaded& uploaded,
                                     Incarnation incarnation, WriteEpoch write_epoch);

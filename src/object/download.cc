@@ -119,9 +119,9 @@ Task<Result<ChunkLayout>> ChunkedObjectReader::fresh_layout_of(Piece piece, Chun
 
 // Of the chunks from this one on that begin before `end_bytes`.
 Task<Result<void>> ChunkedObjectReader::find_layouts(Piece piece, std::uint64_t end_bytes) {
-  auto page =
-      co_await store_.meta_.get_object(subject_->bucket, subject_->key, piece.chunk_begin_bytes,
-                                       end_bytes - 1, store_.meta_deadline());
+  auto page = co_await store_.meta_.get_object(subject_->bucket, subject_->key,
+                                               piece.chunk_begin_bytes, end_bytes - 1,
+                                               store_.meta_deadline(), record().version_selector());
   if (!page && page.error().code != ErrorCode::NotFound) co_return page.error();
   if (!page || !subject_->follow(page->record)) co_return co_await find_released(piece, end_bytes);
   keep(std::move(page->layouts));

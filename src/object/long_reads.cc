@@ -62,7 +62,8 @@ Task<void> LongReads::look_after(std::vector<std::shared_ptr<ReadSubject>> subje
     if (stop_.is_stopping()) co_return;
     if (subject.use_count() == 1) continue;  // read to its end meanwhile
     const auto found = co_await meta_.get_object(subject->bucket, subject->key, 1, 0,
-                                                 env_.clock.now() + kCallTimeout);
+                                                 env_.clock.now() + kCallTimeout,
+                                                 subject->record.version_selector());
     const bool is_there = found && subject->follow(found->record);
     if (!is_there) replaced.push_back(subject->record.parts.back().object_id);
   }

@@ -16,8 +16,8 @@ struct ReadSubject {
   std::string key;
   ObjectRecord record;  // may have some of the parts only
 
-  // Whether the key still names these bytes. What `rs migrate` has brought under other ObjectIDs is
-  // followed there.
+  // Whether the version still has these bytes. What `rs migrate` has brought under other ObjectIDs
+  // is followed there.
   bool follow(const ObjectRecord& now);
 };
 

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "base/buffer.h"
@@ -48,6 +49,7 @@ struct PutRequest {
   std::function<bool()> is_wanted{};  // as of meta::WriteDeadline
   // Runs before each attempt to commit. It may change the headers; an error rejects the upload.
   std::function<Task<Result<void>>(ObjectRecord& record)> approve{};
+  ObjectLock lock{};  // without a retention, the bucket's default applies
 };
 struct PutPartRequest {
   std::string bucket;
@@ -61,6 +63,15 @@ struct ByteRange {
   std::uint64_t first = 0;
   std::uint64_t last = 0;  // inclusive
 };
+
+struct ObjectName {
+  std::string bucket;
+  std::string key;
+  std::string version_id{};  // empty: the current version
+};
+// What a reader will send: everything, a range or one part. Its record may lack the other parts.
+using ReadScope = std::variant<std::monostate, ByteRange, PartNumber>;
+enum class PartList : std::uint8_t { complete, omitted };
 
 // A reader of one object as it was at one linearizable read. begin() first proves that the first
 // bytes can be had.
@@ -83,27 +94,31 @@ class ObjectStore {
   virtual ~ObjectStore() = default;
 
   virtual Task<Result<ObjectRecord>> put(PutRequest request) = 0;
-  virtual Task<Result<std::unique_ptr<ObjectReader>>> get(std::string bucket, std::string key) = 0;
-  virtual Task<Result<ObjectRecord>> head(std::string bucket, std::string key) = 0;
-  // A reader of these bytes and no others, and the record: both may lack parts that are not needed.
-  virtual Task<Result<std::unique_ptr<ObjectReader>>> get_range(std::string bucket, std::string key,
-                                                                ByteRange range) {
-    (void)range;
-    return get(std::move(bucket), std::move(key));
-  }
-  // A reader of this part; the record may lack others.
-  virtual Task<Result<std::unique_ptr<ObjectReader>>> get_part(std::string bucket, std::string key,
-                                                               PartNumber number) {
-    (void)number;
-    return get(std::move(bucket), std::move(key));
-  }
-  virtual Task<Result<ObjectRecord>> head_without_parts(std::string bucket, std::string key) {
-    return head(std::move(bucket), std::move(key));
-  }
+  virtual Task<Result<std::unique_ptr<ObjectReader>>> open(ObjectName name, ReadScope scope) = 0;
+  virtual Task<Result<ObjectRecord>> find(ObjectName name, PartList parts) = 0;
   virtual Task<Result<meta::PartRecord>> put_part(PutPartRequest request) = 0;
 
   // The entry for all requests without a body. A new request needs no method here.
   virtual meta::ObjectService& metadata() = 0;
+
+  // Shorthands for the current version.
+  Task<Result<std::unique_ptr<ObjectReader>>> get(std::string bucket, std::string key) {
+    return open({std::move(bucket), std::move(key)}, {});
+  }
+  Task<Result<std::unique_ptr<ObjectReader>>> get_range(std::string bucket, std::string key,
+                                                        ByteRange range) {
+    return open({std::move(bucket), std::move(key)}, range);
+  }
+  Task<Result<std::unique_ptr<ObjectReader>>> get_part(std::string bucket, std::string key,
+                                                       PartNumber number) {
+    return open({std::move(bucket), std::move(key)}, number);
+  }
+  Task<Result<ObjectRecord>> head(std::string bucket, std::string key) {
+    return find({std::move(bucket), std::move(key)}, PartList::complete);
+  }
+  Task<Result<ObjectRecord>> head_without_parts(std::string bucket, std::string key) {
+    return find({std::move(bucket), std::move(key)}, PartList::omitted);
+  }
 
   Task<Result<meta::ListPage>> list(meta::ListQuery query, Instant deadline) {
     return metadata().list_objects(std::move(query), deadline);

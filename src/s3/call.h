@@ -49,6 +49,7 @@ struct AlsoDone {
   std::string bucket;
   std::string key;
   std::optional<std::uint64_t> object_bytes{};
+  std::string version_id{};
 };
 
 // One authorized request on its way through one operation. Lives in the gateway's coroutine for
@@ -76,13 +77,15 @@ struct Call {
   std::string log_detail{};                     // why a streamed answer broke off
   std::optional<std::uint64_t> object_bytes{};  // the whole size of the object
   std::vector<AlsoDone> also_done{};
-  const PageRead* page = nullptr;  // set if a website reads the object
+  std::string created_version_id{};  // for the logs
+  const PageRead* page = nullptr;    // set if a website reads the object
 
   meta::BucketService& buckets() const { return services.buckets; }
   object::ObjectStore& objects() const { return services.objects; }
   const http::Headers& headers() const { return request.headers(); }
   const std::string& bucket() const { return targets.address.bucket; }
   const std::string& key() const { return targets.address.key; }
+  object::ObjectName object_name() const { return {bucket(), key(), targets.version_id}; }
   // Waits for a share of the memory for documents; SlowDown when it is not to be had in time. Once
   // a request.
   Task<S3Result<void>> reserve(std::uint64_t bytes);

@@ -7,6 +7,7 @@
 #include "s3/conditions.h"
 #include "s3/names.h"
 #include "s3/query.h"
+#include "s3/versioning.h"
 
 namespace predastore::s3 {
 namespace {
@@ -21,10 +22,13 @@ S3Error no_source(std::string_view header) {
 
 S3Result<CopySource> parse_copy_source(std::string_view header) {
   std::string_view path = header;
+  std::string version_id;
   constexpr std::string_view kVersion = "?versionId=";
   if (const std::size_t version = path.find(kVersion); version != std::string_view::npos) {
-    if (path.substr(version + kVersion.size()) != "null")
-      return S3Error{S3Code::NotImplemented}.with("Header", "x-amz-copy-source");
+    std::optional<std::string> id = decode_path(path.substr(version + kVersion.size()));
+    if (!id) return no_source(header);
+    PREDA_CHECK(check_version_id(*id));
+    version_id = *std::move(id);
     path = path.substr(0, version);
   }
   const std::optional<std::string> decoded = decode_path(path);
@@ -37,13 +41,21 @@ S3Result<CopySource> parse_copy_source(std::string_view header) {
   if (slash == std::string_view::npos || slash == 0 || slash + 1 == rest.size())
     return no_source(header);
   CopySource source{std::string(rest.substr(0, slash)), std::string(rest.substr(slash + 1))};
-  source.has_version = path.size() < header.size();
+  source.version_id = std::move(version_id);
   PREDA_CHECK(check_bucket_name(source.bucket));
   PREDA_CHECK(check_key(source.key));
   return source;
 }
 
 S3Error about_source(S3Error error, const CopySource& source) {
+  if (error.delete_marker && !source.version_id.empty()) {
+    return S3Error{S3Code::InvalidRequest,
+                   "The source of a copy request may not specifically refer to a delete marker by "
+                   "version id."};
+  }
+  error.delete_marker.reset();  // its headers would describe the target
+  if (error.code == S3Code::NoSuchVersion)
+    error.with("Key", source.key).with("VersionId", source.version_id);
   if (error.code == S3Code::NoSuchBucket) error.with("BucketName", source.bucket);
   if (error.code == S3Code::NoSuchKey) error.with("Key", source.key);
   return error;

@@ -13,13 +13,12 @@ namespace predastore::s3 {
 struct CopySource {
   std::string bucket;
   std::string key;
-  bool has_version = false;
+  std::string version_id{};  // empty: the current version
 };
 
-// x-amz-copy-source: "BUCKET/KEY" or "/BUCKET/KEY", percent-encoded as one, with "?versionId=null"
+// x-amz-copy-source: "BUCKET/KEY" or "/BUCKET/KEY", percent-encoded as one, with "?versionId=ID"
 // after it or nothing. The key is taken as it is decoded: no segment of it means anything.
-// InvalidArgument for what has no bucket and key in it; NotImplemented for other versions and
-// access points.
+// InvalidArgument for what has no bucket and key in it; NotImplemented for access points.
 S3Result<CopySource> parse_copy_source(std::string_view header);
 
 // `error` of looking for the source, with the name of what was not found.

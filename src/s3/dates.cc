@@ -102,8 +102,32 @@ class Scanner {
         .literal(":")
         .number(2, civil.second);
   }
+  // An optional fraction of a second.
+  Scanner& fraction(unsigned& milliseconds) {
+    if (!rest_.starts_with('.')) return *this;
+    rest_.remove_prefix(1);
+    for (unsigned scale = 100; !rest_.empty() && rest_.front() >= '0' && rest_.front() <= '9';
+         scale /= 10, rest_.remove_prefix(1))
+      milliseconds += scale * static_cast<unsigned>(rest_.front() - '0');
+    return *this;
+  }
+  Scanner& iso_date_time(Civil& civil) {
+    unsigned year = 0;
+    number(4, year).literal("-").number(2, civil.month).literal("-").number(2, civil.day);
+    civil.year = static_cast<int>(year);
+    return literal("T").time_of_day(civil).fraction(civil.millisecond);
+  }
+  // "+01:00" with the separator ":", in seconds east of UTC.
+  Scanner& offset(std::string_view separator, std::int64_t& seconds) {
+    const bool is_west = rest_.starts_with('-');
+    unsigned hours = 0;
+    unsigned minutes = 0;
+    literal(is_west ? "-" : "+").number(2, hours).literal(separator).number(2, minutes);
+    if (hours > 23 || minutes > 59) ok_ = false;
+    seconds = (std::int64_t{hours} * 3600 + std::int64_t{minutes} * 60) * (is_west ? -1 : 1);
+    return *this;
+  }
   bool at_end() const { return ok_ && rest_.empty(); }
-  bool ok() const { return ok_; }
   std::string_view rest() const { return rest_; }
 
  private:
@@ -155,18 +179,7 @@ std::optional<std::int64_t> parse_asctime(std::string_view text) {
 
 std::optional<std::int64_t> parse_iso8601(std::string_view text) {
   Civil civil;
-  unsigned year = 0;
-  Scanner scanner{text};
-  scanner.number(4, year).literal("-").number(2, civil.month).literal("-").number(2, civil.day);
-  scanner.literal("T").time_of_day(civil);
-  if (!scanner.ok()) return std::nullopt;
-  std::string_view rest = scanner.rest();
-  if (rest.starts_with('.')) {
-    rest.remove_prefix(1);
-    while (!rest.empty() && rest.front() >= '0' && rest.front() <= '9') rest.remove_prefix(1);
-  }
-  if (rest != "Z") return std::nullopt;
-  civil.year = static_cast<int>(year);
+  if (!Scanner{text}.iso_date_time(civil).literal("Z").at_end()) return std::nullopt;
   return seconds_of(civil);
 }
 
@@ -199,6 +212,21 @@ std::optional<std::int64_t> parse_http_date(std::string_view text) {
   return parse_iso8601(text);
 }
 
+std::optional<std::int64_t> parse_timestamp_ms(std::string_view text) {
+  constexpr std::int64_t kYear10000Seconds = 253'402'300'800;
+  Civil civil;
+  std::int64_t offset = 0;
+  Scanner scanner{text};
+  if (scanner.iso_date_time(civil).rest() == "Z")
+    scanner.literal("Z");
+  else
+    scanner.offset(":", offset);
+  if (!scanner.at_end()) return std::nullopt;
+  const std::optional<std::int64_t> local = seconds_of(civil);
+  if (!local || *local < offset || *local - offset >= kYear10000Seconds) return std::nullopt;
+  return (*local - offset) * 1000 + civil.millisecond;
+}
+
 std::optional<std::int64_t> parse_zoned_date(std::string_view text) {
   if (auto time = parse_http_date(text)) return time;
   const std::size_t space = text.rfind(' ');
@@ -206,14 +234,9 @@ std::optional<std::int64_t> parse_zoned_date(std::string_view text) {
   const std::string_view zone = text.substr(space + 1);
   const auto local = parse_http_date(std::string(text.substr(0, space)) + " GMT");
   if (!local || zone == "UTC" || zone == "UT") return local;
-  const bool is_west = zone.starts_with('-');
-  unsigned hours = 0;
-  unsigned minutes = 0;
-  Scanner scanner{zone};
-  scanner.literal(is_west ? "-" : "+").number(2, hours).number(2, minutes);
-  if (!scanner.at_end() || hours > 23 || minutes > 59) return std::nullopt;
-  const std::int64_t offset = std::int64_t{hours} * 3600 + std::int64_t{minutes} * 60;
-  return is_west ? *local + offset : *local - offset;
+  std::int64_t offset = 0;
+  if (!Scanner{zone}.offset("", offset).at_end()) return std::nullopt;
+  return *local - offset;
 }
 
 }  // namespace predastore::s3

@@ -17,6 +17,10 @@ std::string http_date(std::int64_t since_1970_ms);
 // 1970. None for what is no date: the header is then ignored.
 std::optional<std::int64_t> parse_http_date(std::string_view text);
 
+// RFC 3339, with "Z" or an offset, in the years 1970 to 9999. Digits beyond milliseconds are
+// dropped.
+std::optional<std::int64_t> parse_timestamp_ms(std::string_view text);
+
 // Also accepts "UTC", "UT" and offsets such as "+0100" in place of "GMT" (RFC 5322).
 std::optional<std::int64_t> parse_zoned_date(std::string_view text);
 

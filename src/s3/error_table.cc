@@ -44,6 +44,8 @@ constexpr auto kTable = std::to_array<S3CodeInfo>({
     {IllegalLocationConstraintException, "IllegalLocationConstraintException", 400,
      "The specified location constraint is incompatible for the region specific endpoint this "
      "request was sent to."},
+    {IllegalVersioningConfigurationException, "IllegalVersioningConfigurationException", 400,
+     "The versioning configuration must specify a Status."},
     {IncompleteBody, "IncompleteBody", 400,
      "You did not provide the number of bytes specified by the Content-Length HTTP header"},
     {IncorrectNumberOfFilesInPostRequest, "IncorrectNumberOfFilesInPostRequest", 400,
@@ -61,6 +63,8 @@ constexpr auto kTable = std::to_array<S3CodeInfo>({
     {InvalidBucketName, "InvalidBucketName", 400, "The specified bucket is not valid."},
     {InvalidBucketOwnerAWSAccountID, "InvalidBucketOwnerAWSAccountID", 400,
      "The value of the expected bucket owner parameter must be an AWS account ID"},
+    {InvalidBucketState, "InvalidBucketState", 409,
+     "The request is not valid for the current state of the bucket."},
     {InvalidChunkSizeError, "InvalidChunkSizeError", 403,
      "Only the last chunk is allowed to have a size less than 8192 bytes"},
     {InvalidDigest, "InvalidDigest", 400, "The Content-MD5 you specified was invalid."},
@@ -78,6 +82,8 @@ constexpr auto kTable = std::to_array<S3CodeInfo>({
     {InvalidRedirectLocation, "InvalidRedirectLocation", 400,
      "The website redirect location must have a prefix of 'http://' or 'https://' or '/'."},
     {InvalidRequest, "InvalidRequest", 400, "Invalid Request"},
+    {InvalidRetentionPeriod, "InvalidRetentionPeriod", 400,
+     "The default retention period must be between 1 day and 100 years."},
     {InvalidStorageClass, "InvalidStorageClass", 400,
      "The storage class you specified is not valid"},
     {InvalidTag, "InvalidTag", 400, "The tag provided was not a valid tag."},
@@ -123,6 +129,8 @@ constexpr auto kTable = std::to_array<S3CodeInfo>({
     {NoSuchKey, "NoSuchKey", 404, "The specified key does not exist."},
     {NoSuchLifecycleConfiguration, "NoSuchLifecycleConfiguration", 404,
      "The lifecycle configuration does not exist"},
+    {NoSuchObjectLockConfiguration, "NoSuchObjectLockConfiguration", 404,
+     "The specified object does not have a ObjectLock configuration"},
     {NoSuchPublicAccessBlockConfiguration, "NoSuchPublicAccessBlockConfiguration", 404,
      "The public access block configuration was not found"},
     {NoSuchTagSet, "NoSuchTagSet", 404, "The TagSet does not exist"},
@@ -186,6 +194,12 @@ S3Error not_found(const Error& error, ErrorContext context) {
   if (error.detail == "upload") return NoSuchUpload;
   if (error.detail == "part") return InvalidPart;
   if (error.detail == "key") return NoSuchKey;
+  if (error.detail == meta::kNoVersion) return NoSuchVersion;
+  if (auto marker = meta::delete_marker_in(error)) {
+    S3Error deleted{NoSuchKey};
+    deleted.delete_marker = std::move(marker);
+    return deleted;
+  }
   return context == ErrorContext::create_bucket || context == ErrorContext::delete_bucket
              ? NoSuchBucket
              : NoSuchKey;
@@ -193,6 +207,7 @@ S3Error not_found(const Error& error, ErrorContext context) {
 
 S3Error conflict(const Error& error, ErrorContext context) {
   if (context == ErrorContext::delete_bucket) return BucketNotEmpty;
+  if (error.detail == meta::kBucketState) return InvalidBucketState;
   S3Error failed{PreconditionFailed};
   if (error.detail.starts_with("If-")) failed.with("Condition", error.detail);
   return failed;
@@ -203,7 +218,15 @@ S3Error refused(const Error& error) {
   if (error.detail == "part order") return InvalidPartOrder;
   if (error.detail == "part too small") return EntityTooSmall;
   if (error.detail == "client token") return IdempotencyParameterMismatch;
+  if (error.detail == meta::kNoObjectLock) return missing_object_lock();
+  if (error.detail == meta::kMalformedVersionId)
+    return S3Error{InvalidArgument, "Invalid version id specified"};
   return S3Error{InvalidArgument, error.detail};
+}
+
+S3Error unauthorized(const Error& error) {
+  if (error.detail != meta::kProtectedByLock) return AccessDenied;
+  return S3Error{AccessDenied, "Access Denied because object protected by object lock."};
 }
 
 }  // namespace
@@ -222,6 +245,18 @@ S3Error invalid_argument(std::string message, std::string_view name, std::string
   return S3Error{InvalidArgument, std::move(message)}
       .with("ArgumentName", std::string(name))
       .with("ArgumentValue", std::string(value));
+}
+
+S3Error missing_object_lock() {
+  return S3Error{InvalidRequest, "Bucket is missing Object Lock Configuration"};
+}
+
+S3Error needs_upgrade(std::string_view feature_name) {
+  return S3Error{NotImplemented,
+                 std::string(feature_name) +
+                     " requires a higher feature level. Upgrade all nodes, then run `predastore "
+                     "cluster set --upgrade now`."}
+      .with("Header", std::string(feature_name));
 }
 
 namespace {
@@ -243,7 +278,7 @@ S3Error translated(const Error& error, ErrorContext context) {
       return context == ErrorContext::create_bucket ? BucketAlreadyOwnedByYou : OperationAborted;
     case ErrorCode::Conflict: return conflict(error, context);
     case ErrorCode::InvalidArgument: return refused(error);
-    case ErrorCode::Unauthorized: return AccessDenied;
+    case ErrorCode::Unauthorized: return unauthorized(error);
     case ErrorCode::Unsupported: return NotImplemented;
     case ErrorCode::NoSpace: return error.detail == "quota" ? QuotaExceeded : InsufficientStorage;
     // Nothing has happened and a client may try again at once; the SDKs back off for a 503.

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "meta/versions.h"
 
 namespace predastore::s3 {
 
@@ -33,6 +34,7 @@ enum class S3Code : std::uint8_t {
   ExpiredToken,
   IdempotencyParameterMismatch,
   IllegalLocationConstraintException,
+  IllegalVersioningConfigurationException,
   IncompleteBody,
   IncorrectNumberOfFilesInPostRequest,
   InsufficientStorage,
@@ -43,6 +45,7 @@ enum class S3Code : std::uint8_t {
   InvalidBucketAclWithObjectOwnership,
   InvalidBucketName,
   InvalidBucketOwnerAWSAccountID,
+  InvalidBucketState,
   InvalidChunkSizeError,
   InvalidDigest,
   InvalidLocationConstraint,
@@ -53,6 +56,7 @@ enum class S3Code : std::uint8_t {
   InvalidRange,
   InvalidRedirectLocation,
   InvalidRequest,
+  InvalidRetentionPeriod,
   InvalidStorageClass,
   InvalidTag,
   InvalidTargetBucketForLogging,
@@ -81,6 +85,7 @@ enum class S3Code : std::uint8_t {
   NoSuchConfiguration,
   NoSuchKey,
   NoSuchLifecycleConfiguration,
+  NoSuchObjectLockConfiguration,
   NoSuchPublicAccessBlockConfiguration,
   NoSuchTagSet,
   NoSuchUpload,
@@ -128,6 +133,7 @@ struct S3Error {
   std::string message;
   std::vector<std::pair<std::string, std::string>> details;
   std::string log_detail;  // what the inside said: for the log, never for the client
+  std::optional<meta::DeleteMarker> delete_marker;  // what the request found instead of an object
 
   S3Error() = default;
   S3Error(S3Code c) : code(c) {}  // NOLINT: a code alone is an error
@@ -147,6 +153,9 @@ struct S3Error {
 };
 
 S3Error invalid_argument(std::string message, std::string_view name, std::string_view value);
+S3Error missing_object_lock();
+// For a feature above the level of the cluster.
+S3Error needs_upgrade(std::string_view feature_name);
 
 // What was being done, for errors whose meaning depends on it.
 enum class ErrorContext : std::uint8_t { other, create_bucket, delete_bucket, write, complete };

@@ -13,6 +13,7 @@
 #include "s3/names.h"
 #include "s3/refusals.h"
 #include "s3/throttling/paced_exchange.h"
+#include "s3/versioning.h"
 #include "s3/website/website_request.h"
 #include "s3/xml_writer.h"
 #include "telemetry/log.h"
@@ -304,7 +305,9 @@ S3Result<Gateway::Route> Gateway::find_route(const ParsedRequest& parsed, Trace&
             route(head.method, address.level, parsed.query(), head.headers));
   trace.operation = operation->name;
   trace.upload_id = parsed.query().get("uploadId");
-  PREDA_TRY(Targets targets, Targets::decode(*operation, std::move(address), head.headers));
+  PREDA_TRY(Targets targets,
+            Targets::decode(*operation, std::move(address), parsed.query(), head.headers));
+  trace.version_id = targets.version_id;
   return Route{operation, std::move(targets)};
 }
 
@@ -344,15 +347,17 @@ Task<S3Result<Reply>> Gateway::operate(http::Exchange& exchange,
     // A PUT has consumed its body. It adapts to a re-created bucket when it commits.
     if (is_final || outcome.error().code != S3Code::NoSuchBucket ||
         request.operation.method == "PUT")
-      co_return permit->conceal(std::move(outcome).error());
+      co_return permit->conceal(
+          about_version(std::move(outcome).error(), request.operation, routed.targets.version_id));
     trace.reserved = {};
   }
 }
 
 Task<S3Result<Reply>> Gateway::run(const AccessRequest& request, Permit& permit, Trace& trace) {
   const OperationInfo& operation = request.operation;
-  if (operation.handler == nullptr || operation.feature > permit.state().feature_level())
+  if (operation.handler == nullptr)
     co_return S3Error{S3Code::NotImplemented}.with("Header", std::string(operation.name));
+  if (operation.feature > permit.state().feature_level()) co_return needs_upgrade(operation.name);
   Call call{services_,
             request.exchange,
             request.authenticated,
@@ -384,6 +389,7 @@ Task<S3Result<Reply>> Gateway::run(const AccessRequest& request, Permit& permit,
   trace.bytes_out = call.bytes_out;
   trace.object_bytes = call.object_bytes;
   trace.also_done = std::move(call.also_done);
+  if (!call.created_version_id.empty()) trace.version_id = std::move(call.created_version_id);
   trace.is_aborted = !call.log_detail.empty();
   trace.detail = call.log_detail;
   co_return outcome;
@@ -423,6 +429,7 @@ void add_subject(S3Error& error, const char* name, const std::string& value) {
 
 // For Allow: the methods of what a MethodNotAllowed error calls SERVICE, BUCKET or OBJECT.
 std::string allowed_methods(std::string_view resource_type) {
+  if (resource_type == "DeleteMarker") return "DELETE";
   const Level level = resource_type == "SERVICE"   ? Level::service
                       : resource_type == "BUCKET"  ? Level::bucket
                       : resource_type == "TAGS"    ? Level::control
@@ -451,6 +458,7 @@ Task<void> Gateway::answer_error(http::Exchange& exchange, S3Error error, Trace&
     case S3Code::BucketNotEmpty:
     case S3Code::BucketAlreadyExists:
     case S3Code::BucketAlreadyOwnedByYou: add_subject(error, "BucketName", trace.bucket); break;
+    case S3Code::NoSuchVersion:
     case S3Code::NoSuchKey: add_subject(error, "Key", trace.key); break;
     case S3Code::NoSuchUpload: add_subject(error, "UploadId", trace.upload_id); break;
     default: break;
@@ -458,6 +466,7 @@ Task<void> Gateway::answer_error(http::Exchange& exchange, S3Error error, Trace&
   http::ResponseHead head;
   head.status = error.status();
   head.headers = common_headers(trace);
+  add_delete_marker_headers(head.headers, error);
   std::string unusable_key_id;
   for (const auto& [name, value] : error.details) {
     // SDKs find their way with this one, on HEAD too, which has no body to tell it.

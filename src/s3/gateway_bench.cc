@@ -58,11 +58,14 @@ class NoStore final : public object::testing::UnusedStore {
       if (piece.empty()) co_return small_record();
     }
   }
-  Task<Result<std::unique_ptr<object::ObjectReader>>> get(std::string, std::string) override {
+  Task<Result<std::unique_ptr<object::ObjectReader>>> open(object::ObjectName,
+                                                           object::ReadScope) override {
     std::unique_ptr<object::ObjectReader> reader = std::make_unique<SmallReader>();
     co_return std::move(reader);
   }
-  Task<Result<ObjectRecord>> head(std::string, std::string) override { co_return small_record(); }
+  Task<Result<ObjectRecord>> find(object::ObjectName, object::PartList) override {
+    co_return small_record();
+  }
 };
 
 class BenchGateway {

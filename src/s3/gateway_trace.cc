@@ -66,6 +66,7 @@ void Gateway::log_access(http::Exchange& exchange, const Trace& trace, Duration 
   record.operation = logged_operation(trace.operation, head.method, address->level);
   // A presigned URL whose '?' was escaped arrives as an anonymous request for a long key.
   record.key = trace.key.empty() ? redact_credentials(address->key) : trace.key;
+  record.version_id = trace.version_id;
   record.status = trace.status;
   record.error_code = trace.code;
   record.bytes_sent = trace.bytes_out;
@@ -80,6 +81,7 @@ void Gateway::log_access(http::Exchange& exchange, const Trace& trace, Duration 
     record.owner = authorizer_.known_owner(other.bucket);
     record.bucket = other.bucket;
     record.key = other.key;
+    record.version_id = other.version_id;
     record.object_bytes = other.object_bytes;
     log.add(other.bucket, access_line(record));
   }
@@ -91,7 +93,7 @@ void Gateway::audit(const http::Exchange& exchange, const Trace& trace) const {
   options_.on_decided({trace.request_id, trace.operation, caller, client.ip, trace.checks,
                        trace.status, trace.code, trace.api, exchange.request(),
                        caller != nullptr ? caller->access_key_id : trace.rejected_key_id,
-                       trace.web_identity});
+                       trace.web_identity, trace.version_id});
 }
 
 }  // namespace predastore::s3

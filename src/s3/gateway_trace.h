@@ -20,6 +20,7 @@ struct Gateway::Trace {
   std::vector<AccessCheck> checks;
   std::string bucket;
   std::string key;
+  std::string version_id;  // that the request named or created
   std::string upload_id;
   unsigned status = 0;
   std::string_view code;

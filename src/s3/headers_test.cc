@@ -214,7 +214,7 @@ TEST(ObjectHeaders, refuse_what_is_not_built) {
   };
   EXPECT_EQ(code("x-amz-server-side-encryption", "AES256"), "NotImplemented");
   EXPECT_EQ(code("x-amz-server-side-encryption-customer-algorithm", "AES256"), "NotImplemented");
-  EXPECT_EQ(code("x-amz-object-lock-mode", "GOVERNANCE"), "NotImplemented");
+  EXPECT_EQ(code("x-amz-object-lock-event-hold", "ON"), "NotImplemented");
   for (const char* taken : {"STANDARD", "REDUCED_REDUNDANCY", "STANDARD_IA", "ONEZONE_IA",
                             "INTELLIGENT_TIERING", "GLACIER_IR"})
     EXPECT_EQ(code("x-amz-storage-class", taken), "taken") << taken;

@@ -9,6 +9,7 @@
 #include "s3/dates.h"
 #include "s3/encoded_words.h"
 #include "s3/header_syntax.h"
+#include "s3/object_lock.h"
 #include "s3/storage_class.h"
 #include "s3/tagging.h"
 #include "s3/utf8.h"
@@ -128,8 +129,11 @@ S3Result<ObjectHeaders> object_headers(const http::Headers& headers) {
 S3Result<void> refuse_unbuilt(const http::Headers& headers) {
   for (const http::Header& header : headers.entries()) {
     const std::string name = http::to_lower(header.name);
-    if (name.starts_with("x-amz-server-side-encryption") ||
-        name.starts_with("x-amz-object-lock-") || name == "x-amz-write-offset-bytes" ||
+    const bool is_unknown_lock = name.starts_with("x-amz-object-lock-") &&
+                                 name != kLockModeHeader && name != kRetainUntilHeader &&
+                                 name != kLegalHoldHeader;
+    if (name.starts_with("x-amz-server-side-encryption") || is_unknown_lock ||
+        name == "x-amz-write-offset-bytes" ||
         name.starts_with("x-amz-copy-source-server-side-encryption-")) {
       return S3Error{S3Code::NotImplemented}.with("Header", name);
     }

@@ -50,6 +50,7 @@ struct OperationInfo {
     return row;
   }
   bool is_read() const { return method == "GET" || method == "HEAD"; }
+  bool takes_version() const { return parameters.find("versionId") != std::string_view::npos; }
   // The gateway itself serves CORS preflights, which are never signed.
   bool is_signed() const { return method != "OPTIONS"; }
   bool is_built() const { return handler != nullptr || !is_signed(); }

@@ -14,6 +14,9 @@ Handler abort_multipart_upload, complete_multipart_upload, copy_object, create_b
     list_parts, list_tags_for_resource, post_object, put_account_access_block, put_bucket_acl,
     put_bucket_policy, put_object, put_object_acl, put_object_tagging, put_setting, rename_object,
     tag_resource, untag_resource, upload_part, upload_part_copy;
+Handler get_bucket_versioning, get_object_legal_hold, get_object_lock_configuration,
+    get_object_retention, put_bucket_versioning, put_object_legal_hold,
+    put_object_lock_configuration, put_object_retention;
 
 namespace {
 
@@ -130,10 +133,11 @@ constexpr auto kTable = std::to_array<OperationInfo>({
      bucket, "notification"},
     {"PutBucketNotificationConfiguration", nullptr, "s3:PutBucketNotification", "PUT", bucket,
      "notification"},
-    {"GetObjectLockConfiguration", get_unset_setting, "s3:GetBucketObjectLockConfiguration", "GET",
-     bucket, "object-lock"},
-    {"PutObjectLockConfiguration", nullptr, "s3:PutBucketObjectLockConfiguration", "PUT", bucket,
-     "object-lock"},
+    {"GetObjectLockConfiguration", get_object_lock_configuration,
+     "s3:GetBucketObjectLockConfiguration", "GET", bucket, "object-lock"},
+    OperationInfo{"PutObjectLockConfiguration", put_object_lock_configuration,
+                  "s3:PutBucketObjectLockConfiguration", "PUT", bucket, "object-lock"}
+        .since(feature::kObjectLock),
     {"GetBucketOwnershipControls", get_setting, "s3:GetBucketOwnershipControls", "GET", bucket,
      "ownershipControls"},
     {"PutBucketOwnershipControls", put_setting, "s3:PutBucketOwnershipControls", "PUT", bucket,
@@ -170,9 +174,11 @@ constexpr auto kTable = std::to_array<OperationInfo>({
     {"GetBucketTagging", get_setting, "s3:GetBucketTagging", "GET", bucket, "tagging"},
     {"PutBucketTagging", put_setting, "s3:PutBucketTagging", "PUT", bucket, "tagging"},
     {"DeleteBucketTagging", delete_setting, "s3:PutBucketTagging", "DELETE", bucket, "tagging"},
-    {"GetBucketVersioning", get_unset_setting, "s3:GetBucketVersioning", "GET", bucket,
+    {"GetBucketVersioning", get_bucket_versioning, "s3:GetBucketVersioning", "GET", bucket,
      "versioning"},
-    {"PutBucketVersioning", nullptr, "s3:PutBucketVersioning", "PUT", bucket, "versioning"},
+    OperationInfo{"PutBucketVersioning", put_bucket_versioning, "s3:PutBucketVersioning", "PUT",
+                  bucket, "versioning"}
+        .since(feature::kVersioning),
     {"GetBucketWebsite", get_setting, "s3:GetBucketWebsite", "GET", bucket, "website"},
     {"PutBucketWebsite", put_setting, "s3:PutBucketWebsite", "PUT", bucket, "website"},
     {"DeleteBucketWebsite", delete_setting, "s3:DeleteBucketWebsite", "DELETE", bucket, "website"},
@@ -209,14 +215,16 @@ constexpr auto kTable = std::to_array<OperationInfo>({
         .since(feature::kAccessControl),
     {"GetObjectAttributes", get_object_attributes, "s3:GetObject", "GET", object, "attributes", "",
      "", "versionId"},
-    {"GetObjectLegalHold", get_unset_setting, "s3:GetObjectLegalHold", "GET", object, "legal-hold",
-     "", "", "versionId"},
-    {"PutObjectLegalHold", nullptr, "s3:PutObjectLegalHold", "PUT", object, "legal-hold", "", "",
-     "versionId"},
-    {"GetObjectRetention", get_unset_setting, "s3:GetObjectRetention", "GET", object, "retention",
-     "", "", "versionId"},
-    {"PutObjectRetention", nullptr, "s3:PutObjectRetention", "PUT", object, "retention", "", "",
-     "versionId"},
+    {"GetObjectLegalHold", get_object_legal_hold, "s3:GetObjectLegalHold", "GET", object,
+     "legal-hold", "", "", "versionId"},
+    OperationInfo{"PutObjectLegalHold", put_object_legal_hold, "s3:PutObjectLegalHold", "PUT",
+                  object, "legal-hold", "", "", "versionId"}
+        .since(feature::kObjectLock),
+    {"GetObjectRetention", get_object_retention, "s3:GetObjectRetention", "GET", object,
+     "retention", "", "", "versionId"},
+    OperationInfo{"PutObjectRetention", put_object_retention, "s3:PutObjectRetention", "PUT",
+                  object, "retention", "", "", "versionId"}
+        .since(feature::kObjectLock),
     {"GetObjectTagging", get_object_tagging, "s3:GetObjectTagging", "GET", object, "tagging", "",
      "", "versionId"},
     {"PutObjectTagging", put_object_tagging, "s3:PutObjectTagging", "PUT", object, "tagging", "",

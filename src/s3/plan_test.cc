@@ -127,7 +127,6 @@ TEST(ReadPlan, decrypts_nothing) {
 
 TEST(ReadPlan, knows_one_version) {
   EXPECT_EQ(planned(plain_object(10), "versionId=null", {}), "200 0+10 ");
-  EXPECT_EQ(planned(plain_object(10), "versionId=abc", {}), "NotImplemented");
 }
 
 constexpr std::uint64_t kMin = kPartSizeMinBytes;

@@ -128,12 +128,6 @@ S3Result<void> plan_range(const ObjectRecord& record, const http::Headers& heade
 
 }  // namespace
 
-S3Result<void> check_version_id(const Query& query) {
-  const std::string* version = query.find("versionId");
-  if (version == nullptr || *version == "null") return {};
-  return S3Error{S3Code::NotImplemented}.with("Header", "versionId");
-}
-
 std::optional<PartNumber> part_wanted(const Query& query) {
   const std::string* text = query.find("partNumber");
   if (text == nullptr) return std::nullopt;
@@ -148,7 +142,6 @@ std::uint64_t parts_begin_of(const object::ObjectReader& reader) {
 
 S3Result<ReadPlan> plan_read(const ObjectRecord& record, const Query& query,
                              const http::Headers& headers, std::uint64_t parts_begin) {
-  PREDA_CHECK(check_version_id(query));
   if (headers.find("x-amz-server-side-encryption-customer-algorithm") != nullptr) {
     return S3Error{S3Code::InvalidRequest,
                    "The encryption parameters are not applicable to this object."};

@@ -19,7 +19,7 @@ struct ReadPlan {
   std::uint64_t size_bytes = 0;
 };
 
-// From the object as it is and everything the request says about it: version, conditions,
+// From the object as it is and everything the request says about it: conditions,
 // partNumber or Range (with If-Range), response-* overrides, checksum mode. `parts_begin`: the
 // offset of the first of the record's parts. It may hold only the consecutive parts that the
 // request needs, followed by the last part of the object.
@@ -30,8 +30,5 @@ std::uint64_t parts_begin_of(const object::ObjectReader& reader);
 
 // The part that a request asks for, if it does and the number makes sense.
 std::optional<PartNumber> part_wanted(const Query& query);
-
-// versionId: there is one version of everything, which is called "null".
-S3Result<void> check_version_id(const Query& query);
 
 }  // namespace predastore::s3

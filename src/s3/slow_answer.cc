@@ -20,11 +20,21 @@ Task<Result<void>> SlowAnswer::send(std::string text) {
   co_return written;
 }
 
+// Headers that leave before the commit cannot carry the new version's id, so a versioned bucket
+// waits longer: 25 s by default, below the shortest read timeout of the AWS SDKs.
+Duration SlowAnswer::silence_max() const {
+  constexpr int kVersionedFactor = 5;
+  const bool awaits_version = !has_begun_ && call_.operation.name != "UploadPartCopy" &&
+                              call_.permit.bucket().versioning == Versioning::enabled;
+  return call_.answer_patience * (awaits_version ? kVersionedFactor : 1);
+}
+
 Task<void> SlowAnswer::keep_alive() {
   if (!has_begun_) {
     has_begun_ = true;
     http::ResponseHead head;
     head.headers = call_.common_headers;
+    head.headers.add(std::move(known_));
     head.headers.add("Content-Type", "application/xml");
     call_.exchange.begin(std::move(head), std::nullopt);
     // White space is allowed between the declaration and the root, and not before it.
@@ -35,7 +45,10 @@ Task<void> SlowAnswer::keep_alive() {
 }
 
 Task<S3Result<Reply>> SlowAnswer::finish(S3Result<Reply> outcome) {
-  if (!has_begun_) co_return outcome;
+  if (!has_begun_) {
+    if (outcome) outcome->headers.add(std::move(known_));
+    co_return outcome;
+  }
   Reply reply;
   reply.is_sent = true;
   std::string document;

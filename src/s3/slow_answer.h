@@ -14,8 +14,10 @@ namespace predastore::s3 {
 // then told in the body. Whatever is decided sooner is answered in the ordinary way.
 class SlowAnswer {
  public:
-  explicit SlowAnswer(Call& call)
+  // `known` are headers of a successful response that do not depend on its outcome.
+  explicit SlowAnswer(Call& call, http::Headers known = {})
       : call_(call),
+        known_(std::move(known)),
         done_(call.services.env.clock),
         group_(call.services.env.executor, call.services.env.clock) {}
 
@@ -25,7 +27,7 @@ class SlowAnswer {
     std::optional<Result<T>> result;
     group_.spawn(run(std::move(work), result, done_));
     while (!result) {
-      const Instant patience = call_.services.env.clock.now() + call_.answer_patience;
+      const Instant patience = call_.services.env.clock.now() + silence_max();
       const bool is_woken = co_await done_.wait_until(patience);
       if (!is_woken && !result) co_await keep_alive();
     }
@@ -41,10 +43,12 @@ class SlowAnswer {
     result.emplace(co_await std::move(work));
     done.notify_all();
   }
+  Duration silence_max() const;
   Task<void> keep_alive();
   Task<Result<void>> send(std::string text);
 
   Call& call_;
+  http::Headers known_;
   Signal done_;
   TaskGroup group_;
   bool has_begun_ = false;

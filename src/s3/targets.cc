@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "s3/names.h"
+#include "s3/versioning.h"
 
 namespace predastore::s3 {
 namespace {
@@ -21,8 +22,12 @@ S3Result<std::string> parse_rename_source(std::string_view header) {
 }  // namespace
 
 S3Result<Targets> Targets::decode(const OperationInfo& operation, Address address,
-                                  const http::Headers& headers) {
+                                  const Query& query, const http::Headers& headers) {
   Targets targets{std::move(address)};
+  if (const std::string* id = query.find("versionId"); id != nullptr && operation.takes_version()) {
+    PREDA_CHECK(check_version_id(*id));
+    targets.version_id = *id;
+  }
   if (operation.selecting_header == "x-amz-copy-source") {
     PREDA_TRY(targets.source, parse_copy_source(headers.get(operation.selecting_header)));
   } else if (operation.name == "RenameObject") {

@@ -12,9 +12,10 @@ namespace predastore::s3 {
 struct Targets {
   Address address;
   std::optional<CopySource> source{};  // of a copy or rename
+  std::string version_id{};            // empty: the current version
 
   static S3Result<Targets> decode(const OperationInfo& operation, Address address,
-                                  const http::Headers& headers);
+                                  const Query& query, const http::Headers& headers);
 };
 
 }  // namespace predastore::s3

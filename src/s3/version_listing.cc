@@ -7,25 +7,28 @@
 #include "s3/object_headers.h"
 #include "s3/storage_class.h"
 #include "s3/utf8.h"
+#include "s3/versioning.h"
 
 namespace predastore::s3 {
 namespace {
 
-constexpr std::string_view kOnlyVersion = "null";
-
-void write_version(XmlWriter& xml, const NameEncoding& encoded, const meta::ListedObject& object,
-                   const Owners& owners) {
-  const ObjectRecord& record = object.record;
-  xml.open("Version").element("ETag", quoted_etag(record.etag));
+void write_version_content(XmlWriter& xml, const ObjectRecord& record) {
+  xml.element("ETag", quoted_etag(record.etag));
   if (record.checksum.algorithm != ChecksumAlgorithm::none) {
     xml.element("ChecksumAlgorithm", algorithm_name(record.checksum.algorithm))
         .element("ChecksumType", checksum_type_name(record.checksum.type));
   }
-  xml.element("Size", record.size_bytes)
-      .element("StorageClass", storage_class_of(record.headers))
-      .element("Key", encoded(object.key))
-      .element("VersionId", kOnlyVersion)
-      .element("IsLatest", true)
+  xml.element("Size", record.size_bytes).element("StorageClass", storage_class_of(record.headers));
+}
+
+void write_version(XmlWriter& xml, const NameEncoding& encoded, const meta::ListedVersion& version,
+                   const Owners& owners) {
+  const ObjectRecord& record = version.record;
+  xml.open(record.is_delete_marker ? "DeleteMarker" : "Version");
+  if (!record.is_delete_marker) write_version_content(xml, record);
+  xml.element("Key", encoded(version.key))
+      .element("VersionId", record.version_selector())
+      .element("IsLatest", version.is_latest)
       .element("LastModified", iso8601(record.last_modified_ms));
   write_owner(xml, "Owner", owners.of(record.headers));
   xml.close();
@@ -33,13 +36,21 @@ void write_version(XmlWriter& xml, const NameEncoding& encoded, const meta::List
 
 }  // namespace
 
+meta::VersionQuery VersionListing::query() const {
+  return {objects.bucket,
+          objects.prefix,
+          objects.delimiter,
+          objects.marker,
+          version_id_marker.value_or(""),
+          objects.max_keys};
+}
+
 S3Result<VersionListing> parse_version_listing(std::string bucket, const Query& query) {
   VersionListing listing;
   PREDA_TRY(listing.objects, parse_object_listing(std::move(bucket), query, false));
   listing.objects.marker = query.get("key-marker");
   if (!is_utf8(listing.objects.marker))
     return invalid_argument("The value is not UTF-8.", "key-marker", "");
-  listing.objects.resume_after = listing.objects.marker;
   const std::string* version = query.find("version-id-marker");
   if (version == nullptr) return listing;
   if (version->empty())
@@ -48,20 +59,20 @@ S3Result<VersionListing> parse_version_listing(std::string bucket, const Query& 
     return invalid_argument("A version-id marker cannot be specified without a key marker.",
                             "version-id-marker", *version);
   }
-  if (*version != kOnlyVersion)
+  if (!check_version_id(*version))
     return invalid_argument("Invalid version id specified", "version-id-marker", *version);
   listing.version_id_marker = *version;
   return listing;
 }
 
-std::string version_listing_xml(const VersionListing& listing, const meta::ListPage& page,
+std::string version_listing_xml(const VersionListing& listing, const meta::VersionPage& page,
                                 const Owners& owners) {
   const ObjectListing& asked = listing.objects;
   NameEncoding encoded{asked.is_url_encoded};
   encoded.must_carry(asked.prefix);
   encoded.must_carry(asked.delimiter);
   encoded.must_carry(asked.marker);
-  for (const meta::ListedObject& object : page.objects) encoded.must_carry(object.key);
+  for (const meta::ListedVersion& version : page.versions) encoded.must_carry(version.key);
   for (const std::string& prefix : page.common_prefixes) encoded.must_carry(prefix);
 
   XmlWriter xml;
@@ -71,14 +82,16 @@ std::string version_listing_xml(const VersionListing& listing, const meta::ListP
       .element("KeyMarker", encoded(asked.marker))
       .element("VersionIdMarker", listing.version_id_marker.value_or(std::string{}));
   if (page.is_truncated) {
-    xml.element("NextKeyMarker", encoded(page.next_start_after))
-        .element("NextVersionIdMarker", kOnlyVersion);
+    xml.element("NextKeyMarker", encoded(page.next_key_marker));
+    if (!page.next_version_id_marker.empty())
+      xml.element("NextVersionIdMarker", page.next_version_id_marker);
   }
   xml.element("MaxKeys", std::uint64_t{asked.max_keys});
   if (!asked.delimiter.empty()) xml.element("Delimiter", encoded(asked.delimiter));
   if (encoded.is_url()) xml.element("EncodingType", "url");
   xml.element("IsTruncated", page.is_truncated);
-  for (const meta::ListedObject& object : page.objects) write_version(xml, encoded, object, owners);
+  for (const meta::ListedVersion& version : page.versions)
+    write_version(xml, encoded, version, owners);
   for (const std::string& prefix : page.common_prefixes)
     xml.open("CommonPrefixes").element("Prefix", encoded(prefix)).close();
   xml.close();

@@ -54,6 +54,20 @@ class Audit(DeclaredServerTest):
         self.assertEqual(len(found), 1, f"{fields} in\n{text}")
         return found[0]
 
+    def test_lines_name_the_versions_that_were_created_and_deleted(self):
+        self.serve()
+        s3 = s3_client(self.address)
+        s3.put_bucket_versioning(Bucket="data", VersioningConfiguration={"Status": "Enabled"})
+        version = s3.put_object(Bucket="data", Key="k")["VersionId"]
+        s3.delete_objects(Bucket="data", Delete={"Objects": [{"Key": "k", "VersionId": version}]})
+        self.wait_for("the lines are written", lambda: all(
+            f'"operation":"{name}"' in self.file.read_text().rpartition("\n")[0]
+            for name in ("PutObject", "DeleteObjects")))
+        self.assertEqual(self.line(operation="PutObject")["version_id"], version)
+        (check,) = self.line(operation="DeleteObjects")["checks"]
+        self.assertEqual((check["action"], check["version_id"]),
+                         ("s3:DeleteObjectVersion", version))
+
     def test_every_kind_of_request_has_one_line_without_secrets(self):
         process = self.serve()
         iam = self.client("iam")

@@ -173,7 +173,8 @@ class Objects(harness.ClusterTest):
         for call in (lambda: self.s3.put_bucket_lifecycle_configuration(
                          Bucket=bucket, LifecycleConfiguration={"Rules": [{"ID": "r", "Status": "Enabled", "Filter": {"Prefix": ""},
                                                                             "Expiration": {"Days": 1}}]}),
-                     lambda: self.s3.put_bucket_versioning(Bucket=bucket, VersioningConfiguration={"Status": "Enabled"})):
+                     lambda: self.s3.put_bucket_versioning(
+                         Bucket=bucket, VersioningConfiguration={"Status": "Enabled", "MFADelete": "Enabled"})):
             with self.assertRaises(botocore.exceptions.ClientError) as error:
                 call()
             self.assertEqual((code_of(error), status_of(error)), ("NotImplemented", 501))

@@ -28,6 +28,9 @@ testComposeObjectErrorCasesWrapper testCopyObjectV2 testFGetObjectContextV2 test
 testGetObjectClosedTwiceV2 testGetObjectContextV2 testGetObjectReadAtFunctionalV2 testGetObjectReadSeekFunctionalV2
 testPutObject0ByteV2 testPutObjectContextV2 testPutObjectNoLengthV2 testPutObjectsUnknownV2 testComposeMultipleSources
 testUserMetadataCopyingWrapper testPresignedPostPolicy testFunctional testFunctionalV2
+testPutObjectWithVersioning testRemoveMultipleObjectsWithResult testListObjectVersions testStatObjectWithVersioning
+testGetObjectWithVersioning testCopyObjectWithVersioning testConcurrentCopyObjectWithVersioning testComposeObjectWithVersioning
+testRemoveObjectWithVersioning testRemoveObjectsWithVersioning testObjectTaggingWithVersioning testRemoveObjects
 """.split()
 FAILS = {
     "buckets in eu-central-1, and the cluster is one region": """
@@ -35,10 +38,6 @@ FAILS = {
     "expects MinIO's behaviour, which reports every ACL as private": "testGetObjectACLContext",
 }
 NOT_BUILT = {
-    "versioning comes in a later issue": """
-        testPutObjectWithVersioning testRemoveMultipleObjectsWithResult testListObjectVersions testStatObjectWithVersioning
-        testGetObjectWithVersioning testCopyObjectWithVersioning testConcurrentCopyObjectWithVersioning testComposeObjectWithVersioning
-        testRemoveObjectWithVersioning testRemoveObjectsWithVersioning testObjectTaggingWithVersioning testRemoveObjects""",
     "bucket notifications are not implemented": "testBucketNotification",
     "an extension of another server": "testGetObjectS3Zip",
 }

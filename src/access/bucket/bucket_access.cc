@@ -90,10 +90,17 @@ Task<Result<BucketAccessPtr>> load_bucket_access(meta::BucketService& buckets, s
   static const std::vector<std::string> kNames{kPolicyDocument, kAclDocument, kOwnershipDocument,
                                                kPublicAccessDocument};
   PREDA_CO_TRY(const auto found, co_await buckets.get_bucket_documents(name, kNames, deadline));
-  if (previous && previous->incarnation == found.bucket.incarnation &&
-      previous->changes == found.changes)
+  const BucketRecord& record = found.bucket;
+  const bool has_default_retention = record.default_retention.mode != RetentionMode::none;
+  if (previous && previous->incarnation == record.incarnation &&
+      previous->changes == found.changes && previous->versioning == record.versioning &&
+      previous->has_object_lock == record.has_object_lock &&
+      previous->has_default_retention == has_default_retention)
     co_return previous;
-  BucketAccess bucket{std::move(name), found.bucket.incarnation, found.bucket.owner, found.changes};
+  BucketAccess bucket{std::move(name), record.incarnation, record.owner, found.changes};
+  bucket.versioning = record.versioning;
+  bucket.has_object_lock = record.has_object_lock;
+  bucket.has_default_retention = has_default_retention;
   for (const auto& [document, value] : found.documents) bucket.set_document(document, value);
   co_return std::make_shared<const BucketAccess>(std::move(bucket));
 }

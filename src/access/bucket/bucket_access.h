@@ -51,9 +51,13 @@ struct BucketAccess {
   std::optional<Acl> acl{};  // none: private
   Ownership ownership = Ownership::bucket_owner_enforced;
   PublicAccessBlock block{true, true, true, true};
+  Versioning versioning = Versioning::never_enabled;
+  bool has_object_lock = false;
+  bool has_default_retention = false;
 
   void set_document(std::string_view document_name, std::string_view value);
 
+  bool was_versioned() const { return versioning != Versioning::never_enabled; }
   bool has_acls() const { return ownership != Ownership::bucket_owner_enforced; }
   const std::string& account(const AccessState& state) const {
     return owning_account(state, owner);

@@ -49,6 +49,7 @@ void finish_line(std::string& line, std::span<const s3::AccessCheck> checks, uns
                    {"resource", std::string_view{check.resource}.substr(0, kAuditedPathBytes)},
                    {"allowed", check.is_allowed},
                    {"reason", check.reason}});
+    append_if_known(line, "version_id", check.version_id);
     line += '}';
   }
   line += "]}\n";
@@ -69,6 +70,7 @@ std::string describe_request(std::string line, const s3::DecidedRequest& request
   append_fields(line, {{"method", client_text(head.method)},
                        {"host", client_text(head.headers.get("host"))},
                        {"path", client_text(head.path(), kAuditedPathBytes)}});
+  append_if_known(line, "version_id", request.version_id);
   append_if_known(line, "user_agent", client_text(head.headers.get("user-agent")));
   append_if_known(line, "error", request.error_code);
   finish_line(line, request.checks, request.status);

@@ -129,36 +129,15 @@ Task<Result<meta::PartRecord>> MeteredObjects::put_part(object::PutPartRequest r
   co_return co_await objects_.put_part(std::move(request));
 }
 
-std::unique_ptr<object::ObjectReader> MeteredObjects::metered(
-    std::unique_ptr<object::ObjectReader> reader) {
-  return std::make_unique<MeteredReader>(std::move(reader), meter_);
+Task<Result<std::unique_ptr<object::ObjectReader>>> MeteredObjects::open(object::ObjectName name,
+                                                                         object::ReadScope scope) {
+  PREDA_CO_TRY(auto reader, co_await objects_.open(std::move(name), scope));
+  reader = std::make_unique<MeteredReader>(std::move(reader), meter_);
+  co_return std::move(reader);
 }
 
-Task<Result<std::unique_ptr<object::ObjectReader>>> MeteredObjects::get(std::string bucket,
-                                                                        std::string key) {
-  PREDA_CO_TRY(auto reader, co_await objects_.get(std::move(bucket), std::move(key)));
-  co_return metered(std::move(reader));
-}
-
-Task<Result<std::unique_ptr<object::ObjectReader>>> MeteredObjects::get_part(std::string bucket,
-                                                                             std::string key,
-                                                                             PartNumber number) {
-  PREDA_CO_TRY(auto reader, co_await objects_.get_part(std::move(bucket), std::move(key), number));
-  co_return metered(std::move(reader));
-}
-
-Task<Result<std::unique_ptr<object::ObjectReader>>> MeteredObjects::get_range(
-    std::string bucket, std::string key, object::ByteRange range) {
-  PREDA_CO_TRY(auto reader, co_await objects_.get_range(std::move(bucket), std::move(key), range));
-  co_return metered(std::move(reader));
-}
-
-Task<Result<ObjectRecord>> MeteredObjects::head(std::string bucket, std::string key) {
-  return objects_.head(std::move(bucket), std::move(key));
-}
-
-Task<Result<ObjectRecord>> MeteredObjects::head_without_parts(std::string bucket, std::string key) {
-  return objects_.head_without_parts(std::move(bucket), std::move(key));
+Task<Result<ObjectRecord>> MeteredObjects::find(object::ObjectName name, object::PartList parts) {
+  return objects_.find(std::move(name), parts);
 }
 
 }  // namespace predastore::node

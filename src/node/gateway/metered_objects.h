@@ -69,14 +69,9 @@ class MeteredObjects final : public object::ObjectStore {
       : objects_(objects), has_room_(std::move(has_room)), meter_(meter) {}
 
   Task<Result<ObjectRecord>> put(object::PutRequest request) override;
-  Task<Result<std::unique_ptr<object::ObjectReader>>> get(std::string bucket,
-                                                          std::string key) override;
-  Task<Result<ObjectRecord>> head(std::string bucket, std::string key) override;
-  Task<Result<std::unique_ptr<object::ObjectReader>>> get_range(std::string bucket, std::string key,
-                                                                object::ByteRange range) override;
-  Task<Result<std::unique_ptr<object::ObjectReader>>> get_part(std::string bucket, std::string key,
-                                                               PartNumber number) override;
-  Task<Result<ObjectRecord>> head_without_parts(std::string bucket, std::string key) override;
+  Task<Result<std::unique_ptr<object::ObjectReader>>> open(object::ObjectName name,
+                                                           object::ReadScope scope) override;
+  Task<Result<ObjectRecord>> find(object::ObjectName name, object::PartList parts) override;
   Task<Result<meta::PartRecord>> put_part(object::PutPartRequest request) override;
 
   // Requests without a body are not counted.
@@ -84,7 +79,6 @@ class MeteredObjects final : public object::ObjectStore {
 
  private:
   Result<void> check_room() const;
-  std::unique_ptr<object::ObjectReader> metered(std::unique_ptr<object::ObjectReader> reader);
 
   object::ObjectStore& objects_;
   std::function<bool()> has_room_;

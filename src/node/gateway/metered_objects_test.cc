@@ -25,7 +25,8 @@ class PiecesReader final : public object::ObjectReader {
 
 class PiecesStore final : public object::testing::UnusedStore {
  public:
-  Task<Result<std::unique_ptr<object::ObjectReader>>> get(std::string, std::string) override {
+  Task<Result<std::unique_ptr<object::ObjectReader>>> open(object::ObjectName,
+                                                           object::ReadScope) override {
     std::unique_ptr<object::ObjectReader> reader = std::make_unique<PiecesReader>();
     co_return std::move(reader);
   }

@@ -12,12 +12,10 @@ namespace predastore::object::testing {
 class UnusedStore : public ObjectStore {
  public:
   Task<Result<ObjectRecord>> put(PutRequest) override { return none<ObjectRecord>(); }
-  Task<Result<std::unique_ptr<ObjectReader>>> get(std::string, std::string) override {
+  Task<Result<std::unique_ptr<ObjectReader>>> open(ObjectName, ReadScope) override {
     return none<std::unique_ptr<ObjectReader>>();
   }
-  Task<Result<ObjectRecord>> head(std::string, std::string) override {
-    return none<ObjectRecord>();
-  }
+  Task<Result<ObjectRecord>> find(ObjectName, PartList) override { return none<ObjectRecord>(); }
   Task<Result<meta::PartRecord>> put_part(PutPartRequest) override {
     return none<meta::PartRecord>();
   }

@@ -79,11 +79,13 @@ Task<S3Result<void>> Authorizer::evaluate_with_facts(Permit& permit, Instant dea
   RequestFacts& facts = permit.facts_;
   while (true) {
     if (facts.object.is_pending()) {
-      PREDA_CO_CHECK(co_await load_object(facts.object, permit.bucket_, address.key));
+      PREDA_CO_CHECK(co_await load_object(facts.object, permit.bucket_, address.key,
+                                          request.targets.version_id));
     }
     if (facts.source.is_pending()) {
+      const CopySource& source = *request.targets.source;
       PREDA_CO_CHECK(
-          co_await load_object(facts.source, permit.source_bucket_, request.targets.source->key));
+          co_await load_object(facts.source, permit.source_bucket_, source.key, source.version_id));
     }
     if (facts.upload.is_pending()) {
       const std::string id = request.query.get("uploadId");
@@ -91,7 +93,10 @@ Task<S3Result<void>> Authorizer::evaluate_with_facts(Permit& permit, Instant dea
           as_s3(co_await services_.objects.get_upload(address.bucket, address.key, id, deadline));
       if (!upload && upload.error().code != S3Code::NoSuchUpload) co_return upload.error();
       facts.upload.value.emplace();
-      if (upload) facts.upload.value = std::move(upload->headers);
+      if (upload) {
+        facts.upload.value = std::move(upload->headers);
+        facts.upload_lock = upload->lock;
+      }
     }
     if (facts.document.is_pending()) {
       PREDA_CO_TRY(facts.document.value,
@@ -103,9 +108,12 @@ Task<S3Result<void>> Authorizer::evaluate_with_facts(Permit& permit, Instant dea
 }
 
 Task<S3Result<void>> Authorizer::load_object(ObjectFact& fact, access::BucketAccessPtr bucket,
-                                             std::string key) {
-  auto record = as_s3(co_await services_.objects.head_without_parts(bucket->name, std::move(key)));
-  if (!record && record.error().code != S3Code::NoSuchKey) co_return record.error();
+                                             std::string key, std::string version_id) {
+  object::ObjectName name{bucket->name, std::move(key), std::move(version_id)};
+  auto record = as_s3(co_await services_.objects.find(std::move(name), object::PartList::omitted));
+  if (!record && record.error().code != S3Code::NoSuchKey &&
+      record.error().code != S3Code::NoSuchVersion)
+    co_return record.error();
   if (record && record->incarnation != bucket->incarnation) co_return S3Code::NoSuchBucket;
   fact.is_missing = !record;
   fact.value.emplace();

@@ -46,7 +46,7 @@ class Authorizer {
   Task<S3Result<void>> renew(Permit& permit, Incarnation incarnation, Instant deadline);
   Task<S3Result<void>> evaluate_with_facts(Permit& permit, Instant deadline);
   Task<S3Result<void>> load_object(ObjectFact& fact, access::BucketAccessPtr bucket,
-                                   std::string key);
+                                   std::string key, std::string version_id);
 
   Services services_;
   access::AccessCache& identities_;

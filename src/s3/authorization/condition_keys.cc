@@ -5,6 +5,8 @@
 
 #include "s3/auth/sigv4.h"
 #include "s3/authorization/acl_syntax.h"
+#include "s3/dates.h"
+#include "s3/object_lock.h"
 
 namespace predastore::s3 {
 namespace {
@@ -59,6 +61,8 @@ KeyValues tag_names(const Tags& tags) {
 KeyValues ConditionKeys::find(std::string_view key) const {
   if (strip_prefix(key, "aws:")) return global_key(key);
   if (strip_prefix(key, "s3:")) return s3_key(key);
+  if (key == "predastore:bucketversioning" && versioning_ != Versioning::never_enabled)
+    return {versioning_ == Versioning::enabled ? "Enabled" : "Suspended"};
   return {};
 }
 
@@ -104,6 +108,7 @@ KeyValues ConditionKeys::s3_key(std::string_view name) const {
   if (name == "locationconstraint") return unless_empty(requested_bucket().location_constraint);
   if (name == "objectcreationoperation" && request_.has_action("s3:PutObject"))
     return truth_value(operation.selector != "uploads" && operation.selector2 != "partNumber");
+  if (strip_prefix(name, "object-lock-")) return lock_key(name);
   if (name.starts_with("x-amz-")) return header_key(name);
   // A rename accepts ETags too, but only "*" prevents an overwrite.
   if (name == "if-none-match" && request_.headers().get(name) != "*") return {};
@@ -147,6 +152,36 @@ KeyValues ConditionKeys::header_key(std::string_view name) const {
       std::string{is_acl_header(name) ? access::kUploadAclPrefix : ""}.append(name);
   const std::string_view value = stored_header(facts_.upload, stored);
   return unless_empty(value.empty() && name == "x-amz-storage-class" ? "STANDARD" : value);
+}
+
+KeyValues ConditionKeys::lock_key(std::string_view name) const {
+  if (!requested_lock_) requested_lock_ = requested_lock();
+  if (name == "legal-hold") return unless_empty(legal_hold_name(requested_lock_->legal_hold));
+  const Retention& retention = requested_lock_->retention;
+  if (retention.mode == RetentionMode::none) return {};
+  if (name == "mode") return {std::string{retention_mode_name(retention.mode)}};
+  if (name == "retain-until-date") return {iso8601(retention.until_ms)};
+  if (name != "remaining-retention-days") return {};
+  // Rounded up, so that "ten days from now" is ten days when the request arrives.
+  const auto remaining =
+      std::chrono::milliseconds{retention.until_ms} - request_.received.time_since_epoch();
+  return {std::to_string(std::chrono::ceil<std::chrono::days>(remaining).count())};
+}
+
+// The operation rejects an invalid lock.
+ObjectLock ConditionKeys::requested_lock() const {
+  ObjectLock lock;
+  if (request_.has_action("s3:PutObjectRetention")) {
+    if (const auto retention = parse_retention(document())) lock.retention = *retention;
+  } else if (request_.has_action("s3:PutObjectLegalHold")) {
+    if (const auto hold = parse_legal_hold(document())) lock.legal_hold = *hold;
+  } else if (request_.continues_upload()) {
+    facts_.upload.use();
+    lock = facts_.upload_lock;
+  } else if (request_.starts_object()) {
+    if (const auto parsed = parse_lock_headers(request_.headers())) lock = *parsed;
+  }
+  return lock;
 }
 
 Tags ConditionKeys::requested_object_tags() const {

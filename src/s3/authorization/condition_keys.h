@@ -31,8 +31,12 @@ struct ActionScope {
 class ConditionKeys final : public access::policy::Context {
  public:
   ConditionKeys(const Endpoint& endpoint, const AccessRequest& request, RequestFacts& facts,
-                const ActionScope& scope)
-      : endpoint_(endpoint), request_(request), facts_(facts), scope_(scope) {}
+                const ActionScope& scope, Versioning versioning)
+      : endpoint_(endpoint),
+        request_(request),
+        facts_(facts),
+        scope_(scope),
+        versioning_(versioning) {}
 
   Values find(std::string_view key) const override;
 
@@ -41,6 +45,8 @@ class ConditionKeys final : public access::policy::Context {
   Values s3_key(std::string_view name) const;
   Values signature_key(std::string_view name) const;
   Values header_key(std::string_view name) const;
+  Values lock_key(std::string_view name) const;
+  ObjectLock requested_lock() const;
   Tags requested_object_tags() const;
   const CreateBucketDocument& requested_bucket() const;
   const Client& client() const;
@@ -50,10 +56,12 @@ class ConditionKeys final : public access::policy::Context {
   const AccessRequest& request_;
   RequestFacts& facts_;
   const ActionScope& scope_;
+  Versioning versioning_;  // of the bucket that the action applies to
   // A policy can test hundreds of keys, so each input is parsed once.
   mutable std::optional<Tags> existing_tags_;
   mutable std::optional<Tags> requested_tags_;
   mutable std::optional<CreateBucketDocument> requested_bucket_;
+  mutable std::optional<ObjectLock> requested_lock_;
   mutable std::optional<Client> client_;
 };
 

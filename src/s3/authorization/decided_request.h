@@ -15,6 +15,7 @@ struct AccessCheck {
   std::string resource{};
   bool is_allowed = false;
   std::string reason{};  // names the deciding statement
+  std::string version_id{};
 };
 
 // A finished request to the gateway, for auditing. Valid during the call that receives it.
@@ -30,6 +31,7 @@ struct DecidedRequest {
   const http::RequestHead& head;   // contains credentials
   std::string_view access_key_id;  // also if the signature was wrong
   std::string_view web_identity;
+  std::string_view version_id{};  // that the request named or created
 };
 
 }  // namespace predastore::s3

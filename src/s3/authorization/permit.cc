@@ -8,6 +8,7 @@
 
 #include "s3/authorization/acl_syntax.h"
 #include "s3/logging/redaction.h"
+#include "s3/object_lock.h"
 #include "s3/range.h"
 #include "s3/xml_requests.h"
 
@@ -106,7 +107,7 @@ S3Result<void> Permit::check_operation() {
 S3Result<void> Permit::check_source() {
   const CopySource& source = *request_.targets.source;
   ActionScope scope{&facts_.source};
-  if (source.has_version) scope.version = "null";
+  if (!source.version_id.empty()) scope.version = source.version_id;
   const auto readable = require_on_object({"s3:GetObject", *source_bucket_, source.key}, scope);
   if (!readable) return about_source(readable.error(), source);
   if (request_.is_rename()) {
@@ -124,6 +125,12 @@ S3Result<void> Permit::check_new_object() {
   const http::Headers& headers = request_.headers();
   if (!request_.copies_tags() && !headers.get(meta::kTaggingHeader).empty()) {
     PREDA_CHECK(require({"s3:PutObjectTagging", *bucket_, object_key(), nullptr, true}));
+  }
+  if (headers.find(kLockModeHeader) != nullptr) {
+    PREDA_CHECK(require({"s3:PutObjectRetention", *bucket_, object_key()}));
+  }
+  if (headers.find(kLegalHoldHeader) != nullptr) {
+    PREDA_CHECK(require({"s3:PutObjectLegalHold", *bucket_, object_key()}));
   }
   ownership_.clear();
   if (request_.operation.selector == "uploads" && state_->is_enabled()) {
@@ -160,6 +167,11 @@ S3Result<void> Permit::check_new_bucket() {
   if (request_.headers().find("x-amz-object-ownership") != nullptr) {
     PREDA_CHECK(require({"s3:PutBucketOwnershipControls", *bucket_}));
   }
+  PREDA_TRY(const bool has_object_lock, parse_bucket_lock_header(request_.headers()));
+  if (has_object_lock) {
+    PREDA_CHECK(require({"s3:PutBucketObjectLockConfiguration", *bucket_}));
+    PREDA_CHECK(require({"s3:PutBucketVersioning", *bucket_}));
+  }
   const Buffer* body = facts_.document.use();
   if (body == nullptr) return {};
   PREDA_TRY(const CreateBucketDocument parsed, parse_create_bucket(body->text()));
@@ -177,14 +189,14 @@ S3Result<void> Permit::require_on_object(BucketAction action, const ActionScope&
       decide(action, scope).reason == Decision::Reason::explicit_deny)
     return outcome;
   scope.object->use();
-  if (scope.object->is_missing) return S3Code::NoSuchKey;
+  if (scope.object->is_missing) return scope.version ? S3Code::NoSuchVersion : S3Code::NoSuchKey;
   return outcome;
 }
 
 Decision Permit::decide(BucketAction action, const ActionScope& scope) {
   action.action = action_in(scope, action.action);
   if (scope.object != nullptr) action.object = scope.object->peek();
-  const ConditionKeys keys{endpoint_, request_, facts_, scope};
+  const ConditionKeys keys{endpoint_, request_, facts_, scope, action.bucket.versioning};
   const Decision decision = access::decide(*state_, *identity_, action, keys);
   return facts_.is_pending() ? Decision{} : decision;
 }
@@ -195,7 +207,8 @@ S3Result<void> Permit::require(const BucketAction& action, const ActionScope& sc
   const std::string_view name = action_in(scope, action.action);
   if (request_.checks != nullptr) {
     request_.checks->push_back({std::string{name}, redact_credentials(action.resource()),
-                                decision.is_allowed(), decision.explain()});
+                                decision.is_allowed(), decision.explain(),
+                                std::string{scope.version.value_or("")}});
   }
   if (decision.is_allowed()) return {};
   S3Error denied{S3Code::AccessDenied};
@@ -223,17 +236,22 @@ bool Permit::may_list(const access::BucketAccess& listed, std::string_view prefi
          decide({"s3:ListBucket", listed}, {.prefix = prefix}).is_allowed();
 }
 
-bool Permit::may_read_tags() {
+bool Permit::may_read(std::string_view action) {
   return !state_->is_enabled() ||
-         decide({"s3:GetObjectTagging", *bucket_, object_key()}, object_scope()).is_allowed();
+         decide({action, *bucket_, object_key()}, object_scope()).is_allowed();
+}
+
+// Without the permission the header has no effect: some clients send it with every delete.
+bool Permit::bypasses_governance(std::string_view key, std::string_view version) {
+  if (!requests_governance_bypass(request_.headers())) return false;
+  ActionScope scope;
+  if (!version.empty()) scope.version = version;
+  return require({"s3:BypassGovernanceRetention", *bucket_, key}, scope).has_value();
 }
 
 ActionScope Permit::object_scope() {
   ActionScope scope{&facts_.object};
-  const std::string* version = request_.query.find("versionId");
-  if (version != nullptr &&
-      request_.operation.parameters.find("versionId") != std::string_view::npos)
-    scope.version = *version;
+  if (!request_.targets.version_id.empty()) scope.version = request_.targets.version_id;
   return scope;
 }
 
@@ -256,7 +274,7 @@ S3Result<void> Permit::confirm_source(const ObjectRecord& source) {
 
 S3Result<void> Permit::reevaluate(ObjectFact& fact, const ObjectRecord& record) {
   if (!fact.value && !record.headers.contains(access::kObjectOwnerHeader) &&
-      !record.headers.contains(meta::kTaggingHeader))
+      !record.headers.contains(meta::kTaggingHeader) && record.lock == ObjectLock{})
     return {};
   fact.value = record.headers;
   fact.is_missing = false;
@@ -275,7 +293,8 @@ void Permit::set_ownership(access::StoredHeaders& headers) const {
 
 S3Error Permit::conceal(S3Error error) {
   const std::optional<CopySource>& source = request_.targets.source;
-  if (error.code != S3Code::NoSuchKey || !(source || request_.operation.is_read())) return error;
+  const bool is_missing = error.code == S3Code::NoSuchKey || error.code == S3Code::NoSuchVersion;
+  if (!is_missing || !(source || request_.operation.is_read())) return error;
   const auto listable =
       require({"s3:ListBucket", *source_bucket_}, {.prefix = source ? source->key : object_key()});
   if (!listable) return listable.error();

@@ -32,13 +32,16 @@ class Permit {
   S3Result<void> require_delete(std::string_view key, std::string_view version,
                                 std::string_view etag);
   bool may_list(const access::BucketAccess& listed, std::string_view prefix);
-  bool may_read_tags();  // of the confirmed object
+  // Whether a response may reveal what `action` would return about the confirmed object.
+  bool may_read(std::string_view action);
+  // Whether the request asks to bypass GOVERNANCE retention, and the caller may.
+  bool bypasses_governance(std::string_view key, std::string_view version);
   // ListBuckets must omit the buckets that the caller may not list.
   bool filters_buckets() const { return filters_buckets_; }
 
   // Replaces the owner and ACL in the headers of a new object or upload.
   void set_ownership(access::StoredHeaders& headers) const;
-  // Turns NoSuchKey into AccessDenied for a reader who may not list the bucket.
+  // Turns NoSuchKey and NoSuchVersion into AccessDenied for a reader who may not list the bucket.
   S3Error conceal(S3Error error);
   // The request's body, if the decision had to read it.
   const Buffer* document() const { return facts_.document.peek(); }

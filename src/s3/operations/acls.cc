@@ -3,6 +3,7 @@
 
 #include "s3/authorization/acl_syntax.h"
 #include "s3/operations/operations.h"
+#include "s3/versioning.h"
 #include "s3/xml_requests.h"
 
 namespace predastore::s3 {
@@ -53,7 +54,9 @@ Task<S3Result<Reply>> get_object_acl(Call& call) {
   Acl acl = Acl::private_to(owner);
   if (bucket.has_acls() && record.headers.contains(access::kObjectAclHeader))
     acl = Acl::decode(record.headers.at(access::kObjectAclHeader));
-  co_return xml_reply(acl_xml(acl, owner, call.permit.state()));
+  Reply reply = xml_reply(acl_xml(acl, owner, call.permit.state()));
+  add_version_header(reply.headers, record);
+  co_return reply;
 }
 
 Task<S3Result<Reply>> put_object_acl(Call& call) {
@@ -62,16 +65,19 @@ Task<S3Result<Reply>> put_object_acl(Call& call) {
   const access::BucketAccess& bucket = call.permit.bucket();
   const std::string& owner = bucket.object_account(call.permit.state(), record.headers);
   PREDA_CO_TRY(const auto acl, acl_to_store(call, document.text(), owner));
+  Reply reply;
+  add_version_header(reply.headers, record);
   // s3cmd copies the private ACL after every copy, and fails if that is rejected.
-  if (!bucket.has_acls()) co_return Reply{};
+  if (!bucket.has_acls()) co_return reply;
   // The decision was about this object, not about one that replaces it.
-  meta::SetObjectAcl command{call.bucket(), call.key(), acl.value_or(""), record.etag,
-                             record.last_modified_ms};
+  meta::SetObjectAcl command{call.bucket(),           call.key(),
+                             acl.value_or(""),        record.etag,
+                             record.last_modified_ms, record.version_id};
   const Result<void> stored =
       co_await call.objects().metadata().set_acl(std::move(command), call.write_deadline());
   if (!stored && stored.error().code == ErrorCode::Conflict) co_return S3Code::OperationAborted;
   PREDA_CO_CHECK(as_s3(stored));
-  co_return Reply{};
+  co_return reply;
 }
 
 }  // namespace predastore::s3

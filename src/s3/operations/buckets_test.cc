@@ -59,8 +59,8 @@ TEST_F(BucketsTest, are_in_the_region_of_the_cluster) {
 TEST_F(BucketsTest, with_names_or_settings_that_we_cannot_give_are_refused) {
   EXPECT_EQ(code("PUT", "/Bucket"), "400 InvalidBucketName");
   EXPECT_EQ(code("PUT", "/192.168.1.1"), "400 InvalidBucketName");
-  EXPECT_EQ(code("PUT", "/bucket", {{"x-amz-bucket-object-lock-enabled", "true"}}),
-            "501 NotImplemented");
+  EXPECT_EQ(code("PUT", "/bucket", {{"x-amz-bucket-object-lock-enabled", "yes"}}),
+            "400 InvalidArgument");
   EXPECT_EQ(code("PUT", "/bucket", {{"x-amz-acl", "public-read"}}),
             "400 InvalidBucketAclWithObjectOwnership");
   EXPECT_EQ(code("PUT", "/bucket", {}, "<junk"), "400 MalformedXML");

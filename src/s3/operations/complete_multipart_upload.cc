@@ -86,10 +86,12 @@ Task<S3Result<Reply>> complete_multipart_upload(Call& call) {
   Result<ObjectRecord> record = co_await answer.wait_for(
       call.objects().complete_upload(std::move(command), call.write_deadline()));
   S3Result<Reply> outcome = S3Code::InternalError;
-  if (record)
+  if (record) {
     outcome = xml_reply(result_xml(call, *record, entries.size()));
-  else
+    report_new_version(call, *record, *outcome);
+  } else {
     outcome = to_s3_error(record.error(), ErrorContext::complete);
+  }
   co_return co_await answer.finish(std::move(outcome));
 }
 

@@ -40,7 +40,8 @@ TEST(CopySource, is_a_bucket_and_a_key_of_any_bytes) {
   EXPECT_EQ(parsed("/bucket//a"), "bucket|/a");
   EXPECT_EQ(parsed("bucket%2Fa%20b+c%3F"), "bucket|a b+c?");
   EXPECT_EQ(parsed("bucket/key?versionId=null"), "bucket|key");
-  EXPECT_EQ(parsed("bucket/key?versionId=1"), "NotImplemented");
+  EXPECT_EQ(parsed("bucket/key?versionId="), "InvalidArgument");
+  EXPECT_EQ(parse_copy_source("bucket/key?versionId=a%2Bb")->version_id, "a+b");
   EXPECT_EQ(parsed("bucket/../other/key"), "bucket|../other/key");
   EXPECT_EQ(parsed("arn:aws:s3:::ap/object/key"), "NotImplemented");
   for (const char* bad : {"", "/", "bucket", "/bucket", "bucket/", "//key", "%zz/key"})

@@ -17,9 +17,10 @@
 namespace predastore::s3 {
 namespace {
 
-// A copy of a thing onto itself has to change something.
+// A copy of a thing onto itself has to change something, unless it restores a version.
 S3Result<void> check_self_copy(const Call& call, const CopySource& source, bool is_replaced) {
   if (is_replaced || source.bucket != call.bucket() || source.key != call.key()) return {};
+  if (!source.version_id.empty() && call.permit.bucket().was_versioned()) return {};
   for (const char* change :
        {"x-amz-website-redirect-location", "x-amz-checksum-algorithm", kStorageClassHeader}) {
     if (call.headers().find(change) != nullptr) return {};
@@ -69,6 +70,7 @@ Task<S3Result<Reply>> copy_object(Call& call) {
   PREDA_CO_CHECK(check_self_copy(call, source, is_replaced));
   PREDA_CO_TRY(meta::Precondition precondition, write_precondition(call.headers()));
   PREDA_CO_TRY(ChecksumAlgorithm asked_algorithm, copy_algorithm(call.headers()));
+  PREDA_CO_TRY(const ObjectLock lock, co_await lock_of_new_object(call));
 
   PREDA_CO_TRY(const auto reader, co_await open_source(call));
   const ObjectRecord& record = reader->record();
@@ -84,20 +86,24 @@ Task<S3Result<Reply>> copy_object(Call& call) {
   put.headers = std::move(headers.headers);
   put.user_metadata = std::move(headers.user_metadata);
   put.precondition = std::move(precondition);
+  put.lock = lock;
   call.object_bytes = record.size_bytes;
-  call.also_done.push_back({"REST.COPY.OBJECT_GET", source.bucket, source.key, record.size_bytes});
+  call.also_done.push_back(
+      {"REST.COPY.OBJECT_GET", source.bucket, source.key, record.size_bytes, record.version_id});
   CopyBody body{call.services.env, *reader, 0, record.size_bytes,
                 checksum_of_copy(record.checksum, asked_algorithm)};
   put.body = &body;
   body.start();
-  SlowAnswer answer{call};
+  SlowAnswer answer{call, copy_source_headers(record)};
   Result<ObjectRecord> stored = co_await answer.wait_for(call.objects().put(std::move(put)));
   co_await body.stop();
   S3Result<Reply> outcome = S3Code::InternalError;
-  if (stored)
+  if (stored) {
     outcome = xml_reply(result_xml(*stored));
-  else
+    report_new_version(call, *stored, *outcome);
+  } else {
     outcome = to_s3_error(stored.error(), ErrorContext::write);
+  }
   co_return co_await answer.finish(std::move(outcome));
 }
 

@@ -4,6 +4,7 @@
 #include "s3/authorization/authorizer.h"
 #include "s3/names.h"
 #include "s3/object_headers.h"
+#include "s3/object_lock.h"
 #include "s3/operations/operations.h"
 #include "s3/settings/settings.h"
 #include "s3/tagging.h"
@@ -25,13 +26,6 @@ S3Result<void> check_location(std::string_view constraint, std::string_view regi
                  "The " + std::string(constraint) +
                      " location constraint is incompatible for the region specific endpoint this "
                      "request was sent to."};
-}
-
-// Settings that would make another bucket than the one we can make.
-S3Result<void> refuse_unbuilt_settings(const http::Headers& headers) {
-  if (http::equal_ignoring_case(headers.get("x-amz-bucket-object-lock-enabled"), "true"))
-    return S3Error{S3Code::NotImplemented}.with("Header", "x-amz-bucket-object-lock-enabled");
-  return refuse_unbuilt(headers);
 }
 
 // Adds the requested ACL, if the other settings of the new bucket allow it.
@@ -87,7 +81,10 @@ Incarnation random_incarnation(Random& random) {
 
 Task<S3Result<Reply>> create_bucket(Call& call) {
   PREDA_CO_CHECK(check_bucket_name(call.bucket()));
-  PREDA_CO_CHECK(refuse_unbuilt_settings(call.headers()));
+  PREDA_CO_CHECK(refuse_unbuilt(call.headers()));
+  PREDA_CO_TRY(const bool has_object_lock, parse_bucket_lock_header(call.headers()));
+  if (has_object_lock && call.permit.state().feature_level() < feature::kObjectLock)
+    co_return needs_upgrade(kBucketLockHeader);
   PREDA_CO_TRY(Buffer document, co_await read_document(call, kSmallBodyMaxBytes));
   PREDA_CO_TRY(const CreateBucketDocument wanted, parse_create_bucket(document.text()));
   PREDA_CO_CHECK(check_location(wanted.location_constraint, call.region));
@@ -100,6 +97,7 @@ Task<S3Result<Reply>> create_bucket(Call& call) {
   bucket.owner = access::bucket_owner_name(call.permit.state(), call.permit.bucket_account());
   bucket.rs = call.rs;
   bucket.region = call.region;
+  bucket.has_object_lock = has_object_lock;
   Result<BucketRecord> made = co_await call.buckets().create_bucket_with(
       bucket, std::move(settings), call.write_deadline());
   const bool exists = !made && made.error().code == ErrorCode::AlreadyExists;
@@ -107,9 +105,9 @@ Task<S3Result<Reply>> create_bucket(Call& call) {
     PREDA_CO_CHECK(co_await check_existing_owner(call));
   }
   // The one place where AWS's oldest region differs from all others: making a bucket that one has
-  // already is not an error there, unless the request has tags or an ACL.
+  // already is not an error there, unless the request has tags, an ACL or Object Lock.
   const bool is_ours_already = exists && call.region == "us-east-1" && wanted.tags.empty() &&
-                               check_without_acls(call.headers());
+                               !has_object_lock && check_without_acls(call.headers());
   if (!made && !is_ours_already) co_return to_s3_error(made.error(), ErrorContext::create_bucket);
   Reply reply;
   reply.headers.add("Location", "/" + call.bucket());

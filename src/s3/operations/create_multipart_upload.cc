@@ -18,6 +18,7 @@ Task<S3Result<Reply>> create_multipart_upload(Call& call) {
   upload.headers = std::move(headers.headers);
   call.permit.set_ownership(upload.headers);
   upload.user_metadata = std::move(headers.user_metadata);
+  PREDA_CO_TRY(upload.lock, co_await lock_of_new_object(call));
   upload.checksum_algorithm = checksum.algorithm;
   upload.checksum_type = checksum.type;
   PREDA_CO_TRY(

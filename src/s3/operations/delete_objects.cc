@@ -3,6 +3,7 @@
 #include "s3/conditions.h"
 #include "s3/names.h"
 #include "s3/operations/operations.h"
+#include "s3/versioning.h"
 #include "s3/xml_requests.h"
 #include "s3/xml_writer.h"
 
@@ -12,13 +13,27 @@ namespace {
 // A thousand decisions under expensive policies must not block the event loop.
 constexpr Duration kDecisionSlice = 10ms;
 
-using Outcomes = std::vector<S3Result<void>>;  // by entry
+using Outcomes = std::vector<S3Result<meta::DeleteResult>>;  // by entry
 
-S3Result<void> check_entry(Permit& permit, const DeleteEntry& entry) {
+S3Result<meta::VersionToDelete> permitted_delete(Permit& permit, const DeleteEntry& entry) {
   PREDA_CHECK(check_key(entry.key));
+  meta::VersionToDelete target{entry.key, entry.version_id};
+  if (!entry.version_id.empty()) {
+    PREDA_CHECK(check_version_id(entry.version_id));
+  }
   PREDA_CHECK(permit.require_delete(entry.key, entry.version_id, entry.etag));
-  if (!entry.version_id.empty() && entry.version_id != "null") return S3Code::NotImplemented;
-  return {};
+  if (!entry.etag.empty()) target.precondition.if_match = std::string(unquoted_etag(entry.etag));
+  target.bypasses_governance =
+      !entry.version_id.empty() && permit.bypasses_governance(entry.key, entry.version_id);
+  return target;
+}
+
+void write_deleted(XmlWriter& xml, const DeleteEntry& entry, const meta::DeleteResult& result) {
+  xml.open("Deleted").element("Key", entry.key);
+  if (!entry.version_id.empty()) xml.element("VersionId", entry.version_id);
+  if (result.is_delete_marker)
+    xml.element("DeleteMarker", true).element("DeleteMarkerVersionId", result.version_id);
+  xml.close();
 }
 
 std::string delete_result_xml(const DeleteDocument& document, const Outcomes& outcomes) {
@@ -27,7 +42,7 @@ std::string delete_result_xml(const DeleteDocument& document, const Outcomes& ou
   for (std::size_t i = 0; i < outcomes.size(); ++i) {
     const DeleteEntry& entry = document.entries[i];
     if (outcomes[i]) {
-      if (!document.is_quiet) xml.open("Deleted").element("Key", entry.key).close();
+      if (!document.is_quiet) write_deleted(xml, entry, *outcomes[i]);
       continue;
     }
     xml.open("Error").element("Key", entry.key);
@@ -40,11 +55,9 @@ std::string delete_result_xml(const DeleteDocument& document, const Outcomes& ou
   return std::move(xml).take();
 }
 
-// One command for all keys without a condition; one each for the others, whose conditions are
-// decided one by one.
 Task<S3Result<Outcomes>> delete_entries(Call& call, const DeleteDocument& document) {
   Outcomes outcomes;
-  std::vector<std::string> unconditional;
+  std::vector<meta::VersionToDelete> permitted;
   Clock& clock = call.services.env.clock;
   Instant pause_at = clock.now() + kDecisionSlice;
   for (const DeleteEntry& entry : document.entries) {
@@ -52,25 +65,25 @@ Task<S3Result<Outcomes>> delete_entries(Call& call, const DeleteDocument& docume
       co_await sleep_for(clock, 1ms);
       pause_at = clock.now() + kDecisionSlice;
     }
-    outcomes.push_back(check_entry(call.permit, entry));
-    if (outcomes.back() && entry.etag.empty()) unconditional.push_back(entry.key);
+    S3Result<meta::VersionToDelete> target = permitted_delete(call.permit, entry);
+    if (target) {
+      permitted.push_back(*std::move(target));
+      outcomes.emplace_back(meta::DeleteResult{});
+    } else {
+      outcomes.emplace_back(std::move(target).error());
+    }
   }
-  if (!unconditional.empty()) {
-    meta::Precondition none;
-    PREDA_CO_CHECK(as_s3(co_await call.objects().remove(call.bucket(), std::move(unconditional),
-                                                        none, call.write_deadline())));
-  }
-  for (std::size_t i = 0; i < outcomes.size(); ++i) {
-    const DeleteEntry& entry = document.entries[i];
-    if (!outcomes[i] || entry.etag.empty()) continue;
-    meta::Precondition precondition;
-    precondition.if_match = std::string(unquoted_etag(entry.etag));
-    std::vector<std::string> keys{entry.key};
-    Result<void> deleted = co_await call.objects().remove(
-        call.bucket(), std::move(keys), std::move(precondition), call.write_deadline());
-    outcomes[i] = as_s3(std::move(deleted), ErrorContext::write);
-    if (!outcomes[i] && outcomes[i].error().code == S3Code::NoSuchBucket)
-      co_return outcomes[i].error();
+  if (permitted.empty()) co_return outcomes;
+  PREDA_CO_TRY(auto results, as_s3(co_await call.objects().metadata().delete_versions(
+                                 call.bucket(), std::move(permitted), call.write_deadline())));
+  auto next = results.begin();
+  for (S3Result<meta::DeleteResult>& outcome : outcomes) {
+    if (!outcome) continue;
+    meta::DeleteResult& result = *next++;
+    if (result.error)
+      outcome = to_s3_error(*result.error, ErrorContext::write);
+    else
+      outcome = std::move(result);
   }
   co_return outcomes;
 }
@@ -87,8 +100,9 @@ Task<S3Result<Reply>> delete_objects(Call& call) {
   PREDA_CO_TRY(DeleteDocument document, parse_delete(body.text()));
   PREDA_CO_TRY(Outcomes outcomes, co_await delete_entries(call, document));
   for (std::size_t i = 0; i < outcomes.size(); ++i) {
-    if (outcomes[i])
-      call.also_done.push_back({"BATCH.DELETE.OBJECT", call.bucket(), document.entries[i].key});
+    if (!outcomes[i]) continue;
+    call.also_done.push_back({"BATCH.DELETE.OBJECT", call.bucket(), document.entries[i].key,
+                              std::nullopt, outcomes[i]->version_id});
   }
   co_return xml_reply(delete_result_xml(document, outcomes));
 }

@@ -56,11 +56,12 @@ std::optional<object::ByteRange> needed_range(const Call& call) {
 }
 
 Task<Result<std::unique_ptr<object::ObjectReader>>> open(Call& call) {
+  object::ReadScope scope;
   if (const auto part = part_wanted(call.query))
-    return call.objects().get_part(call.bucket(), call.key(), *part);
-  const std::optional<object::ByteRange> range = needed_range(call);
-  if (range) return call.objects().get_range(call.bucket(), call.key(), *range);
-  return call.objects().get(call.bucket(), call.key());
+    scope = *part;
+  else if (const auto range = needed_range(call))
+    scope = *range;
+  return call.objects().open(call.object_name(), scope);
 }
 
 }  // namespace

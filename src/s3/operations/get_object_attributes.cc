@@ -8,6 +8,7 @@
 #include "s3/range.h"
 #include "s3/read_plan.h"
 #include "s3/storage_class.h"
+#include "s3/versioning.h"
 #include "s3/xml_writer.h"
 
 namespace predastore::s3 {
@@ -123,12 +124,14 @@ std::string attributes_xml(const ObjectRecord& record, const Asked& asked) {
 }  // namespace
 
 Task<S3Result<Reply>> get_object_attributes(Call& call) {
-  PREDA_CO_CHECK(check_version_id(call.query));
   PREDA_CO_TRY(Asked asked, parse_asked(call.headers()));
-  PREDA_CO_TRY(ObjectRecord record, as_s3(co_await call.objects().head(call.bucket(), call.key())));
+  object::ObjectName name = call.object_name();
+  PREDA_CO_TRY(ObjectRecord record,
+               as_s3(co_await call.objects().find(std::move(name), object::PartList::complete)));
   PREDA_CO_CHECK(call.permit.confirm(record));
   Reply reply = xml_reply(attributes_xml(record, asked));
   reply.headers.add("Last-Modified", http_date(record.last_modified_ms));
+  add_version_header(reply.headers, record);
   co_return reply;
 }
 

@@ -48,7 +48,6 @@ constexpr auto kUnset = std::to_array<Unset>({
      kNoMore},
     {"GetBucketMetricsConfiguration", S3Code::NoSuchConfiguration},
     {"GetBucketNotificationConfiguration", S3Code::InternalError, "NotificationConfiguration"},
-    {"GetObjectLockConfiguration", S3Code::ObjectLockConfigurationNotFoundError},
     {"GetBucketOwnershipControls", S3Code::InternalError, "OwnershipControls",
      "<Rule><ObjectOwnership>BucketOwnerEnforced</ObjectOwnership></Rule>"},
     {"GetBucketPolicy", S3Code::NoSuchBucketPolicy},
@@ -59,13 +58,10 @@ constexpr auto kUnset = std::to_array<Unset>({
     {"GetBucketRequestPayment", S3Code::InternalError, "RequestPaymentConfiguration",
      "<Payer>BucketOwner</Payer>"},
     {"GetBucketTagging", S3Code::NoSuchTagSet},
-    {"GetBucketVersioning", S3Code::InternalError, "VersioningConfiguration"},
     {"GetBucketWebsite", S3Code::NoSuchWebsiteConfiguration},
     {"GetObjectAnnotation", S3Code::NoSuchAnnotation},
     {"ListObjectAnnotations", S3Code::InternalError, "ListObjectAnnotationsResult",
      "<Annotations/><AnnotationCount>0</AnnotationCount>"},
-    {"GetObjectLegalHold", S3Code::InvalidRequest},
-    {"GetObjectRetention", S3Code::InvalidRequest},
 });
 
 }  // namespace
@@ -82,8 +78,6 @@ Task<S3Result<Reply>> get_unset_setting(Call& call) {
 S3Result<Reply> unset_setting(const Call& call) {
   const auto unset = std::ranges::find(kUnset, call.operation.name, &Unset::operation);
   if (unset == kUnset.end()) return S3Code::NotImplemented;
-  if (unset->code == S3Code::InvalidRequest)
-    return S3Error{S3Code::InvalidRequest, "Bucket is missing Object Lock Configuration"};
   if (unset->root.empty()) return S3Error{unset->code}.with("BucketName", call.bucket());
   XmlWriter xml;
   xml.open_root(unset->root).raw(unset->content).close();

@@ -14,19 +14,19 @@ struct Found {
 
 Task<Result<Found>> find(Call& call) {
   Found found;
+  object::ObjectName name = call.object_name();
   if (const auto part = part_wanted(call.query)) {
-    PREDA_CO_TRY(const auto reader,
-                 co_await call.objects().get_part(call.bucket(), call.key(), *part));
+    const object::ReadScope scope = *part;
+    PREDA_CO_TRY(const auto reader, co_await call.objects().open(std::move(name), scope));
     found.record = reader->record();
     found.parts_begin = parts_begin_of(*reader);
-  } else if (call.headers().find("range") != nullptr &&
-             call.headers().find("x-amz-checksum-mode") != nullptr) {
-    // The range may be exactly one part, which has a checksum.
-    PREDA_CO_TRY(found.record, co_await call.objects().head(call.bucket(), call.key()));
-  } else {
-    PREDA_CO_TRY(found.record,
-                 co_await call.objects().head_without_parts(call.bucket(), call.key()));
+    co_return found;
   }
+  // A range may be exactly one part, which has a checksum.
+  const bool needs_parts = call.headers().find("range") != nullptr &&
+                           call.headers().find("x-amz-checksum-mode") != nullptr;
+  const auto parts = needs_parts ? object::PartList::complete : object::PartList::omitted;
+  PREDA_CO_TRY(found.record, co_await call.objects().find(std::move(name), parts));
   co_return found;
 }
 

@@ -34,7 +34,15 @@ Task<S3Result<Reply>> list_objects(Call& call) {
 
 Task<S3Result<Reply>> list_object_versions(Call& call) {
   PREDA_CO_TRY(VersionListing listing, parse_version_listing(call.bucket(), call.query));
-  PREDA_CO_TRY(const meta::ListPage page, co_await read_page(call, listing.objects.query()));
+  meta::VersionQuery query = listing.query();
+  meta::VersionPage page;
+  if (query.max_entries > 0) {
+    PREDA_CO_CHECK(co_await call.reserve(page_memory_bytes(query.max_entries)));
+    PREDA_CO_TRY(page, as_s3(co_await call.objects().metadata().list_versions(std::move(query),
+                                                                              call.deadline())));
+  } else {
+    PREDA_CO_CHECK(co_await find_bucket(call));
+  }
   co_return xml_reply(version_listing_xml(listing, page, call.permit.owners()));
 }
 

@@ -122,7 +122,7 @@ TEST_F(ObjectsTest, are_written_under_conditions) {
 TEST_F(ObjectsTest, are_deleted_under_conditions) {
   put("/bucket/key", "1");
   EXPECT_EQ(code("DELETE", "/bucket/key", {{"If-Match", "\"other\""}}), "412 PreconditionFailed");
-  EXPECT_EQ(code("DELETE", "/bucket/key?versionId=abc"), "501 NotImplemented");
+  EXPECT_EQ(code("DELETE", "/bucket/key?versionId=abc"), "400 InvalidArgument");
   EXPECT_EQ(
       send("DELETE", "/bucket/key", {{"If-Match", send("HEAD", "/bucket/key").header("etag")}})
           .status,

@@ -1,7 +1,10 @@
 #include "s3/operations/operations.h"
 
 #include "s3/authorization/authorizer.h"
+#include "s3/dates.h"
+#include "s3/object_lock.h"
 #include "s3/read_plan.h"
+#include "s3/versioning.h"
 #include "s3/website/page_read.h"
 
 namespace predastore::s3 {
@@ -14,9 +17,9 @@ Task<S3Result<BucketRecord>> find_bucket(Call& call) {
 }
 
 Task<S3Result<ObjectRecord>> find_object(Call& call) {
-  PREDA_CO_CHECK(check_version_id(call.query));
+  object::ObjectName name = call.object_name();
   PREDA_CO_TRY(ObjectRecord record,
-               as_s3(co_await call.objects().head_without_parts(call.bucket(), call.key())));
+               as_s3(co_await call.objects().find(std::move(name), object::PartList::omitted)));
   PREDA_CO_CHECK(call.permit.confirm(record));
   co_return record;
 }
@@ -31,7 +34,9 @@ Task<S3Result<meta::UploadRecord>> find_upload(Call& call) {
 
 Task<S3Result<std::unique_ptr<object::ObjectReader>>> open_source(Call& call) {
   const CopySource& source = *call.targets.source;
-  auto opened = as_s3(co_await call.objects().get(source.bucket, source.key));
+  object::ObjectName name{source.bucket, source.key, source.version_id};
+  const object::ReadScope everything;
+  auto opened = as_s3(co_await call.objects().open(std::move(name), everything));
   if (!opened) co_return about_source(opened.error(), source);
   PREDA_CO_CHECK(call.permit.confirm_source((*opened)->record()));
   PREDA_CO_CHECK(check_copy_conditions(call.headers(), (*opened)->record()));
@@ -51,9 +56,16 @@ S3Result<ReadPlan> plan_permitted_read(Call& call, const ObjectRecord& record,
           "Request specific response headers cannot be used for anonymous GET requests."};
     }
   }
-  S3Result<ReadPlan> plan = plan_read(record, call.query, call.headers(), parts_begin);
-  if (plan && record.headers.contains(meta::kTaggingHeader) && !call.permit.may_read_tags())
-    plan->headers.remove("x-amz-tagging-count");
+  PREDA_TRY(ReadPlan plan, plan_read(record, call.query, call.headers(), parts_begin));
+  add_version_header(plan.headers, record);
+  Permit& permit = call.permit;
+  if (record.headers.contains(meta::kTaggingHeader) && !permit.may_read("s3:GetObjectTagging"))
+    plan.headers.remove("x-amz-tagging-count");
+  const ObjectLock& lock = record.lock;
+  if (lock.retention.mode != RetentionMode::none && permit.may_read("s3:GetObjectRetention"))
+    add_retention_headers(plan.headers, lock.retention);
+  if (lock.legal_hold != LegalHold::unset && permit.may_read("s3:GetObjectLegalHold"))
+    plan.headers.add(kLegalHoldHeader, std::string(legal_hold_name(lock.legal_hold)));
   return plan;
 }
 
@@ -66,6 +78,45 @@ object::PutRequest put_request(Call& call) {
     return call.authorizer.approve_commit(call.permit, record, call.deadline());
   };
   return put;
+}
+
+Task<S3Result<ObjectLock>> lock_of_new_object(Call& call) {
+  PREDA_CO_TRY(const ObjectLock lock, parse_lock_headers(call.headers()));
+  if (lock == ObjectLock{}) co_return lock;
+  PREDA_CO_CHECK(check_retention_date(call, lock.retention));
+  if (call.permit.bucket().has_object_lock) co_return lock;
+  // The permit's bucket may come from the cache.
+  PREDA_CO_TRY(const BucketRecord bucket,
+               as_s3(co_await call.buckets().get_bucket(call.bucket(), call.deadline())));
+  if (!bucket.has_object_lock) co_return missing_object_lock();
+  co_return lock;
+}
+
+S3Result<void> check_retention_date(const Call& call, const Retention& retention) {
+  const std::int64_t now_ms = call.services.env.clock.wall_now().time_since_epoch().count();
+  if (retention.mode == RetentionMode::none || retention.is_active_at(now_ms)) return {};
+  return invalid_argument("The retain until date must be in the future!", "RetainUntilDate",
+                          iso8601(retention.until_ms));
+}
+
+S3Result<void> check_retained_body(const Call& call, const ObjectLock& lock) {
+  const bool is_retained =
+      lock.retention.mode != RetentionMode::none || call.permit.bucket().has_default_retention;
+  if (!is_retained || call.request.has_integrity_header() || call.operation.name == "PostObject")
+    return {};
+  return S3Error{S3Code::InvalidRequest,
+                 "Content-MD5 OR x-amz-checksum- HTTP header is required for uploads with Object "
+                 "Lock parameters"};
+}
+
+void report_new_version(Call& call, const ObjectRecord& record, Reply& reply) {
+  call.created_version_id = record.version_id;
+  if (!record.is_null_version()) add_version_header(reply.headers, record);
+}
+
+http::Headers copy_source_headers(const ObjectRecord& source) {
+  if (source.version_id.empty()) return {};
+  return {{"x-amz-copy-source-version-id", source.version_id}};
 }
 
 }  // namespace predastore::s3

@@ -17,6 +17,16 @@ S3Result<ReadPlan> plan_permitted_read(Call& call, const ObjectRecord& record,
                                        std::uint64_t parts_begin);
 // A write of the request's object, whose access is decided again before it commits.
 object::PutRequest put_request(Call& call);
+// The validated lock headers of a request that starts an object.
+Task<S3Result<ObjectLock>> lock_of_new_object(Call& call);
+// InvalidArgument for a retention that has already ended.
+S3Result<void> check_retention_date(const Call& call, const Retention& retention);
+// As at AWS, data that will be retained must arrive with a checksum.
+S3Result<void> check_retained_body(const Call& call, const ObjectLock& lock);
+// Reports the version that a write created, in the response and the logs.
+void report_new_version(Call& call, const ObjectRecord& record, Reply& reply);
+// The response headers that describe the source of a copy.
+http::Headers copy_source_headers(const ObjectRecord& source);
 
 // Stores or deletes the bucket document that the sub-resource names.
 Task<S3Result<Reply>> store_setting(Call& call, std::optional<std::string> value, unsigned status);

@@ -49,6 +49,7 @@ Task<S3Result<Reply>> post_object(Call& call) {
   Reply reply;
   reply.headers.add("ETag", quoted_etag(stored.etag));
   add_checksum_headers(reply.headers, stored.checksum, 1);
+  report_new_version(call, stored, reply);
   if (std::optional<std::string> redirect = redirect_of(call, stored.etag)) {
     reply.status = 303;
     reply.headers.add("Location", *std::move(redirect));

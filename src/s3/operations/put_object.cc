@@ -11,6 +11,8 @@ Task<S3Result<ObjectRecord>> store_body(Call& call) {
   PREDA_CO_TRY(meta::Precondition precondition, write_precondition(call.headers()));
   PREDA_CO_TRY(ObjectHeaders headers, object_headers(call.headers()));
   if (!call.request.announces_body()) co_return S3Code::MissingContentLength;
+  PREDA_CO_TRY(const ObjectLock lock, co_await lock_of_new_object(call));
+  PREDA_CO_CHECK(check_retained_body(call, lock));
 
   LimitedBody body{call, kPutSizeMaxBytes};
   if (body.size_bytes().value_or(0) > kPutSizeMaxBytes) {
@@ -22,6 +24,7 @@ Task<S3Result<ObjectRecord>> store_body(Call& call) {
   put.headers = std::move(headers.headers);
   put.user_metadata = std::move(headers.user_metadata);
   put.precondition = std::move(precondition);
+  put.lock = lock;
   put.body = &body;
   Result<ObjectRecord> stored = co_await call.objects().put(std::move(put));
   if (!stored) co_return body.explain(stored.error(), ErrorContext::write);
@@ -34,6 +37,7 @@ Task<S3Result<Reply>> put_object(Call& call) {
   Reply reply;
   reply.headers.add("ETag", quoted_etag(stored.etag));
   add_checksum_headers(reply.headers, stored.checksum, 1);
+  report_new_version(call, stored, reply);
   co_return reply;
 }
 

@@ -60,8 +60,15 @@ Task<S3Result<Reply>> rename_object(Call& call) {
   PREDA_CO_TRY(command.client_token, client_token(call.headers()));
   command.condition = condition_of(call.headers(), "");
   command.source_condition = condition_of(call.headers(), "x-amz-rename-source-");
-  PREDA_CO_CHECK(as_s3(co_await call.objects().rename(std::move(command), call.write_deadline()),
-                       ErrorContext::write));
+  S3Result<void> renamed =
+      as_s3(co_await call.objects().rename(std::move(command), call.write_deadline()),
+            ErrorContext::write);
+  if (!renamed && renamed.error().code == S3Code::InvalidBucketState) {
+    renamed.error().message =
+        "RenameObject is not supported in a versioned bucket. Copy the object and delete the "
+        "source.";
+  }
+  if (!renamed) co_return std::move(renamed).error();
   co_return Reply{};
 }
 

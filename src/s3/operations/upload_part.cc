@@ -63,6 +63,7 @@ Task<S3Result<Reply>> upload_part(Call& call) {
   const std::string upload_id = call.query.get("uploadId");
   PREDA_CO_TRY(meta::UploadRecord upload, co_await find_upload(call));
   PREDA_CO_CHECK(check_algorithm(upload, announced));
+  PREDA_CO_CHECK(check_retained_body(call, upload.lock));
   SummedBody summed{body, upload.checksum_algorithm};
   // CRC64NVME is made in any case.
   const bool is_lacking = announced == ChecksumAlgorithm::none &&

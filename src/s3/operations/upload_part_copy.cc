@@ -64,13 +64,14 @@ Task<S3Result<Reply>> upload_part_copy(Call& call) {
   put.upload_id = upload_id;
   put.part_number = part_number;
   call.object_bytes = size_bytes;
-  call.also_done.push_back({"REST.COPY.PART_GET", source.bucket, source.key, record.size_bytes});
+  call.also_done.push_back(
+      {"REST.COPY.PART_GET", source.bucket, source.key, record.size_bytes, record.version_id});
   CopyBody body{call.services.env, *reader, range.first, size_bytes,
                 checksum_of_copy(whole, upload.checksum_algorithm)};
   put.body = &body;
   put.is_wanted = call.still_wanted();
   body.start();
-  SlowAnswer answer{call};
+  SlowAnswer answer{call, copy_source_headers(record)};
   Result<meta::PartRecord> stored =
       co_await answer.wait_for(call.objects().put_part(std::move(put)));
   co_await body.stop();

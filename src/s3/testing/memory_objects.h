@@ -49,6 +49,7 @@ class MemoryObjects final : public object::ObjectStore {
     command.record.headers = std::move(request.headers);
     command.record.user_metadata = std::move(request.user_metadata);
     command.record.checksum = part.checksum;
+    command.record.lock = request.lock;
     command.layouts = ids_.layouts(part, context);
     command.record.parts.push_back(std::move(part));
     command.bucket = std::move(request.bucket);
@@ -79,9 +80,9 @@ class MemoryObjects final : public object::ObjectStore {
     co_return co_await meta_.put_part(std::move(command), deadline());
   }
 
-  Task<Result<std::unique_ptr<object::ObjectReader>>> get(std::string bucket,
-                                                          std::string key) override {
-    PREDA_CO_TRY(ObjectRecord record, co_await head(std::move(bucket), std::move(key)));
+  Task<Result<std::unique_ptr<object::ObjectReader>>> open(object::ObjectName name,
+                                                           object::ReadScope /*scope*/) override {
+    PREDA_CO_TRY(ObjectRecord record, co_await find(std::move(name), object::PartList::complete));
     std::string bytes;
     for (const ObjectPart& part : record.parts) bytes += bytes_.at(part.object_id);
     PREDA_ASSERT(bytes.size() == record.size_bytes);
@@ -90,9 +91,10 @@ class MemoryObjects final : public object::ObjectStore {
     co_return std::move(reader);
   }
 
-  Task<Result<ObjectRecord>> head(std::string bucket, std::string key) override {
-    PREDA_CO_TRY(meta::ObjectAndLayouts found,
-                 co_await meta_.get_object(std::move(bucket), std::move(key), 0, 0, deadline()));
+  Task<Result<ObjectRecord>> find(object::ObjectName name, object::PartList /*parts*/) override {
+    PREDA_CO_TRY(
+        meta::ObjectAndLayouts found,
+        co_await meta_.get_object(name.bucket, name.key, 0, 0, deadline(), name.version_id));
     co_return std::move(found.record);
   }
 

@@ -26,6 +26,8 @@ def table():
 # Operations that share a file: those of settings that are stored and answered alike.
 TOGETHER = {"test_bucket_settings": re.compile("(Get|Put|Delete)Bucket(Accelerate|Cors|Logging|OwnershipControls|RequestPayment|Tagging|Website)|.*Resource"),
             "test_access_settings": re.compile(".*(Acl|Policy|PublicAccessBlock)"),
+            "test_bucket_versioning": re.compile(".*BucketVersioning"),
+            "test_lock_settings": re.compile(".*Object(LockConfiguration|Retention|LegalHold)"),
             "test_preflight": re.compile("Preflight")}
 
 

@@ -20,7 +20,7 @@ class CreateBucket(OperationTest):
             self.refused("InvalidBucketName", self.s3.create_bucket, Bucket=name)
 
     def test_settings_that_it_would_not_have_are_refused(self):
-        for words, code in (({"ACL": "public-read"}, "InvalidBucketAclWithObjectOwnership"), ({"ObjectLockEnabledForBucket": True}, "NotImplemented"),
+        for words, code in (({"ACL": "public-read"}, "InvalidBucketAclWithObjectOwnership"),
                             ({"CreateBucketConfiguration": {"LocationConstraint": "eu-west-1"}}, "InvalidLocationConstraint")):
             self.refused(code, self.s3.create_bucket, Bucket=self.name[:50] + "-other", **words)
         self.refused("404", self.s3.head_bucket, Bucket=self.name[:50] + "-other")

@@ -40,7 +40,7 @@ class NotBuilt(OperationTest):
                 error = self.refused("NotImplemented", lambda: self.s3._make_api_call(operation, words))
                 self.assertEqual((self.status(error), error["Error"]["Header"]), (501, operation))
                 asked += 1
-        self.assertGreater(asked, 20)
+        self.assertGreater(asked, 10)
         self.assertEqual((self.keys(), self.body()), (["k"], b"x"))
 
 

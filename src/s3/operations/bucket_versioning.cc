@@ -1,0 +1,26 @@
+#include "s3/operations/operations.h"
+#include "s3/versioning.h"
+#include "s3/xml_requests.h"
+
+namespace predastore::s3 {
+
+Task<S3Result<Reply>> get_bucket_versioning(Call& call) {
+  PREDA_CO_TRY(const BucketRecord bucket, co_await find_bucket(call));
+  co_return xml_reply(versioning_xml(bucket.versioning));
+}
+
+Task<S3Result<Reply>> put_bucket_versioning(Call& call) {
+  PREDA_CO_TRY(const Buffer document, co_await read_document(call, kSmallBodyMaxBytes));
+  PREDA_CO_TRY(const Versioning versioning, parse_versioning(document.text()));
+  auto changed = as_s3(
+      co_await call.buckets().set_versioning(call.bucket(), versioning, call.write_deadline()));
+  if (changed) co_return Reply{};
+  if (changed.error().code == S3Code::InvalidBucketState) {
+    changed.error().message =
+        "An Object Lock configuration is present on this bucket, so the versioning state cannot be "
+        "changed.";
+  }
+  co_return std::move(changed).error();
+}
+
+}  // namespace predastore::s3
