@@ -54,9 +54,12 @@ Result<GrantScope> parse_scope(std::string_view text) {
 class GrantWriter {
  public:
   void add_read(const GrantScope& scope) {
-    allow(R"("s3:GetObject", "s3:GetObjectVersion", "s3:GetObjectAttributes", )"
-          R"("s3:GetObjectTagging", "s3:GetObjectAcl")",
-          objects_of(scope));
+    allow(
+        R"("s3:GetObject", "s3:GetObjectVersion", "s3:GetObjectAttributes", )"
+        R"("s3:GetObjectVersionAttributes", "s3:GetObjectTagging", "s3:GetObjectVersionTagging", )"
+        R"("s3:GetObjectAcl", "s3:GetObjectVersionAcl", "s3:GetObjectRetention", )"
+        R"("s3:GetObjectLegalHold")",
+        objects_of(scope));
     std::string condition;
     if (!scope.is_whole_bucket())
       condition =
@@ -69,8 +72,11 @@ class GrantWriter {
     allow(R"("s3:PutObject", "s3:DeleteObject", "s3:PutObjectTagging", "s3:DeleteObjectTagging", )"
           R"("s3:AbortMultipartUpload", "s3:ListMultipartUploadParts")",
           objects_of(scope));
+    // Some clients name the null version in every bucket. In a versioned one, that destroys
+    // history.
     allow(R"("s3:DeleteObjectVersion")", objects_of(scope),
-          R"("Condition": {"StringEquals": {"s3:versionid": "null"}})");
+          R"("Condition": {"StringEquals": {"s3:versionid": "null"}, )"
+          R"("Null": {"predastore:BucketVersioning": "true"}})");
     // Some clients, such as rclone, create the bucket before every upload.
     if (scope.is_whole_bucket())
       allow(R"("s3:CreateBucket", "s3:ListBucketMultipartUploads")", {scope.bucket_arn});
@@ -103,7 +109,9 @@ class GrantWriter {
   }
 
   void add_lookups(const GrantScope& scope) {
-    allow(R"("s3:GetBucketLocation", "s3:GetBucketVersioning")", {scope.bucket_arn});
+    allow(R"("s3:GetBucketLocation", "s3:GetBucketVersioning", )"
+          R"("s3:GetBucketObjectLockConfiguration")",
+          {scope.bucket_arn});
     if (scope.bucket_arn.ends_with('*')) allow(R"("s3:ListAllMyBuckets")", {scope.bucket_arn});
   }
 
