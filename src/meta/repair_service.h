@@ -82,6 +82,9 @@ struct ClusterState {
   // Deleted objects count until their shards are removed.
   std::vector<SharedNodes> shared_nodes;
   std::uint64_t layout_count = 0;  // of all chunks; only where there are shared nodes
+  // Of the last entry, so up to a write epoch old in an idle cluster. 0 before the first agreement.
+  std::int64_t safe_time_ms = 0;
+  bool is_time_agreed = false;
 
   // Commits of an earlier write epoch are refused from now on.
   WriteEpoch oldest_accepted() const {

@@ -221,7 +221,9 @@ Task<Result<void>> Node::open_metadata() {
   meta_options.flush = options_.flush;
   meta_options.others = [this] { return others(); };
   meta_options.stamp_time = [this] { return parts_->clocks.time().now(); };
-  meta_options.wait_for_time = [this] { return parts_->clocks.wait_until_confirmed(); };
+  meta_options.agree_time = std::bind_front(&cluster::Clocks::entry_time, &parts_->clocks);
+  meta_options.wait_for_time =
+      std::bind_front(&cluster::Clocks::wait_until_confirmed, &parts_->clocks);
   parts_->meta =
       meta::ReplicatedMetaService::make(env_, std::move(meta_options), *parts_->state_machine,
                                         *parts_->replica, &parts_->server, &parts_->client);

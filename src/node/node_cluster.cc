@@ -207,6 +207,7 @@ void Node::open_view() {
       .registry = registry(),
       .members_file = *parts_->members_file,
       .time = parts_->clocks.time(),
+      .agreement = parts_->clocks.agreement(),
       .upgrades = upgrades(),
       .growth = *parts_->automatic_growth,
       .tasks = tasks(),

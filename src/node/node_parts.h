@@ -58,7 +58,9 @@ struct Node::Parts {
         peers(env, client,
               {node.config().node_id, [&node] { return node.status(); },
                [&node] { return node.is_leader(); }}),
-        clocks(env, node.config().node_id, client, [&node] { return node.others(); }),
+        clocks(
+            env, node.config().node_id, client, [&node] { return node.others(); },
+            [this] { return registry && registry->was_read(); }),
         meter(env.clock),
         stopping(env.clock),
         running(env.clock),

@@ -41,18 +41,37 @@ void Clocks::stop() {
 
 Instant Clocks::next_run(Instant now) {
   if (time_.is_confirmed()) return PeriodicTask::next_run(now);
-  if (confirm_by_ && now < *confirm_by_) return now + kConfirmInterval;
+  if (now < confirm_by_) return now + kConfirmInterval;
   return next_beat(now, kUnconfirmedInterval);
 }
 
-Task<void> Clocks::wait_until_confirmed() {
-  if (!confirm_by_) confirm_by_ = env_.clock.now() + kConfirmTimeout;
-  if (env_.clock.now() >= *confirm_by_) co_return;
+Task<void> Clocks::wait_until_confirmed(meta::TimeBasis basis) {
+  if (term_ != basis.term) {
+    term_ = basis.term;
+    confirm_by_ = env_.clock.now() + kConfirmTimeout;
+    wake();
+  }
+  while (!is_stopping() && env_.clock.now() < confirm_by_ && !is_compared(basis)) {
+    const Instant until = std::min(confirm_by_, env_.clock.now() + kConfirmInterval);
+    (void)co_await heard_.wait_until(until);
+  }
+}
+
+bool Clocks::is_compared(const meta::TimeBasis& basis) {
+  update_nodes();
+  if (time_.node_count() == 1 && basis.safe_time) return are_nodes_known_();
+  return time_.is_confirmed();
+}
+
+void Clocks::update_nodes() {
+  const std::size_t before = time_.node_count();
   time_.set_others(others_());
-  if (time_.is_confirmed()) co_return;
-  wake();
-  while (!is_stopping() && !time_.is_confirmed() && env_.clock.now() < *confirm_by_)
-    (void)co_await heard_.wait_until(*confirm_by_);
+  if (time_.node_count() > before) wake();
+}
+
+meta::EntryTime Clocks::entry_time(const meta::TimeBasis& basis) {
+  update_nodes();
+  return agreement_.entry_time(basis, are_nodes_known_());
 }
 
 void Clocks::judge() {

@@ -24,8 +24,8 @@ void ClusterTime::set_others(const std::vector<NodeId>& others) {
 
 void ClusterTime::hear(NodeId node, WallTime theirs, Instant when) {
   if (node == self_) return;
-  others_[node] =
-      std::clamp(theirs, WallTime{}, kLatest).time_since_epoch() - when.time_since_epoch();
+  others_[node] = {
+      std::clamp(theirs, WallTime{}, kLatest).time_since_epoch() - when.time_since_epoch(), when};
 }
 
 ClusterTime::Beginning ClusterTime::own_beginning() const {
@@ -36,7 +36,7 @@ ClusterTime::Beginning ClusterTime::own_beginning() const {
 // not reached.
 std::optional<ClusterTime::Beginning> ClusterTime::agreed_beginning() const {
   std::vector<Beginning> all{own_beginning()};
-  for (const auto& [node, beginning] : others_) all.push_back(beginning);
+  for (const auto& [node, reading] : others_) all.push_back(reading.beginning);
   std::erase_if(all, [now = clock_.now()](Beginning beginning) {
     const Duration since_1970 = beginning + now.time_since_epoch();
     return !is_possible(
@@ -62,8 +62,8 @@ bool ClusterTime::is_confirmed() const {
     return std::chrono::abs(each - *agreed) <= kLeftAlone;
   };
   std::size_t close_count = is_close(own_beginning()) ? 1 : 0;
-  for (const auto& [node, beginning] : others_) {
-    if (is_close(beginning)) ++close_count;
+  for (const auto& [node, reading] : others_) {
+    if (is_close(reading.beginning)) ++close_count;
   }
   return 2 * close_count > node_count_;
 }
@@ -72,7 +72,19 @@ std::optional<Duration> ClusterTime::ahead(NodeId node) const {
   const auto found = others_.find(node);
   const auto agreed = agreed_beginning();
   if (!agreed || (node != self_ && found == others_.end())) return std::nullopt;
-  return (node == self_ ? own_beginning() : found->second) - *agreed;
+  return (node == self_ ? own_beginning() : found->second.beginning) - *agreed;
+}
+
+std::map<NodeId, WallTime> ClusterTime::clocks(Duration age_max) const {
+  const Instant now = clock_.now();
+  std::map<NodeId, WallTime> times{{self_, clock_.wall_now()}};
+  for (const auto& [node, reading] : others_) {
+    if (now - reading.when > age_max) continue;
+    const Duration since_1970 = reading.beginning + now.time_since_epoch();
+    times[node] = WallTime{std::chrono::duration_cast<std::chrono::milliseconds>(since_1970)};
+  }
+  std::erase_if(times, [](const auto& each) { return !is_possible(each.second); });
+  return times;
 }
 
 }  // namespace predastore::cluster

@@ -22,6 +22,7 @@ class ClusterTime {
 
   NodeId self() const { return self_; }
   void set_others(const std::vector<NodeId>& others);  // that have not departed
+  std::size_t node_count() const { return node_count_; }
   // A node's clock said `theirs` at `when`.
   void hear(NodeId node, WallTime theirs, Instant when);
 
@@ -31,10 +32,16 @@ class ClusterTime {
   bool is_confirmed() const;
   // How far a node's clock is ahead of the agreed time; none while that is not known.
   std::optional<Duration> ahead(NodeId node) const;
+  // What the clocks show now: this node's, and those read within `age_max`. Omits impossible times.
+  std::map<NodeId, WallTime> clocks(Duration age_max) const;
 
  private:
   // The wall clock at the beginning of the monotonic one.
   using Beginning = Duration;
+  struct Reading {
+    Beginning beginning{};
+    Instant when{};
+  };
 
   Beginning own_beginning() const;
   std::optional<Beginning> agreed_beginning() const;
@@ -42,7 +49,7 @@ class ClusterTime {
   Clock& clock_;
   NodeId self_;
   std::size_t node_count_ = 1;
-  std::map<NodeId, Beginning> others_;
+  std::map<NodeId, Reading> others_;
 };
 
 }  // namespace predastore::cluster

@@ -10,6 +10,7 @@
 #include "cluster/growth/automatic_growth.h"
 #include "cluster/growth/automatic_growth_plan.h"
 #include "cluster/health/cluster_time.h"
+#include "cluster/health/time_agreement.h"
 #include "cluster/members/founders.h"
 #include "cluster/members/members_file.h"
 #include "cluster/members/registry.h"
@@ -120,6 +121,18 @@ void note_ring(const meta::ClusterState& state, ClusterReport& report) {
   report.shards_on_one_node = static_cast<std::uint32_t>(std::max<std::size_t>(1, shards));
 }
 
+// The log and this node must both find no agreement: each alone lags briefly after a start.
+void note_time_agreement(const TimeAgreement& agreement, ClusterReport& report) {
+  const meta::ClusterState& state = *report.state;
+  if (state.feature_level < feature::kSafeTime || state.is_time_agreed) return;
+  std::vector<NodeId> voters;
+  for (const NodeReport& node : report.nodes) {
+    if (node.is_voter) voters.push_back(node.id);
+  }
+  report.distrusted_clock_step = agreement.distrusted_step();
+  report.lacks_time_agreement = report.nodes.size() > 1 && !agreement.majority_time(voters);
+}
+
 UpgradeReport upgrade_report(const meta::UpgradeRecord& record, const meta::ClusterState& state,
                              const UpgradeOptions& options) {
   const meta::UpgradePlan plan =
@@ -227,6 +240,7 @@ void ClusterView::complete(ClusterReport& report, MetadataAnswers& answers) cons
                                               node_.local.node_name, to_text(report.rs)));
     note_ring(*report.state, report);
     note_uploads(answers.statuses, report);
+    note_time_agreement(node_.agreement, report);
   } else {
     report.unverified.clear();  // the missing leader explains all of them
   }

@@ -22,6 +22,7 @@ class AutomaticGrowth;
 class ClusterTime;
 class MembersFile;
 class Registry;
+class TimeAgreement;
 class Upgrades;
 
 // The cluster as this node sees it: what every node answers to ping, and what the metadata says.
@@ -37,6 +38,7 @@ class ClusterView {
     const Registry& registry;
     const MembersFile& members_file;
     const ClusterTime& time;
+    const TimeAgreement& agreement;
     const Upgrades& upgrades;
     const AutomaticGrowth& growth;
     const TaskList& tasks;

@@ -106,7 +106,23 @@ void warn_of_few_voters(const ClusterReport& report, Verdict& verdict) {
                   voters, report.nodes.size(), voters == 1 ? "votes" : "vote"));
 }
 
+void warn_of_time_agreement(const ClusterReport& report, Verdict& verdict) {
+  constexpr std::string_view kEffect = "locks and objects may expire late";
+  if (const auto step = report.distrusted_clock_step) {
+    verdict.warnings.push_back(fmt::format(
+        "the clock jumped {} by {} and is not trusted yet: {}. Correct the clock, or restart the "
+        "node if the clock is correct",
+        *step > 0s ? "ahead" : "back", duration_text(std::chrono::abs(*step)), kEffect));
+  } else if (report.lacks_time_agreement) {
+    verdict.warnings.push_back(
+        fmt::format("no majority of clocks agrees on the time: {}. Synchronize the clocks, and "
+                    "start the nodes that are down",
+                    kEffect));
+  }
+}
+
 void explain_clocks(const ClusterReport& report, Verdict& verdict) {
+  warn_of_time_agreement(report, verdict);
   for (const NodeReport& node : report.nodes) {
     if (!node.is_up || !node.clock_ahead) continue;
     const auto difference = std::chrono::abs(*node.clock_ahead);

@@ -94,6 +94,9 @@ struct ClusterReport {
   std::optional<meta::ClusterState> state;
   std::map<NodeId, std::string> clones;  // where a second process with a node's identity was heard
   std::optional<BackupHealth> backup;    // none: not scheduled, or unknown
+  // Either keeps the safe time from following the clocks; see TimeAgreement.
+  bool lacks_time_agreement = false;
+  std::optional<Duration> distrusted_clock_step;
   UpgradeReport upgrade;
   std::vector<std::string> notes;  // of backups and of a restore, for people
   // Problems that need an operator but do not reduce redundancy. Each makes the cluster degraded.

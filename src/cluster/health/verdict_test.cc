@@ -54,6 +54,15 @@ TEST(Status, a_wrong_clock_is_named_before_it_refuses_requests) {
   EXPECT_THAT(judge(report).reasons, ElementsAre(HasSubstr("node n2 is 3 h behind")));
 }
 
+TEST(Status, a_safe_time_that_does_not_follow_the_clocks_is_a_warning) {
+  ClusterReport report = three_nodes();
+  report.lacks_time_agreement = true;
+  EXPECT_EQ(judge(report).state, State::healthy);
+  EXPECT_THAT(judge(report).warnings, ElementsAre(HasSubstr("no majority of clocks")));
+  report.distrusted_clock_step = -3h;
+  EXPECT_THAT(judge(report).warnings, ElementsAre(HasSubstr("the clock jumped back by 3 h")));
+}
+
 TEST(Status, one_node_down_is_degraded_readable_and_survives_none) {
   ClusterReport report = three_nodes();
   take_down(report, 2);

@@ -24,6 +24,8 @@ Result<void> read_options(const pb::ClusterStateAnswer& answer, ClusterState& st
   state.is_heal_paused = answer.is_heal_paused();
   state.inline_max_bytes = answer.inline_max_bytes();
   state.feature_level = feature_level_from(answer.feature_level());
+  state.safe_time_ms = answer.safe_time_ms();
+  state.is_time_agreed = answer.is_time_agreed();
   return {};
 }
 

@@ -56,6 +56,8 @@ Result<void> answer_cluster_state(State& state, const pb::GetClusterState& /*que
   out.set_is_heal_paused(system.is_heal_paused());
   out.set_inline_max_bytes(static_cast<std::uint32_t>(system.limits().inline_max_bytes()));
   out.set_feature_level(system.feature_level());
+  out.set_safe_time_ms(safe_time_ms_of(system));
+  out.set_is_time_agreed(system.is_time_agreed());
   for (const std::uint64_t id : unsettled_nodes(state, system, state.nodes()))
     out.add_unsettled_nodes(id);
   *out.mutable_shared_nodes() = system.layout_counts().shared_nodes();

@@ -56,13 +56,14 @@ pb::Initialise initialise_command(const Bootstrap& bootstrap) {
 }  // namespace
 
 Duties::Duties(Environment env, const MetaOptions& options, StateMachine& state,
-               raft::Replica& replica, Client& client, Proposer& proposer)
+               raft::Replica& replica, Client& client, Proposer& proposer, LeaderTime& time)
     : env_(env),
       options_(options),
       state_(state),
       replica_(replica),
       client_(client),
       proposer_(proposer),
+      time_(time),
       stop_(env.clock),
       ended_(env.clock),
       tasks_(env.executor, env.clock) {}
@@ -127,13 +128,14 @@ Task<Result<void>> Duties::tick(Instant deadline) {
 
 // What the rules of the metadata know of the voters follows the configuration of the log. A new
 // leader writes it down once, whatever there is; one whose change of members is lost again with its
-// leadership has a successor that does.
+// leadership has a successor that does. The command can be repeated freely, so it also brings a
+// change of the clocks' agreement into the log of an idle cluster.
 Task<void> Duties::record_voters() {
   std::set<NodeId> voters;
   for (const raft::MemberStatus& each : replica_.group().members) {
     if (each.member.is_voter) voters.insert(each.member.node);
   }
-  if (voters.empty() || voters == recorded_voters_) co_return;
+  if (voters.empty() || (voters == recorded_voters_ && time_.is_recorded())) co_return;
   pb::SetVoters request;
   for (const NodeId node : voters) request.add_nodes(node.value());
   const auto answer = co_await client_.submit(std::move(request), env_.clock.now() + kDutyTimeout);

@@ -4,6 +4,7 @@
 
 #include "env/environment.h"
 #include "env/periodic_task.h"
+#include "meta/service/leader_time.h"
 #include "meta/service/proposer.h"
 #include "meta/service/replicated_meta_service.h"
 
@@ -13,7 +14,7 @@ namespace predastore::meta {
 class Duties {
  public:
   Duties(Environment env, const MetaOptions& options, StateMachine& state, raft::Replica& replica,
-         Client& client, Proposer& proposer);
+         Client& client, Proposer& proposer, LeaderTime& time);
 
   Task<void> run();
   Task<void> stop();
@@ -34,6 +35,7 @@ class Duties {
   raft::Replica& replica_;
   Client& client_;
   Proposer& proposer_;
+  LeaderTime& time_;
   std::set<NodeId> recorded_voters_;  // by this node, since it leads
   bool is_running_ = false;
   StopSignal stop_;

@@ -83,8 +83,10 @@ Task<void> Packer::propose(Waiters waiters) {
   note_work("metadata log entry");
   pb::Entry entry;
   entry.set_version(kEntryVersion);
-  const WallTime now = options_.stamp_time ? options_.stamp_time() : env_.clock.wall_now();
-  entry.set_time_ms(now.time_since_epoch().count());
+  const EntryTime now =
+      options_.entry_time ? options_.entry_time() : EntryTime{env_.clock.wall_now(), false};
+  entry.set_time_ms(now.time.time_since_epoch().count());
+  entry.set_is_time_agreed(now.is_agreed);
   if (options_.log_time_ms) entry.set_log_time_ms(options_.log_time_ms());
   Instant deadline = env_.clock.now();
   for (const auto& waiter : waiters) {

@@ -7,6 +7,7 @@
 
 #include "env/environment.h"
 #include "env/sync.h"
+#include "meta/service/entry_time.h"
 #include "meta/state/records.h"
 #include "raft/replica.h"
 
@@ -17,7 +18,7 @@ struct PackerOptions {
   std::size_t waiting_bytes_max = 64u << 20;  // of commands
   std::size_t entry_bytes_max = 1u << 20;     // a larger command has an entry of its own
   std::size_t entries_in_flight_max = 4;
-  std::function<WallTime()> stamp_time;        // for the next entry; none: this node's clock
+  std::function<EntryTime()> entry_time;       // for the next entry; none: this node's clock
   std::function<std::uint64_t()> log_time_ms;  // for the next entry; 0 or none: it has no such time
   std::function<Task<void>()> wait_for_time;   // see MetaOptions
 };

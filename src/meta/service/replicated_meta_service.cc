@@ -12,11 +12,11 @@ namespace {
 ProposerOptions proposer_options(const MetaOptions& options) {
   return {options.self, options.attempt_timeout, options.retry_delay, options.others};
 }
-PackerOptions packer_options(const MetaOptions& options, StateMachine& state) {
+PackerOptions packer_options(const MetaOptions& options, StateMachine& state, LeaderTime& time) {
   PackerOptions packer;
   packer.log_time_ms = [&state] { return state.log_time_ms(); };
-  packer.stamp_time = options.stamp_time;
-  packer.wait_for_time = options.wait_for_time;
+  packer.entry_time = [&time] { return time.now(); };
+  packer.wait_for_time = [&time] { return time.wait(); };
   packer.waiting_max = options.waiting_max;
   packer.entry_bytes_max = options.entry_bytes_max;
   return packer;
@@ -28,10 +28,11 @@ class Service final : public ReplicatedMetaService {
           rpc::Client* client)
       : Client(env, options.write_context_cache),
         options_(std::move(options)),
-        packer_(env, replica, packer_options(options_, state)),
+        time_(env.clock, options_, state, replica),
+        packer_(env, replica, packer_options(options_, state, time_)),
         proposer_(env, replica, packer_, client, proposer_options(options_)),
         queries_(env, state, replica, proposer_, proposer_options(options_)),
-        duties_(env, options_, state, replica, *this, proposer_),
+        duties_(env, options_, state, replica, *this, proposer_, time_),
         state_(state),
         check_(env, options_.self, options_.state_check_interval, state, client) {}
 
@@ -80,6 +81,7 @@ class Service final : public ReplicatedMetaService {
   Task<void> serve_query(rpc::Call call);
 
   MetaOptions options_;
+  LeaderTime time_;
   Packer packer_;
   Proposer proposer_;
   QueryClient queries_;

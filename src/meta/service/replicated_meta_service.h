@@ -8,6 +8,7 @@
 
 #include "meta/bootstrap.h"
 #include "meta/meta_service.h"
+#include "meta/service/entry_time.h"
 #include "meta/state/state_machine.h"
 #include "raft/replica.h"
 #include "rpc/rpc.h"
@@ -27,8 +28,10 @@ struct MetaOptions {
   std::function<std::vector<NodeId>()> others;
   // The time that is stored with what is written, when this node leads. Empty: its clock's.
   std::function<WallTime()> stamp_time;
-  // Awaited before `stamp_time` is read; must have its own timeout. May be empty.
-  std::function<Task<void>()> wait_for_time;
+  // Replaces `stamp_time` from feature::kSafeTime on. Empty: that time counts as agreed.
+  std::function<EntryTime(const TimeBasis&)> agree_time;
+  // Awaited before either is called; must have its own timeout. May be empty.
+  std::function<Task<void>(TimeBasis)> wait_for_time;
   FlushPolicy flush;
   std::size_t waiting_max = 4096;          // proposals at the leader; more are refused
   std::size_t entry_bytes_max = 1u << 20;  // of commands packed into one entry

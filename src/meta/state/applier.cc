@@ -51,15 +51,24 @@ std::string unknown_in(std::string_view bytes) {
   return "an entry with fields";
 }
 
-// A leader whose clock is behind must not backdate objects: they would expire or unlock early.
-void advance_time(Transaction& txn, const pb::Entry& entry) {
-  txn.system.set_log_time_ms(std::max(txn.system.log_time_ms(), entry.log_time_ms()));
-  if (entry.is_time_agreed()) {
-    txn.system.set_agreed_time_ms(entry.time_ms());
-    txn.system.set_agreed_log_time_ms(txn.system.log_time_ms());
-  }
+void advance_time(Transaction& txn, const pb::Entry& entry, std::uint64_t term) {
+  pb::System& system = txn.system;
+  const std::uint64_t previous_ms = system.log_time_ms();
+  system.set_log_time_ms(std::max(previous_ms, entry.log_time_ms()));
+  system.set_is_time_agreed(entry.is_time_agreed());
   txn.time_ms = entry.time_ms();
-  if (txn.safe_time_ms() != 0) txn.time_ms = std::max(txn.time_ms, txn.safe_time_ms());
+  if (entry.is_time_agreed()) {
+    system.set_agreed_time_ms(entry.time_ms());
+    system.set_agreed_log_time_ms(system.log_time_ms());
+  } else if (system.agreed_time_ms() == 0) {
+    return;
+  } else if (term != system.safe_time_term()) {
+    // The new leader's log time may include an outage that the last agreed time already covers.
+    system.set_agreed_log_time_ms(system.agreed_log_time_ms() + system.log_time_ms() - previous_ms);
+  }
+  system.set_safe_time_term(term);
+  // A leader whose clock is behind must not backdate objects: they would expire or unlock early.
+  txn.time_ms = std::max(txn.time_ms, txn.safe_time_ms());
 }
 
 template <class Response>
@@ -86,7 +95,7 @@ Result<pb::Answer> run_handler(Transaction& txn, pb::Command& command) {
 
 }  // namespace
 
-Result<std::string> Applier::apply(std::string_view bytes) {
+Result<std::string> Applier::apply(std::string_view bytes, std::uint64_t term) {
   google::protobuf::Arena arena;  // many small messages come and go at once
   pb::Entry& entry = *google::protobuf::Arena::CreateMessage<pb::Entry>(&arena);
   if (!entry.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
@@ -96,7 +105,7 @@ Result<std::string> Applier::apply(std::string_view bytes) {
   // A field that is passed over would make another state here than where it is known.
   if (has_unknown_fields(entry) || entry.ByteSizeLong() != bytes.size())
     return unknown(unknown_in(bytes));
-  advance_time(txn_, entry);
+  advance_time(txn_, entry, term);
   pb::EntryAnswer answers;
   answers.set_log_time_ms(txn_.system.log_time_ms());
   for (pb::Proposal& proposal : *entry.mutable_proposals()) {

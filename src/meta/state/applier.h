@@ -19,7 +19,7 @@ class Applier {
 
   // Serialised EntryAnswer. An error stops the replica: an entry that this build does not know, or
   // a failure of the view. Refusals are answers.
-  Result<std::string> apply(std::string_view entry);
+  Result<std::string> apply(std::string_view entry, std::uint64_t term);
   pb::System& system() { return txn_.system; }
 
  private:

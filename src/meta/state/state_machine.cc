@@ -190,6 +190,8 @@ Result<void> StateMachine::load() {
   is_initialised_ = !system.cluster_id().empty();
   feature_level_ = feature_level_of(system);
   applied_log_time_ms_ = system.log_time_ms();
+  safe_time_ms_ = safe_time_ms_of(system);
+  is_time_agreed_ = system.is_time_agreed();
   hashes_.restart(hash_in(system));
   return {};
 }
@@ -253,7 +255,7 @@ Result<std::string> StateMachine::apply_one(BatchedStore& store, const raft::Com
   std::string answer;
   // A leader's first entry of a term carries no command.
   if (!entry.command.empty()) {
-    PREDA_TRY(answer, applier.apply(entry.command));
+    PREDA_TRY(answer, applier.apply(entry.command, entry.term));
   }
   pb::System& system = applier.system();
   system.set_applied_index(entry.index);
@@ -268,6 +270,8 @@ Result<std::string> StateMachine::apply_one(BatchedStore& store, const raft::Com
   applied.is_initialised = !system.cluster_id().empty();
   applied.feature_level = feature_level_of(system);
   applied.log_time_ms = system.log_time_ms();
+  applied.safe_time_ms = safe_time_ms_of(system);
+  applied.is_time_agreed = system.is_time_agreed();
   applied.bytes += entry.command.size();
   return answer;
 }
@@ -281,6 +285,8 @@ void StateMachine::publish(const Applied& applied) {
   is_initialised_ = applied.is_initialised;
   feature_level_ = applied.feature_level;
   applied_log_time_ms_ = applied.log_time_ms;
+  safe_time_ms_ = applied.safe_time_ms;
+  is_time_agreed_ = applied.is_time_agreed;
   bytes_since_flush_ += applied.bytes;
 }
 

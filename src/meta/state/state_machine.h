@@ -65,6 +65,9 @@ class StateMachine final : public raft::StateMachine {
   // The log's time now, as this replica counts on from what it has applied. 0 below the feature
   // level that has it. On the loop.
   std::uint64_t log_time_ms();
+  // Of the last applied entry.
+  std::int64_t safe_time_ms() const { return safe_time_ms_; }
+  bool is_time_agreed() const { return is_time_agreed_; }
   std::uint64_t bytes_since_flush() const { return bytes_since_flush_; }
 
   // A serialised pb::Query, answered from the state as it is: the caller has passed a read barrier.
@@ -115,6 +118,8 @@ class StateMachine final : public raft::StateMachine {
     bool is_initialised = false;
     FeatureLevel feature_level = FeatureLevel::first;
     std::uint64_t log_time_ms = 0;
+    std::int64_t safe_time_ms = 0;
+    bool is_time_agreed = false;
     std::uint64_t bytes = 0;
     std::vector<StateHash> hashes{};
   };
@@ -143,6 +148,8 @@ class StateMachine final : public raft::StateMachine {
   std::atomic<bool> is_initialised_ = false;
   std::atomic<FeatureLevel> feature_level_ = FeatureLevel::first;
   std::atomic<std::uint64_t> applied_log_time_ms_ = 0;
+  std::atomic<std::int64_t> safe_time_ms_ = 0;
+  std::atomic<bool> is_time_agreed_ = false;
   std::atomic<std::uint64_t> bytes_since_flush_ = 0;
   LogClock log_clock_;  // on the loop
 };
