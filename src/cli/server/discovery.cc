@@ -3,11 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/json.hpp>
 #include <charconv>
 #include <string>
 #include <utility>
 
+#include "admin/api/topology.h"
+#include "base/json/codec.h"
 #include "cli/server/cluster_secret.h"
 #include "env/host.h"
 #include "env/run_task.h"
@@ -24,31 +25,31 @@ constexpr Duration kDiscoveryLogInterval = 10s;
 constexpr std::size_t kNodeListMaxBytes = std::size_t{4} << 20U;
 constexpr unsigned kUninitializedStatus = 503;
 
-std::string string_field(const boost::json::value& object, const char* name) {
-  const auto* value = object.is_object() ? object.get_object().if_contains(name) : nullptr;
-  return value != nullptr && value->is_string() ? std::string{value->get_string()} : std::string{};
+// The response to every admin request while a peer waits for its cluster.
+struct UninitializedPeer {
+  std::string error{};
+  std::string uninitialized{};  // the peer's host and its peer list
+};
+BOOST_DESCRIBE_STRUCT(UninitializedPeer, (), (error, uninitialized))
+
+// Missing fields keep their defaults.
+template <class Body>
+Body body_of(const http::ClientResponse& response) {
+  Body body;
+  (void)decode_json(response.body.text(), body);
+  return body;
 }
 
-// Null if the body is not JSON.
-boost::json::value parse_body(const http::ClientResponse& response) {
-  boost::system::error_code ignored;
-  return boost::json::parse(response.body.text(), ignored);
-}
-
-// The nodes of a response to GET /v1/nodes that were not removed.
-std::vector<node::NodeEntry> registered_nodes(const boost::json::value& body) {
+// The nodes that were not removed.
+std::vector<node::NodeEntry> registered_nodes(const admin::api::NodeList& list) {
   std::vector<node::NodeEntry> nodes;
-  const auto* list = body.is_object() ? body.get_object().if_contains("nodes") : nullptr;
-  if (list == nullptr || !list->is_array()) return nodes;
-  for (const boost::json::value& item : list->get_array()) {
-    if (string_field(item, "state") == "departed") continue;
-    const std::string hex = string_field(item, "id");
+  for (const admin::api::RegisteredNode& item : list.nodes) {
+    if (item.state == "departed") continue;
     std::uint64_t id = 0;
-    if (std::from_chars(hex.data(), hex.data() + hex.size(), id, 16).ec != std::errc{}) return {};
-    const boost::json::value* voter = item.get_object().if_contains("voter");
-    nodes.push_back({NodeId{id}, string_field(item, "name"), string_field(item, "cluster_address"),
-                     string_field(item, "s3_address"), string_field(item, "admin_address"),
-                     voter != nullptr && voter->is_bool() && voter->get_bool()});
+    if (std::from_chars(item.id.data(), item.id.data() + item.id.size(), id, 16).ec != std::errc{})
+      return {};
+    nodes.push_back({NodeId{id}, item.name, item.cluster_address, item.s3_address,
+                     item.admin_address, item.voter});
   }
   return nodes;
 }
@@ -56,7 +57,7 @@ std::vector<node::NodeEntry> registered_nodes(const boost::json::value& body) {
 Error peer_error(const http::ClientResponse& response) {
   return make_error(ErrorCode::Unavailable,
                     fmt::format("HTTP {}: {}", response.head.status,
-                                string_field(parse_body(response), "error")));
+                                body_of<admin::api::ErrorBody>(response).error));
 }
 
 Task<void> report_uninitialized(http::Exchange* exchange, std::string body) {
@@ -105,10 +106,9 @@ class Discovery {
   }
 
   std::string uninitialized_body() const {
-    boost::json::object body;
-    body["error"] = fmt::format("peer {} has not joined a cluster yet", claim_of(settings_.host));
-    body["uninitialized"] = claim_of(settings_.host);
-    return boost::json::serialize(body);
+    const std::string claim = claim_of(settings_.host);
+    return encode_json(
+        UninitializedPeer{fmt::format("peer {} has not joined a cluster yet", claim), claim});
   }
 
   Task<DiscoveredRole> wait_for_role() {
@@ -148,9 +148,8 @@ class Discovery {
   Task<Result<DiscoveredRole>> join_through(std::string peer) {
     DiscoveredRole role{candidate_, {}};
     PREDA_CO_TRY(const auto listed, co_await call_nodes(peer, false));
-    const boost::json::value body = parse_body(listed);
-    if (string_field(body, "uninitialized") == claim_of(peer)) co_return role;
-    role.members = registered_nodes(body);
+    if (body_of<UninitializedPeer>(listed).uninitialized == claim_of(peer)) co_return role;
+    role.members = registered_nodes(body_of<admin::api::NodeList>(listed));
     const auto own = std::ranges::find(role.members, candidate_.cluster_address,
                                        &node::NodeEntry::cluster_address);
     const bool is_registered = own != role.members.end();
@@ -178,7 +177,7 @@ class Discovery {
           client.error().detail + ". Check that all peers have the same PREDASTORE_CLUSTER_SECRET");
     if (!client) co_return client.error();
     http::RequestHead head;
-    head.target = "/v1/nodes";
+    head.target = admin::api::kListNodes.path;
     Buffer body;
     if (is_registration) {
       head.method = "POST";
@@ -193,13 +192,11 @@ class Discovery {
   }
 
   std::string registration() const {
-    boost::json::object body;
-    body["id"] = fmt::format("{:016x}", candidate_.id.value());
-    body["name"] = candidate_.name;
-    body["cluster"] = candidate_.cluster_address;
-    body["s3"] = candidate_.s3_address;
-    body["admin"] = candidate_.admin_address;
-    return boost::json::serialize(body);
+    return encode_json(admin::api::PutNode{.id = fmt::format("{:016x}", candidate_.id.value()),
+                                           .name = candidate_.name,
+                                           .cluster = candidate_.cluster_address,
+                                           .s3 = candidate_.s3_address,
+                                           .admin = candidate_.admin_address});
   }
 
   Environment env_;
