@@ -38,6 +38,8 @@ Registry::Registry(Environment env, const LocalNode& local, net::Transport& tran
 
 Task<Result<void>> Registry::run_once() {
   const auto topology = co_await topology_.topology(env_.clock.now() + kLookTimeout);
+  // A new cluster has no ring until it is founded, which is not a failure.
+  if (!topology && topology.error().code == ErrorCode::NotFound) co_return Result<void>{};
   if (!topology) co_return topology.error();
   if (is_stopping()) co_return Result<void>{};
   std::vector<NodeRecord> nodes;
