@@ -116,6 +116,18 @@ class AccessCommands(DeclaredServerTest):
         (self.base / "p.json").write_text(allow("s3:DeleteObject", Effect="Deny"))
         self.assertNotIn("unknown action", self.cli(store))
 
+        (self.base / "p.json").write_text(
+            allow("s3:DeleteObject", Resource="arn:aws:s3:::logs", Effect="Deny"))
+        (self.base / "a.toml").write_text('[users.app]\npolicy_file = "p.json"')
+        for words, note in (
+                ("apply a.toml", "[users.app]: line 1: s3:deleteobject applies to objects"),
+                ("key create --read logs --write fotos/a", "bucket fotos does not exist"),
+                ("group create staff --read fotos", "bucket fotos does not exist")):
+            done = self.execute([BINARY, *words.split()], self.variables)
+            self.assertEqual(done.returncode, 0, done)
+            self.assertIn(note, done.stderr)
+            self.assertNotIn("bucket logs", done.stderr)
+
     def test_one_command_makes_a_bucket_public_or_private(self):
         self.serve()
         self.assertEqual(fetch(self.address, "/photos/a/1")[0], 403)

@@ -4,6 +4,7 @@
 
 #include "cli/access/access_options.h"
 #include "cli/access/manifest_file.h"
+#include "cli/access/policy_warnings.h"
 #include "cli/commands.h"
 
 namespace predastore::cli {
@@ -39,6 +40,8 @@ int apply_file(const AccessArguments& given) {
   Variables variables = Variables::of_process();
   auto manifest = load_manifest(given.file, variables);
   if (!manifest) return fail(kExitUsage, manifest.error().detail);
+  for (const std::string& warning : manifest_warnings(*manifest))
+    fmt::print(stderr, "warning: {}\n", printable(warning));
   manifest->dry_run = given.is_dry_run;
   return call_cluster(given.cluster, api::kApply, {given.account}, *manifest)
       .print(given.cluster, [&](const api::AppliedChanges& applied) {

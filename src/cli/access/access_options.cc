@@ -2,13 +2,14 @@
 
 #include <fmt/format.h>
 
-#include <string_view>
+#include <set>
 #include <utility>
 
 #include "access/policy/parse.h"
-#include "access/policy/s3_actions.h"
 #include "access/rules/validation.h"
+#include "admin/api/options.h"
 #include "cli/access/inputs.h"
+#include "cli/access/policy_warnings.h"
 
 namespace predastore::cli {
 namespace {
@@ -24,21 +25,6 @@ std::string reject_invalid_name(const std::string& value) {
   return checked ? "" : checked.error().detail;
 }
 
-// As at AWS, an identity policy may name any action. A misspelled one in a Deny protects nothing.
-void warn_of_unknown_actions(const std::string& file, const access::policy::Policy& policy) {
-  for (const auto& statement : policy.statements) {
-    for (const auto& action : statement.actions.values) {
-      const std::string_view name = action.literal_prefix();
-      if (!action.is_literal() || !name.starts_with("s3:") ||
-          access::policy::matches_s3_action(name) || name == "s3:getaccountpublicaccessblock" ||
-          name == "s3:putaccountpublicaccessblock")
-        continue;
-      fmt::print(stderr, "warning: {}:{}: unknown action {} matches no request\n", printable(file),
-                 statement.line, printable(name));
-    }
-  }
-}
-
 }  // namespace
 
 Result<std::optional<std::string>> AccessArguments::load_policy() const {
@@ -52,14 +38,29 @@ Result<std::optional<std::string>> AccessArguments::load_policy() const {
     if (!parsed)
       return make_error(ErrorCode::InvalidArgument,
                         fmt::format("malformed policy {}: {}", file, parsed.error().detail));
-    warn_of_unknown_actions(file, **parsed);
+    for (const std::string& warning : policy_warnings(**parsed))
+      fmt::print(stderr, "warning: {}: {}\n", printable(file), printable(warning));
   }
   return std::optional{std::move(document)};
 }
 
+void AccessArguments::note_missing_buckets() const {
+  std::set<std::string> missing = buckets_of(grants);
+  if (missing.empty()) return;
+  const auto list = call_cluster(cluster, api::kListBuckets);
+  if (list.exit_code != kExitOk) return;
+  for (const api::Bucket& bucket : list.body.buckets) missing.erase(bucket.name);
+  for (const std::string& bucket : missing)
+    fmt::print(stderr, "note: bucket {} does not exist yet\n", bucket);
+}
+
 int AccessArguments::confirm(const RawReply& reply, const std::string& message) const {
-  if (reply.exit_code == kExitOk && !cluster.is_json()) fmt::print("{}\n", printable(message));
-  return reply.exit_code;
+  if (reply.exit_code != kExitOk) return reply.exit_code;
+  if (!cluster.is_json()) {
+    note_missing_buckets();
+    fmt::print("{}\n", printable(message));
+  }
+  return kExitOk;
 }
 
 AccessCommand::AccessCommand(CLI::App& parent, const AccessArgumentsPtr& arguments,

@@ -37,6 +37,8 @@ struct AccessArguments {
 
   // The policy document from `file` or `grants`; nullopt if no option specifies one.
   Result<std::optional<std::string>> load_policy() const;
+  // Names the buckets of `grants` that do not exist, which reveals typing errors.
+  void note_missing_buckets() const;
   // Prints the message if a request without a response body succeeded. Returns the exit code.
   int confirm(const RawReply& reply, const std::string& message) const;
 };

@@ -12,6 +12,7 @@
 namespace predastore::cli {
 namespace {
 
+constexpr std::string_view kBucketArnPrefix = "arn:aws:s3:::";
 constexpr std::string_view kUserVariable = "${aws:username}";
 
 struct GrantScope {
@@ -45,7 +46,7 @@ Result<GrantScope> parse_scope(std::string_view text) {
   std::string_view path = text.substr(std::min(bucket.size() + 1, text.size()));
   const bool is_prefix = path.empty() || path.ends_with('/') || path.ends_with('*');
   if (path.ends_with('*')) path.remove_suffix(1);
-  const std::string arn = fmt::format("arn:aws:s3:::{}", bucket);
+  const std::string arn = fmt::format("{}{}", kBucketArnPrefix, bucket);
   const std::string pattern = escape_pattern(path);
   // "home/al" must not grant "home/alice/".
   return is_prefix ? GrantScope{arn, pattern + "*"} : GrantScope{arn, pattern + "/*", pattern};
@@ -145,6 +146,18 @@ Result<std::string> policy_from_grants(const Grants& grants) {
   std::string document = writer.document();
   PREDA_CHECK(access::policy::parse_policy(document, {}));
   return document;
+}
+
+std::set<std::string> buckets_of(const Grants& grants) {
+  std::set<std::string> buckets;
+  for (const auto* scopes : {&grants.read, &grants.write, &grants.read_write}) {
+    for (const std::string& text : *scopes) {
+      if (const auto scope = parse_scope(text))
+        buckets.insert(scope->bucket_arn.substr(kBucketArnPrefix.size()));
+    }
+  }
+  buckets.erase("*");
+  return buckets;
 }
 
 }  // namespace predastore::cli

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -19,5 +20,7 @@ struct Grants {
 
 // A valid policy document, or an empty string for no grants.
 Result<std::string> policy_from_grants(const Grants& grants);
+// The buckets that valid scopes name explicitly.
+std::set<std::string> buckets_of(const Grants& grants);
 
 }  // namespace predastore::cli

@@ -62,6 +62,7 @@ int key_create(const AccessArguments& given) {
   return call_cluster(given.cluster, api::kCreateKey, {}, *request)
       .print(given.cluster, [&](const api::KeyWithSecret& key) {
         warn_if_unrestricted(*request);
+        given.note_missing_buckets();
         print_secret(key);
       });
 }
@@ -79,6 +80,7 @@ int key_import(const AccessArguments& given) {
   return call_cluster(given.cluster, api::kImportKey, {given.name}, {*request, *secret})
       .print(given.cluster, [&](const api::Key& key) {
         warn_if_unrestricted(*request);
+        given.note_missing_buckets();
         fmt::print("imported key {}\n", key.access_key_id);
       });
 }

@@ -97,11 +97,12 @@ class ManifestTable {
     return entries;
   }
 
-  void reject_unknown_keys() {
+  // An unquoted dot in the name of an entry turns the rest of the name into a nested table.
+  void reject_unknown_keys(bool is_entry) {
     for (const auto& [key, value] : table_) {
       if (std::ranges::count(known_, key.str()) > 0) continue;
       std::string hint = fmt::format("Use one of: {}", fmt::join(known_, ", "));
-      if (value.is_table()) hint += ". Put a name that contains a dot in quotes";
+      if (is_entry && value.is_table()) hint += ". Put a name that contains a dot in quotes";
       if (const auto meant = node::did_you_mean(key.str(), known_))
         hint = fmt::format("Did you mean \"{}\"?", *meant);
       report(key.str(), fmt::format("unknown key \"{}\". {}", key.str(), hint));
@@ -139,7 +140,7 @@ class ManifestTable {
       if (!names.insert(access::policy::fold_case(name.str())).second)
         entry.report("", fmt::format("\"{}\" differs from another name only in case", name.str()));
       visit(entry, std::string{name.str()});
-      entry.reject_unknown_keys();
+      entry.reject_unknown_keys(true);
     }
   }
 
@@ -214,6 +215,7 @@ wire::ImportKey read_key(ManifestTable& table, const std::string& id) {
   wire::ImportKey key;
   key.secret_access_key = read_secret(table);
   key.user = table.text("user");
+  if (key.user) table.accept("user", access::NameRule{}.check("user name", *key.user));
   key.policy = read_permissions(table);
   key.enabled = table.flag("enabled");
   key.description = table.text("description");
@@ -279,7 +281,7 @@ Result<wire::Manifest> parse_manifest(std::string_view text, const std::string& 
                           .users = root.section("users", read_user),
                           .keys = root.section("keys", read_key),
                           .buckets = root.section("buckets", read_bucket)};
-  root.reject_unknown_keys();
+  root.reject_unknown_keys(false);
   if (check.problems.empty() && encode_json(manifest).size() > wire::kManifestMaxBytes)
     root.report("", "the file and its policies exceed 2 MiB. Split it");
   if (check.problems.empty()) return manifest;

@@ -49,6 +49,7 @@ TEST(ManifestFile, errors_name_the_problem_and_never_the_secret) {
       {"[buckets.abc]\npublic = 'false'", "true or false"},
       {"[policies.a]", "a policy needs"},
       {key, "needs a user"},
+      {key + "user = ''", "a.toml:3:8: error: user: invalid user name"},
       {key + "user = 'a'\nread = []", "permissions are empty"},
       {key + "user = 'a'\nexpires = '30d'", "invalid expiry"},
       {"[keys.abc]\nsecret = 12345678901234567890123", "invalid TOML"},
