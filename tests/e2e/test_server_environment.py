@@ -50,7 +50,7 @@ class ServerEnvironment(DeclaredServerTest):
             [BINARY, "server", "disk{1...4}", "--address", f":{self.port}",
              "--console-address", ":9001", "--quiet"],
             {"MINIO_ROOT_USER": ACCESS_KEY, "MINIO_ROOT_PASSWORD_FILE": self.base / "password",
-             "MINIO_REGION": "eu-west-1", "MINIO_BROWSER": "off",
+             "MINIO_REGION": "eu-west-1", "MINIO_BROWSER": "off", "PREDASTORE_DOMAIN": "s3.test",
              "PREDASTORE_BUCKETS": ",".join(buckets)})
         self.wait_for("the server is live", lambda: any(
             fetch(self.address, "/minio/health/live")[0] == 200 for _ in range(200)))
@@ -63,6 +63,7 @@ class ServerEnvironment(DeclaredServerTest):
         self.assertEqual(fetch(f"127.0.0.2:{self.port}", "/minio/health/ready"), (200, "ok\n"))
         self.assertEqual(len(list(self.base.glob("disk[1-4]"))), 4)
         self.assertIn("MINIO_BROWSER", self.log())
+        self.assertIn('"did_you_mean":"PREDASTORE_DOMAINS"', self.log())
         self.assertNotIn(SECRET_KEY, self.log())
         self.assertFalse((self.base / "disk1/root_key.toml").exists())
 
@@ -89,6 +90,8 @@ class ServerEnvironment(DeclaredServerTest):
         took = time.monotonic() - started
         memory = harness.resident_bytes(server.pid)[1]
         harness.log(f"ready after {took:.2f} s with {memory / MIB:.0f} MiB")
+        self.assertNotRegex(self.execute([BINARY, "status"], self.image).stdout,
+                            "node-registry.*NotFound")
         self.assertIn("predastore_", fetch(metrics, "/metrics")[1])
         self.assertEqual(fetch(metrics, "/v1/keys")[0], 404)
         for variables in (self.image, {"PREDASTORE_CONFIG": "data/predastore.toml"}):

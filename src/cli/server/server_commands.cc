@@ -7,6 +7,7 @@
 #include <array>
 #include <memory>
 
+#include "cli/access/policy_warnings.h"
 #include "cli/commands.h"
 #include "cli/exit_codes.h"
 #include "cli/server/health_check.h"
@@ -25,8 +26,14 @@ int start_server_process(const ServerFlags& flags) {
   Variables variables = Variables::of_process();
   const auto settings = load_server_settings(flags, variables, hostname.data());
   if (!settings) return fail(kExitUsage, settings.error().detail);
+  if (const auto& manifest = settings->startup.manifest) {
+    for (const std::string& warning : manifest_warnings(*manifest))
+      telemetry::log_warn("found an ineffective policy statement", {{"detail", warning}});
+  }
   if (settings->directories.empty())
     return serve(flags.config_file, settings->startup, flags.log_file);
+  for (const auto& [name, meant] : variables.misspellings())
+    telemetry::log_warn("ignored an unknown variable", {{"name", name}, {"did_you_mean", meant}});
   if (const auto ignored = variables.discard("MINIO_"); !ignored.empty())
     telemetry::log_warn("ignored MinIO variables",
                         {{"names", fmt::format("{}", fmt::join(ignored, ", "))}});

@@ -139,6 +139,18 @@ TEST_F(ServerSettingsTest, a_peer_advertises_the_entry_that_matches_its_hostname
   EXPECT_EQ(config.nodes.front().s3_address, "pod-1.s3:9100");
 }
 
+TEST(ServerVariables, misspelled_names_are_reported_with_the_intended_name) {
+  Variables variables{{{"PREDASTORE_BUCKET", "abc"},
+                       {"PREDASTORE_ROOT_USER", "abc"},
+                       {"PREDASTORE_REGION", "eu"},
+                       {"PREDASTORE_DIR", "/overridden"},
+                       {"PREDASTORE_OPERATOR", "anna.pem"},
+                       {"PREDASTORE_SERVICE_HOST", "10.0.0.1"}}};
+  ASSERT_TRUE(load_server_settings({{"/data"}}, variables, "host"));
+  EXPECT_EQ(variables.misspellings(), (VariableMap{{"PREDASTORE_BUCKET", "PREDASTORE_BUCKETS"},
+                                                   {"PREDASTORE_ROOT_USER", "MINIO_ROOT_USER"}}));
+}
+
 TEST(PeerName, is_the_first_label_only_if_that_identifies_the_host) {
   const std::vector<std::string> peers{"a.test", "s3.east", "s3.west", "10.0.0.1"};
   EXPECT_EQ(peer_name("a.test", peers), "a");

@@ -92,6 +92,24 @@ std::vector<std::string> Variables::discard(std::string_view prefix) {
   return unused;
 }
 
+std::map<std::string, std::string> Variables::misspellings() const {
+  const std::string prefix = "PREDASTORE_";
+  std::vector<std::string> suffixes;
+  for (const std::string& name : loaded_) {
+    if (name.starts_with(prefix)) suffixes.push_back(name.substr(prefix.size()));
+  }
+  std::map<std::string, std::string> found;
+  for (const auto& [name, text] : values_) {
+    if (!name.starts_with(prefix) || text.empty() || loaded_.contains(name)) continue;
+    const std::string suffix = name.substr(prefix.size());
+    if (const auto meant = node::did_you_mean(suffix, suffixes))
+      found.emplace(name, prefix + *meant);
+    else if (loaded_.contains("MINIO_" + suffix))
+      found.emplace(name, "MINIO_" + suffix);
+  }
+  return found;
+}
+
 std::string Variables::get(const std::string& name) {
   loaded_.insert(name);
   const auto found = values_.find(name);

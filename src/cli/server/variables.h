@@ -32,6 +32,9 @@ class Variables {
   Result<NamedValue> load(std::initializer_list<const char*> names);
   // Removes the variables with this prefix, and returns the names of those that were never loaded.
   std::vector<std::string> discard(std::string_view prefix);
+  // Maps each PREDASTORE_ variable that was never loaded to a loaded name that it resembles. Other
+  // unknown names are normal: Kubernetes, for example, defines PREDASTORE_SERVICE_HOST.
+  std::map<std::string, std::string> misspellings() const;
 
  private:
   std::string get(const std::string& name);
