@@ -25,7 +25,7 @@ import unittest
 import outcomes
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-BUILD = pathlib.Path(os.environ.get("PREDASTORE_BUILD", ROOT / "build" / "release"))
+BUILD = pathlib.Path(os.environ.get("PREDASTORE_BUILD", ROOT / "build" / "release")).absolute()
 BINARY = BUILD / "predastore"
 KIB, MIB, GIB = 1 << 10, 1 << 20, 1 << 30
 LOCALES = BUILD / "locale"
