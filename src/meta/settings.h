@@ -21,6 +21,9 @@ inline constexpr Setting<std::string> kRevokedBy{"admin.revoked."};  // by certi
 inline constexpr Setting<int> kFirstAccessKey{"first_access_key/"};  // by key id
 inline constexpr Setting<std::uint64_t> kHealRate{"heal.bytes_per_second"};
 inline constexpr Setting<std::uint64_t> kJobRate{"jobs.bytes_per_second"};
+inline constexpr Setting<std::uint64_t> kDriveSpeed{"repair/drive_bytes_per_second"};
+inline constexpr Setting<int> kMaintenance{"repair/maintenance/"};  // by node
+inline constexpr Setting<std::uint32_t> kRebuildAfter{"repair/rebuild_after_seconds"};
 inline constexpr Setting<int> kPromotion{"meta/promote/"};  // by node
 inline constexpr Setting<std::uint32_t> kVoterCount{"meta/voters"};
 inline constexpr Setting<std::uint64_t> kStagedRingVersion{"ring.staged.version"};
@@ -31,6 +34,7 @@ inline constexpr Setting<std::string> kDeclaredRootKey{"startup/root_key_id"};
 inline constexpr std::string_view kBackupResultName = "backup/last";
 inline constexpr std::string_view kBackupScheduleName = "backup/schedule";
 inline constexpr std::string_view kJobStartersName = "jobs.started_by";
+inline constexpr std::string_view kOutagesName = "repair/outages";
 inline constexpr std::string_view kPendingIdentityName = "node.identity.";  // by node
 inline constexpr std::string_view kJoinRecordName = "node.join.";           // by node
 inline constexpr std::string_view kReturnedNodeName = "node/returned/";     // by node

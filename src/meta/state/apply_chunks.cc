@@ -35,12 +35,24 @@ Result<void> check_layout(Transaction& txn, const ChunkLayout& layout, std::uint
   return {};
 }
 
+void put_repair(Transaction& txn, const ChunkLayout& layout, pb::RepairEntry entry, bool is_new) {
+  if (RepairFeed& feed = txn.state.repair_feed(); feed.is_open()) {
+    RepairItem item{layout, {}, entry.report_count()};
+    for (const std::uint32_t role : entry.damaged_roles())
+      item.damaged.emplace_back(static_cast<std::uint8_t>(role));
+    feed.add({std::move(item), is_new});
+  }
+  txn.state.view().put(kRepair, chunk_key(layout.object_id, layout.chunk_index),
+                       encode_record(std::move(entry)));
+}
+
 // The chunk is in the queue afterwards, with the roles that were reported before as well.
 void update_repair(Transaction& txn, const ChunkLayout& layout,
                    std::vector<std::uint32_t> damaged_roles) {
   const std::string key = chunk_key(layout.object_id, layout.chunk_index);
   auto entry = txn.state.find_repair(key);
-  if (!entry) {
+  const bool is_new = !entry;
+  if (is_new) {
     entry.emplace();
     entry->set_since(txn.system.write_epoch());
     txn.system.set_repair_pending(txn.system.repair_pending() + 1);
@@ -52,7 +64,7 @@ void update_repair(Transaction& txn, const ChunkLayout& layout,
   std::sort(damaged_roles.begin(), damaged_roles.end());
   damaged_roles.erase(std::unique(damaged_roles.begin(), damaged_roles.end()), damaged_roles.end());
   entry->mutable_damaged_roles()->Assign(damaged_roles.begin(), damaged_roles.end());
-  txn.state.view().put(kRepair, key, encode_record(*std::move(entry)));
+  put_repair(txn, layout, *std::move(entry), is_new);
 }
 
 void erase_repair(Transaction& txn, const std::string& key) {
@@ -90,7 +102,7 @@ void settle_reports(Transaction& txn, const ChunkLayout& before, const ChunkLayo
   }
   if (left.empty() && !has_missing(after)) return erase_repair(txn, key);
   entry->mutable_damaged_roles()->Assign(left.begin(), left.end());
-  txn.state.view().put(kRepair, key, encode_record(*std::move(entry)));
+  put_repair(txn, after, *std::move(entry), false);
 }
 
 // Shards that moved to another node leave the old copy behind, to be deleted by its generation. A

@@ -4,6 +4,7 @@
 #include <memory>
 #include <mutex>
 
+#include "meta/repair_feed.h"
 #include "meta/state/bucket_cache.h"
 #include "ring/ring.h"
 
@@ -24,6 +25,7 @@ class RingCache {
 struct StateCache {
   RingCache rings;
   BucketCache buckets;
+  RepairFeed repair_feed;
 };
 
 }  // namespace predastore::meta

@@ -88,6 +88,7 @@ class StateMachine final : public raft::StateMachine {
   // Makes what was applied durable.
   Task<Result<void>> flush();
 
+  RepairFeed& repair_feed() { return cache_.repair_feed; }
   kv::KeyValueStore& store() { return *store_; }
   // The applied index and content_hash() of its state; none while that is being replaced.
   // Blocks; for the simulator, where nothing else runs meanwhile.
