@@ -60,6 +60,7 @@
   ROW(SetVoters, set_voters, apply_set_voters, void, kBase, leader)                              \
   ROW(NewRing, new_ring, apply_new_ring, void, kBase, internal)                                  \
   ROW(DropRing, drop_ring, apply_drop_ring, void, kBase, internal)                               \
+  ROW(SettleRing, settle_ring, apply_settle_ring, void, kDistributedRepair, internal)            \
   ROW(ChangeShape, change_shape, apply_change_shape, pb::Job, kAtomicTopology, internal)         \
   /* Jobs */                                                                                     \
   ROW(StartJob, start_job, apply_start_job, pb::Job, kBase, internal)                            \

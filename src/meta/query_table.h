@@ -39,6 +39,8 @@
   ROW(GarbageQueue, garbage_queue, answer_garbage_queue, GarbageItems, garbage_items, kBase, scan) \
   ROW(GetDriveMarks, drive_marks, answer_drive_marks, DriveMarks, drive_marks, kBase, scan)        \
   ROW(GetOldRings, old_rings, answer_old_rings, OldRings, old_rings, kOldRingQuery, scan)          \
+  ROW(GetRingSettlement, ring_settlement, answer_ring_settlement, RingSettlement, ring_settlement, \
+      kDistributedRepair, lookup)                                                                  \
   /* queries/access_queries.cc */                                                                  \
   ROW(ListAccess, list_access, answer_access_page, AccessPage, access_page, kAccessControl, scan)  \
   ROW(GetAccessChanges, access_changes, answer_access_changes, AccessPage, access_page,            \

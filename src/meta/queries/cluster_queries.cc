@@ -16,6 +16,7 @@ std::set<std::uint64_t> unsettled_nodes(State& state, const pb::System& system,
   for (const NodeRecord& node : nodes) {
     if (node.is_departed) departed.insert(node.node.value());
   }
+  for (const std::uint64_t id : system.ring_settlement().empty_nodes()) departed.erase(id);
   std::set<std::uint64_t> unsettled;
   if (departed.empty()) return unsettled;
   for (const pb::EpochCount& counted : system.layout_counts().epochs()) {

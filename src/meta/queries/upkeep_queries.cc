@@ -223,9 +223,17 @@ Result<void> answer_old_rings(State& state, const pb::GetOldRings& /*query*/, pb
     if (!ring) continue;
     for (const RingSlot& slot : ring->slots) named.insert(slot.node.value());
   }
+  if (system.ring_settlement().ring_epoch() == system.ring_epoch()) out.clear_chunk_count();
+  for (const std::uint64_t id : system.ring_settlement().empty_nodes()) named.erase(id);
   for (const NodeRecord& node : state.nodes()) {
     if (node.is_departed && named.contains(node.node.value())) out.add_departed(node.node.value());
   }
+  return {};
+}
+
+Result<void> answer_ring_settlement(State& state, const pb::GetRingSettlement& /*query*/,
+                                    pb::RingSettlement& out) {
+  out = state.system().ring_settlement();
   return {};
 }
 

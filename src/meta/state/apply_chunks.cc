@@ -172,6 +172,7 @@ void put_new_layouts(Transaction& txn, const std::vector<ChunkLayout>& layouts) 
   for (const ChunkLayout& layout : layouts) {
     txn.state.put_layout(layout);
     count_layout(txn, layout, true);
+    if (layout.ring_epoch.value() != txn.system.ring_epoch()) unsettle_ring(txn);
     if (has_missing(layout)) update_repair(txn, layout, {});
   }
 }
@@ -228,6 +229,9 @@ Result<void> apply_swap_layout(Transaction& txn, pb::SwapLayout& command) {
   }
   count_layout(txn, *before, false);
   count_layout(txn, after, true);
+  // A move that was planned under a ring that has since been replaced.
+  if (after.ring_epoch != before->ring_epoch && after.ring_epoch.value() != txn.system.ring_epoch())
+    unsettle_ring(txn);
   txn.state.put_layout(after);
   release_replaced(txn, *before, after);
   if (txn.has_reached(feature::kStrictRepair)) {

@@ -134,6 +134,11 @@ Result<void> apply_set_node_state(Transaction& txn, pb::SetNodeState& command) {
   const auto state = static_cast<NodeState>(command.state());
   auto* closed = txn.system.mutable_closed_nodes();
   if (state == NodeState::active) {
+    unsettle_ring(txn);
+    if (txn.system.has_ring_settlement()) {
+      auto* empty = txn.system.mutable_ring_settlement()->mutable_empty_nodes();
+      empty->erase(std::remove(empty->begin(), empty->end(), id.value()), empty->end());
+    }
     closed->erase(std::remove(closed->begin(), closed->end(), id.value()), closed->end());
     return {};
   }
@@ -200,6 +205,24 @@ Result<void> apply_drop_ring(Transaction& txn, pb::DropRing& command) {
     return make_error(ErrorCode::Conflict, "uploads may still name that epoch");
   txn.state.view().erase(kTopology, keys::ring(epoch));
   return {};
+}
+
+Result<void> apply_settle_ring(Transaction& txn, pb::SettleRing& command) {
+  const pb::RingSettlement& settlement = command.settlement();
+  const bool is_current =
+      settlement.ring_epoch() == txn.system.ring_epoch() &&
+      settlement.change_count() == txn.system.ring_settlement().change_count() &&
+      std::ranges::is_permutation(settlement.empty_nodes(), txn.system.closed_nodes());
+  if (!is_current) return make_error(ErrorCode::Conflict, "placement changed during the pass");
+  *txn.system.mutable_ring_settlement() = settlement;
+  return {};
+}
+
+void unsettle_ring(Transaction& txn) {
+  if (!txn.has_reached(feature::kDistributedRepair)) return;
+  pb::RingSettlement* settlement = txn.system.mutable_ring_settlement();
+  settlement->clear_ring_epoch();
+  settlement->set_change_count(settlement->change_count() + 1);
 }
 
 // A layout that is new, or places a shard anew, names the current ring, or one that was the current

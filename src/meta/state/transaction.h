@@ -85,6 +85,8 @@ void count_layout(Transaction& txn, const ChunkLayout& layout, bool is_added);
 bool is_closed(const Transaction& txn, NodeId node);
 Result<void> check_ring_epoch(Transaction& txn, RingEpoch epoch);
 void open_places(Transaction& txn, ChunkLayout& layout);
+// Invalidates the last rebalance pass, and any that is running.
+void unsettle_ring(Transaction& txn);
 
 // ---- apply_drives.cc
 // Keeps drive ids only for shards that share a node, and rejects two shards on one drive.
