@@ -123,6 +123,14 @@ void add_buckets(Page& page, const std::vector<meta::BucketUse>& largest) {
     page.gauge(bytes, "Size of each of the 100 largest buckets by kind, excluding parity.",
                of(use.object_bytes), {{"bucket", use.bucket}, {"kind", "objects"}});
     page.gauge(bytes, "", of(use.part_bytes), {{"bucket", use.bucket}, {"kind", "parts"}});
+    page.gauge(bytes, "", of(use.noncurrent_bytes),
+               {{"bucket", use.bucket}, {"kind", "noncurrent"}});
+    page.gauge("predastore_bucket_noncurrent_versions",
+               "Noncurrent object versions in each of the 100 largest buckets.",
+               of(use.noncurrent_versions), labels);
+    page.gauge("predastore_bucket_delete_markers",
+               "Delete markers in each of the 100 largest buckets.", of(use.delete_markers),
+               labels);
     if (use.quota_bytes > 0)
       page.gauge("predastore_bucket_quota_bytes",
                  "Quota of each of the 100 largest buckets, if set.", of(use.quota_bytes), labels);

@@ -7,6 +7,7 @@
 #include "cluster/members/member_replica.h"
 #include "meta/settings.h"
 #include "meta/state/keys.h"
+#include "meta/state/records.h"
 #include "meta/state/recovery.h"
 #include "meta/state/restore.h"
 #include "meta/state/state_machine.h"
@@ -53,6 +54,29 @@ class BackupReader {
   std::uint64_t at_ = 0;
   BackupDecoder decoder_;
 };
+
+// The rows of `objects` include history, so the counters are read instead. Only their fields are
+// parsed, because a backup of a later feature level can still be verified.
+Result<void> count_objects(const BackupDecoder::Block& block, BackupCheck& check) {
+  static const std::vector<std::string> kNames = meta::family_names();
+  const std::string use_key = meta::keys::bucket_use(Incarnation{});
+  for (const auto& [key, value] : block.records) {
+    if (block.family == kNames[meta::kSystem]) {
+      meta::pb::System system;
+      if (!system.ParseFromString(value))
+        return make_error(ErrorCode::Corruption, "corrupt backup: invalid cluster state");
+      check.object_count = system.object_count();
+    } else if (block.family == kNames[meta::kTopology] && key.size() == use_key.size() &&
+               key.front() == use_key.front()) {
+      meta::pb::BucketUse use;
+      if (!use.ParseFromString(value))
+        return make_error(ErrorCode::Corruption, "corrupt backup: invalid bucket usage");
+      check.noncurrent_versions += use.noncurrent_versions();
+      check.delete_markers += use.delete_markers();
+    }
+  }
+  return {};
+}
 
 // The nodes that voted, this one apart, and that make replicas by themselves when they have none.
 std::vector<NodeRecord> returning_voters(const cluster::LocalNode& local,
@@ -204,11 +228,10 @@ Task<Result<BackupCheck>> check_backup(FileSystem* files, std::string path) {
   PREDA_CO_TRY(const auto reader, co_await BackupReader::open(files, std::move(path)));
   BackupCheck check;
   check.head = reader->head();
-  const std::string objects = meta::family_names()[meta::kObjects];
   for (;;) {
     PREDA_CO_TRY(const auto block, co_await reader->next());
     if (!block) break;
-    if (block->family == objects) check.object_count += block->records.size();
+    PREDA_CO_CHECK(count_objects(*block, check));
   }
   check.record_count = reader->record_count();
   check.size_bytes = reader->size_bytes();

@@ -11,7 +11,9 @@ namespace predastore::backup {
 struct BackupCheck {
   BackupHead head;
   std::uint64_t record_count = 0;
-  std::uint64_t object_count = 0;
+  std::uint64_t object_count = 0;  // current versions
+  std::uint64_t noncurrent_versions = 0;
+  std::uint64_t delete_markers = 0;
   std::uint64_t size_bytes = 0;
 };
 // Reads all of it. Corruption: it is damaged or not whole. Unsupported: a later build made it.

@@ -24,21 +24,49 @@ bool is_bucket_name(const std::string& name) {
          name.find_first_not_of(kAllowed) == std::string::npos && name.front() != '.';
 }
 
+// Servers of earlier releases do not report the state.
+bool was_versioned(const api::Bucket& bucket) {
+  return !bucket.versioning.empty() && bucket.versioning != "off";
+}
+
+std::string versioning_column(const api::Bucket& bucket) {
+  if (!was_versioned(bucket)) return "off";
+  return bucket.object_lock ? "object lock" : bucket.versioning;
+}
+
 void print_buckets(const api::BucketList& list) {
-  constexpr const char* kLine = "{:<30}  {:<6}  {:<11}  {:>10}  {:>10}  {:>10}  {:<19}\n";
-  fmt::print(kLine, "BUCKET", "RS", "COMPRESSION", "OBJECTS", "SIZE", "QUOTA", "CREATED (UTC)");
+  constexpr const char* kLine = "{:<30}  {:<6}  {:<11}  {:>10}  {:>10}  {:>10}  {:<19}  {}\n";
+  fmt::print(kLine, "BUCKET", "RS", "COMPRESSION", "OBJECTS", "SIZE", "QUOTA", "CREATED (UTC)",
+             "VERSIONING");
   for (const api::Bucket& bucket : list.buckets) {
-    const std::uint64_t bytes = bucket.object_bytes.value_or(0) + bucket.part_bytes.value_or(0);
+    const std::uint64_t bytes = bucket.object_bytes.value_or(0) +
+                                bucket.noncurrent_bytes.value_or(0) + bucket.part_bytes.value_or(0);
     fmt::print(kLine, bucket.name, bucket.rs, bucket.compression,
                bucket.objects ? std::to_string(*bucket.objects) : "-",
                bucket.objects ? size_text(bytes) : "-",
                bucket.quota_bytes > 0 ? size_text(bucket.quota_bytes) : "none",
-               time_text(bucket.created_ms));
+               time_text(bucket.created_ms), versioning_column(bucket));
+  }
+}
+
+void print_versioning(const api::Bucket& bucket) {
+  fmt::print("\nversioning           {}\n", bucket.versioning);
+  if (bucket.noncurrent_versions) {
+    fmt::print("noncurrent versions  {}, {}\n", *bucket.noncurrent_versions,
+               size_text(bucket.noncurrent_bytes.value_or(0)));
+    fmt::print("delete markers       {}\n", bucket.delete_markers.value_or(0));
+  }
+  fmt::print("object lock          {}\n", bucket.object_lock ? "enabled" : "off");
+  if (const auto& retention = bucket.default_retention) {
+    const std::uint32_t count = retention->years > 0 ? retention->years : retention->days;
+    fmt::print("default retention    {}, {} {}{}\n", retention->mode, count,
+               retention->years > 0 ? "year" : "day", count == 1 ? "" : "s");
   }
 }
 
 void print_bucket(const api::Bucket& bucket) {
   print_buckets({.buckets = {bucket}});
+  if (was_versioned(bucket)) print_versioning(bucket);
   if (bucket.is_public == true) fmt::print("\nThe bucket is public.\n");
 }
 

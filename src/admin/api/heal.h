@@ -16,11 +16,13 @@ struct DamagedChunk {
   // search.
   std::optional<std::string> bucket{};
   std::optional<std::string> key{};
+  std::optional<std::string> version_id{};  // Absent if the bucket was never versioned.
   std::uint64_t chunk = 0;
   std::uint64_t shards_good = 0;
   std::uint64_t shards_needed = 0;
 };
-BOOST_DESCRIBE_STRUCT(DamagedChunk, (), (object_id, bucket, key, chunk, shards_good, shards_needed))
+BOOST_DESCRIBE_STRUCT(DamagedChunk, (),
+                      (object_id, bucket, key, version_id, chunk, shards_good, shards_needed))
 
 struct HealingNode {
   std::string name{};

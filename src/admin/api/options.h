@@ -4,22 +4,36 @@
 
 namespace predastore::admin::api {
 
+struct DefaultRetention {
+  std::string mode{};  // One of: GOVERNANCE, COMPLIANCE.
+  std::uint32_t days = 0;
+  std::uint32_t years = 0;
+};
+BOOST_DESCRIBE_STRUCT(DefaultRetention, (), (mode, days, years))
+
 struct Bucket {
   std::string name{};
   std::int64_t created_ms = 0;
   std::string region{};
   std::string rs{};                        // DATA+PARITY, such as 2+1.
   std::string compression{};               // One of: default, none, lz4, snappy, zstd.
-  std::uint64_t quota_bytes = 0;           // For objects and parts together; 0 is unlimited.
+  std::uint64_t quota_bytes = 0;           // For all versions and parts together; 0 is unlimited.
   std::optional<std::uint64_t> objects{};  // Usage is absent until it is counted after an upgrade.
-  std::optional<std::uint64_t> object_bytes{};  // Without parity.
+  std::optional<std::uint64_t> object_bytes{};  // Of current versions, without parity.
   std::optional<std::uint64_t> part_bytes{};    // Of incomplete multipart uploads.
   // Whether a policy or ACL grants anything to everyone. Absent in lists.
   std::optional<bool> is_public{};
+  std::string versioning{};  // One of: off, enabled, suspended.
+  bool object_lock = false;
+  std::optional<DefaultRetention> default_retention{};
+  std::optional<std::uint64_t> noncurrent_versions{};  // Without delete markers.
+  std::optional<std::uint64_t> noncurrent_bytes{};
+  std::optional<std::uint64_t> delete_markers{};
 };
 BOOST_DESCRIBE_STRUCT(Bucket, (),
                       (name, created_ms, region, rs, compression, quota_bytes, objects,
-                       object_bytes, part_bytes, is_public))
+                       object_bytes, part_bytes, is_public, versioning, object_lock,
+                       default_retention, noncurrent_versions, noncurrent_bytes, delete_markers))
 
 struct BucketList {
   std::vector<Bucket> buckets{};  // Sorted by name.

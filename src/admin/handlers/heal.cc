@@ -72,6 +72,8 @@ Task<Result<api::Heal>> get_heal(const Call& call) {
     if (const auto name = names.find(chunk.object_id); name != names.end()) {
       heal.damaged.back().bucket = name->second.bucket;
       heal.damaged.back().key = name->second.key;
+      if (!name->second.version_id.empty())
+        heal.damaged.back().version_id = name->second.version_id;
     }
   }
   for (const cluster::NodeReport& node : report.nodes) {

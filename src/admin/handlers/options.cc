@@ -32,6 +32,21 @@ Result<std::optional<Compression>> compression_option(const std::optional<std::s
       "\"compression\" must be none, lz4, snappy, zstd, or (for a bucket) default");
 }
 
+const char* versioning_state_name(Versioning versioning) {
+  switch (versioning) {
+    case Versioning::never_enabled: return "off";
+    case Versioning::enabled: return "enabled";
+    case Versioning::suspended: return "suspended";
+  }
+  return "unknown";
+}
+
+std::optional<api::DefaultRetention> retention_body(const DefaultRetention& retention) {
+  if (retention.mode == RetentionMode::none) return std::nullopt;
+  const char* mode = retention.mode == RetentionMode::compliance ? "COMPLIANCE" : "GOVERNANCE";
+  return api::DefaultRetention{mode, retention.days, retention.years};
+}
+
 // `uses` is sorted by bucket name.
 api::Bucket bucket_body(const BucketRecord& bucket, std::span<const meta::BucketUse> uses) {
   api::Bucket body{.name = bucket.name,
@@ -39,12 +54,18 @@ api::Bucket bucket_body(const BucketRecord& bucket, std::span<const meta::Bucket
                    .region = bucket.region,
                    .rs = to_text(bucket.rs),
                    .compression = std::string{name_of(bucket.compression)},
-                   .quota_bytes = bucket.quota_bytes};
+                   .quota_bytes = bucket.quota_bytes,
+                   .versioning = versioning_state_name(bucket.versioning),
+                   .object_lock = bucket.has_object_lock,
+                   .default_retention = retention_body(bucket.default_retention)};
   const auto use = std::ranges::lower_bound(uses, bucket.name, {}, &meta::BucketUse::bucket);
   if (use == uses.end() || use->bucket != bucket.name || use->is_counting) return body;
   body.objects = use->objects;
   body.object_bytes = use->object_bytes;
   body.part_bytes = use->part_bytes;
+  body.noncurrent_versions = use->noncurrent_versions;
+  body.noncurrent_bytes = use->noncurrent_bytes;
+  body.delete_markers = use->delete_markers;
   return body;
 }
 

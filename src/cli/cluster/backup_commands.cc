@@ -41,8 +41,12 @@ struct Parsed {
 using Shared = std::shared_ptr<Parsed>;
 
 std::string summary_of(const backup::BackupCheck& backup) {
-  return fmt::format("{} objects, {} records, {}; created at {} UTC, feature level {}, build {}",
-                     backup.object_count, backup.record_count,
+  std::string history;
+  if (backup.noncurrent_versions > 0 || backup.delete_markers > 0)
+    history = fmt::format("{} noncurrent versions, {} delete markers, ", backup.noncurrent_versions,
+                          backup.delete_markers);
+  return fmt::format("{} objects, {}{} records, {}; created at {} UTC, feature level {}, build {}",
+                     backup.object_count, history, backup.record_count,
                      size_text(static_cast<double>(backup.size_bytes)),
                      time_text(static_cast<std::int64_t>(backup.head.made_ms)),
                      static_cast<std::uint32_t>(backup.head.level), backup.head.build);

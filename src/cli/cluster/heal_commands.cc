@@ -36,7 +36,8 @@ void print_damaged(const api::Heal& heal) {
   fmt::print("{} chunks have too few intact shards for repair; their remaining shards are kept:\n",
              heal.chunks_unrepairable);
   for (const api::DamagedChunk& chunk : heal.damaged) {
-    if (chunk.key) fmt::print("  {}/{}\n  ", chunk.bucket.value_or(""), *chunk.key);
+    const std::string version = chunk.version_id ? "  version " + *chunk.version_id : "";
+    if (chunk.key) fmt::print("  {}/{}{}\n  ", chunk.bucket.value_or(""), *chunk.key, version);
     fmt::print("  object id {}  chunk {}  {} intact shards, {} required\n", chunk.object_id,
                chunk.chunk, chunk.shards_good, chunk.shards_needed);
   }

@@ -51,35 +51,41 @@ Task<void> ObjectNames::look_everywhere(Search* search) {
   const auto first = std::ranges::lower_bound(buckets, from.bucket);
   std::ranges::rotate(buckets, first);
   buckets.push_back(buckets.front());  // what lies before the place in its bucket
-  std::string after = buckets.front() == from.bucket ? from.key : std::string{};
+  ObjectName after = buckets.front() == from.bucket ? from : ObjectName{};
   for (const std::string& bucket : buckets) {
     if (search->is_over(env_.clock.now())) co_return;
-    co_await look_into(search, bucket, std::move(after));
-    after.clear();
+    after.bucket = bucket;
+    co_await look_into(search, after);
+    after = {};
   }
 }
 
-Task<void> ObjectNames::look_into(Search* search, std::string bucket, std::string after) {
+// The position includes the version, because one key can have more versions than a search reads.
+Task<void> ObjectNames::look_into(Search* search, ObjectName after) {
+  meta::VersionQuery query;
+  query.bucket = after.bucket;
+  query.key_marker = after.key;
+  query.version_id_marker = after.version_id;
+  query.max_entries = kPageObjects;
   for (bool is_truncated = true; is_truncated && !search->is_over(env_.clock.now());) {
-    meta::ListQuery query;
-    query.bucket = bucket;
-    query.start_after = after;
-    query.max_entries = kPageObjects;
-    const auto page = co_await meta_.list_objects(std::move(query), search->until);
+    const auto page = co_await meta_.list_versions(query, search->until);
     if (!page) co_return;  // deleted meanwhile, or no time is left
     Semaphore slots{env_.clock, kAtOnce};
     TaskGroup tasks{env_.executor, env_.clock};
-    for (const meta::ListedObject& object : page->objects) {
+    for (const meta::ListedVersion& version : page->versions) {
+      if (version.record.is_delete_marker) continue;
       (void)co_await slots.acquire(1, kNever);
       if (search->is_over(env_.clock.now())) {
         slots.release(1);
         break;
       }
-      tasks.spawn(look_at(search, &slots, ObjectName{bucket, object.key}));
-      after = object.key;
+      after = {query.bucket, version.key, version.record.version_id};
+      tasks.spawn(look_at(search, &slots, after));
     }
     (void)co_await tasks.join();
-    place_ = {bucket, after};
+    place_ = after;
+    query.key_marker = page->next_key_marker;
+    query.version_id_marker = page->next_version_id_marker;
     is_truncated = page->is_truncated;
   }
 }
@@ -87,7 +93,8 @@ Task<void> ObjectNames::look_into(Search* search, std::string bucket, std::strin
 // `slots` has given one to this.
 Task<void> ObjectNames::look_at(Search* search, Semaphore* slots, ObjectName name) {
   const SemaphoreHold slot{*slots, 1};
-  const auto object = co_await meta_.get_object(name.bucket, name.key, 0, 0, search->until);
+  const auto object =
+      co_await meta_.get_object(name.bucket, name.key, 0, 0, search->until, name.version_id);
   if (!object) co_return;
   for (const ObjectPart& part : object->record.parts) {
     if (search->missing.erase(part.object_id) == 0) continue;

@@ -14,12 +14,13 @@ namespace predastore::repair {
 struct ObjectName {
   std::string bucket;
   std::string key;
+  std::string version_id{};  // empty if the bucket was never versioned
   friend bool operator==(const ObjectName&, const ObjectName&) = default;
 };
 
 // Whose bytes an ObjectID is. The metadata know it in the other direction only, so this looks at
-// all objects, as long as it may; the next search goes on from there. It is for the few chunks that
-// are damaged beyond repair. Used on one loop.
+// all versions, as long as it may; the next search goes on from there. It is for the few chunks
+// that are damaged beyond repair. Used on one loop.
 class ObjectNames {
  public:
   ObjectNames(Environment env, meta::MetaService& meta) : env_(env), meta_(meta) {}
@@ -36,7 +37,7 @@ class ObjectNames {
   };
   Task<void> forget_what_changed(Search* search);
   Task<void> look_everywhere(Search* search);
-  Task<void> look_into(Search* search, std::string bucket, std::string after);
+  Task<void> look_into(Search* search, ObjectName after);
   Task<void> look_at(Search* search, Semaphore* slots, ObjectName name);
 
   Environment env_;

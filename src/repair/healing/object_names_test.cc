@@ -84,6 +84,16 @@ TEST_F(ObjectNamesTest, are_told_as_they_are_now) {
   EXPECT_TRUE(find({id}).empty());
 }
 
+TEST_F(ObjectNamesTest, include_noncurrent_versions_behind_a_delete_marker) {
+  const ObjectId unversioned = put("beta", "k");
+  ASSERT_TRUE(run(meta().set_versioning("beta", Versioning::enabled, soon())));
+  const ObjectId versioned = put("beta", "k");
+  const std::string id = run(meta().get_object("beta", "k", 1, 0, soon()))->record.version_id;
+  ASSERT_TRUE(run(meta().delete_versions("beta", {{.key = "k"}}, soon())));
+  EXPECT_EQ(find({unversioned}).at(unversioned), (ObjectName{"beta", "k", "null"}));
+  EXPECT_EQ(find({versioned}).at(versioned), (ObjectName{"beta", "k", id}));
+}
+
 TEST_F(ObjectNamesTest, are_not_looked_for_when_no_time_is_left) {
   const ObjectId id = put("alpha", "a");
   EXPECT_TRUE(run(names_.find({id}, cluster_.in(0s))).empty());

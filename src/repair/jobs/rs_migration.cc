@@ -4,6 +4,7 @@
 
 #include "chunk/new_object_id.h"
 #include "repair/jobs/migrated_id.h"
+#include "repair/version_scan.h"
 #include "telemetry/log.h"
 
 namespace predastore::repair {
@@ -12,8 +13,10 @@ namespace {
 constexpr std::uint64_t kToTheEnd = ~std::uint64_t{0};
 constexpr std::uint32_t kUploadsPage = 100;
 constexpr std::uint32_t kPartsPage = 1000;
+constexpr std::uint32_t kCountPage = 1000;
 
-// Where a pass goes on: after this object, or (without a key) at the beginning of the bucket.
+// Where a pass goes on: after all versions of this key, or (without a key) at the beginning of the
+// bucket.
 struct Place {
   std::string bucket;
   std::string key;
@@ -68,16 +71,12 @@ Task<Result<void>> RsMigration::count(JobControl* control) {
   std::uint64_t bytes = 0;
   for (const BucketRecord& bucket : buckets) {
     if (!only.empty() && bucket.name != only) continue;
-    meta::ListQuery query;
-    query.bucket = bucket.name;
-    for (bool is_truncated = true; is_truncated;) {
-      auto page = co_await meta_.list_objects(query, call_deadline());
+    for (VersionScan scan{meta_, bucket.name, {}, kCountPage}; !scan.is_done();) {
+      const auto page = co_await scan.next(call_deadline());
       if (!page && page.error().code == ErrorCode::NotFound) break;
       if (!page) co_return page.error();
-      items += page->objects.size();
-      for (const meta::ListedObject& object : page->objects) bytes += object.record.size_bytes;
-      if (!page->objects.empty()) query.start_after = page->objects.back().key;
-      is_truncated = page->is_truncated;
+      items += page->size();
+      for (const meta::ListedVersion& version : *page) bytes += version.record.size_bytes;
       PREDA_CO_CHECK(co_await control->step(0));
     }
   }
@@ -105,17 +104,12 @@ Task<Result<void>> RsMigration::run_pass(JobControl* control, JobPass* pass) {
 
 Task<Result<void>> RsMigration::run_objects(JobControl* control, JobPass* pass, std::string bucket,
                                             std::string after) {
-  for (;;) {
-    meta::ListQuery query;
-    query.bucket = bucket;
-    query.start_after = after;
-    query.max_entries = options_.page_objects;
-    PREDA_CO_TRY(const meta::ListPage page,
-                 co_await meta_.list_objects(std::move(query), call_deadline()));
+  for (VersionScan scan{meta_, bucket, std::move(after), options_.page_objects}; !scan.is_done();) {
+    PREDA_CO_TRY(const auto page, co_await scan.next(call_deadline()));
     Semaphore slots{env_.clock, options_.at_once};
     TaskGroup tasks{env_.executor, env_.clock};
     Result<void> still_ours;
-    for (const meta::ListedObject& object : page.objects) {
+    for (const meta::ListedVersion& version : page) {
       // Within the rate that is left beside clients one object at a time keeps up; more would only
       // make the loop and the drives busy in bursts, which is what clients feel.
       const std::uint64_t taken = control->has_clients() ? options_.at_once : 1;
@@ -123,21 +117,22 @@ Task<Result<void>> RsMigration::run_objects(JobControl* control, JobPass* pass, 
       SemaphoreHold hold{slots, taken};
       still_ours = co_await control->step(0);
       if (!still_ours) break;
-      tasks.spawn(move_object(control, pass, std::move(hold), bucket, object.key));
+      tasks.spawn(move_object(control, pass, std::move(hold), bucket, version));
     }
     (void)co_await tasks.join();
     PREDA_CO_CHECK(std::move(still_ours));
-    if (!page.objects.empty()) after = page.objects.back().key;
-    control->progress().cursor = cursor_of({bucket, after});
-    if (!page.is_truncated) co_return Result<void>{};
+    control->progress().cursor = cursor_of({bucket, scan.completed_key()});
   }
+  co_return Result<void>{};
 }
 
 Task<void> RsMigration::move_object(JobControl* control, JobPass* pass,
                                     [[maybe_unused]] SemaphoreHold slots, std::string bucket,
-                                    std::string key) {
-  const std::string name = bucket + "/" + key;
-  const auto moved = co_await move_parts_of_object(control, std::move(bucket), std::move(key));
+                                    meta::ListedVersion version) {
+  std::string name = bucket + "/" + version.key;
+  if (!version.record.version_id.empty()) name += " (version " + version.record.version_id + ")";
+  const auto moved = co_await move_parts_of_object(control, std::move(bucket), version.key,
+                                                   version.record.version_id);
   note(control, pass, name, moved);
 }
 
@@ -165,14 +160,16 @@ void RsMigration::note(JobControl* control, JobPass* pass, const std::string& na
 }
 
 Task<Result<std::uint64_t>> RsMigration::move_parts_of_object(JobControl* control,
-                                                              std::string bucket, std::string key) {
+                                                              std::string bucket, std::string key,
+                                                              std::string version_id) {
   Owner owner;
   owner.control = control;
   PREDA_CO_TRY(owner.context, co_await meta_.write_context(bucket, call_deadline()));
   PREDA_CO_TRY(meta::ObjectAndLayouts found,
-               co_await meta_.get_object(bucket, key, 0, kToTheEnd, call_deadline()));
+               co_await meta_.get_object(bucket, key, 0, kToTheEnd, call_deadline(), version_id));
   owner.command.bucket = bucket;
   owner.command.key = key;
+  owner.command.version_id = version_id;
   std::uint64_t begin = 0;
   std::size_t next_layout = 0;
   for (const ObjectPart& part : found.record.parts) {
@@ -184,8 +181,9 @@ Task<Result<std::uint64_t>> RsMigration::move_parts_of_object(JobControl* contro
     const std::size_t count = chunk_count(part);
     // An object of very many chunks: the rest of the layouts comes in further pages.
     if (next_layout + count > found.layouts.size()) {
-      PREDA_CO_TRY(meta::ObjectAndLayouts more,
-                   co_await meta_.get_object(bucket, key, begin, kToTheEnd, call_deadline()));
+      PREDA_CO_TRY(
+          meta::ObjectAndLayouts more,
+          co_await meta_.get_object(bucket, key, begin, kToTheEnd, call_deadline(), version_id));
       if (more.record != found.record || more.layouts.size() < count)
         co_return make_error(ErrorCode::Conflict, "the object has changed");
       found.layouts = std::move(more.layouts);

@@ -56,11 +56,11 @@ class RsMigration {
                                  std::string after);
   Task<Result<void>> run_uploads(JobControl* control, JobPass* pass, std::string bucket);
   Task<void> move_object(JobControl* control, JobPass* pass, SemaphoreHold slots,
-                         std::string bucket, std::string key);
+                         std::string bucket, meta::ListedVersion version);
   Task<Result<void>> count(JobControl* control);
   Task<void> move_upload(JobControl* control, JobPass* pass, meta::UploadRecord upload);
   Task<Result<std::uint64_t>> move_parts_of_object(JobControl* control, std::string bucket,
-                                                   std::string key);
+                                                   std::string key, std::string version_id);
   Task<Result<std::uint64_t>> move_parts_of_upload(JobControl* control, meta::UploadRecord upload);
   Task<Result<void>> move_part(Owner* owner, ObjectPart part, std::vector<ChunkLayout> layouts);
   Task<Result<void>> move_inline(Owner* owner, ObjectPart part, Buffer bytes);

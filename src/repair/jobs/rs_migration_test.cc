@@ -86,12 +86,20 @@ class RsMigrationTest : public ::testing::Test {
     EXPECT_TRUE(stored) << stored.error().to_string();
     return *stored;
   }
-  meta::ObjectAndLayouts find(const std::string& key) {
-    return run(meta().get_object("b", key, 0, ~std::uint64_t{0}, soon())).value();
+  meta::ObjectAndLayouts find(const std::string& key, const std::string& version_id = {}) {
+    return run(meta().get_object("b", key, 0, ~std::uint64_t{0}, soon(), version_id)).value();
   }
-  void expect_bytes(const std::string& key, const std::string& bytes) {
+  void enable_versioning() {
+    ASSERT_TRUE(run(meta().set_versioning("b", Versioning::enabled, soon())));
+  }
+  // Returns the id of the delete marker.
+  std::string delete_key(const std::string& key) {
+    return run(meta().delete_versions("b", {{.key = key}}, soon())).value().front().version_id;
+  }
+  void expect_bytes(const std::string& key, const std::string& bytes,
+                    const std::string& version_id = {}) {
     std::string found;
-    for (const ChunkLayout& layout : find(key).layouts) {
+    for (const ChunkLayout& layout : find(key, version_id).layouts) {
       const auto read = run(chunks_.read(layout, 0, layout.size_bytes, soon()));
       ASSERT_TRUE(read) << read.error().to_string();
       found += joined(*read);
@@ -105,8 +113,8 @@ class RsMigrationTest : public ::testing::Test {
     const auto set = run(meta().set_bucket_options(options, soon()));
     ASSERT_TRUE(set) << set.error().to_string();
   }
-  void expect_scheme(const std::string& key, RsConfig rs) {
-    for (const ChunkLayout& layout : find(key).layouts) EXPECT_EQ(layout.rs, rs) << key;
+  void expect_scheme(const std::string& key, RsConfig rs, const std::string& version_id = {}) {
+    for (const ChunkLayout& layout : find(key, version_id).layouts) EXPECT_EQ(layout.rs, rs) << key;
   }
   JobControl claimed() { return claimed(runner_); }
   JobControl claimed(JobRunner& runner) {
@@ -291,6 +299,46 @@ TEST_F(RelinkTest, the_layout_reaches_the_generation_of_repaired_shards) {
   erase(original);
   EXPECT_EQ(relink_on_all_nodes(), 1U);
   EXPECT_EQ(find("k").layouts.front(), repaired);
+}
+
+TEST_F(RelinkTest, a_noncurrent_version_is_relinked) {
+  enable_versioning();
+  const std::string id = put("k", {5000}, 1).version_id;
+  const auto original = find("k").layouts;
+  rewrite(original, {3, 2});
+  erase(original);
+  delete_key("k");
+  EXPECT_EQ(relink_on_all_nodes(), 1U);
+  expect_bytes("k", bytes_of(5000, 1), id);
+}
+
+TEST_F(RsMigrationTest, all_versions_are_migrated_across_pages_of_delete_markers) {
+  std::vector<std::string> ids{put("k", {1000}, 0).version_selector()};
+  enable_versioning();
+  for (std::uint64_t seed = 1; seed < 5; ++seed) {
+    ids.push_back(put("k", {1000}, seed).version_id);
+    for (int i = 0; i < 3; ++i) delete_key("k");
+  }
+  put("later", {1000}, 9);
+  meta::VersionQuery all;
+  all.bucket = "b";
+  const auto before = run(meta().list_versions(all, soon()))->versions;
+  set_scheme({3, 2});
+  RsMigrationOptions options = few_passes();
+  options.page_objects = 2;
+  RsMigration migration{cluster_.env(), options, meta(), chunks_};
+  JobControl control = claimed();
+  ASSERT_TRUE(run(migration.run(&control)));
+  EXPECT_EQ(control.progress().items_total, 6U);
+  EXPECT_EQ(control.progress().items_done, 6U);
+  remove_garbage();
+  for (std::uint64_t seed = 0; seed < ids.size(); ++seed) {
+    expect_scheme("k", {3, 2}, ids[seed]);
+    expect_bytes("k", bytes_of(1000, seed), ids[seed]);
+  }
+  const auto after = run(meta().list_versions(all, soon()))->versions;
+  EXPECT_TRUE(std::ranges::equal(before, after, {}, &meta::ListedVersion::record,
+                                 &meta::ListedVersion::record));
 }
 
 TEST_F(RsMigrationTest, objects_change_their_scheme_and_nothing_else) {

@@ -8,6 +8,7 @@
 #include "chunk/shard_drives.h"
 #include "model/rs_scheme.h"
 #include "repair/jobs/migrated_id.h"
+#include "repair/version_scan.h"
 #include "segment/geometry.h"
 #include "telemetry/log.h"
 
@@ -16,6 +17,7 @@ namespace {
 
 constexpr Duration kRelinkCallTimeout = 10s;
 constexpr Duration kUnresponsiveAfter = 1s;
+constexpr std::uint32_t kRelinkPageVersions = 1000;
 // An earlier restore raises generations by 65,536, which is too far to follow in single steps.
 constexpr std::uint32_t kGenerationStepsMax = 1000;
 
@@ -94,37 +96,40 @@ Task<Result<bool>> Relinker::has_orphaned_migrated_shard() {
 }
 
 Task<Result<void>> Relinker::relink_bucket(std::string bucket) {
-  meta::ListQuery query;
-  query.bucket = bucket;
-  for (;;) {
-    PREDA_CO_TRY(const meta::ListPage page, co_await meta_.list_objects(query, call_deadline()));
-    for (const meta::ListedObject& object : page.objects) {
+  for (VersionScan scan{meta_, bucket, {}, kRelinkPageVersions}; !scan.is_done();) {
+    PREDA_CO_TRY(const auto page, co_await scan.next(call_deadline()));
+    for (const meta::ListedVersion& object : page) {
       if (stop_.is_stopping()) co_return make_error(ErrorCode::Cancelled, "the node is stopping");
-      const Result<void> done = co_await relink_object(bucket, object.key);
+      const Result<void> done =
+          co_await relink_object(bucket, object.key, object.record.version_id);
       if (done || done.error().code == ErrorCode::NotFound) continue;
       if (++result_.failed_objects > 1) continue;
       telemetry::log_warn(
           "failed to relink a migrated object; retrying later",
           {{"bucket", bucket}, {"key", object.key}, {"error", done.error().to_string()}});
     }
-    if (!page.is_truncated) co_return Result<void>{};
-    query.start_after = page.next_start_after;
   }
+  co_return Result<void>{};
 }
 
-Task<Result<void>> Relinker::relink_object(std::string bucket, std::string key) {
+Task<Result<void>> Relinker::relink_object(std::string bucket, std::string key,
+                                           std::string version_id) {
   PREDA_CO_TRY(const meta::ObjectAndLayouts object,
-               co_await meta_.get_object(bucket, key, 0, 0, call_deadline()));
+               co_await meta_.get_object(bucket, key, 0, 0, call_deadline(), version_id));
+  meta::MoveParts owner;
+  owner.bucket = std::move(bucket);
+  owner.key = std::move(key);
+  owner.version_id = std::move(version_id);
   for (const ObjectPart& part : object.record.parts) {
     if (part.is_inline() || part.size_bytes == 0) continue;
-    const Result<void> done = co_await relink_part(bucket, key, part);
+    const Result<void> done = co_await relink_part(owner, part);
     // Conflict: another node or a client has replaced the part.
     if (!done && done.error().code != ErrorCode::Conflict) co_return done;
   }
   co_return Result<void>{};
 }
 
-Task<Result<void>> Relinker::relink_part(std::string bucket, std::string key, ObjectPart part) {
+Task<Result<void>> Relinker::relink_part(meta::MoveParts owner, ObjectPart part) {
   PREDA_CO_TRY(const std::vector<ObjectId> relatives, co_await local_relatives(part.object_id));
   if (relatives.empty()) co_return Result<void>{};
   std::vector<ChunkLayout> layouts;
@@ -147,15 +152,13 @@ Task<Result<void>> Relinker::relink_part(std::string bucket, std::string key, Ob
                                ". Add the nodes and drives that were added after the backup");
       continue;
     }
-    meta::MoveParts command;
+    meta::MoveParts command = owner;
     for (const ChunkLayout& layout : layouts) {
       ChunkLayout found = co_await find_layout(layout, id);
       if (!has_write_quorum(found)) break;
       command.layouts.push_back(std::move(found));
     }
     if (command.layouts.size() < layouts.size()) continue;  // an interrupted migration attempt
-    command.bucket = bucket;
-    command.key = key;
     command.moves.push_back({part.object_id, id, 0});
     co_return co_await commit(std::move(command));
   }

@@ -46,8 +46,8 @@ class Relinker {
 
   Task<Result<bool>> has_orphaned_migrated_shard();
   Task<Result<void>> relink_bucket(std::string bucket);
-  Task<Result<void>> relink_object(std::string bucket, std::string key);
-  Task<Result<void>> relink_part(std::string bucket, std::string key, ObjectPart part);
+  Task<Result<void>> relink_object(std::string bucket, std::string key, std::string version_id);
+  Task<Result<void>> relink_part(meta::MoveParts owner, ObjectPart part);
   Task<Result<std::vector<ObjectId>>> local_relatives(ObjectId id);
   Task<bool> is_readable(ChunkLayout layout);
   // The layout of the stored shards of `id`, with the highest generation among them.
