@@ -28,9 +28,10 @@ std::optional<std::vector<std::string>> match_path(std::string_view pattern,
 std::span<const Route> routes() {
   static const std::vector<Route> kTable = [] {
     std::vector<Route> table;
-    for (const auto section : {status_routes(), key_routes(), account_routes(), identity_routes(),
-                               job_routes(), heal_routes(), topology_routes(), drive_routes(),
-                               metadata_routes(), certificate_routes(), option_routes()})
+    for (const auto section :
+         {status_routes(), key_routes(), account_routes(), identity_routes(), job_routes(),
+          heal_routes(), topology_routes(), drive_routes(), metadata_routes(), certificate_routes(),
+          option_routes(), class_routes()})
       table.insert(table.end(), section.begin(), section.end());
     return table;
   }();

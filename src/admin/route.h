@@ -130,5 +130,6 @@ std::span<const Route> drive_routes();
 std::span<const Route> metadata_routes();
 std::span<const Route> certificate_routes();
 std::span<const Route> option_routes();
+std::span<const Route> class_routes();
 
 }  // namespace predastore::admin

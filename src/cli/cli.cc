@@ -14,6 +14,7 @@
 #include "base/build_name.h"
 #include "cli/access/access_commands.h"
 #include "cli/bench/command.h"
+#include "cli/cluster/class_commands.h"
 #include "cli/cluster/cluster_options.h"
 #include "cli/cluster/growth_commands.h"
 #include "cli/cluster/heal_commands.h"
@@ -437,6 +438,7 @@ void add_commands(CLI::App& root, Parsed& parsed) {
   add_status(root, parsed);
   add_access_commands(root, &parsed.command);
   add_bucket(root, parsed);
+  add_class_commands(root, &parsed.command);
   add_cluster(root, parsed);
   add_config(root, parsed);
   add_cert(root, parsed);

@@ -135,7 +135,7 @@ TEST_F(MetaLocks, no_kind_of_command_destroys_a_locked_version) {
       "PutPart",      "AbortUpload",       "ReportDamage",      "SwapLayout",    "ReportDrives",
       "HoldGarbage",  "GarbageDone",       "PutNode",           "SetNodeState",  "SetVoters",
       "NewRing",      "DropRing",          "ChangeShape",       "StartJob",      "ClaimJob",
-      "ReportJob",    "SetJobState"};
+      "ReportJob",    "SetJobState",       "SetStorageClass"};
 
   const auto& kinds = *pb::Command::descriptor()->FindOneofByName("body");
   for (int i = 0; i < kinds.field_count(); ++i) {

@@ -4,6 +4,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "meta/client/client.h"
@@ -147,6 +148,12 @@ struct ObjectAndLayouts {
 // What a writer needs before it starts: fetched from the leader's state, cached for a moment by the
 // client.
 struct WriteContext {
+  struct Class {
+    std::string name;
+    RsConfig rs;
+    Compression compression = Compression::none;
+    std::uint32_t inline_max_bytes = 0;
+  };
   BucketRecord bucket;
   RingRecord ring;  // current epoch
   WriteEpoch write_epoch;
@@ -155,7 +162,10 @@ struct WriteContext {
   // nodes than the bucket's scheme.
   std::uint32_t inline_max_bytes = 0;
   FeatureLevel feature_level = FeatureLevel::first;  // of the cluster
+  std::vector<Class> classes{};                      // the storage classes that have settings
 };
+// The context with the scheme, compression and inline limit of a storage class. Apply it only once.
+WriteContext in_storage_class(WriteContext context, std::string_view name);
 
 // Uploads in parts that are neither completed nor aborted.
 struct OpenUploads {

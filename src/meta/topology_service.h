@@ -11,6 +11,7 @@
 #include "model/feature_level.h"
 #include "model/job.h"
 #include "model/layout.h"
+#include "model/storage_class.h"
 
 namespace predastore::meta {
 
@@ -23,6 +24,13 @@ struct MoveParts {
     ObjectId to;
     std::uint32_t chunk_size_bytes = 0;  // of what was inline and is in chunks now
   };
+  // Also changes the storage class. Conflict if the version or the lifecycle rules were replaced.
+  struct ClassChange {
+    std::string storage_class;
+    std::string expected_etag;
+    std::int64_t expected_modified_ms = 0;
+    std::uint64_t lifecycle_generation = 0;  // 0: any
+  };
   std::string bucket;
   std::string key;
   std::string upload_id;  // empty: of the object
@@ -31,6 +39,13 @@ struct MoveParts {
   std::vector<ChunkLayout> layouts;  // of every `to`, in order
   WriteEpoch write_epoch;            // taken before the first of their shards was written
   std::string version_id{};          // of the object; empty: its current version
+  std::optional<ClassChange> class_change{};
+};
+
+struct StorageClassChange {
+  StorageClass settings;
+  bool sets_rs = false;
+  bool sets_compression = false;
 };
 
 // Chunks of objects that are there, under rings that were replaced.
@@ -71,7 +86,8 @@ struct Topology {
   std::uint64_t layout_count = 0;
   // The fewest parity shards of any chunk that is stored; none without chunks.
   std::optional<std::uint8_t> parity_min;
-  std::set<RsConfig> schemes;  // of chunks that are stored
+  std::set<RsConfig> schemes;           // of chunks that are stored
+  std::vector<StorageClass> classes{};  // those that have settings, by name
 
   // Draining or departed.
   std::set<NodeId> closed() const {
@@ -102,6 +118,8 @@ class TopologyService : public virtual Client {
   Task<Result<JobRecord>> set_job_state(JobId id, JobState state, Instant deadline);
 
   Task<Result<void>> move_parts(MoveParts command, Instant deadline);
+  // Conflict: the ring is too small for the scheme.
+  Task<Result<void>> set_storage_class(StorageClassChange change, Instant deadline);
 
   Task<Result<Topology>> topology(Instant deadline);
   Task<Result<RingRecord>> ring(RingEpoch epoch, Instant deadline);

@@ -142,14 +142,14 @@ int migrate(const Parsed& parsed) {
 void add_rs(CLI::App& root, const Shared& parsed) {
   CLI::App* rs = root.add_subcommand("rs", "Migrate objects between Reed-Solomon schemes");
   rs->require_subcommand(1);
-  CLI::App* app =
-      add_asking_command(*rs, parsed, "migrate",
-                         "Re-encode existing objects with the scheme of their bucket", migrate);
+  CLI::App* app = add_asking_command(
+      *rs, parsed, "migrate", "Re-encode existing objects with the scheme of their bucket or class",
+      migrate);
   app->add_option("BUCKET", parsed->name, "Bucket name");
   app->add_flag("--all", parsed->is_all, "Migrate all buckets");
   app->add_flag("--watch", parsed->is_watched, "Show the progress until the job finishes");
   rs->footer(
-      "A background job reads, verifies and rewrites each object. Clients can read and\n"
+      "A background job reads, verifies and rewrites each version. Clients can read and\n"
       "overwrite objects during the migration.\n\n"
       "EXAMPLES\n"
       "    predastore bucket set photos --rs 3+2\n"

@@ -146,7 +146,9 @@ bool has_outgrown_chunks(const meta::Topology& topology, const std::vector<Bucke
                          RsConfig now) {
   return std::ranges::any_of(topology.schemes, [&](RsConfig rs) {
     return is_outgrown(rs, now) &&
-           std::ranges::find(buckets, rs, &BucketRecord::rs) == buckets.end();
+           std::ranges::find(buckets, rs, &BucketRecord::rs) == buckets.end() &&
+           std::ranges::none_of(topology.classes,
+                                [rs](const StorageClass& each) { return each.rs == rs; });
   });
 }
 

@@ -52,7 +52,7 @@ std::optional<bool> is_mirroring_larger(const RingRecord& ring,
                                         const std::map<NodeId, NodeStatus>& nodes);
 
 // Chunks that a migration has left, or that uploads have made since: they have an outgrown scheme,
-// and no bucket has that.
+// and no bucket or storage class has that.
 bool has_outgrown_chunks(const meta::Topology& topology, const std::vector<BucketRecord>& buckets,
                          RsConfig now);
 

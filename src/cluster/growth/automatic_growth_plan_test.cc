@@ -122,6 +122,9 @@ TEST(AutomaticGrowth, chunks_of_a_scheme_that_a_bucket_has_are_no_leftovers) {
   bucket.rs = {2, 1};
   std::vector<BucketRecord> buckets{bucket};
   EXPECT_TRUE(has_outgrown_chunks(topology, buckets, {2, 1}));
+  topology.classes = {{"ONEZONE_IA", RsConfig{1, 0}}};
+  EXPECT_FALSE(has_outgrown_chunks(topology, buckets, {2, 1}));
+  topology.classes.clear();
   bucket.rs = {1, 0};  // somebody chose it
   buckets.push_back(bucket);
   EXPECT_FALSE(has_outgrown_chunks(topology, buckets, {2, 1}));

@@ -72,6 +72,11 @@ Task<Result<WriteContext>> ObjectService::fetch_write_context(std::string bucket
   PREDA_CO_TRY(context.compression, compression_from(found.compression()));
   context.inline_max_bytes = found.inline_max_bytes();
   context.feature_level = feature_level_from(found.feature_level());
+  for (const pb::ClassContext& each : found.classes()) {
+    PREDA_CO_TRY(const StorageClass settings, from_message(each.settings()));
+    context.classes.push_back({settings.name, settings.rs.value_or(context.bucket.rs),
+                               settings.compression, each.inline_max_bytes()});
+  }
   contexts_->put(bucket, context, begin);
   co_return context;
 }

@@ -71,6 +71,14 @@ Task<Result<void>> TopologyService::move_parts(MoveParts move, Instant deadline)
   }
   for (const ChunkLayout& layout : move.layouts) *request.add_layouts() = to_message(layout);
   request.set_write_epoch(move.write_epoch.value());
+  if (move.class_change) {
+    PREDA_CO_CHECK(co_await require_level(feature::kStorageClasses, "a class change", deadline));
+    pb::ClassChange* change = request.mutable_class_change();
+    change->set_storage_class(move.class_change->storage_class);
+    change->set_expected_etag(move.class_change->expected_etag);
+    change->set_expected_modified_ms(move.class_change->expected_modified_ms);
+    change->set_lifecycle_generation(move.class_change->lifecycle_generation);
+  }
   co_return co_await submit(std::move(request), deadline);
 }
 
@@ -94,6 +102,7 @@ Task<Result<Topology>> TopologyService::topology(Instant deadline) {
     topology.parity_min = std::min(topology.parity_min.value_or(parity), parity);
     topology.schemes.insert({static_cast<std::uint8_t>(scheme.data_shards()), parity});
   }
+  PREDA_CO_TRY(topology.classes, records_of(found.classes()));
   co_return topology;
 }
 

@@ -3,13 +3,14 @@
 #include <vector>
 
 #include "meta/queries/queries.h"
+#include "meta/state/storage_classes.h"
 
 namespace predastore::meta {
 namespace {
 
 // 0 unless the voters tolerate as many node failures as the scheme.
-std::uint32_t inline_max_bytes(State& state, const pb::System& system, RsConfig rs) {
-  const std::vector<NodeRecord> nodes = state.nodes();
+std::uint32_t inline_max_bytes(const std::vector<NodeRecord>& nodes, const pb::System& system,
+                               RsConfig rs) {
   const auto voters = std::ranges::count_if(
       nodes, [](const NodeRecord& node) { return node.is_voter && !node.is_departed; });
   if (voters == 0 || (voters - 1) / 2 < rs.parity_shards) return 0;
@@ -81,7 +82,15 @@ Result<void> answer_write_context(State& state, const pb::GetWriteContext& query
                                       ? default_compression(system)
                                       : found.compression;
   out.set_compression(static_cast<std::uint32_t>(compression));
-  out.set_inline_max_bytes(inline_max_bytes(state, system, found.rs));
+  const std::vector<NodeRecord> nodes = state.nodes();
+  out.set_inline_max_bytes(inline_max_bytes(nodes, system, found.rs));
+  for (StorageClass& each : load_storage_classes(state)) {
+    if (each.compression == Compression::by_default) each.compression = compression;
+    pb::ClassContext& context = *out.add_classes();
+    context.set_inline_max_bytes(inline_max_bytes(nodes, system, each.rs.value_or(found.rs)));
+    if (!each.rs) each.rs = found.rs;
+    *context.mutable_settings() = to_message(each);
+  }
   out.set_feature_level(system.feature_level());
   return {};
 }

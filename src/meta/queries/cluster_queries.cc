@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "meta/queries/queries.h"
+#include "meta/state/storage_classes.h"
 
 namespace predastore::meta {
 namespace {
@@ -84,6 +85,8 @@ Result<void> answer_topology(State& state, const pb::GetTopology& /*query*/,
   *out.mutable_ring() = to_message(*current);
   out.set_write_epoch(system.write_epoch());
   *out.mutable_schemes() = system.layout_counts().schemes();
+  for (const StorageClass& each : load_storage_classes(state))
+    *out.add_classes() = to_message(each);
   Cursor cursor{state.view(), kTopology};
   for (cursor.seek("r"); cursor.valid_within("r"); cursor.next()) {
     const auto ring = state.view().decode<pb::Ring>(cursor.value());

@@ -3,11 +3,28 @@
 
 #include "base/codec.h"
 #include "meta/state/versions.h"
+#include "model/storage_class.h"
 
 namespace predastore::meta {
 namespace {
 
 std::string text_of(const ObjectId& id) { return std::string{as_text(id.span())}; }
+
+Result<void> change_class(const BucketRecord& bucket, const pb::ClassChange& change,
+                          ObjectRecord& record) {
+  if (!is_storage_class(change.storage_class()))
+    return make_error(ErrorCode::InvalidArgument, "unsupported storage class");
+  if (record.etag != change.expected_etag() ||
+      record.last_modified_ms != change.expected_modified_ms())
+    return make_error(ErrorCode::Conflict, "the object was replaced");
+  if (change.lifecycle_generation() != 0 &&
+      change.lifecycle_generation() != bucket.lifecycle.generation)
+    return make_error(ErrorCode::Conflict, "the lifecycle rules have changed");
+  record.headers.erase(kStorageClassHeader);
+  if (change.storage_class() != kStandardClass)
+    record.headers[kStorageClassHeader] = change.storage_class();
+  return {};
+}
 
 }  // namespace
 
@@ -23,6 +40,9 @@ Result<void> apply_move_parts(Transaction& txn, pb::MoveParts& command) {
   std::vector<ObjectPart*> owned;
   if (command.upload_id().empty()) {
     PREDA_TRY(object, versions.find_object(command.key(), command.version_id()));
+    if (command.has_class_change()) {
+      PREDA_CHECK(change_class(bucket, command.class_change(), object->record));
+    }
     for (ObjectPart& part : object->record.parts) owned.push_back(&part);
   } else {
     if (!txn.state.find_upload(incarnation, command.key(), command.upload_id()))

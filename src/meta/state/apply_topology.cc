@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <map>
 
+#include "meta/state/storage_classes.h"
 #include "meta/state/transaction.h"
 
 namespace predastore::meta {
@@ -36,6 +37,12 @@ Result<void> check_ring(Transaction& txn, const RingRecord& record) {
     return make_error(ErrorCode::Conflict, "there are chunks of " + scheme_text(scheme) +
                                                ", and the ring would have " +
                                                std::to_string(count) + places);
+  }
+  for (const StorageClass& each : load_storage_classes(txn.state)) {
+    if (!each.rs || each.rs->width() <= count) continue;
+    return make_error(ErrorCode::Conflict, "the storage class " + each.name + " needs " +
+                                               std::to_string(each.rs->width()) + places +
+                                               ", the ring would have " + std::to_string(count));
   }
   Cursor cursor{txn.state.view(), kBuckets};
   for (cursor.seek({}); cursor.valid(); cursor.next()) {

@@ -29,6 +29,7 @@ pb::RenameCondition to_message(const RenameCondition& condition);
 pb::RenameObject to_message(const RenameObject& rename);
 pb::JobProgress to_message(const JobProgress& progress);
 pb::Job to_message(const JobRecord& record);
+pb::StorageClass to_message(const StorageClass& record);
 
 // The fields that identify a version, as to_message() sets them.
 void set_version_fields(const ObjectRecord& record, pb::Object& message);
@@ -49,6 +50,7 @@ Result<NodeRecord> from_message(const pb::Node& message);
 Precondition from_message(const pb::Precondition& message);
 JobProgress from_message(const pb::JobProgress& message);
 Result<JobRecord> from_message(const pb::Job& message);
+Result<StorageClass> from_message(const pb::StorageClass& message);
 
 // Records and answers leave the field out at the first level, as builds that knew none did.
 inline FeatureLevel feature_level_from(std::uint32_t number) {

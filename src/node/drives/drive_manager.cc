@@ -187,6 +187,9 @@ Task<Result<void>> DriveManager::check_enough_drives(Config wanted) {
   PREDA_CO_TRY(const ring::Ring ring, ring::Ring::make(topology.ring));
   std::set<RsConfig> schemes = topology.schemes;
   for (const BucketRecord& bucket : buckets) schemes.insert(bucket.rs);
+  for (const StorageClass& each : topology.classes) {
+    if (each.rs) schemes.insert(*each.rs);
+  }
   schemes.insert(parts_.node.rs());
   for (const RsConfig scheme : schemes) {
     const std::size_t needed = std::max<std::size_t>(1, ring.shards_on_one_node(scheme.width()));

@@ -2,15 +2,13 @@
 
 #include <algorithm>
 
-#include "chunk/new_object_id.h"
-#include "repair/jobs/migrated_id.h"
+#include "model/storage_class.h"
 #include "repair/version_scan.h"
 #include "telemetry/log.h"
 
 namespace predastore::repair {
 namespace {
 
-constexpr std::uint64_t kToTheEnd = ~std::uint64_t{0};
 constexpr std::uint32_t kUploadsPage = 100;
 constexpr std::uint32_t kPartsPage = 1000;
 constexpr std::uint32_t kCountPage = 1000;
@@ -29,16 +27,6 @@ Place place_of(const std::string& cursor) {
   const std::size_t slash = cursor.find('/');
   if (slash == std::string::npos) return {};
   return {cursor.substr(0, slash), cursor.substr(slash + 1)};
-}
-
-bool is_other_scheme(const std::vector<ChunkLayout>& layouts, RsConfig rs) {
-  return std::ranges::any_of(layouts, [rs](const ChunkLayout& layout) { return layout.rs != rs; });
-}
-
-std::size_t chunk_count(const ObjectPart& part) {
-  if (part.size_bytes == 0 || part.chunk_size_bytes == 0) return 0;
-  return static_cast<std::size_t>((part.size_bytes + part.chunk_size_bytes - 1) /
-                                  part.chunk_size_bytes);
 }
 
 // Gone, or replaced by a newer one: nothing is left to be done about it in this pass.
@@ -104,6 +92,8 @@ Task<Result<void>> RsMigration::run_pass(JobControl* control, JobPass* pass) {
 
 Task<Result<void>> RsMigration::run_objects(JobControl* control, JobPass* pass, std::string bucket,
                                             std::string after) {
+  // The cached context can predate the change for which this job was started.
+  PREDA_CO_CHECK(co_await meta_.fetch_write_context(bucket, call_deadline()));
   for (VersionScan scan{meta_, bucket, std::move(after), options_.page_objects}; !scan.is_done();) {
     PREDA_CO_TRY(const auto page, co_await scan.next(call_deadline()));
     Semaphore slots{env_.clock, options_.at_once};
@@ -162,104 +152,16 @@ void RsMigration::note(JobControl* control, JobPass* pass, const std::string& na
 Task<Result<std::uint64_t>> RsMigration::move_parts_of_object(JobControl* control,
                                                               std::string bucket, std::string key,
                                                               std::string version_id) {
-  Owner owner;
-  owner.control = control;
-  PREDA_CO_TRY(owner.context, co_await meta_.write_context(bucket, call_deadline()));
-  PREDA_CO_TRY(meta::ObjectAndLayouts found,
-               co_await meta_.get_object(bucket, key, 0, kToTheEnd, call_deadline(), version_id));
-  owner.command.bucket = bucket;
-  owner.command.key = key;
-  owner.command.version_id = version_id;
-  std::uint64_t begin = 0;
-  std::size_t next_layout = 0;
-  for (const ObjectPart& part : found.record.parts) {
-    if (part.is_inline()) {
-      Buffer bytes = Buffer::take(std::move(found.inline_bytes));
-      PREDA_CO_CHECK(co_await move_inline(&owner, part, std::move(bytes)));
-      break;  // an inline object has one part
-    }
-    const std::size_t count = chunk_count(part);
-    // An object of very many chunks: the rest of the layouts comes in further pages.
-    if (next_layout + count > found.layouts.size()) {
-      PREDA_CO_TRY(
-          meta::ObjectAndLayouts more,
-          co_await meta_.get_object(bucket, key, begin, kToTheEnd, call_deadline(), version_id));
-      if (more.record != found.record || more.layouts.size() < count)
-        co_return make_error(ErrorCode::Conflict, "the object has changed");
-      found.layouts = std::move(more.layouts);
-      next_layout = 0;
-    }
-    const auto first = found.layouts.begin() + static_cast<std::ptrdiff_t>(next_layout);
-    std::vector<ChunkLayout> layouts(first, first + static_cast<std::ptrdiff_t>(count));
-    next_layout += count;
-    begin += part.size_bytes;
-    PREDA_CO_CHECK(co_await move_part(&owner, part, std::move(layouts)));
-  }
-  PREDA_CO_CHECK(co_await commit(&owner));
-  co_return owner.moved_bytes;
-}
-
-Task<Result<void>> RsMigration::move_part(Owner* owner, ObjectPart part,
-                                          std::vector<ChunkLayout> layouts) {
-  if (!is_other_scheme(layouts, owner->context.bucket.rs)) co_return Result<void>{};
-  PartTarget target = new_target(*owner);
-  target.object_id = migrated_id(part.object_id, owner->context.bucket, target.object_id);
-  const meta::MoveParts::Move move{part.object_id, target.object_id, 0};
-  const std::uint64_t size_bytes = part.size_bytes;
-  PartCopy copy{env_, options_.copy, chunks_, *owner->control, std::move(target)};
-  PREDA_CO_TRY(std::vector<ChunkLayout> copied,
-               co_await copy.run(std::move(part), std::move(layouts)));
-  co_return co_await moved(owner, move, size_bytes, std::move(copied));
-}
-
-// What lies with the metadata and no longer may (the scheme bears the loss of more nodes than the
-// voters do, or it was switched off) goes into chunks. What may stays where it is.
-Task<Result<void>> RsMigration::move_inline(Owner* owner, ObjectPart part, Buffer bytes) {
-  if (part.size_bytes <= owner->context.inline_max_bytes) co_return Result<void>{};
-  if (bytes.size() != part.size_bytes)
-    co_return make_error(ErrorCode::Conflict, "the object has changed");
-  PartTarget target = new_target(*owner);
-  const meta::MoveParts::Move move{part.object_id, target.object_id,
-                                   static_cast<std::uint32_t>(kChunkSizeBytes)};
-  const std::uint64_t size_bytes = part.size_bytes;
-  PartCopy copy{env_, options_.copy, chunks_, *owner->control, std::move(target)};
-  PREDA_CO_TRY(std::vector<ChunkLayout> copied,
-               co_await copy.run_inline(std::move(part), std::move(bytes)));
-  co_return co_await moved(owner, move, size_bytes, std::move(copied));
-}
-
-PartTarget RsMigration::new_target(const Owner& owner) {
-  PartTarget target;
-  target.bucket = owner.command.bucket;
-  target.key = owner.command.key;
-  target.context = owner.context;
-  target.object_id =
-      chunk::new_object_id(env_, owner.context.feature_level, owner.context.bucket, target.key);
-  return target;
-}
-
-Task<Result<void>> RsMigration::moved(Owner* owner, meta::MoveParts::Move move,
-                                      std::uint64_t size_bytes, std::vector<ChunkLayout> copied) {
-  owner->command.moves.push_back(move);
-  owner->command.layouts.insert(owner->command.layouts.end(), copied.begin(), copied.end());
-  owner->bytes += size_bytes;
-  if (owner->command.layouts.size() < options_.batch_layouts) co_return Result<void>{};
-  co_return co_await commit(owner);
-}
-
-// The context was taken before the first of the shards was written; the next batch takes its own.
-Task<Result<void>> RsMigration::commit(Owner* owner) {
-  if (owner->command.moves.empty()) co_return Result<void>{};
-  owner->command.incarnation = owner->context.bucket.incarnation;
-  owner->command.write_epoch = owner->context.write_epoch;
-  meta::MoveParts command = owner->command;
-  owner->command.moves.clear();
-  owner->command.layouts.clear();
-  PREDA_CO_CHECK(co_await meta_.move_parts(std::move(command), call_deadline()));
-  owner->moved_bytes += std::exchange(owner->bytes, 0);
-  PREDA_CO_TRY(owner->context,
-               co_await meta_.write_context(owner->command.bucket, call_deadline()));
-  co_return Result<void>{};
+  meta::MoveParts owner;
+  owner.bucket = std::move(bucket);
+  owner.key = std::move(key);
+  owner.version_id = std::move(version_id);
+  PartMover mover{env_, options_.moves, meta_, chunks_, *control, std::move(owner)};
+  PREDA_CO_TRY(meta::ObjectAndLayouts found, co_await mover.fetch_version());
+  const std::string storage_class = storage_class_of(found.record.headers);
+  PREDA_CO_CHECK(co_await mover.open(storage_class, storage_class));
+  PREDA_CO_CHECK(co_await mover.move_version(std::move(found)));
+  co_return co_await mover.finish(std::nullopt);
 }
 
 // ---- uploads in progress
@@ -290,12 +192,14 @@ Task<void> RsMigration::move_upload(JobControl* control, JobPass* pass, meta::Up
 
 Task<Result<std::uint64_t>> RsMigration::move_parts_of_upload(JobControl* control,
                                                               meta::UploadRecord upload) {
-  Owner owner;
-  owner.control = control;
-  PREDA_CO_TRY(owner.context, co_await meta_.write_context(upload.bucket, call_deadline()));
-  owner.command.bucket = upload.bucket;
-  owner.command.key = upload.key;
-  owner.command.upload_id = upload.upload_id;
+  meta::MoveParts owner;
+  owner.bucket = upload.bucket;
+  owner.key = upload.key;
+  owner.upload_id = upload.upload_id;
+  PartMover mover{env_, options_.moves, meta_, chunks_, *control, std::move(owner)};
+  const std::string storage_class = storage_class_of(upload.headers);
+  PREDA_CO_CHECK(co_await mover.open(storage_class, storage_class));
+  const std::vector<ChunkLayout> no_layouts;
   std::uint32_t after = 0;
   for (bool is_truncated = true; is_truncated;) {
     PREDA_CO_TRY(const meta::ListPartsPage page,
@@ -304,18 +208,10 @@ Task<Result<std::uint64_t>> RsMigration::move_parts_of_upload(JobControl* contro
     is_truncated = page.is_truncated && !page.parts.empty();
     for (const meta::PartRecord& record : page.parts) {
       after = record.part.part_number.value();
-      std::vector<ChunkLayout> layouts;
-      for (std::size_t i = 0; i < chunk_count(record.part); ++i) {
-        const ChunkIndex index{(after << 16) + static_cast<std::uint32_t>(i)};
-        PREDA_CO_TRY(ChunkLayout layout,
-                     co_await meta_.get_layout(record.part.object_id, index, call_deadline()));
-        layouts.push_back(std::move(layout));
-      }
-      PREDA_CO_CHECK(co_await move_part(&owner, record.part, std::move(layouts)));
+      PREDA_CO_CHECK(co_await mover.move_part(record.part, &no_layouts));
     }
   }
-  PREDA_CO_CHECK(co_await commit(&owner));
-  co_return owner.moved_bytes;
+  co_return co_await mover.finish(std::nullopt);
 }
 
 }  // namespace predastore::repair

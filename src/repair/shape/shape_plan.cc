@@ -177,16 +177,26 @@ std::string text_of(RsConfig rs) {
   return fmt::format("RS({},{})", rs.data_shards, rs.parity_shards);
 }
 
+// The schemes of new objects, each with one bucket or storage class that uses it.
+std::map<RsConfig, std::string> write_schemes(const ShapeFacts& facts) {
+  std::map<RsConfig, std::string> schemes;
+  for (const auto& [rs, bucket] : facts.schemes) schemes.emplace(rs, "the bucket " + bucket);
+  for (const StorageClass& each : facts.topology.classes) {
+    if (each.rs) schemes.emplace(*each.rs, "the storage class " + each.name);
+  }
+  return schemes;
+}
+
 Result<void> check_width(const ShapeFacts& facts, std::size_t count) {
   for (const RsConfig rs : facts.topology.schemes) {
     if (rs.width() > count)
       return conflict(fmt::format("existing chunks use {}, but the ring would have {} nodes",
                                   text_of(rs), count));
   }
-  for (const auto& [rs, bucket] : facts.schemes) {
+  for (const auto& [rs, user] : write_schemes(facts)) {
     if (rs.width() > count)
-      return conflict(fmt::format("the bucket {} needs {} nodes, the ring would have {}", bucket,
-                                  rs.width(), count));
+      return conflict(
+          fmt::format("{} needs {} nodes, the ring would have {}", user, rs.width(), count));
   }
   return {};
 }
@@ -199,7 +209,7 @@ void weigh_writes(const ShapeFacts& facts, const RingRecord& ring, ShapePlan& pl
   };
   const std::size_t before = up_in(facts.topology.ring);
   const std::size_t after = up_in(ring);
-  for (const auto& [rs, bucket] : facts.schemes) {
+  for (const auto& [rs, user] : write_schemes(facts)) {
     const std::size_t needed = chunk::write_quorum(rs);
     if (before < needed || after >= needed) continue;
     std::string down;
@@ -208,16 +218,16 @@ void weigh_writes(const ShapeFacts& facts, const RingRecord& ring, ShapePlan& pl
     }
     plan.objections.push_back(
         {Consent::force,
-         fmt::format("writes to the bucket {} would stop: {} nodes of the ring would be up, and {} "
+         fmt::format("writes to {} would stop: {} nodes of the ring would be up, and {} "
                      "needs {}; down: {}",
-                     bucket, after, text_of(rs), needed, down)});
+                     user, after, text_of(rs), needed, down)});
     return;
   }
 }
 
 void count_failures(const ShapeFacts& facts, ShapePlan& plan) {
   std::uint8_t parity = facts.topology.parity_min.value_or(kParityShardsMax);
-  for (const auto& [rs, bucket] : facts.schemes) parity = std::min(parity, rs.parity_shards);
+  for (const auto& [rs, user] : write_schemes(facts)) parity = std::min(parity, rs.parity_shards);
   std::set<NodeId> holders = nodes_of(facts.topology.ring);
   for (const NodeId node : facts.topology.draining) holders.insert(node);
   const std::set<NodeId> later =

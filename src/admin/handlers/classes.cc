@@ -1,0 +1,88 @@
+#include "admin/api/classes.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "admin/route.h"
+#include "model/compression.h"
+#include "model/rs_scheme.h"
+#include "model/storage_class.h"
+#include "telemetry/log.h"
+
+namespace predastore::admin {
+namespace {
+
+api::StorageClass class_body(std::string_view name, const std::vector<StorageClass>& configured) {
+  const auto found = std::ranges::find(configured, name, &StorageClass::name);
+  const StorageClass settings = found == configured.end() ? StorageClass{} : *found;
+  return {.name = std::string{name},
+          .rs = settings.rs ? to_text(*settings.rs) : "default",
+          .compression = std::string{name_of(settings.compression)}};
+}
+
+Result<void> check_configurable(const std::string& name) {
+  if (name == kStandardClass)
+    return make_error(ErrorCode::InvalidArgument,
+                      "STANDARD always uses the settings of the bucket; change them with "
+                      "`predastore bucket set`");
+  if (is_storage_class(name)) return {};
+  return make_error(ErrorCode::InvalidArgument,
+                    fmt::format("\"{}\" is not a supported storage class; use one of {}", name,
+                                fmt::join(std::span{kStorageClassNames}.subspan(1), ", ")));
+}
+
+Task<Result<api::StorageClassList>> list_classes(const Call& call) {
+  PREDA_CO_TRY(const meta::Topology topology, co_await call.meta.topology(call.deadline()));
+  api::StorageClassList list;
+  for (const std::string_view name : kStorageClassNames)
+    list.classes.push_back(class_body(name, topology.classes));
+  co_return list;
+}
+
+Task<Result<api::StorageClass>> set_class(const Call& call, api::SetStorageClass request) {
+  const std::string& name = call.parameters[0];
+  PREDA_CO_CHECK(check_configurable(name));
+  meta::StorageClassChange change{.settings = {.name = name},
+                                  .sets_rs = request.rs.has_value(),
+                                  .sets_compression = request.compression.has_value()};
+  if (!change.sets_rs && !change.sets_compression)
+    co_return make_error(ErrorCode::InvalidArgument, "the request specifies no setting to change");
+  if (request.rs && *request.rs != "default") {
+    PREDA_CO_TRY(change.settings.rs, parse_rs(*request.rs));
+  }
+  const auto compression = parse_compression(request.compression.value_or("default"));
+  if (!compression)
+    co_return make_error(ErrorCode::InvalidArgument,
+                         "\"compression\" must be none, lz4, snappy, zstd or default");
+  change.settings.compression = *compression;
+  PREDA_CO_CHECK(co_await call.meta.set_storage_class(std::move(change), call.deadline()));
+  PREDA_CO_TRY(const meta::Topology topology, co_await call.meta.topology(call.deadline()));
+  api::StorageClass body = class_body(name, topology.classes);
+  telemetry::log_info("changed a storage class",
+                      {{"class", name}, {"rs", body.rs}, {"compression", body.compression}});
+  co_return body;
+}
+
+Task<Result<api::StorageClass>> reset_class(const Call& call) {
+  return set_class(call, {.rs = "default", .compression = "default"});
+}
+
+}  // namespace
+
+std::span<const Route> class_routes() {
+  static constexpr RouteOptions kGated{.feature = feature::kStorageClasses};
+  static constexpr std::array kRoutes{
+      route<list_classes>(api::kListClasses, Audience::operators, "predastore:ListStorageClasses",
+                          "List the storage classes."),
+      route<set_class>(api::kSetClass, Audience::operators, "predastore:SetStorageClass",
+                       "Set the scheme or compression of a storage class. All nodes apply the "
+                       "change to new objects within a second.",
+                       kGated),
+      route<reset_class>(api::kResetClass, Audience::operators, "predastore:ResetStorageClass",
+                         "Make a storage class use the settings of each bucket.", kGated),
+  };
+  return kRoutes;
+}
+
+}  // namespace predastore::admin
