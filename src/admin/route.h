@@ -131,5 +131,6 @@ std::span<const Route> metadata_routes();
 std::span<const Route> certificate_routes();
 std::span<const Route> option_routes();
 std::span<const Route> class_routes();
+std::span<const Route> restore_routes();
 
 }  // namespace predastore::admin

@@ -19,6 +19,7 @@
 #include "cli/cluster/growth_commands.h"
 #include "cli/cluster/heal_commands.h"
 #include "cli/cluster/meta_commands.h"
+#include "cli/cluster/restore_command.h"
 #include "cli/cluster/revoke_command.h"
 #include "cli/cluster/topology_commands.h"
 #include "cli/commands.h"
@@ -188,9 +189,11 @@ CLI::App* add_options_command(CLI::App& parent, Parsed& parsed, const std::strin
 }
 
 void add_bucket(CLI::App& root, Parsed& parsed) {
-  CLI::App* bucket = root.add_subcommand("bucket", "Manage bucket storage settings and quotas");
+  CLI::App* bucket =
+      root.add_subcommand("bucket", "Manage bucket settings and quotas, and restore buckets");
   bucket->require_subcommand(1);
-  CLI::App* show = add_options_command(*bucket, parsed, "show", "Show bucket usage and settings",
+  CLI::App* show = add_options_command(*bucket, parsed, "show",
+                                       "Show bucket usage, settings, versioning and Object Lock",
                                        bucket_options);
   show->add_option("NAME", parsed.options.bucket, "Bucket name (default: all buckets)");
   CLI::App* set = add_options_command(
@@ -208,6 +211,7 @@ void add_bucket(CLI::App& root, Parsed& parsed) {
                 "Let everyone download the objects, without a key");
   set->add_flag("--private", parsed.options.is_private, "Block all public access")
       ->excludes("--public");
+  add_bucket_restore_command(*bucket, &parsed.command);
   bucket->footer(
       "Settings apply to new objects within a second. Existing objects do not change.\n\n"
       "EXAMPLES\n"
@@ -215,6 +219,7 @@ void add_bucket(CLI::App& root, Parsed& parsed) {
       "    predastore bucket set logs --compression zstd\n"
       "    predastore bucket set logs --quota 10GiB\n"
       "    predastore bucket set assets --public\n"
+      "    predastore bucket restore photos --at 2026-01-31T12:00:00Z --dry-run\n"
       "    predastore bucket set photos --rs 3+2 && predastore rs migrate photos");
 }
 

@@ -37,6 +37,7 @@
   ROW(SetTagging, set_tagging, apply_set_tagging, void, kBase, client)                           \
   ROW(SetObjectAcl, set_object_acl, apply_set_object_acl, void, kAccessControl, client)          \
   ROW(RenameObject, rename_object, apply_rename_object, void, kBase, client)                     \
+  ROW(RestoreKey, restore_key, apply_restore_key, void, kBucketRestore, internal)                \
   ROW(MoveParts, move_parts, apply_move_parts, void, kBase, internal)                            \
   /* Versions and locks */                                                                       \
   ROW(SetVersioning, set_versioning, apply_set_versioning, pb::Bucket, kVersioning, client)      \

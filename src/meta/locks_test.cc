@@ -2,6 +2,7 @@
 #include <map>
 #include <set>
 
+#include "meta/client/requests.h"
 #include "meta/testing/versions_fixture.h"
 
 namespace predastore::meta {
@@ -107,12 +108,23 @@ TEST_F(MetaLocks, no_kind_of_command_destroys_a_locked_version) {
                          "null"};
     run(meta_.move_parts(move, kNever)).value();
   };
+  const auto restore_key = [&] {
+    pb::RestoreKey restore;
+    restore.set_bucket("b");
+    restore.set_incarnation(locked.incarnation.value());
+    restore.set_key("k");
+    restore.set_current_position(put("k").value().position);
+    restore.set_version_id("null");
+    restore.add_marker_ids("null");
+    (void)run(meta_.submit(restore, kNever));
+  };
   const SetObjectAcl acl{"b", "k", "acl", locked.etag, locked.last_modified_ms, "null"};
   const std::map<std::string, std::function<void()>> attempts = {
       {"PutObject", [&] { (void)put("k"); }},
       {"CompleteUpload", [&] { put_multipart("k", 2); }},
       {"InsertVersion", insert_null},
       {"MoveParts", move_parts},
+      {"RestoreKey", restore_key},
       {"DeleteObjects", [&] { (void)run(meta_.delete_objects("b", {"k"}, {}, kNever)); }},
       {"DeleteVersions", [&] { erase("k", "null", true); }},
       {"DeleteBucket", [&] { (void)run(meta_.delete_bucket("b", kNever)); }},

@@ -8,7 +8,9 @@
 
 #include "admin/handlers/jobs.h"
 #include "admin/route.h"
+#include "env/utc.h"
 #include "meta/settings.h"
+#include "repair/restore/restore_plan.h"
 #include "telemetry/log.h"
 
 namespace predastore::admin {
@@ -64,32 +66,12 @@ const char* job_state_name(JobState state) {
   return "unknown";
 }
 
-api::Job job_body(const JobRecord& job) {
-  const JobProgress& progress = job.progress;
-  api::Job body{.id = job.id.value(),
-                .kind = job_kind_name(job.kind),
-                .argument = job.argument,
-                .state = job_state_name(job.state),
-                .worker = meta::settings::id_of(job.worker),
-                .claims = job.claim,
-                .started_ms = job.started_ms,
-                .updated_ms = job.updated_ms,
-                .items_done = progress.items_done,
-                .items_seen = progress.items_seen,
-                .items_total = progress.items_total,
-                .bytes_done = progress.bytes_done,
-                .bytes_total = progress.bytes_total,
-                .errors = progress.errors,
-                .detail = progress.detail};
-  double share = job.state == JobState::done ? 1.0 : 0.0;
-  if (job.state != JobState::done && progress.items_total > 0)
-    share = std::min(
-        1.0, static_cast<double>(progress.items_seen) / static_cast<double>(progress.items_total));
-  body.percent = share * 100.0;
-  const double seconds = static_cast<double>(job.updated_ms - job.started_ms) / 1000.0;
-  if (seconds > 0) body.bytes_per_second = static_cast<double>(progress.bytes_done) / seconds;
-  if (is_active(job.state) && share > 0) body.seconds_left = seconds * (1 - share) / share;
-  return body;
+std::string job_target(const JobRecord& job) {
+  if (job.kind != JobKind::bucket_restore) return job.argument;
+  const auto spec = repair::RestoreSpec::decode(job.argument);
+  if (!spec) return {};
+  return fmt::format("{}/{} at {} UTC", spec->bucket, spec->prefix,
+                     utc_text(WallTime{std::chrono::milliseconds{spec->at_ms}}));
 }
 
 Task<Result<api::JobList>> list_jobs(const Call& call) {
@@ -153,6 +135,34 @@ Task<Result<api::RateLimit>> set_heal_rate(const Call& call, api::RateLimit requ
 }
 
 }  // namespace
+
+api::Job job_body(const JobRecord& job) {
+  const JobProgress& progress = job.progress;
+  api::Job body{.id = job.id.value(),
+                .kind = job_kind_name(job.kind),
+                .argument = job_target(job),
+                .state = job_state_name(job.state),
+                .worker = meta::settings::id_of(job.worker),
+                .claims = job.claim,
+                .started_ms = job.started_ms,
+                .updated_ms = job.updated_ms,
+                .items_done = progress.items_done,
+                .items_seen = progress.items_seen,
+                .items_total = progress.items_total,
+                .bytes_done = progress.bytes_done,
+                .bytes_total = progress.bytes_total,
+                .errors = progress.errors,
+                .detail = progress.detail};
+  double share = job.state == JobState::done ? 1.0 : 0.0;
+  if (job.state != JobState::done && progress.items_total > 0)
+    share = std::min(
+        1.0, static_cast<double>(progress.items_seen) / static_cast<double>(progress.items_total));
+  body.percent = share * 100.0;
+  const double seconds = static_cast<double>(job.updated_ms - job.started_ms) / 1000.0;
+  if (seconds > 0) body.bytes_per_second = static_cast<double>(progress.bytes_done) / seconds;
+  if (is_active(job.state) && share > 0) body.seconds_left = seconds * (1 - share) / share;
+  return body;
+}
 
 Task<void> record_job_starter(const Call& call, JobId job) {
   const auto add = [&](std::optional<JobStarters> starters) {

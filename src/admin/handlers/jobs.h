@@ -1,9 +1,12 @@
 #pragma once
 
+#include "admin/api/jobs.h"
 #include "admin/route.h"
 #include "model/job.h"
 
 namespace predastore::admin {
+
+api::Job job_body(const JobRecord& job);
 
 // Records the caller as the job's starter, unless it has one. A failure is only logged.
 Task<void> record_job_starter(const Call& call, JobId job);

@@ -39,7 +39,7 @@ using Shared = std::shared_ptr<Parsed>;
 
 std::string job_line(const api::Job& job) {
   return fmt::format(
-      "{:>4}  {:<11}  {:<20}  {:<9}  {:>5.1f} %  {:>9}  {:>10}  {:>12}  {:>8}  {:<16}  {}\n",
+      "{:>4}  {:<14}  {:<20}  {:<9}  {:>5.1f} %  {:>9}  {:>10}  {:>12}  {:>8}  {:<16}  {}\n",
       job.id, job.kind, job.argument.empty() ? "-" : job.argument, job.state, job.percent,
       job.items_done, size_text(job.bytes_done), size_text(job.bytes_per_second) + "/s",
       job.seconds_left ? fmt::format("{:.0f} s", *job.seconds_left) : "-",
@@ -47,7 +47,7 @@ std::string job_line(const api::Job& job) {
 }
 
 void print_jobs(const api::JobList& list) {
-  fmt::print("{:>4}  {:<11}  {:<20}  {:<9}  {:>7}  {:>9}  {:>10}  {:>12}  {:>8}  {:<16}  {}\n",
+  fmt::print("{:>4}  {:<14}  {:<20}  {:<9}  {:>7}  {:>9}  {:>10}  {:>12}  {:>8}  {:<16}  {}\n",
              "ID", "KIND", "TARGET", "STATE", "DONE", "CHANGED", "BYTES", "RATE", "LEFT", "BY",
              "DETAIL");
   for (const api::Job& job : list.jobs) fmt::print("{}", job_line(job));
@@ -66,9 +66,9 @@ std::string job_json(const RawReply& reply, std::ptrdiff_t index) {
 }
 
 // Until the job has ended; one that failed or was cancelled is exit code 1.
-int watch(const Parsed& parsed, std::uint64_t id) {
+int watch(const ClusterChoice& cluster, std::uint64_t id) {
   for (std::string last;; std::this_thread::sleep_for(kWatchInterval)) {
-    const auto reply = call_cluster(parsed.cluster, api::kListJobs);
+    const auto reply = call_cluster(cluster, api::kListJobs);
     if (reply.exit_code == kExitUnreachable) continue;
     if (reply.exit_code != kExitOk) return reply.exit_code;
     const std::vector<api::Job>& jobs = reply.body.jobs;
@@ -77,7 +77,7 @@ int watch(const Parsed& parsed, std::uint64_t id) {
       return fail(kExitNotFound,
                   fmt::format("job {} was not found. List the jobs with `predastore job ls`", id));
     const std::string line =
-        parsed.cluster.is_json() ? job_json(reply, job - jobs.begin()) : job_line(*job);
+        cluster.is_json() ? job_json(reply, job - jobs.begin()) : job_line(*job);
     if (line != last) fmt::print("{}", line);
     std::fflush(stdout);
     last = line;
@@ -96,14 +96,14 @@ int set_job_rate(const Parsed& parsed) {
 }
 
 void add_jobs(CLI::App& root, const Shared& parsed) {
-  CLI::App* job = root.add_subcommand("job", "Manage migration and rebalance jobs");
+  CLI::App* job = root.add_subcommand("job", "Manage background jobs");
   job->require_subcommand(1);
   add_asking_command(*job, parsed, "ls", "List the jobs", job_ls);
   const auto with_id = [&](CLI::App* app) {
     app->add_option("ID", parsed->job, "Job id, as shown by `job ls`")->required();
   };
   with_id(add_asking_command(*job, parsed, "watch", "Show the progress of a job until it finishes",
-                             [](const Parsed& p) { return watch(p, p.job); }));
+                             [](const Parsed& p) { return watch(p.cluster, p.job); }));
   const auto add_verb = [&](const std::string& verb, const char* help) {
     with_id(add_asking_command(*job, parsed, verb, help,
                                [verb](const Parsed& p) { return change_job(p, verb); }));
@@ -135,8 +135,7 @@ int migrate(const Parsed& parsed) {
     return fail(kExitUsage, "specify either a bucket or --all");
   const auto reply = call_cluster(parsed.cluster, api::kStartJob, {},
                                   {.kind = "rs-migrate", .bucket = parsed.name});
-  if (reply.exit_code == kExitOk && parsed.is_watched) return watch(parsed, reply.body.id);
-  return reply.print(parsed.cluster, print_job);
+  return report_started_job(parsed.cluster, reply, parsed.is_watched);
 }
 
 void add_rs(CLI::App& root, const Shared& parsed) {
@@ -157,6 +156,12 @@ void add_rs(CLI::App& root, const Shared& parsed) {
 }
 
 }  // namespace
+
+int report_started_job(const ClusterChoice& cluster, const Reply<api::Job>& reply,
+                       bool is_watched) {
+  if (reply.exit_code == kExitOk && is_watched) return watch(cluster, reply.body.id);
+  return reply.print(cluster, print_job);
+}
 
 int set_rate_limit(const ClusterChoice& cluster,
                    api::Endpoint<api::RateLimit, api::RateLimit> endpoint,

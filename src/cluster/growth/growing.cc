@@ -24,11 +24,14 @@ Growing::Growing(Environment env, const Peers& peers, Services services)
               std::move(services.load)),
       migration_(env, repair::RsMigrationOptions{}, services.meta, services.chunks),
       rebalancer_(env, repair::RebalanceOptions{}, services.meta, services.chunks, services.shards,
-                  std::move(services.on_damage)) {
+                  std::move(services.on_damage)),
+      bucket_restore_(env, repair::BucketRestoreOptions{}, services.meta, services.chunks) {
   runner_.handle(JobKind::rs_migrate,
                  [this](repair::JobControl* control) { return migration_.run(control); });
   runner_.handle(JobKind::rebalance,
                  [this](repair::JobControl* control) { return rebalancer_.run(control); });
+  runner_.handle(JobKind::bucket_restore,
+                 [this](repair::JobControl* control) { return bucket_restore_.run(control); });
 }
 
 void Growing::start(TaskList& tasks) {

@@ -8,6 +8,7 @@
 #include "repair/jobs/job_runner.h"
 #include "repair/jobs/rebalancer.h"
 #include "repair/jobs/rs_migration.h"
+#include "repair/restore/bucket_restore.h"
 
 namespace predastore::cluster {
 
@@ -79,6 +80,7 @@ class Growing {
   repair::JobRunner runner_;
   repair::RsMigration migration_;
   repair::Rebalancer rebalancer_;
+  repair::BucketRestore bucket_restore_;
 };
 
 }  // namespace predastore::cluster

@@ -35,7 +35,7 @@ class JobTest : public ::testing::Test {
   Instant soon() { return cluster_.in(600s); }
   meta::MetaService& meta() { return meta_.service(); }
 
-  std::optional<ObjectId> next_id_;  // for put_part(); random if empty
+  std::optional<ObjectId> next_id_;             // for put_part(); random if empty
   std::map<std::string, std::string> headers_;  // for put()
 
   ObjectPart put_part(const meta::WriteContext& context, const std::string& key,

@@ -1,0 +1,139 @@
+#include "admin/api/restore.h"
+
+#include <fmt/format.h>
+
+#include <cmath>
+
+#include "access/policy/date.h"
+#include "admin/handlers/jobs.h"
+#include "admin/route.h"
+#include "base/text.h"
+#include "env/utc.h"
+#include "model/limits.h"
+#include "repair/restore/restore_plan.h"
+#include "telemetry/log.h"
+
+namespace predastore::admin {
+namespace {
+
+constexpr std::uint32_t kPlanPageVersions = 1000;
+
+Error invalid_restore(std::string why) {
+  return make_error(ErrorCode::InvalidArgument, std::move(why));
+}
+
+std::string utc_ms_text(std::int64_t time_ms) {
+  return utc_text(WallTime{std::chrono::milliseconds{time_ms}}) + " UTC";
+}
+
+// The zone is required: a local time that is read as UTC would restore the wrong versions.
+Result<std::int64_t> parse_restore_time(std::string_view text) {
+  const auto seconds = access::policy::parse_iso_date(text);
+  if (!seconds || text.find_first_of("Z+-", text.find('T')) == std::string_view::npos)
+    return invalid_restore(
+        "the time must be in ISO 8601 format with a time zone, such as 2026-01-31T12:00:00Z or "
+        "2026-01-31T13:00:00+01:00");
+  return std::llround(*seconds * 1e6) / 1000;
+}
+
+Task<Result<repair::RestoreSpec>> restore_spec(const Call& call, std::string at,
+                                               std::string prefix) {
+  PREDA_CO_TRY(const std::int64_t at_ms, parse_restore_time(at));
+  if (prefix.size() > kKeyMaxBytes)
+    co_return invalid_restore(fmt::format("the prefix is longer than {} bytes", kKeyMaxBytes));
+  PREDA_CO_TRY(const BucketRecord bucket,
+               co_await call.meta.get_bucket(call.parameters[0], call.deadline()));
+  if (!bucket.was_versioned())
+    co_return make_error(ErrorCode::Conflict,
+                         fmt::format("bucket {} has no earlier versions to restore, because "
+                                     "versioning was never enabled",
+                                     bucket.name));
+  if (bucket.versioning != Versioning::enabled)
+    co_return make_error(ErrorCode::Conflict,
+                         fmt::format("versioning of bucket {} is suspended, so a restore would "
+                                     "destroy null versions; enable versioning first",
+                                     bucket.name));
+  const std::int64_t now_ms = call.env.clock.wall_now().time_since_epoch().count();
+  if (at_ms > now_ms)
+    co_return invalid_restore(fmt::format("{} is in the future; the current time is {}",
+                                          utc_ms_text(at_ms), utc_ms_text(now_ms)));
+  // Imported versions can be older than their bucket.
+  if (at_ms < bucket.created_ms && !bucket.has_foreign_version_ids)
+    co_return invalid_restore(fmt::format("bucket {} did not exist at {}; it was created at {}",
+                                          bucket.name, utc_ms_text(at_ms),
+                                          utc_ms_text(bucket.created_ms)));
+  co_return repair::RestoreSpec{bucket.name, bucket.incarnation, std::move(prefix), at_ms};
+}
+
+// Each job would skip the keys that the other has restored. A failed job is retried automatically.
+Result<void> check_no_overlap(const repair::RestoreSpec& spec, const std::vector<JobRecord>& jobs) {
+  for (const JobRecord& job : jobs) {
+    if (job.kind != JobKind::bucket_restore) continue;
+    if (!is_active(job.state) && job.state != JobState::failed) continue;
+    const auto other = repair::RestoreSpec::decode(job.argument);
+    if (!other || other->incarnation != spec.incarnation) continue;
+    if (!other->prefix.starts_with(spec.prefix) && !spec.prefix.starts_with(other->prefix))
+      continue;
+    return make_error(ErrorCode::Conflict,
+                      fmt::format("job {0} is already restoring keys of bucket {1}; wait for it, "
+                                  "or run `predastore job cancel {0}`",
+                                  job.id.value(), spec.bucket));
+  }
+  return {};
+}
+
+Task<Result<api::Job>> restore_bucket(const Call& call, api::RestoreBucket request) {
+  PREDA_CO_TRY(const auto spec, co_await restore_spec(call, request.at, request.prefix));
+  PREDA_CO_TRY(const auto jobs, co_await call.meta.jobs(call.deadline()));
+  PREDA_CO_CHECK(check_no_overlap(spec, jobs));
+  PREDA_CO_TRY(const JobRecord job, co_await call.meta.start_job(JobKind::bucket_restore,
+                                                                 spec.encode(), call.deadline()));
+  co_await record_job_starter(call, job.id);
+  telemetry::log_info("started a bucket restore", {{"bucket", spec.bucket},
+                                                   {"prefix", spec.prefix},
+                                                   {"at", request.at},
+                                                   {"job", job.id.value()}});
+  co_return job_body(job);
+}
+
+api::KeyChange change_body(const repair::KeyRestore& change) {
+  if (change.action == repair::RestoreAction::add_marker)
+    return {.key = change.key, .action = "delete"};
+  return {.key = change.key,
+          .action = change.action == repair::RestoreAction::copy ? "copy" : "undelete",
+          .version_id = change.wanted.version_id,
+          .copied_bytes = change.copied_bytes()};
+}
+
+// The token is a key in hexadecimal, because clients may alter text that is not printable.
+Task<Result<api::RestorePlan>> plan_bucket_restore(const Call& call, api::PlanRestore request) {
+  PREDA_CO_TRY(const auto spec, co_await restore_spec(call, request.at, request.prefix));
+  const auto after_key = from_hex(request.next_token);
+  if (!after_key) co_return invalid_restore("\"next_token\" is not a token of an earlier page");
+  PREDA_CO_TRY(const repair::RestorePage page,
+               co_await repair::plan_restore(&call.meta, spec, *after_key, kPlanPageVersions,
+                                             call.deadline()));
+  api::RestorePlan plan{.keys = page.key_count};
+  for (const repair::KeyRestore& change : page.changes) {
+    plan.changes.push_back(change_body(change));
+    plan.copied_bytes += change.copied_bytes();
+  }
+  if (page.is_truncated) plan.next_token = to_hex(as_bytes(page.last_key));
+  co_return plan;
+}
+
+}  // namespace
+
+std::span<const Route> restore_routes() {
+  static constexpr RouteOptions kGated{.feature = feature::kBucketRestore};
+  static constexpr std::array kRoutes{
+      route<restore_bucket>(api::kRestoreBucket, Audience::operators, "predastore:RestoreBucket",
+                            "Start a job that restores a versioned bucket to an earlier time.",
+                            kGated),
+      route<plan_bucket_restore>(api::kPlanRestore, Audience::operators, "predastore:PlanRestore",
+                                 "List one page of the changes that a restore would make.", kGated),
+  };
+  return kRoutes;
+}
+
+}  // namespace predastore::admin

@@ -1,0 +1,134 @@
+#include "repair/restore/bucket_restore.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "repair/restore/key_restorer.h"
+#include "telemetry/log.h"
+
+namespace predastore::repair {
+namespace {
+
+// Concurrent commands share a log entry. A copy takes several slots, or all while clients are
+// active.
+constexpr std::uint64_t kRestoreSlots = 32;
+constexpr std::uint64_t kSlotsPerCopy = 8;
+
+bool exceeds_quota(const Error& error) {
+  return error.code == ErrorCode::NoSpace && error.detail == meta::kQuotaDetail;
+}
+
+}  // namespace
+
+Task<Result<void>> BucketRestore::run(JobControl* control) {
+  auto spec = RestoreSpec::decode(control->job().argument);
+  if (!spec) co_return make_error(ErrorCode::InvalidArgument, "invalid argument of a restore job");
+  Pass pass{control, *std::move(spec)};
+  Result<void> done;
+  if (control->progress().items_total == 0) done = co_await count(&pass);
+  const auto one_pass = [this, &pass] { return run_pass(&pass); };
+  if (done) done = co_await control->repeat(options_.passes, one_pass);
+  if (!done && done.error().code != ErrorCode::NotFound) co_return done;
+  JobProgress& progress = control->progress();
+  progress.detail = done ? "" : "the bucket was deleted";
+  if (done && pass.skipped_keys > 0)
+    progress.detail =
+        fmt::format("skipped {} keys that were written after the job started", pass.skipped_keys);
+  co_return Result<void>{};
+}
+
+// NotFound: the bucket was deleted.
+Task<Result<RestorePage>> BucketRestore::next_page(const RestoreSpec* spec, std::string after_key) {
+  const Instant deadline = env_.clock.now() + options_.call_timeout;
+  PREDA_CO_TRY(const BucketRecord bucket, co_await meta_.get_bucket(spec->bucket, deadline));
+  if (bucket.incarnation != spec->incarnation) co_return make_error(ErrorCode::NotFound, "bucket");
+  if (bucket.versioning != Versioning::enabled)
+    co_return make_error(ErrorCode::InvalidArgument,
+                         "versioning of the bucket was suspended; enable it, or cancel the job");
+  co_return co_await plan_restore(&meta_, *spec, std::move(after_key), options_.page_versions,
+                                  deadline);
+}
+
+Task<Result<void>> BucketRestore::count(Pass* pass) {
+  std::uint64_t keys = 0;
+  std::uint64_t bytes = 0;
+  RestorePage page;
+  do {
+    PREDA_CO_TRY(page, co_await next_page(&pass->spec, page.last_key));
+    keys += page.key_count;
+    for (const KeyRestore& change : page.changes) bytes += change.copied_bytes();
+    PREDA_CO_CHECK(co_await pass->control->step(0));
+  } while (page.is_truncated);
+  pass->control->progress().items_total = keys;
+  pass->control->progress().bytes_total = bytes;
+  co_return Result<void>{};
+}
+
+Task<Result<JobPass>> BucketRestore::run_pass(Pass* pass) {
+  *pass = Pass{pass->control, pass->spec};
+  JobProgress& progress = pass->control->progress();
+  for (;;) {
+    PREDA_CO_TRY(const RestorePage page, co_await next_page(&pass->spec, progress.cursor));
+    progress.items_seen += page.key_count - page.changes.size();
+    PREDA_CO_CHECK(co_await restore_page(pass, &page));
+    progress.cursor = page.last_key;
+    if (!page.is_truncated) co_return pass->result;
+  }
+}
+
+Task<Result<void>> BucketRestore::restore_page(Pass* pass, const RestorePage* page) {
+  Semaphore slots{env_.clock, kRestoreSlots};
+  TaskGroup tasks{env_.executor, env_.clock};
+  for (const KeyRestore& change : page->changes) {
+    std::uint64_t taken = 1;
+    if (change.action == RestoreAction::copy)
+      taken = pass->control->has_clients() ? kRestoreSlots : kSlotsPerCopy;
+    (void)co_await slots.acquire(taken, kNever);
+    SemaphoreHold hold{slots, taken};
+    const Result<void> is_running = co_await pass->control->step(0);
+    if (!is_running) break;
+    tasks.spawn(restore_key(pass, std::move(hold), &change));
+  }
+  (void)co_await tasks.join();
+  // A stopped worker must not move the cursor past keys that it has not restored.
+  co_return co_await pass->control->step(0);
+}
+
+Task<void> BucketRestore::restore_key(Pass* pass, [[maybe_unused]] SemaphoreHold slots,
+                                      const KeyRestore* change) {
+  JobProgress& progress = pass->control->progress();
+  KeyRestorer restorer{env_, meta_, chunks_, *pass->control, pass->spec, *change};
+  ++progress.items_seen;
+  if (change->current.last_modified_ms > pass->control->job().started_ms) {
+    ++pass->skipped_keys;
+    co_await restorer.discard_staged_parts();
+    co_return;
+  }
+  Result<void> done = make_error(ErrorCode::NoSpace, meta::kQuotaDetail);
+  if (change->copied_bytes() < pass->rejected_bytes) done = co_await restorer.run();
+  if (done) {
+    ++progress.items_done;
+    progress.bytes_done += change->copied_bytes();
+    co_return;
+  }
+  const Error& error = done.error();
+  if (error.code == ErrorCode::Conflict || error.code == ErrorCode::NotFound ||
+      error.code == ErrorCode::Cancelled) {
+    ++pass->result.changed;
+    co_return;
+  }
+  ++progress.errors;
+  progress.detail = change->key + ": " + error.to_string();
+  if (exceeds_quota(error)) {
+    pass->rejected_bytes = std::min(pass->rejected_bytes, change->copied_bytes());
+    progress.detail = "the copies exceed the quota; raise it with `predastore bucket set --quota`";
+  }
+  if (++pass->result.failed > 1) co_return;
+  telemetry::log_warn(
+      "failed to restore a key",
+      {{"bucket", pass->spec.bucket}, {"key", change->key}, {"error", error.to_string()}});
+}
+
+}  // namespace predastore::repair

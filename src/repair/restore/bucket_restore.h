@@ -1,0 +1,56 @@
+#pragma once
+
+#include <cstdint>
+#include <limits>
+
+#include "chunk/chunk_service.h"
+#include "env/environment.h"
+#include "env/sync.h"
+#include "meta/meta_service.h"
+#include "repair/jobs/job_runner.h"
+#include "repair/restore/restore_plan.h"
+
+namespace predastore::repair {
+
+struct BucketRestoreOptions {
+  std::uint32_t page_versions = 1000;  // of one listing
+  Duration call_timeout = 60s;
+  JobPassOptions passes{.futile_max = 3, .failure = "keys could not be restored"};
+};
+
+// Returns the keys of a versioned bucket to their state at an earlier time. It adds versions and
+// delete markers, and removes only delete markers. Keys that were written after the job started are
+// skipped. A restored key needs no further change, so any part of the job can be repeated.
+class BucketRestore {
+ public:
+  // All references outlive this.
+  BucketRestore(Environment env, BucketRestoreOptions options, meta::MetaService& meta,
+                chunk::ChunkService& chunks)
+      : env_(env), options_(options), meta_(meta), chunks_(chunks) {}
+
+  // The work of a JobKind::bucket_restore. `control` outlives the call.
+  Task<Result<void>> run(JobControl* control);
+
+ private:
+  struct Pass {
+    JobControl* control = nullptr;
+    RestoreSpec spec;
+    JobPass result{};  // `changed` counts only the keys that must be planned again
+    std::uint64_t skipped_keys = 0;
+    // The smallest copy that the quota has rejected. Larger ones are not attempted in this pass.
+    std::uint64_t rejected_bytes = std::numeric_limits<std::uint64_t>::max();
+  };
+
+  Task<Result<void>> count(Pass* pass);
+  Task<Result<JobPass>> run_pass(Pass* pass);
+  Task<Result<RestorePage>> next_page(const RestoreSpec* spec, std::string after_key);
+  Task<Result<void>> restore_page(Pass* pass, const RestorePage* page);
+  Task<void> restore_key(Pass* pass, SemaphoreHold slots, const KeyRestore* change);
+
+  Environment env_;
+  BucketRestoreOptions options_;
+  meta::MetaService& meta_;
+  chunk::ChunkService& chunks_;
+};
+
+}  // namespace predastore::repair

@@ -1,0 +1,63 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "chunk/chunk_service.h"
+#include "env/environment.h"
+#include "meta/meta_service.h"
+#include "repair/jobs/job_runner.h"
+#include "repair/jobs/part_copy.h"
+#include "repair/restore/restore_plan.h"
+
+namespace predastore::meta::pb {
+class RestoreKey;
+}
+
+namespace predastore::repair {
+
+// Executes the plan of one key. A single command changes the key, and only if its current version
+// is still the planned one.
+//
+// The parts of a multipart object are staged in an upload, because their layouts may not fit into
+// one command. The id of the upload depends only on the job and the version, so the next worker
+// continues it.
+class KeyRestorer {
+ public:
+  // All references outlive this.
+  KeyRestorer(Environment env, meta::MetaService& meta, chunk::ChunkService& chunks,
+              JobControl& control, const RestoreSpec& spec, const KeyRestore& change)
+      : env_(env), meta_(meta), chunks_(chunks), control_(control), spec_(spec), change_(change) {}
+
+  // Conflict or NotFound: the key or the bucket has changed since the plan. NoSpace: the quota.
+  Task<Result<void>> run();
+  // Aborts the upload that an earlier worker may have left.
+  Task<void> discard_staged_parts();
+
+ private:
+  struct CopiedPart {
+    ObjectPart part;
+    std::vector<ChunkLayout> layouts;
+    std::string inline_bytes;
+    WriteEpoch write_epoch;
+  };
+
+  meta::pb::RestoreKey new_command() const;
+  Task<Result<void>> copy_single_part(const meta::ObjectAndLayouts* source);
+  Task<Result<void>> copy_multipart(const meta::ObjectAndLayouts* source);
+  Task<Result<std::uint32_t>> open_upload(const ObjectRecord* source);
+  Task<Result<CopiedPart>> copy_part(const meta::ObjectAndLayouts* source, ObjectPart part);
+  Task<bool> will_resume();
+  void discard_if_rejected(const Error& error, const CopiedPart& copied);
+  std::string upload_id() const;
+  Instant call_deadline() const;
+
+  Environment env_;
+  meta::MetaService& meta_;
+  chunk::ChunkService& chunks_;
+  JobControl& control_;
+  const RestoreSpec& spec_;
+  const KeyRestore& change_;
+};
+
+}  // namespace predastore::repair

@@ -1,0 +1,130 @@
+#!/usr/bin/env python3
+"""`predastore bucket restore` undoes deletes and overwrites, also across a failover."""
+import datetime
+
+import harness
+from harness import KIB, MIB, Pattern, wait_for
+from joined_cluster import JoinedClusterTest
+
+
+def now():
+    return datetime.datetime.now(datetime.UTC)
+
+
+class BucketRestore(JoinedClusterTest):
+    def command(self, *words):
+        return self.cluster.run(*words, "--dir", self.cluster.dir, check=False, timeout=180)
+
+    def versioned_bucket(self):
+        bucket = self.bucket()
+        self.set_versioning(bucket, "Enabled")
+        return bucket
+
+    def set_versioning(self, bucket, status):
+        self.s3.put_bucket_versioning(Bucket=bucket, VersioningConfiguration={"Status": status})
+
+    def put(self, bucket, key, body):
+        self.s3.put_object(Bucket=bucket, Key=key, Body=body)
+
+    def mark(self, bucket):
+        """Returns the time of the last write, once it has passed."""
+        last = max(version["LastModified"]
+                   for version in self.s3.list_object_versions(Bucket=bucket)["Versions"])
+        wait_for("the clock advances", lambda: now() > last + datetime.timedelta(seconds=0.01), 30)
+        return last.isoformat()
+
+    def contents(self, bucket):
+        return {entry["Key"]: (entry["ETag"], harness.sha256_of_stream(
+                    self.s3.get_object(Bucket=bucket, Key=entry["Key"])["Body"]))
+                for entry in self.s3.list_objects_v2(Bucket=bucket).get("Contents", [])}
+
+    def version_ids(self, bucket):
+        return {version["VersionId"]
+                for version in self.s3.list_object_versions(Bucket=bucket)["Versions"]}
+
+    def job(self, number):
+        return next(job for job in self.cluster.query("job", "ls")["jobs"] if job["id"] == number)
+
+    def test_a_dry_run_lists_what_the_job_then_changes(self):
+        bucket = self.bucket()
+        upload = {"Bucket": bucket, "Key": "a/parts"}
+        upload["UploadId"] = self.s3.create_multipart_upload(**upload)["UploadId"]
+        parts = [{"PartNumber": number, "ETag": self.s3.upload_part(
+                     **upload, PartNumber=number, Body=Pattern(number, size).bytes())["ETag"]}
+                 for number, size in ((1, 5 * MIB), (2, KIB))]
+        self.s3.complete_multipart_upload(**upload, MultipartUpload={"Parts": parts})
+        self.set_versioning(bucket, "Enabled")  # The first object becomes a null version.
+        self.put(bucket, "a/deleted", b"deleted")
+        self.put(bucket, "a/unchanged", b"unchanged")
+        expected, at = self.contents(bucket), self.mark(bucket)
+        for key in ("a/parts", "a/new", "outside"):
+            self.put(bucket, key, b"mistake")
+        self.s3.delete_object(Bucket=bucket, Key="a/deleted")
+        damaged, ids = self.contents(bucket), self.version_ids(bucket)
+
+        restore = ("bucket", "restore", bucket, "--at", at, "--prefix", "a/")
+        plan = self.cluster.query(*restore, "--dry-run")
+        self.assertEqual([(change["key"], change["action"]) for change in plan["changes"]],
+                         [("a/deleted", "undelete"), ("a/new", "delete"), ("a/parts", "copy")])
+        self.assertEqual((plan["keys"], plan["copied_bytes"]), (4, 5 * MIB + KIB))
+        self.cluster.query("bucket", "set", bucket, "--quota", "6MiB")
+        table = self.command(*restore, "--dry-run")
+        self.assertIn("1 to copy", table.stdout)
+        self.assertIn("exceed the quota", table.stderr)
+        self.assertEqual(self.contents(bucket), damaged)
+
+        self.cluster.query("bucket", "set", bucket, "--quota", "none")
+        self.assertEqual(self.command(*restore, "--watch").returncode, 0)
+        self.assertEqual(self.contents(bucket), {**expected, "outside": damaged["outside"]})
+        self.assertLess(ids, self.version_ids(bucket))
+        self.assertEqual(self.cluster.query(*restore, "--dry-run")["changes"], [])
+
+    def test_the_next_leader_finishes_the_job(self):
+        bucket, keys = self.versioned_bucket(), [f"k{index:02}" for index in range(24)]
+        for key in keys:
+            self.put(bucket, key, Pattern(key, 64 * KIB).bytes())
+        expected, at = self.contents(bucket), self.mark(bucket)
+        for key in keys:
+            self.put(bucket, key, b"mistake")
+        self.command("job", "rate", 128 * KIB)
+        number = self.cluster.query("bucket", "restore", bucket, "--at", at)["id"]
+        self.put(bucket, keys[-1], b"written during the job")
+        expected[keys[-1]] = self.contents(bucket)[keys[-1]]
+        overlapping = self.command("bucket", "restore", bucket, "--at", at, "--prefix", "k0")
+        self.assertIn(f"job {number} is already restoring", overlapping.stderr)
+        wait_for("the job restores a key", lambda: self.job(number)["items_done"] > 0, 120)
+
+        leader = int(self.cluster.status()[1]["leader"].removeprefix("n"))
+        self.cluster.kill(leader)
+        wait_for("a new leader lifts the rate limit",
+                 lambda: self.command("job", "rate", 0).returncode == 0, 120)
+        self.assertEqual(self.command("job", "watch", number).returncode, 0)
+        self.cluster.start(leader)
+        self.cluster.wait_healthy()
+        self.assertGreater(self.job(number)["claims"], 1)
+        self.assertEqual(self.contents(bucket), expected)
+
+    def test_invalid_requests_start_no_job(self):
+        jobs, bucket = self.cluster.query("job", "ls")["jobs"], self.bucket()
+
+        def expect_error(message, at=None, name=bucket, prefix=""):
+            done = self.command("bucket", "restore", name, "--at", at or now().isoformat(),
+                                "--prefix", prefix)
+            self.assertNotEqual(done.returncode, 0, message)
+            self.assertIn(message, done.stderr)
+
+        expect_error("no such bucket", name="missing")
+        expect_error("versioning was never enabled")
+        self.set_versioning(bucket, "Suspended")
+        expect_error("is suspended")
+        self.set_versioning(bucket, "Enabled")
+        for at in ("yesterday", "2026-01-31", "2026-01-31T12:00:00", "2026-02-30T12:00:00Z"):
+            expect_error("ISO 8601", at)
+        expect_error("is in the future", "9999-01-01T00:00:00Z")
+        expect_error("did not exist at", "2001-01-01T00:00:00Z")
+        expect_error("the prefix is longer", prefix="p" * 1025)
+        self.assertEqual(len(self.cluster.query("job", "ls")["jobs"]), len(jobs))
+
+
+if __name__ == "__main__":
+    harness.main()
