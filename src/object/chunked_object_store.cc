@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "meta/precondition.h"
+#include "model/storage_class.h"
 #include "object/buffer_body.h"
 #include "object/download.h"
 #include "object/upload.h"
@@ -143,10 +144,13 @@ Task<Result<void>> ChunkedObjectStore::check_shrinks(const PutRequest& request,
 Task<Result<ObjectRecord>> ChunkedObjectStore::put(PutRequest request) {
   PREDA_CO_TRY(meta::WriteContext context,
                co_await meta_.write_context(request.bucket, meta_deadline()));
+  const std::string storage_class = storage_class_of(request.headers);
+  context = meta::in_storage_class(std::move(context), storage_class);
   const bool needs_current =
       needs_shards(context, *request.body) || !check_quota(context.bucket, *request.body);
   if (needs_current) {
     PREDA_CO_TRY(context, co_await meta_.fetch_write_context(request.bucket, meta_deadline()));
+    context = meta::in_storage_class(std::move(context), storage_class);
   }
   if (!check_quota(context.bucket, *request.body)) {
     PREDA_CO_CHECK(co_await check_shrinks(request, context.bucket.versioning));
@@ -166,8 +170,9 @@ Task<Result<ObjectRecord>> ChunkedObjectStore::put(PutRequest request) {
 
 Task<Result<ObjectRecord>> ChunkedObjectStore::put_again(const PutRequest& request,
                                                          const Uploaded& first) {
-  PREDA_CO_TRY(const meta::WriteContext context,
+  PREDA_CO_TRY(meta::WriteContext context,
                co_await meta_.fetch_write_context(request.bucket, meta_deadline()));
+  context = meta::in_storage_class(std::move(context), storage_class_of(request.headers));
   BufferBody body{first.inline_bytes, first.part.checksum};
   PREDA_CO_TRY(const Uploaded uploaded,
                co_await upload(request.bucket, request.key, PartNumber{0}, context, body));
@@ -214,6 +219,7 @@ Task<Result<meta::PartRecord>> ChunkedObjectStore::put_part(PutPartRequest reque
   if (context.bucket.incarnation != record.incarnation) {
     PREDA_CO_TRY(context, co_await meta_.fetch_write_context(request.bucket, meta_deadline()));
   }
+  context = meta::in_storage_class(std::move(context), storage_class_of(record.headers));
   PREDA_CO_CHECK(check_quota(context.bucket, *request.body));
   const WriteEpoch write_epoch = context.write_epoch;
   PREDA_CO_TRY(Uploaded uploaded, co_await upload(request.bucket, request.key, request.part_number,

@@ -6,11 +6,11 @@
 
 #include "access/bucket/acl.h"
 #include "meta/object_service.h"
+#include "model/storage_class.h"
 #include "s3/dates.h"
 #include "s3/encoded_words.h"
 #include "s3/header_syntax.h"
 #include "s3/object_lock.h"
-#include "s3/storage_class.h"
 #include "s3/tagging.h"
 #include "s3/utf8.h"
 

@@ -2,10 +2,10 @@
 
 #include <utility>
 
+#include "model/storage_class.h"
 #include "s3/checksums.h"
 #include "s3/dates.h"
 #include "s3/object_headers.h"
-#include "s3/storage_class.h"
 #include "s3/utf8.h"
 #include "s3/versioning.h"
 

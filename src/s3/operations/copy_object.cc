@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "model/limits.h"
+#include "model/storage_class.h"
 #include "s3/checksums.h"
 #include "s3/conditions.h"
 #include "s3/copy_body.h"
@@ -11,7 +12,6 @@
 #include "s3/operations/operations.h"
 #include "s3/read_plan.h"
 #include "s3/slow_answer.h"
-#include "s3/storage_class.h"
 #include "s3/xml_writer.h"
 
 namespace predastore::s3 {

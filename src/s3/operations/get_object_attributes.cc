@@ -2,12 +2,12 @@
 #include <utility>
 
 #include "base/text.h"
+#include "model/storage_class.h"
 #include "s3/checksums.h"
 #include "s3/dates.h"
 #include "s3/operations/operations.h"
 #include "s3/range.h"
 #include "s3/read_plan.h"
-#include "s3/storage_class.h"
 #include "s3/versioning.h"
 #include "s3/xml_writer.h"
 

@@ -1,3 +1,0 @@
-#pragma once
-
-#include "model/storage_class.h"
