@@ -77,10 +77,10 @@ class JoinedCluster(harness.Cluster):
         self.env = self.read_env()
         while self.nodes < min(nodes, AUTOMATIC_NODES):
             self.join_node()
-        self._wait_grown(rs)
+        self.wait_grown(rs)
         if nodes > self.nodes:
             self.assign(*[self.join_node() for _ in range(nodes - self.nodes)])
-            self._wait_grown(rs)
+            self.wait_grown(rs)
         self.start_all()  # Returns when every node accepts the access key.
 
     def _configure_next_node(self):
@@ -89,7 +89,7 @@ class JoinedCluster(harness.Cluster):
         text = config.read_text().replace("[storage]\n", "[storage]\n" + self._storage)
         config.write_text(text + self._settings)
 
-    def _wait_grown(self, rs):
+    def wait_grown(self, rs):
         def has_grown(number):
             done = self.run("status", "--output", "json", "--config", self.config(number),
                             check=False)
