@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The commands of README.md and docs/guides/install.md, as they stand there, on machines that have only the package. A stand-in takes the place
+"""The commands of README.md, docs/guides/install.md and clients.md, as they stand there, on machines that have only the package. A stand-in takes the place
 of systemd (systemctl.py)."""
 import os
 import pathlib
@@ -21,7 +21,7 @@ def blocks(path, title=None):
     text = (harness.ROOT / path).read_text(encoding="utf-8")
     if title:
         text = re.search(rf"(?ms)^## {re.escape(title)}$(.*?)(?=^## |\Z)", text)[1]
-    return re.findall(r"(?ms)^```\n(.*?)^```$", text)
+    return [block for language, block in re.findall(r"(?ms)^```(\w*)\n(.*?)^```$", text) if not language]
 
 
 @unittest.skipIf(why_not(), why_not())
@@ -108,6 +108,16 @@ class Documents(unittest.TestCase):
             self.boto3(number).put_object(Bucket="first", Key=f"k{number}", Body=b"x" * 300_000)
         self.assertRegex(self.on("n2", "predastore status || true"), "3 of 3 nodes up")
         self.assertEqual(self.on("n1", "stat -c %U /etc/predastore/node.key /etc/predastore/ca.key"), "predastore\nroot\n")
+        self.check_client_setup()
+
+    def check_client_setup(self):
+        page = "docs/guides/clients.md"
+        variables = blocks(page)[0].replace("KEY_ID ", self.env["AWS_ACCESS_KEY_ID"] + " ")
+        variables = variables.replace("=SECRET", "=" + self.env["AWS_SECRET_ACCESS_KEY"])
+        self.on("n1", f"mkdir photos; echo purr > photos/cat.txt\n{variables}{blocks(page, 'AWS CLI')[0]}")
+        program = re.search(r"(?ms)^```python\n(.*?)^```$", (harness.ROOT / page).read_text(encoding="utf-8"))[1]
+        self.on("n1", f"{variables}/usr/bin/python3 - <<'END'\n{program}END")
+        self.assertRegex(self.on("n1", f"unset AWS_CA_BUNDLE\n{variables}{blocks(page, 'rclone')[0]}"), r"5 cat\.txt\s+5 hello")
 
 
 if __name__ == "__main__":
