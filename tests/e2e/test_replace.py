@@ -44,7 +44,7 @@ class Replace(JoinedClusterTest):
             harness.wait_for("node 3 is seen to be down", lambda: not [
                 node for node in self.ask("node", "ls")["nodes"] if node["name"] == "n3" and node["up"]], 60)
             done = self.cluster.run("node", "replace", "n3", "--with", "n4", "--dead", "--dir", self.cluster.dir)
-            self.assertIn("departed", done.stdout)
+            self.assertIn("was removed", done.stdout)
             self.wait_for_job()
         finally:
             load.stop()

@@ -44,7 +44,9 @@ void print_plan(const api::TopologyChange& plan) {
 }
 
 void print_completed(const api::TopologyChange& result) {
-  if (result.node)
+  if (result.node && result.state == "departed")
+    fmt::print("node {} was removed\n", *result.node);
+  else if (result.node)
     fmt::print("node {} is {}\n", *result.node, result.state.value_or(""));
   else
     fmt::print("the ring is at epoch {}\n", result.epoch.value_or(0));
