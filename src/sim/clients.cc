@@ -87,14 +87,7 @@ void Clients::violate(std::string what) {
   if (!violation_) violation_ = std::move(what);
 }
 
-Clients::Door Clients::pick() {
-  auto life = cluster_.life(random_.below(cluster_.size()));
-  if (life == nullptr || !life->is_ready) return {};
-  const std::size_t loop = life->loops.empty() ? 0 : random_.below(1 + life->loops.size());
-  return {std::move(life), loop};
-}
-
-std::vector<Clients::Door> Clients::doors_of(std::shared_ptr<Life> life) {
+std::vector<Door> Clients::doors_of(std::shared_ptr<Life> life) {
   std::vector<Door> doors;
   for (std::size_t loop = 0; life != nullptr && loop <= life->loops.size(); ++loop)
     doors.push_back({life, loop});
@@ -132,7 +125,7 @@ Task<Result<void>> Clients::make_bucket(Instant deadline) {
                      Instant until) -> Task<void> {
         BucketRecord bucket;
         bucket.name = kBucket;
-        const auto made = co_await node_of(at).meta().create_bucket(std::move(bucket), until);
+        const auto made = co_await at.node().meta().create_bucket(std::move(bucket), until);
         const bool is_there = made || made.error().code == ErrorCode::AlreadyExists;
         if (is_there) {
           result->emplace();

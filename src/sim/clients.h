@@ -7,6 +7,7 @@
 
 #include "env/sync.h"
 #include "sim/cluster.h"
+#include "sim/door.h"
 #include "sim/history.h"
 #include "sim/node_program.h"
 
@@ -58,20 +59,6 @@ class Clients {
   Environment environment() { return host_.environment(); }
 
  private:
-  // Where a client comes in: a life of a node, and one of its event loops.
-  struct Door {
-    std::shared_ptr<Life> life;
-    std::size_t loop = 0;  // 0: the first one
-
-    Life* operator->() const { return life.get(); }
-    bool operator==(std::nullptr_t) const { return life == nullptr; }
-    TaskGroup& calls() const { return loop == 0 ? life->calls : life->loops[loop - 1]->calls; }
-    Clock& clock() const { return loop == 0 ? life->host.clock : life->loops[loop - 1]->clock; }
-    object::ObjectStore& objects() const {
-      auto* const program = static_cast<NodeProgram*>(life->program.get());
-      return loop == 0 ? program->node().objects() : program->objects_on(loop - 1);
-    }
-  };
   Task<void> one_client(Instant until);
   // One operation at a node; the task runs on the loop where it comes in.
   using Outcome = std::shared_ptr<std::optional<bool>>;
@@ -84,13 +71,10 @@ class Clients {
   Task<Result<std::vector<meta::CompletePart>>> put_parts(Door at, const Version* version,
                                                           std::string upload_id);
 
-  Door pick();
+  Door pick() { return Door::draw(cluster_, random_); }
   std::string pick_key();
   std::vector<std::uint64_t> draw_sizes(bool is_multipart);
   std::int64_t moment() const { return scheduler_.now().time_since_epoch().count(); }
-  static node::Node& node_of(const Door& at) {
-    return static_cast<NodeProgram*>(at->program.get())->node();
-  }
   // Every door of a node that is up.
   static std::vector<Door> doors_of(std::shared_ptr<Life> life);
   Task<Result<void>> prove_health(Door at, Instant deadline);

@@ -19,9 +19,12 @@ namespace {
 constexpr Duration kStep = 25ms;  // between two looks of the observer
 
 // Of runs that do not say what an operator does, every fourth has one who adds a node, and
-// meanwhile replaces the drives of one: of an old node, or of the new one.
+// meanwhile replaces the drives of one: of an old node, or of the new one. Every fourth, drawn
+// independently, has a versioned bucket.
 Scenario drawn(std::uint64_t seed, Scenario scenario) {
   if (!scenario.steps.empty() || scenario.spare_count > 0 || scenario.faults) return scenario;
+  if (!scenario.tunables && SimRandom{SimRandom::derive(seed, "versions")}.below(4) == 0)
+    scenario.has_versions = true;
   SimRandom random{SimRandom::derive(seed, "operator")};
   if (random.below(4) != 0) return scenario;
   scenario.spare_count = 1;
@@ -39,12 +42,21 @@ Tunables tunables_of(std::uint64_t seed, const Scenario& scenario, SimRandom& ra
       scenario.steps, [](const Step& step) { return step.kind == Step::Kind::renew; });
   if (loses_drives || scenario.shape_commands > 0)
     tunables.first_level = std::max(tunables.first_level, FeatureLevel::second);
+  if (scenario.has_versions)
+    tunables.first_level = std::max(tunables.first_level, feature::kObjectLock);
   SimRandom loops{SimRandom::derive(seed, "loops")};
   if (!scenario.tunables && loops.below(3) == 0) {
     tunables.loop_count = static_cast<std::uint32_t>(loops.between(2, 3));
     tunables.loops_call_others = loops.below(3) != 0;
   }
   return tunables;
+}
+
+// Locks rely on a majority of correct clocks.
+FaultMix faults_of(const Scenario& scenario, SimRandom& random) {
+  FaultMix mix = scenario.faults ? *scenario.faults : FaultMix::draw(random);
+  if (scenario.has_versions) mix.wrong_clock = false;
+  return mix;
 }
 
 // One run, from the first start to the last check.
@@ -56,11 +68,12 @@ class Simulation {
         scheduler_(seed),
         random_(SimRandom::derive(seed, "simulation")),
         tunables_(tunables_of(seed, scenario_, random_)),
-        mix_(scenario.faults ? *scenario.faults : FaultMix::draw(random_)),
+        mix_(faults_of(scenario_, random_)),
         cluster_(scheduler_, seed, scenario_.node_count + scenario_.spare_count, NetworkOptions{},
                  DiskOptions{},
                  [this](std::size_t machine, Life& life) { return make_program(machine, life); }),
         clients_(scheduler_, cluster_, history_, seed, scenario.clients),
+        versions_(cluster_, clients_.clock(), seed),
         faults_(scheduler_, cluster_, seed, mix_, (scenario.node_count - 1) / 2),
         drive_faults_(scheduler_, cluster_, seed, drive_fault_options()),
         operator_(scheduler_, cluster_, &faults_, clients_.clock(), Clients::kBucket),
@@ -73,7 +86,10 @@ class Simulation {
   std::unique_ptr<Program> make_program(std::size_t machine, Life& life);
   DriveFaults::Options drive_fault_options() const;
   void work();
+  void start_versions();
+  Task<void> step_one_clock();
   void heal();
+  void verify_versions();
   void operate(Instant until, Task<Result<void>> steps, Instant limit);
   Task<void> work_until_done(Instant until);
   Task<bool> wait_for_clients();
@@ -110,6 +126,7 @@ class Simulation {
   History history_;
   Cluster cluster_;
   Clients clients_;
+  VersionClients versions_;
   FaultInjector faults_;
   DriveFaults drive_faults_;
   Operator operator_;
@@ -117,12 +134,15 @@ class Simulation {
   std::map<std::uint64_t, NodeId> leaders_;      // by term
   std::map<std::uint64_t, std::string> states_;  // content hash by applied index
   Instant next_comparison_{};
+  std::map<std::size_t, std::chrono::milliseconds> clock_errors_;  // by machine
+  bool are_faults_over_ = false;
   bool are_steps_done_ = false;
   bool have_clients_ended_ = false;
   std::optional<std::string> failure_;
 };
 
 std::unique_ptr<Program> Simulation::make_program(std::size_t machine, Life& life) {
+  life.host.clock.wall_offset = clock_errors_[machine];
   if (mix_.wrong_clock) {
     life.host.clock.wall_offset =
         std::chrono::milliseconds(static_cast<std::int64_t>(random_.below(2'400'000)) - 1'200'000);
@@ -176,6 +196,7 @@ void Simulation::compare_states() {
 bool Simulation::is_wrong() {
   if (cluster_.problem()) fail(*cluster_.problem());
   if (clients_.violation()) fail(*clients_.violation());
+  if (versions_.violation()) fail(*versions_.violation());
   return failure_.has_value();
 }
 
@@ -238,6 +259,7 @@ void Simulation::work() {
                                  scheduler_.now() + 120s);
   if (!made || !*made) return fail("a new cluster did not become ready");
   say("the bucket is made");
+  if (scenario_.has_versions) start_versions();
   for (std::size_t i = 0; i < cluster_.size(); ++i)
     cluster_.disk(i).faults.lying_sync = scenario_.lying_sync;
   if (scenario_.verbose) clients_.on_event = [this](const std::string& line) { say(line); };
@@ -259,6 +281,43 @@ void Simulation::work() {
   }
   drive_faults_.stop();
   faults_.stop();
+  versions_.stop();
+  are_faults_over_ = true;
+}
+
+void Simulation::start_versions() {
+  const Instant limit = scheduler_.now() + 60s;
+  const auto created =
+      run_observed(clients_.process(), versions_.create_bucket(limit), limit + 60s);
+  if (!created || !*created) return fail("failed to create the versioned bucket");
+  boost::asio::co_spawn(clients_.process().executor(), versions_.work(), scheduler_detail::rethrow);
+  boost::asio::co_spawn(clients_.process().executor(), step_one_clock(), scheduler_detail::rethrow);
+}
+
+// The error outlasts restarts. It starts on the leader, whose clock matters most.
+Task<void> Simulation::step_one_clock() {
+  SimRandom random{SimRandom::derive(seed_, "clock steps")};
+  const std::size_t machine = leader().value_or(0);
+  while (!are_faults_over_) {
+    const int days = 200 * (static_cast<int>(random.below(3)) - 1);
+    clock_errors_[machine] = std::chrono::days{days};
+    if (const auto life = cluster_.life(machine))
+      life->host.clock.wall_offset = clock_errors_[machine];
+    say("the clock of n" + std::to_string(machine + 1) + " is off by " + std::to_string(days) +
+        " days");
+    const Instant next = scheduler_.now() + random.between(Duration{1s}, Duration{15s});
+    while (!are_faults_over_ && scheduler_.now() < next)
+      co_await sleep_for(clients_.clock(), 100ms);
+  }
+}
+
+void Simulation::verify_versions() {
+  const Instant limit = scheduler_.now() + 600s;
+  const auto verified = run_observed(clients_.process(), versions_.verify_all(limit), limit + 60s);
+  if (is_wrong()) return;
+  if (!verified || !*verified)
+    fail("failed to read all versions after the faults: " +
+         (verified ? verified->error().to_string() : "no response"));
 }
 
 // The clients work until the last step is done, and for the busy time at least.
@@ -395,6 +454,7 @@ RunResult Simulation::run() {
       "; faults: " + mix_.to_string());
   work();
   if (!is_wrong()) heal();
+  if (scenario_.has_versions && !is_wrong()) verify_versions();
   RunResult result;
   std::uint64_t inconclusive = 0;
   if (!failure_) {
@@ -412,6 +472,7 @@ RunResult Simulation::run() {
   }
   scheduler_.settle();
   result.counts = clients_.counts();
+  result.version_counts = versions_.counts();
   result.fault_count = faults_.fault_count() + drive_faults_.fault_count();
   result.operation_count = history_.operation_count();
   std::uint64_t hash = scheduler_.history_hash();
@@ -428,6 +489,7 @@ RunResult Simulation::run() {
       std::to_string(result.fault_count) + " faults, " + std::to_string(inconclusive) +
       " inconclusive";
   if (scenario_.shape_commands > 0) result.summary += "; " + shape_.counts().to_string();
+  if (scenario_.has_versions) result.summary += "; " + result.version_counts.to_string();
   return result;
 }
 

@@ -9,11 +9,12 @@
 #include "sim/faults.h"
 #include "sim/operator.h"
 #include "sim/shape_changes.h"
+#include "sim/version_clients.h"
 
 namespace predastore::sim {
 
 // A run of a whole cluster: everything that is not given is drawn from the seed. Where neither
-// steps nor faults nor spares are given, steps are drawn as well.
+// steps nor faults nor spares are given, steps and versions are drawn as well.
 struct Scenario {
   std::string name = "drawn";
   std::size_t node_count = 3;
@@ -24,6 +25,9 @@ struct Scenario {
   Duration heals_within = 120s;    // after that
   Duration steps_within = 900s;
   ClientOptions clients;
+  // A second bucket has versions and locks, and the clock of one machine is at times 200 days
+  // wrong.
+  bool has_versions = false;
   std::optional<FaultMix> faults;
   std::optional<Tunables> tunables;
   std::size_t drive_faults = 0;  // so many drives of a node may be impaired at once
@@ -37,6 +41,7 @@ struct RunResult {
   std::uint64_t history_hash = 0;
   std::string summary;
   Clients::Counts counts;
+  VersionClients::Counts version_counts;
   std::uint64_t fault_count = 0;
   std::uint64_t operation_count = 0;
 };

@@ -89,6 +89,26 @@ TEST_F(Simulation, replicas_that_are_wiped_come_back_as_others) {
   }
 }
 
+TEST_F(Simulation, versions_and_locks_survive_crashes_and_a_wrong_clock) {
+  Scenario scenario;
+  scenario.busy = 20s;
+  scenario.has_versions = true;
+  scenario.clients.client_count = 1;
+  scenario.faults = FaultMix{};
+  scenario.faults->kill = scenario.faults->power = scenario.faults->all_down = true;
+  VersionClients::Counts sum;
+  for (std::uint64_t seed = 4001; seed <= 4003; ++seed) {
+    const RunResult result = simulate(seed, scenario);
+    ASSERT_FALSE(result.failure.has_value()) << *result.failure;
+    sum.reads += result.version_counts.reads;
+    sum.deletes += result.version_counts.deletes;
+    sum.locked += result.version_counts.locked;
+  }
+  EXPECT_GT(sum.reads, 20u);
+  EXPECT_GT(sum.deletes, 10u);
+  EXPECT_GT(sum.locked, 10u);
+}
+
 // The checks can fail: on disks that say they synced and did not, something acknowledged is lost.
 TEST_F(Simulation, disks_that_lie_about_a_sync_are_found_out) {
   Scenario scenario;
