@@ -26,6 +26,7 @@ inline constexpr Setting<int> kMaintenance{"repair/maintenance/"};  // by node
 inline constexpr Setting<std::uint32_t> kRebuildAfter{"repair/rebuild_after_seconds"};
 inline constexpr Setting<int> kPromotion{"meta/promote/"};  // by node
 inline constexpr Setting<std::uint32_t> kVoterCount{"meta/voters"};
+inline constexpr Setting<int> kIsVoterCountChosen{"meta/voters_chosen"};  // by an operator
 inline constexpr Setting<std::uint64_t> kStagedRingVersion{"ring.staged.version"};
 inline constexpr Setting<std::int64_t> kRestoredFromMs{"restore/from"};
 inline constexpr Setting<std::string> kDeclaredRootKey{"startup/root_key_id"};

@@ -67,6 +67,7 @@ NodeProgram::NodeProgram(SimDisk& disk, Life& life, std::size_t machine, std::si
     for (const std::size_t drive : tunables.leaving_drives) config.drives[drive].is_leaving = true;
   }
   config.rs = tunables.rs;
+  config.is_rs_automatic = tunables.is_rs_automatic;
   config.region = "us-east-1";
   config.limits.put_memory_bytes = 32u << 20;
   config.limits.get_memory_bytes = 32u << 20;

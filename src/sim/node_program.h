@@ -17,6 +17,7 @@ namespace predastore::sim {
 // Sizes and times that shape a node, small ones, so that boundaries are hit all the time.
 struct Tunables {
   RsConfig rs;
+  bool is_rs_automatic = false;
   std::uint32_t chunk_size_bytes = 128 * 1024;
   std::uint64_t shard_file_size_bytes = 512 * 1024;
   Duration election_timeout = 500ms;

@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "cluster/members/large_cluster.h"
 #include "meta/administration.h"
 #include "model/node_digest.h"
 #include "model/rs_scheme.h"
@@ -48,8 +49,10 @@ AutomaticGrowth::AutomaticGrowth(Environment env, Options options, meta::MetaSer
       meta_(meta),
       peers_(peers),
       rs_(options.rs) {
-  if (!is_automatic_ && rs().parity_shards == 0) say_nothing_may_fail();
+  if (!is_automatic_ && target_rs().parity_shards == 0) say_nothing_may_fail();
 }
+
+RsConfig AutomaticGrowth::rs() const { return is_large_ ? kLargeClusterRs : target_rs(); }
 
 Instant AutomaticGrowth::next_run(Instant now) {
   return is_said_ ? PeriodicTask::next_run(now) : now + kIntervalAtFirst;
@@ -61,7 +64,7 @@ Task<Result<void>> AutomaticGrowth::run_once() {
   if (!topology) co_return topology.error();
   if (is_stopping()) co_return Result<void>{};
   if (is_automatic_) co_await choose_scheme(*topology);
-  if (!std::exchange(is_said_, true) && is_automatic_ && rs().parity_shards == 0)
+  if (!std::exchange(is_said_, true) && is_automatic_ && target_rs().parity_shards == 0)
     say_nothing_may_fail();
   is_by_node_ = !is_automatic_ && holder_count(topology->ring) != 1 &&
                 topology->ring.algorithm_version != ring::kByDriveVersion;
@@ -94,7 +97,7 @@ Task<void> AutomaticGrowth::choose_scheme(meta::Topology topology) {
     keeps_mirroring_ = false;
   } else if (is_due) {
     // A node that is down delays the responses, and buckets created meanwhile need parity too.
-    if (rs().parity_shards == 0) rs_ = automatic_rs(places);
+    if (target_rs().parity_shards == 0) rs_ = automatic_rs(places);
     const NodeStatuses answers = co_await ask_all(topology.nodes);
     if (const auto is_larger = is_mirroring_larger(topology.ring, answers)) {
       sized_epoch_ = topology.ring.epoch;
@@ -107,6 +110,13 @@ Task<void> AutomaticGrowth::choose_scheme(meta::Topology topology) {
     }
   }
   rs_ = automatic_rs(keeps_mirroring_ ? 2 : places);
+  if (!is_large_cluster(topology)) {
+    is_large_ = false;
+  } else if (!is_large_) {
+    const auto is_supported =
+        co_await meta_.has_reached(kLargeClusterLevel, env_.clock.now() + kTimeout);
+    is_large_ = is_supported && *is_supported;
+  }
 }
 
 Task<NodeStatuses> AutomaticGrowth::ask_all(const std::vector<NodeRecord>& nodes) {
@@ -167,7 +177,7 @@ Task<Result<void>> AutomaticGrowth::raise_buckets(meta::Topology topology, Insta
   if (std::exchange(looked_at_, topology.ring.epoch) != topology.ring.epoch)
     looks_left_ = kLooksAtBuckets;
   const bool has_outgrown = std::ranges::any_of(
-      topology.schemes, [this](RsConfig rs) { return is_outgrown(rs, this->rs()); });
+      topology.schemes, [this](RsConfig rs) { return is_outgrown(rs, target_rs()); });
   const bool is_due = has_outgrown && env_.clock.now() >= migrate_again_at_;
   if (looks_left_ == 0 && !is_due) co_return Result<void>{};
   PREDA_CO_TRY(const std::vector<BucketRecord> buckets, co_await meta_.list_buckets(deadline));
@@ -179,13 +189,13 @@ Task<Result<void>> AutomaticGrowth::raise_buckets(meta::Topology topology, Insta
   }
   bool is_raised = false;
   for (const BucketRecord& bucket : buckets) {
-    if (!is_outgrown(bucket.rs, rs())) continue;
+    if (!is_outgrown(bucket.rs, target_rs())) continue;
     PREDA_CO_TRY(const bool is_changed, co_await raise_bucket(bucket, deadline));
     is_raised = is_raised || is_changed;
   }
   if (looks_left_ > 0) --looks_left_;
   if (is_raised) migrate_interval_ = kMigrateAgain / 2;
-  if (!is_raised && !(is_due && has_outgrown_chunks(topology, buckets, rs())))
+  if (!is_raised && !(is_due && has_outgrown_chunks(topology, buckets, target_rs())))
     co_return Result<void>{};
   co_return co_await migrate(is_raised, deadline);
 }
@@ -195,22 +205,22 @@ Task<Result<void>> AutomaticGrowth::raise_buckets(meta::Topology topology, Insta
 Task<Result<bool>> AutomaticGrowth::has_room_for(meta::Topology topology,
                                                  std::vector<BucketRecord> buckets) {
   const auto outgrown = std::ranges::find_if(
-      buckets, [this](const BucketRecord& bucket) { return is_outgrown(bucket.rs, rs()); });
+      buckets, [this](const BucketRecord& bucket) { return is_outgrown(bucket.rs, target_rs()); });
   if (outgrown == buckets.end()) co_return true;
   const NodeStatuses answers = co_await ask_all(topology.nodes);
   const bool have_all_answered = std::ranges::all_of(
       topology.ring.slots, [&](const RingSlot& slot) { return answers.contains(slot.node); });
   if (!have_all_answered) co_return false;
   // The sizes may have become known only after choose_scheme().
-  if (rs().data_shards > 1 && holder_count(topology.ring) <= kAutomaticNodes &&
+  if (target_rs().data_shards > 1 && holder_count(topology.ring) <= kAutomaticNodes &&
       is_mirroring_larger(topology.ring, answers).value_or(false)) {
     sized_epoch_ = RingEpoch{};
     co_return false;
   }
-  if (has_room(topology.ring, answers, outgrown->rs, rs(), near_full_share_)) co_return true;
+  if (has_room(topology.ring, answers, outgrown->rs, target_rs(), near_full_share_)) co_return true;
   if (std::exchange(refused_at_, topology.ring.epoch) != topology.ring.epoch)
     telemetry::log_warn("kept the bucket schemes: not enough free space for more parity",
-                        {{"from", to_text(outgrown->rs)}, {"to", to_text(rs())}});
+                        {{"from", to_text(outgrown->rs)}, {"to", to_text(target_rs())}});
   co_return false;
 }
 
@@ -220,13 +230,13 @@ Task<Result<bool>> AutomaticGrowth::raise_bucket(BucketRecord bucket, Instant de
   if (chosen.value) co_return false;
   meta::BucketOptions options;
   options.bucket = bucket.name;
-  options.rs = rs();
+  options.rs = target_rs();
   const auto changed = co_await meta_.set_bucket_options(std::move(options), deadline);
   if (!changed && changed.error().code == ErrorCode::NotFound) co_return false;  // deleted
   if (!changed) co_return changed.error();
   telemetry::log_info(
       "raised the scheme of a bucket",
-      {{"bucket", bucket.name}, {"from", to_text(bucket.rs)}, {"to", to_text(rs())}});
+      {{"bucket", bucket.name}, {"from", to_text(bucket.rs)}, {"to", to_text(target_rs())}});
   co_return true;
 }
 

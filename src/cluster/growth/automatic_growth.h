@@ -16,7 +16,7 @@ namespace predastore::cluster {
 // third node into the ring as soon as they run, gives the buckets 1+1 and then 2+1, and has stored
 // objects follow in the background. Buckets whose scheme somebody chose stay as they are. The
 // drives of a node that is alone do as well as nodes, and with three nodes they do not matter any
-// more.
+// more. In a large cluster new buckets get 3+2, and existing ones are not migrated.
 //
 // In every ring by drive, also where somebody chose the scheme, the leader keeps the number of
 // drives right.
@@ -40,9 +40,10 @@ class AutomaticGrowth final : public PeriodicTask {
   bool is_enabled() const override { return !is_by_node_; }
 
   bool is_automatic() const { return is_automatic_; }
-  RsConfig rs() const { return rs_; }  // any thread
+  RsConfig rs() const;  // any thread
 
  private:
+  RsConfig target_rs() const { return rs_; }  // to which existing buckets are raised
   Task<Result<void>> run_once() override;
   Instant next_run(Instant now) override;
   Task<void> choose_scheme(meta::Topology topology);
@@ -62,6 +63,7 @@ class AutomaticGrowth final : public PeriodicTask {
   meta::MetaService& meta_;
   Peers& peers_;
   std::atomic<RsConfig> rs_;
+  std::atomic<bool> is_large_ = false;
   bool is_said_ = false;          // in this run, that nothing may fail
   bool is_by_node_ = false;       // where somebody chose the scheme: then there is nothing to do
   int looks_left_ = 0;            // at all buckets, since the ring has changed or this node leads

@@ -57,6 +57,7 @@ Task<Result<void>> Membership::change_by_operator(Clock& clock, meta::SettingsSe
   // While nodes are down, there can be fewer voters than the stored number.
   const std::uint32_t wanted =
       adds_vote ? std::max(before.value_or(0), voters + 1) : std::max(voters - 1, 1U);
+  PREDA_CO_CHECK(co_await meta::settings::kIsVoterCountChosen.put(meta, 1, deadline()));
   PREDA_CO_CHECK(co_await kVoterCount.put(meta, wanted, deadline()));
   auto changed = co_await change(verb, node, deadline());
   if (!changed && changed.error().code != ErrorCode::TimedOut) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cluster/members/large_cluster.h"
 #include "meta/settings.h"
 #include "telemetry/log.h"
 #include "telemetry/node_names.h"
@@ -60,7 +61,8 @@ Task<Result<void>> Votes::run_once() {
   std::vector<VoteNode> nodes = nodes_of(topology, members_.group());
   const auto voters = static_cast<std::size_t>(std::ranges::count_if(nodes, &VoteNode::votes));
   if (voters == 0) co_return Result<void>{};  // it leads no more
-  PREDA_CO_TRY(const std::size_t aim, co_await wanted(voters, deadline));
+  const bool is_large = is_large_cluster(topology);
+  PREDA_CO_TRY(const std::size_t aim, co_await wanted(voters, is_large, deadline));
   if (aim == 0 || is_stopping()) co_return Result<void>{};
   if (staying_voters(nodes) < aim) co_await ask_nodes(&nodes, env_.clock.now() + kAskTimeout);
   const auto step = next_vote_step(nodes, aim);
@@ -72,15 +74,31 @@ Task<Result<void>> Votes::run_once() {
   co_return Result<void>{};
 }
 
-// Stores the initial count once, so that it persists when voters leave.
-Task<Result<std::size_t>> Votes::wanted(std::size_t voters, Instant deadline) {
-  const auto& setting = meta::settings::kVoterCount;
-  PREDA_CO_TRY(const auto stored, co_await setting.get(meta_, deadline));
-  if (stored) co_return std::size_t{*stored};
-  const std::size_t count = std::max(voters, kVotersMin);
-  meta::SettingChange first{setting.key(), std::nullopt, std::to_string(count)};
-  PREDA_CO_CHECK(co_await meta_.change_setting(std::move(first), deadline));
-  co_return count;
+// Stores the count, so that it persists when nodes leave.
+Task<Result<std::size_t>> Votes::wanted(std::size_t voters, bool is_large, Instant deadline) {
+  using meta::settings::kIsVoterCountChosen;
+  using meta::settings::kVoterCount;
+  PREDA_CO_TRY(const auto stored, co_await kVoterCount.get(meta_, deadline));
+  if (!stored) {
+    // The configuration of a cluster that was founded large names its voters.
+    if (is_large && voters > 1) {
+      PREDA_CO_CHECK(co_await kIsVoterCountChosen.put(meta_, 1, deadline));
+    }
+    const std::size_t count = std::max(voters, kVotersMin);
+    meta::SettingChange first{kVoterCount.key(), std::nullopt, std::to_string(count)};
+    PREDA_CO_CHECK(co_await meta_.change_setting(std::move(first), deadline));
+    co_return count;
+  }
+  const std::size_t count = *stored;
+  if (!is_large || count != kVotersMin) co_return count;
+  // An older node would not record that an operator chose the count.
+  PREDA_CO_TRY(const bool is_supported, co_await meta_.has_reached(kLargeClusterLevel, deadline));
+  PREDA_CO_TRY(const auto is_chosen, co_await kIsVoterCountChosen.get(meta_, deadline));
+  if (!is_supported || is_chosen) co_return count;
+  meta::SettingChange raise{kVoterCount.key(), std::to_string(count),
+                            std::to_string(kLargeClusterVoters)};
+  PREDA_CO_CHECK(co_await meta_.change_setting(std::move(raise), deadline));
+  co_return std::size_t{kLargeClusterVoters};
 }
 
 // Of those without a replica the group says nothing.

@@ -9,8 +9,8 @@
 namespace predastore::cluster {
 
 // Hands votes for the metadata on when nodes come and go, so that as many replicas vote as the
-// cluster was given, and three at least where there are three nodes. How many that are is a setting
-// of the metadata (kVoterCount), which an operator's changes of voters change. By the
+// cluster was given, at least three of three nodes, and by default five of six. The number is a
+// setting of the metadata (kVoterCount), which an operator's changes of voters change. By the
 // leader, one step at a time; what is refused because a majority would be at stake is tried again.
 // Used on one loop.
 class Votes final : public PeriodicTask {
@@ -22,7 +22,7 @@ class Votes final : public PeriodicTask {
 
  private:
   Task<Result<void>> run_once() override;
-  Task<Result<std::size_t>> wanted(std::size_t voters, Instant deadline);
+  Task<Result<std::size_t>> wanted(std::size_t voters, bool is_large, Instant deadline);
   Task<void> ask_nodes(std::vector<VoteNode>* nodes, Instant deadline);
 
   Environment env_;

@@ -1,0 +1,28 @@
+#pragma once
+
+#include <cstddef>
+#include <set>
+
+#include "meta/topology_service.h"
+#include "model/feature_level.h"
+
+// The defaults of a large cluster tolerate the failure of two nodes, and leave a node to rebuild
+// on.
+namespace predastore::cluster {
+
+inline constexpr FeatureLevel kLargeClusterLevel = FeatureLevel::eighth;
+inline constexpr std::size_t kLargeClusterNodes = 6;
+inline constexpr std::size_t kLargeClusterVoters = 5;
+inline constexpr RsConfig kLargeClusterRs{3, 2};
+
+// Counts the nodes that accept new data.
+inline bool is_large_cluster(const meta::Topology& topology) {
+  const std::set<NodeId> closed = topology.closed();
+  std::set<NodeId> open;
+  for (const RingSlot& slot : topology.ring.slots) {
+    if (slot.weight > 0 && !closed.contains(slot.node)) open.insert(slot.node);
+  }
+  return open.size() >= kLargeClusterNodes;
+}
+
+}  // namespace predastore::cluster

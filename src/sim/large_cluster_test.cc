@@ -1,0 +1,101 @@
+// The default voters and scheme of whole clusters of five and six nodes.
+#include <gtest/gtest.h>
+
+#include "cluster/members/membership.h"
+#include "sim/door.h"
+#include "telemetry/log.h"
+
+namespace predastore::sim {
+namespace {
+
+class LargeCluster : public ::testing::Test {
+ protected:
+  LargeCluster() {
+    telemetry::set_log_level(telemetry::LogLevel::error);
+    tunables_.run_repair = false;
+    tunables_.is_rs_automatic = true;
+    tunables_.heartbeat_interval = 100ms;
+  }
+  ~LargeCluster() override {
+    EXPECT_TRUE(cluster_->shut_down());
+    scheduler_.settle();
+  }
+  void start(std::size_t count, std::size_t founder_count) {
+    const auto make = [this, count, founder_count](std::size_t machine, Life& life) {
+      return std::make_unique<NodeProgram>(cluster_->disk(machine), life, machine, count, tunables_,
+                                           founder_count);
+    };
+    cluster_ =
+        std::make_unique<Cluster>(scheduler_, 6, count, NetworkOptions{}, DiskOptions{}, make);
+    for (std::size_t i = 0; i < count; ++i) cluster_->start(i);
+    pass(20s);
+  }
+  void pass(Duration time) {
+    scheduler_.run([] { return false; }, scheduler_.now() + time);
+  }
+  node::Node& node(std::size_t machine) { return Door{cluster_->life(machine)}.node(); }
+  template <class T>
+  T run(Task<T> task) {
+    return try_run(cluster_->life(0)->host.process, std::move(task), soon() + 60s).value();
+  }
+  Instant soon() const { return scheduler_.now() + 30s; }
+  std::vector<NodeId> voters() {
+    std::vector<NodeId> found;
+    const cluster::GroupReport group = run(node(0).membership().group(soon())).value();
+    for (const cluster::MemberReport& member : group.members) {
+      if (member.is_voter) found.push_back(member.node);
+    }
+    return found;
+  }
+
+  Scheduler scheduler_{6};
+  Tunables tunables_;
+  std::unique_ptr<Cluster> cluster_;
+};
+
+TEST_F(LargeCluster, five_nodes_keep_the_small_defaults) {
+  start(5, 1);
+  EXPECT_EQ(voters().size(), 3U);
+  EXPECT_EQ(node(4).rs(), (RsConfig{2, 1}));
+}
+
+TEST_F(LargeCluster, six_nodes_get_five_voters_and_two_parity_shards_for_new_buckets) {
+  start(6, 1);
+  EXPECT_EQ(voters().size(), 5U);
+  for (std::size_t i = 0; i < 6; ++i) EXPECT_EQ(node(i).rs(), (RsConfig{3, 2}));
+}
+
+TEST_F(LargeCluster, existing_buckets_keep_their_scheme) {
+  start(6, 1);
+  BucketRecord bucket;
+  bucket.name = "older";
+  bucket.rs = RsConfig{2, 1};
+  ASSERT_TRUE(run(node(0).meta().create_bucket(bucket, soon())).has_value());
+  // A new leader examines all buckets.
+  ASSERT_TRUE(
+      run(node(0).membership().change(cluster::MemberVerb::transfer, voters().back(), soon())));
+  pass(8s);
+  EXPECT_EQ(run(node(0).meta().list_buckets(soon())).value().at(0).rs, bucket.rs);
+}
+
+TEST_F(LargeCluster, configured_voters_and_a_configured_scheme_stay) {
+  tunables_.is_rs_automatic = false;
+  start(6, 3);
+  EXPECT_EQ(voters().size(), 3U);
+  EXPECT_EQ(node(0).rs(), (RsConfig{2, 1}));
+}
+
+TEST_F(LargeCluster, an_operator_can_return_to_three_voters) {
+  start(6, 1);
+  for (int i = 0; i < 2; ++i) {
+    Clock& clock = cluster_->life(0)->host.clock;
+    const auto demoted = run(node(0).membership().change_by_operator(
+        clock, node(0).meta(), cluster::MemberVerb::demote, voters().back()));
+    ASSERT_TRUE(demoted.has_value()) << demoted.error().to_string();
+  }
+  pass(8s);
+  EXPECT_EQ(voters().size(), 3U);
+}
+
+}  // namespace
+}  // namespace predastore::sim
