@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <functional>
+#include <set>
 
 #include "chunk/testing/test_cluster.h"
 #include "meta/testing/test_meta.h"
@@ -168,6 +169,32 @@ TEST_F(LongReadsTest, parts_that_were_moved_are_followed_also_when_the_object_go
     erase();
   };
   EXPECT_TRUE(read_slowly(move_and_erase) == old_);
+}
+
+TEST_F(LongReadsTest, a_noncurrent_version_is_read_to_its_end) {
+  const auto replace_and_destroy = [this] {
+    ASSERT_TRUE(run(meta().set_versioning("bucket", Versioning::enabled, soon())));
+    // A reader that followed the key would switch to this identical copy.
+    put(old_);
+    cluster_.advance(kWriteEpoch / 2);
+    const auto newer = run(store_.head("bucket", "key")).value();
+    std::vector<meta::VersionToDelete> entries{{"key", newer.version_id}};
+    ASSERT_TRUE(run(meta().delete_versions("bucket", std::move(entries), soon())));
+    erase();
+  };
+  EXPECT_TRUE(read_slowly(replace_and_destroy) == old_);
+  for (int i = 0; i < 3; ++i) end_write_epoch();
+  EXPECT_EQ(stored(), 10U * 3U);  // the null version stays
+}
+
+TEST_F(LongReadsTest, the_versions_of_a_key_are_placed_independently) {
+  ASSERT_TRUE(run(meta().set_versioning("bucket", Versioning::enabled, soon())));
+  std::set<std::uint64_t> hashes;
+  for (int i = 0; i < 3; ++i) {
+    put(bytes_of(400'000, 2));
+    hashes.insert(run(meta().get_object("bucket", "key", 0, 0, soon()))->layouts[0].placement_hash);
+  }
+  EXPECT_EQ(hashes.size(), 3U);
 }
 
 TEST_F(LongReadsTest, without_the_watch_it_breaks) {

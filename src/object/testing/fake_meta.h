@@ -102,6 +102,8 @@ class FakeMeta final : public meta::ObjectService {
       context.set_compression(static_cast<std::uint32_t>(Compression::none));
       context.set_inline_max_bytes(inline_max_bytes);
       context.set_feature_level(static_cast<std::uint32_t>(feature_level));
+    } else if (request.has_cluster_state()) {
+      answer.mutable_cluster_state()->set_feature_level(static_cast<std::uint32_t>(feature_level));
     } else if (request.has_get_upload()) {
       const auto found = uploads_.find(request.get_upload().upload_id());
       if (found == uploads_.end()) return make_error(ErrorCode::NotFound, "upload");

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 
+#include "access/policy/s3_actions.h"
 #include "s3/auth/sigv4.h"
 #include "s3/testing/access_fixture.h"
 
@@ -69,7 +70,8 @@ class AccessMatrix : public testing::AccessFixture,
   }
 
   // The error code of the simplest request for an operation.
-  std::string outcome(const OperationInfo& info, const access::TestKey& caller) {
+  std::string outcome(const OperationInfo& info, const access::TestKey& caller,
+                      std::string_view more_query = "") {
     http::RequestHead head{std::string{info.method},
                            testing::path_of(info.level) + "?x-id=test",
                            1,
@@ -78,6 +80,7 @@ class AccessMatrix : public testing::AccessFixture,
       if (selector.empty()) continue;
       head.target.append("&").append(selector).append(selector.ends_with("=2") ? "" : "=1");
     }
+    head.target += more_query;
     if (!info.selecting_header.empty())
       head.headers.add(std::string{info.selecting_header}, "/bucket/source");
     if (info.name == "RenameObject") head.headers.add("x-amz-rename-source", "source");
@@ -149,6 +152,22 @@ TEST_P(AccessMatrix, every_other_caller_is_rejected) {
   EXPECT_EQ(send("GET", "/bucket/key").body, "body");
   EXPECT_EQ(send("GET", "/bucket?list-type=2").at("KeyCount"), "2");
   EXPECT_EQ(send("GET", "/bucket?uploads").at("Upload/Key"), "");
+}
+
+TEST_P(AccessMatrix, a_version_id_needs_the_action_for_versions) {
+  for (const OperationInfo& info : operation_table()) {
+    if (!info.takes_version() || !info.is_built()) continue;
+    SCOPED_TRACE(info.name);
+    restore_objects();
+    std::string action{info.action.name};
+    action.insert(action.find("Object") + std::string_view{"Object"}.size(), "Version");
+    if (!access::policy::matches_s3_action(action)) action = info.action.name;
+    const auto denied =
+        add_user(statement("Allow", "s3:*", "*") + "," + statement("Deny", action, "*"));
+    EXPECT_EQ(outcome(info, denied, "&versionId=null"), "AccessDenied");
+    const auto allowed = add_user(statement("Allow", action, "*"));
+    EXPECT_NE(outcome(info, allowed, "&versionId=null"), "AccessDenied");
+  }
 }
 
 INSTANTIATE_TEST_SUITE_P(Signatures, AccessMatrix,

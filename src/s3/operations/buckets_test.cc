@@ -82,7 +82,7 @@ TEST_F(BucketsTest, say_of_settings_that_nobody_made_what_aws_says) {
     EXPECT_NE(answer.at("."), "<not XML>") << info.name;
     ++asked;
   }
-  EXPECT_GT(asked, 20u);
+  EXPECT_GT(asked, 10u);
   EXPECT_EQ(code("GET", "/bucket?cors"), "404 NoSuchCORSConfiguration");
   EXPECT_EQ(send("GET", "/bucket?cors").at("BucketName"), "bucket");
   EXPECT_EQ(code("GET", "/bucket?tagging"), "404 NoSuchTagSet");

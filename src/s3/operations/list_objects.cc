@@ -43,6 +43,9 @@ Task<S3Result<Reply>> list_object_versions(Call& call) {
   } else {
     PREDA_CO_CHECK(co_await find_bucket(call));
   }
+  if (!page.versions.empty()) {
+    PREDA_CO_CHECK(call.permit.confirm(page.versions.front().record.incarnation));
+  }
   co_return xml_reply(version_listing_xml(listing, page, call.permit.owners()));
 }
 
