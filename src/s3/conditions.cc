@@ -33,6 +33,10 @@ std::string_view unquoted_etag(std::string_view etag) {
   return etag;
 }
 
+bool names_etags(std::string_view header) {
+  return !header.empty() && unquoted_etag(header) != "*";
+}
+
 bool matches_etag(std::string_view list, std::string_view etag) {
   while (!list.empty()) {
     const std::size_t end = std::min(list.find(','), list.size());

@@ -29,9 +29,12 @@ struct ReadConditions {
 bool range_still_applies(const http::Headers& headers, std::string_view etag,
                          std::int64_t last_modified_ms);
 
-// The condition of a write: If-None-Match with "*" only, If-Match with one entity tag or "*". What
-// AWS does not take on writes (other If-None-Match, dates) is NotImplemented.
+// The condition of a write: If-None-Match with "*" only, If-Match with one entity tag or "*". Other
+// forms are NotImplemented; WriteCondition adds If-None-Match with entity tags.
 S3Result<meta::Precondition> write_precondition(const http::Headers& headers);
+
+// Whether a condition header compares entity tags, rather than testing for existence.
+bool names_etags(std::string_view header);
 
 // Whether a list of entity tags ("*", weak or strong, with quotes or without) holds `etag`.
 bool matches_etag(std::string_view list, std::string_view etag);

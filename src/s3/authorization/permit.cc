@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "s3/authorization/acl_syntax.h"
+#include "s3/conditions.h"
 #include "s3/logging/redaction.h"
 #include "s3/object_lock.h"
 #include "s3/range.h"
@@ -100,7 +101,9 @@ S3Result<void> Permit::check_operation() {
     return require_on_object(action, scope);
   // As at AWS, the tags of an object do not affect whether it may be replaced or deleted.
   PREDA_CHECK(require(action, {nullptr, scope.version}));
-  if (!compares_etag(request_.headers().get("if-match"))) return {};
+  const bool excludes_etags =
+      !request_.is_rename() && names_etags(request_.headers().get("if-none-match"));
+  if (!compares_etag(request_.headers().get("if-match")) && !excludes_etags) return {};
   return require_on_object({"s3:GetObject", *bucket_, object_key()}, scope);
 }
 

@@ -2,9 +2,9 @@
 
 #include "s3/checksums.h"
 #include "s3/complete_plan.h"
-#include "s3/conditions.h"
 #include "s3/object_headers.h"
 #include "s3/operations/operations.h"
+#include "s3/operations/write_condition.h"
 #include "s3/slow_answer.h"
 #include "s3/xml_requests.h"
 #include "s3/xml_writer.h"
@@ -71,7 +71,7 @@ std::string result_xml(const Call& call, const ObjectRecord& record, std::size_t
 }  // namespace
 
 Task<S3Result<Reply>> complete_multipart_upload(Call& call) {
-  PREDA_CO_TRY(meta::Precondition precondition, write_precondition(call.headers()));
+  PREDA_CO_TRY(const WriteCondition condition, co_await WriteCondition::resolve(call));
   PREDA_CO_TRY(Buffer document, co_await read_document(call, kCompleteBodyMaxBytes));
   PREDA_CO_TRY(std::vector<CompleteEntry> entries, parse_complete(document.text()));
   meta::CompleteUpload command;
@@ -81,7 +81,7 @@ Task<S3Result<Reply>> complete_multipart_upload(Call& call) {
   PREDA_CO_TRY(CompletePlan made, co_await plan(call, command, entries));
   command.parts = std::move(made.parts);
   command.checksum = std::move(made.checksum);
-  command.precondition = std::move(precondition);
+  command.precondition = condition.precondition();
   SlowAnswer answer{call};
   Result<ObjectRecord> record = co_await answer.wait_for(
       call.objects().complete_upload(std::move(command), call.write_deadline()));
@@ -90,7 +90,7 @@ Task<S3Result<Reply>> complete_multipart_upload(Call& call) {
     outcome = xml_reply(result_xml(call, *record, entries.size()));
     report_new_version(call, *record, *outcome);
   } else {
-    outcome = to_s3_error(record.error(), ErrorContext::complete);
+    outcome = condition.explain(to_s3_error(record.error(), ErrorContext::complete));
   }
   co_return co_await answer.finish(std::move(outcome));
 }

@@ -4,12 +4,12 @@
 #include "model/limits.h"
 #include "model/storage_class.h"
 #include "s3/checksums.h"
-#include "s3/conditions.h"
 #include "s3/copy_body.h"
 #include "s3/copy_source.h"
 #include "s3/dates.h"
 #include "s3/object_headers.h"
 #include "s3/operations/operations.h"
+#include "s3/operations/write_condition.h"
 #include "s3/read_plan.h"
 #include "s3/slow_answer.h"
 #include "s3/xml_writer.h"
@@ -68,7 +68,7 @@ Task<S3Result<Reply>> copy_object(Call& call) {
   PREDA_CO_TRY(bool is_replaced, replaces(call.headers(), "x-amz-metadata-directive"));
   PREDA_CO_TRY(bool has_new_tags, replaces(call.headers(), "x-amz-tagging-directive"));
   PREDA_CO_CHECK(check_self_copy(call, source, is_replaced));
-  PREDA_CO_TRY(meta::Precondition precondition, write_precondition(call.headers()));
+  PREDA_CO_TRY(const WriteCondition condition, co_await WriteCondition::resolve(call));
   PREDA_CO_TRY(ChecksumAlgorithm asked_algorithm, copy_algorithm(call.headers()));
   PREDA_CO_TRY(const ObjectLock lock, co_await lock_of_new_object(call));
 
@@ -85,7 +85,7 @@ Task<S3Result<Reply>> copy_object(Call& call) {
   object::PutRequest put = put_request(call);
   put.headers = std::move(headers.headers);
   put.user_metadata = std::move(headers.user_metadata);
-  put.precondition = std::move(precondition);
+  put.precondition = condition.precondition();
   put.lock = lock;
   call.object_bytes = record.size_bytes;
   call.also_done.push_back(
@@ -102,7 +102,7 @@ Task<S3Result<Reply>> copy_object(Call& call) {
     outcome = xml_reply(result_xml(*stored));
     report_new_version(call, *stored, *outcome);
   } else {
-    outcome = to_s3_error(stored.error(), ErrorContext::write);
+    outcome = condition.explain(to_s3_error(stored.error(), ErrorContext::write));
   }
   co_return co_await answer.finish(std::move(outcome));
 }

@@ -119,6 +119,26 @@ TEST_F(ObjectsTest, are_written_under_conditions) {
   EXPECT_EQ(send("GET", "/bucket/key").body, "4");
 }
 
+Task<void> remove_key(object::ObjectStore& objects, Instant deadline) {
+  std::vector<std::string> keys{"key"};
+  const meta::Precondition none;
+  const Result<void> removed = co_await objects.remove("bucket", std::move(keys), none, deadline);
+  EXPECT_TRUE(removed);
+}
+
+TEST_F(ObjectsTest, are_written_unless_they_have_an_excluded_etag) {
+  const http::Headers unless_first{
+      {"If-None-Match", '"' + to_hex(as_bytes(digest::md5("1"))) + '"'}};
+  EXPECT_EQ(code("PUT", "/bucket/key", unless_first, "1"), "200 ");
+  EXPECT_EQ(code("PUT", "/bucket/key", unless_first, "2"), "412 PreconditionFailed");
+  put("/bucket/key", "3");
+  EXPECT_EQ(code("PUT", "/bucket/key", unless_first, "4"), "200 ");
+
+  objects_->before_commit = [this] { return remove_key(*objects_, deadline()); };
+  EXPECT_EQ(code("PUT", "/bucket/key", unless_first, "5"), "409 ConditionalRequestConflict");
+  EXPECT_EQ(code("GET", "/bucket/key"), "404 NoSuchKey");
+}
+
 TEST_F(ObjectsTest, are_deleted_under_conditions) {
   put("/bucket/key", "1");
   EXPECT_EQ(code("DELETE", "/bucket/key", {{"If-Match", "\"other\""}}), "412 PreconditionFailed");

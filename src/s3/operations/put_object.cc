@@ -1,14 +1,14 @@
 #include "model/limits.h"
 #include "s3/checksums.h"
-#include "s3/conditions.h"
 #include "s3/object_headers.h"
 #include "s3/operations/operations.h"
+#include "s3/operations/write_condition.h"
 
 namespace predastore::s3 {
 
 Task<S3Result<ObjectRecord>> store_body(Call& call) {
   PREDA_CO_CHECK(refuse_unbuilt(call.headers()));
-  PREDA_CO_TRY(meta::Precondition precondition, write_precondition(call.headers()));
+  PREDA_CO_TRY(const WriteCondition condition, co_await WriteCondition::resolve(call));
   PREDA_CO_TRY(ObjectHeaders headers, object_headers(call.headers()));
   if (!call.request.announces_body()) co_return S3Code::MissingContentLength;
   PREDA_CO_TRY(const ObjectLock lock, co_await lock_of_new_object(call));
@@ -23,11 +23,11 @@ Task<S3Result<ObjectRecord>> store_body(Call& call) {
   object::PutRequest put = put_request(call);
   put.headers = std::move(headers.headers);
   put.user_metadata = std::move(headers.user_metadata);
-  put.precondition = std::move(precondition);
+  put.precondition = condition.precondition();
   put.lock = lock;
   put.body = &body;
   Result<ObjectRecord> stored = co_await call.objects().put(std::move(put));
-  if (!stored) co_return body.explain(stored.error(), ErrorContext::write);
+  if (!stored) co_return condition.explain(body.explain(stored.error(), ErrorContext::write));
   call.object_bytes = stored->size_bytes;
   co_return *std::move(stored);
 }
