@@ -220,6 +220,7 @@ Task<Result<void>> Node::open_metadata() {
   meta_options.write_epoch_interval = options_.write_epoch_interval;
   meta_options.flush = options_.flush;
   meta_options.others = [this] { return others(); };
+  meta_options.voters = [this] { return registry().voters(); };
   meta_options.stamp_time = [this] { return parts_->clocks.time().now(); };
   meta_options.agree_time = std::bind_front(&cluster::Clocks::entry_time, &parts_->clocks);
   meta_options.wait_for_time =

@@ -36,6 +36,14 @@ Registry::Registry(Environment env, const LocalNode& local, net::Transport& tran
   }
 }
 
+std::vector<NodeId> Registry::voters() const {
+  std::vector<NodeId> voters;
+  for (const NodeRecord& node : nodes_) {
+    if (node.is_voter) voters.push_back(node.node);
+  }
+  return voters;
+}
+
 Task<Result<void>> Registry::run_once() {
   const auto topology = co_await topology_.topology(env_.clock.now() + kLookTimeout);
   // A new cluster has no ring until it is founded, which is not a failure.

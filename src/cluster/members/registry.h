@@ -31,6 +31,7 @@ class Registry final : public PeriodicTask {
 
   // Those that have not departed, this one included.
   const std::vector<NodeRecord>& nodes() const { return nodes_; }
+  std::vector<NodeId> voters() const;
   const std::set<NodeId>& draining() const { return draining_; }
   // False while nodes() still comes from the configuration.
   bool was_read() const { return was_read_; }

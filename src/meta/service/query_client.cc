@@ -14,13 +14,14 @@ constexpr Duration kLocalPause = 2s;  // and this replica is not, for so long
 }  // namespace
 
 QueryClient::QueryClient(Environment env, StateMachine& state, raft::Replica& replica,
-                         Proposer& proposer, ProposerOptions options)
+                         Proposer& proposer, ReplicaReads& replica_reads, ProposerOptions options)
     : env_(env),
       state_(state),
       replica_(replica),
       retries_(proposer.retries()),
       options_(std::move(options)),
-      leader_(proposer.leader()) {}
+      leader_(proposer.leader()),
+      replica_reads_(replica_reads) {}
 
 Task<Result<void>> QueryClient::query_into(pb::Query query, Instant deadline,
                                            pb::QueryAnswer& answer) {
@@ -51,14 +52,14 @@ Task<Result<std::string>> QueryClient::query_here(std::string request, Instant d
   co_return co_await state_.query(std::move(request));
 }
 
-// From the own state, when there is one that keeps up; else from whoever leads.
+// From the own state, when there is one that keeps up; else from another replica.
 Task<Result<void>> QueryClient::attempt(const pb::Query* query, Instant deadline,
                                         pb::QueryAnswer* answer) {
   const bool is_leader = leads();
   auto answered = co_await catch_up_until(deadline);
   if (answered) answered = co_await answer_here(query, answer);
   if (answered || is_leader || !is_passing(answered.error().code)) co_return answered;
-  co_return co_await ask_leader(query, deadline, answer);
+  co_return co_await ask_others(query, deadline, answer);
 }
 
 Task<Result<void>> QueryClient::catch_up() {
@@ -95,9 +96,11 @@ Task<Result<void>> QueryClient::answer_here(const pb::Query* query, pb::QueryAns
   co_return parse_answer(bytes, *answer);
 }
 
-Task<Result<void>> QueryClient::ask_leader(const pb::Query* query, Instant deadline,
+Task<Result<void>> QueryClient::ask_others(const pb::Query* query, Instant deadline,
                                            pb::QueryAnswer* answer) {
   Buffer body = Buffer::take(query->SerializeAsString());
+  const std::optional<Buffer> spread = co_await replica_reads_.query(body, deadline);
+  if (spread) co_return parse_answer(spread->text(), *answer);
   PREDA_CO_TRY(const Buffer bytes, co_await leader_.query(std::move(body), deadline));
   co_return parse_answer(bytes.text(), *answer);
 }

@@ -5,17 +5,18 @@
 #include "meta/queries/queries.h"
 #include "meta/service/leader_client.h"
 #include "meta/service/proposer.h"
+#include "meta/service/replica_reads.h"
 #include "meta/state/state_machine.h"
 
 namespace predastore::meta {
 
-// Linearizable reads: from the own state once it is known to be new enough, or at whichever replica
-// leads when there is none here or it lags. Used on the loop of `env`.
+// Linearizable reads: from the own state once it is known to be new enough, or at another replica
+// when there is none here or it lags. Used on the loop of `env`.
 class QueryClient {
  public:
   // All outlive this.
   QueryClient(Environment env, StateMachine& state, raft::Replica& replica, Proposer& proposer,
-              ProposerOptions options);
+              ReplicaReads& replica_reads, ProposerOptions options);
 
   // Tried again until the deadline while there is no leader.
   Task<Result<void>> query_into(pb::Query query, Instant deadline, pb::QueryAnswer& answer);
@@ -32,7 +33,7 @@ class QueryClient {
   Task<Result<void>> attempt(const pb::Query* query, Instant deadline, pb::QueryAnswer* answer);
   Task<Result<void>> catch_up_until(Instant deadline);
   Task<Result<void>> answer_here(const pb::Query* query, pb::QueryAnswer* answer);
-  Task<Result<void>> ask_leader(const pb::Query* query, Instant deadline, pb::QueryAnswer* answer);
+  Task<Result<void>> ask_others(const pb::Query* query, Instant deadline, pb::QueryAnswer* answer);
 
   Environment env_;
   StateMachine& state_;
@@ -40,6 +41,7 @@ class QueryClient {
   StopSignal& retries_;
   ProposerOptions options_;
   LeaderClient& leader_;
+  ReplicaReads& replica_reads_;
   Instant local_again_at_{};
   std::optional<Instant> failing_since_;  // no query was answered since then
 };

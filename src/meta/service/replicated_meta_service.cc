@@ -31,7 +31,8 @@ class Service final : public ReplicatedMetaService {
         time_(env.clock, options_, state, replica),
         packer_(env, replica, packer_options(options_, state, time_)),
         proposer_(env, replica, packer_, client, proposer_options(options_)),
-        queries_(env, state, replica, proposer_, proposer_options(options_)),
+        replica_reads_(env, client, std::bind_front(&Service::find_replicas, this)),
+        queries_(env, state, replica, proposer_, replica_reads_, proposer_options(options_)),
         duties_(env, options_, state, replica, *this, proposer_, time_),
         state_(state),
         check_(env, options_.self, options_.state_check_interval, state, client) {}
@@ -49,13 +50,16 @@ class Service final : public ReplicatedMetaService {
   Task<void> run() override {
     TaskGroup checking(env_.executor, env_.clock);
     checking.spawn(check_.run());
+    if (options_.voters) checking.spawn(replica_reads_.run());
     co_await duties_.run();
     check_.stop();
+    replica_reads_.stop();
     (void)co_await checking.join();
   }
   void give_up() override { proposer_.retries().stop(); }
   Task<void> stop() override {
     check_.stop();
+    replica_reads_.stop();
     co_await duties_.stop();
     co_await packer_.join();
   }
@@ -77,6 +81,7 @@ class Service final : public ReplicatedMetaService {
     PREDA_CO_CHECK(co_await require_level(info.required_level, info.name, deadline.at));
     co_return co_await propose(std::move(command), std::move(deadline));
   }
+  Task<std::vector<NodeId>> find_replicas(Instant deadline);
   Task<void> serve_propose(rpc::Call call);
   Task<void> serve_query(rpc::Call call);
 
@@ -84,6 +89,7 @@ class Service final : public ReplicatedMetaService {
   LeaderTime time_;
   Packer packer_;
   Proposer proposer_;
+  ReplicaReads replica_reads_;
   QueryClient queries_;
   Duties duties_;
   StateMachine& state_;
@@ -97,6 +103,15 @@ void Service::attach(rpc::Server& server) {
                            [this](rpc::Call call) { return serve_propose(std::move(call)); });
   server.handle(rpc::MessageType::query,
                 [this](rpc::Call call) { return serve_query(std::move(call)); });
+}
+
+Task<std::vector<NodeId>> Service::find_replicas(Instant deadline) {
+  std::vector<NodeId> voters = options_.voters();
+  if (voters.empty() || std::ranges::count(voters, options_.self) > 0)
+    co_return std::vector<NodeId>{};
+  const Result<bool> is_supported = co_await has_reached(feature::kReplicaReads, deadline);
+  if (!is_supported || !*is_supported) voters.clear();
+  co_return voters;
 }
 
 // The proposer is another node's; what it sent is proposed as it is, never forwarded again.

@@ -26,6 +26,8 @@ struct MetaOptions {
   // The other nodes: proposals and reads go through them when the leader cannot be reached. May be
   // empty.
   std::function<std::vector<NodeId>()> others;
+  // The voters. A node that is not among them spreads its reads over them. May be empty.
+  std::function<std::vector<NodeId>()> voters;
   // The time that is stored with what is written, when this node leads. Empty: its clock's.
   std::function<WallTime()> stamp_time;
   // Replaces `stamp_time` from feature::kSafeTime on. Empty: that time counts as agreed.
