@@ -26,6 +26,8 @@ namespace {
 // a load that writes to all of them would fill a dozen.
 constexpr std::size_t kWriteBuffersMax = 3;
 constexpr std::uint64_t kLargeValueBytes = 512;
+// Large values would fill any cache, even in a small store. The page cache serves them well.
+constexpr std::size_t kLargeValueCacheBytes = 16u << 20;
 constexpr double kFilterBitsPerKey = 10;
 // A listing goes through a hundred records a block, with a quarter of RocksDB's usual reads.
 constexpr std::size_t kTableBlockBytes = 16u << 10;
@@ -401,6 +403,10 @@ Result<std::unique_ptr<KeyValueStore>> open_rocks(RocksOptions options) {
     large.enable_blob_files = true;
     large.blob_file_starting_level = kDeferredBlobLevel;
     large.compression = rocksdb::kNoCompression;  // as in blob files
+    if (options.cache_bytes > kLargeValueCacheBytes) {
+      table.block_cache = rocksdb::NewLRUCache(kLargeValueCacheBytes);
+      large.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
+    }
     large.blob_cache = table.block_cache;
     large.min_blob_size = kLargeValueBytes;
     large.blob_file_size = kBlobFileBytes;

@@ -258,14 +258,15 @@ Task<void> Node::find_leader() {
 Task<Result<void>> Node::open_state() {
   const std::string directory = meta_directory(config()) + "/state";
   const std::string aside = directory + ".damaged";
-  auto opened = co_await meta::StateMachine::open_in(metadata_env_, directory, options_.open_kv);
+  const OpenKv open_kv = options_.open_metadata_kv ? options_.open_metadata_kv : options_.open_kv;
+  auto opened = co_await meta::StateMachine::open_in(metadata_env_, directory, open_kv);
   if (!opened && opened.error().code == ErrorCode::Corruption) {
     telemetry::log_error("failed to open damaged metadata; moving it aside to rebuild it",
                          {{"directory", aside}, {"error", opened.error().to_string()}});
     PREDA_CO_CHECK(co_await env_.files.remove_tree(aside));
     PREDA_CO_CHECK(co_await env_.files.rename(directory, aside));
     PREDA_CO_CHECK(co_await env_.files.sync_directory(meta_directory(config())));
-    opened = co_await meta::StateMachine::open_in(metadata_env_, directory, options_.open_kv);
+    opened = co_await meta::StateMachine::open_in(metadata_env_, directory, open_kv);
   }
   if (!opened) co_return std::move(opened).error();
   parts_->state_machine = *std::move(opened);

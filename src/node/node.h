@@ -61,6 +61,7 @@ struct MetadataThreads {
 struct NodeOptions {
   Config config;
   OpenKv open_kv = kv::open_rocks;
+  OpenKv open_metadata_kv;                          // for the replica's state; empty: open_kv
   std::optional<MetadataThreads> metadata_threads;  // they outlive the node
   // See DriveSetOptions::make_access.
   std::function<std::shared_ptr<DriveAccess>(const std::string& directory)> make_drive;

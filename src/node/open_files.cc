@@ -58,6 +58,7 @@ Result<FileShares> share_files(std::size_t limit, std::size_t drive_count,
   const std::size_t shard_files = std::min(shard_files_more, left / 4);
   shares.shard_files = shard_files_min + shard_files;
   shares.tables = kTablesMin + std::min(tables_more, left - shard_files) / stores;
+  shares.unassigned = left - shard_files - stores * (shares.tables - kTablesMin);
   return shares;
 }
 

@@ -26,6 +26,7 @@
 #include "cluster/members/registry.h"
 #include "env/host.h"
 #include "env/loop_threads.h"
+#include "env/memory_limit.h"
 #include "env/no_files.h"
 #include "env/processors.h"
 #include "env/run_task.h"
@@ -39,6 +40,7 @@
 #include "node/drives/unmounted_drive.h"
 #include "node/gateway/s3_service.h"
 #include "node/listen_address.h"
+#include "node/metadata_budget.h"
 #include "node/node.h"
 #include "node/open_files.h"
 #include "node/process_end.h"
@@ -93,6 +95,19 @@ void set_log_level(const Config& config) {
                                                {"warn", LogLevel::warn},
                                                {"error", LogLevel::error}};
   telemetry::set_log_level(levels.at(config.log_level));
+}
+
+void limit_stores(NodeOptions& options, const FileShares& files) {
+  const MetadataBudget budget = metadata_budget(memory_limit_bytes(), files);
+  options.open_metadata_kv = [open = options.open_kv, budget](kv::RocksOptions rocks) {
+    rocks.cache_bytes = budget.cache_bytes;
+    rocks.open_files_max = static_cast<int>(budget.open_tables);
+    return open(std::move(rocks));
+  };
+  options.open_kv = [open = std::move(options.open_kv), files](kv::RocksOptions rocks) {
+    rocks.open_files_max = static_cast<int>(files.tables);
+    return open(std::move(rocks));
+  };
 }
 
 // Everything of the process that has a life of its own, in the order in which it is made.
@@ -154,10 +169,7 @@ class Process {
     }
     metadata_care_ = std::make_unique<MetadataCare>(host_, config_.data_dir, std::move(leave));
     metadata_care_->equip(options);
-    options.open_kv = [open = std::move(options.open_kv), files = files_](kv::RocksOptions rocks) {
-      rocks.open_files_max = static_cast<int>(files.tables);
-      return open(std::move(rocks));
-    };
+    limit_stores(options, files_);
     options.shard_files_open_max = files_.shard_files;
     options.refuse_peers = [this](std::set<NodeId> departed) {
       admission_.set_departed(std::move(departed));
