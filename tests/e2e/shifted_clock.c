@@ -1,5 +1,6 @@
 // LD_PRELOAD library that advances the wall clock of one process by as many days as the file
-// $SHIFTED_CLOCK has bytes. It never allocates, because jemalloc reads the clock while it starts.
+// $SHIFTED_CLOCK has bytes, and sets it back likewise by $SHIFTED_CLOCK_BACK. It never allocates,
+// because jemalloc reads the clock while it starts.
 #define _GNU_SOURCE
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -7,12 +8,16 @@
 #include <time.h>
 #include <unistd.h>
 
+static time_t shift_seconds(const char* variable) {
+  const char* path = getenv(variable);
+  struct stat file;
+  return path != NULL && stat(path, &file) == 0 ? file.st_size * 86400 : 0;
+}
+
 int clock_gettime(clockid_t clock, struct timespec* now) {
   if (syscall(SYS_clock_gettime, clock, now) != 0) return -1;
   if (clock != CLOCK_REALTIME && clock != CLOCK_REALTIME_COARSE) return 0;
-  const char* path = getenv("SHIFTED_CLOCK");
-  struct stat file;
-  if (path != NULL && stat(path, &file) == 0) now->tv_sec += file.st_size * 86400;
+  now->tv_sec += shift_seconds("SHIFTED_CLOCK") - shift_seconds("SHIFTED_CLOCK_BACK");
   return 0;
 }
 
