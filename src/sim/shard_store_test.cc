@@ -36,6 +36,7 @@ struct Drive {
     options.drive.bytes[0] = std::byte{2};
     options.reserve_bytes = 1024 * 1024;
     options.shard_file_size_bytes = 256 * 1024 << random.below(3);
+    options.newest_files_checked = seed % 3;
     options.open_index = [this](kv::RocksOptions index) { return open_sim_store(disk, index); };
     // EIO and failed syncs; bits and places of writes are right here.
     if (random.below(2) == 0) disk.faults.write_error = 0.01;

@@ -118,7 +118,9 @@ class DriveCheck {
     ++report_.file_count;
     report_.used_bytes += found->size_bytes;
     usage_.set_size(id, found->size_bytes);
-    if (!found->has_trailer) {
+    if (found->has_trailer) {
+      sealed_[id] = row_of(found->size_bytes, found->trailer);
+    } else {
       (void)recovery.take_damage();
       report_.notes.push_back(shard_file_name(id) +
                               ": was open at shutdown; the next start seals it");
@@ -182,7 +184,19 @@ class DriveCheck {
           "kv: the index is behind the shard files; it is rebuilt at the next start");
       co_return Result<void>{};
     }
+    PREDA_CO_CHECK(compare_table(index));
     co_return compare(index);
+  }
+
+  // Startup adds missing rows and drops the rows of removed files, but trusts the others.
+  Result<void> compare_table(kv::KeyValueStore& index) {
+    PREDA_TRY(const FileTable table, get_file_table(index));
+    for (const auto& [id, row] : table) {
+      const auto found = sealed_.find(id);
+      if (usage_.contains(id) && (found == sealed_.end() || found->second != row))
+        report_.problems.push_back(shard_file_name(id) + ": has changed since it was sealed");
+    }
+    return {};
   }
 
   // Both in the order of their keys.
@@ -234,6 +248,9 @@ class DriveCheck {
       }
       PREDA_CHECK(index.write(batch));
     }
+    kv::Batch table;
+    for (const auto& [id, file] : sealed_) put_sealed_file(table, id, file);
+    PREDA_CHECK(index.write(table));
     PREDA_CHECK(replay.finish(last_decision_));
     report_.is_index_repaired = true;
     return {};
@@ -244,6 +261,7 @@ class DriveCheck {
   std::unique_ptr<kv::KeyValueStore> from_files_;  // the index that the files make
   std::shared_ptr<const ShardStoreOptions> drive_options_;
   FileUsage usage_;
+  FileTable sealed_;
   Sequence last_decision_;
   FsckReport report_;
 };

@@ -80,6 +80,14 @@ TEST_F(Fsck, an_index_that_differs_from_the_files_is_named_and_repaired) {
   EXPECT_FALSE(machine_.store->status().was_rebuilt);
 }
 
+TEST_F(Fsck, a_file_that_differs_from_the_file_table_is_named) {
+  std::string& bytes = machine_.disk.live_names.begin()->second->live;
+  bytes.resize(bytes.size() - 1);
+  const FsckReport report = check();
+  ASSERT_EQ(report.problems.size(), 1U);
+  EXPECT_TRUE(report.problems.front().ends_with("has changed since it was sealed"));
+}
+
 TEST_F(Fsck, what_a_start_puts_right_is_a_note) {
   machine_.index = {};
   EXPECT_TRUE(check().problems.empty());

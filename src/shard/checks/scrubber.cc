@@ -16,6 +16,9 @@ using segment::RecordKind;
 
 constexpr std::string_view kPositionKey = "scrub";
 constexpr double kBytesPerSecondMin = 64.0 * 1024;
+constexpr Duration kDirectoryInterval = 1h;
+constexpr std::size_t kLostFilesMax = 256;   // reported by one comparison, to bound its memory
+constexpr std::size_t kFilesPerTurn = 4096;  // compared without yielding to the loop
 
 }  // namespace
 
@@ -39,7 +42,16 @@ void Scrubber::stop() {
 Task<void> Scrubber::run() {
   const auto stored = co_await load_position();
   std::optional<ShardFileId> position = stored ? *stored : std::nullopt;
+  Instant compared_at = env_.clock.now();  // startup has just listed the directory
   while (!stopping_) {
+    if (env_.clock.now() - compared_at >= kDirectoryInterval) {
+      const auto compared = co_await compare_directory();
+      if (!compared)
+        telemetry::log_warn("failed to compare a drive with its file table",
+                            {{"detail", compared.error().to_string()}});
+      compared_at = env_.clock.now();
+      continue;
+    }
     const bool is_first = !position;
     position = writer_->usage().next_sealed(position);
     if (!position) {
@@ -76,19 +88,54 @@ void Scrubber::report(Damage damage) {
   hooks_.report(damage);
 }
 
+// Finds deleted files long before their turn in the pass.
+Task<Result<void>> Scrubber::compare_directory() {
+  PREDA_CO_TRY(const auto listed, co_await list_shard_files(env_, options_->directory));
+  const FileUsage& usage = writer_->usage();
+  std::set<ShardFileId> lost;
+  std::size_t compared_count = 0;
+  for (auto id = usage.next_sealed({}); id && lost.size() < kLostFilesMax;
+       id = usage.next_sealed(id)) {
+    if (++compared_count % kFilesPerTurn == 0) co_await sleep_for(env_.clock, 1ms);
+    if (stopping_) co_return Result<void>{};
+    if (std::ranges::binary_search(listed, *id)) continue;
+    // The file may have been created after the listing.
+    const std::string path = options_->directory + "/shards/" + shard_file_name(*id);
+    const auto file = co_await env_.files.open(path, FileMode{});
+    if (!file && file.error().code == ErrorCode::NotFound) lost.insert(*id);
+  }
+  co_return co_await report_lost(std::move(lost), "a shard file is missing");
+}
+
+// A file without live bytes needs no repair; compaction may just be removing it.
+Task<Result<void>> Scrubber::report_lost(std::set<ShardFileId> ids, std::string detail) {
+  std::erase_if(ids, [this](ShardFileId id) { return writer_->usage().get(id).live_bytes == 0; });
+  if (ids.empty()) co_return Result<void>{};
+  for (const ShardFileId id : ids)
+    report({options_->drive, std::nullopt, WriteId{}, id, 0, detail});
+  co_return co_await check_index(std::move(ids), {});
+}
+
 Task<Result<void>> Scrubber::scrub_file(ShardFileId id, bool is_paced) {
   FileRecovery recovery{env_, options_, true};
   auto found = co_await recovery.find(id);
   if (!found) {
     if (!writer_->usage().contains(id)) co_return Result<void>{};  // compacted meanwhile
-    if (found.error().code != ErrorCode::NotFound) co_return found.error();
-    report({options_->drive, std::nullopt, WriteId{}, id, 0, "a shard file is missing"});
-    co_return co_await check_index(id, {});
+    const bool is_foreign = found.error().code == ErrorCode::InvalidArgument;
+    if (!is_foreign && found.error().code != ErrorCode::NotFound) co_return found.error();
+    std::set<ShardFileId> lost{id};
+    std::string detail = is_foreign ? found.error().detail : "a shard file is missing";
+    co_return co_await report_lost(std::move(lost), std::move(detail));
   }
   PREDA_CO_TRY(auto loaded, co_await recovery.load(*found));
   const auto records = std::make_shared<const std::vector<RecordHeader>>(std::move(loaded));
   if (!writer_->usage().contains(id)) co_return Result<void>{};
   ++totals_.file_count;
+  if (found->has_trailer && found->size_bytes != writer_->usage().get(id).size_bytes) {
+    hooks_.rewrite(id);
+    report({options_->drive, std::nullopt, WriteId{}, id, found->size_bytes,
+            "the size of a shard file has changed since it was sealed"});
+  }
   for (Damage& damage : recovery.take_damage()) {  // of its header or its index
     if (!damage.key) hooks_.rewrite(id);
     report(std::move(damage));
@@ -125,8 +172,9 @@ Task<Result<void>> Scrubber::check_records(ShardFileId id,
     if (is_paced) co_await pace(size_bytes);
   }
   // The index refers to something that the file does not have (any more).
-  if (is_still && live_found < live_before) co_return co_await check_index(id, records);
-  co_return Result<void>{};
+  if (!is_still || live_found >= live_before) co_return Result<void>{};
+  std::set<ShardFileId> ids{id};
+  co_return co_await check_index(std::move(ids), records);
 }
 
 Task<Result<void>> Scrubber::check_run(std::shared_ptr<File> file, std::vector<RecordHeader> run,
@@ -155,16 +203,21 @@ Task<Result<void>> Scrubber::check_run(std::shared_ptr<File> file, std::vector<R
   co_return Result<void>{};
 }
 
-Task<Result<void>> Scrubber::check_index(ShardFileId id, std::vector<RecordHeader> records) {
-  auto compare = [index = index_, drive = options_->drive, id,
+Task<Result<void>> Scrubber::check_index(std::set<ShardFileId> ids,
+                                         std::vector<RecordHeader> records) {
+  auto compare = [index = index_, drive = options_->drive, ids = std::move(ids),
                   records = std::move(records)]() -> Result<std::vector<Damage>> {
     std::vector<Damage> missing;
     const auto entries = index->iterate(kShardFamily);
     for (entries->seek({}); entries->valid(); entries->next()) {
       PREDA_TRY(const IndexEntry entry, decode_entry(entries->value()));
-      std::uint32_t expected = entry.commit_file_id == id ? 1 : 0;
-      for (const Extent& extent : entry.extents)
-        expected += extent.file_id == id ? extent.count : 0;
+      ShardFileId id = entry.commit_file_id;
+      std::uint32_t expected = ids.contains(id) ? 1 : 0;
+      for (const Extent& extent : entry.extents) {
+        if (!ids.contains(extent.file_id)) continue;
+        id = extent.file_id;
+        expected += extent.count;
+      }
       if (expected == 0) continue;
       PREDA_TRY(const ShardKey key, decode_shard_key(entries->key()));
       const auto there = std::ranges::count_if(records, [&](const RecordHeader& record) {

@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "env/environment.h"
@@ -27,6 +28,9 @@ struct ScrubReport {
 // whoever repairs; a file whose own frame is damaged is written anew by compaction. Used on the
 // loop of one drive.
 //
+// Startup does not open most files, so the scrub also checks their owner and size, and compares the
+// directory with the file table every hour.
+//
 // Where it was is kept in the index (not synced), so that a restart goes on and does not begin
 // anew.
 class Scrubber {
@@ -47,13 +51,16 @@ class Scrubber {
   const ScrubReport& totals() const { return totals_; }
 
  private:
+  Task<Result<void>> compare_directory();
+  Task<Result<void>> report_lost(std::set<ShardFileId> ids, std::string detail);
   Task<Result<void>> scrub_file(ShardFileId id, bool is_paced);
   Task<Result<void>> check_records(ShardFileId id,
                                    std::shared_ptr<const std::vector<segment::RecordHeader>> shared,
                                    bool is_paced);
   Task<Result<void>> check_run(std::shared_ptr<File> file, std::vector<segment::RecordHeader> run,
                                const std::vector<segment::RecordHeader>& dead_decisions);
-  Task<Result<void>> check_index(ShardFileId id, std::vector<segment::RecordHeader> records);
+  Task<Result<void>> check_index(std::set<ShardFileId> ids,
+                                 std::vector<segment::RecordHeader> records);
   void report(Damage damage);
   Task<void> pace(std::uint64_t size_bytes);
   Task<Result<std::optional<ShardFileId>>> load_position();

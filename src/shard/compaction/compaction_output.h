@@ -20,6 +20,7 @@ class CompactionOutput {
   ShardFileId id() const { return id_; }
   bool fits(const segment::RecordHeader& header) const;
   bool empty() const { return footer_.totals().record_count == 0; }
+  const Trailer& totals() const { return footer_.totals(); }
   std::uint64_t size_bytes() const { return end_bytes_ + buffered_; }
 
   Task<Result<void>> create();  // and its name is durable

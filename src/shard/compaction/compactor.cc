@@ -44,6 +44,7 @@ void append_place(std::vector<Extent>& extents, const Extent& from, std::uint32_
 // What the index holds about the records of one file, by their position in it.
 struct RecordStates {
   std::vector<bool> is_live;
+  std::uint64_t live_bytes = 0;
   std::map<std::size_t, std::vector<ShardFileId>> dead_commit_files;  // for each tombstone's key
 };
 
@@ -51,6 +52,7 @@ Result<RecordStates> look_up(kv::KeyValueStore& index, const std::vector<RecordH
   RecordStates states;
   PREDA_TRY(states.is_live, find_live(index, records));
   for (std::size_t i = 0; i < records.size(); ++i) {
+    if (states.is_live[i]) states.live_bytes += records[i].record_size_bytes();
     if (records[i].kind != RecordKind::tombstone) continue;
     std::vector<ShardFileId>& files = states.dead_commit_files[i];
     PREDA_TRY(const auto value, index.get(kDeadFamily, encode_shard_key(records[i].key)));
@@ -168,6 +170,17 @@ Task<Result<Compactor::Victim>> Compactor::load(ShardFileId id) {
   co_return Victim{found, std::make_shared<const std::vector<RecordHeader>>(std::move(records))};
 }
 
+// A file that was deleted from outside, once repair has rewritten all of its shards.
+Task<void> Compactor::forget_missing(ShardFileId id) {
+  requested_.erase(id);
+  writer_->file_removed(id);
+  hooks_.file_removed(id);
+  kv::Batch batch;
+  erase_sealed_file(batch, id);
+  auto erase = [index = index_, batch = std::move(batch)] { return index->write(batch); };
+  (void)co_await run_blocking(env_.blocking, std::move(erase));  // else at the next open
+}
+
 // ---- a round
 
 Task<Result<std::size_t>> Compactor::compact(Round& round) {
@@ -175,6 +188,9 @@ Task<Result<std::size_t>> Compactor::compact(Round& round) {
     auto victim = co_await load(id);
     if (victim) {
       round.victims.push_back(std::move(*victim));
+    } else if (victim.error().code == ErrorCode::NotFound &&
+               writer_->usage().get(id).live_bytes == 0) {
+      co_await forget_missing(id);
     } else {
       held_back_[id] = env_.clock.now() + kHoldBack;
     }
@@ -217,6 +233,9 @@ Task<Result<std::vector<bool>>> Compactor::find_kept(const Victim& victim) {
   const Sequence last_decision = writer_->last_decision();
   auto look = [index = index_, records = victim.records] { return look_up(*index, *records); };
   PREDA_CO_TRY(RecordStates states, co_await run_blocking(env_.blocking, std::move(look)));
+  // A truncated file stays until the scrub has reported its lost shards and they are repaired.
+  if (states.live_bytes < writer_->usage().get(victim.file.id).live_bytes)
+    co_return make_error(ErrorCode::Corruption, "the shard file lacks indexed records");
   for (const auto& [position, files] : states.dead_commit_files) {
     const RecordHeader& tombstone = (*victim.records)[position];
     const auto is_other_file = [&](ShardFileId id) {
@@ -314,7 +333,9 @@ Task<Result<void>> Compactor::switch_over(Round& round) {
   auto change = std::make_shared<Switch>();
   change->moved = std::move(round.moved);
   change->given_up = round.given_up;
-  for (const auto& output : outputs) change->outputs.push_back(output->id());
+  for (const Victim& victim : round.victims) change->victims.push_back(victim.file.id);
+  for (const auto& output : outputs)
+    change->outputs[output->id()] = row_of(output->size_bytes(), output->totals());
   auto write = [index = index_, change] { return switch_index(*index, *change); };
   const auto written = co_await run_blocking(env_.blocking, std::move(write));
   if (!written) {
@@ -335,7 +356,11 @@ Result<void> Compactor::switch_index(kv::KeyValueStore& index, Switch& change) {
   for (const auto& [key, moved] : change.moved) {
     PREDA_CHECK(move_entry(index, change, key, batch));
   }
-  for (const ShardFileId id : change.outputs) batch.erase(kStateFamily, output_mark(id));
+  for (const ShardFileId id : change.victims) erase_sealed_file(batch, id);
+  for (const auto& [id, file] : change.outputs) {
+    batch.erase(kStateFamily, output_mark(id));
+    put_sealed_file(batch, id, file);
+  }
   return index.write(batch);
 }
 

@@ -26,8 +26,9 @@ namespace predastore::shard {
 //    because nothing can refer to it;
 // 2. the output is written, sealed and synced, its name too;
 // 3. alone with the index (no group is decided meanwhile): every entry that still names an old
-//    place gets the new one, the old files are noted as holders of dead commit records, and the
-//    mark of step 1 goes, all in one batch; then the index is flushed;
+//    place gets the new one, the old files are noted as holders of dead commit records, the
+//    output replaces them in the file table, and the mark of step 1 goes, all in one batch; then
+//    the index is flushed;
 // 4. the old files are removed and the directory is synced;
 // 5. the removed files are struck from the notes of dead records.
 //
@@ -82,7 +83,8 @@ class Compactor {
   struct Switch {
     std::map<ShardKey, std::vector<Moved>> moved;
     std::set<ShardFileId> given_up;
-    std::vector<ShardFileId> outputs;
+    std::vector<ShardFileId> victims;
+    FileTable outputs;
     std::vector<std::pair<IndexEntry, IndexEntry>> changes;  // made: before, after
   };
 
@@ -91,6 +93,7 @@ class Compactor {
   double rate() const;  // bytes a second at this moment; 0: without a limit
   std::vector<ShardFileId> pick() const;
   Task<Result<Victim>> load(ShardFileId id);
+  Task<void> forget_missing(ShardFileId id);
   Task<Result<std::size_t>> compact(Round& round);
   Task<void> discard_outputs(Round& round);
   Task<Result<std::vector<bool>>> find_kept(const Victim& victim);

@@ -3,6 +3,7 @@
 #include <map>
 
 #include "shard/testing/crash_workload.h"
+#include "shard/testing/index_checks.h"
 
 namespace predastore::shard {
 namespace {
@@ -122,7 +123,8 @@ TEST(ShardCompaction, tombstones_go_when_nothing_older_is_left_and_not_before) {
   for (std::uint32_t i = 0; i < 40; ++i)
     ASSERT_TRUE(machine.run(put_one_of_size(machine, 1000, ++write_id, 30000)));
   while (compact_all(machine) > 0) machine.clock.advance(700s);  // what was held back, too
-  EXPECT_LE(machine.index.live.size(), 3 * 11U + 2);             // no notes of dead records pile up
+  // No notes of dead records pile up, and no rows of removed files.
+  EXPECT_LE(machine.index.live.size(), 3 * 11U + 2 + machine.disk.live_names.size());
   EXPECT_LT(machine.store->status().used_bytes,
             machine.store->status().live_bytes + 4 * kFileBytes);
 }
@@ -151,6 +153,7 @@ void cut_power_at(std::uint64_t operation, std::uint64_t seed, std::size_t& remo
   (void)machine.run(work(load, 3));
   compact_all(machine);
   ASSERT_TRUE(machine.close());
+  expect_table_matches_files(machine, std::to_string(operation));
   machine.index = {};
   ASSERT_TRUE(machine.open());
   check(load, operation);

@@ -8,6 +8,13 @@ namespace {
 
 constexpr std::uint8_t kEntryVersion = 1;
 constexpr std::size_t kExtentSizeBytes = 8 + 8 + 4 * 4;
+constexpr std::string_view kFileRowPrefix = "file/";
+
+std::string file_row_key(ShardFileId id) {
+  Encoder encoder;
+  encoder.raw(as_bytes(kFileRowPrefix)).be(id.value());
+  return std::move(encoder).take();
+}
 
 // Appends the CRC of what is there already.
 std::string seal(Encoder encoder) {
@@ -134,6 +141,48 @@ Result<std::optional<IndexState>> get_state(kv::KeyValueStore& index) {
   const Sequence last{decoder.le<std::uint64_t>()};
   if (!decoder.finished() || version != kEntryVersion) return std::optional<IndexState>{};
   return std::optional<IndexState>{IndexState{DriveId::from(drive), last}};
+}
+
+std::string encode_sealed_file(const SealedFile& file) {
+  Encoder encoder;
+  encoder.le(kEntryVersion).le(file.size_bytes);
+  encoder.le(file.last_sequence.value()).le(file.last_decision.value());
+  return seal(std::move(encoder));
+}
+
+Result<SealedFile> decode_sealed_file(std::string_view value) {
+  PREDA_TRY(const ByteSpan body, unseal(value));
+  Decoder decoder{body};
+  const auto version = decoder.le<std::uint8_t>();
+  SealedFile file;
+  file.size_bytes = decoder.le<std::uint64_t>();
+  file.last_sequence = Sequence{decoder.le<std::uint64_t>()};
+  file.last_decision = Sequence{decoder.le<std::uint64_t>()};
+  if (!decoder.finished() || version != kEntryVersion)
+    return make_error(ErrorCode::Corruption, "invalid file table row in the index");
+  return file;
+}
+
+void put_sealed_file(kv::Batch& batch, ShardFileId id, const SealedFile& file) {
+  batch.put(kStateFamily, file_row_key(id), encode_sealed_file(file));
+}
+
+void erase_sealed_file(kv::Batch& batch, ShardFileId id) {
+  batch.erase(kStateFamily, file_row_key(id));
+}
+
+Result<FileTable> get_file_table(kv::KeyValueStore& index) {
+  FileTable table;
+  const auto rows = index.iterate(kStateFamily);
+  for (rows->seek(kFileRowPrefix); rows->valid(); rows->next()) {
+    if (!rows->key().starts_with(kFileRowPrefix)) break;
+    Decoder decoder{as_bytes(rows->key().substr(kFileRowPrefix.size()))};
+    const ShardFileId id{decoder.be<std::uint64_t>()};
+    const auto file = decode_sealed_file(rows->value());
+    if (decoder.finished() && file) table.emplace_hint(table.end(), id, *file);
+  }
+  PREDA_CHECK(rows->status());
+  return table;
 }
 
 std::string encode_dead(const std::vector<ShardFileId>& files) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -11,6 +12,7 @@
 #include "model/ids.h"
 #include "segment/record.h"
 #include "shard/shard_service.h"
+#include "shard/store/shard_file.h"
 #include "shard/store/shard_store.h"
 
 namespace predastore::shard {
@@ -64,6 +66,25 @@ struct IndexState {
 void put_state(kv::Batch& batch, const IndexState& state);
 Result<std::optional<IndexState>> get_state(
     kv::KeyValueStore& index);  // none too when it cannot be read
+
+// A row of the file table: what startup would otherwise read from the trailer of a sealed file. It
+// is written only after the file is durable. The rows are in the state family, so that an older
+// release erases them whenever it rebuilds the index.
+struct SealedFile {
+  std::uint64_t size_bytes = 0;
+  Sequence last_sequence;
+  Sequence last_decision;
+  friend bool operator==(const SealedFile&, const SealedFile&) = default;
+};
+using FileTable = std::map<ShardFileId, SealedFile>;
+inline SealedFile row_of(std::uint64_t size_bytes, const Trailer& trailer) {
+  return {size_bytes, trailer.last_sequence, trailer.last_decision};
+}
+std::string encode_sealed_file(const SealedFile& file);
+Result<SealedFile> decode_sealed_file(std::string_view value);
+void put_sealed_file(kv::Batch& batch, ShardFileId id, const SealedFile& file);
+void erase_sealed_file(kv::Batch& batch, ShardFileId id);
+Result<FileTable> get_file_table(kv::KeyValueStore& index);  // without unreadable rows
 
 // What is stored of a shard's key, as far as later records are decided by it.
 struct HeldTry {

@@ -38,6 +38,8 @@ void try_values(const std::string& value) {
   }
   if (const auto dead = decode_dead(value); dead.has_value())
     PREDA_ASSERT(encode_dead(*dead) == value);
+  if (const auto file = decode_sealed_file(value); file.has_value())
+    PREDA_ASSERT(encode_sealed_file(*file) == value);
   OneValue store{value};
   if (const auto state = get_state(store); state.has_value() && state->has_value()) {
     kv::Batch batch;

@@ -335,9 +335,20 @@ Task<Result<void>> DriveWriter::seal_file() {
   used_bytes_ += bytes.size();
   counters_.written_bytes += bytes.size();
   usage_.set_size(open_->id, open_->end_bytes + bytes.size());
+  // Before compaction can select the file, because compaction erases the row.
+  co_await record_sealed_file(open_->end_bytes + bytes.size());
   usage_.seal(open_->id);
   open_.reset();
   co_return Result<void>{};
+}
+
+// An error is harmless: startup opens a file that has no row.
+Task<void> DriveWriter::record_sealed_file(std::uint64_t size_bytes) {
+  if (failed_) co_return;  // the index may lack decisions of this file
+  kv::Batch batch;
+  put_sealed_file(batch, open_->id, row_of(size_bytes, open_->footer.totals()));
+  auto write = [index = index_, batch = std::move(batch)] { return index->write(batch); };
+  (void)co_await run_blocking(env_.blocking, std::move(write));
 }
 
 // Nothing more is written to the file. What was acknowledged in it stays readable; what was not

@@ -136,6 +136,7 @@ class DriveWriter {
   Task<Result<void>> ensure_room();
   Task<Result<void>> begin_file();
   Task<Result<void>> seal_file();
+  Task<void> record_sealed_file(std::uint64_t size_bytes);
   Task<void> abandon_file();
   bool fits(std::uint64_t group_bytes, std::uint64_t group_records) const;
   MutableByteSpan group_memory(std::size_t size_bytes);

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "base/codec.h"
+#include "env/blocking.h"
 
 namespace predastore::shard {
 namespace {
@@ -82,6 +83,19 @@ class RecordScan {
 
 }  // namespace
 
+Task<Result<std::vector<ShardFileId>>> list_shard_files(Environment env, std::string directory) {
+  PREDA_CO_TRY(auto listed, co_await env.files.list(directory + "/shards"));
+  auto parse = [names = std::move(listed)]() -> Result<std::vector<ShardFileId>> {
+    std::vector<ShardFileId> ids;
+    for (const std::string& name : names) {
+      if (const auto id = parse_shard_file_name(name)) ids.push_back(*id);
+    }
+    std::ranges::sort(ids);
+    return ids;
+  };
+  co_return co_await run_blocking(env.blocking, std::move(parse));
+}
+
 std::string FileRecovery::path_of(ShardFileId id) const {
   return options_->directory + "/shards/" + shard_file_name(id);
 }
@@ -89,33 +103,6 @@ std::string FileRecovery::path_of(ShardFileId id) const {
 void FileRecovery::report(ShardFileId id, std::uint64_t offset_bytes, std::string detail) {
   damage_.push_back(
       {options_->drive, std::nullopt, WriteId{}, id, offset_bytes, std::move(detail)});
-}
-
-Task<Result<FoundFiles>> FileRecovery::run() {
-  const std::string directory = options_->directory + "/shards";
-  PREDA_CO_CHECK(co_await env_.files.create_directories(directory));
-  PREDA_CO_TRY(const auto names, co_await env_.files.list(directory));
-  FoundFiles found;
-  for (const std::string& name : names) {
-    const auto id = parse_shard_file_name(name);
-    if (!id) continue;
-    if (options_->should_stop && options_->should_stop())
-      co_return make_error(ErrorCode::Cancelled, "opening the drive was cancelled");
-    PREDA_CO_TRY(FoundFile file, co_await examine(*id));
-    if (file.size_bytes == 0) continue;
-    found.last_sequence = std::max(found.last_sequence, file.trailer.last_sequence);
-    found.last_decision = std::max(found.last_decision, file.trailer.last_decision);
-    found.used_bytes += file.size_bytes;
-    found.files.push_back(std::move(file));
-  }
-  // What was found in a directory that was never synced could be gone after the next crash, when
-  // its shards were long served.
-  PREDA_CO_CHECK(co_await env_.files.sync_directory(directory));
-  std::sort(found.files.begin(), found.files.end(), [](const FoundFile& a, const FoundFile& b) {
-    return std::pair{a.trailer.first_sequence, a.id} < std::pair{b.trailer.first_sequence, b.id};
-  });
-  found.damage = take_damage();
-  co_return found;
 }
 
 Task<Result<FoundFile>> FileRecovery::examine(ShardFileId id) {
@@ -128,8 +115,9 @@ Task<Result<FoundFile>> FileRecovery::examine(ShardFileId id) {
   }
   PREDA_CO_CHECK(co_await check_header(file, id));
   PREDA_CO_TRY(const auto trailer, co_await read_trailer(file, id, size_bytes));
-  if (trailer) co_return FoundFile{id, size_bytes, *trailer};
-  co_return co_await seal(id, std::move(file), size_bytes);
+  if (!trailer) co_return co_await seal(id, std::move(file), size_bytes);
+  PREDA_CO_CHECK(co_await file->sync());  // a process may have ended before it synced the footer
+  co_return FoundFile{id, size_bytes, *trailer};
 }
 
 // None: there is no good one. An error: one of a version that is not known.

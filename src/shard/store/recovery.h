@@ -20,13 +20,8 @@ struct FoundFile {
   bool has_trailer = true;  // a good one
 };
 
-struct FoundFiles {
-  std::vector<FoundFile> files;  // all sealed, by first sequence
-  Sequence last_sequence;
-  Sequence last_decision;
-  std::uint64_t used_bytes = 0;
-  std::vector<Damage> damage;
-};
+// The ids of the shard files in a drive's directory, sorted.
+Task<Result<std::vector<ShardFileId>>> list_shard_files(Environment env, std::string directory);
 
 // What a crash left of the shard files of one drive. Order of writes: a file without a good trailer
 // is scanned, a footer with what is good in it is written behind its end and synced, so that what
@@ -37,7 +32,8 @@ class FileRecovery {
   FileRecovery(Environment env, std::shared_ptr<const ShardStoreOptions> options,
                bool is_past_cache = false)
       : env_(env), options_(std::move(options)), is_past_cache_(is_past_cache) {}
-  Task<Result<FoundFiles>> run();
+  // Seals the file if necessary, and syncs it. An empty file is removed, and returned with size 0.
+  Task<Result<FoundFile>> examine(ShardFileId id);
   // One file that was sealed; nothing is written. What its frame has of damage is in take_damage().
   Task<Result<FoundFile>> find(ShardFileId id);
   // The headers of all good records of a file: from its index, or by a scan when that is damaged.
@@ -47,7 +43,6 @@ class FileRecovery {
   std::vector<Damage> take_damage() { return std::move(damage_); }
 
  private:
-  Task<Result<FoundFile>> examine(ShardFileId id);
   Task<Result<std::optional<Trailer>>> read_trailer(std::shared_ptr<File> file, ShardFileId id,
                                                     std::uint64_t size_bytes);
   Task<Result<void>> check_header(std::shared_ptr<File> file, ShardFileId id);

@@ -1,6 +1,7 @@
 // Power is cut at every single write, sync, creation and removal of a busy drive; blocks that were
 // not synced are kept or lost each by itself.
 #include "shard/testing/crash_workload.h"
+#include "shard/testing/index_checks.h"
 
 namespace predastore::shard {
 namespace {
@@ -34,6 +35,7 @@ void cut_power_at(std::uint64_t operation, std::uint64_t seed, std::size_t& ackn
   check(load, operation);
   (void)machine.run(work(load, 2));  // it goes on
   ASSERT_TRUE(machine.close());
+  expect_table_matches_files(machine, std::to_string(operation));
   if (operation % 3 == 0) machine.index = {};
   ASSERT_TRUE(machine.open());
   check(load, operation);

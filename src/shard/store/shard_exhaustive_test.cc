@@ -1,5 +1,6 @@
 // Every sequence of up to three operations, cut off at every file operation in every way, and with
 // every file operation failing in turn.
+#include "shard/testing/index_checks.h"
 #include "shard/testing/operation_sequences.h"
 
 namespace predastore::shard {
@@ -28,6 +29,7 @@ class ShardExhaustive : public ::testing::Test {
     ASSERT_TRUE(compacted) << where << ": " << compacted.error().to_string();
     run.check(where + ", compacted");
     ASSERT_TRUE(run.machine.close()) << where;
+    expect_table_matches_files(run.machine, where);
     run.machine.index = {};
     ASSERT_TRUE(run.reopen()) << where;
     run.check(where + ", rebuilt");

@@ -9,12 +9,10 @@
 #include "segment/checksum.h"
 #include "shard/checks/scrubber.h"
 #include "shard/compaction/compactor.h"
-#include "shard/index/index_replay.h"
-#include "shard/index/rebuild_log.h"
 #include "shard/index/shard_index.h"
 #include "shard/store/checked_piece.h"
+#include "shard/store/drive_loader.h"
 #include "shard/store/drive_writer.h"
-#include "shard/store/recovery.h"
 
 namespace predastore::shard {
 namespace {
@@ -103,6 +101,24 @@ Task<Result<std::unique_ptr<ShardStore>>> ShardStore::open(Environment env,
   co_return std::move(store);
 }
 
+// The lock comes first: recovery writes to files that another process may have open.
+Task<Result<void>> ShardStore::recover() {
+  if (!options_->is_locked) {
+    PREDA_CO_CHECK(co_await env_.files.create_directories(options_->directory));
+    PREDA_CO_TRY(lock_, co_await env_.files.lock(options_->directory));
+  }
+  DriveLoader loader{env_, options_, [this](const Damage& damage) { report(damage); }};
+  PREDA_CO_TRY(LoadedDrive loaded, co_await loader.run());
+  index_ = std::move(loaded.index);
+  rebuilt_ = loaded.rebuilt;
+  auto writer = std::make_shared<DriveWriter>(env_, options_, index_, std::move(loaded.start));
+  PREDA_CO_CHECK(co_await writer->refresh_capacity());
+  writer_ = std::move(writer);
+  tasks_.spawn(writer_->run());
+  start_upkeep();
+  co_return Result<void>{};
+}
+
 void ShardStore::start_upkeep() {
   Compactor::Hooks hooks;
   hooks.report = [this](const Damage& damage) { report(damage); };
@@ -153,7 +169,7 @@ Task<Result<void>> ShardStore::close() {
   compactor_.reset();
   scrubber_.reset();
   writer_->release_index();
-  auto flushed = co_await let_go_of_index();
+  auto flushed = co_await close_index(env_, std::move(index_));
   lock_.reset();
   co_return finished ? std::move(flushed) : std::move(finished);
 }
@@ -166,7 +182,7 @@ void ShardStore::report(const Damage& damage) {
 DriveStatus ShardStore::status() const {
   DriveStatus status;
   writer_->fill(status);
-  status.was_rebuilt = was_rebuilt_;
+  status.was_rebuilt = rebuilt_.files_total > 0;
   status.rebuilt_file_count = rebuilt_.files_done;
   status.rebuilt_record_count = rebuilt_.record_count;
   status.damage_count = damage_count_;

@@ -21,11 +21,8 @@ namespace predastore::shard {
 
 class Compactor;
 class DriveWriter;
-class FileRecovery;
 class Scrubber;
 struct ScrubReport;
-class FileUsage;
-struct FoundFiles;
 struct Extent;
 struct IndexEntry;
 
@@ -75,7 +72,8 @@ struct ShardStoreOptions {
   std::uint64_t shard_window_bytes = 2 * 1024 * 1024;   // queued segments of one shard
   std::uint64_t read_budget_bytes =
       32 * 1024 * 1024;  // reads under way, remote ones until their answer is handed over
-  std::size_t open_files_max = 128;  // for reading
+  std::size_t open_files_max = 128;       // for reading
+  std::size_t newest_files_checked = 32;  // opened at startup although the file table lists them
   bool run_compaction = true;
   Duration compaction_interval = 5s;                      // between looks when there was nothing
   double compaction_garbage_share = 0.25;                 // of the drive, from which it copies
@@ -182,12 +180,6 @@ class ShardStore final : public LocalShards {
  private:
   ShardStore(Environment env, std::shared_ptr<const ShardStoreOptions> options);
   Task<Result<void>> recover();
-  Task<Result<void>> rebuild_index(FileRecovery& recovery, const FoundFiles& found);
-  Task<Result<std::unique_ptr<kv::KeyValueStore>>> open_index(bool afresh);
-  Task<Result<void>> begin_index_anew();
-  Task<Result<void>> let_go_of_index();
-  Task<Result<bool>> index_is_current(std::uint64_t highest_decision);
-  Task<Result<FileUsage>> count_usage(const FoundFiles& found);
   Task<Result<IndexEntry>> find(ShardKey key);
   Task<Result<std::shared_ptr<File>>> file_for_reading(ShardFileId file_id);
   // How the bytes of a read are checked, and on which loop they are read.
@@ -219,7 +211,6 @@ class ShardStore final : public LocalShards {
   Signal idle_;
   std::size_t in_flight_ = 0;
   bool closed_ = false;
-  bool was_rebuilt_ = false;
   RebuildProgress rebuilt_;
   std::uint64_t damage_count_ = 0;
   Instant used_at_{};

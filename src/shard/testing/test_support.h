@@ -112,6 +112,7 @@ struct TestMachine {
     options.run_compaction = false;  // tests call compact_once()
     options.compaction_bytes_per_second = 0;
     options.run_scrub = false;
+    options.newest_files_checked = 0;  // so that even a few files exercise the file table
     options.open_index = [this](kv::RocksOptions) -> Result<std::unique_ptr<kv::KeyValueStore>> {
       return std::unique_ptr<kv::KeyValueStore>{std::make_unique<TestKeyValueStore>(index)};
     };

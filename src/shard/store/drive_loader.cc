@@ -1,0 +1,281 @@
+#include "shard/store/drive_loader.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "env/blocking.h"
+#include "shard/compaction/compactor.h"
+#include "shard/index/index_replay.h"
+#include "shard/index/rebuild_log.h"
+#include "telemetry/log.h"
+
+namespace predastore::shard {
+namespace {
+
+constexpr std::size_t kRowsPerBatch = 1000;
+
+struct StoredIndex {
+  std::optional<Sequence> mark;
+  FileTable files;
+};
+
+// Without a mark of this drive, nothing else in the index is trusted.
+Result<StoredIndex> read_stored(kv::KeyValueStore& index, const DriveId& drive) {
+  StoredIndex stored;
+  PREDA_TRY(const auto state, get_state(index));
+  if (!state || state->drive != drive) return stored;
+  stored.mark = state->last_decision;
+  PREDA_TRY(stored.files, get_file_table(index));
+  return stored;
+}
+
+std::set<ShardFileId> newest_files(const FileTable& files, std::size_t count) {
+  std::set<std::pair<Sequence, ShardFileId>> newest;
+  for (const auto& [id, file] : files) {
+    newest.emplace(file.last_decision, id);
+    if (newest.size() > count) newest.erase(newest.begin());
+  }
+  std::set<ShardFileId> ids;
+  for (const auto& [sequence, id] : newest) ids.insert(id);
+  return ids;
+}
+
+// None: the index refers to a file that does not exist.
+Result<std::optional<FileUsage>> add_live_bytes(kv::KeyValueStore& index, FileUsage usage) {
+  const auto is_present = [&usage](const Extent& extent) { return usage.contains(extent.file_id); };
+  const auto entries = index.iterate(kShardFamily);
+  for (entries->seek({}); entries->valid(); entries->next()) {
+    const auto entry = decode_entry(entries->value());
+    if (!entry) continue;  // a damaged entry is reported when it is read
+    if (!usage.contains(entry->commit_file_id) || !std::ranges::all_of(entry->extents, is_present))
+      return std::optional<FileUsage>{};
+    usage.add(*entry);
+  }
+  PREDA_CHECK(entries->status());
+  return std::optional<FileUsage>{std::move(usage)};
+}
+
+bool is_empty(kv::KeyValueStore& index) {
+  for (const kv::Family family : {kShardFamily, kStateFamily, kDeadFamily, kReplayFamily}) {
+    const auto entries = index.iterate(family);
+    entries->seek({});
+    if (entries->valid() || !entries->status()) return false;
+  }
+  return true;
+}
+
+}  // namespace
+
+DriveLoader::DriveLoader(Environment env, std::shared_ptr<const ShardStoreOptions> options,
+                         std::function<void(const Damage&)> report)
+    : env_(env),
+      options_(std::move(options)),
+      report_(std::move(report)),
+      recovery_(env, options_) {}
+
+Task<Result<LoadedDrive>> DriveLoader::run() {
+  const auto read = co_await read_index();
+  if (!read && read.error().code != ErrorCode::Corruption) co_return read.error();
+  PREDA_CO_CHECK(co_await find_files());
+  const auto is_kept = co_await keep_index();
+  if (!is_kept && is_kept.error().code != ErrorCode::Corruption) co_return is_kept.error();
+  if (!is_kept || !*is_kept) {
+    PREDA_CO_CHECK(co_await rebuild_index());
+  }
+  // A drive on a full file system must still open, and an outdated table is harmless.
+  const auto updated = co_await update_table();
+  if (!updated)
+    telemetry::log_warn(
+        "failed to update the file table of a drive",
+        {{"directory", options_->directory}, {"error", updated.error().to_string()}});
+  for (const auto& [id, file] : files_) {
+    loaded_.start.used_bytes += file.size_bytes;
+    loaded_.start.usage.seal(id);
+  }
+  co_return std::move(loaded_);
+}
+
+Task<Result<void>> DriveLoader::read_index() {
+  PREDA_CO_CHECK(co_await open_index(options_->discard_index));
+  if (options_->discard_index) co_return Result<void>{};
+  auto read = [index = loaded_.index, drive = options_->drive] {
+    return read_stored(*index, drive);
+  };
+  PREDA_CO_TRY(StoredIndex stored, co_await run_blocking(env_.blocking, std::move(read)));
+  mark_ = stored.mark;
+  files_ = std::move(stored.files);
+  co_return Result<void>{};
+}
+
+// ---- files
+
+Task<Result<void>> DriveLoader::find_files() {
+  PREDA_CO_CHECK(co_await env_.files.create_directories(options_->directory + "/shards"));
+  PREDA_CO_TRY(std::vector<ShardFileId> ids, co_await list_shard_files(env_, options_->directory));
+  for (const auto& [id, file] : files_) {
+    if (!std::ranges::binary_search(ids, id)) changed_rows_.insert(id);
+  }
+  for (const ShardFileId id : changed_rows_) files_.erase(id);
+  // The newest files reveal a drive that has lost its last writes, or a later format.
+  const std::set<ShardFileId> checked = newest_files(files_, options_->newest_files_checked);
+  std::erase_if(ids, [&](ShardFileId id) { return files_.contains(id) && !checked.contains(id); });
+  co_return co_await examine(std::move(ids));
+}
+
+Task<Result<void>> DriveLoader::examine(std::vector<ShardFileId> ids) {
+  for (const ShardFileId id : ids) {
+    PREDA_CO_CHECK(check_stop());
+    PREDA_CO_TRY(const FoundFile found, co_await recovery_.examine(id));
+    const SealedFile row = row_of(found.size_bytes, found.trailer);
+    if (found.size_bytes == 0) {
+      if (files_.erase(id) > 0) changed_rows_.insert(id);
+      continue;
+    }
+    if (std::exchange(files_[id], row) != row) changed_rows_.insert(id);
+    examined_[id] = found;
+  }
+  report_all(recovery_.take_damage());
+  DriveWriter::Start& start = loaded_.start;
+  start.last_sequence = start.last_decision = Sequence{};
+  for (const auto& [id, file] : files_) {
+    start.last_sequence = std::max(start.last_sequence, file.last_sequence);
+    start.last_decision = std::max(start.last_decision, file.last_decision);
+  }
+  // A file whose name was never synced could vanish in the next crash, after it has served reads.
+  co_return co_await env_.files.sync_directory(options_->directory + "/shards");
+}
+
+Task<Result<void>> DriveLoader::update_table() {
+  if (changed_rows_.empty()) co_return Result<void>{};
+  for (auto next = changed_rows_.begin(); next != changed_rows_.end();) {
+    kv::Batch batch;
+    for (; next != changed_rows_.end() && batch.operations().size() < kRowsPerBatch; ++next) {
+      const auto file = files_.find(*next);
+      if (file == files_.end()) {
+        erase_sealed_file(batch, *next);
+      } else {
+        put_sealed_file(batch, *next, file->second);
+      }
+    }
+    auto write = [index = loaded_.index, batch = std::move(batch)] { return index->write(batch); };
+    PREDA_CO_CHECK(co_await run_blocking(env_.blocking, std::move(write)));
+  }
+  auto flush = [index = loaded_.index] { return index->flush(); };
+  co_return co_await run_blocking(env_.blocking, std::move(flush));
+}
+
+// ---- the index
+
+// False or Corruption: it must be rebuilt.
+Task<Result<bool>> DriveLoader::keep_index() {
+  if (mark_ != loaded_.start.last_decision) co_return false;
+  PREDA_CO_TRY(const bool is_complete, co_await count_usage());
+  if (!is_complete) co_return false;
+  PREDA_CO_TRY(const auto removed,
+               co_await Compactor::remove_leftovers(env_, options_, loaded_.index));
+  for (const ShardFileId id : removed) {
+    files_.erase(id);
+    loaded_.start.usage.forget(id);
+  }
+  co_return true;
+}
+
+Task<Result<void>> DriveLoader::rebuild_index() {
+  std::vector<ShardFileId> unopened;
+  for (const auto& [id, file] : files_) {
+    if (!examined_.contains(id)) unopened.push_back(id);
+  }
+  if (!unopened.empty()) {
+    PREDA_CO_CHECK(co_await examine(std::move(unopened)));
+  }
+  PREDA_CO_CHECK(co_await discard_index());
+  changed_rows_.clear();
+  auto replay = std::make_shared<IndexReplay>(*loaded_.index, options_->drive);
+  auto clear = [replay, index = loaded_.index] { return replay->clear(); };
+  PREDA_CO_CHECK(co_await run_blocking(env_.blocking, std::move(clear)));
+  RebuildLog log{env_.clock, *options_, examined_.size()};
+  for (const auto& examined : examined_) {
+    PREDA_CO_CHECK(check_stop());
+    PREDA_CO_TRY(auto records, co_await recovery_.load(examined.second));
+    const std::size_t count = records.size();
+    auto add = [replay, index = loaded_.index, records = std::move(records)] {
+      return replay->add(records);
+    };
+    PREDA_CO_CHECK(co_await run_blocking(env_.blocking, std::move(add)));
+    changed_rows_.insert(examined.first);
+    log.file_done(count);
+  }
+  auto finish = [replay, index = loaded_.index, last = loaded_.start.last_decision] {
+    return replay->finish(last);
+  };
+  PREDA_CO_CHECK(co_await run_blocking(env_.blocking, std::move(finish)));
+  loaded_.rebuilt = log.progress();
+  report_all(replay->take_damage());
+  report_all(recovery_.take_damage());
+  PREDA_CO_TRY(const bool is_complete, co_await count_usage());
+  if (is_complete) co_return Result<void>{};
+  co_return make_error(ErrorCode::Corruption, "the rebuilt index of " + options_->directory +
+                                                  " refers to a missing shard file");
+}
+
+// False: the index refers to a file that does not exist.
+Task<Result<bool>> DriveLoader::count_usage() {
+  FileUsage sizes;
+  for (const auto& [id, file] : files_) sizes.set_size(id, file.size_bytes);
+  auto count = [index = loaded_.index, sizes = std::move(sizes)]() mutable {
+    return add_live_bytes(*index, std::move(sizes));
+  };
+  PREDA_CO_TRY(auto usage, co_await run_blocking(env_.blocking, std::move(count)));
+  if (!usage) co_return false;
+  loaded_.start.usage = *std::move(usage);
+  co_return true;
+}
+
+// Deleting the directory is faster than erasing every key, and leaves no deletion marks.
+Task<Result<void>> DriveLoader::discard_index() {
+  if (loaded_.index != nullptr) {
+    auto check = [index = loaded_.index]() -> Result<bool> { return is_empty(*index); };
+    const auto is_new = co_await run_blocking(env_.blocking, std::move(check));
+    if (is_new && *is_new) co_return Result<void>{};
+    (void)co_await close_index(env_, std::move(loaded_.index));
+  }
+  co_return co_await open_index(true);
+}
+
+Task<Result<void>> DriveLoader::open_index(bool is_discarded) {
+  const std::string path = options_->directory + "/kv";
+  if (is_discarded) {
+    PREDA_CO_CHECK(co_await env_.files.remove_tree(path));
+  }
+  kv::RocksOptions rocks;
+  rocks.path = path;
+  rocks.families = {"shards", "state", "dead", "replay"};
+  rocks.write_buffer_bytes = 8u << 20;  // every drive has an index
+  rocks.use_wal = true;                 // unsynced: it survives the process, but not a power cut
+  rocks.monitor = options_->monitor;
+  auto open = [options = options_, rocks = std::move(rocks)] { return options->open_index(rocks); };
+  PREDA_CO_TRY(auto opened, co_await run_blocking(env_.blocking, std::move(open)));
+  loaded_.index = std::move(opened);
+  co_return Result<void>{};
+}
+
+Result<void> DriveLoader::check_stop() const {
+  if (options_->should_stop && options_->should_stop())
+    return make_error(ErrorCode::Cancelled, "opening the drive was cancelled");
+  return {};
+}
+
+void DriveLoader::report_all(const std::vector<Damage>& damage) const {
+  for (const Damage& found : damage) report_(found);
+}
+
+Task<Result<void>> close_index(Environment env, std::shared_ptr<kv::KeyValueStore> index) {
+  auto close = [index = std::move(index)]() mutable {
+    auto flushed = index->flush();
+    index.reset();
+    return flushed;
+  };
+  co_return co_await run_blocking(env.blocking, std::move(close));
+}
+
+}  // namespace predastore::shard
