@@ -37,6 +37,8 @@ struct Drive {
     options.reserve_bytes = 1024 * 1024;
     options.shard_file_size_bytes = 256 * 1024 << random.below(3);
     options.newest_files_checked = seed % 3;
+    options.files_per_index_flush = 1 + seed % 7;
+    options.compaction_interval = 10ms;
     options.open_index = [this](kv::RocksOptions index) { return open_sim_store(disk, index); };
     // EIO and failed syncs; bits and places of writes are right here.
     if (random.below(2) == 0) disk.faults.write_error = 0.01;
@@ -58,6 +60,8 @@ struct Drive {
         << "seed " << seed << ": " << (opened ? opened->error().to_string() : "never opened");
     if (!opened || !*opened) return false;
     store = std::move(**opened);
+    if (store->status().was_rebuilt) ++rebuild_count;
+    if (store->status().replayed_file_count > 0) ++replay_count;
     return true;
   }
   // The process works on, on a disk that does nothing any more, until all of it has ended.
@@ -80,6 +84,8 @@ struct Drive {
   std::map<std::uint32_t, std::vector<std::optional<std::uint64_t>>> allowed;
   std::uint64_t last_write_id = 0;
   std::uint64_t acknowledged = 0;
+  std::uint64_t rebuild_count = 0;
+  std::uint64_t replay_count = 0;
 };
 
 std::uint64_t size_of(std::uint64_t write_id) { return 1 + write_id * 7919 % 200'000; }
@@ -161,7 +167,7 @@ void check(Drive& drive) {
   }
 }
 
-void run_seed(std::uint64_t seed) {
+void run_seed(std::uint64_t seed, std::uint64_t& replay_count) {
   Drive drive(seed);
   for (int round = 0; round < 4; ++round) {
     ASSERT_TRUE(drive.start());
@@ -184,6 +190,8 @@ void run_seed(std::uint64_t seed) {
   }
   ASSERT_TRUE(drive.start());
   check(drive);
+  EXPECT_EQ(drive.rebuild_count, 0U) << "seed " << seed;
+  replay_count += drive.replay_count;
 }
 
 // PREDASTORE_SEEDS=N runs more than the sample.
@@ -193,10 +201,12 @@ std::uint64_t seeds_to_run(std::uint64_t sample) {
 }
 
 TEST(SimulatedShardStore, acknowledged_shards_survive_crashes_and_disk_errors) {
+  std::uint64_t replay_count = 0;
   for (std::uint64_t seed = 1; seed <= seeds_to_run(60); ++seed) {
-    run_seed(seed);
+    run_seed(seed, replay_count);
     if (HasFatalFailure()) return;
   }
+  EXPECT_GT(replay_count, seeds_to_run(60) / 2);
 }
 
 }  // namespace

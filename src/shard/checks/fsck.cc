@@ -180,8 +180,7 @@ class DriveCheck {
     if (options_.repair_index) co_return write_index(index);
     PREDA_CO_TRY(const auto state, get_state(index));
     if (!state || *state != IndexState{drive_options_->drive, last_decision_}) {
-      report_.notes.push_back(
-          "kv: the index is behind the shard files; it is rebuilt at the next start");
+      report_.notes.push_back("kv: the index is behind the shard files; the next start updates it");
       co_return Result<void>{};
     }
     PREDA_CO_CHECK(compare_table(index));

@@ -90,9 +90,9 @@ Task<Result<void>> CompactionOutput::finish() {
   co_return Result<void>{};
 }
 
-Task<void> CompactionOutput::discard() {
+Task<Result<void>> CompactionOutput::discard() {
   file_.reset();
-  (void)co_await env_.files.remove(path_);
+  co_return co_await env_.files.remove(path_);
 }
 
 }  // namespace predastore::shard

@@ -28,7 +28,7 @@ class CompactionOutput {
   Task<Result<segment::RecordHeader>> add(segment::RecordHeader header, Buffer payload);
   // The footer, and everything is durable.
   Task<Result<void>> finish();
-  Task<void> discard();
+  Task<Result<void>> discard();
 
  private:
   Task<Result<void>> write_out();

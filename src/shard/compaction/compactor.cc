@@ -106,13 +106,17 @@ Task<Result<std::size_t>> Compactor::run_once() {
   co_return removed;
 }
 
+// A mark stays until its file is durably removed: the index does not list the commits copied there.
 Task<void> Compactor::discard_outputs(Round& round) {
   if (round.outputs.empty()) co_return;
   kv::Batch batch;
   for (auto& output : round.outputs) {
-    co_await output->discard();
-    batch.erase(kStateFamily, output_mark(output->id()));
+    const auto removed = co_await output->discard();
+    if (removed || removed.error().code == ErrorCode::NotFound)
+      batch.erase(kStateFamily, output_mark(output->id()));
   }
+  const auto synced = co_await env_.files.sync_directory(options_->directory + "/shards");
+  if (!synced) co_return;
   auto strike = [index = index_, batch = std::move(batch)] { return index->write(batch); };
   (void)co_await run_blocking(env_.blocking, std::move(strike));  // else at the next open
 }
@@ -486,21 +490,23 @@ Task<Result<void>> Compactor::strike_out(std::vector<Victim> victims) {
   co_return co_await run_blocking(env_.blocking, std::move(strike));
 }
 
+Result<std::vector<ShardFileId>> Compactor::find_leftovers(kv::KeyValueStore& index) {
+  std::vector<ShardFileId> outputs;
+  const auto marks = index.iterate(kStateFamily);
+  for (marks->seek(kOutputPrefix); marks->valid(); marks->next()) {
+    if (!marks->key().starts_with(kOutputPrefix)) break;
+    Decoder decoder{as_bytes(marks->key().substr(kOutputPrefix.size()))};
+    const ShardFileId id{decoder.be<std::uint64_t>()};
+    if (decoder.finished()) outputs.push_back(id);
+  }
+  PREDA_CHECK(marks->status());
+  return outputs;
+}
+
 Task<Result<std::vector<ShardFileId>>> Compactor::remove_leftovers(
     Environment env, std::shared_ptr<const ShardStoreOptions> options,
     std::shared_ptr<kv::KeyValueStore> index) {
-  auto look = [index]() -> Result<std::vector<ShardFileId>> {
-    std::vector<ShardFileId> outputs;
-    const auto marks = index->iterate(kStateFamily);
-    for (marks->seek(kOutputPrefix); marks->valid(); marks->next()) {
-      if (!marks->key().starts_with(kOutputPrefix)) break;
-      Decoder decoder{as_bytes(marks->key().substr(kOutputPrefix.size()))};
-      const ShardFileId id{decoder.be<std::uint64_t>()};
-      if (decoder.finished()) outputs.push_back(id);
-    }
-    PREDA_CHECK(marks->status());
-    return outputs;
-  };
+  auto look = [index] { return find_leftovers(*index); };
   PREDA_CO_TRY(const std::vector<ShardFileId> outputs,
                co_await run_blocking(env.blocking, std::move(look)));
   if (outputs.empty()) co_return outputs;

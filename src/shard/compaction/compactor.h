@@ -56,6 +56,8 @@ class Compactor {
   // One round when there is enough to gain; how many files it removed.
   Task<Result<std::size_t>> run_once();
 
+  // Blocks. The outputs of a round that was interrupted.
+  static Result<std::vector<ShardFileId>> find_leftovers(kv::KeyValueStore& index);
   // At open, before anything else is written: removes outputs of a round that was cut off.
   // Only with an index that is current: an older one could name what has become of use since.
   static Task<Result<std::vector<ShardFileId>>> remove_leftovers(

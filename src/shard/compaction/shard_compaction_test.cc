@@ -147,6 +147,7 @@ void cut_power_at(std::uint64_t operation, std::uint64_t seed, std::size_t& remo
   if (seed % 2 == 1) machine.lose_power();
   if (seed % 3 == 0) machine.index = {};
   ASSERT_TRUE(machine.open()) << operation;
+  if (seed % 3 != 0) expect_recovered_without_rebuild(machine, std::to_string(operation));
   check(load, operation);
   compact_all(machine);
   check(load, operation);

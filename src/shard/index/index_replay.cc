@@ -51,6 +51,11 @@ Result<void> IndexReplay::clear() {
   return {};
 }
 
+Result<void> IndexReplay::resume(Sequence mark) {
+  mark_ = mark;
+  return erase_all(index_, kReplayFamily);
+}
+
 Result<void> IndexReplay::add(const std::vector<RecordHeader>& records) {
   kv::Batch batch;
   for (const RecordHeader& record : records) {
@@ -87,6 +92,20 @@ Result<void> IndexReplay::finish(Sequence last_decision) {
   return index_.flush();
 }
 
+Result<IndexReplay::KeyState> IndexReplay::stored_state(const std::string& key) const {
+  KeyState state;
+  if (!mark_) return state;
+  PREDA_TRY(const auto entry, index_.get(kShardFamily, key));
+  if (entry) {
+    PREDA_TRY(state.held, decode_entry(*entry));
+  }
+  PREDA_TRY(const auto dead, index_.get(kDeadFamily, key));
+  if (dead) {
+    PREDA_TRY(state.dead, decode_dead(*dead));
+  }
+  return state;
+}
+
 // All records of one shard.
 Result<void> IndexReplay::decide(const Records& records, kv::Batch& batch) {
   std::vector<const RecordHeader*> decisions;
@@ -96,9 +115,36 @@ Result<void> IndexReplay::decide(const Records& records, kv::Batch& batch) {
   if (decisions.empty()) return {};
   std::ranges::stable_sort(decisions, {}, [](const RecordHeader* r) { return r->sequence; });
 
-  std::optional<IndexEntry> held;
+  const std::string key = encode_shard_key(decisions.front()->key);
+  PREDA_TRY(KeyState state, stored_state(key));
+  const std::optional<IndexEntry> held = apply(state.held, decisions, records);
+  const auto note_commit = [&](Sequence sequence, ShardFileId file_id) {
+    const bool is_live = held && held->sequence == sequence && held->commit_file_id == file_id;
+    if (!is_live && std::ranges::find(state.dead, file_id) == state.dead.end())
+      state.dead.push_back(file_id);
+  };
+  if (state.held) note_commit(state.held->sequence, state.held->commit_file_id);
+  for (const RecordHeader* decision : decisions) {
+    if (decision->kind == RecordKind::commit) note_commit(decision->sequence, decision->file_id);
+  }
+  if (held) {
+    batch.put(kShardFamily, key, encode_entry(*held));
+  } else if (state.held) {
+    batch.erase(kShardFamily, key);
+  }
+  if (!state.dead.empty()) batch.put(kDeadFamily, key, encode_dead(state.dead));
+  return {};
+}
+
+// The entry that results from `held` and the decisions that the index lacks.
+std::optional<IndexEntry> IndexReplay::apply(std::optional<IndexEntry> held,
+                                             const std::vector<const RecordHeader*>& decisions,
+                                             const Records& records) {
+  // An interrupted replay may have stored an entry beyond the mark.
+  const Sequence applied = std::max(mark_.value_or(Sequence{}), held ? held->sequence : Sequence{});
   const RecordHeader* broken = nullptr;  // the commit that would be held if it were whole
   for (const RecordHeader* decision : decisions) {
+    if (mark_ && decision->sequence <= applied) continue;
     const std::optional<Generation> generation =
         held ? std::optional{held->stamp.generation} : std::nullopt;
     if (decision->kind == RecordKind::tombstone) {
@@ -121,18 +167,7 @@ Result<void> IndexReplay::decide(const Records& records, kv::Batch& batch) {
     damage_.push_back({drive_, broken->key, broken->write_id, broken->file_id,
                        broken->own_offset_bytes, "segments of a committed shard are missing"});
   }
-  const std::string key = encode_shard_key(decisions.front()->key);
-  std::vector<ShardFileId> dead;
-  for (const RecordHeader* decision : decisions) {
-    if (decision->kind != RecordKind::commit) continue;
-    const bool is_live =
-        held && held->sequence == decision->sequence && held->commit_file_id == decision->file_id;
-    if (!is_live && std::ranges::find(dead, decision->file_id) == dead.end())
-      dead.push_back(decision->file_id);
-  }
-  if (held) batch.put(kShardFamily, key, encode_entry(*held));
-  if (!dead.empty()) batch.put(kDeadFamily, key, encode_dead(dead));
-  return {};
+  return held;
 }
 
 // None: segments are missing or are not those that were committed.

@@ -19,6 +19,9 @@ class IndexReplay {
  public:
   IndexReplay(kv::KeyValueStore& index, DriveId drive) : index_(index), drive_(drive) {}
   Result<void> clear();  // nothing to do in a store that was just made
+  // Instead of clear(): keeps the index, which has all decisions up to `mark`, and applies only
+  // later ones. Repeating an interrupted replay gives the same index.
+  Result<void> resume(Sequence mark);
   Result<void> add(const std::vector<segment::RecordHeader>& records);
   // Decides, and writes the mark, without which the index counts as lost, last of all.
   Result<void> finish(Sequence last_decision);
@@ -26,12 +29,21 @@ class IndexReplay {
 
  private:
   using Records = std::vector<segment::RecordHeader>;
+  struct KeyState {
+    std::optional<IndexEntry> held;
+    std::vector<ShardFileId> dead;
+  };
+  Result<KeyState> stored_state(const std::string& key) const;
   Result<void> decide(const Records& records, kv::Batch& batch);
+  std::optional<IndexEntry> apply(std::optional<IndexEntry> held,
+                                  const std::vector<const segment::RecordHeader*>& decisions,
+                                  const Records& records);
   std::optional<IndexEntry> entry_of(const segment::RecordHeader& commit,
                                      const Records& records) const;
 
   kv::KeyValueStore& index_;
   DriveId drive_;
+  std::optional<Sequence> mark_;  // set by resume()
   std::vector<Damage> damage_;
 };
 

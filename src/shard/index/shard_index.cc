@@ -9,6 +9,7 @@ namespace {
 constexpr std::uint8_t kEntryVersion = 1;
 constexpr std::size_t kExtentSizeBytes = 8 + 8 + 4 * 4;
 constexpr std::string_view kFileRowPrefix = "file/";
+constexpr std::string_view kOpenShardFilesKey = "open";
 
 std::string file_row_key(ShardFileId id) {
   Encoder encoder;
@@ -183,6 +184,18 @@ Result<FileTable> get_file_table(kv::KeyValueStore& index) {
   }
   PREDA_CHECK(rows->status());
   return table;
+}
+
+void put_open_shard_files(kv::Batch& batch, const std::set<ShardFileId>& files) {
+  if (files.empty()) return batch.erase(kStateFamily, std::string{kOpenShardFilesKey});
+  const std::vector<ShardFileId> list(files.begin(), files.end());
+  batch.put(kStateFamily, std::string{kOpenShardFilesKey}, encode_dead(list));  // the same format
+}
+
+Result<std::vector<ShardFileId>> get_open_shard_files(kv::KeyValueStore& index) {
+  PREDA_TRY(const auto value, index.get(kStateFamily, kOpenShardFilesKey));
+  if (!value) return std::vector<ShardFileId>{};
+  return decode_dead(*value);
 }
 
 std::string encode_dead(const std::vector<ShardFileId>& files) {

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -85,6 +86,10 @@ Result<SealedFile> decode_sealed_file(std::string_view value);
 void put_sealed_file(kv::Batch& batch, ShardFileId id, const SealedFile& file);
 void erase_sealed_file(kv::Batch& batch, ShardFileId id);
 Result<FileTable> get_file_table(kv::KeyValueStore& index);  // without unreadable rows
+
+// The files with segments of the shards that were still being written when a file was last sealed.
+void put_open_shard_files(kv::Batch& batch, const std::set<ShardFileId>& files);
+Result<std::vector<ShardFileId>> get_open_shard_files(kv::KeyValueStore& index);
 
 // What is stored of a shard's key, as far as later records are decided by it.
 struct HeldTry {

@@ -342,13 +342,18 @@ Task<Result<void>> DriveWriter::seal_file() {
   co_return Result<void>{};
 }
 
-// An error is harmless: startup opens a file that has no row.
+// The row and the list are one batch, after all batches of the file's groups. So in any prefix of
+// the index's batches, a later commit has its segments in listed files or in files without a row.
+// An error is harmless: the file then has no row.
 Task<void> DriveWriter::record_sealed_file(std::uint64_t size_bytes) {
   if (failed_) co_return;  // the index may lack decisions of this file
   kv::Batch batch;
   put_sealed_file(batch, open_->id, row_of(size_bytes, open_->footer.totals()));
+  put_open_shard_files(batch, files_of_open_shards());
   auto write = [index = index_, batch = std::move(batch)] { return index->write(batch); };
   (void)co_await run_blocking(env_.blocking, std::move(write));
+  ++unflushed_file_count_;
+  file_sealed_.notify_all();
 }
 
 // Nothing more is written to the file. What was acknowledged in it stays readable; what was not

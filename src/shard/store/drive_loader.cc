@@ -13,6 +13,8 @@ namespace predastore::shard {
 namespace {
 
 constexpr std::size_t kRowsPerBatch = 1000;
+// The node waits for a replay, but serves during a rebuild. A longer tail follows an older release.
+constexpr std::size_t kTailFilesMax = 4096;
 
 struct StoredIndex {
   std::optional<Sequence> mark;
@@ -55,6 +57,13 @@ Result<std::optional<FileUsage>> add_live_bytes(kv::KeyValueStore& index, FileUs
   return std::optional<FileUsage>{std::move(usage)};
 }
 
+// If a stored index cannot be updated, a rebuild may still succeed: it deletes the index, which
+// also frees its space. An error of a shard file would recur, and must not cost the index.
+Result<void> index_result(Result<void> result, bool is_stored_index) {
+  if (result || !is_stored_index) return result;
+  return make_error(ErrorCode::Corruption, result.error().to_string());
+}
+
 bool is_empty(kv::KeyValueStore& index) {
   for (const kv::Family family : {kShardFamily, kStateFamily, kDeadFamily, kReplayFamily}) {
     const auto entries = index.iterate(family);
@@ -79,6 +88,10 @@ Task<Result<LoadedDrive>> DriveLoader::run() {
   PREDA_CO_CHECK(co_await find_files());
   const auto is_kept = co_await keep_index();
   if (!is_kept && is_kept.error().code != ErrorCode::Corruption) co_return is_kept.error();
+  if (!is_kept)
+    telemetry::log_warn(
+        "failed to use the stored index of a drive",
+        {{"directory", options_->directory}, {"error", is_kept.error().to_string()}});
   if (!is_kept || !*is_kept) {
     PREDA_CO_CHECK(co_await rebuild_index());
   }
@@ -116,6 +129,7 @@ Task<Result<void>> DriveLoader::find_files() {
     if (!std::ranges::binary_search(ids, id)) changed_rows_.insert(id);
   }
   for (const ShardFileId id : changed_rows_) files_.erase(id);
+  has_outdated_rows_ = !changed_rows_.empty();
   // The newest files reveal a drive that has lost its last writes, or a later format.
   const std::set<ShardFileId> checked = newest_files(files_, options_->newest_files_checked);
   std::erase_if(ids, [&](ShardFileId id) { return files_.contains(id) && !checked.contains(id); });
@@ -127,6 +141,8 @@ Task<Result<void>> DriveLoader::examine(std::vector<ShardFileId> ids) {
     PREDA_CO_CHECK(check_stop());
     PREDA_CO_TRY(const FoundFile found, co_await recovery_.examine(id));
     const SealedFile row = row_of(found.size_bytes, found.trailer);
+    const auto stored = files_.find(id);
+    if (stored != files_.end() && stored->second != row) has_outdated_rows_ = true;
     if (found.size_bytes == 0) {
       if (files_.erase(id) > 0) changed_rows_.insert(id);
       continue;
@@ -143,6 +159,20 @@ Task<Result<void>> DriveLoader::examine(std::vector<ShardFileId> ids) {
   }
   // A file whose name was never synced could vanish in the next crash, after it has served reads.
   co_return co_await env_.files.sync_directory(options_->directory + "/shards");
+}
+
+Task<Result<void>> DriveLoader::examine_unopened(std::vector<ShardFileId> ids) {
+  std::erase_if(ids,
+                [this](ShardFileId id) { return !files_.contains(id) || examined_.contains(id); });
+  if (ids.empty()) co_return Result<void>{};
+  co_return co_await examine(std::move(ids));
+}
+
+std::vector<ShardFileId> DriveLoader::all_files() const {
+  std::vector<ShardFileId> ids;
+  ids.reserve(files_.size());
+  for (const auto& [id, file] : files_) ids.push_back(id);
+  return ids;
 }
 
 Task<Result<void>> DriveLoader::update_table() {
@@ -168,7 +198,11 @@ Task<Result<void>> DriveLoader::update_table() {
 
 // False or Corruption: it must be rebuilt.
 Task<Result<bool>> DriveLoader::keep_index() {
-  if (mark_ != loaded_.start.last_decision) co_return false;
+  if (!mark_ || *mark_ > loaded_.start.last_decision) co_return false;
+  if (*mark_ < loaded_.start.last_decision) {
+    PREDA_CO_TRY(const bool is_replayed, co_await replay_tail(*mark_));
+    if (!is_replayed) co_return false;
+  }
   PREDA_CO_TRY(const bool is_complete, co_await count_usage());
   if (!is_complete) co_return false;
   PREDA_CO_TRY(const auto removed,
@@ -180,42 +214,80 @@ Task<Result<bool>> DriveLoader::keep_index() {
   co_return true;
 }
 
-Task<Result<void>> DriveLoader::rebuild_index() {
-  std::vector<ShardFileId> unopened;
-  for (const auto& [id, file] : files_) {
-    if (!examined_.contains(id)) unopened.push_back(id);
-  }
-  if (!unopened.empty()) {
-    PREDA_CO_CHECK(co_await examine(std::move(unopened)));
-  }
-  PREDA_CO_CHECK(co_await discard_index());
-  changed_rows_.clear();
-  auto replay = std::make_shared<IndexReplay>(*loaded_.index, options_->drive);
-  auto clear = [replay, index = loaded_.index] { return replay->clear(); };
-  PREDA_CO_CHECK(co_await run_blocking(env_.blocking, std::move(clear)));
-  RebuildLog log{env_.clock, *options_, examined_.size()};
-  for (const auto& examined : examined_) {
-    PREDA_CO_CHECK(check_stop());
-    PREDA_CO_TRY(auto records, co_await recovery_.load(examined.second));
-    const std::size_t count = records.size();
-    auto add = [replay, index = loaded_.index, records = std::move(records)] {
-      return replay->add(records);
-    };
-    PREDA_CO_CHECK(co_await run_blocking(env_.blocking, std::move(add)));
-    changed_rows_.insert(examined.first);
-    log.file_done(count);
-  }
-  auto finish = [replay, index = loaded_.index, last = loaded_.start.last_decision] {
-    return replay->finish(last);
+// A power cut leaves a prefix of the index's batches. That prefix lists no removed file, because
+// compaction erases a row and flushes before it removes the file, and no file with a decision
+// beyond its mark. False: the index is not such a prefix, or the tail is too long.
+Task<Result<bool>> DriveLoader::replay_tail(Sequence mark) {
+  const auto is_listed_early = [&](const auto& file) {
+    return file.second.last_decision > mark && !changed_rows_.contains(file.first);
   };
-  PREDA_CO_CHECK(co_await run_blocking(env_.blocking, std::move(finish)));
-  loaded_.rebuilt = log.progress();
-  report_all(replay->take_damage());
-  report_all(recovery_.take_damage());
+  if (std::ranges::any_of(files_, is_listed_early)) co_return false;
+  PREDA_CO_TRY(const std::vector<ShardFileId> tail, co_await find_tail());
+  if (has_outdated_rows_ || tail.size() > kTailFilesMax) co_return false;
+  const std::optional<Sequence> from = mark;
+  PREDA_CO_CHECK(co_await replay_files(tail, from));
+  loaded_.replayed_file_count = tail.size();
+  telemetry::log_info("replayed recent writes into a drive index",
+                      {{"directory", options_->directory}, {"files", tail.size()}});
+  co_return true;
+}
+
+// The files without a row, and those with segments of shards that were committed in them. Outputs
+// of an interrupted compaction are about to be removed, so no entry may refer to them.
+Task<Result<std::vector<ShardFileId>>> DriveLoader::find_tail() {
+  auto get_open = [index = loaded_.index] { return get_open_shard_files(*index); };
+  PREDA_CO_TRY(auto open, co_await run_blocking(env_.blocking, std::move(get_open)));
+  auto get_outputs = [index = loaded_.index] { return Compactor::find_leftovers(*index); };
+  PREDA_CO_TRY(const auto outputs, co_await run_blocking(env_.blocking, std::move(get_outputs)));
+  std::set<ShardFileId> tail = changed_rows_;
+  tail.insert(open.begin(), open.end());
+  for (const ShardFileId id : outputs) tail.erase(id);
+  PREDA_CO_CHECK(co_await examine_unopened(std::move(open)));
+  std::erase_if(tail, [this](ShardFileId id) { return !files_.contains(id); });
+  co_return std::vector<ShardFileId>(tail.begin(), tail.end());
+}
+
+Task<Result<void>> DriveLoader::rebuild_index() {
+  PREDA_CO_CHECK(co_await examine_unopened(all_files()));
+  PREDA_CO_CHECK(co_await discard_index());
+  const std::vector<ShardFileId> ids = all_files();
+  changed_rows_ = std::set<ShardFileId>(ids.begin(), ids.end());
+  loaded_.replayed_file_count = 0;
+  PREDA_CO_CHECK(co_await replay_files(ids, std::nullopt));
   PREDA_CO_TRY(const bool is_complete, co_await count_usage());
   if (is_complete) co_return Result<void>{};
   co_return make_error(ErrorCode::Corruption, "the rebuilt index of " + options_->directory +
                                                   " refers to a missing shard file");
+}
+
+// Applies the decisions after `mark`. Without a mark, it builds the index and reports its progress.
+Task<Result<void>> DriveLoader::replay_files(std::vector<ShardFileId> ids,
+                                             std::optional<Sequence> mark) {
+  auto replay = std::make_shared<IndexReplay>(*loaded_.index, options_->drive);
+  auto start = [replay, index = loaded_.index, mark] {
+    return mark ? index_result(replay->resume(*mark), true) : replay->clear();
+  };
+  PREDA_CO_CHECK(co_await run_blocking(env_.blocking, std::move(start)));
+  std::optional<RebuildLog> log;
+  if (!mark) log.emplace(env_.clock, *options_, ids.size());
+  for (const ShardFileId id : ids) {
+    PREDA_CO_CHECK(check_stop());
+    PREDA_CO_TRY(auto records, co_await recovery_.load(examined_.at(id)));
+    const std::size_t count = records.size();
+    auto add = [replay, index = loaded_.index, mark, records = std::move(records)] {
+      return index_result(replay->add(records), mark.has_value());
+    };
+    PREDA_CO_CHECK(co_await run_blocking(env_.blocking, std::move(add)));
+    if (log) log->file_done(count);
+  }
+  auto finish = [replay, index = loaded_.index, mark, last = loaded_.start.last_decision] {
+    return index_result(replay->finish(last), mark.has_value());
+  };
+  PREDA_CO_CHECK(co_await run_blocking(env_.blocking, std::move(finish)));
+  if (log) loaded_.rebuilt = log->progress();
+  report_all(replay->take_damage());
+  report_all(recovery_.take_damage());
+  co_return Result<void>{};
 }
 
 // False: the index refers to a file that does not exist.

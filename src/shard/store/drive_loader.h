@@ -21,6 +21,7 @@ struct LoadedDrive {
   std::shared_ptr<kv::KeyValueStore> index;  // current, and refers only to existing files
   DriveWriter::Start start;
   RebuildProgress rebuilt;  // no files: the index was kept
+  std::uint64_t replayed_file_count = 0;
 };
 
 // Brings the shard files and the index of a locked drive into agreement at startup. The steps are
@@ -31,7 +32,7 @@ struct LoadedDrive {
 //
 // Order of writes, so that a crash may interrupt any step:
 // 1. every file that is opened is sealed if necessary and synced, and then the directory;
-// 2. the index is rebuilt if necessary, its mark last;
+// 2. missing decisions are replayed, or the index is rebuilt. The mark is written last;
 // 3. the outputs of an interrupted compaction are removed;
 // 4. the file table is updated. A file without a row is opened again at the next start.
 class DriveLoader {
@@ -44,8 +45,13 @@ class DriveLoader {
   Task<Result<void>> read_index();
   Task<Result<void>> find_files();
   Task<Result<void>> examine(std::vector<ShardFileId> ids);
+  Task<Result<void>> examine_unopened(std::vector<ShardFileId> ids);
+  std::vector<ShardFileId> all_files() const;
   Task<Result<bool>> keep_index();
+  Task<Result<bool>> replay_tail(Sequence mark);
+  Task<Result<std::vector<ShardFileId>>> find_tail();
   Task<Result<void>> rebuild_index();
+  Task<Result<void>> replay_files(std::vector<ShardFileId> ids, std::optional<Sequence> mark);
   Task<Result<void>> open_index(bool is_discarded);
   Task<Result<void>> discard_index();
   Task<Result<bool>> count_usage();
@@ -62,6 +68,7 @@ class DriveLoader {
   FileTable files_;               // the stored table, corrected as files are listed and opened
   std::map<ShardFileId, FoundFile> examined_;
   std::set<ShardFileId> changed_rows_;  // where `files_` differs from the stored table
+  bool has_outdated_rows_ = false;      // a file of the stored table is missing or has changed
 };
 
 // Flushes and closes an index beside the loop: closing may block, or hang with its drive.

@@ -75,12 +75,43 @@ class DriveLoading : public ::testing::Test {
   // Restores the keys that older releases ignore, as if one of them had run since `before`.
   void undo_table_changes(const TestIndex::Content& before) {
     const auto is_ignored = [](const auto& entry) {
-      return entry.first.first == kStateFamily && entry.first.second.starts_with("file/");
+      const auto& [family, key] = entry.first;
+      return family == kStateFamily && (key.starts_with("file/") || key == "open");
     };
     std::erase_if(machine_.index.live, is_ignored);
     std::ranges::copy_if(before, std::inserter(machine_.index.live, machine_.index.live.end()),
                          is_ignored);
     machine_.index.durable = machine_.index.live;
+  }
+  // Of the index's unflushed batches, the first `kept_count` survive.
+  void cut_power(std::size_t kept_count) {
+    TestIndex index = machine_.index;
+    if (machine_.store) machine_.lose_power();
+    for (std::size_t i = 0; i < kept_count; ++i)
+      TestIndex::apply(index.durable, index.since_flush.at(i));
+    machine_.index.live = machine_.index.durable = index.durable;
+    machine_.index.since_flush.clear();
+  }
+  // Puts, overwrites and removals, beside a shard whose segments are spread over several files.
+  void write_mixed_load() {
+    const std::uint64_t write_id = ++last_write_id_;
+    auto slow = machine_.store->create(key_of(100), stamp_of(write_id)).value();
+    const std::uint64_t size = 14 * kSegmentSizeBytes;
+    std::uint32_t step = 0;
+    for (const Segment& segment : segments_of(write_id, size)) {
+      ASSERT_TRUE(machine_.run(slow->append({segment}, machine_.soon())));
+      put(step % 5, 1, 20'000);
+      if (++step % 3 == 0) remove(step % 4);
+    }
+    for (std::uint32_t number = 10; number < 16; ++number) put(number, 1, 60'000);
+    ASSERT_TRUE(machine_.run(slow->commit(machine_.soon())));
+    expected_[100] = {write_id, size};
+    put(1, 2);
+  }
+  TestIndex::Content entries() const {
+    TestIndex::Content content = machine_.index.live;
+    std::erase_if(content, [](const auto& entry) { return entry.first.first != kShardFamily; });
+    return content;
   }
 
   std::set<std::string> files_read_;  // since open()
@@ -177,7 +208,8 @@ TEST_F(DriveLoading, a_truncated_newest_file_lowers_the_durable_sequence) {
   add_files(0, 5);
   machine_.options.newest_files_checked = 1;
   bytes_of(4).resize(kFileHeaderSizeBytes);
-  const std::uint64_t sequence = file_table_of(machine_).at(id_of_path(path_of(3))).last_decision.value();
+  const std::uint64_t sequence =
+      file_table_of(machine_).at(id_of_path(path_of(3))).last_decision.value();
   expected_.erase(4);
   open();
   EXPECT_EQ(machine_.store->status().durable_sequence, sequence);
@@ -197,7 +229,7 @@ TEST_F(DriveLoading, the_scrub_reports_truncated_and_foreign_files_that_startup_
   scrub();
   EXPECT_EQ(damaged_keys(), (std::set{key_of(1), key_of(2), key_of(3)}));
   compact_all();
-  EXPECT_TRUE(machine_.disk.live_names.contains(truncated));  // the index still refers to it
+  EXPECT_TRUE(machine_.disk.live_names.contains(truncated));       // the index still refers to it
   for (const std::uint32_t number : {1U, 2U, 3U}) put(number, 2);  // as repair does
   machine_.clock.advance(700s);
   compact_all();
@@ -243,6 +275,128 @@ TEST_F(DriveLoading, a_deleted_file_is_reported_within_an_hour_and_forgotten_aft
   EXPECT_EQ(machine_.store->status().used_bytes, machine_.disk.used_bytes());
   ASSERT_TRUE(machine_.close());
   expect_table_matches_files(machine_, "after the repair");
+}
+
+TEST_F(DriveLoading, a_power_cut_costs_only_the_files_since_the_last_flush) {
+  machine_.options.files_per_index_flush = 4;
+  std::uint32_t shard_count = 0;
+  for (const std::uint32_t added : {22U, 220U}) {
+    open();
+    for (std::uint32_t i = 0; i < added; ++i) put(shard_count++, 1, 100'000);  // two in a file
+    cut_power(0);
+    open();
+    EXPECT_FALSE(machine_.store->status().was_rebuilt);
+    EXPECT_GT(machine_.store->status().replayed_file_count, 0U);
+    EXPECT_LE(files_read_.size(), 6U);  // four, the unsealed one, and one with an open shard
+    expect_shards();
+    ASSERT_TRUE(machine_.close());
+  }
+}
+
+TEST_F(DriveLoading, every_prefix_of_the_index_is_completed_to_the_same_entries) {
+  machine_.options.shard_window_bytes = 140 * 1024;
+  add_files(0, 4);
+  open();
+  write_mixed_load();
+  machine_.kill();
+  const TestIndex index = machine_.index;
+  const TestIndex::Content complete = entries();
+  ASSERT_GT(index.since_flush.size(), 30U);
+  for (std::size_t kept_count = 0; kept_count <= index.since_flush.size(); ++kept_count) {
+    machine_.index = index;
+    cut_power(kept_count);
+    open();
+    expect_recovered_without_rebuild(machine_, std::to_string(kept_count));
+    EXPECT_TRUE(entries() == complete) << kept_count;
+    ASSERT_TRUE(machine_.close());
+  }
+  open();
+  expect_shards();
+  EXPECT_TRUE(machine_.damage.empty());
+}
+
+TEST_F(DriveLoading, a_replay_that_is_interrupted_after_any_batch_is_repeated) {
+  add_files(0, 4);
+  open();
+  write_mixed_load();
+  const TestIndex::Content complete = entries();
+  cut_power(0);
+  std::vector<TestIndex::Content> states;
+  machine_.index.write_fault = [&] {
+    states.push_back(machine_.index.live);
+    return Result<void>{};
+  };
+  open();
+  ASSERT_TRUE(machine_.close());
+  machine_.index.write_fault = nullptr;
+  ASSERT_GT(states.size(), 5U);
+  for (std::size_t i = 0; i < states.size(); ++i) {
+    machine_.index.live = states[i];
+    open();
+    expect_recovered_without_rebuild(machine_, std::to_string(i));
+    EXPECT_TRUE(entries() == complete) << i;
+    ASSERT_TRUE(machine_.close());
+  }
+}
+
+TEST_F(DriveLoading, writes_of_an_older_release_are_replayed_after_its_power_cut) {
+  add_files(0, 10);
+  const TestIndex::Content before = machine_.index.live;
+  open();
+  write_mixed_load();
+  cut_power(machine_.index.since_flush.size() - 2);
+  undo_table_changes(before);
+  open();
+  expect_recovered_without_rebuild(machine_, "after the upgrade");
+  EXPECT_GT(machine_.store->status().replayed_file_count, 4U);
+  expect_shards();
+}
+
+TEST_F(DriveLoading, an_index_that_is_behind_and_lists_a_removed_file_is_rebuilt) {
+  add_files(0, 5);
+  const TestIndex restored = machine_.index;
+  open();
+  remove(2);
+  compact_all();
+  put(7);
+  ASSERT_TRUE(machine_.close());
+  machine_.index = restored;
+  open();
+  EXPECT_TRUE(machine_.store->status().was_rebuilt);
+  expect_shards();
+}
+
+TEST_F(DriveLoading, a_failed_index_write_turns_a_replay_into_a_rebuild) {
+  add_files(0, 3);
+  open();
+  put(1);
+  cut_power(0);
+  bool is_first = true;
+  machine_.index.write_fault = [&is_first] {
+    return std::exchange(is_first, false) ? Result<void>{ErrorCode::NoSpace} : Result<void>{};
+  };
+  open();
+  machine_.index.write_fault = nullptr;
+  EXPECT_TRUE(machine_.store->status().was_rebuilt);
+  expect_shards();
+}
+
+TEST_F(DriveLoading, damage_in_the_index_turns_a_replay_into_a_rebuild) {
+  for (const bool is_in_entry : {true, false}) {
+    add_files(0, 3);
+    open();
+    put(1);
+    cut_power(0);
+    if (is_in_entry) {
+      machine_.index.live.at({kShardFamily, encode_shard_key(key_of(1))})[5] ^= 1;
+    } else {
+      machine_.index.live[{kStateFamily, "open"}] = "damaged";
+    }
+    open();
+    EXPECT_TRUE(machine_.store->status().was_rebuilt);
+    expect_shards();
+    ASSERT_TRUE(machine_.close());
+  }
 }
 
 }  // namespace

@@ -61,6 +61,7 @@ DriveWriter::DriveWriter(Environment env, std::shared_ptr<const ShardStoreOption
       hold_back_bytes_(std::min({kHoldBackBytes, options_->shard_window_bytes - kRecordMaxBytes,
                                  options_->write_budget_bytes - kRecordMaxBytes})),
       work_(env.clock),
+      file_sealed_(env.clock),
       next_sequence_(start.last_sequence.value() == 0 ? 1
                                                       : start.last_sequence.value() + kSequenceGap),
       last_decision_(start.last_decision),
@@ -85,8 +86,22 @@ Task<void> DriveWriter::run() {
   }
 }
 
+// A failed flush only lengthens the replay. If the index has failed, the next group notices.
+Task<void> DriveWriter::run_index_flushes() {
+  while (!stopping_) {
+    if (failed_ || unflushed_file_count_ < options_->files_per_index_flush) {
+      co_await file_sealed_.wait();
+      continue;
+    }
+    unflushed_file_count_ = 0;
+    auto flush = [index = index_] { return index->flush(); };
+    (void)co_await run_blocking(env_.blocking, std::move(flush));
+  }
+}
+
 void DriveWriter::stop() {
   stopping_ = true;
+  file_sealed_.notify_all();
   work_.notify_all();
 }
 
@@ -367,8 +382,14 @@ void DriveWriter::fill(DriveStatus& status) const {
 }
 
 std::set<ShardFileId> DriveWriter::files_in_use() const {
-  std::set<ShardFileId> files = abandoned_;
+  std::set<ShardFileId> files = files_of_open_shards();
+  files.insert(abandoned_.begin(), abandoned_.end());
   if (open_) files.insert(open_->id);
+  return files;
+}
+
+std::set<ShardFileId> DriveWriter::files_of_open_shards() const {
+  std::set<ShardFileId> files;
   for (const ShardTry* attempt : open_tries_) {
     for (const Extent& extent : attempt->extents) files.insert(extent.file_id);
   }

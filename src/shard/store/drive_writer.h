@@ -68,7 +68,8 @@ class DriveWriter {
   DriveWriter(Environment env, std::shared_ptr<const ShardStoreOptions> options,
               std::shared_ptr<kv::KeyValueStore> index, Start start);
 
-  Task<void> run();  // until stop() and everything that was queued is written
+  Task<void> run();                // until stop() and everything that was queued is written
+  Task<void> run_index_flushes();  // until stop(); beside run(), so that no commit waits for one
   void stop();
   // After run() has ended: seals the open file.
   Task<Result<void>> finish();
@@ -127,6 +128,7 @@ class DriveWriter {
   };
   using Group = std::vector<Placed>;
 
+  std::set<ShardFileId> files_of_open_shards() const;
   bool is_worth_writing() const;
   std::uint64_t bytes_used_with(std::uint64_t size_bytes) const;
   std::uint64_t full_at_bytes() const;
@@ -164,6 +166,8 @@ class DriveWriter {
   std::uint64_t queued_bytes_ = 0;
   std::size_t queued_decisions_ = 0;
   Signal work_;
+  Signal file_sealed_;
+  std::size_t unflushed_file_count_ = 0;  // sealed since the last flush of the index
   bool stopping_ = false;
   std::optional<Error> failed_;  // the index is gone: nothing more until a restart
   bool is_index_doubtful_ = false;

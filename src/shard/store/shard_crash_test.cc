@@ -11,6 +11,7 @@ using namespace testing;  // NOLINT: the test's own vocabulary
 void cut_power_at(std::uint64_t operation, std::uint64_t seed, std::size_t& acknowledged) {
   TestMachine machine{seed};
   machine.options.shard_file_size_bytes = 512 * 1024;
+  machine.options.files_per_index_flush = 1 + seed % 5;
   ASSERT_TRUE(machine.open());
   Workload load{machine, {}, 0, 0};
   machine.disk.crash_at = machine.disk.operation_count + operation;
@@ -32,6 +33,7 @@ void cut_power_at(std::uint64_t operation, std::uint64_t seed, std::size_t& ackn
     machine.index.lose_power(machine.random);
   }
   ASSERT_TRUE(machine.open()) << operation;
+  expect_recovered_without_rebuild(machine, std::to_string(operation));
   check(load, operation);
   (void)machine.run(work(load, 2));  // it goes on
   ASSERT_TRUE(machine.close());
@@ -72,6 +74,7 @@ void fail_operation(std::uint64_t operation, ErrorCode code, std::uint64_t seed,
   (void)machine.run(work(load, 2));
   machine.lose_power();
   ASSERT_TRUE(machine.open()) << operation;
+  expect_recovered_without_rebuild(machine, std::to_string(operation));
   check(load, operation);
   acknowledged += load.acknowledged;
 }

@@ -183,6 +183,34 @@ TEST_P(ShardDriveTest, small_shards_share_files_and_cost_little_more_than_their_
               static_cast<unsigned long long>(status.group_count));
 }
 
+// A copy of a running drive, cut short within RocksDB's unsynced log, is what a power cut leaves.
+TEST_P(ShardDriveTest, a_truncated_index_log_is_replayed_from_the_files) {
+  namespace fs = std::filesystem;
+  options_.shard_file_size_bytes = 1024 * 1024;
+  ASSERT_TRUE(run(put_many(0, 20, 100'000, 4)));
+  close();
+  open();
+  ASSERT_TRUE(run(put_many(20, 40, 100'000, 4)));
+  ASSERT_TRUE(run(store_->remove({{key_of(3), Generation{1}}}, soon())));
+  fs::create_directory(directory_ + "/image");
+  for (const char* part : {"/shards", "/kv"})
+    fs::copy(directory_ + part, directory_ + "/image" + part);
+  for (const std::uint64_t thirds : {0U, 1U, 2U}) {
+    close();
+    options_.directory = directory_ + "/copy" + std::to_string(thirds);
+    fs::copy(directory_ + "/image", options_.directory, fs::copy_options::recursive);
+    for (const auto& entry : fs::directory_iterator(options_.directory + "/kv")) {
+      if (entry.path().extension() == ".log")
+        fs::resize_file(entry.path(), fs::file_size(entry.path()) * thirds / 3);
+    }
+    open();
+    EXPECT_FALSE(store_->status().was_rebuilt) << thirds;
+    EXPECT_GT(store_->status().replayed_file_count, 0U) << thirds;
+    for (std::uint32_t i = 0; i < 60; ++i) EXPECT_EQ(holds(i, i + 1, 100'000), i != 3) << i;
+  }
+  EXPECT_TRUE(damage_.empty());
+}
+
 TEST_P(ShardDriveTest, a_rebuild_says_how_far_it_is) {
   options_.shard_file_size_bytes = 1024 * 1024;
   close();

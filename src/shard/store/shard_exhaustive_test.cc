@@ -19,6 +19,8 @@ class ShardExhaustive : public ::testing::Test {
   // after what the recovery itself began is finished.
   void expect_consistent(SequenceRun& run, const std::string& where) {
     ASSERT_TRUE(run.reopen()) << where;
+    expect_recovered_without_rebuild(run.machine, where);
+    if (run.machine.store->status().replayed_file_count > 0) ++replay_count_;
     run.check(where);
     // The frame of a file whose first group was torn is damaged, and written anew; no shard is.
     run.machine.damage.clear();
@@ -77,6 +79,7 @@ class ShardExhaustive : public ::testing::Test {
   SequenceRun prepared_;
   DriveImage image_;
   std::uint64_t cut_count_ = 0;
+  std::uint64_t replay_count_ = 0;
   std::uint64_t answered_ = 0;
 };
 
@@ -96,6 +99,7 @@ TEST_F(ShardExhaustive, power_cut_at_every_operation_of_every_sequence) {
     }
   }
   EXPECT_GT(cut_count_, 1500U);
+  EXPECT_GT(replay_count_, 200U);
   EXPECT_GT(answered_, 500U);  // it did test something
   std::printf("%llu power cuts\n", static_cast<unsigned long long>(cut_count_));
 }

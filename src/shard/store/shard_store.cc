@@ -111,10 +111,12 @@ Task<Result<void>> ShardStore::recover() {
   PREDA_CO_TRY(LoadedDrive loaded, co_await loader.run());
   index_ = std::move(loaded.index);
   rebuilt_ = loaded.rebuilt;
+  replayed_file_count_ = loaded.replayed_file_count;
   auto writer = std::make_shared<DriveWriter>(env_, options_, index_, std::move(loaded.start));
   PREDA_CO_CHECK(co_await writer->refresh_capacity());
   writer_ = std::move(writer);
   tasks_.spawn(writer_->run());
+  tasks_.spawn(writer_->run_index_flushes());
   start_upkeep();
   co_return Result<void>{};
 }
@@ -185,6 +187,7 @@ DriveStatus ShardStore::status() const {
   status.was_rebuilt = rebuilt_.files_total > 0;
   status.rebuilt_file_count = rebuilt_.files_done;
   status.rebuilt_record_count = rebuilt_.record_count;
+  status.replayed_file_count = replayed_file_count_;
   status.damage_count = damage_count_;
   status.read_bytes = read_bytes_;
   status.read_error_count = read_error_count_;

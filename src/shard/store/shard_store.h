@@ -72,8 +72,9 @@ struct ShardStoreOptions {
   std::uint64_t shard_window_bytes = 2 * 1024 * 1024;   // queued segments of one shard
   std::uint64_t read_budget_bytes =
       32 * 1024 * 1024;  // reads under way, remote ones until their answer is handed over
-  std::size_t open_files_max = 128;       // for reading
-  std::size_t newest_files_checked = 32;  // opened at startup although the file table lists them
+  std::size_t open_files_max = 128;        // for reading
+  std::size_t newest_files_checked = 32;   // opened at startup although the file table lists them
+  std::size_t files_per_index_flush = 64;  // bounds the replay after a power cut
   bool run_compaction = true;
   Duration compaction_interval = 5s;                      // between looks when there was nothing
   double compaction_garbage_share = 0.25;                 // of the drive, from which it copies
@@ -104,6 +105,7 @@ struct DriveStatus {
   bool was_rebuilt = false;  // the index was rebuilt from the files at open
   std::uint64_t rebuilt_file_count = 0;    // then, from so many files
   std::uint64_t rebuilt_record_count = 0;  // and records
+  std::uint64_t replayed_file_count = 0;   // read at open to complete an index that was behind
   bool is_near_full = false;
   bool is_full = false;
   std::uint64_t file_system = 0;  // drives of a node with the same one fail together; 0: not known
@@ -126,13 +128,13 @@ struct DriveStatus {
 // The shards of one drive: docs/internals/formats/shard_file.md. Used on the loop of `env` only.
 //
 // Order of writes of a group: records, sync (for a new file the directory first), index batch,
-// answers. The index is never the truth: at open it is rebuilt from the files unless it is exactly
-// as far as they are. A crash leaves every answered commit whole, and every other shard whole or
+// answers. The index is never the truth: at open it is completed or rebuilt from the files
+// (drive_loader.h). A crash leaves every answered commit whole, and every other shard whole or
 // absent. close() before destruction; a ShardWriter may outlive the store and then fails.
 class ShardStore final : public LocalShards {
  public:
-  // Recovers what a crash left: unsealed files are scanned and sealed, the index is rebuilt when it
-  // is not as far as the files. Refuses (InvalidArgument) a drive with files of another cluster,
+  // Recovers what a crash left: unsealed files are scanned and sealed, and the index is brought up
+  // to date. Refuses (InvalidArgument) a drive with files of another cluster,
   // node or drive.
   static Task<Result<std::unique_ptr<ShardStore>>> open(Environment env, ShardStoreOptions options);
   ~ShardStore() override;
@@ -212,6 +214,7 @@ class ShardStore final : public LocalShards {
   std::size_t in_flight_ = 0;
   bool closed_ = false;
   RebuildProgress rebuilt_;
+  std::uint64_t replayed_file_count_ = 0;
   std::uint64_t damage_count_ = 0;
   Instant used_at_{};
   std::uint64_t read_bytes_ = 0;

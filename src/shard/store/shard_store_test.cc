@@ -430,7 +430,7 @@ TEST_F(ShardStoreTest, a_failed_sync_is_never_acknowledged_and_its_file_is_left)
   expect_holds(4, 9, 3000);
 }
 
-TEST_F(ShardStoreTest, a_failed_index_closes_the_drive_until_it_is_rebuilt) {
+TEST_F(ShardStoreTest, a_failed_index_closes_the_drive_until_it_is_reopened) {
   ASSERT_TRUE(put(1, 5, 3000));
   machine_.index.write_fault = [] { return Result<void>{ErrorCode::Io}; };
   EXPECT_FALSE(put(2, 6, 3000));
@@ -439,7 +439,7 @@ TEST_F(ShardStoreTest, a_failed_index_closes_the_drive_until_it_is_rebuilt) {
   EXPECT_FALSE(machine_.store->status().is_available);
   machine_.index.write_fault = nullptr;
   reopen();
-  EXPECT_TRUE(machine_.store->status().was_rebuilt);
+  EXPECT_EQ(machine_.store->status().replayed_file_count, 1U);
   expect_holds(1, 5, 3000);
   expect_holds(2, 6, 3000);  // it was on stable storage
 }

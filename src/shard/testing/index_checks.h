@@ -2,7 +2,9 @@
 
 #include <string>
 
+#include "shard/index/live_records.h"
 #include "shard/index/shard_index.h"
+#include "shard/store/recovery.h"
 #include "shard/store/shard_file.h"
 #include "shard/testing/test_support.h"
 
@@ -30,6 +32,33 @@ inline void expect_table_matches_files(TestMachine& machine, const std::string& 
     expected[id] = row_of(bytes.size(), *trailer);
   }
   EXPECT_TRUE(file_table_of(machine) == expected) << where;
+}
+
+// Compaction drops a tombstone once no file has a dead commit of its key. So the index must list
+// the file of every commit record other than the live one, or a rebuild could resurrect the shard.
+inline void expect_dead_commits_listed(TestMachine& machine, const std::string& where) {
+  TestKeyValueStore index{machine.index};
+  FileRecovery reader{machine.env(), std::make_shared<const ShardStoreOptions>(machine.options)};
+  for (const auto& [path, inode] : machine.disk.live_names) {
+    const auto records =
+        machine.run(reader.load(machine.run(reader.find(id_of_path(path))).value()));
+    ASSERT_TRUE(records) << where << ": " << path;
+    for (const segment::RecordHeader& record : *records) {
+      if (record.kind != segment::RecordKind::commit) continue;
+      const std::string key = encode_shard_key(record.key);
+      const auto entry = index.get(kShardFamily, key).value();
+      if (entry && refers_to(decode_entry(*entry).value(), record)) continue;
+      const auto dead = index.get(kDeadFamily, key).value();
+      ASSERT_TRUE(dead) << where << ": sequence " << record.sequence.value();
+      EXPECT_GT(std::ranges::count(decode_dead(*dead).value(), record.file_id), 0) << where;
+    }
+  }
+}
+
+// For a store that was just opened after a crash.
+inline void expect_recovered_without_rebuild(TestMachine& machine, const std::string& where) {
+  EXPECT_FALSE(machine.store->status().was_rebuilt) << where;
+  expect_dead_commits_listed(machine, where);
 }
 
 }  // namespace predastore::shard::testing
