@@ -77,7 +77,9 @@ struct NodeOptions {
   // Told who is not to be let in any more; may be empty.
   std::function<void(std::set<NodeId>)> refuse_peers;
   std::uint64_t shard_file_size_bytes = kShardFileSizeBytes;
-  std::size_t shard_files_open_max = 128;  // for reading, of all drives together
+  bool has_automatic_shard_file_size = false;  // larger on large drives
+  std::uint64_t memory_limit_bytes = 0;        // 0: unknown; budgets do not grow with the drives
+  std::size_t shard_files_open_max = 128;      // for reading, of all drives together
   std::uint32_t chunk_size_bytes = kChunkSizeBytes;
   Duration election_timeout = 1000ms;
   Duration heartbeat_interval = 200ms;

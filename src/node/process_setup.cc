@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "digest/hash.h"
+#include "env/memory_limit.h"
 #include "model/limits.h"
 #include "node/config/surroundings.h"
 #include "segment/record.h"
@@ -154,6 +155,8 @@ Result<NodeOptions> production_options(Environment env, const Config& config) {
   options.write_epoch_interval = std::chrono::seconds{config.repair.write_epoch_seconds};
   options.raft_log_bytes = config.metadata.log_bytes;
   options.shard_file_size_bytes = config.tunables.shard_file_bytes;
+  options.has_automatic_shard_file_size = !config.tunables.is_shard_file_size_set;
+  options.memory_limit_bytes = memory_limit_bytes();
   options.hash_batches_max = hash_batches();
   options.limits.write_epochs = config.repair.commit_epochs;
   options.limits.garbage_epochs = config.repair.garbage_epochs;

@@ -39,6 +39,8 @@ struct Drive {
     options.newest_files_checked = seed % 3;
     options.files_per_index_flush = 1 + seed % 7;
     options.compaction_interval = 10ms;
+    // Small windows write segments early, so that open shards span sealed files.
+    if (seed % 2 == 0) options.shard_window_bytes = 140 * 1024;
     options.open_index = [this](kv::RocksOptions index) { return open_sim_store(disk, index); };
     // EIO and failed syncs; bits and places of writes are right here.
     if (random.below(2) == 0) disk.faults.write_error = 0.01;

@@ -249,6 +249,7 @@ class Checker {
         number(storage, "storage", "drive_capacity_bytes", 0, 0, INT64_MAX);
     config_.tunables.shard_file_bytes =
         number(storage, "storage", "shard_file_bytes", kShardFileSizeBytes, 8 << 20, 4ULL << 30);
+    config_.tunables.is_shard_file_size_set = storage.contains("shard_file_bytes");
     read_drives(root, storage);
     config_.near_full_percent =
         static_cast<std::uint32_t>(number(storage, "storage", "near_full_percent", 85, 1, 99));

@@ -47,6 +47,7 @@ struct Tunables {
   std::uint32_t peer_streams_max = 256;  // that another node may have open here, on each lane
   std::uint32_t stripes_in_flight = 32;  // of one upload, that stores or hash have not taken yet
   std::uint64_t shard_file_bytes = kShardFileSizeBytes;  // at which a file is sealed
+  bool is_shard_file_size_set = false;
 };
 
 // What a store does by itself beside what it is asked for; per drive.

@@ -118,6 +118,7 @@ TEST(Config, tunables_have_defaults_and_bounds_and_fit_together) {
   ASSERT_TRUE(plain.config.has_value());
   EXPECT_EQ(plain.config->tunables.vnodes_per_slot, 256U);
   EXPECT_EQ(plain.config->tunables.shard_file_bytes, 32U << 20);
+  EXPECT_FALSE(plain.config->tunables.is_shard_file_size_set);
   const std::string storage = "drive_capacity_bytes = \"64MiB\"\n";
   const std::string others =
       "[ring]\nvnodes = 64\n[limits]\npeer_streams = 32\nstripes_in_flight = 16\n";
@@ -128,6 +129,7 @@ TEST(Config, tunables_have_defaults_and_bounds_and_fit_together) {
   EXPECT_EQ(set.config->tunables.peer_streams_max, 32U);
   EXPECT_EQ(set.config->tunables.stripes_in_flight, 16U);
   EXPECT_EQ(set.config->tunables.shard_file_bytes, 128U << 20);
+  EXPECT_TRUE(set.config->tunables.is_shard_file_size_set);
   const ConfigCheck wrong =
       check_config(replaced(good_text(), storage,
                             storage + "shard_file_bytes = \"32MiB\"\n[ring]\nvnodes = 63\n"

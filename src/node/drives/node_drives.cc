@@ -51,6 +51,8 @@ Task<Result<void>> Node::open_drives() {
   options.store.near_full_share = config().near_full_percent / 100.0;
   options.store.full_share = config().full_percent / 100.0;
   options.store.shard_file_size_bytes = options_.shard_file_size_bytes;
+  options.store.has_automatic_file_size = options_.has_automatic_shard_file_size;
+  options.memory_limit_bytes = options_.memory_limit_bytes;
   options.store.direct_io = options_.direct_io;
   options.store.open_files_max = options_.shard_files_open_max;
   set_upkeep(options.store, config().upkeep);

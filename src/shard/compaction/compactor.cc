@@ -14,7 +14,8 @@ using segment::RecordHeader;
 using segment::RecordKind;
 
 constexpr std::size_t kVictimsMax = 16;
-constexpr double kGarbageShareMin = 0.05;  // of a file, to be worth a copy of the rest
+constexpr std::size_t kVictimRecordsMax = 1 << 17;  // a round keeps their headers in memory
+constexpr double kGarbageShareMin = 0.05;           // of a file, to be worth a copy of the rest
 constexpr Duration kHoldBack = 600s;
 constexpr double kShareInUse = 0.25;    // of the rate, while others use the drive
 constexpr Duration kPaceSlice = 100ms;  // after which the rate is looked at again
@@ -188,9 +189,12 @@ Task<void> Compactor::forget_missing(ShardFileId id) {
 // ---- a round
 
 Task<Result<std::size_t>> Compactor::compact(Round& round) {
+  std::size_t record_count = 0;
   for (const ShardFileId id : pick()) {
+    if (record_count >= kVictimRecordsMax && round.victims.size() > 1) break;
     auto victim = co_await load(id);
     if (victim) {
+      record_count += victim->records->size();
       round.victims.push_back(std::move(*victim));
     } else if (victim.error().code == ErrorCode::NotFound &&
                writer_->usage().get(id).live_bytes == 0) {

@@ -4,15 +4,13 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "shard/drives/drive_budgets.h"
 #include "shard/drives/drive_set_parts.h"
 #include "telemetry/log.h"
 
 namespace predastore::shard {
 namespace {
 
-constexpr std::uint64_t kWriteBudgetMinBytes = 1 << 20;
-constexpr std::uint64_t kReadBudgetMinBytes = 2 * kFetchBodyMaxBytes;
-constexpr std::size_t kOpenFilesMin = 8;
 constexpr std::size_t kDriveIdMaxBytes = 8192;
 
 }  // namespace
@@ -106,15 +104,11 @@ Result<void> DriveSet::check_opened() const {
 }
 
 ShardStoreOptions DriveSet::store_options(Drive& drive) {
-  const std::uint64_t count = drives_.size();
   ShardStoreOptions options = options_.store;
   options.directory = drive.part.at.directory;
   options.drive = drive.id;
   options.capacity_bytes = drive.part.capacity_bytes;
-  options.write_budget_bytes = std::max(kWriteBudgetMinBytes, options.write_budget_bytes / count);
-  options.shard_window_bytes = std::min(options.shard_window_bytes, options.write_budget_bytes);
-  options.read_budget_bytes = std::max(kReadBudgetMinBytes, options.read_budget_bytes / count);
-  options.open_files_max = std::max(kOpenFilesMin, options.open_files_max / count);
+  divide_budgets(options, drives_.size(), options_.memory_limit_bytes);
   options.on_drive_error = [this, &drive](DriveErrorKind kind, const Error& error) {
     note_error(drive, kind, error);
   };

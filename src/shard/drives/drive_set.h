@@ -81,8 +81,9 @@ struct DriveSetOptions {
   bool has_metadata_copies = false;  // see DriveList::has_copies
   std::vector<DrivePart> drives;
   // What all have in common; directory, drive and capacity are set for each, and the budgets are
-  // those of the node: every drive gets its part.
+  // those of a node with one drive (drive_budgets.h).
   ShardStoreOptions store;
+  std::uint64_t memory_limit_bytes = 0;             // of the process; 0: unknown
   std::function<void(const DriveInfo&)> on_failed;  // on the loop, when one is taken out
   // What the drive in this directory has for itself. Empty: all go by `env`.
   std::function<std::shared_ptr<DriveAccess>(const std::string& directory)> make_access;

@@ -46,20 +46,7 @@ DriveWriter::Group DriveWriter::take_group() {
     group.push_back(Placed{std::move(queue_.front()), false, Result<void>{}});
     queue_.pop_front();
   }
-  gather_by_shard(group);
   return group;
-}
-
-// Segments of several shards come in turns. Side by side, those of each are read in fewer pieces.
-// What is about one key stays in order, for that decides; between keys the order means nothing.
-void DriveWriter::gather_by_shard(Group& group) {
-  const auto is_further = [](const Placed& placed) {
-    const RecordHeader& header = placed.record.header;
-    return header.kind == RecordKind::segment && header.segment_index.value() > 0;
-  };
-  if (std::ranges::none_of(group, is_further)) return;
-  std::ranges::stable_sort(
-      group, {}, [](const Placed& placed) -> const ShardKey& { return placed.record.header.key; });
 }
 
 // What the index holds of the keys that the group's decisions are about.

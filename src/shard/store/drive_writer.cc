@@ -14,7 +14,9 @@ using segment::kRecordHeaderSizeBytes;
 using segment::RecordHeader;
 using segment::RecordKind;
 
-constexpr std::uint64_t kHoldBackBytes = 256 * 1024;
+// A hard disk reads a run in about the time of a seek. The last run of a shard is shorter.
+constexpr std::uint64_t kRunBytes = 2 * 1024 * 1024;
+constexpr std::uint64_t kWriteMinBytes = 256 * 1024;
 constexpr std::uint64_t kRecordMaxBytes = kRecordHeaderSizeBytes + kSegmentSizeBytes;
 // Sequences are not given out twice even if the last ones that were used cannot be read at the
 // moment.
@@ -56,10 +58,6 @@ DriveWriter::DriveWriter(Environment env, std::shared_ptr<const ShardStoreOption
       options_(std::move(options)),
       index_(std::move(index)),
       budget_(env.clock, options_->write_budget_bytes),
-      // Whoever waits for a window or the budget must see it written, so what is held back leaves
-      // room for one more record.
-      hold_back_bytes_(std::min({kHoldBackBytes, options_->shard_window_bytes - kRecordMaxBytes,
-                                 options_->write_budget_bytes - kRecordMaxBytes})),
       work_(env.clock),
       file_sealed_(env.clock),
       next_sequence_(start.last_sequence.value() == 0 ? 1
@@ -78,8 +76,8 @@ std::unique_ptr<ShardWriter> make_shard_writer(std::shared_ptr<DriveWriter> driv
 
 Task<void> DriveWriter::run() {
   for (;;) {
-    while (!is_worth_writing()) {
-      if (stopping_ && queue_.empty()) co_return;
+    while (queue_.empty()) {
+      if (stopping_) co_return;
       co_await work_.wait();
     }
     co_await write_next();
@@ -101,13 +99,9 @@ Task<void> DriveWriter::run_index_flushes() {
 
 void DriveWriter::stop() {
   stopping_ = true;
+  runs_.release_oldest(0, queue_);
   file_sealed_.notify_all();
   work_.notify_all();
-}
-
-bool DriveWriter::is_worth_writing() const {
-  return !queue_.empty() &&
-         (queued_decisions_ > 0 || queued_bytes_ >= hold_back_bytes_ || stopping_);
 }
 
 Task<void> DriveWriter::write_next() {
@@ -159,7 +153,7 @@ Result<void> DriveWriter::available() const {
 
 std::uint64_t DriveWriter::bytes_used_with(std::uint64_t size_bytes) const {
   const std::uint64_t footer_bytes =
-      open_ ? open_->footer.size_bytes(queue_.size()) : kDiskBlockBytes;
+      open_ ? open_->footer.size_bytes(queued_record_count()) : kDiskBlockBytes;
   return used_bytes_ + queued_bytes_ + footer_bytes + size_bytes;
 }
 
@@ -277,7 +271,7 @@ Task<Result<void>> DriveWriter::remove(std::vector<ShardRemoval> removals, Insta
     if (stopping_) co_return make_error(ErrorCode::Unavailable, "the drive is being closed");
     const std::size_t end = std::min(removals.size(), begin + kAtOnce);
     const std::uint64_t footer_bytes =
-        open_ ? open_->footer.size_bytes(queue_.size() + kAtOnce) : kDiskBlockBytes;
+        open_ ? open_->footer.size_bytes(queued_record_count() + kAtOnce) : kDiskBlockBytes;
     if (used_bytes_ + queued_bytes_ + (end - begin) * kRecordHeaderSizeBytes + kDiskBlockBytes +
             footer_bytes >
         capacity_bytes_) {
@@ -315,6 +309,7 @@ void DriveWriter::purge(const std::shared_ptr<ShardTry>& attempt) {
   if (!attempt->error)
     attempt->error = make_error(ErrorCode::Cancelled, "the shard write was aborted");
   if (attempt->queued_count == 0) return;
+  runs_.release(attempt.get(), queue_);
   std::deque<QueuedRecord> kept;
   for (QueuedRecord& record : queue_) {
     if (record.attempt != attempt) {
@@ -341,14 +336,30 @@ void DriveWriter::enqueue(QueuedRecord record) {
     ++record.attempt->queued_count;
   }
   queued_bytes_ += record.header.record_size_bytes();
-  if (record.decision) ++queued_decisions_;
-  queue_.push_back(std::move(record));
-  if (is_worth_writing()) work_.notify_all();
+  if (record.decision) {
+    runs_.release(record.attempt.get(), queue_);  // a commit follows its segments
+    queue_.push_back(std::move(record));
+  } else {
+    collect(std::move(record));
+  }
+  if (!queue_.empty()) work_.notify_all();
+}
+
+// Collected segments take less than half of a shard's window and at most three quarters of the
+// budget. So an append that waits for either is always admitted once the queue is written.
+void DriveWriter::collect(QueuedRecord record) {
+  const ShardTry* const attempt = record.attempt.get();
+  // A single upload is contiguous anyway, and finishes sooner if it is written as it arrives.
+  const std::uint64_t run_bytes = std::min(open_tries_.size() > 1 ? kRunBytes : kWriteMinBytes,
+                                           options_->shard_window_bytes / 2);
+  if (runs_.add(std::move(record), env_.clock.now()) >= run_bytes) runs_.release(attempt, queue_);
+  const std::uint64_t collected_max = options_->write_budget_bytes / 4 * 3;
+  if (runs_.size_bytes() > collected_max)
+    runs_.release_oldest(collected_max - std::min(collected_max, kWriteMinBytes), queue_);
 }
 
 void DriveWriter::account_removal(const QueuedRecord& record) {
   queued_bytes_ -= record.header.record_size_bytes();
-  if (record.decision) --queued_decisions_;
   if (record.attempt) --record.attempt->queued_count;
 }
 

@@ -15,6 +15,7 @@
 #include "segment/record.h"
 #include "shard/index/file_usage.h"
 #include "shard/index/shard_index.h"
+#include "shard/store/run_collector.h"
 #include "shard/store/shard_file.h"
 #include "shard/store/shard_store.h"
 
@@ -45,18 +46,9 @@ struct Decision {
   Signal changed;
 };
 
-struct QueuedRecord {
-  segment::RecordHeader header;  // all but file, offset and sequence
-  Buffer payload;
-  std::shared_ptr<ShardTry> attempt;   // none: a tombstone
-  std::shared_ptr<Decision> decision;  // none: a segment
-  SemaphoreHold window;                // of attempt, so it goes first
-  SemaphoreHold budget;
-};
-
 // Takes the records of all shards of one drive and makes them durable in groups, by one task; see
-// ShardStore for the order of writes. A group that holds no decision is written but not synced, and
-// waits until it is worth a write: nobody waits for it.
+// ShardStore for the order of writes. A group that holds no decision is written but not synced.
+// Segments pass through a RunCollector before they enter the queue.
 class DriveWriter {
  public:
   struct Start {
@@ -129,7 +121,6 @@ class DriveWriter {
   using Group = std::vector<Placed>;
 
   std::set<ShardFileId> files_of_open_shards() const;
-  bool is_worth_writing() const;
   std::uint64_t bytes_used_with(std::uint64_t size_bytes) const;
   std::uint64_t full_at_bytes() const;
   void note_error(const Error& error);
@@ -143,7 +134,6 @@ class DriveWriter {
   bool fits(std::uint64_t group_bytes, std::uint64_t group_records) const;
   MutableByteSpan group_memory(std::size_t size_bytes);
   Group take_group();
-  static void gather_by_shard(Group& group);
   Task<void> write_group(Group& group);
   Task<Result<KeyStates>> look_up(const Group& group);
   void refuse_conflicts(Group& group, const KeyStates& states) const;
@@ -154,6 +144,8 @@ class DriveWriter {
   Task<void> note_failed_commits(const Group& group, KeyStates states, ShardFileId file_id);
   void answer(Group& group, const Result<void>& result);
   void enqueue(QueuedRecord record);
+  void collect(QueuedRecord record);
+  std::size_t queued_record_count() const { return queue_.size() + runs_.record_count(); }
   void account_removal(const QueuedRecord& record);
   Task<Result<void>> await_decision(std::shared_ptr<Decision> decision, Instant deadline);
 
@@ -161,10 +153,9 @@ class DriveWriter {
   std::shared_ptr<const ShardStoreOptions> options_;
   std::shared_ptr<kv::KeyValueStore> index_;
   Semaphore budget_;
-  std::uint64_t hold_back_bytes_;
+  RunCollector runs_;
   std::deque<QueuedRecord> queue_;
-  std::uint64_t queued_bytes_ = 0;
-  std::size_t queued_decisions_ = 0;
+  std::uint64_t queued_bytes_ = 0;  // in the queue and in the runs
   Signal work_;
   Signal file_sealed_;
   std::size_t unflushed_file_count_ = 0;  // sealed since the last flush of the index

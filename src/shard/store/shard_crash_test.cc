@@ -12,6 +12,7 @@ void cut_power_at(std::uint64_t operation, std::uint64_t seed, std::size_t& ackn
   TestMachine machine{seed};
   machine.options.shard_file_size_bytes = 512 * 1024;
   machine.options.files_per_index_flush = 1 + seed % 5;
+  if (seed % 3 == 0) machine.options.shard_window_bytes = 140 * 1024;  // shards interleave
   ASSERT_TRUE(machine.open());
   Workload load{machine, {}, 0, 0};
   machine.disk.crash_at = machine.disk.operation_count + operation;
