@@ -10,65 +10,72 @@
 // feature check and the types of Client::submit() all derive from it.
 //
 // Columns: request message, its field in pb::Command, handler, response, required feature, Origin.
-#define PREDA_META_COMMANDS(ROW)                                                                 \
-  /* Cluster state and sessions */                                                               \
-  ROW(Initialise, initialise, apply_initialise, void, kBase, leader)                             \
-  ROW(RaiseFeatureLevel, raise_feature_level, apply_raise_feature_level, void, kBase, leader)    \
-  ROW(Recover, recover, apply_recover, void, kBase, leader)                                      \
-  ROW(Tick, tick, apply_tick, void, kBase, leader)                                               \
-  ROW(OpenSession, open_session, apply_open_session, pb::Answer, kBase, leader)                  \
-  ROW(KeepAlive, keep_alive, apply_keep_alive, void, kBase, internal)                            \
-  ROW(SetClusterOptions, set_cluster_options, apply_set_cluster_options, void, kBase, internal)  \
-  ROW(SetStorageClass, set_storage_class, apply_set_storage_class, void, kStorageClasses,        \
-      internal)                                                                                  \
-  ROW(PutSetting, put_setting, apply_put_setting, void, kBase, internal)                         \
-  ROW(ChangeSetting, change_setting, apply_change_setting, void, kBase, internal)                \
-  ROW(ChangeAccess, change_access, apply_change_access, void, kAccessControl, internal)          \
-  /* Buckets */                                                                                  \
-  ROW(CreateBucket, create_bucket, apply_create_bucket, pb::Bucket, kBase, client)               \
-  ROW(DeleteBucket, delete_bucket, apply_delete_bucket, void, kBase, client)                     \
-  ROW(SetBucketOptions, set_bucket_options, apply_set_bucket_options, pb::Bucket, kBase, client) \
-  ROW(SetBucketDocument, set_bucket_document, apply_set_bucket_document, void, kBucketDocuments, \
-      client)                                                                                    \
-  ROW(CountUse, count_use, apply_count_use, void, kBucketUsage, leader)                          \
-  /* Objects */                                                                                  \
-  ROW(PutObject, put_object, apply_put_object, pb::Object, kBase, client)                        \
-  ROW(DeleteObjects, delete_objects, apply_delete_objects, void, kBase, client)                  \
-  ROW(SetTagging, set_tagging, apply_set_tagging, void, kBase, client)                           \
-  ROW(SetObjectAcl, set_object_acl, apply_set_object_acl, void, kAccessControl, client)          \
-  ROW(RenameObject, rename_object, apply_rename_object, void, kBase, client)                     \
-  ROW(RestoreKey, restore_key, apply_restore_key, void, kBucketRestore, internal)                \
-  ROW(MoveParts, move_parts, apply_move_parts, void, kBase, internal)                            \
-  /* Versions and locks */                                                                       \
-  ROW(SetVersioning, set_versioning, apply_set_versioning, pb::Bucket, kVersioning, client)      \
-  ROW(DeleteVersions, delete_versions, apply_delete_versions, pb::DeleteResults, kVersioning,    \
-      client)                                                                                    \
-  ROW(InsertVersion, insert_version, apply_insert_version, pb::Object, kVersioning, client)      \
-  ROW(SetBucketLock, set_bucket_lock, apply_set_bucket_lock, pb::Bucket, kObjectLock, client)    \
-  ROW(SetObjectLock, set_object_lock, apply_set_object_lock, void, kObjectLock, client)          \
-  /* Multipart uploads. Nodes also abort expired uploads themselves. */                          \
-  ROW(CreateUpload, create_upload, apply_create_upload, pb::Upload, kBase, client)               \
-  ROW(PutPart, put_part, apply_put_part, pb::StoredPart, kBase, client)                          \
-  ROW(CompleteUpload, complete_upload, apply_complete_upload, pb::Object, kBase, client)         \
-  ROW(AbortUpload, abort_upload, apply_abort_upload, void, kBase, internal)                      \
-  /* Repair and garbage */                                                                       \
-  ROW(ReportDamage, report_damage, apply_report_damage, void, kBase, internal)                   \
-  ROW(SwapLayout, swap_layout, apply_swap_layout, void, kBase, internal)                         \
-  ROW(ReportDrives, report_drives, apply_report_drives, void, kBase, internal)                   \
-  ROW(HoldGarbage, hold_garbage, apply_hold_garbage, void, kStrictRepair, internal)              \
-  ROW(GarbageDone, garbage_done, apply_garbage_done, void, kBase, internal)                      \
-  /* Topology */                                                                                 \
-  ROW(PutNode, put_node, apply_put_node, void, kBase, internal)                                  \
-  ROW(SetNodeState, set_node_state, apply_set_node_state, void, kBase, internal)                 \
-  ROW(SetVoters, set_voters, apply_set_voters, void, kBase, leader)                              \
-  ROW(NewRing, new_ring, apply_new_ring, void, kBase, internal)                                  \
-  ROW(DropRing, drop_ring, apply_drop_ring, void, kBase, internal)                               \
-  ROW(SettleRing, settle_ring, apply_settle_ring, void, kDistributedRepair, internal)            \
-  ROW(ChangeShape, change_shape, apply_change_shape, pb::Job, kAtomicTopology, internal)         \
-  /* Jobs */                                                                                     \
-  ROW(StartJob, start_job, apply_start_job, pb::Job, kBase, internal)                            \
-  ROW(ClaimJob, claim_job, apply_claim_job, pb::Job, kBase, internal)                            \
-  ROW(ReportJob, report_job, apply_report_job, pb::Job, kBase, internal)                         \
+#define PREDA_META_COMMANDS(ROW)                                                                   \
+  /* Cluster state and sessions */                                                                 \
+  ROW(Initialise, initialise, apply_initialise, void, kBase, leader)                               \
+  ROW(RaiseFeatureLevel, raise_feature_level, apply_raise_feature_level, void, kBase, leader)      \
+  ROW(Recover, recover, apply_recover, void, kBase, leader)                                        \
+  ROW(Tick, tick, apply_tick, void, kBase, leader)                                                 \
+  ROW(OpenSession, open_session, apply_open_session, pb::Answer, kBase, leader)                    \
+  ROW(KeepAlive, keep_alive, apply_keep_alive, void, kBase, internal)                              \
+  ROW(SetClusterOptions, set_cluster_options, apply_set_cluster_options, void, kBase, internal)    \
+  ROW(SetStorageClass, set_storage_class, apply_set_storage_class, void, kStorageClasses,          \
+      internal)                                                                                    \
+  ROW(PutSetting, put_setting, apply_put_setting, void, kBase, internal)                           \
+  ROW(ChangeSetting, change_setting, apply_change_setting, void, kBase, internal)                  \
+  ROW(ChangeAccess, change_access, apply_change_access, void, kAccessControl, internal)            \
+  /* Buckets */                                                                                    \
+  ROW(CreateBucket, create_bucket, apply_create_bucket, pb::Bucket, kBase, client)                 \
+  ROW(DeleteBucket, delete_bucket, apply_delete_bucket, void, kBase, client)                       \
+  ROW(SetBucketOptions, set_bucket_options, apply_set_bucket_options, pb::Bucket, kBase, client)   \
+  ROW(SetBucketDocument, set_bucket_document, apply_set_bucket_document, void, kBucketDocuments,   \
+      client)                                                                                      \
+  ROW(CountUse, count_use, apply_count_use, void, kBucketUsage, leader)                            \
+  /* Objects */                                                                                    \
+  ROW(PutObject, put_object, apply_put_object, pb::Object, kBase, client)                          \
+  ROW(DeleteObjects, delete_objects, apply_delete_objects, void, kBase, client)                    \
+  ROW(SetTagging, set_tagging, apply_set_tagging, void, kBase, client)                             \
+  ROW(SetObjectAcl, set_object_acl, apply_set_object_acl, void, kAccessControl, client)            \
+  ROW(RenameObject, rename_object, apply_rename_object, void, kBase, client)                       \
+  ROW(RestoreKey, restore_key, apply_restore_key, void, kBucketRestore, internal)                  \
+  ROW(MoveParts, move_parts, apply_move_parts, void, kBase, internal)                              \
+  /* Versions and locks */                                                                         \
+  ROW(SetVersioning, set_versioning, apply_set_versioning, pb::Bucket, kVersioning, client)        \
+  ROW(DeleteVersions, delete_versions, apply_delete_versions, pb::DeleteResults, kVersioning,      \
+      client)                                                                                      \
+  ROW(InsertVersion, insert_version, apply_insert_version, pb::Object, kVersioning, client)        \
+  ROW(SetBucketLock, set_bucket_lock, apply_set_bucket_lock, pb::Bucket, kObjectLock, client)      \
+  ROW(SetObjectLock, set_object_lock, apply_set_object_lock, void, kObjectLock, client)            \
+  /* Multipart uploads. Nodes also abort expired uploads themselves. */                            \
+  ROW(CreateUpload, create_upload, apply_create_upload, pb::Upload, kBase, client)                 \
+  ROW(PutPart, put_part, apply_put_part, pb::StoredPart, kBase, client)                            \
+  ROW(CompleteUpload, complete_upload, apply_complete_upload, pb::Object, kBase, client)           \
+  ROW(AbortUpload, abort_upload, apply_abort_upload, void, kBase, internal)                        \
+  /* Lifecycle */                                                                                  \
+  ROW(SetLifecycleRules, set_lifecycle_rules, apply_set_lifecycle_rules, void, kLifecycle, client) \
+  ROW(SetLifecycleOptions, set_lifecycle_options, apply_set_lifecycle_options, void, kLifecycle,   \
+      internal)                                                                                    \
+  ROW(ApplyLifecycle, apply_lifecycle, apply_lifecycle, pb::LifecycleCounts, kLifecycle, internal) \
+  ROW(PurgeLifecycle, purge_lifecycle, apply_purge_lifecycle, void, kLifecycle, internal)          \
+  ROW(StartLifecycle, start_lifecycle, apply_start_lifecycle, void, kLifecycle, internal)          \
+  /* Repair and garbage */                                                                         \
+  ROW(ReportDamage, report_damage, apply_report_damage, void, kBase, internal)                     \
+  ROW(SwapLayout, swap_layout, apply_swap_layout, void, kBase, internal)                           \
+  ROW(ReportDrives, report_drives, apply_report_drives, void, kBase, internal)                     \
+  ROW(HoldGarbage, hold_garbage, apply_hold_garbage, void, kStrictRepair, internal)                \
+  ROW(GarbageDone, garbage_done, apply_garbage_done, void, kBase, internal)                        \
+  /* Topology */                                                                                   \
+  ROW(PutNode, put_node, apply_put_node, void, kBase, internal)                                    \
+  ROW(SetNodeState, set_node_state, apply_set_node_state, void, kBase, internal)                   \
+  ROW(SetVoters, set_voters, apply_set_voters, void, kBase, leader)                                \
+  ROW(NewRing, new_ring, apply_new_ring, void, kBase, internal)                                    \
+  ROW(DropRing, drop_ring, apply_drop_ring, void, kBase, internal)                                 \
+  ROW(SettleRing, settle_ring, apply_settle_ring, void, kDistributedRepair, internal)              \
+  ROW(ChangeShape, change_shape, apply_change_shape, pb::Job, kAtomicTopology, internal)           \
+  /* Jobs */                                                                                       \
+  ROW(StartJob, start_job, apply_start_job, pb::Job, kBase, internal)                              \
+  ROW(ClaimJob, claim_job, apply_claim_job, pb::Job, kBase, internal)                              \
+  ROW(ReportJob, report_job, apply_report_job, pb::Job, kBase, internal)                           \
   ROW(SetJobState, set_job_state, apply_set_job_state, pb::Job, kBase, internal)
 
 namespace predastore::meta {
@@ -86,6 +93,8 @@ template <>
 inline constexpr auto kAnswerField<pb::StoredPart> = &pb::Answer::mutable_part;
 template <>
 inline constexpr auto kAnswerField<pb::Job> = &pb::Answer::mutable_job;
+template <>
+inline constexpr auto kAnswerField<pb::LifecycleCounts> = &pb::Answer::mutable_lifecycle_counts;
 template <>
 inline constexpr auto kAnswerField<pb::DeleteResults> = &pb::Answer::mutable_delete_results;
 

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "meta/client/requests.h"
+#include "meta/lifecycle.h"
 #include "meta/testing/versions_fixture.h"
 
 namespace predastore::meta {
@@ -118,6 +119,16 @@ TEST_F(MetaLocks, no_kind_of_command_destroys_a_locked_version) {
     restore.add_marker_ids("null");
     (void)run(meta_.submit(restore, kNever));
   };
+  const auto apply_lifecycle = [&] {
+    put("k").value();
+    LifecycleClient client{meta_};
+    run(client.set_rules({"b", "rules", 1, {"k"}}, kNever)).value();
+    const LifecyclePage page = run(client.next_page("b", kNever)).value();
+    LifecycleAction removal{LifecycleActionKind::remove_noncurrent, 0,
+                            facts_of(get("k", "null")->record)};
+    removal.successor = facts_of(get("k")->record);
+    EXPECT_EQ(run(client.apply({page.basis, {{"k", {removal}}}}, kNever))->actions_skipped, 1U);
+  };
   const SetObjectAcl acl{"b", "k", "acl", locked.etag, locked.last_modified_ms, "null"};
   const std::map<std::string, std::function<void()>> attempts = {
       {"PutObject", [&] { (void)put("k"); }},
@@ -125,6 +136,7 @@ TEST_F(MetaLocks, no_kind_of_command_destroys_a_locked_version) {
       {"InsertVersion", insert_null},
       {"MoveParts", move_parts},
       {"RestoreKey", restore_key},
+      {"ApplyLifecycle", apply_lifecycle},
       {"DeleteObjects", [&] { (void)run(meta_.delete_objects("b", {"k"}, {}, kNever)); }},
       {"DeleteVersions", [&] { erase("k", "null", true); }},
       {"DeleteBucket", [&] { (void)run(meta_.delete_bucket("b", kNever)); }},
@@ -140,14 +152,43 @@ TEST_F(MetaLocks, no_kind_of_command_destroys_a_locked_version) {
       {"SetVersioning", [&] { (void)set_versioning(Versioning::suspended), (void)put("k"); }},
   };
   // These commands cannot name a version. Add a new command here, or an attempt above.
-  const std::set<std::string> unrelated = {
-      "Initialise",   "RaiseFeatureLevel", "Recover",           "Tick",          "OpenSession",
-      "KeepAlive",    "SetClusterOptions", "PutSetting",        "ChangeSetting", "ChangeAccess",
-      "CreateBucket", "SetBucketOptions",  "SetBucketDocument", "CountUse",      "CreateUpload",
-      "PutPart",      "AbortUpload",       "ReportDamage",      "SwapLayout",    "ReportDrives",
-      "HoldGarbage",  "GarbageDone",       "PutNode",           "SetNodeState",  "SetVoters",
-      "NewRing",      "DropRing",          "ChangeShape",       "StartJob",      "ClaimJob",
-      "ReportJob",    "SetJobState",       "SetStorageClass"};
+  const std::set<std::string> unrelated = {"Initialise",
+                                           "RaiseFeatureLevel",
+                                           "Recover",
+                                           "Tick",
+                                           "OpenSession",
+                                           "KeepAlive",
+                                           "SetClusterOptions",
+                                           "PutSetting",
+                                           "ChangeSetting",
+                                           "ChangeAccess",
+                                           "CreateBucket",
+                                           "SetBucketOptions",
+                                           "SetBucketDocument",
+                                           "CountUse",
+                                           "CreateUpload",
+                                           "PutPart",
+                                           "AbortUpload",
+                                           "ReportDamage",
+                                           "SwapLayout",
+                                           "ReportDrives",
+                                           "HoldGarbage",
+                                           "GarbageDone",
+                                           "PutNode",
+                                           "SetNodeState",
+                                           "SetVoters",
+                                           "NewRing",
+                                           "DropRing",
+                                           "ChangeShape",
+                                           "StartJob",
+                                           "ClaimJob",
+                                           "ReportJob",
+                                           "SetJobState",
+                                           "SetStorageClass",
+                                           "SetLifecycleRules",
+                                           "SetLifecycleOptions",
+                                           "PurgeLifecycle",
+                                           "StartLifecycle"};
 
   const auto& kinds = *pb::Command::descriptor()->FindOneofByName("body");
   for (int i = 0; i < kinds.field_count(); ++i) {

@@ -30,6 +30,11 @@
   ROW(ListParts, list_parts, answer_part_page, PartPage, part_page, kBase, scan)                   \
   ROW(ListUploads, list_uploads, answer_upload_page, UploadPage, upload_page, kBase, scan)         \
   ROW(GetOpenUploads, open_uploads, answer_open_uploads, OpenUploads, open_uploads, kBase, scan)   \
+  /* queries/lifecycle_queries.cc */                                                               \
+  ROW(GetLifecycleStatus, lifecycle_status, answer_lifecycle_status, LifecycleStatus,              \
+      lifecycle_status, kLifecycle, scan)                                                          \
+  ROW(GetLifecyclePage, lifecycle_page, answer_lifecycle_page, LifecyclePage, lifecycle_page,      \
+      kLifecycle, scan)                                                                            \
   /* queries/upkeep_queries.cc */                                                                  \
   ROW(GetLayout, get_layout, answer_layout, LayoutList, layouts, kBase, scan)                      \
   ROW(LayoutsAfter, layouts_after, answer_layouts_after, LayoutList, layouts, kBase, scan)         \

@@ -1,6 +1,7 @@
 #include "base/codec.h"
 #include "meta/administration.h"
 #include "meta/settings.h"
+#include "meta/state/lifecycle_rows.h"
 #include "meta/state/transaction.h"
 #include "meta/state/version_rows.h"
 #include "model/limits.h"
@@ -125,6 +126,7 @@ Result<void> apply_keep_alive(Transaction& /*txn*/, pb::KeepAlive& /*command*/) 
 
 Result<void> apply_recover(Transaction& txn, pb::Recover& /*command*/) {
   txn.system.set_is_sweep_off(true);  // until an operator enables it
+  pause_lifecycle_after_recovery(txn.system);
   reset_access_after_recovery(txn);
   return {};
 }
@@ -158,6 +160,7 @@ Result<void> apply_delete_bucket(Transaction& txn, pb::DeleteBucket& command) {
   if (txn.state.has_uploads(bucket.incarnation))
     txn.state.view().put(kTopology, keys::deleted_bucket(bucket.incarnation), {});
   erase_documents(txn, bucket.incarnation);
+  end_lifecycle(txn, bucket);
   txn.state.view().erase(kTopology, keys::bucket_use(bucket.incarnation));
   txn.state.erase_bucket(bucket.name);
   return {};

@@ -78,6 +78,7 @@ Result<pb::Upload> apply_create_upload(Transaction& txn, pb::CreateUpload& comma
   if (txn.state.find_upload(upload.incarnation, upload.key, upload.upload_id))
     return make_error(ErrorCode::AlreadyExists, kNoUpload);
   txn.state.put_upload(upload);
+  schedule_lifecycle(txn, bucket, upload.key, upload.initiated_ms);
   return to_message(upload);
 }
 

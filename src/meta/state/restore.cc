@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "meta/state/lifecycle_rows.h"
 #include "meta/state/state.h"
 
 namespace predastore::meta {
@@ -16,6 +17,7 @@ std::string restored_system(pb::System system) {
   system.set_next_session_id(system.next_session_id() + kSessionJump);
   system.set_session_count(0);
   system.set_is_sweep_off(true);
+  pause_lifecycle_after_recovery(system);
   system.clear_state_hash();
   system.clear_state_hash_since();
   system.clear_state_hash_version();

@@ -61,6 +61,13 @@ void erase_documents(Transaction& txn, Incarnation incarnation);
 // LastModified for an object that replaces one with the time `replaced_ms`.
 std::int64_t overwrite_time_ms(const Transaction& txn, std::int64_t replaced_ms);
 
+// ---- apply_lifecycle.cc
+// After a change to a key, if its bucket has rules. A new object or upload passes its time; any
+// other change may make an action due immediately.
+void schedule_lifecycle(Transaction& txn, const BucketRecord& bucket, const std::string& key,
+                        std::optional<std::int64_t> created_ms = {});
+void end_lifecycle(Transaction& txn, const BucketRecord& bucket);
+
 // ---- apply_use.cc
 void begin_use(Transaction& txn, Incarnation incarnation);
 // Versions are counted from the start, even if the bucket's older objects are not counted yet.

@@ -72,6 +72,10 @@ Result<ObjectRecord> Versions::add(const std::string& key, ObjectRecord record,
   StoredVersion added{std::move(record), true};
   store(key, added);
   finish(key);
+  if (added.record.is_delete_marker)
+    schedule_lifecycle(txn_, bucket_, key);
+  else
+    schedule_lifecycle(txn_, bucket_, key, added.record.last_modified_ms);
   return std::move(added.record);
 }
 
@@ -100,6 +104,7 @@ Result<ObjectRecord> Versions::insert(const std::string& key, ObjectRecord recor
   StoredVersion added{std::move(record), is_newest};
   store(key, added);
   finish(key);
+  schedule_lifecycle(txn_, bucket_, key);
   return std::move(added.record);
 }
 
@@ -125,12 +130,14 @@ Result<void> Versions::remove(const std::string& key, const StoredVersion& versi
   PREDA_CHECK(destroy(key, version, bypasses_governance));
   if (version.is_current && bucket_.was_versioned()) promote(key, version.record.position);
   finish(key);
+  if (bucket_.was_versioned()) schedule_lifecycle(txn_, bucket_, key);
   return {};
 }
 
 void Versions::update(const std::string& key, const StoredVersion& version) {
   rows_.put(key, version);
   finish(key);
+  schedule_lifecycle(txn_, bucket_, key);
 }
 
 void Versions::rename(const std::string& source, const std::string& target,
@@ -141,6 +148,7 @@ void Versions::rename(const std::string& source, const std::string& target,
   finish(source);
   store(target, version);
   finish(target);
+  schedule_lifecycle(txn_, bucket_, target);
 }
 
 // The only function that destroys a version, so the only one that must check locks.
