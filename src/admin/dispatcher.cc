@@ -31,7 +31,7 @@ std::span<const Route> routes() {
     for (const auto section :
          {status_routes(), key_routes(), account_routes(), identity_routes(), job_routes(),
           heal_routes(), topology_routes(), drive_routes(), metadata_routes(), certificate_routes(),
-          option_routes(), class_routes(), restore_routes()})
+          option_routes(), class_routes(), lifecycle_routes(), restore_routes()})
       table.insert(table.end(), section.begin(), section.end());
     return table;
   }();

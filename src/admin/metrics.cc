@@ -113,6 +113,30 @@ void add_cluster(Page& page, const cluster::ClusterReport& report,
              static_cast<double>(std::max<std::int64_t>(age_ms, 0)) / 1000);
 }
 
+void add_lifecycle(Page& page, const meta::LifecycleStatus& status) {
+  page.gauge("predastore_lifecycle_paused",
+             "1 if lifecycle is paused or off after a recovery, otherwise 0.",
+             status.mode == meta::LifecycleMode::enabled ? 0.0 : 1.0);
+  page.gauge("predastore_lifecycle_overdue_seconds", "How long the earliest due key has waited.",
+             static_cast<double>(status.overdue_ms()) / 1000);
+  const meta::LifecycleCounts& totals = status.totals;
+  page.counter("predastore_lifecycle_keys_examined_total",
+               "Keys that the cluster's lifecycle jobs examined.", of(totals.keys_examined));
+  const std::string actions = "predastore_lifecycle_actions_total";
+  page.counter(actions, "Lifecycle actions of the cluster, by action.", of(totals.objects_expired),
+               {{"action", "expire"}});
+  page.counter(actions, "", of(totals.versions_removed), {{"action", "remove-version"}});
+  page.counter(actions, "", of(totals.markers_removed), {{"action", "remove-marker"}});
+  page.counter(actions, "", of(totals.uploads_aborted), {{"action", "abort-upload"}});
+  page.counter(actions, "", of(totals.versions_transitioned), {{"action", "transition"}});
+  const std::string bytes = "predastore_lifecycle_bytes_total";
+  page.counter(bytes, "Size of the versions that lifecycle deleted or transitioned, by action.",
+               of(totals.bytes_removed), {{"action", "delete"}});
+  page.counter(bytes, "", of(totals.bytes_transitioned), {{"action", "transition"}});
+  page.counter("predastore_lifecycle_transition_failures_total",
+               "Failed attempts to transition a version.", of(totals.transitions_failed));
+}
+
 void add_buckets(Page& page, const std::vector<meta::BucketUse>& largest) {
   for (const meta::BucketUse& use : largest) {
     if (use.is_counting) continue;
@@ -277,6 +301,7 @@ std::string metrics_text(const cluster::ClusterReport& report, const cluster::Ve
                          const LocalNumbers& local) {
   Page page;
   add_cluster(page, report, verdict);
+  if (report.lifecycle) add_lifecycle(page, *report.lifecycle);
   add_buckets(page, report.largest_buckets);
   add_drives(page, local.drives);
   add_drive(page, local.drive);

@@ -68,6 +68,15 @@ api::NodeStatus node_status(const cluster::NodeReport& node, const cluster::Clus
   return body;
 }
 
+api::LifecycleOverview lifecycle_overview(const meta::LifecycleStatus& status) {
+  api::LifecycleOverview body{std::string{meta::lifecycle_mode_name(status.mode)},
+                              status.buckets.size()};
+  for (const meta::LifecycleBucket& bucket : status.buckets) {
+    if (bucket.is_due_at(status.safe_time_ms)) ++body.buckets_due;
+  }
+  return body;
+}
+
 }  // namespace
 
 api::Status status_body(const cluster::ClusterReport& report, const cluster::Verdict& verdict) {
@@ -90,6 +99,8 @@ api::Status status_body(const cluster::ClusterReport& report, const cluster::Ver
   for (const cluster::TaskReport& task : report.tasks)
     body.tasks.push_back(
         {task.name, task.interval / 1ms, task.is_enabled, unless_empty(task.last_error)});
+  if (report.lifecycle && !report.lifecycle->buckets.empty())
+    body.lifecycle = lifecycle_overview(*report.lifecycle);
   if (!report.state) return body;
   body.garbage_pending = report.state->garbage_pending;
   body.objects = report.state->object_count;

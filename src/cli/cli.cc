@@ -18,6 +18,7 @@
 #include "cli/cluster/cluster_options.h"
 #include "cli/cluster/growth_commands.h"
 #include "cli/cluster/heal_commands.h"
+#include "cli/cluster/lifecycle_commands.h"
 #include "cli/cluster/meta_commands.h"
 #include "cli/cluster/restore_command.h"
 #include "cli/cluster/revoke_command.h"
@@ -452,6 +453,7 @@ void add_commands(CLI::App& root, Parsed& parsed) {
   bench::add_command(root, &parsed.command);
   add_growth_commands(root, &parsed.command);
   add_heal_commands(root, &parsed.command);
+  add_lifecycle_commands(root, &parsed.command);
   add_topology_commands(root, &parsed.command);
   add_meta_commands(root, &parsed.command);
   add_drive_commands(root, &parsed.command);

@@ -19,6 +19,10 @@
 #include "s3/query.h"
 #include "s3/router.h"
 
+namespace predastore::lifecycle {
+class RulesCache;
+}
+
 namespace predastore::s3 {
 
 class Authorizer;
@@ -63,6 +67,7 @@ struct Call {
   const Query& query;
   Permit& permit;
   Authorizer& authorizer;
+  lifecycle::RulesCache& lifecycle_rules;
   const std::string& request_id;
   const std::string& region;
   RsConfig rs;  // of buckets that are made

@@ -70,6 +70,7 @@ Gateway::Gateway(Services services, access::AccessCache& identities, GatewayOpti
                   options_.bucket_changes),
       documents_(services.env.executor, services.env.clock, documents_of(options_)),
       cors_(services.env, services.buckets, options_.settings_kept_for),
+      lifecycle_rules_(services.buckets),
       websites_(services.buckets),
       turns_(services.env.clock, turn_limits(options_)) {
   PREDA_ASSERT(options_.document_bytes >= kDocumentBytesMin);
@@ -366,6 +367,7 @@ Task<S3Result<Reply>> Gateway::run(const AccessRequest& request, Permit& permit,
             request.query,
             permit,
             authorizer_,
+            lifecycle_rules_,
             trace.request_id,
             options_.region,
             options_.rs(),

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "http/server.h"
+#include "lifecycle/rules_cache.h"
 #include "s3/auth/authenticate.h"
 #include "s3/authorization/authorizer.h"
 #include "s3/call.h"
@@ -124,6 +125,7 @@ class Gateway {
   Authorizer authorizer_;
   Semaphore documents_;
   CorsCache cors_;
+  lifecycle::RulesCache lifecycle_rules_;
   WebsiteCache websites_;
   std::uint32_t in_flight_ = 0;
   Turns turns_;

@@ -17,6 +17,7 @@ Handler abort_multipart_upload, complete_multipart_upload, copy_object, create_b
 Handler get_bucket_versioning, get_object_legal_hold, get_object_lock_configuration,
     get_object_retention, put_bucket_versioning, put_object_legal_hold,
     put_object_lock_configuration, put_object_retention;
+Handler delete_bucket_lifecycle, get_bucket_lifecycle, put_bucket_lifecycle;
 
 namespace {
 
@@ -94,12 +95,14 @@ constexpr auto kTable = std::to_array<OperationInfo>({
      "inventory", "id"},
     {"DeleteBucketInventoryConfiguration", nullptr, "s3:PutInventoryConfiguration", "DELETE",
      bucket, "inventory", "id"},
-    {"GetBucketLifecycleConfiguration", get_unset_setting, "s3:GetLifecycleConfiguration", "GET",
+    {"GetBucketLifecycleConfiguration", get_bucket_lifecycle, "s3:GetLifecycleConfiguration", "GET",
      bucket, "lifecycle"},
-    {"PutBucketLifecycleConfiguration", nullptr, "s3:PutLifecycleConfiguration", "PUT", bucket,
-     "lifecycle"},
-    {"DeleteBucketLifecycle", nullptr, "s3:PutLifecycleConfiguration", "DELETE", bucket,
-     "lifecycle"},
+    OperationInfo{"PutBucketLifecycleConfiguration", put_bucket_lifecycle,
+                  "s3:PutLifecycleConfiguration", "PUT", bucket, "lifecycle"}
+        .since(feature::kLifecycle),
+    OperationInfo{"DeleteBucketLifecycle", delete_bucket_lifecycle, "s3:PutLifecycleConfiguration",
+                  "DELETE", bucket, "lifecycle"}
+        .since(feature::kLifecycle),
     {"GetBucketLogging", get_setting, "s3:GetBucketLogging", "GET", bucket, "logging"},
     {"PutBucketLogging", put_setting, "s3:PutBucketLogging", "PUT", bucket, "logging"},
     {"CreateBucketMetadataConfiguration", nullptr, "s3:CreateBucketMetadataTableConfiguration",

@@ -172,7 +172,7 @@ class Objects(harness.ClusterTest):
         bucket = self.bucket()
         for call in (lambda: self.s3.put_bucket_lifecycle_configuration(
                          Bucket=bucket, LifecycleConfiguration={"Rules": [{"ID": "r", "Status": "Enabled", "Filter": {"Prefix": ""},
-                                                                            "Expiration": {"Days": 1}}]}),
+                                                                            "Transitions": [{"Days": 1, "StorageClass": "GLACIER"}]}]}),
                      lambda: self.s3.put_bucket_versioning(
                          Bucket=bucket, VersioningConfiguration={"Status": "Enabled", "MFADelete": "Enabled"})):
             with self.assertRaises(botocore.exceptions.ClientError) as error:

@@ -101,6 +101,7 @@ Task<Result<BucketAccessPtr>> load_bucket_access(meta::BucketService& buckets, s
   bucket.versioning = record.versioning;
   bucket.has_object_lock = record.has_object_lock;
   bucket.has_default_retention = has_default_retention;
+  bucket.lifecycle_generation = record.lifecycle.generation;
   for (const auto& [document, value] : found.documents) bucket.set_document(document, value);
   co_return std::make_shared<const BucketAccess>(std::move(bucket));
 }

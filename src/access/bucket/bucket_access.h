@@ -54,6 +54,7 @@ struct BucketAccess {
   Versioning versioning = Versioning::never_enabled;
   bool has_object_lock = false;
   bool has_default_retention = false;
+  std::uint64_t lifecycle_generation = 0;  // as in BucketRecord; 0: no lifecycle rules
 
   void set_document(std::string_view document_name, std::string_view value);
 

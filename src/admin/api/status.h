@@ -85,6 +85,13 @@ struct TaskStatus {
 };
 BOOST_DESCRIBE_STRUCT(TaskStatus, (), (name, interval_ms, enabled, last_error))
 
+struct LifecycleOverview {
+  std::string state{};            // One of: enabled, paused, paused-by-recovery.
+  std::uint64_t buckets = 0;      // Buckets with enabled rules.
+  std::uint64_t buckets_due = 0;  // Those that wait for the lifecycle job.
+};
+BOOST_DESCRIBE_STRUCT(LifecycleOverview, (), (state, buckets, buckets_due))
+
 struct Status {
   std::string cluster_id{};
   // One of: healthy, degraded, unavailable. `degraded`: the cluster serves, but needs repair or
@@ -106,8 +113,9 @@ struct Status {
   std::uint64_t write_epoch = 0;
   std::optional<std::uint32_t> feature_level{};
   std::optional<Upgrade> upgrade{};
-  std::string rs{};                // DATA+PARITY, such as 2+1.
-  Nullable<std::string> leader{};  // The name of the Raft leader.
+  std::optional<LifecycleOverview> lifecycle{};  // Absent if no bucket has enabled rules.
+  std::string rs{};                              // DATA+PARITY, such as 2+1.
+  Nullable<std::string> leader{};                // The name of the Raft leader.
   std::uint64_t term = 0;
   std::uint32_t nodes_up = 0;
   std::vector<NodeStatus> nodes{};
@@ -120,8 +128,8 @@ struct Status {
 BOOST_DESCRIBE_STRUCT(Status, (),
                       (cluster_id, state, reasons, warnings, readable, failures_left,
                        drive_failures_left, may_fail, repair_pending, garbage_pending, objects,
-                       ring_epoch, write_epoch, feature_level, upgrade, rs, leader, term, nodes_up,
-                       nodes, tasks, certificate_renewal_problem, s3_certificate_ends_ms))
+                       ring_epoch, write_epoch, feature_level, upgrade, lifecycle, rs, leader, term,
+                       nodes_up, nodes, tasks, certificate_renewal_problem, s3_certificate_ends_ms))
 
 struct Health {
   bool serving = false;

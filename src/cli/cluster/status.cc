@@ -116,6 +116,9 @@ std::string status_text(const std::string& text) {
   if (!is_silent)
     out += fmt::format("data     {} objects, {} chunks pending repair\n", all.objects,
                        all.repair_pending);
+  if (all.lifecycle)
+    out += fmt::format("rules    lifecycle {}, {} of {} buckets have work due\n",
+                       all.lifecycle->state, all.lifecycle->buckets_due, all.lifecycle->buckets);
   out += upgrade_line(all);
   std::size_t name_width = 6;
   for (const api::NodeStatus& node : all.nodes) name_width = std::max(name_width, node.name.size());

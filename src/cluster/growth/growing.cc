@@ -25,9 +25,14 @@ Growing::Growing(Environment env, const Peers& peers, Services services)
       migration_(env, repair::RsMigrationOptions{}, services.meta, services.chunks),
       rebalancer_(env, repair::RebalanceOptions{}, services.meta, services.chunks, services.shards,
                   std::move(services.on_damage)),
-      bucket_restore_(env, repair::BucketRestoreOptions{}, services.meta, services.chunks) {
+      bucket_restore_(env, repair::BucketRestoreOptions{}, services.meta, services.chunks),
+      lifecycle_job_(env, services.meta,
+                     lifecycle::class_transitioner(env, services.meta, services.chunks)),
+      lifecycle_scheduler_(env, services.meta, runner_, peers.self().is_leader) {
   runner_.handle(JobKind::rs_migrate,
                  [this](repair::JobControl* control) { return migration_.run(control); });
+  runner_.handle(JobKind::lifecycle,
+                 [this](repair::JobControl* control) { return lifecycle_job_.run(control); });
   runner_.handle(JobKind::rebalance,
                  [this](repair::JobControl* control) { return rebalancer_.run(control); });
   runner_.handle(JobKind::bucket_restore,
@@ -38,6 +43,7 @@ void Growing::start(TaskList& tasks) {
   tasks.start(runner_);
   tasks.start(ring_cleanup_);
   tasks.start(late_chunks_);
+  tasks.start(lifecycle_scheduler_);
 }
 
 // What may go is decided when the command is applied.

@@ -4,6 +4,8 @@
 
 #include "cluster/health/peers.h"
 #include "env/task_list.h"
+#include "lifecycle/job.h"
+#include "lifecycle/scheduler.h"
 #include "meta/meta_service.h"
 #include "repair/jobs/job_runner.h"
 #include "repair/jobs/rebalancer.h"
@@ -81,6 +83,8 @@ class Growing {
   repair::RsMigration migration_;
   repair::Rebalancer rebalancer_;
   repair::BucketRestore bucket_restore_;
+  lifecycle::LifecycleJob lifecycle_job_;
+  lifecycle::Scheduler lifecycle_scheduler_;
 };
 
 }  // namespace predastore::cluster

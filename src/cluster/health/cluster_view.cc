@@ -15,6 +15,7 @@
 #include "cluster/members/members_file.h"
 #include "cluster/members/registry.h"
 #include "cluster/upgrades/upgrades.h"
+#include "meta/lifecycle.h"
 #include "model/rs_scheme.h"
 #include "raft/copies/copies.h"
 #include "ring/ring.h"
@@ -189,6 +190,7 @@ Task<ClusterReport> ClusterView::look(Instant deadline) {
   questions.spawn(read_members(&answers, deadline));
   questions.spawn(read_upgrade(&answers, deadline));
   questions.spawn(read_backups(&answers, deadline));
+  questions.spawn(read_lifecycle(&report, deadline));
   questions.spawn(count_uploads(deadline));
   questions.spawn(read_buckets(deadline));
   (void)co_await questions.join();
@@ -297,6 +299,12 @@ Task<void> ClusterView::read_members(MetadataAnswers* answers, Instant deadline)
 Task<void> ClusterView::read_upgrade(MetadataAnswers* answers, Instant deadline) {
   auto found = co_await meta::load_upgrade(&node_.meta, deadline);
   if (found) answers->upgrade = std::move(*found);
+}
+
+Task<void> ClusterView::read_lifecycle(ClusterReport* report, Instant deadline) {
+  meta::LifecycleClient client{node_.meta};
+  auto status = co_await client.status(meta::LifecycleDetail::buckets, deadline);
+  if (status) report->lifecycle = *std::move(status);
 }
 
 Task<void> ClusterView::read_backups(MetadataAnswers* answers, Instant deadline) {

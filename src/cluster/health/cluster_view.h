@@ -70,6 +70,7 @@ class ClusterView {
   Task<void> read_members(MetadataAnswers* answers, Instant deadline);
   Task<void> read_upgrade(MetadataAnswers* answers, Instant deadline);
   Task<void> read_backups(MetadataAnswers* answers, Instant deadline);
+  Task<void> read_lifecycle(ClusterReport* report, Instant deadline);
 
   Task<void> count_uploads(Instant deadline);
   Task<void> read_buckets(Instant deadline);

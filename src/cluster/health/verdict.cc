@@ -6,6 +6,7 @@
 #include <map>
 
 #include "cluster/health/may_fail.h"
+#include "lifecycle/warnings.h"
 
 namespace predastore::cluster {
 
@@ -188,6 +189,9 @@ void explain(const ClusterReport& report, int data_spare, Verdict& verdict) {
         node.name));
   }
   verdict.warnings.insert(verdict.warnings.end(), report.notes.begin(), report.notes.end());
+  if (report.lifecycle)
+    std::ranges::move(lifecycle::warnings_of(*report.lifecycle),
+                      std::back_inserter(verdict.warnings));
   for (const std::string& node : report.upgrade.refused) {
     verdict.warnings.push_back(fmt::format(
         "node {} is rejected: its build does not support feature level {} of the cluster; install "

@@ -10,6 +10,7 @@
 
 #include "cluster/health/backup_health.h"
 #include "env/clock.h"
+#include "meta/lifecycle_status.h"
 #include "meta/meta_service.h"
 #include "model/feature_level.h"
 #include "model/layout.h"
@@ -97,6 +98,7 @@ struct ClusterReport {
   // Either keeps the safe time from following the clocks; see TimeAgreement.
   bool lacks_time_agreement = false;
   std::optional<Duration> distrusted_clock_step;
+  std::optional<meta::LifecycleStatus> lifecycle;  // none: unavailable
   UpgradeReport upgrade;
   std::vector<std::string> notes;  // of backups and of a restore, for people
   // Problems that need an operator but do not reduce redundancy. Each makes the cluster degraded.

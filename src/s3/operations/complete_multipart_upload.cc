@@ -2,6 +2,7 @@
 
 #include "s3/checksums.h"
 #include "s3/complete_plan.h"
+#include "s3/lifecycle/expiry_headers.h"
 #include "s3/object_headers.h"
 #include "s3/operations/operations.h"
 #include "s3/operations/write_condition.h"
@@ -89,6 +90,7 @@ Task<S3Result<Reply>> complete_multipart_upload(Call& call) {
   if (record) {
     outcome = xml_reply(result_xml(call, *record, entries.size()));
     report_new_version(call, *record, *outcome);
+    if (has_lifecycle(call)) co_await add_expiration_header(call, *record, outcome->headers);
   } else {
     outcome = condition.explain(to_s3_error(record.error(), ErrorContext::complete));
   }

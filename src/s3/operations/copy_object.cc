@@ -7,6 +7,7 @@
 #include "s3/copy_body.h"
 #include "s3/copy_source.h"
 #include "s3/dates.h"
+#include "s3/lifecycle/expiry_headers.h"
 #include "s3/object_headers.h"
 #include "s3/operations/operations.h"
 #include "s3/operations/write_condition.h"
@@ -101,6 +102,7 @@ Task<S3Result<Reply>> copy_object(Call& call) {
   if (stored) {
     outcome = xml_reply(result_xml(*stored));
     report_new_version(call, *stored, *outcome);
+    if (has_lifecycle(call)) co_await add_expiration_header(call, *stored, outcome->headers);
   } else {
     outcome = condition.explain(to_s3_error(stored.error(), ErrorContext::write));
   }

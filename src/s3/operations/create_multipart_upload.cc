@@ -1,4 +1,5 @@
 #include "s3/checksums.h"
+#include "s3/lifecycle/expiry_headers.h"
 #include "s3/object_headers.h"
 #include "s3/operations/operations.h"
 #include "s3/xml_writer.h"
@@ -36,6 +37,7 @@ Task<S3Result<Reply>> create_multipart_upload(Call& call) {
     reply.headers.add("x-amz-checksum-algorithm", std::string(algorithm_name(checksum.algorithm)));
     reply.headers.add("x-amz-checksum-type", std::string(checksum_type_name(checksum.type)));
   }
+  if (has_lifecycle(call)) co_await add_abort_headers(call, upload.initiated_ms, reply.headers);
   co_return reply;
 }
 

@@ -1,5 +1,6 @@
 #include <utility>
 
+#include "s3/lifecycle/expiry_headers.h"
 #include "s3/operations/operations.h"
 #include "s3/range.h"
 #include "s3/read_plan.h"
@@ -69,6 +70,8 @@ Task<Result<std::unique_ptr<object::ObjectReader>>> open(Call& call) {
 Task<S3Result<Reply>> get_object(Call& call) {
   PREDA_CO_TRY(std::unique_ptr<object::ObjectReader> reader, as_s3(co_await open(call)));
   PREDA_CO_TRY(ReadPlan plan, plan_permitted_read(call, reader->record(), parts_begin_of(*reader)));
+  if (has_lifecycle(call) && call.targets.version_id.empty())
+    co_await add_expiration_header(call, reader->record(), plan.headers);
   Reply reply;
   if (plan.status == 304) {
     reply.status = 304;

@@ -1,5 +1,6 @@
 #include <utility>
 
+#include "s3/lifecycle/expiry_headers.h"
 #include "s3/operations/operations.h"
 #include "s3/read_plan.h"
 
@@ -35,6 +36,8 @@ Task<Result<Found>> find(Call& call) {
 Task<S3Result<Reply>> head_object(Call& call) {
   PREDA_CO_TRY(const Found found, as_s3(co_await find(call)));
   PREDA_CO_TRY(ReadPlan plan, plan_permitted_read(call, found.record, found.parts_begin));
+  if (has_lifecycle(call) && call.targets.version_id.empty())
+    co_await add_expiration_header(call, found.record, plan.headers);
   Reply reply;
   reply.status = plan.status;
   if (plan.status == 304) {

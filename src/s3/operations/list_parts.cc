@@ -1,3 +1,4 @@
+#include "s3/lifecycle/expiry_headers.h"
 #include "s3/operations/operations.h"
 #include "s3/upload_listing.h"
 
@@ -14,7 +15,10 @@ Task<S3Result<Reply>> list_parts(Call& call) {
                            call.bucket(), call.key(), upload_id, listing.after_part,
                            listing.max_parts, call.deadline())));
   }
-  co_return xml_reply(part_listing_xml(listing, page, call.permit.owners()));
+  Reply reply = xml_reply(part_listing_xml(listing, page, call.permit.owners()));
+  if (has_lifecycle(call))
+    co_await add_abort_headers(call, page.upload.initiated_ms, reply.headers);
+  co_return reply;
 }
 
 }  // namespace predastore::s3

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "s3/checksums.h"
+#include "s3/lifecycle/expiry_headers.h"
 #include "s3/object_headers.h"
 #include "s3/operations/operations.h"
 #include "s3/xml_writer.h"
@@ -50,6 +51,7 @@ Task<S3Result<Reply>> post_object(Call& call) {
   reply.headers.add("ETag", quoted_etag(stored.etag));
   add_checksum_headers(reply.headers, stored.checksum, 1);
   report_new_version(call, stored, reply);
+  if (has_lifecycle(call)) co_await add_expiration_header(call, stored, reply.headers);
   if (std::optional<std::string> redirect = redirect_of(call, stored.etag)) {
     reply.status = 303;
     reply.headers.add("Location", *std::move(redirect));

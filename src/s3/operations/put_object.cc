@@ -1,5 +1,6 @@
 #include "model/limits.h"
 #include "s3/checksums.h"
+#include "s3/lifecycle/expiry_headers.h"
 #include "s3/object_headers.h"
 #include "s3/operations/operations.h"
 #include "s3/operations/write_condition.h"
@@ -38,6 +39,7 @@ Task<S3Result<Reply>> put_object(Call& call) {
   reply.headers.add("ETag", quoted_etag(stored.etag));
   add_checksum_headers(reply.headers, stored.checksum, 1);
   report_new_version(call, stored, reply);
+  if (has_lifecycle(call)) co_await add_expiration_header(call, stored, reply.headers);
   co_return reply;
 }
 

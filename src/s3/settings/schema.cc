@@ -25,7 +25,10 @@ bool read_element(XmlReader& reader, const ElementRule& rule, Element& into) {
     if (++count > known->count_max) return false;
     if (!read_element(reader, *known, into.children.emplace_back())) return false;
   }
-  if (rule.children.empty()) into.text = reader.text();
+  if (rule.children.empty())
+    into.text = reader.text();
+  else
+    into.has_stray_text = reader.text().find_first_not_of(" \t\r\n") != std::string::npos;
   for (std::size_t i = 0; i < counts.size(); ++i) {
     if (counts[i] < rule.children[i].count_min) return false;
   }

@@ -15,6 +15,7 @@ struct Element {
   std::string name;
   std::string text;
   std::vector<Element> children;
+  bool has_stray_text = false;  // it may hold only elements, but ends with text
 
   const Element* find(std::string_view child) const;       // the first; null when there is none
   std::string_view text_of(std::string_view child) const;  // empty when there is none

@@ -1,0 +1,48 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "chunk/chunk_service.h"
+#include "env/environment.h"
+#include "lifecycle/evaluate.h"
+#include "lifecycle/rules_cache.h"
+#include "meta/meta_service.h"
+#include "repair/jobs/job_runner.h"
+
+namespace predastore::lifecycle {
+
+struct TransitionOrder {
+  meta::LifecycleBasis basis;
+  std::string key;
+  ObjectRecord version;
+  std::string storage_class;
+};
+// Moves a version to another class. NotFound or Conflict if the version or the rules have changed.
+using Transitioner =
+    std::function<Task<Result<std::uint64_t>>(repair::JobControl* control, TransitionOrder order)>;
+// All references outlive the result.
+Transitioner class_transitioner(Environment env, meta::MetaService& meta,
+                                chunk::ChunkService& chunks);
+
+// The work of a JobKind::lifecycle: processes due keys until none is left. All progress is in the
+// metadata's due rows, so any leader can continue. Used on one loop.
+class LifecycleJob {
+ public:
+  // `meta` outlives this.
+  LifecycleJob(Environment env, meta::MetaService& meta, Transitioner transitioner)
+      : env_(std::move(env)), meta_(meta), transitioner_(std::move(transitioner)) {}
+
+  // `control` outlives the call.
+  Task<Result<void>> run(repair::JobControl* control);
+
+ private:
+  Task<Result<void>> run_turn(repair::JobControl* control, RulesCache* cache, std::string bucket);
+
+  Environment env_;
+  meta::MetaService& meta_;
+  Transitioner transitioner_;
+};
+
+}  // namespace predastore::lifecycle
