@@ -56,6 +56,15 @@ class Website(unittest.TestCase):
         self.headers = response.headers
         return response.status, response.getheader("Location") or response.read().decode()
 
+    def test_only_current_versions_are_served(self):
+        self.site("versions", WITH_ERROR, ["s3:GetObject", "s3:GetObjectVersion", "s3:ListBucket"])
+        self.s3.put_bucket_versioning(Bucket=self.name,
+                                      VersioningConfiguration={"Status": "Enabled"})
+        self.put("index.html", Body="new")
+        self.assertEqual(self.get("/index.html?versionId=null"), (200, "new"))
+        self.s3.delete_object(Bucket=self.name, Key="index.html")
+        self.assertEqual(self.get("/"), (404, "error.html"))
+
     def test_index_documents_ranges_and_conditions(self):
         self.site("www.site.test", WITH_ERROR)
         self.assertEqual(self.get("/?acl&x=%&x"), (200, "index.html"))

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """The versioning state of a bucket, and `versionId` in each operation that takes it."""
-from support import OperationTest, main
+from support import OperationTest, main, wait_for
 
 
 class BucketVersioning(OperationTest):
@@ -29,13 +29,27 @@ class BucketVersioning(OperationTest):
         self.assertEqual(self.s3.head_object(**key)["VersionId"], "null")
         self.assertEqual(self.put()["VersionId"], self.clients[1].head_object(**key)["VersionId"])
         self.assertEqual(self.body(VersionId="null"), b"before")
-        self.refused("InvalidBucketState", self.s3.put_bucket_versioning, Bucket=self.locked(),
-                     VersioningConfiguration={"Status": "Suspended"})
 
-    def locked(self):
-        name = self.name[-40:].strip("-") + "-locked"
-        self.s3.create_bucket(Bucket=name, ObjectLockEnabledForBucket=True)
-        return name
+    def test_a_bucket_with_object_lock_cannot_be_suspended(self):
+        self.s3.create_bucket(Bucket="born-locked", ObjectLockEnabledForBucket=True)
+        self.refused("InvalidBucketState", self.s3.put_bucket_versioning, Bucket="born-locked",
+                     VersioningConfiguration={"Status": "Suspended"})
+        self.assertEqual(self.s3.get_bucket_versioning(Bucket="born-locked")["Status"], "Enabled")
+
+    def test_the_access_log_names_the_created_version(self):
+        def is_logged():
+            written.append(self.put()["VersionId"])
+            logs = self.s3.list_objects_v2(Bucket="version-logs").get("Contents", [])
+            fields = [field for log in logs for field in self.s3.get_object(
+                Bucket="version-logs", Key=log["Key"])["Body"].read().decode().split()]
+            return set(written) & set(fields)
+
+        written = []
+        self.set_status("Enabled")
+        self.s3.create_bucket(Bucket="version-logs")
+        self.s3.put_bucket_logging(Bucket=self.name, BucketLoggingStatus={
+            "LoggingEnabled": {"TargetBucket": "version-logs", "TargetPrefix": ""}})
+        wait_for("a line has the id of a version", is_logged, 60)
 
     def test_operations_act_on_the_named_version(self):
         self.set_status("Enabled")
