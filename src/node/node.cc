@@ -312,6 +312,7 @@ void Node::open_repair() {
       std::make_unique<cluster::HealPeers>(env_, parts_->client, std::move(access));
   repair::RepairOptions options;
   options.heal.interval = options_.repair_interval;
+  options.heal.feed = &parts_->state_machine->repair_feed();
   options.report_interval = options_.repair_interval;
   repair::Repairer::Loads loads;
   loads.node = [this] { return parts_->meter.load(); };

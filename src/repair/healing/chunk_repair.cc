@@ -65,13 +65,41 @@ Task<Result<RepairAnswer>> ChunkRepair::repair_chunk(RepairOrder order, Throttle
   if (!item && item.error().code == ErrorCode::NotFound) co_return answer_of(RepairOutcome::gone);
   if (!item) co_return item.error();
   const ChunkLayout& current = item->layout;
+  const bool is_distributed = cluster.feature_level >= feature::kDistributedRepair;
+  const Examination found = start_examination(order, *item, cluster);
+  if (found.targets.empty() && !found.is_complete && !order.is_damaged)
+    co_return answer_of(RepairOutcome::waiting);
+  // The order came from an obsolete hint.
+  if (is_distributed && order.has_work() && found.targets.empty() && found.is_complete &&
+      item->damaged.empty())
+    co_return answer_of(RepairOutcome::gone);
+  Examination direct = found;
+  bool is_direct = !order.is_damaged;
+  if (!is_direct && is_distributed)
+    is_direct = co_await add_absent_shards(*item, &direct, deadline);
+  if (is_direct && !direct.targets.empty()) {
+    const auto incarnation = co_await incarnation_of(current, deadline);
+    if (incarnation) {  // without it there is no shard that could be read
+      direct.incarnation = *incarnation;
+      auto outcome = co_await rebuild(current, std::move(direct), deadline, throttle);
+      if (outcome && outcome->outcome != RepairOutcome::unrepairable) co_return outcome;
+      if (!outcome && outcome.error().code == ErrorCode::Conflict) co_return outcome;
+    }
+  }
+  co_return co_await examine_and_rebuild(*item, found, deadline, throttle);
+}
+
+// The targets are the roles that the layout records as missing.
+ChunkRepair::Examination ChunkRepair::start_examination(const RepairOrder& order,
+                                                        const meta::RepairItem& item,
+                                                        const meta::ClusterState& cluster) {
   Examination found;
-  found.reports_seen = item->report_count;
+  found.reports_seen = item.report_count;
   found.write_epoch = cluster.write_epoch;
   if (cluster.feature_level >= feature::kStrictRepair)
     found.nameable_since = cluster.oldest_accepted();
-  for (std::uint8_t role = 0; role < current.places.size(); ++role) {
-    const ShardPlace& place = current.places[role];
+  for (std::uint8_t role = 0; role < item.layout.places.size(); ++role) {
+    const ShardPlace& place = item.layout.places[role];
     if (!place.is_stored || !place.is_missing) continue;
     if ((order.buildable_roles >> role & 1U) != 0) {
       found.targets.push_back({ShardRole{role}, place.node});
@@ -79,22 +107,40 @@ Task<Result<RepairAnswer>> ChunkRepair::repair_chunk(RepairOrder order, Throttle
       found.is_complete = false;
     }
   }
-  if (found.targets.empty() && !found.is_complete && !order.is_damaged)
-    co_return answer_of(RepairOutcome::waiting);
-  if (!found.targets.empty() && !order.is_damaged) {
-    const auto incarnation = co_await incarnation_of(current, deadline);
-    if (incarnation) {  // without it there is no shard that could be read
-      found.incarnation = *incarnation;
-      auto outcome = co_await rebuild(current, found, deadline, throttle);
-      if (outcome && outcome->outcome != RepairOutcome::unrepairable) co_return outcome;
-      if (!outcome && outcome.error().code == ErrorCode::Conflict) co_return outcome;
+  return found;
+}
+
+// Adds the reported shards that their nodes do not have to the targets. NotFound is definite (rule
+// 15), so these need no examination: the rebuild reads K shards once, and verifies the result with
+// the checksum of the chunk. False if a reported shard exists and has to be read. `item` and
+// `found` are the caller's.
+Task<bool> ChunkRepair::add_absent_shards(const meta::RepairItem& item, Examination* found,
+                                          Instant deadline) {
+  for (const ShardRole role : item.damaged) {
+    const ShardPlace place = item.layout.places[role.value()];
+    if (!place.is_stored || place.is_missing) continue;
+    const auto info = co_await shards_.stat(place.node, key_of(item.layout, role),
+                                            std::min(deadline, env_.clock.now() + kStatTimeout));
+    if (!info && info.error().code == ErrorCode::NotFound) {
+      found->targets.push_back({role, place.node});
+    } else if (!info && is_away(info.error())) {
+      found->is_complete = false;  // its report stays in the queue
+    } else {
+      co_return false;
     }
   }
-  // Something was reported, or what is there was not good enough: look at all of it.
+  co_return true;
+}
+
+// Reads every shard: a reported one exists, or those that were read were not good enough.
+Task<Result<RepairAnswer>> ChunkRepair::examine_and_rebuild(meta::RepairItem item,
+                                                            Examination found, Instant deadline,
+                                                            Throttle* throttle) {
+  const ChunkLayout& current = item.layout;
   const std::vector<chunk::RebuildTarget> missing = std::exchange(found.targets, {});
   co_await examine(current, &found, deadline);
   if (found.nameable_since) {
-    PREDA_CO_CHECK(co_await report_found(*item, &found, deadline));
+    PREDA_CO_CHECK(co_await report_found(item, &found, deadline));
   }
   if (found.shards_good == 0 && found.targets.size() + missing.size() > 0) {
     const auto incarnation = co_await incarnation_of(current, deadline);

@@ -66,6 +66,11 @@ class ChunkRepair {
   };
 
   Task<Result<RepairAnswer>> repair_chunk(RepairOrder order, Throttle* throttle);
+  static Examination start_examination(const RepairOrder& order, const meta::RepairItem& item,
+                                       const meta::ClusterState& cluster);
+  Task<bool> add_absent_shards(const meta::RepairItem& item, Examination* found, Instant deadline);
+  Task<Result<RepairAnswer>> examine_and_rebuild(meta::RepairItem item, Examination found,
+                                                 Instant deadline, Throttle* throttle);
   Task<Result<RepairAnswer>> rebuild(ChunkLayout layout, Examination found, Instant deadline,
                                      Throttle* throttle);
   Result<RepairAnswer> not_rebuilt(const ChunkLayout& layout, const Examination& found,

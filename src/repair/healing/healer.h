@@ -6,31 +6,19 @@
 #include <map>
 #include <optional>
 #include <set>
-#include <string>
-#include <vector>
+#include <utility>
 
 #include "env/environment.h"
 #include "env/periodic_task.h"
 #include "env/sync.h"
 #include "meta/meta_service.h"
+#include "repair/healing/heal_options.h"
 #include "repair/healing/heal_status.h"
+#include "repair/healing/repair_backlog.h"
 #include "repair/healing/repair_order.h"
 #include "repair/throttle.h"
 
 namespace predastore::repair {
-
-struct HealOptions {
-  Duration interval = 1s;                       // between looks at a queue that had nothing to do
-  Duration round_max = 30s;                     // after which the queue is ordered anew
-  std::size_t list_max = 20'000;                // chunks of a round, the most urgent ones
-  std::uint32_t page_items = 1000;              // of the queue, read at a time
-  std::size_t at_once = 2;                      // chunks that one node repairs at the same time
-  std::uint64_t bytes_per_second = 128u << 20;  // of chunks
-  Duration retry_min = 1s;                      // of a chunk that could not be repaired
-  Duration retry_max = 60s;
-  Duration chunk_timeout = 150s;  // longer than a node gives itself for one
-  Duration call_timeout = 10s;
-};
 
 // The nodes of the cluster, as healing needs them. Outlives who uses it.
 class HealNodes {
@@ -58,38 +46,15 @@ class Healer final : public PeriodicTask {
   Task<Result<std::size_t>> heal_once();
 
   HealProgress progress() const;
+  std::uint64_t entries_read() const { return backlog_.entries_read(); }  // of the queue
 
  private:
-  struct Item {
-    RepairOrder order;
-    Generation generation{};
-    std::uint64_t size_bytes = 0;
-    int redundancy = 0;         // how many more of its shards may be lost
-    std::vector<NodeId> nodes;  // of its shards, those that answer
-  };
-  struct Trial {
-    Generation generation{};  // of the layout that the outcome applies to
-    RepairOutcome outcome = RepairOutcome::waiting;
-    Duration delay{};
-    Instant next_try{};
-    std::uint64_t seen_round = 0;
-    NodeId failed_worker;  // that did not answer, or could not
-    DamagedChunk damaged;
-  };
-
   Task<Result<std::size_t>> round();
   Task<Result<void>> read_settings();
-  Task<Result<std::vector<Item>>> scan();
-  bool is_workable(const meta::RepairItem& found, const Item& item, const std::string& key);
-  Item item_of(const meta::RepairItem& found) const;
-  void keep_most_urgent(std::vector<Item>* items) const;
-  Task<std::size_t> work_off(std::vector<Item> items);
-  Task<void> work_on(Item item, NodeId worker, std::size_t* repaired);
+  Task<std::size_t> work_off();
+  Task<void> work_on(PendingChunk chunk, RepairOrder order, NodeId worker, std::size_t* repaired);
   Task<bool> is_round_over(Instant began);
-  std::optional<NodeId> free_worker(const Item& item) const;
-  void note(const Item& item, NodeId worker, const Result<RepairAnswer>& answer);
-  void count_stuck(const Trial& trial);
-  void try_all_again();
+  std::optional<NodeId> free_worker(const ChunkLayout& layout) const;
   Task<Result<void>> run_once() override;
   Instant call_deadline() const { return env_.clock.now() + options_.call_timeout; }
 
@@ -100,13 +65,13 @@ class Healer final : public PeriodicTask {
   std::function<bool()> is_active_;
   Throttle throttle_;
   Signal worker_freed_;
-  std::set<NodeId> up_;
-  std::map<NodeId, std::size_t> busy_;   // chunks that a node repairs now
-  std::map<std::string, Trial> trials_;  // by chunk key
-  std::uint64_t round_ = 0;
+  std::map<NodeId, std::size_t> busy_;  // chunks that a node repairs now
+  meta::ClusterState cluster_;
   Instant settings_read_;
   std::optional<Instant> began_;  // since when there is something to heal
   HealProgress progress_;
+  RepairPlanner planner_;
+  RepairBacklog backlog_;
   std::deque<std::pair<Instant, std::uint64_t>> lately_;  // bytes by the time of their repair
 };
 

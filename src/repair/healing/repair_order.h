@@ -17,6 +17,7 @@ struct RepairOrder {
   std::uint32_t buildable_roles = 0;
   std::uint64_t bytes_per_second = 0;  // of the chunk; 0: without a limit
   bool is_damaged = false;             // all of it is to be looked at, whoever is away
+  bool has_work() const { return buildable_roles != 0 || is_damaged; }
   friend bool operator==(const RepairOrder&, const RepairOrder&) = default;
 };
 

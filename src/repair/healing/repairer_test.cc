@@ -141,6 +141,49 @@ TEST_F(RepairTest, a_damaged_shard_is_found_written_anew_and_leaves_the_queue) {
   expect_reads_without_any_one(layout, kSize, 3);
 }
 
+TEST_F(RepairTest, an_absent_shard_is_rebuilt_by_reading_k_shards_once) {
+  constexpr std::size_t kShardSegments = 20;
+  constexpr std::size_t kChunkSize = 2 * kShardSegments * kSegmentSizeBytes;
+  for (std::uint8_t role = 0; role < 3; ++role) {
+    const ChunkLayout layout = put("key" + std::to_string(role), kChunkSize, role);
+    const ShardKey key{layout.object_id, layout.chunk_index, ShardRole{role}};
+    std::vector<shard::ShardRemoval> removals{{key, layout.generation, {}}};
+    ASSERT_TRUE(run(cluster_.remove(layout.places[role].node, removals, soon())));
+    std::vector<ShardKey> reported{key};
+    ASSERT_TRUE(run(meta().report_damage(reported, soon())));
+    for (std::uint64_t id = 1; id <= 3; ++id) cluster_.node(id).fetched_segment_count = 0;
+    EXPECT_EQ(repair(), 1U);
+    EXPECT_EQ(pending(), 0U);
+    std::uint64_t fetched = 0;
+    for (std::uint64_t id = 1; id <= 3; ++id) fetched += cluster_.node(id).fetched_segment_count;
+    EXPECT_EQ(fetched, 2 * kShardSegments);
+    expect_reads_without_any_one(layout, kChunkSize, role);
+  }
+}
+
+TEST_F(RepairTest, an_absent_and_a_silently_damaged_shard_are_reported_as_unrepairable) {
+  const ChunkLayout layout = put("key", kSize, 3);
+  const ShardKey key{layout.object_id, layout.chunk_index, ShardRole{0}};
+  std::vector<shard::ShardRemoval> removals{{key, layout.generation, {}}};
+  ASSERT_TRUE(run(cluster_.remove(layout.places[0].node, removals, soon())));
+  damage(layout.places[1].node, {layout.object_id, layout.chunk_index, ShardRole{1}});
+  std::vector<ShardKey> reported{key};
+  ASSERT_TRUE(run(meta().report_damage(reported, soon())));
+  EXPECT_EQ(repair(), 0U);
+  EXPECT_EQ(repairer_.status().progress.chunks_unrepairable, 1U);
+  EXPECT_EQ(layout_of(layout), layout);
+}
+
+TEST_F(RepairTest, an_obsolete_order_reads_and_changes_nothing) {
+  const ChunkLayout layout = put("key", kSize, 3);
+  RepairOrder order;
+  order.object_id = layout.object_id;
+  order.is_damaged = true;
+  EXPECT_EQ(run(repairer_.repair(order)).value().outcome, RepairOutcome::gone);
+  EXPECT_EQ(cluster_.fetch_count(), 0U);
+  EXPECT_EQ(layout_of(layout), layout);
+}
+
 TEST_F(RepairTest, a_false_alarm_leaves_the_queue_and_changes_no_shard) {
   const ChunkLayout layout = put("key", kSize, 4);
   std::vector<ShardKey> reported{{layout.object_id, layout.chunk_index, ShardRole{0}}};
