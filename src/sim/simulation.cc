@@ -316,7 +316,7 @@ void Simulation::verify_versions() {
   const auto verified = run_observed(clients_.process(), versions_.verify_all(limit), limit + 60s);
   if (is_wrong()) return;
   if (!verified || !*verified)
-    fail("failed to read all versions after the faults: " +
+    fail("failed to verify the versions after the faults: " +
          (verified ? verified->error().to_string() : "no response"));
 }
 

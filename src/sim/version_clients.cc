@@ -5,12 +5,15 @@
 #include <memory>
 #include <utility>
 
+#include "lifecycle/rules.h"
 #include "object/testing/bodies.h"
 
 namespace predastore::sim {
 namespace {
 
 constexpr const char* kVersionedBucket = "versions";
+constexpr const char* kKeyPrefix = "key-";
+constexpr const char* kExpiringKey = "expiring";
 constexpr Duration kRequestTimeout = 30s;
 constexpr std::uint32_t kDefaultRetentionDays = 1;
 // A leader that cannot compare clocks falls back on the safe time, which omits outages.
@@ -29,6 +32,21 @@ Task<void> run_operation(Task<Result<void>> operation, SharedOutcome outcome) {
 Result<void> check_alive(const Door& at) {
   if (at->is_dead) return make_error(ErrorCode::TimedOut, "the node was killed");
   return {};
+}
+
+// Only a wrong clock makes the first rule due. The second is due already, and shows that the job
+// runs.
+meta::LifecycleRulesChange expiry_rules(std::uint32_t days) {
+  const lifecycle::Step later{.days = days};
+  lifecycle::Configuration configuration;
+  configuration.rules.push_back({.id = "later",
+                                 .filter = {.prefix = kKeyPrefix},
+                                 .expiration = later,
+                                 .noncurrent_expiration = later});
+  configuration.rules.push_back({.id = "due",
+                                 .filter = {.prefix = kExpiringKey},
+                                 .expiration = lifecycle::Step{.date_ms = meta::kDayMs}});
+  return lifecycle::rules_change(kVersionedBucket, configuration);
 }
 
 }  // namespace
@@ -65,7 +83,7 @@ void VersionClients::spawn(const Door& at) {
   const std::uint64_t choice = random_.below(20);
   if (choice < 6 || ids.empty()) return start(put(at));
   if (choice < 8) return start(add_marker(at));
-  if (choice < 9) return start(list(at));
+  if (choice < 9) return start(random_.below(3) == 0 ? set_rules(at) : list(at));
   const std::string& id = ids[random_.below(ids.size())];
   if (choice < 13) return start(read(id, at));
   start(remove(id, at));
@@ -80,7 +98,8 @@ Task<Result<void>> VersionClients::verify_all(Instant deadline) {
     Operation reading = std::bind_front(&VersionClients::read, this, id);
     PREDA_CO_CHECK(co_await retry(std::move(reading), deadline));
   }
-  co_return Result<void>{};
+  Operation expiry = &VersionClients::check_expired;
+  co_return co_await retry(std::move(expiry), deadline);
 }
 
 Task<Result<void>> VersionClients::retry(Operation operation, Instant deadline) {
@@ -110,10 +129,33 @@ Task<Result<void>> VersionClients::configure_bucket(Door at) {
   const DefaultRetention retention{RetentionMode::governance, kDefaultRetentionDays, 0};
   const auto locked = co_await meta.set_bucket_lock(kVersionedBucket, retention, deadline);
   if (!locked) co_return locked.error();
+  object::testing::TextBody body{"due"};
+  object::PutRequest request;
+  request.bucket = kVersionedBucket;
+  request.key = kExpiringKey;
+  request.body = &body;
+  const auto stored = co_await at.objects().put(std::move(request));
+  if (!stored) co_return stored.error();
+  co_return co_await set_rules(at);
+}
+
+// Each change of the rules makes the job evaluate every key.
+Task<Result<void>> VersionClients::set_rules(Door at) {
+  meta::LifecycleRulesChange change =
+      expiry_rules(static_cast<std::uint32_t>(1 + random_.below(100)));
+  meta::LifecycleClient client{at.objects().metadata()};
+  const Instant deadline = clock_.now() + kRequestTimeout;
+  co_return co_await client.set_rules(std::move(change), deadline);
+}
+
+Task<Result<void>> VersionClients::check_expired(Door at) {
+  const auto found = co_await at.objects().head(kVersionedBucket, kExpiringKey);
+  if (found) co_return make_error(ErrorCode::TimedOut, "an object that is due has not expired");
+  if (!meta::delete_marker_in(found.error())) co_return found.error();
   co_return Result<void>{};
 }
 
-std::string VersionClients::draw_key() { return "key-" + std::to_string(random_.below(3)); }
+std::string VersionClients::draw_key() { return kKeyPrefix + std::to_string(random_.below(3)); }
 
 // Short retention periods end during the run. Long ones would end by a clock that is far ahead.
 ObjectLock VersionClients::draw_lock() {
@@ -231,7 +273,7 @@ Task<Result<void>> VersionClients::read(std::string id, Door at) {
 
 Task<Result<void>> VersionClients::list(Door at) {
   const WallTime begun = clock_.wall_now();
-  meta::VersionQuery query{.bucket = kVersionedBucket};
+  meta::VersionQuery query{.bucket = kVersionedBucket, .prefix = kKeyPrefix};
   query.max_entries = static_cast<std::uint32_t>(5 + random_.below(100));
   std::vector<VersionLedger::Listed> versions;
   for (bool is_truncated = true; is_truncated;) {

@@ -12,8 +12,9 @@
 
 namespace predastore::sim {
 
-// Clients of a bucket with versioning and Object Lock. They write versions with and without locks,
-// add delete markers, read and delete by version id, and list versions in small pages.
+// Clients of a bucket with versioning, Object Lock and lifecycle rules. They write versions with
+// and without locks, add delete markers, read and delete by version id, and list versions in small
+// pages.
 class VersionClients {
  public:
   struct Counts {
@@ -27,7 +28,7 @@ class VersionClients {
   Task<Result<void>> create_bucket(Instant deadline);
   Task<void> work();  // until stop()
   void stop() { is_stopping_ = true; }
-  // Lists the bucket and reads every version that remains.
+  // Lists the bucket, reads every version that remains, and waits for the one that must expire.
   Task<Result<void>> verify_all(Instant deadline);
 
   const std::optional<std::string>& violation() const { return ledger_.violation(); }
@@ -39,6 +40,8 @@ class VersionClients {
   void spawn(const Door& at);
   Task<Result<void>> retry(Operation operation, Instant deadline);
   Task<Result<void>> configure_bucket(Door at);
+  Task<Result<void>> set_rules(Door at);
+  static Task<Result<void>> check_expired(Door at);
   Task<Result<void>> put(Door at);
   Task<Result<void>> add_marker(Door at);
   Task<Result<void>> remove(std::string id, Door at);
