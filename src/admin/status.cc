@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "cluster/health/may_fail.h"
+#include "cluster/health/repair_outlook.h"
 
 namespace predastore::admin {
 namespace {
@@ -64,6 +65,10 @@ api::NodeStatus node_status(const cluster::NodeReport& node, const cluster::Clus
   for (const shard::DriveInfo& drive : node.drives) body.drives.push_back(drive_status(drive));
   if (node.is_up) body.upkeep = upkeep_status(node.upkeep);
   if (!node.is_up) body.problem = node.problem;
+  if (cluster::is_in_maintenance(report, node.id)) body.maintenance = true;
+  if (const repair::Outage* outage = cluster::outage_of(report, node))
+    body.rebuild_state = std::string{name_of(outage->state)};
+  body.rebuild_in_seconds = cluster::seconds_until_rebuild(report, node);
   if (report.clones.contains(node.id)) body.clone = report.clones.at(node.id);
   return body;
 }

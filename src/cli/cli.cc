@@ -284,6 +284,9 @@ void add_cluster(CLI::App& root, Parsed& parsed) {
   set->add_option("--minio-clients", parsed.options.minio_clients,
                   "Follow MinIO's rules for ListBuckets and for AssumeRole without a role")
       ->check(CLI::IsMember({"on", "off"}));
+  set->add_option("--rebuild-after", parsed.options.rebuild_after,
+                  "Rebuild the shards of a node on other nodes after it has been down for this "
+                  "long, such as 30m or 2h, or never (default: 1h)");
   add_options_command(*cluster, parsed, "reconcile",
                       "Compare every node's drives with the metadata, in the background",
                       cluster_options);

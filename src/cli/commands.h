@@ -67,6 +67,7 @@ struct OptionsCommand {
   std::optional<std::uint32_t> inline_max_bytes;
   std::string new_buckets;    // "private", "open"; empty: unchanged
   std::string minio_clients;  // "on", "off"; empty: unchanged
+  std::string rebuild_after;  // a duration, or "never"; empty: unchanged
   bool is_public = false;
   bool is_private = false;
   std::string config_file;  // one of the two

@@ -4,6 +4,7 @@
 
 #include <boost/json.hpp>
 
+#include "cli/bench/options.h"
 #include "cli/cluster/admin_call.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/commands.h"
@@ -120,6 +121,14 @@ int cluster_options(const OptionsCommand& command) {
   if (!command.admin.empty()) request.admin = command.admin;
   if (!command.new_buckets.empty()) request.new_buckets = command.new_buckets;
   if (!command.minio_clients.empty()) request.minio_clients = command.minio_clients == "on";
+  if (command.rebuild_after == "never") {
+    request.rebuild_after_seconds = 0;
+  } else if (!command.rebuild_after.empty()) {
+    const auto delay = bench::parse_duration(command.rebuild_after);
+    if (!delay || *delay < 1s)
+      return fail(kExitUsage, "--rebuild-after must be a duration from 1s to 168h, or never");
+    request.rebuild_after_seconds = static_cast<std::uint32_t>(*delay / 1s);
+  }
   if (api::has_no_fields(request))
     return fail(kExitUsage, "specify a setting to change, such as --compression zstd");
   const auto reply = call_cluster(cluster, api::kSetCluster, {}, request);

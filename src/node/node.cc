@@ -308,6 +308,8 @@ void Node::open_repair() {
   cluster::HealPeers::Access access{parts_->peers, registry(), [this](repair::RepairOrder order) {
                                       return parts_->repairer->repair(order);
                                     }};
+  access.near_full_share = config().near_full_percent / 100.0;
+  access.full_share = config().full_percent / 100.0;
   parts_->heal_peers =
       std::make_unique<cluster::HealPeers>(env_, parts_->client, std::move(access));
   repair::RepairOptions options;

@@ -63,10 +63,13 @@ struct Cluster {
   // One of: private, open. Open buckets start with ACLs enabled and no public access block.
   std::string new_buckets{};
   bool minio_clients = false;  // Whether AssumeRole and ListBuckets follow MinIO's rules.
+  // How long a node is down before its shards are rebuilt on other nodes; 0 is never.
+  std::uint32_t rebuild_after_seconds = 0;
 };
 BOOST_DESCRIBE_STRUCT(Cluster, (),
                       (admin, compression, sweep, inline_max_bytes, write_epoch, commit_epochs,
-                       garbage_epochs, feature_level, new_buckets, minio_clients))
+                       garbage_epochs, feature_level, new_buckets, minio_clients,
+                       rebuild_after_seconds))
 
 // At least one field must be present.
 struct SetCluster {
@@ -81,10 +84,11 @@ struct SetCluster {
   std::optional<std::string> admin{};
   std::optional<std::string> new_buckets{};  // One of: private, open.
   std::optional<bool> minio_clients{};
+  std::optional<std::uint32_t> rebuild_after_seconds{};  // 0 is never. From feature level 8.
 };
 BOOST_DESCRIBE_STRUCT(SetCluster, (),
                       (compression, reconcile, inline_max_bytes, sweep, upgrade, admin, new_buckets,
-                       minio_clients))
+                       minio_clients, rebuild_after_seconds))
 
 bool has_no_fields(const auto& request) { return encode_json(request) == "{}"; }
 

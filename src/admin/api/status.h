@@ -62,12 +62,17 @@ struct NodeStatus {
   std::optional<std::string> problem{};        // Why the node is down.
   std::optional<std::string> voter_failure{};  // Why it no longer takes part in Raft.
   std::optional<std::string> clone{};          // Where a second process recently used its identity.
+  std::optional<bool> maintenance{};           // True in maintenance mode.
+  // One of: waiting, disabled, maintenance, too_many_down, too_few_nodes, no_space, rebuilding,
+  // incomplete, rebuilt. Whether the shards of a node that is down are rebuilt on other nodes.
+  std::optional<std::string> rebuild_state{};
+  std::optional<std::uint64_t> rebuild_in_seconds{};  // While `rebuild_state` is `waiting`.
 };
 BOOST_DESCRIBE_STRUCT(NodeStatus, (),
                       (id, name, state, unused, drive_ok, clock_ahead_ms, voter, leader,
                        cluster_address, s3_address, admin_address, version, capacity_bytes,
                        used_bytes, damage_count, applied_index, drives, upkeep, problem,
-                       voter_failure, clone))
+                       voter_failure, clone, maintenance, rebuild_state, rebuild_in_seconds))
 
 struct Upgrade {
   std::optional<std::uint32_t> next_level{};   // A higher level that all nodes support.

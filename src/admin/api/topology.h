@@ -16,10 +16,17 @@ struct RegisteredNode {
   std::optional<bool> up{};
   std::optional<std::uint64_t> used_bytes{};
   std::optional<std::uint64_t> capacity_bytes{};
+  std::optional<bool> maintenance{};  // True in maintenance mode.
 };
 BOOST_DESCRIBE_STRUCT(RegisteredNode, (),
                       (id, name, cluster_address, s3_address, admin_address, voter, state, weight,
-                       up, used_bytes, capacity_bytes))
+                       up, used_bytes, capacity_bytes, maintenance))
+
+struct Maintenance {
+  // Required. While true, the shards of the node are not rebuilt on other nodes when it is down.
+  std::optional<bool> enabled{};
+};
+BOOST_DESCRIBE_STRUCT(Maintenance, (), (enabled))
 
 struct NodeList {
   std::vector<RegisteredNode> nodes{};
@@ -188,6 +195,8 @@ BOOST_DESCRIBE_STRUCT(TopologyChange, (),
 inline constexpr Endpoint<Empty, NodeList> kListNodes{"GET", "/v1/nodes"};
 inline constexpr Endpoint<PutNode, RegisteredNode> kPutNode{"POST", "/v1/nodes"};
 inline constexpr Endpoint<JoinNode, JoinedNode> kJoinNode{"POST", "/v1/nodes/{name}/join"};
+inline constexpr Endpoint<Maintenance, Maintenance> kSetMaintenance{"PUT",
+                                                                    "/v1/nodes/{name}/maintenance"};
 inline constexpr Endpoint<ChangeNode, TopologyChange> kChangeNode{"POST", "/v1/nodes/{name}/{verb}",
                                                                   "drain/activate/remove/replace"};
 inline constexpr Endpoint<Empty, RingState> kShowRing{"GET", "/v1/ring"};

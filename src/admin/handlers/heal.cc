@@ -4,6 +4,7 @@
 
 #include "admin/route.h"
 #include "base/text.h"
+#include "cluster/health/repair_outlook.h"
 #include "repair/maintenance/reconciler.h"
 
 namespace predastore::admin {
@@ -20,23 +21,39 @@ repair::HealProgress leader_progress(const cluster::ClusterReport& report) {
   return {};
 }
 
-const char* heal_state(const repair::HealProgress& progress, const meta::ClusterState& state) {
+// The work for nodes that are down, which is not in the repair queue.
+repair::Outage outage_totals(const cluster::ClusterReport& report) {
+  repair::Outage total;
+  for (const cluster::NodeReport& node : report.nodes) {
+    const repair::Outage* outage = cluster::outage_of(report, node);
+    if (outage == nullptr || outage->state != repair::OutageState::rebuilding) continue;
+    total.state = outage->state;
+    total.chunks_left += outage->chunks_left;
+    total.bytes_left += outage->bytes_left;
+  }
+  return total;
+}
+
+const char* heal_state(const repair::HealProgress& progress, const meta::ClusterState& state,
+                       const repair::Outage& outages) {
   if (state.is_heal_paused) return "paused";
   if (!progress.is_leading) return "unknown";
+  if (outages.state == repair::OutageState::rebuilding) return "healing";
   if (state.repair_pending == 0) return "idle";
   const std::uint64_t stuck = progress.chunks_waiting + progress.chunks_unrepairable;
   return stuck < state.repair_pending ? "healing" : "waiting";
 }
 
 // The queue length in `state` is current, whereas `progress` is from the leader's last scan.
-api::Heal heal_totals(const repair::HealProgress& progress, const meta::ClusterState& state) {
-  api::Heal heal{.state = heal_state(progress, state),
+api::Heal heal_totals(const repair::HealProgress& progress, const meta::ClusterState& state,
+                      const repair::Outage& outages) {
+  api::Heal heal{.state = heal_state(progress, state, outages),
                  .chunks_done = progress.chunks_done,
-                 .chunks_left = state.repair_pending,
+                 .chunks_left = state.repair_pending + outages.chunks_left,
                  .chunks_waiting = progress.chunks_waiting,
                  .chunks_unrepairable = progress.chunks_unrepairable,
                  .bytes_done = progress.bytes_done,
-                 .bytes_left = progress.bytes_left,
+                 .bytes_left = progress.bytes_left + outages.bytes_left,
                  .bytes_per_second = progress.bytes_per_second,
                  .limit_bytes_per_second = progress.limit_bytes_per_second,
                  .elapsed_seconds = static_cast<double>(progress.elapsed_ms) / 1000.0};
@@ -63,7 +80,7 @@ Task<Result<api::Heal>> get_heal(const Call& call) {
   const auto names =
       co_await call.object_names.find(std::move(damaged), call.deadline(kNameSearchTimeout));
 
-  api::Heal heal = heal_totals(progress, *report.state);
+  api::Heal heal = heal_totals(progress, *report.state, outage_totals(report));
   for (const repair::DamagedChunk& chunk : progress.damaged) {
     heal.damaged.push_back({.object_id = to_hex(chunk.object_id.span()),
                             .chunk = chunk.chunk_index.value(),

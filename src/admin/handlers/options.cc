@@ -13,6 +13,7 @@
 #include "model/compression.h"
 #include "model/limits.h"
 #include "model/rs_scheme.h"
+#include "repair/healing/repair_settings.h"
 #include "repair/maintenance/reconciler.h"
 #include "telemetry/log.h"
 
@@ -154,6 +155,10 @@ Task<Result<api::Cluster>> show_cluster(const Call& call) {
                     .feature_level = static_cast<std::uint32_t>(state.feature_level),
                     .new_buckets = identities->options().are_new_buckets_open ? "open" : "private",
                     .minio_clients = identities->options().has_minio_clients};
+  PREDA_CO_TRY(const auto repairs,
+               co_await repair::fetch_repair_settings(&call.meta, call.deadline()));
+  if (state.feature_level >= feature::kNodeMaintenance)
+    body.rebuild_after_seconds = repairs.rebuild_after_seconds;
   co_return body;
 }
 
@@ -184,6 +189,18 @@ Task<Result<void>> set_access_options(const Call& call, const api::SetCluster& r
   });
 }
 
+Task<Result<void>> set_repair_options(const Call& call, const api::SetCluster& request) {
+  if (!request.rebuild_after_seconds) co_return Result<void>{};
+  PREDA_CO_TRY(const bool is_supported,
+               co_await call.meta.has_reached(feature::kNodeMaintenance, call.deadline()));
+  if (!is_supported)
+    co_return make_error(ErrorCode::Conflict,
+                         "this setting requires feature level 8; see `predastore cluster set "
+                         "--upgrade`");
+  co_return co_await meta::settings::kRebuildAfter.put(call.meta, *request.rebuild_after_seconds,
+                                                       call.deadline());
+}
+
 Task<Result<api::Cluster>> change_cluster(const Call& call, api::SetCluster request) {
   if (api::has_no_fields(request))
     co_return invalid_option("the request specifies no setting to change");
@@ -201,6 +218,7 @@ Task<Result<api::Cluster>> change_cluster(const Call& call, api::SetCluster requ
   if (request.upgrade && !upgrade)
     co_return invalid_option("\"upgrade\" must be auto, now or hold");
 
+  PREDA_CO_CHECK(co_await set_repair_options(call, request));
   if (request.new_buckets || request.minio_clients.has_value()) {
     PREDA_CO_CHECK(co_await set_access_options(call, request));
   }

@@ -4,6 +4,7 @@
 
 #include "admin/handlers/jobs.h"
 #include "admin/route.h"
+#include "cluster/health/repair_outlook.h"
 #include "cluster/topology/enrollment.h"
 #include "cluster/topology/staged_ring.h"
 #include "cluster/topology/topology_changes.h"
@@ -38,6 +39,7 @@ Task<Result<api::NodeList>> list_nodes(const Call& call) {
     const auto seen = std::ranges::find(report.nodes, node.node, &cluster::NodeReport::id);
     body.up = seen != report.nodes.end() && seen->is_up;
     if (seen == report.nodes.end()) continue;
+    if (cluster::is_in_maintenance(report, node.node)) body.maintenance = true;
     body.voter = seen->is_voter;
     body.used_bytes = seen->used_bytes;
     body.capacity_bytes = seen->capacity_bytes;
@@ -70,6 +72,23 @@ Task<Result<api::JoinedNode>> join_node(const Call& call, api::JoinNode request)
   if (!request.drives_of.empty()) body.drives_of = request.drives_of;
   if (!identity.empty()) body.identity = identity;
   co_return body;
+}
+
+Task<Result<api::Maintenance>> set_maintenance(const Call& call, api::Maintenance request) {
+  using meta::settings::kMaintenance;
+  if (!request.enabled.has_value())
+    co_return make_error(ErrorCode::InvalidArgument, "\"enabled\" must be true or false");
+  PREDA_CO_TRY(const auto topology, co_await call.meta.topology(call.deadline()));
+  PREDA_CO_TRY(const NodeRecord node, cluster::find_node(topology, call.parameters[0]));
+  const std::string id = id_of(node.node);
+  if (!*request.enabled) {
+    PREDA_CO_CHECK(co_await kMaintenance.clear(call.meta, call.deadline(), id));
+    co_return request;
+  }
+  if (node.is_departed)
+    co_return make_error(ErrorCode::Conflict, "node " + node.name + " has been removed");
+  PREDA_CO_CHECK(co_await kMaintenance.put(call.meta, 1, call.deadline(), id));
+  co_return request;
 }
 
 api::Ring ring_body(const RingRecord& ring, const std::vector<NodeRecord>& nodes) {
@@ -202,6 +221,9 @@ std::span<const Route> topology_routes() {
                       "Register a node, or change its name or addresses.", kLenient),
       route<join_node>(api::kJoinNode, Audience::its_node, "predastore:JoinNode",
                        "Join with a token. `name` is the id of the node.", kLenient),
+      route<set_maintenance>(api::kSetMaintenance, Audience::operators, "predastore:SetMaintenance",
+                             "Start or end the maintenance mode of a node.",
+                             {.feature = feature::kNodeMaintenance}),
       route<change_node>(api::kChangeNode, Audience::operators, "predastore:ChangeNode",
                          "Drain, activate, remove or replace a node.", kLenient),
       route<show_ring>(api::kShowRing, Audience::operators, "predastore:ShowRing",

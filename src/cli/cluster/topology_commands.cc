@@ -27,6 +27,7 @@ struct Parsed {
   std::function<int()>* command = nullptr;
   std::string name;
   std::string with;
+  std::string mode;
   std::optional<std::string> zone;
   std::optional<std::uint32_t> weight;
   std::uint32_t version = 0;
@@ -43,11 +44,13 @@ using Shared = std::shared_ptr<Parsed>;
 // ---- nodes
 
 void print_node_list(const api::NodeList& list) {
-  constexpr const char* kLine = "{:<8}  {:<16}  {:<9}  {:<5}  {:>6}  {:<21}  {:<21}  {}\n";
+  constexpr const char* kLine = "{:<8}  {:<16}  {:<11}  {:<5}  {:>6}  {:<21}  {:<21}  {}\n";
   fmt::print(kLine, "NAME", "ID", "STATE", "UP", "WEIGHT", "CLUSTER", "S3", "VOTER");
   for (const api::RegisteredNode& node : list.nodes)
-    fmt::print(kLine, node.name, node.id, node.state, node.up.value_or(false) ? "yes" : "no",
-               node.weight, node.cluster_address, node.s3_address, node.voter ? "yes" : "no");
+    fmt::print(kLine, node.name, node.id,
+               node.maintenance == true && node.state == "active" ? "maintenance" : node.state,
+               node.up.value_or(false) ? "yes" : "no", node.weight, node.cluster_address,
+               node.s3_address, node.voter ? "yes" : "no");
 }
 
 int node_ls(const Parsed& parsed) {
@@ -79,6 +82,14 @@ int remove_node(const Parsed& parsed) {
 }
 
 int replace_node(const Parsed& parsed) { return change_node(parsed, "replace"); }
+
+int set_maintenance(const Parsed& parsed) {
+  const api::Maintenance request{.enabled = parsed.mode == "on"};
+  return call_cluster(parsed.cluster, api::kSetMaintenance, {parsed.name}, request)
+      .print(parsed.cluster, [&parsed](const api::Maintenance&) {
+        fmt::print("maintenance mode of node {} is {}\n", parsed.name, parsed.mode);
+      });
+}
 
 // The three ways into the cluster.
 void add_joining(CLI::App& node, const Shared& parsed) {
@@ -139,6 +150,12 @@ void add_nodes(CLI::App& root, const Shared& parsed) {
     return app;
   };
   add_joining(*node, parsed);
+  named(add_asking_command(*node, parsed, "maintenance",
+                           "Suspend or resume the automatic rebuild of a node that is down",
+                           set_maintenance))
+      ->add_option("MODE", parsed->mode, "With on, the node's shards are not rebuilt elsewhere")
+      ->check(CLI::IsMember({"on", "off"}))
+      ->required();
   const auto consent = [&](CLI::App* app) { add_consent_options(*app, parsed->consent); };
   const auto dead = [&](CLI::App* app, const char* help) {
     app->add_flag("--dead", parsed->is_dead, help);
@@ -167,6 +184,7 @@ void add_nodes(CLI::App& root, const Shared& parsed) {
       "    predastore node add n4 --ca ca --host 10.0.0.4 --out n4\n"
       "    predastore node token n4 --host 10.0.0.4 --out n4.token\n"
       "    predastore node join --token n4.token    # on the new machine\n"
+      "    predastore node maintenance n2 on\n"
       "    predastore node drain n2\n"
       "    predastore node activate n2\n"
       "    predastore node remove n2                # after the drain has finished\n"

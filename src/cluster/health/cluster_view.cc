@@ -191,6 +191,7 @@ Task<ClusterReport> ClusterView::look(Instant deadline) {
   questions.spawn(read_upgrade(&answers, deadline));
   questions.spawn(read_backups(&answers, deadline));
   questions.spawn(read_lifecycle(&report, deadline));
+  questions.spawn(read_repair_settings(&report, deadline));
   questions.spawn(count_uploads(deadline));
   questions.spawn(read_buckets(deadline));
   (void)co_await questions.join();
@@ -305,6 +306,11 @@ Task<void> ClusterView::read_lifecycle(ClusterReport* report, Instant deadline) 
   meta::LifecycleClient client{node_.meta};
   auto status = co_await client.status(meta::LifecycleDetail::buckets, deadline);
   if (status) report->lifecycle = *std::move(status);
+}
+
+Task<void> ClusterView::read_repair_settings(ClusterReport* report, Instant deadline) {
+  auto found = co_await repair::fetch_repair_settings(&node_.meta, deadline);
+  if (found) report->repair_settings = std::move(*found);
 }
 
 Task<void> ClusterView::read_backups(MetadataAnswers* answers, Instant deadline) {

@@ -69,6 +69,7 @@ class ClusterView {
   void complete(ClusterReport& report, MetadataAnswers& answers) const;
   Task<void> read_members(MetadataAnswers* answers, Instant deadline);
   Task<void> read_upgrade(MetadataAnswers* answers, Instant deadline);
+  Task<void> read_repair_settings(ClusterReport* report, Instant deadline);
   Task<void> read_backups(MetadataAnswers* answers, Instant deadline);
   Task<void> read_lifecycle(ClusterReport* report, Instant deadline);
 

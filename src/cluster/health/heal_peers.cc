@@ -1,6 +1,9 @@
 #include "cluster/health/heal_peers.h"
 
+#include <algorithm>
 #include <utility>
+
+#include "shard/drives/move_room.h"
 
 namespace predastore::cluster {
 namespace {
@@ -8,6 +11,22 @@ namespace {
 constexpr Duration kLookInterval = 1s;
 constexpr Duration kLookTimeout = 1500ms;
 constexpr Duration kBelievedFor = 3s;
+
+repair::NodeCapacity capacity_of(const NodeStatus& status, const HealPeers::Access& access) {
+  repair::NodeCapacity capacity;
+  std::uint32_t working = 0;
+  for (const shard::DriveInfo& drive : status.drives) {
+    if (drive.state == shard::DriveState::failed || drive.state == shard::DriveState::rebuilding)
+      continue;
+    ++working;
+    capacity.live_bytes += drive.status.live_bytes;
+    if (!drive.is_leaving)
+      capacity.room_bytes +=
+          shard::room_for_moves(drive, access.near_full_share, access.full_share);
+  }
+  capacity.drives = std::max(working, 1U);
+  return capacity;
+}
 
 }  // namespace
 
@@ -27,9 +46,11 @@ Task<void> HealPeers::look(Instant deadline) {
   const NodeStatuses statuses =
       co_await access_.peers.ping_all(member_ids(access_.registry.nodes()), deadline);
   up_.clear();
+  capacities_.clear();
   load_ = {};
   for (const auto& [node, status] : statuses) {
     up_.insert(node);
+    capacities_[node] = capacity_of(status, access_);
     load_.in_flight += status.heal.clients.in_flight;
     load_.late += status.heal.clients.late;
   }

@@ -25,6 +25,8 @@ class HealPeers final : public PeriodicTask, public repair::HealNodes {
     const Registry& registry;
     // What this node does when it asks itself.
     std::function<Task<Result<repair::RepairAnswer>>(repair::RepairOrder order)> repair_here;
+    double near_full_share = 0.85;  // the watermarks of drives
+    double full_share = 0.95;
   };
   // `client` outlives this, and what `access` refers to.
   HealPeers(Environment env, rpc::Client& client, Access access);
@@ -32,6 +34,7 @@ class HealPeers final : public PeriodicTask, public repair::HealNodes {
   bool is_enabled() const override { return access_.peers.self().is_leader(); }
 
   Task<std::set<NodeId>> up(Instant deadline) override;
+  repair::NodeCapacities capacities() const override { return capacities_; }
   Task<Result<repair::RepairAnswer>> repair(NodeId worker, repair::RepairOrder order,
                                             Instant deadline) override;
   // Of the last look; of this node alone as long as it does not lead.
@@ -48,6 +51,7 @@ class HealPeers final : public PeriodicTask, public repair::HealNodes {
   rpc::Client& client_;
   Access access_;
   std::set<NodeId> up_;
+  repair::NodeCapacities capacities_;
   repair::ClientLoad load_;
   Instant looked_{};
 };

@@ -6,6 +6,7 @@
 #include <map>
 
 #include "cluster/health/may_fail.h"
+#include "cluster/health/repair_outlook.h"
 #include "lifecycle/warnings.h"
 
 namespace predastore::cluster {
@@ -13,14 +14,6 @@ namespace predastore::cluster {
 namespace {
 
 constexpr Duration kClockWarning = 10s;
-
-std::string duration_text(Duration duration) {
-  const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(duration).count();
-  if (seconds < 120) return fmt::format("{} s", seconds);
-  if (seconds < 2 * 3600) return fmt::format("{} min", seconds / 60);
-  return seconds < 2 * 86400 ? fmt::format("{} h", seconds / 3600)
-                             : fmt::format("{} days", seconds / 86400);
-}
 
 void explain_drives(const NodeReport& node, Verdict& verdict) {
   bool is_explained = false;
@@ -226,6 +219,14 @@ void explain_lost_chunks(const ClusterReport& report, Verdict& verdict) {
 
 }  // namespace
 
+std::string duration_text(Duration duration) {
+  const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(duration).count();
+  if (seconds < 120) return fmt::format("{} s", seconds);
+  if (seconds < 2 * 3600) return fmt::format("{} min", seconds / 60);
+  return seconds < 2 * 86400 ? fmt::format("{} h", seconds / 3600)
+                             : fmt::format("{} days", seconds / 86400);
+}
+
 bool is_clock_wrong(const NodeReport& node) {
   return node.is_up && node.clock_ahead && std::chrono::abs(*node.clock_ahead) > kClockToleranceMax;
 }
@@ -260,6 +261,7 @@ Verdict judge(const ClusterReport& report) {
   verdict.state = verdict.is_readable ? State::healthy : State::unavailable;
   explain(report, data.shards, verdict);
   explain_lost_chunks(report, verdict);
+  explain_outages(report, verdict);
   for (const std::string& check : report.unverified)
     verdict.reasons.push_back("redundancy is not verified: " + check);
   verdict.may_fail = may_fail(report, verdict);

@@ -15,6 +15,7 @@
 #include "model/feature_level.h"
 #include "model/layout.h"
 #include "repair/healing/heal_status.h"
+#include "repair/healing/repair_settings.h"
 #include "repair/maintenance/upkeep_status.h"
 #include "shard/drives/drive_set.h"
 
@@ -100,7 +101,8 @@ struct ClusterReport {
   std::optional<Duration> distrusted_clock_step;
   std::optional<meta::LifecycleStatus> lifecycle;  // none: unavailable
   UpgradeReport upgrade;
-  std::vector<std::string> notes;  // of backups and of a restore, for people
+  std::optional<repair::RepairSettings> repair_settings;  // none: unknown
+  std::vector<std::string> notes;                         // of backups and of a restore, for people
   // Problems that need an operator but do not reduce redundancy. Each makes the cluster degraded.
   std::vector<std::string> alerts;
   // Uploads in parts; old: for more than a day. None: not known.
@@ -132,6 +134,9 @@ struct Verdict {
   // What will be a reason if nobody does anything about it.
   std::vector<std::string> warnings;
 };
+
+// Rounded down to one unit, such as "59 min".
+std::string duration_text(Duration duration);
 
 Verdict judge(const ClusterReport& report);
 

@@ -23,6 +23,17 @@ ShardKey key_of(const ChunkLayout& layout, ShardRole role) {
   return {layout.object_id, layout.chunk_index, role};
 }
 
+// The order was planned on an earlier layout and ring.
+bool is_still_valid(const Relocation& relocation, const ChunkLayout& layout,
+                    const meta::ClusterState& cluster) {
+  if (relocation.role.value() >= layout.places.size()) return false;
+  const ShardPlace& place = layout.places[relocation.role.value()];
+  return place.is_stored && place.node == relocation.from &&
+         std::ranges::count(layout.places, relocation.to, &ShardPlace::node) == 0 &&
+         layout.ring_epoch <= cluster.ring.epoch &&
+         std::ranges::count(cluster.ring.slots, relocation.to, &RingSlot::node) > 0;
+}
+
 RepairAnswer answer_of(RepairOutcome outcome) {
   RepairAnswer answer;
   answer.outcome = outcome;
@@ -78,7 +89,7 @@ Task<Result<RepairAnswer>> ChunkRepair::repair_chunk(RepairOrder order, Throttle
   if (!is_direct && is_distributed)
     is_direct = co_await add_absent_shards(*item, &direct, deadline);
   if (is_direct && !direct.targets.empty()) {
-    const auto incarnation = co_await incarnation_of(current, deadline);
+    const auto incarnation = co_await incarnation_of(current, found.relocated, deadline);
     if (incarnation) {  // without it there is no shard that could be read
       direct.incarnation = *incarnation;
       auto outcome = co_await rebuild(current, std::move(direct), deadline, throttle);
@@ -89,7 +100,7 @@ Task<Result<RepairAnswer>> ChunkRepair::repair_chunk(RepairOrder order, Throttle
   co_return co_await examine_and_rebuild(*item, found, deadline, throttle);
 }
 
-// The targets are the roles that the layout records as missing.
+// The targets are the roles that the layout records as missing, and the relocated ones.
 ChunkRepair::Examination ChunkRepair::start_examination(const RepairOrder& order,
                                                         const meta::RepairItem& item,
                                                         const meta::ClusterState& cluster) {
@@ -98,9 +109,15 @@ ChunkRepair::Examination ChunkRepair::start_examination(const RepairOrder& order
   found.write_epoch = cluster.write_epoch;
   if (cluster.feature_level >= feature::kStrictRepair)
     found.nameable_since = cluster.oldest_accepted();
+  for (const Relocation& relocation : order.relocations) {
+    if (!is_still_valid(relocation, item.layout, cluster)) continue;
+    found.targets.push_back({relocation.role, relocation.to});
+    found.relocated.add(relocation.role);
+  }
   for (std::uint8_t role = 0; role < item.layout.places.size(); ++role) {
     const ShardPlace& place = item.layout.places[role];
-    if (!place.is_stored || !place.is_missing) continue;
+    if (!place.is_stored || !place.is_missing || found.relocated.contains(ShardRole{role}))
+      continue;
     if ((order.buildable_roles >> role & 1U) != 0) {
       found.targets.push_back({ShardRole{role}, place.node});
     } else {
@@ -118,7 +135,7 @@ Task<bool> ChunkRepair::add_absent_shards(const meta::RepairItem& item, Examinat
                                           Instant deadline) {
   for (const ShardRole role : item.damaged) {
     const ShardPlace place = item.layout.places[role.value()];
-    if (!place.is_stored || place.is_missing) continue;
+    if (!place.is_stored || place.is_missing || found->relocated.contains(role)) continue;
     const auto info = co_await shards_.stat(place.node, key_of(item.layout, role),
                                             std::min(deadline, env_.clock.now() + kStatTimeout));
     if (!info && info.error().code == ErrorCode::NotFound) {
@@ -143,7 +160,7 @@ Task<Result<RepairAnswer>> ChunkRepair::examine_and_rebuild(meta::RepairItem ite
     PREDA_CO_CHECK(co_await report_found(item, &found, deadline));
   }
   if (found.shards_good == 0 && found.targets.size() + missing.size() > 0) {
-    const auto incarnation = co_await incarnation_of(current, deadline);
+    const auto incarnation = co_await incarnation_of(current, found.relocated, deadline);
     if (incarnation) {
       found.incarnation = *incarnation;  // of a shard that is damaged, and may yet be of use
     } else if (found.is_complete) {
@@ -178,10 +195,11 @@ Task<Result<void>> ChunkRepair::report_found(const meta::RepairItem& item, Exami
 }
 
 // The bucket's incarnation, which every record of a shard carries.
-Task<Result<Incarnation>> ChunkRepair::incarnation_of(const ChunkLayout& layout, Instant deadline) {
+Task<Result<Incarnation>> ChunkRepair::incarnation_of(const ChunkLayout& layout, RoleSet skipped,
+                                                      Instant deadline) {
   for (std::uint8_t role = 0; role < layout.places.size(); ++role) {
     const ShardPlace& place = layout.places[role];
-    if (!place.is_stored || place.is_missing) continue;
+    if (!place.is_stored || place.is_missing || skipped.contains(ShardRole{role})) continue;
     const auto info = co_await shards_.stat(place.node, key_of(layout, ShardRole{role}),
                                             std::min(deadline, env_.clock.now() + kStatTimeout));
     if (info) co_return info->stamp.incarnation;
@@ -196,6 +214,10 @@ Task<void> ChunkRepair::examine(ChunkLayout layout, Examination* found, Instant 
     const ShardPlace place = layout.places[role];
     if (!place.is_stored) ++found->shards_good;  // known to be zero
     if (!place.is_stored || place.is_missing) continue;
+    if (found->relocated.contains(ShardRole{role})) {
+      found->is_complete = false;
+      continue;
+    }
     const auto verified = co_await verify_role(layout, ShardRole{role}, deadline);
     if (verified) {
       found->incarnation = *verified;

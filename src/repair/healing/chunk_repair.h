@@ -53,6 +53,7 @@ class ChunkRepair {
   struct Examination {
     std::vector<chunk::RebuildTarget> targets;
     std::vector<ShardRole> good;      // read whole
+    RoleSet relocated;                // targets on another node than the layout names
     std::uint64_t reports_seen = 0;   // before anything was read
     bool is_any_report_good = false;  // a reported shard is among the good ones
     WriteEpoch write_epoch;
@@ -81,7 +82,8 @@ class ChunkRepair {
                                   Instant deadline);
   Task<Result<Incarnation>> verify_role(const ChunkLayout& layout, ShardRole role,
                                         Instant deadline);
-  Task<Result<Incarnation>> incarnation_of(const ChunkLayout& layout, Instant deadline);
+  Task<Result<Incarnation>> incarnation_of(const ChunkLayout& layout, RoleSet skipped,
+                                           Instant deadline);
 
   Environment env_;
   ChunkRepairOptions options_;

@@ -1,8 +1,7 @@
 #include "repair/healing/healer.h"
 
 #include <algorithm>
-
-#include "meta/settings.h"
+#include <limits>
 
 namespace predastore::repair {
 namespace {
@@ -23,7 +22,9 @@ Healer::Healer(Environment env, HealOptions options, meta::MetaService& meta, He
       throttle_(env, *this, options.bytes_per_second, std::move(load)),
       worker_freed_(env.clock),
       settings_read_(env.clock.now() - kSettingsFor),
-      backlog_(env.clock, options_, meta, planner_, *this, progress_) {}
+      backlog_(env.clock, options_, meta, planner_, *this, progress_),
+      evacuation_(env.clock, options_, meta, planner_),
+      outages_(env.clock, options_, meta, planner_, evacuation_) {}
 
 Task<Result<void>> Healer::run_once() {
   if (is_active_()) {
@@ -34,6 +35,8 @@ Task<Result<void>> Healer::run_once() {
     progress_ = {};
     began_.reset();
     backlog_.clear();
+    evacuation_.clear();
+    outages_.clear();
     lately_.clear();
   }
   co_return Result<void>{};
@@ -45,16 +48,18 @@ Task<Result<std::size_t>> Healer::heal_once() {
 }
 
 Task<Result<std::size_t>> Healer::round() {
-  PREDA_CO_CHECK(co_await read_settings());
+  PREDA_CO_CHECK(co_await refresh());
   if (progress_.is_paused) {
     backlog_.invalidate();
     co_return std::size_t{0};
   }
-  std::set<NodeId> up = co_await nodes_.up(call_deadline());
-  if (up != planner_.up) backlog_.invalidate();  // what had to wait for a node may have it now
-  planner_.up = std::move(up);
+  if (std::exchange(have_nodes_changed_, false)) {
+    backlog_.invalidate();  // what had to wait for a node may have it now
+    evacuation_.retry_now();
+  }
   PREDA_CO_CHECK(co_await backlog_.update(cluster_.repair_pending, cluster_.feature_level));
-  if (progress_.chunks_left == 0) {
+  PREDA_CO_CHECK(co_await evacuation_.update());
+  if (progress_.chunks_left == 0 && !evacuation_.is_busy()) {
     began_.reset();
   } else if (!began_) {
     began_ = env_.clock.now();
@@ -63,24 +68,39 @@ Task<Result<std::size_t>> Healer::round() {
   co_return co_await work_off();
 }
 
-Task<Result<void>> Healer::read_settings() {
+// Reads the settings and the state of the nodes.
+Task<Result<void>> Healer::refresh() {
   PREDA_CO_TRY(cluster_, co_await meta_.cluster_state(call_deadline()));
-  PREDA_CO_TRY(const auto rate, co_await meta::settings::kHealRate.get(meta_, call_deadline()));
+  PREDA_CO_TRY(RepairSettings settings, co_await fetch_repair_settings(&meta_, call_deadline()));
   settings_read_ = env_.clock.now();
   progress_.is_paused = cluster_.is_heal_paused;
-  throttle_.set_rate(rate.value_or(options_.bytes_per_second));
+  throttle_.set_rate(settings.heal_bytes_per_second.value_or(options_.bytes_per_second));
   progress_.limit_bytes_per_second = throttle_.rate();
-  co_return Result<void>{};
+  std::set<NodeId> up = co_await nodes_.up(call_deadline());
+  if (up != planner_.up) have_nodes_changed_ = true;
+  planner_.up = std::move(up);
+  planner_.capacities = nodes_.capacities();
+  const std::set<NodeId> out = planner_.out;
+  const Result<void> updated = co_await outages_.update(cluster_, std::move(settings));
+  if (out != planner_.out) have_nodes_changed_ = true;
+  co_return updated;
 }
 
 Task<bool> Healer::is_round_over(Instant began) {
   if (is_stopping() || env_.clock.now() - began > options_.round_max) co_return true;
   if (env_.clock.now() - settings_read_ < kSettingsFor) co_return false;
   if (progress_.is_leading && !is_active_()) co_return true;
-  const auto read = co_await read_settings();
-  if (!read || progress_.is_paused) co_return true;
-  const std::set<NodeId> up = co_await nodes_.up(call_deadline());
-  co_return up != planner_.up;
+  const auto refreshed = co_await refresh();
+  co_return !refreshed || progress_.is_paused || have_nodes_changed_;
+}
+
+std::optional<PendingChunk> Healer::next_chunk() {
+  const int queued = backlog_.next_redundancy().value_or(std::numeric_limits<int>::max());
+  while (std::optional<PendingChunk> chunk = evacuation_.pop_below(queued)) {
+    // The nodes may have changed since the scan.
+    if (!planner_.order_for(chunk->item).relocations.empty()) return chunk;
+  }
+  return backlog_.pop();
 }
 
 // A node that has something of the chunk, if one has time: one shard less goes over the network.
@@ -113,7 +133,7 @@ Task<std::size_t> Healer::work_off() {
   for (;;) {
     const bool is_over = co_await is_round_over(began);
     if (is_over) break;
-    std::optional<PendingChunk> chunk = backlog_.pop();
+    std::optional<PendingChunk> chunk = next_chunk();
     if (!chunk) break;
     const ChunkLayout& layout = chunk->item.layout;
     RepairOrder order = planner_.order_for(chunk->item);
@@ -147,8 +167,9 @@ Task<void> Healer::work_on(PendingChunk chunk, RepairOrder order, NodeId worker,
     progress_.bytes_done += chunk.item.layout.size_bytes;
     lately_.emplace_back(now, chunk.item.layout.size_bytes);
     while (now - lately_.front().first > kLately) lately_.pop_front();
+    evacuation_.note_repaired(chunk);
   }
-  backlog_.note(std::move(chunk), worker, answer);
+  if (chunk.is_queued) backlog_.note(std::move(chunk), worker, answer);
 }
 
 HealProgress Healer::progress() const {

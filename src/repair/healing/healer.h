@@ -12,8 +12,10 @@
 #include "env/periodic_task.h"
 #include "env/sync.h"
 #include "meta/meta_service.h"
+#include "repair/healing/evacuation.h"
 #include "repair/healing/heal_options.h"
 #include "repair/healing/heal_status.h"
+#include "repair/healing/outages.h"
 #include "repair/healing/repair_backlog.h"
 #include "repair/healing/repair_order.h"
 #include "repair/throttle.h"
@@ -26,6 +28,7 @@ class HealNodes {
   virtual ~HealNodes() = default;
   // Those that answer now, or did a moment ago.
   virtual Task<std::set<NodeId>> up(Instant deadline) = 0;
+  virtual NodeCapacities capacities() const = 0;  // of the same nodes
   // Has a node repair a chunk. An error: it did not, or its answer was lost.
   virtual Task<Result<RepairAnswer>> repair(NodeId worker, RepairOrder order, Instant deadline) = 0;
 };
@@ -35,7 +38,8 @@ class HealNodes {
 // nodes that answer), and has all nodes repair, each some chunks at a time, within one rate for all
 // of them. A round ends early when nodes come or go, so that the order is never old. What cannot be
 // repaired now is tried again, less and less often, and at once when nodes have come or gone.
-// Nothing is deleted here. On one loop.
+// It also rebuilds the shards of nodes that stay down (Outages). Nothing is deleted here. On one
+// loop.
 class Healer final : public PeriodicTask {
  public:
   // Everything given by reference outlives this. `load`: what clients want of the whole cluster.
@@ -50,7 +54,8 @@ class Healer final : public PeriodicTask {
 
  private:
   Task<Result<std::size_t>> round();
-  Task<Result<void>> read_settings();
+  Task<Result<void>> refresh();
+  std::optional<PendingChunk> next_chunk();
   Task<std::size_t> work_off();
   Task<void> work_on(PendingChunk chunk, RepairOrder order, NodeId worker, std::size_t* repaired);
   Task<bool> is_round_over(Instant began);
@@ -72,6 +77,9 @@ class Healer final : public PeriodicTask {
   HealProgress progress_;
   RepairPlanner planner_;
   RepairBacklog backlog_;
+  Evacuation evacuation_;
+  Outages outages_;
+  bool have_nodes_changed_ = false;                       // since the round began
   std::deque<std::pair<Instant, std::uint64_t>> lately_;  // bytes by the time of their repair
 };
 

@@ -170,6 +170,13 @@ std::optional<PendingChunk> RepairBacklog::pop() {
   return std::nullopt;
 }
 
+std::optional<int> RepairBacklog::next_redundancy() const {
+  for (const auto& chunks : ready_) {
+    if (!chunks.empty()) return chunks.begin()->second.redundancy;
+  }
+  return std::nullopt;
+}
+
 NodeId RepairBacklog::failed_worker(const ChunkLayout& layout) const {
   const auto trial = trials_.find(backlog_key(layout));
   return trial == trials_.end() ? NodeId{} : trial->second.failed_worker;

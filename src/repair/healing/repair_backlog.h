@@ -18,6 +18,7 @@ namespace predastore::repair {
 struct PendingChunk {
   meta::RepairItem item;
   int redundancy = 0;
+  bool is_queued = true;  // false: found by the Evacuation
 };
 
 // The leader's view of the repair queue: the most urgent chunks that can be repaired now, the retry
@@ -48,6 +49,7 @@ class RepairBacklog {
 
   // The chunk with the least redundancy.
   std::optional<PendingChunk> pop();
+  std::optional<int> next_redundancy() const;
   void note(PendingChunk chunk, NodeId worker, const Result<RepairAnswer>& answer);
   // The node that failed to run the last attempt, if any.
   NodeId failed_worker(const ChunkLayout& layout) const;

@@ -9,6 +9,9 @@ std::string encode(const RepairOrder& order) {
   out.raw(order.object_id.span()).le(order.chunk_index.value());
   out.le(order.buildable_roles).le(order.bytes_per_second);
   out.le(static_cast<std::uint8_t>(order.is_damaged ? 1 : 0));
+  if (!order.relocations.empty()) out.le(static_cast<std::uint8_t>(order.relocations.size()));
+  for (const Relocation& each : order.relocations)
+    out.le(each.role.value()).le(each.from.value()).le(each.to.value());
   return std::move(out).take();
 }
 
@@ -21,6 +24,13 @@ Result<RepairOrder> decode_repair_order(ByteSpan bytes) {
   order.bytes_per_second = in.le<std::uint64_t>();
   const auto damaged = in.le<std::uint8_t>();
   order.is_damaged = damaged == 1;
+  const std::size_t count = in.ok() && !in.finished() ? in.le<std::uint8_t>() : std::size_t{0};
+  for (std::size_t i = 0; i < count && in.ok(); ++i) {
+    Relocation& each = order.relocations.emplace_back();
+    each.role = ShardRole{in.le<std::uint8_t>()};
+    each.from = NodeId{in.le<std::uint64_t>()};
+    each.to = NodeId{in.le<std::uint64_t>()};
+  }
   if (!in.ok() || damaged > 1) return make_error(ErrorCode::Corruption, "malformed repair request");
   order.object_id = ObjectId::from(id);
   return order;

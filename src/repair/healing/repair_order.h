@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "base/buffer.h"
 #include "base/result.h"
@@ -9,15 +10,24 @@
 
 namespace predastore::repair {
 
+// A shard of a node that is down, to be rebuilt on another node.
+struct Relocation {
+  ShardRole role;
+  NodeId from;
+  NodeId to;
+  friend bool operator==(const Relocation&, const Relocation&) = default;
+};
+
 // One chunk that a node is to repair, as the node that leads the healing asks for it.
 struct RepairOrder {
   ObjectId object_id;
   ChunkIndex chunk_index;
   // Of the roles that are missing those whose nodes answer, a bit each: these can be built now.
   std::uint32_t buildable_roles = 0;
-  std::uint64_t bytes_per_second = 0;  // of the chunk; 0: without a limit
-  bool is_damaged = false;             // all of it is to be looked at, whoever is away
-  bool has_work() const { return buildable_roles != 0 || is_damaged; }
+  std::uint64_t bytes_per_second = 0;     // of the chunk; 0: without a limit
+  bool is_damaged = false;                // all of it is to be looked at, whoever is away
+  std::vector<Relocation> relocations{};  // from feature::kNodeMaintenance on
+  bool has_work() const { return buildable_roles != 0 || is_damaged || !relocations.empty(); }
   friend bool operator==(const RepairOrder&, const RepairOrder&) = default;
 };
 
@@ -35,7 +45,7 @@ struct RepairAnswer {
 };
 
 // Little-endian. Order: {object id 32 bytes, chunk index u32, roles u32, bytes a second u64,
-// damaged u8}.
+// damaged u8}, and if there are relocations {count u8, {role u8, from u64, to u64}}.
 // Answer: {outcome u8, good u8, needed u8}. A later version appends; a reader ignores the rest.
 std::string encode(const RepairOrder& order);
 Result<RepairOrder> decode_repair_order(ByteSpan bytes);  // Corruption

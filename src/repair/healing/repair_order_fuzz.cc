@@ -1,4 +1,5 @@
 #include "repair/healing/repair_order.h"
+#include "repair/healing/repair_settings.h"
 
 // What one node asks another: whatever is understood is said again in the same bytes.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -10,6 +11,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   if (const auto answer = decode_repair_answer(bytes)) {
     PREDA_ASSERT(as_text(bytes).starts_with(encode(*answer)));
+  }
+  if (const auto list = OutageList::decode(as_text(bytes))) {
+    PREDA_ASSERT(list->encode() == as_text(bytes));
   }
   return 0;
 }

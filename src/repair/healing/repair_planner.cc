@@ -11,6 +11,47 @@ bool is_reported(const meta::RepairItem& item, std::uint8_t role) {
 
 }  // namespace
 
+Result<void> RepairPlanner::set_ring(const RingRecord& ring) {
+  if (ring_.epoch() == ring.epoch && ring_.node_count() > 0) return {};
+  PREDA_TRY(ring_, ring::Ring::make(ring));
+  zones_.clear();
+  for (const RingSlot& slot : ring.slots) zones_[slot.node] = slot.zone;
+  return {};
+}
+
+std::string RepairPlanner::zone_of(NodeId node) const {
+  const auto found = zones_.find(node);
+  return found == zones_.end() ? std::string{} : found->second;
+}
+
+// The first candidate of the ring that has room and no role of the chunk, among those whose zone
+// holds the fewest of its shards.
+std::optional<NodeId> RepairPlanner::substitute(const ChunkLayout& layout,
+                                                const RepairOrder& order) const {
+  std::vector<NodeId> holders;
+  for (const ShardPlace& place : layout.places) {
+    if (!out.contains(place.node)) holders.push_back(place.node);
+  }
+  for (const Relocation& relocation : order.relocations) holders.push_back(relocation.to);
+  std::optional<NodeId> best;
+  std::ptrdiff_t best_neighbours = 0;
+  for (const NodeId node : ring_.candidates(layout.placement_hash, ring_.node_count())) {
+    if (!up.contains(node) || std::ranges::count(holders, node) > 0) continue;
+    const auto capacity = capacities.find(node);
+    if (capacity != capacities.end() &&
+        capacity->second.room_bytes <= layout.size_bytes / layout.rs.data_shards)
+      continue;
+    const std::string zone = zone_of(node);
+    const std::ptrdiff_t neighbours = std::ranges::count_if(
+        holders, [&](NodeId holder) { return !zone.empty() && zone_of(holder) == zone; });
+    if (neighbours == 0) return node;
+    if (best && neighbours >= best_neighbours) continue;
+    best = node;
+    best_neighbours = neighbours;
+  }
+  return best;
+}
+
 int RepairPlanner::redundancy_of(const meta::RepairItem& item) const {
   const ChunkLayout& layout = item.layout;
   int redundancy = -static_cast<int>(layout.rs.data_shards);
@@ -31,8 +72,12 @@ RepairOrder RepairPlanner::order_for(const meta::RepairItem& item) const {
   order.chunk_index = layout.chunk_index;
   for (std::uint8_t role = 0; role < layout.places.size(); ++role) {
     const ShardPlace& place = layout.places[role];
-    if (!place.is_stored || !up.contains(place.node)) continue;
-    if (place.is_missing) {
+    if (!place.is_stored) continue;
+    if (!up.contains(place.node)) {
+      if (!out.contains(place.node) || redundancy_of(item) < 0) continue;
+      if (const auto to = substitute(layout, order))
+        order.relocations.push_back({ShardRole{role}, place.node, *to});
+    } else if (place.is_missing) {
       order.buildable_roles |= 1U << role;
     } else if (is_reported(item, role)) {
       order.is_damaged = true;

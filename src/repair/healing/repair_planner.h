@@ -1,21 +1,47 @@
 #pragma once
 
+#include <cstdint>
+#include <map>
+#include <optional>
 #include <set>
+#include <string>
 
 #include "meta/repair_service.h"
 #include "repair/healing/repair_order.h"
+#include "ring/ring.h"
 
 namespace predastore::repair {
 
+// Of the working drives of a node.
+struct NodeCapacity {
+  std::uint32_t drives = 1;
+  std::uint64_t live_bytes = 0;
+  std::uint64_t room_bytes = 0;  // what moves may fill; see shard::room_for_moves()
+};
+using NodeCapacities = std::map<NodeId, NodeCapacity>;
+
 // Decides what can be done for a chunk with the nodes that are up. No I/O.
-struct RepairPlanner {
+class RepairPlanner {
+ public:
   std::set<NodeId> up;
+  std::set<NodeId> out;       // down, and their shards are rebuilt on other nodes
+  NodeCapacities capacities;  // a node without an entry has room
+
+  // Required before `out` is used.
+  Result<void> set_ring(const RingRecord& ring);
 
   // How many more shards the chunk may lose. Unreachable and reported shards do not count.
   int redundancy_of(const meta::RepairItem& item) const;
   RepairOrder order_for(const meta::RepairItem& item) const;
   // False if the chunk has to wait for a node.
   bool is_workable(const meta::RepairItem& item) const;
+
+ private:
+  std::optional<NodeId> substitute(const ChunkLayout& layout, const RepairOrder& order) const;
+  std::string zone_of(NodeId node) const;
+
+  ring::Ring ring_;
+  std::map<NodeId, std::string> zones_;
 };
 
 }  // namespace predastore::repair

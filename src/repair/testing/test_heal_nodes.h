@@ -24,6 +24,7 @@ class TestHealNodes final : public HealNodes {
     }
     co_return up;
   }
+  NodeCapacities capacities() const override { return capacity_of; }
   Task<Result<RepairAnswer>> repair(NodeId worker, RepairOrder order, Instant) override {
     ++orders_of[worker];
     orders.push_back(order);
@@ -32,6 +33,7 @@ class TestHealNodes final : public HealNodes {
   }
 
   Repairer* repairer = nullptr;
+  NodeCapacities capacity_of;
   std::map<NodeId, std::size_t> orders_of;
   std::vector<RepairOrder> orders;  // in the order in which they were given
   std::set<NodeId> dead_workers;    // answer pings and nothing else

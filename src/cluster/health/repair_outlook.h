@@ -1,0 +1,21 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "cluster/health/verdict.h"
+
+// What repair is going to do, for `status`.
+namespace predastore::cluster {
+
+// Null unless the node is down and the leader has recorded that.
+const repair::Outage* outage_of(const ClusterReport& report, const NodeReport& node);
+// Until the shards of the node are rebuilt elsewhere, if only the delay has to pass.
+std::optional<std::uint64_t> seconds_until_rebuild(const ClusterReport& report,
+                                                   const NodeReport& node);
+bool is_in_maintenance(const ClusterReport& report, NodeId node);
+
+// Adds a warning for each node that is down or in maintenance mode.
+void explain_outages(const ClusterReport& report, Verdict& verdict);
+
+}  // namespace predastore::cluster

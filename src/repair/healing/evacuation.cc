@@ -1,0 +1,144 @@
+#include "repair/healing/evacuation.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace predastore::repair {
+namespace {
+
+constexpr Duration kScanPerRound = 2s;
+constexpr Duration kPassDelayMax = 1h;
+constexpr int kRestAfterCleanPass = 10;  // times its duration
+
+bool has_shard_on(const ChunkLayout& layout, NodeId node) {
+  return std::ranges::any_of(layout.places, [node](const ShardPlace& place) {
+    return place.is_stored && place.node == node;
+  });
+}
+
+}  // namespace
+
+Task<Result<void>> Evacuation::update() {
+  // Another node that is out changes which chunks are urgent.
+  const auto is_same = [](const auto& scan, NodeId node) { return scan.first == node; };
+  if (!std::equal(scans_.begin(), scans_.end(), planner_.out.begin(), planner_.out.end(), is_same)) {
+    scans_.clear();
+    for (const NodeId node : planner_.out) scans_[node];
+  }
+  for (auto& entry : scans_) {
+    PREDA_CO_CHECK(co_await advance(entry.first, &entry.second));
+  }
+  co_return Result<void>{};
+}
+
+void Evacuation::retry_now() {
+  for (auto& [node, scan] : scans_) {
+    if (scan.result != OutageState::rebuilt) scan.next_pass = clock_.now();
+  }
+}
+
+bool Evacuation::is_busy() const {
+  return std::ranges::any_of(scans_, [](const auto& each) { return !each.second.result; });
+}
+
+// `scan` is the caller's, who waits for this.
+Task<Result<void>> Evacuation::advance(NodeId node, Scan* scan) {
+  if (scan->pass && scan->pass->is_scanned && scan->ready.empty()) end_pass(*scan);
+  if (!scan->pass) {
+    if (clock_.now() < scan->next_pass) co_return Result<void>{};
+    PREDA_CO_TRY(const meta::Topology topology,
+                 co_await meta_.topology(clock_.now() + options_.call_timeout));
+    scan->pass = Pass{};
+    scan->pass->is_urgent = std::exchange(scan->is_first_pass, false) && scans_.size() > 1;
+    scan->pass->started_at = clock_.now();
+    scan->pass->layouts_total = topology.layout_count;
+  }
+  Pass& pass = *scan->pass;
+  const Instant until = clock_.now() + kScanPerRound;
+  while (!pass.is_scanned && scan->ready.size() < options_.list_max && clock_.now() < until) {
+    PREDA_CO_TRY(meta::LayoutPage page,
+                 co_await meta_.layouts_on(node, pass.after, options_.page_items,
+                                           clock_.now() + options_.call_timeout));
+    pass.after = std::move(page.next_after);
+    pass.is_scanned = pass.after.empty();
+    pass.layouts_scanned += options_.page_items;
+    for (ChunkLayout& layout : page.layouts) take(node, std::move(layout), *scan);
+  }
+  co_return Result<void>{};
+}
+
+void Evacuation::take(NodeId node, ChunkLayout layout, Scan& scan) const {
+  if (!has_shard_on(layout, node)) return;
+  ++scan.pass->chunks_found;
+  scan.pass->bytes_found += layout.size_bytes;
+  // One order relocates all shards of a chunk, so only the scan of its first node takes it.
+  const auto is_first = [&layout](NodeId other) { return has_shard_on(layout, other); };
+  if (*std::ranges::find_if(planner_.out, is_first) != node) return;
+  PendingChunk chunk;
+  chunk.item.layout = std::move(layout);
+  chunk.redundancy = planner_.redundancy_of(chunk.item);
+  chunk.is_queued = false;
+  if (scan.pass->is_urgent && chunk.redundancy + 1 >= chunk.item.layout.rs.parity_shards) return;
+  if (!planner_.order_for(chunk.item).relocations.empty()) scan.ready.push_back(std::move(chunk));
+}
+
+// Passes continue after a clean one, because a stalled upload may still commit a shard that it
+// wrote before the node failed.
+void Evacuation::end_pass(Scan& scan) const {
+  const Pass pass = *std::move(scan.pass);
+  scan.pass.reset();
+  if (pass.is_urgent || pass.chunks_repaired > 0) {
+    scan.result.reset();
+    scan.delay = {};
+    return;
+  }
+  const Instant now = clock_.now();
+  scan.chunks_stuck = pass.chunks_found;
+  scan.result = pass.chunks_found == 0 ? OutageState::rebuilt : OutageState::incomplete;
+  scan.delay = std::min(kPassDelayMax, std::max(options_.retry_min, 2 * scan.delay));
+  scan.next_pass = now + scan.delay;
+  if (pass.chunks_found == 0) scan.next_pass += kRestAfterCleanPass * (now - pass.started_at);
+}
+
+std::optional<PendingChunk> Evacuation::pop_below(int redundancy) {
+  std::deque<PendingChunk>* best = nullptr;
+  for (auto& [node, scan] : scans_) {
+    if (scan.ready.empty() || scan.ready.front().redundancy >= redundancy) continue;
+    best = &scan.ready;
+    redundancy = best->front().redundancy;
+  }
+  if (best == nullptr) return std::nullopt;
+  PendingChunk chunk = std::move(best->front());
+  best->pop_front();
+  return chunk;
+}
+
+void Evacuation::note_repaired(const PendingChunk& chunk) {
+  for (auto& [node, scan] : scans_) {
+    if (!scan.pass || !has_shard_on(chunk.item.layout, node)) continue;
+    ++scan.pass->chunks_repaired;
+    scan.result.reset();
+  }
+}
+
+void Evacuation::describe(NodeId node, Outage& outage) const {
+  const auto found = scans_.find(node);
+  if (found == scans_.end()) return;
+  const Scan& scan = found->second;
+  if (scan.result) {
+    outage.state = *scan.result;
+    outage.chunks_left = scan.chunks_stuck;
+    outage.bytes_left = 0;
+    return;
+  }
+  if (!scan.pass || scan.pass->chunks_found == 0) return;
+  const Pass& pass = *scan.pass;
+  const auto total = static_cast<double>(std::max(pass.layouts_total, pass.layouts_scanned));
+  const double scale = pass.is_scanned ? 1 : total / static_cast<double>(pass.layouts_scanned);
+  const auto chunks = static_cast<std::uint64_t>(static_cast<double>(pass.chunks_found) * scale);
+  outage.state = OutageState::rebuilding;
+  outage.chunks_left = chunks - std::min(chunks, pass.chunks_repaired);
+  outage.bytes_left = outage.chunks_left * (pass.bytes_found / pass.chunks_found);
+}
+
+}  // namespace predastore::repair

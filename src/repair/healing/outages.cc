@@ -1,0 +1,149 @@
+#include "repair/healing/outages.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "telemetry/log.h"
+#include "telemetry/node_names.h"
+
+namespace predastore::repair {
+namespace {
+
+// A leader acts only on what it has seen itself for this long: one lost ping means nothing.
+constexpr Duration kOutageGrace = 3s;
+constexpr Duration kActiveStoreInterval = 10s;
+constexpr Duration kIdleStoreInterval = 10min;
+
+std::map<NodeId, double> weights_of(const RingRecord& ring) {
+  std::map<NodeId, double> weights;
+  for (const RingSlot& slot : ring.slots) {
+    if (slot.weight > 0) weights[slot.node] += slot.weight;
+  }
+  return weights;
+}
+
+// The node cannot report its usage, so that is estimated from the others and the weights.
+bool has_room_for(const OutageFacts& facts, NodeId node) {
+  auto weights = weights_of(facts.topology.ring);
+  double live_bytes = 0;
+  double room_bytes = 0;
+  double weight_sum = 0;
+  for (const auto& [other, capacity] : facts.nodes.capacities) {
+    if (!facts.nodes.up.contains(other) || !weights.contains(other)) continue;
+    live_bytes += static_cast<double>(capacity.live_bytes);
+    room_bytes += static_cast<double>(capacity.room_bytes);
+    weight_sum += weights[other];
+  }
+  return live_bytes * weights[node] <= room_bytes * weight_sum;
+}
+
+}  // namespace
+
+std::optional<OutageState> obstacle_to_rebuild(const OutageFacts& facts, NodeId node,
+                                               const Outage& outage) {
+  if (facts.settings.maintenance.contains(node)) return OutageState::maintenance;
+  if (facts.settings.rebuild_after_seconds == 0) return OutageState::disabled;
+  if (outage.state == OutageState::rebuilt) return std::nullopt;
+  std::size_t up_count = 0;
+  for (const auto& [other, weight] : weights_of(facts.topology.ring))
+    up_count += facts.nodes.up.count(other);
+  // With several schemes, those that can be rebuilt are.
+  bool is_covered = false;
+  bool fits = false;
+  for (const RsConfig rs : facts.topology.schemes) {
+    if (rs.parity_shards < facts.down_count) continue;
+    is_covered = true;
+    fits = fits || rs.width() <= up_count;
+  }
+  if (!is_covered) return OutageState::too_many_down;
+  if (!fits) return OutageState::too_few_nodes;
+  if (!outage.has_started && !has_room_for(facts, node)) return OutageState::no_space;
+  return std::nullopt;
+}
+
+void Outages::clear() {
+  down_.clear();
+  planner_.out.clear();
+}
+
+Task<Result<void>> Outages::update(meta::ClusterState cluster, RepairSettings settings) {
+  if (cluster.feature_level < feature::kNodeMaintenance) co_return Result<void>{};
+  const Instant deadline = clock_.now() + options_.call_timeout;
+  OutageList list = observe(cluster.ring, settings.outages);
+  planner_.out.clear();
+  if (!list.nodes.empty()) {
+    PREDA_CO_TRY(const meta::Topology topology, co_await meta_.topology(deadline));
+    PREDA_CO_CHECK(planner_.set_ring(topology.ring));
+    if (topology.schemes.empty()) list.nodes.clear();  // there are no shards
+    decide(settings, topology, list);
+  }
+  if (!must_store(settings.outages, list)) co_return Result<void>{};
+  PREDA_CO_CHECK(co_await kOutages.put(meta_, list, deadline));
+  stored_at_ = clock_.now();
+  for (const auto& [node, outage] : list.nodes) {
+    const auto before = settings.outages.nodes.find(node);
+    if (before != settings.outages.nodes.end() && before->second.state == outage.state) continue;
+    telemetry::log_info("changed the rebuild state of a node that is down",
+                        {{"name", telemetry::node_name(node)}, {"state", name_of(outage.state)}});
+  }
+  co_return Result<void>{};
+}
+
+// The nodes that are down, with their stored state and their current downtime.
+OutageList Outages::observe(const RingRecord& ring, const OutageList& stored) {
+  const Instant now = clock_.now();
+  std::map<NodeId, Observation> down;
+  OutageList list;
+  for (const auto& [node, weight] : weights_of(ring)) {
+    if (planner_.up.contains(node)) continue;
+    const auto known = stored.nodes.find(node);
+    Outage outage = known == stored.nodes.end() ? Outage{} : known->second;
+    const auto seen = down_.find(node);
+    const Observation observation =
+        seen == down_.end() ? Observation{now, outage.down_seconds} : seen->second;
+    down.emplace(node, observation);
+    outage.down_seconds =
+        observation.seconds_before + static_cast<std::uint64_t>((now - observation.since) / 1s);
+    if (known != stored.nodes.end() || now - observation.since >= kOutageGrace)
+      list.nodes.emplace(node, outage);
+  }
+  down_ = std::move(down);
+  return list;
+}
+
+void Outages::decide(const RepairSettings& settings, const meta::Topology& topology,
+                     OutageList& list) {
+  OutageFacts facts{settings, topology, planner_, down_.size()};
+  for (const auto& [node, outage] : list.nodes) {
+    if (outage.state == OutageState::rebuilt) --facts.down_count;
+  }
+  for (auto& [node, outage] : list.nodes) {
+    if (clock_.now() - down_.at(node).since < kOutageGrace) continue;
+    const std::optional<OutageState> obstacle = obstacle_to_rebuild(facts, node, outage);
+    if (obstacle || outage.down_seconds < settings.rebuild_after_seconds) {
+      outage.state = obstacle.value_or(OutageState::waiting);
+      outage.chunks_left = outage.bytes_left = 0;
+      continue;
+    }
+    planner_.out.insert(node);
+    outage.has_started = true;
+    if (outage.state < OutageState::rebuilding) outage.state = OutageState::rebuilding;
+    evacuation_.describe(node, outage);
+  }
+}
+
+bool Outages::must_store(const OutageList& stored, const OutageList& list) const {
+  const auto is_same_state = [](const auto& left, const auto& right) {
+    return left.first == right.first && left.second.state == right.second.state &&
+           (left.second.chunks_left == 0) == (right.second.chunks_left == 0);
+  };
+  if (!std::ranges::equal(stored.nodes, list.nodes, is_same_state)) return true;
+  const bool is_active = std::ranges::any_of(list.nodes, [](const auto& each) {
+    return each.second.state == OutageState::waiting ||
+           each.second.state == OutageState::rebuilding;
+  });
+  return !list.nodes.empty() &&
+         clock_.now() - stored_at_ >= (is_active ? kActiveStoreInterval : kIdleStoreInterval);
+}
+
+}  // namespace predastore::repair

@@ -1,0 +1,57 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+
+#include "meta/meta_service.h"
+#include "repair/healing/evacuation.h"
+#include "repair/healing/repair_planner.h"
+#include "repair/healing/repair_settings.h"
+
+namespace predastore::repair {
+
+struct OutageFacts {
+  const RepairSettings& settings;
+  const meta::Topology& topology;
+  const RepairPlanner& nodes;
+  std::size_t down_count = 0;  // nodes of the ring, without those that were rebuilt
+};
+// Why the shards of `node` must not be rebuilt elsewhere, whether or not the delay has passed.
+std::optional<OutageState> obstacle_to_rebuild(const OutageFacts& facts, NodeId node,
+                                               const Outage& outage);
+
+// Tracks on the leader how long each node of the ring has been down, and decides which of them are
+// rebuilt elsewhere. It stores the result for `status` and for the next leader. Neither the ring nor
+// the membership changes, so a node can return at any time. On one loop.
+class Outages {
+ public:
+  // All outlive this. Maintains `planner.out` and the ring of the planner.
+  Outages(Clock& clock, const HealOptions& options, meta::MetaService& meta, RepairPlanner& planner,
+          const Evacuation& evacuation)
+      : clock_(clock), options_(options), meta_(meta), planner_(planner), evacuation_(evacuation) {}
+
+  Task<Result<void>> update(meta::ClusterState cluster, RepairSettings settings);
+  // When this node stops leading.
+  void clear();
+
+ private:
+  struct Observation {
+    Instant since{};
+    std::uint64_t seconds_before = 0;  // that earlier leaders have counted
+  };
+
+  OutageList observe(const RingRecord& ring, const OutageList& stored);
+  void decide(const RepairSettings& settings, const meta::Topology& topology, OutageList& list);
+  bool must_store(const OutageList& stored, const OutageList& list) const;
+
+  Clock& clock_;
+  const HealOptions& options_;
+  meta::MetaService& meta_;
+  RepairPlanner& planner_;
+  const Evacuation& evacuation_;
+  std::map<NodeId, Observation> down_;
+  Instant stored_at_{};
+};
+
+}  // namespace predastore::repair

@@ -1,0 +1,216 @@
+// The rebuild of nodes that stay down.
+#include "repair/healing/outages.h"
+
+#include <gtest/gtest.h>
+
+#include "repair/jobs/ring_change.h"
+#include "repair/testing/stored_chunks.h"
+
+namespace predastore::repair {
+namespace {
+
+class OutageTest : public testing::StoredChunksTest {
+ protected:
+  static constexpr std::size_t kChunks = 12;
+  static constexpr std::size_t kChunkBytes = 70'000;
+
+  explicit OutageTest(std::uint32_t nodes = 5, RsConfig rs = {2, 1})
+      : StoredChunksTest{nodes, rs, kChunkBytes, nodes} {
+    for (std::size_t i = 0; i < kChunks; ++i) written_.push_back(put("k" + std::to_string(i), i));
+  }
+  std::vector<ChunkLayout> layouts() { return run(meta().layouts_after({}, 100, soon())).value(); }
+  std::size_t shards_on(std::uint64_t node) {
+    std::size_t count = 0;
+    for (const ChunkLayout& layout : layouts()) {
+      for (const ShardPlace& place : layout.places) count += place.node == NodeId{node} ? 1U : 0U;
+    }
+    return count;
+  }
+  void stop(std::uint64_t node) {
+    cluster_.node(node).faults.is_down = true;
+    heal_after(0s);
+  }
+  void heal_after(Duration time) {
+    cluster_.advance(time);
+    for (int round = 0; round < 5; ++round) ASSERT_TRUE(run(repairer_.repair_once()));
+  }
+  std::optional<OutageState> state_of(std::uint64_t node) {
+    const auto outages = run(fetch_repair_settings(&meta(), soon())).value().outages.nodes;
+    if (!outages.contains(NodeId{node})) return std::nullopt;
+    return outages.at(NodeId{node}).state;
+  }
+  void expect_readable() {
+    cluster_.advance(10s);
+    for (std::size_t i = 0; i < kChunks; ++i) {
+      const auto layout = run(meta().get_layout(written_[i].object_id, ChunkIndex{0}, soon()));
+      const auto read = run(chunks_.read(layout.value(), 0, kChunkBytes, soon()));
+      ASSERT_TRUE(read) << read.error().to_string();
+      EXPECT_TRUE(chunk::testing::joined(*read) == chunk::testing::bytes_of(kChunkBytes, i));
+    }
+  }
+
+  std::vector<ChunkLayout> written_;
+};
+
+TEST_F(OutageTest, a_node_is_rebuilt_after_an_hour_and_then_another_one_may_fail) {
+  const std::size_t held = shards_on(2);
+  ASSERT_GT(held, 0U);
+  stop(2);
+  heal_after(59min);
+  EXPECT_EQ(state_of(2), OutageState::waiting);
+  EXPECT_EQ(shards_on(2), held);
+  heal_after(1min);
+  EXPECT_EQ(state_of(2), OutageState::rebuilt);
+  EXPECT_EQ(shards_on(2), 0U);
+  EXPECT_EQ(nodes_.orders.size(), held);
+  stop(4);
+  expect_readable();
+  heal_after(1h);
+  EXPECT_EQ(state_of(4), OutageState::rebuilt);
+  cluster_.node(1).faults.is_down = true;
+  expect_readable();
+}
+
+TEST_F(OutageTest, a_return_restarts_the_delay_and_a_new_leader_does_not) {
+  stop(2);
+  heal_after(50min);
+  cluster_.heal();
+  heal_after(1s);
+  EXPECT_EQ(state_of(2), std::nullopt);
+  stop(2);
+  heal_after(50min);
+  EXPECT_EQ(state_of(2), OutageState::waiting);
+  Healer next_leader{cluster_.env(), testing::unlimited().heal, meta(), nodes_, {}, {}};
+  EXPECT_EQ(run(next_leader.heal_once()).value(), 0U);
+  cluster_.advance(10min);
+  EXPECT_GT(run(next_leader.heal_once()).value(), 0U);
+  EXPECT_EQ(shards_on(2), 0U);
+}
+
+TEST_F(OutageTest, maintenance_mode_and_the_setting_suspend_the_rebuild) {
+  const std::string id = meta::settings::id_of(NodeId{2});
+  const std::vector<ChunkLayout> before = layouts();
+  ASSERT_TRUE(run(meta::settings::kMaintenance.put(meta(), 1, soon(), id)));
+  stop(2);
+  heal_after(2h);
+  EXPECT_EQ(state_of(2), OutageState::maintenance);
+  ASSERT_TRUE(run(meta::settings::kMaintenance.clear(meta(), soon(), id)));
+  ASSERT_TRUE(run(meta::settings::kRebuildAfter.put(meta(), 0, soon())));
+  heal_after(1s);
+  EXPECT_EQ(state_of(2), OutageState::disabled);
+  EXPECT_EQ(layouts(), before);
+  ASSERT_TRUE(run(meta::settings::kRebuildAfter.put(meta(), 7000, soon())));
+  heal_after(1s);
+  EXPECT_EQ(shards_on(2), 0U);
+}
+
+TEST_F(OutageTest, nothing_moves_while_more_nodes_are_down_than_the_parity_covers) {
+  const std::vector<ChunkLayout> before = layouts();
+  stop(2);
+  stop(3);
+  heal_after(2h);
+  EXPECT_EQ(state_of(2), OutageState::too_many_down);
+  EXPECT_EQ(layouts(), before);
+  cluster_.node(3).faults.is_down = false;
+  heal_after(10s);
+  EXPECT_EQ(state_of(2), OutageState::rebuilt);
+}
+
+TEST_F(OutageTest, nothing_moves_without_space_for_the_node) {
+  for (std::uint64_t id = 1; id <= 5; ++id)
+    nodes_.capacity_of[NodeId{id}] = {1, 1'000'000, 200'000};
+  stop(2);
+  heal_after(2h);
+  EXPECT_EQ(state_of(2), OutageState::no_space);
+  EXPECT_TRUE(nodes_.orders.empty());
+  nodes_.capacity_of[NodeId{5}].room_bytes = 400'000;
+  heal_after(1s);
+  EXPECT_EQ(state_of(2), OutageState::rebuilt);
+}
+
+TEST_F(OutageTest, a_failed_rebuild_keeps_the_old_shards_valid) {
+  const std::vector<ChunkLayout> before = layouts();
+  stop(2);
+  for (std::uint64_t id = 1; id <= 5; ++id) cluster_.node(id).faults.is_full = true;
+  heal_after(2h);
+  EXPECT_EQ(state_of(2), OutageState::incomplete);
+  EXPECT_EQ(layouts(), before);
+  EXPECT_EQ(run(meta().cluster_state(soon()))->repair_pending, 0U);
+  cluster_.heal();
+  stop(3);
+  expect_readable();
+}
+
+TEST_F(OutageTest, a_node_that_returns_loses_only_the_replaced_shards) {
+  stop(2);
+  heal_after(1h);
+  cluster_.heal();
+  heal_after(10s);
+  run(meta_.advance(3));
+  ASSERT_TRUE(run(repairer_.collect_once()));
+  EXPECT_EQ(cluster_.shard_count(NodeId{2}), 0U);
+  stop(1);
+  expect_readable();
+}
+
+class WideOutageTest : public OutageTest {
+ protected:
+  WideOutageTest() : OutageTest{6, {2, 2}} {}
+};
+
+TEST_F(WideOutageTest, chunks_on_both_failed_nodes_come_first) {
+  stop(2);
+  stop(3);
+  heal_after(1h);
+  heal_after(1s);
+  EXPECT_EQ(shards_on(2) + shards_on(3), 0U);
+  ASSERT_FALSE(nodes_.orders.empty());
+  EXPECT_EQ(nodes_.orders.front().relocations.size(), 2U);
+  EXPECT_TRUE(std::ranges::is_sorted(nodes_.orders, std::greater{}, [](const RepairOrder& order) {
+    return order.relocations.size();
+  }));
+  cluster_.node(1).faults.is_down = cluster_.node(4).faults.is_down = true;
+  expect_readable();
+}
+
+class SmallOutageTest : public OutageTest {
+ protected:
+  SmallOutageTest() : OutageTest{3} {}
+};
+
+TEST_F(SmallOutageTest, a_cluster_without_a_spare_node_waits) {
+  stop(2);
+  heal_after(2h);
+  EXPECT_EQ(state_of(2), OutageState::too_few_nodes);
+  EXPECT_TRUE(nodes_.orders.empty());
+}
+
+TEST(RepairPlanner, a_relocated_shard_stays_in_a_zone_of_its_own) {
+  RingRecord record;
+  record.epoch = RingEpoch{1};
+  RepairPlanner planner;
+  for (std::uint64_t id = 1; id <= 9; ++id) {
+    record = with_node(record, NodeId{id}, 100, std::to_string(id % 3)).value();
+    if (id != 4) planner.up.insert(NodeId{id});
+  }
+  planner.out = {NodeId{4}};
+  ASSERT_TRUE(planner.set_ring(record));
+  const ring::Ring ring = ring::Ring::make(record).value();
+  std::size_t relocated = 0;
+  for (int i = 0; i < 100; ++i) {
+    meta::RepairItem item;
+    item.layout.placement_hash = ring::placement_hash("b", std::to_string(i), ChunkIndex{0});
+    for (const NodeId node : ring.candidates(item.layout.placement_hash, 3))
+      item.layout.places.push_back({.node = node, .write_id = WriteId{1}});
+    const RepairOrder order = planner.order_for(item);
+    EXPECT_EQ(decode_repair_order(as_bytes(encode(order))).value(), order);
+    for (const Relocation& relocation : order.relocations) {
+      EXPECT_EQ(relocation.to.value() % 3, 1U);
+      ++relocated;
+    }
+  }
+  EXPECT_GT(relocated, 10U);
+}
+
+}  // namespace
+}  // namespace predastore::repair

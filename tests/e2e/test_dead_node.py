@@ -1,0 +1,58 @@
+#!/usr/bin/env python3
+"""The shards of a node that stays down are rebuilt on the other nodes, unless it is in maintenance mode."""
+import json
+
+import harness
+from harness import KIB, Ledger, Pattern
+from joined_cluster import JoinedClusterTest
+
+
+class DeadNode(JoinedClusterTest):
+    cluster_options = {"nodes": 4, "rs": "2+1"}
+
+    def cli(self, *words, **options):
+        return self.cluster.run(*words, "--dir", self.cluster.dir, **options)
+
+    def json_of(self, *words):
+        return json.loads(self.cli(*words, "--output", "json", check=False).stdout)
+
+    def status_with(self, state):
+        def look():
+            status = self.json_of("status")
+            node = next((node for node in status["nodes"] if node["name"] == "n4"), {})
+            return (status, node) if node.get("rebuild_state") == state else None
+        return harness.wait_for(f"the rebuild state of n4 is {state}", look, 120)
+
+    def test_a_node_is_rebuilt_elsewhere_and_can_return(self):
+        bucket, ledger = self.bucket("dead"), Ledger()
+        for i in range(16):
+            ledger.put(self.cluster.boto3(1), bucket, f"object/{i}", Pattern(i, 130 * KIB + i))
+        self.assertEqual(self.json_of("cluster", "show")["rebuild_after_seconds"], 3600)
+        self.assertEqual(self.cli("cluster", "set", "--rebuild-after", "soon", check=False).returncode, 2)
+        self.assertNotEqual(self.cli("node", "maintenance", "n9", "on", check=False).returncode, 0)
+
+        self.cluster.kill(4)
+        status, node = self.status_with("waiting")
+        self.assertGreater(node["rebuild_in_seconds"], 3000)
+        self.assertIn("will be rebuilt on other nodes in", " ".join(status["warnings"]))
+
+        self.cli("node", "maintenance", "n4", "on")
+        self.cli("cluster", "set", "--rebuild-after", "1s")
+        self.assertTrue(self.status_with("maintenance")[1]["maintenance"])
+        self.assertIn("maintenance", self.cli("node", "ls").stdout)
+        self.assertEqual(self.json_of("heal", "status")["chunks_done"], 0)
+
+        self.cli("node", "maintenance", "n4", "off")
+        self.status_with("rebuilt")
+        self.cli("cluster", "set", "--rebuild-after", "never")
+        self.cluster.kill(3)
+        ledger.verify(self.cluster.boto3(1), "without two of four nodes")
+
+        self.cluster.start(3)
+        self.cluster.start(4)
+        self.cluster.wait_healthy()
+        ledger.verify(self.cluster.boto3(4), "through the node that has returned")
+
+
+if __name__ == "__main__":
+    harness.main()
