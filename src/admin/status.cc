@@ -107,6 +107,8 @@ api::Status status_body(const cluster::ClusterReport& report, const cluster::Ver
   if (report.lifecycle && !report.lifecycle->buckets.empty())
     body.lifecycle = lifecycle_overview(*report.lifecycle);
   if (!report.state) return body;
+  if (const auto seconds = cluster::drive_rebuild_seconds(report))
+    body.drive_rebuild_seconds = static_cast<std::uint64_t>(*seconds) + 1;
   body.garbage_pending = report.state->garbage_pending;
   body.objects = report.state->object_count;
   body.ring_epoch = report.state->ring.epoch.value();

@@ -287,6 +287,9 @@ void add_cluster(CLI::App& root, Parsed& parsed) {
   set->add_option("--rebuild-after", parsed.options.rebuild_after,
                   "Rebuild the shards of a node on other nodes after it has been down for this "
                   "long, such as 30m or 2h, or never (default: 1h)");
+  set->add_option("--drive-speed", parsed.options.drive_speed,
+                  "Specify the bytes per second of one drive, such as 2GiB. Repair and rebalance "
+                  "each use a fifth of it while clients are active (default: 200 MB)");
   add_options_command(*cluster, parsed, "reconcile",
                       "Compare every node's drives with the metadata, in the background",
                       cluster_options);

@@ -68,6 +68,7 @@ struct OptionsCommand {
   std::string new_buckets;    // "private", "open"; empty: unchanged
   std::string minio_clients;  // "on", "off"; empty: unchanged
   std::string rebuild_after;  // a duration, or "never"; empty: unchanged
+  std::string drive_speed;    // a size; empty: unchanged
   bool is_public = false;
   bool is_private = false;
   std::string config_file;  // one of the two

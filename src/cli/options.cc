@@ -4,6 +4,7 @@
 
 #include <boost/json.hpp>
 
+#include "base/text.h"
 #include "cli/bench/options.h"
 #include "cli/cluster/admin_call.h"
 #include "cli/cluster/answer_fields.h"
@@ -121,6 +122,11 @@ int cluster_options(const OptionsCommand& command) {
   if (!command.admin.empty()) request.admin = command.admin;
   if (!command.new_buckets.empty()) request.new_buckets = command.new_buckets;
   if (!command.minio_clients.empty()) request.minio_clients = command.minio_clients == "on";
+  if (!command.drive_speed.empty()) {
+    request.drive_bytes_per_second = parse_size(command.drive_speed);
+    if (!request.drive_bytes_per_second)
+      return fail(kExitUsage, "--drive-speed must be a size such as 500MiB");
+  }
   if (command.rebuild_after == "never") {
     request.rebuild_after_seconds = 0;
   } else if (!command.rebuild_after.empty()) {

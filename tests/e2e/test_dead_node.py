@@ -30,6 +30,9 @@ class DeadNode(JoinedClusterTest):
         self.assertEqual(self.json_of("cluster", "show")["rebuild_after_seconds"], 3600)
         self.assertEqual(self.cli("cluster", "set", "--rebuild-after", "soon", check=False).returncode, 2)
         self.assertNotEqual(self.cli("node", "maintenance", "n9", "on", check=False).returncode, 0)
+        self.assertEqual(self.json_of("cluster", "set", "--drive-speed", "1GiB")["drive_bytes_per_second"], 1 << 30)
+        self.assertNotEqual(self.cli("cluster", "set", "--drive-speed", "1", check=False).returncode, 0)
+        self.assertGreater(self.json_of("status")["drive_rebuild_seconds"], 0)
 
         self.cluster.kill(4)
         status, node = self.status_with("waiting")

@@ -129,12 +129,15 @@ struct Status {
   std::optional<std::string> certificate_renewal_problem{};
   // The expiry of the responding node's S3 certificate, since 1970. Absent without HTTPS.
   std::optional<std::int64_t> s3_certificate_ends_ms{};
+  // The expected time to rebuild the fullest drive while clients are active. Absent without shards.
+  std::optional<std::uint64_t> drive_rebuild_seconds{};
 };
 BOOST_DESCRIBE_STRUCT(Status, (),
                       (cluster_id, state, reasons, warnings, readable, failures_left,
                        drive_failures_left, may_fail, repair_pending, garbage_pending, objects,
                        ring_epoch, write_epoch, feature_level, upgrade, lifecycle, rs, leader, term,
-                       nodes_up, nodes, tasks, certificate_renewal_problem, s3_certificate_ends_ms))
+                       nodes_up, nodes, tasks, certificate_renewal_problem, s3_certificate_ends_ms,
+                       drive_rebuild_seconds))
 
 struct Health {
   bool serving = false;

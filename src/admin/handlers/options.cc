@@ -157,6 +157,7 @@ Task<Result<api::Cluster>> show_cluster(const Call& call) {
                     .minio_clients = identities->options().has_minio_clients};
   PREDA_CO_TRY(const auto repairs,
                co_await repair::fetch_repair_settings(&call.meta, call.deadline()));
+  body.drive_bytes_per_second = repairs.drive_bytes_per_second;
   if (state.feature_level >= feature::kNodeMaintenance)
     body.rebuild_after_seconds = repairs.rebuild_after_seconds;
   co_return body;
@@ -190,15 +191,24 @@ Task<Result<void>> set_access_options(const Call& call, const api::SetCluster& r
 }
 
 Task<Result<void>> set_repair_options(const Call& call, const api::SetCluster& request) {
-  if (!request.rebuild_after_seconds) co_return Result<void>{};
+  constexpr std::uint64_t kDriveSpeedMin = 1U << 20;
+  if (!request.rebuild_after_seconds && !request.drive_bytes_per_second) co_return Result<void>{};
+  if (request.drive_bytes_per_second.value_or(kDriveSpeedMin) < kDriveSpeedMin)
+    co_return invalid_option("the drive speed must be at least 1 MiB per second");
   PREDA_CO_TRY(const bool is_supported,
                co_await call.meta.has_reached(feature::kNodeMaintenance, call.deadline()));
   if (!is_supported)
     co_return make_error(ErrorCode::Conflict,
                          "this setting requires feature level 8; see `predastore cluster set "
                          "--upgrade`");
-  co_return co_await meta::settings::kRebuildAfter.put(call.meta, *request.rebuild_after_seconds,
-                                                       call.deadline());
+  if (const auto seconds = request.rebuild_after_seconds) {
+    PREDA_CO_CHECK(
+        co_await meta::settings::kRebuildAfter.put(call.meta, *seconds, call.deadline()));
+  }
+  if (const auto speed = request.drive_bytes_per_second) {
+    PREDA_CO_CHECK(co_await meta::settings::kDriveSpeed.put(call.meta, *speed, call.deadline()));
+  }
+  co_return Result<void>{};
 }
 
 Task<Result<api::Cluster>> change_cluster(const Call& call, api::SetCluster request) {

@@ -19,6 +19,12 @@ std::string size_text(double bytes) {
   return fmt::format("{:.{}f} {}", bytes, unit == 0 ? 0 : 1, kUnits[unit]);
 }
 
+std::string duration_text(double seconds) {
+  if (seconds < 60) return fmt::format("{:.0f} s", seconds);
+  if (seconds < 2 * 3600) return fmt::format("{:.0f} min", seconds / 60);
+  return fmt::format("{:.1f} h", seconds / 3600);
+}
+
 std::string time_text(std::int64_t ms_since_1970) {
   if (ms_since_1970 == 0) return "-";
   return utc_text(WallTime{std::chrono::milliseconds{ms_since_1970}});

@@ -42,8 +42,8 @@ std::string job_line(const api::Job& job) {
       "{:>4}  {:<14}  {:<20}  {:<9}  {:>5.1f} %  {:>9}  {:>10}  {:>12}  {:>8}  {:<16}  {}\n",
       job.id, job.kind, job.argument.empty() ? "-" : job.argument, job.state, job.percent,
       job.items_done, size_text(job.bytes_done), size_text(job.bytes_per_second) + "/s",
-      job.seconds_left ? fmt::format("{:.0f} s", *job.seconds_left) : "-",
-      job.started_by.value_or("-"), job.detail);
+      job.seconds_left ? duration_text(*job.seconds_left) : "-", job.started_by.value_or("-"),
+      job.detail);
 }
 
 void print_jobs(const api::JobList& list) {

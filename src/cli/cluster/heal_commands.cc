@@ -52,8 +52,7 @@ void print_heal(const api::Heal& heal) {
              heal.chunks_waiting);
   fmt::print("rate       {}/s, limit {}\n", size_text(heal.bytes_per_second),
              limit == 0 ? "none" : size_text(limit) + "/s");
-  fmt::print("time left  {}\n",
-             heal.seconds_left ? fmt::format("{:.0f} s", *heal.seconds_left) : "-");
+  fmt::print("time left  {}\n", heal.seconds_left ? duration_text(*heal.seconds_left) : "-");
   for (const api::RedundancyLevel& level : heal.by_redundancy)
     fmt::print("  {} chunks can lose {} more shards\n", level.chunks, level.shards_to_spare);
   print_damaged(heal);
@@ -89,8 +88,8 @@ void add_heal_commands(CLI::App& root, std::function<int()>* command) {
       ->add_option("BYTES", parsed->rate, "Bytes per second; 0 removes the limit")
       ->required();
   heal->footer(
-      "Repair starts automatically. It uses a quarter of its rate limit while clients are\n"
-      "active, and less while their requests are slow.\n\n"
+      "Repair starts automatically. While clients are active, it uses a fifth of each\n"
+      "drive's time; see `predastore cluster set --drive-speed`.\n\n"
       "EXAMPLES\n"
       "    predastore heal status\n"
       "    predastore heal start\n"

@@ -11,12 +11,6 @@ namespace predastore::cli {
 
 namespace {
 
-std::string duration_text(double seconds) {
-  if (seconds < 60) return fmt::format("{:.0f} s", seconds);
-  if (seconds < 2 * 3600) return fmt::format("{:.0f} min", seconds / 60);
-  return fmt::format("{:.1f} h", seconds / 3600);
-}
-
 void print_moves(const api::Moves& moves) {
   fmt::print("moves {}{} shards of {} chunks, {}", moves.estimated ? "about " : "", moves.shards,
              moves.chunks, size_text(moves.bytes));

@@ -119,6 +119,9 @@ std::string status_text(const std::string& text) {
   if (all.lifecycle)
     out += fmt::format("rules    lifecycle {}, {} of {} buckets have work due\n",
                        all.lifecycle->state, all.lifecycle->buckets_due, all.lifecycle->buckets);
+  if (all.drive_rebuild_seconds)
+    out += fmt::format("rebuild  about {} for a failed drive, under client load\n",
+                       duration_text(static_cast<double>(*all.drive_rebuild_seconds)));
   out += upgrade_line(all);
   std::size_t name_width = 6;
   for (const api::NodeStatus& node : all.nodes) name_width = std::max(name_width, node.name.size());

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "repair/healing/heal_options.h"
+
 namespace predastore::cluster {
 namespace {
 
@@ -17,7 +19,8 @@ std::string outage_text(const ClusterReport& report, const NodeReport& node,
       return fmt::format(
           "{} will be rebuilt on other nodes in {}, unless it returns. To prevent this, run "
           "`predastore node maintenance {} on`",
-          shards, duration_text(std::chrono::seconds(seconds_until_rebuild(report, node).value_or(0))),
+          shards,
+          duration_text(std::chrono::seconds(seconds_until_rebuild(report, node).value_or(0))),
           node.name);
     case OutageState::disabled: return blocked + "`cluster set --rebuild-after` is `never`";
     case OutageState::maintenance: return blocked + "it is in maintenance mode";
@@ -43,6 +46,11 @@ std::string outage_text(const ClusterReport& report, const NodeReport& node,
       node.name);
 }
 
+std::size_t working_drives(const NodeReport& node) {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      node.drives, [](const auto& drive) { return drive.state != shard::DriveState::failed; }));
+}
+
 }  // namespace
 
 const repair::Outage* outage_of(const ClusterReport& report, const NodeReport& node) {
@@ -62,6 +70,41 @@ std::optional<std::uint64_t> seconds_until_rebuild(const ClusterReport& report,
 
 bool is_in_maintenance(const ClusterReport& report, NodeId node) {
   return report.repair_settings && report.repair_settings->maintenance.contains(node);
+}
+
+std::optional<double> drive_rebuild_seconds(const ClusterReport& report) {
+  if (!report.state || !report.repair_settings) return std::nullopt;
+  std::uint8_t data_shards = 0;
+  for (const RsConfig rs : report.stored_schemes) {
+    if (rs.parity_shards > 0) data_shards = std::max(data_shards, rs.data_shards);
+  }
+  std::size_t all_drives = 0;
+  for (const NodeReport& node : report.nodes) all_drives += working_drives(node);
+  const repair::RepairSettings& settings = *report.repair_settings;
+  const bool has_budgets = report.state->feature_level >= feature::kDistributedRepair;
+  // Without budgets, repair has a quarter of its limit while clients are active.
+  const std::uint64_t limit =
+      has_budgets
+          ? settings.heal_bytes_per_second.value_or(0)
+          : settings.heal_bytes_per_second.value_or(repair::HealOptions{}.bytes_per_second) / 4;
+  const auto budget_seconds = [&](const repair::DriveUse& use, std::size_t drives) {
+    return repair::DriveBudget::seconds_for(use, drives, settings.drive_bytes_per_second);
+  };
+  double seconds = 0;
+  for (const NodeReport& node : report.nodes) {
+    const std::size_t own = std::max<std::size_t>(1, working_drives(node));
+    const std::size_t sources = all_drives - std::min(all_drives, all_drives > own ? own : 1);
+    for (const shard::DriveInfo& drive : node.drives) {
+      const auto written = static_cast<double>(drive.status.live_bytes);
+      const double read = written * data_shards;
+      if (limit > 0) seconds = std::max(seconds, read / static_cast<double>(limit));
+      if (!has_budgets) continue;
+      seconds = std::max({seconds, budget_seconds({node.id, 0, written}, own - 1),
+                          budget_seconds({node.id, read, 0}, sources)});
+    }
+  }
+  if (data_shards == 0 || seconds <= 0) return std::nullopt;
+  return seconds;
 }
 
 void explain_outages(const ClusterReport& report, Verdict& verdict) {

@@ -15,6 +15,10 @@ std::optional<std::uint64_t> seconds_until_rebuild(const ClusterReport& report,
                                                    const NodeReport& node);
 bool is_in_maintenance(const ClusterReport& report, NodeId node);
 
+// How long the budgets and the rate limit take to rebuild the drive that takes longest, while
+// clients are active. None if no drive holds shards that can be rebuilt.
+std::optional<double> drive_rebuild_seconds(const ClusterReport& report);
+
 // Adds a warning for each node that is down or in maintenance mode.
 void explain_outages(const ClusterReport& report, Verdict& verdict);
 

@@ -19,6 +19,7 @@ chunk::ChunkOptions Node::chunk_options() const {
   chunk::ChunkOptions options;
   options.self = config().node_id;
   options.write_window_stripes = config().tunables.stripes_in_flight;
+  options.rebuild_window_stripes = 15;  // the most that one fetch returns, and so one seek
   options.pool = parts_->stripes;
   return options;
 }

@@ -58,8 +58,7 @@ Task<Result<RepairAnswer>> ChunkRepair::repair(RepairOrder order) {
   PREDA_CO_CHECK(co_await slots_.acquire(1, env_.clock.now() + options_.chunk_timeout));
   const SemaphoreHold slot{slots_, 1};
   const std::string name = to_hex(order.object_id.span().last(8));
-  Throttle throttle{env_, stop_, order.bytes_per_second, load_};
-  auto answer = co_await repair_chunk(order, &throttle);
+  auto answer = co_await repair_chunk(order);
   if (!answer && !is_away(answer.error()) && answer.error().code != ErrorCode::Conflict) {
     telemetry::log_warn("failed to repair a chunk",
                         {{"object", name}, {"detail", answer.error().to_string()}});
@@ -67,8 +66,7 @@ Task<Result<RepairAnswer>> ChunkRepair::repair(RepairOrder order) {
   co_return answer;
 }
 
-// `throttle` is the caller's, who waits for this.
-Task<Result<RepairAnswer>> ChunkRepair::repair_chunk(RepairOrder order, Throttle* throttle) {
+Task<Result<RepairAnswer>> ChunkRepair::repair_chunk(RepairOrder order) {
   const Instant deadline = env_.clock.now() + options_.chunk_timeout;
   // Before the layout is read: see RebuildRequest.
   PREDA_CO_TRY(const meta::ClusterState cluster, co_await meta_.cluster_state(deadline));
@@ -77,6 +75,8 @@ Task<Result<RepairAnswer>> ChunkRepair::repair_chunk(RepairOrder order, Throttle
   if (!item) co_return item.error();
   const ChunkLayout& current = item->layout;
   const bool is_distributed = cluster.feature_level >= feature::kDistributedRepair;
+  // With drive budgets, the leader has already yielded to clients.
+  Throttle throttle{env_, stop_, order.bytes_per_second, is_distributed ? Throttle::Load{} : load_};
   const Examination found = start_examination(order, *item, cluster);
   if (found.targets.empty() && !found.is_complete && !order.is_damaged)
     co_return answer_of(RepairOutcome::waiting);
@@ -92,12 +92,12 @@ Task<Result<RepairAnswer>> ChunkRepair::repair_chunk(RepairOrder order, Throttle
     const auto incarnation = co_await incarnation_of(current, found.relocated, deadline);
     if (incarnation) {  // without it there is no shard that could be read
       direct.incarnation = *incarnation;
-      auto outcome = co_await rebuild(current, std::move(direct), deadline, throttle);
+      auto outcome = co_await rebuild(current, std::move(direct), deadline, &throttle);
       if (outcome && outcome->outcome != RepairOutcome::unrepairable) co_return outcome;
       if (!outcome && outcome.error().code == ErrorCode::Conflict) co_return outcome;
     }
   }
-  co_return co_await examine_and_rebuild(*item, found, deadline, throttle);
+  co_return co_await examine_and_rebuild(*item, found, deadline, &throttle);
 }
 
 // The targets are the roles that the layout records as missing, and the relocated ones.

@@ -19,7 +19,7 @@
 namespace predastore::repair {
 
 struct ChunkRepairOptions {
-  std::size_t at_once = 4;        // chunks; whoever orders more waits
+  std::size_t at_once = 64;       // chunks; a safeguard, because the leader sets the concurrency
   Duration chunk_timeout = 120s;  // for one chunk
   Duration pacing_max = 30s;      // of it, so that a low rate does not make it fail
 };
@@ -66,7 +66,7 @@ class ChunkRepair {
     std::uint8_t shards_good = 0;
   };
 
-  Task<Result<RepairAnswer>> repair_chunk(RepairOrder order, Throttle* throttle);
+  Task<Result<RepairAnswer>> repair_chunk(RepairOrder order);
   static Examination start_examination(const RepairOrder& order, const meta::RepairItem& item,
                                        const meta::ClusterState& cluster);
   Task<bool> add_absent_shards(const meta::RepairItem& item, Examination* found, Instant deadline);

@@ -21,7 +21,8 @@ bool has_shard_on(const ChunkLayout& layout, NodeId node) {
 Task<Result<void>> Evacuation::update() {
   // Another node that is out changes which chunks are urgent.
   const auto is_same = [](const auto& scan, NodeId node) { return scan.first == node; };
-  if (!std::equal(scans_.begin(), scans_.end(), planner_.out.begin(), planner_.out.end(), is_same)) {
+  if (!std::equal(scans_.begin(), scans_.end(), planner_.out.begin(), planner_.out.end(),
+                  is_same)) {
     scans_.clear();
     for (const NodeId node : planner_.out) scans_[node];
   }

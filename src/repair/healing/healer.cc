@@ -8,6 +8,7 @@ namespace {
 
 constexpr Duration kSettingsFor = 1s;  // they are believed
 constexpr Duration kLately = 10s;      // what the rate is measured over
+constexpr std::size_t kReceivingMin = 6;
 
 }  // namespace
 
@@ -19,7 +20,11 @@ Healer::Healer(Environment env, HealOptions options, meta::MetaService& meta, He
       meta_(meta),
       nodes_(nodes),
       is_active_(std::move(is_active)),
-      throttle_(env, *this, options.bytes_per_second, std::move(load)),
+      load_(std::move(load)),
+      // Where the budget yields to clients, the rate limit is a plain cap.
+      throttle_(env, *this, options.bytes_per_second,
+                [this] { return load_ && !is_distributed() ? load_() : ClientLoad{}; }),
+      budget_(env.clock, load_),
       worker_freed_(env.clock),
       settings_read_(env.clock.now() - kSettingsFor),
       backlog_(env.clock, options_, meta, planner_, *this, progress_),
@@ -74,12 +79,14 @@ Task<Result<void>> Healer::refresh() {
   PREDA_CO_TRY(RepairSettings settings, co_await fetch_repair_settings(&meta_, call_deadline()));
   settings_read_ = env_.clock.now();
   progress_.is_paused = cluster_.is_heal_paused;
-  throttle_.set_rate(settings.heal_bytes_per_second.value_or(options_.bytes_per_second));
+  throttle_.set_rate(
+      settings.heal_bytes_per_second.value_or(is_distributed() ? 0 : options_.bytes_per_second));
   progress_.limit_bytes_per_second = throttle_.rate();
   std::set<NodeId> up = co_await nodes_.up(call_deadline());
   if (up != planner_.up) have_nodes_changed_ = true;
   planner_.up = std::move(up);
   planner_.capacities = nodes_.capacities();
+  budget_.configure(planner_.capacities, settings.drive_bytes_per_second);
   const std::set<NodeId> out = planner_.out;
   const Result<void> updated = co_await outages_.update(cluster_, std::move(settings));
   if (out != planner_.out) have_nodes_changed_ = true;
@@ -106,13 +113,15 @@ std::optional<PendingChunk> Healer::next_chunk() {
 // A node that has something of the chunk, if one has time: one shard less goes over the network.
 std::optional<NodeId> Healer::free_worker(const ChunkLayout& layout) const {
   std::optional<NodeId> best;
-  std::size_t best_busy = options_.at_once;
+  std::size_t best_busy = std::numeric_limits<std::size_t>::max();
   const NodeId avoided = backlog_.failed_worker(layout);
   const auto consider = [&](NodeId node) {
     if (!planner_.up.contains(node) || (node == avoided && planner_.up.size() > 1)) return;
     const auto found = busy_.find(node);
     const std::size_t busy = found == busy_.end() ? 0 : found->second;
-    if (busy >= best_busy) return;
+    const std::size_t slots =
+        is_distributed() ? budget_.rebuilds_max(node, options_.at_once) : options_.at_once;
+    if (busy >= slots || busy >= best_busy) return;
     best = node;
     best_busy = busy;
   };
@@ -126,6 +135,40 @@ std::optional<NodeId> Healer::free_worker(const ChunkLayout& layout) const {
   return best;
 }
 
+std::vector<NodeId> Healer::destinations_of(const PendingChunk& chunk,
+                                            const RepairOrder& order) const {
+  std::vector<NodeId> nodes;
+  if (!is_distributed()) return nodes;
+  for (const DriveUse& use : planner_.uses_of(chunk.item, order)) {
+    if (use.written_bytes > 0) nodes.push_back(use.node);
+  }
+  return nodes;
+}
+
+// After a drive failure, all nodes of the cluster write to one.
+bool Healer::is_any_saturated(const std::vector<NodeId>& destinations) const {
+  return std::ranges::any_of(destinations, [this](NodeId node) {
+    return receiving_.count(node) >= budget_.transfers_max(node, kReceivingMin);
+  });
+}
+
+// Waits until the chunk may start, and sets the pace of its worker. Both arguments are the
+// caller's.
+Task<void> Healer::pace(const PendingChunk& chunk, RepairOrder* order) {
+  co_await throttle_.pass(chunk.item.layout.size_bytes);
+  order->bytes_per_second = throttle_.rate();
+  if (!is_distributed()) {
+    order->bytes_per_second /= std::max<std::size_t>(1, planner_.up.size() * options_.at_once);
+    co_return;
+  }
+  const std::vector<DriveUse> uses = planner_.uses_of(chunk.item, *order);
+  while (!is_stopping()) {
+    const Duration wait = budget_.try_charge(uses, chunk.redundancy <= 0);
+    if (wait == Duration{}) break;
+    (void)co_await sleep_for(wait);
+  }
+}
+
 Task<std::size_t> Healer::work_off() {
   const Instant began = env_.clock.now();
   std::size_t repaired = 0;
@@ -137,17 +180,18 @@ Task<std::size_t> Healer::work_off() {
     if (!chunk) break;
     const ChunkLayout& layout = chunk->item.layout;
     RepairOrder order = planner_.order_for(chunk->item);
+    std::vector<NodeId> destinations = destinations_of(*chunk, order);
     std::optional<NodeId> worker = free_worker(layout);
-    while (!worker && !busy_.empty()) {
+    while ((!worker || is_any_saturated(destinations)) && !busy_.empty()) {
       co_await worker_freed_.wait();
       worker = free_worker(layout);
     }
     if (!worker || is_stopping()) break;
     ++busy_[*worker];
-    co_await throttle_.pass(layout.size_bytes);
-    order.bytes_per_second =
-        throttle_.rate() / std::max<std::size_t>(1, planner_.up.size() * options_.at_once);
-    tasks.spawn(work_on(*std::move(chunk), std::move(order), *worker, &repaired));
+    receiving_.insert(destinations.begin(), destinations.end());
+    co_await pace(*chunk, &order);
+    tasks.spawn(
+        work_on(*std::move(chunk), std::move(order), *worker, std::move(destinations), &repaired));
   }
   (void)co_await tasks.join();
   co_return repaired;
@@ -155,10 +199,11 @@ Task<std::size_t> Healer::work_off() {
 
 // `repaired` is the caller's, who waits for this.
 Task<void> Healer::work_on(PendingChunk chunk, RepairOrder order, NodeId worker,
-                           std::size_t* repaired) {
+                           std::vector<NodeId> destinations, std::size_t* repaired) {
   const auto answer =
       co_await nodes_.repair(worker, order, env_.clock.now() + options_.chunk_timeout);
   if (--busy_[worker] == 0) busy_.erase(worker);
+  for (const NodeId node : destinations) receiving_.erase(receiving_.find(node));
   worker_freed_.notify_all();
   if (answer && answer->outcome == RepairOutcome::repaired) {
     const Instant now = env_.clock.now();

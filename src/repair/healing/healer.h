@@ -33,11 +33,9 @@ class HealNodes {
   virtual Task<Result<RepairAnswer>> repair(NodeId worker, RepairOrder order, Instant deadline) = 0;
 };
 
-// Heals the cluster, on the node for which `is_active` says so (the leader of the metadata): goes
-// through the repair queue in rounds, what has the least redundancy left first (of the shards on
-// nodes that answer), and has all nodes repair, each some chunks at a time, within one rate for all
-// of them. A round ends early when nodes come or go, so that the order is never old. What cannot be
-// repaired now is tried again, less and less often, and at once when nodes have come or gone.
+// Heals the cluster, on the node for which `is_active` says so (the leader of the metadata). It
+// works in rounds, takes the chunks with the least redundancy first, and has all nodes repair them
+// within the DriveBudget and an optional rate limit. A round ends early when nodes fail or return.
 // It also rebuilds the shards of nodes that stay down (Outages). Nothing is deleted here. On one
 // loop.
 class Healer final : public PeriodicTask {
@@ -57,7 +55,12 @@ class Healer final : public PeriodicTask {
   Task<Result<void>> refresh();
   std::optional<PendingChunk> next_chunk();
   Task<std::size_t> work_off();
-  Task<void> work_on(PendingChunk chunk, RepairOrder order, NodeId worker, std::size_t* repaired);
+  Task<void> work_on(PendingChunk chunk, RepairOrder order, NodeId worker,
+                     std::vector<NodeId> destinations, std::size_t* repaired);
+  Task<void> pace(const PendingChunk& chunk, RepairOrder* order);
+  std::vector<NodeId> destinations_of(const PendingChunk& chunk, const RepairOrder& order) const;
+  bool is_any_saturated(const std::vector<NodeId>& destinations) const;
+  bool is_distributed() const { return cluster_.feature_level >= feature::kDistributedRepair; }
   Task<bool> is_round_over(Instant began);
   std::optional<NodeId> free_worker(const ChunkLayout& layout) const;
   Task<Result<void>> run_once() override;
@@ -68,9 +71,12 @@ class Healer final : public PeriodicTask {
   meta::MetaService& meta_;
   HealNodes& nodes_;
   std::function<bool()> is_active_;
+  Throttle::Load load_;
   Throttle throttle_;
+  DriveBudget budget_;
   Signal worker_freed_;
   std::map<NodeId, std::size_t> busy_;  // chunks that a node repairs now
+  std::multiset<NodeId> receiving_;     // a node for each shard that is being written to it
   meta::ClusterState cluster_;
   Instant settings_read_;
   std::optional<Instant> began_;  // since when there is something to heal

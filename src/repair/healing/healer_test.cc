@@ -120,7 +120,7 @@ TEST_F(HealerTest, a_pause_stops_it_and_survives_and_a_resume_goes_on) {
   EXPECT_FALSE(next_leader.progress().is_paused);
 }
 
-TEST_F(HealerTest, it_keeps_to_the_rate_that_was_set_and_gives_way_to_clients) {
+TEST_F(HealerTest, it_keeps_to_the_rate_that_was_set_and_to_the_drive_budget) {
   const auto time_of_four = [&] {
     put_without_node_2(4);
     const Instant began = cluster_.clock().now();
@@ -135,9 +135,13 @@ TEST_F(HealerTest, it_keeps_to_the_rate_that_was_set_and_gives_way_to_clients) {
   EXPECT_LE(alone, 9.0);
   EXPECT_EQ(healer_.progress().limit_bytes_per_second, kSize);
   load_.in_flight = 3;
-  const double with_clients = time_of_four();
-  EXPECT_GE(with_clients, 15.9);
-  EXPECT_LE(with_clients, 24.0);
+  EXPECT_NEAR(time_of_four(), alone, 0.5);
+  // Each chunk reads half of its size from nodes 1 and 3, which takes 2.5 s of their budget.
+  ASSERT_TRUE(run(meta::settings::kHealRate.put(meta(), 0, soon())));
+  ASSERT_TRUE(run(meta::settings::kDriveSpeed.put(meta(), kSize * 5 / 2, soon())));
+  EXPECT_NEAR(time_of_four(), 3 * 2.5, 0.5);
+  for (std::uint64_t id = 1; id <= 3; ++id) nodes_.capacity_of[NodeId{id}].drives = 5;
+  EXPECT_NEAR(time_of_four(), 3 * 0.5, 0.5);
 }
 
 TEST_F(HealerTest, progress_tells_what_is_done_left_and_beyond_repair) {

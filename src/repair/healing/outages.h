@@ -22,8 +22,8 @@ std::optional<OutageState> obstacle_to_rebuild(const OutageFacts& facts, NodeId 
                                                const Outage& outage);
 
 // Tracks on the leader how long each node of the ring has been down, and decides which of them are
-// rebuilt elsewhere. It stores the result for `status` and for the next leader. Neither the ring nor
-// the membership changes, so a node can return at any time. On one loop.
+// rebuilt elsewhere. It stores the result for `status` and for the next leader. Neither the ring
+// nor the membership changes, so a node can return at any time. On one loop.
 class Outages {
  public:
   // All outlive this. Maintains `planner.out` and the ring of the planner.

@@ -86,6 +86,29 @@ RepairOrder RepairPlanner::order_for(const meta::RepairItem& item) const {
   return order;
 }
 
+std::vector<DriveUse> RepairPlanner::uses_of(const meta::RepairItem& item,
+                                             const RepairOrder& order) const {
+  const ChunkLayout& layout = item.layout;
+  const auto chunk_bytes = static_cast<double>(layout.size_bytes);
+  const double shard_bytes = chunk_bytes / layout.rs.data_shards;
+  std::vector<DriveUse> uses;
+  for (const Relocation& relocation : order.relocations)
+    uses.push_back({relocation.to, 0, shard_bytes});
+  std::vector<NodeId> sources;
+  for (std::uint8_t role = 0; role < layout.places.size(); ++role) {
+    const ShardPlace& place = layout.places[role];
+    if (!place.is_stored || !up.contains(place.node)) continue;
+    if (place.is_missing || is_reported(item, role)) {
+      uses.push_back({place.node, 0, shard_bytes});
+    } else {
+      sources.push_back(place.node);
+    }
+  }
+  for (const NodeId node : sources)
+    uses.push_back({node, chunk_bytes / static_cast<double>(sources.size()), 0});
+  return uses;
+}
+
 bool RepairPlanner::is_workable(const meta::RepairItem& item) const {
   if (order_for(item).has_work()) return true;
   // An entry without a known fault is verified, and so leaves the queue.

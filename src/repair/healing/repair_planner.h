@@ -7,18 +7,11 @@
 #include <string>
 
 #include "meta/repair_service.h"
+#include "repair/drive_budget.h"
 #include "repair/healing/repair_order.h"
 #include "ring/ring.h"
 
 namespace predastore::repair {
-
-// Of the working drives of a node.
-struct NodeCapacity {
-  std::uint32_t drives = 1;
-  std::uint64_t live_bytes = 0;
-  std::uint64_t room_bytes = 0;  // what moves may fill; see shard::room_for_moves()
-};
-using NodeCapacities = std::map<NodeId, NodeCapacity>;
 
 // Decides what can be done for a chunk with the nodes that are up. No I/O.
 class RepairPlanner {
@@ -35,6 +28,8 @@ class RepairPlanner {
   RepairOrder order_for(const meta::RepairItem& item) const;
   // False if the chunk has to wait for a node.
   bool is_workable(const meta::RepairItem& item) const;
+  // What the order reads and writes on each node, on average.
+  std::vector<DriveUse> uses_of(const meta::RepairItem& item, const RepairOrder& order) const;
 
  private:
   std::optional<NodeId> substitute(const ChunkLayout& layout, const RepairOrder& order) const;

@@ -18,6 +18,9 @@ void take_setting(std::string_view name, std::string_view text, RepairSettings& 
   if (name == names::kRebuildAfter.name) {
     out.rebuild_after_seconds =
         meta::SettingCodec<std::uint32_t>::decode(text).value_or(out.rebuild_after_seconds);
+  } else if (name == names::kDriveSpeed.name) {
+    out.drive_bytes_per_second =
+        meta::SettingCodec<std::uint64_t>::decode(text).value_or(out.drive_bytes_per_second);
   } else if (name == kOutages.name) {
     out.outages = OutageList::decode(text).value_or(OutageList{});
   } else if (name.starts_with(names::kMaintenance.name)) {

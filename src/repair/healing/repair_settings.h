@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "meta/settings.h"
+#include "repair/drive_budget.h"
 
 namespace predastore::repair {
 
@@ -49,6 +50,7 @@ inline constexpr meta::Setting<OutageList> kOutages{meta::settings::kOutagesName
 // The replicated settings of repair.
 struct RepairSettings {
   std::optional<std::uint64_t> heal_bytes_per_second;
+  std::uint64_t drive_bytes_per_second = kDefaultDriveBytesPerSecond;
   std::uint32_t rebuild_after_seconds = 3600;  // 0: never
   std::set<NodeId> maintenance;
   OutageList outages;

@@ -1,0 +1,65 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "env/clock.h"
+#include "model/ids.h"
+#include "repair/throttle.h"
+
+namespace predastore::repair {
+
+// Of the working drives of a node.
+struct NodeCapacity {
+  std::uint32_t drives = 1;
+  std::uint64_t live_bytes = 0;
+  std::uint64_t room_bytes = 0;  // what moves may fill; see shard::room_for_moves()
+};
+using NodeCapacities = std::map<NodeId, NodeCapacity>;
+
+// The sequential speed of a hard disk, unless `cluster set --drive-speed` specifies another.
+inline constexpr std::uint64_t kDefaultDriveBytesPerSecond = 200'000'000;
+
+struct DriveUse {
+  NodeId node;
+  double read_bytes = 0;
+  double written_bytes = 0;
+};
+
+// Schedules background transfers by the drives that they use, so that throughput grows with the
+// number of drives. While clients are active, transfers get a fifth of the time of each node's
+// drives, however slow the clients' requests are. Otherwise only their concurrency is limited. A
+// node spreads shards evenly over its drives, so the drives of a node share one account. On one
+// loop.
+class DriveBudget {
+ public:
+  // `load` may be empty.
+  DriveBudget(Clock& clock, Throttle::Load load) : clock_(clock), load_(std::move(load)) {}
+
+  void configure(NodeCapacities capacities, std::uint64_t drive_bytes_per_second);
+  // Charges the nodes and returns zero if all have budget. Otherwise returns how long to wait
+  // before the next attempt. Urgent transfers get twice the share while no client request is late.
+  Duration try_charge(const std::vector<DriveUse>& uses, bool is_urgent);
+
+  // How many chunks a node rebuilds concurrently, and how many shards go to or from it.
+  std::size_t rebuilds_max(NodeId node, std::size_t at_least) const;
+  std::size_t transfers_max(NodeId node, std::size_t at_least) const;
+
+  // How long the budget of so many drives takes for `use` while clients are active.
+  static double seconds_for(const DriveUse& use, std::size_t drives,
+                            std::uint64_t drive_bytes_per_second);
+
+ private:
+  ClientLoad load() const { return load_ ? load_() : ClientLoad{}; }
+  std::size_t drives_of(NodeId node) const;
+
+  Clock& clock_;
+  Throttle::Load load_;
+  NodeCapacities capacities_;
+  std::uint64_t drive_bytes_per_second_ = kDefaultDriveBytesPerSecond;
+  std::map<NodeId, Instant> paid_at_;  // when the charges of each node are paid off
+};
+
+}  // namespace predastore::repair
