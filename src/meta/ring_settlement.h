@@ -23,7 +23,7 @@ struct RingSettlement {
 
 Task<Result<RingSettlement>> fetch_ring_settlement(Client* client, Instant deadline);
 // `settlement` has the ring, the change count and the closed nodes from before the pass. Conflict:
-// one of them has changed, and another pass is required.
+// the ring or the count has changed, and another pass is required.
 Task<Result<void>> settle_ring(Client* client, RingSettlement settlement, Instant deadline);
 
 }  // namespace predastore::meta

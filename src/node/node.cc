@@ -288,6 +288,7 @@ Task<Result<void>> Node::open_services() {
   cluster::Growing::Services services{*parts_->meta,
                                       *parts_->chunks,
                                       *parts_->shards,
+                                      *parts_->heal_peers,
                                       [this](const ShardKey& key) { note_damage(key); },
                                       [this] { return parts_->heal_peers->load(); },
                                       config().is_rs_automatic};
@@ -308,6 +309,9 @@ void Node::open_repair() {
   cluster::HealPeers::Access access{parts_->peers, registry(), [this](repair::RepairOrder order) {
                                       return parts_->repairer->repair(order);
                                     }};
+  access.move_here = [this](repair::MoveOrder order) {
+    return parts_->repairer->move_chunk(std::move(order));
+  };
   access.near_full_share = config().near_full_percent / 100.0;
   access.full_share = config().full_percent / 100.0;
   parts_->heal_peers =

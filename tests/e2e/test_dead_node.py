@@ -54,6 +54,8 @@ class DeadNode(JoinedClusterTest):
         self.cluster.start(3)
         self.cluster.start(4)
         self.cluster.wait_healthy()
+        harness.wait_for("a rebalance has moved the shards back", lambda: any(
+            job["state"] == "done" and job["items_done"] > 0 for job in self.json_of("job", "ls")["jobs"]), 120)
         ledger.verify(self.cluster.boto3(4), "through the node that has returned")
 
 

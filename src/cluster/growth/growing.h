@@ -67,6 +67,7 @@ class Growing {
     meta::MetaService& meta;
     chunk::ChunkService& chunks;
     shard::ShardService& shards;
+    repair::HealNodes& nodes;
     std::function<void(const ShardKey&)> on_damage;
     repair::Throttle::Load load;   // what clients want of the cluster; may be empty
     bool is_rs_automatic = false;  // see automatic_growth.h: a migration goes before a rebalance

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/codec.h"
 #include "shard/drives/move_room.h"
 
 namespace predastore::cluster {
@@ -72,18 +73,39 @@ Task<Result<repair::RepairAnswer>> HealPeers::repair(NodeId worker, repair::Repa
   co_return repair::decode_repair_answer(answer);
 }
 
+Task<Result<std::uint64_t>> HealPeers::move_chunk(NodeId worker, repair::MoveOrder order,
+                                                  Instant deadline) {
+  if (worker == access_.peers.self().id) co_return co_await access_.move_here(order);
+  BufferChain body{Buffer::take(repair::encode_move_order(order))};
+  PREDA_CO_TRY(const Buffer response,
+               co_await client_.call(worker, kMoveChunk, std::move(body), deadline));
+  Decoder in{response.bytes()};
+  const auto bytes = in.le<std::uint64_t>();
+  if (!in.ok()) co_return make_error(ErrorCode::Corruption, "malformed move response");
+  co_return bytes;
+}
+
+// Returns the body of the response.
+Task<Result<std::string>> HealPeers::execute(rpc::MessageType type, Buffer request) {
+  if (type == kRepairChunk) {
+    PREDA_CO_TRY(const auto order, repair::decode_repair_order(request));
+    PREDA_CO_TRY(const auto answer, co_await access_.repair_here(order));
+    co_return encode(answer);
+  }
+  PREDA_CO_TRY(const auto order, repair::decode_move_order(request));
+  PREDA_CO_TRY(const std::uint64_t bytes, co_await access_.move_here(order));
+  Encoder out;
+  out.le(bytes);
+  co_return std::move(out).take();
+}
+
 Task<void> HealPeers::answer(rpc::Call call) {
-  const auto order = repair::decode_repair_order(call.body());
-  if (!order) {
-    co_await call.answer(order.error());
+  auto response = co_await execute(call.type(), call.body());
+  if (!response) {
+    co_await call.answer(response.error());
     co_return;
   }
-  const auto answer = co_await access_.repair_here(*order);
-  if (!answer) {
-    co_await call.answer(answer.error());
-    co_return;
-  }
-  BufferChain body{Buffer::take(encode(*answer))};
+  BufferChain body{Buffer::take(*std::move(response))};
   co_await call.answer(std::move(body));
 }
 

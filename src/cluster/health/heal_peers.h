@@ -15,6 +15,7 @@ namespace predastore::cluster {
 // A chunk that is to be repaired. The numbers of the messages of the parts of a node are in
 // rpc/rpc.h, those of the node itself begin with 32.
 inline constexpr rpc::MessageType kRepairChunk{32};
+inline constexpr rpc::MessageType kMoveChunk{34};  // from feature::kDistributedRepair on
 
 // The nodes of the cluster for whoever leads the background work: who answers, what clients want of
 // all of them together, and how one is asked to repair a chunk. On one loop.
@@ -25,6 +26,7 @@ class HealPeers final : public PeriodicTask, public repair::HealNodes {
     const Registry& registry;
     // What this node does when it asks itself.
     std::function<Task<Result<repair::RepairAnswer>>(repair::RepairOrder order)> repair_here;
+    std::function<Task<Result<std::uint64_t>>(repair::MoveOrder order)> move_here{};
     double near_full_share = 0.85;  // the watermarks of drives
     double full_share = 0.95;
   };
@@ -37,6 +39,8 @@ class HealPeers final : public PeriodicTask, public repair::HealNodes {
   repair::NodeCapacities capacities() const override { return capacities_; }
   Task<Result<repair::RepairAnswer>> repair(NodeId worker, repair::RepairOrder order,
                                             Instant deadline) override;
+  Task<Result<std::uint64_t>> move_chunk(NodeId worker, repair::MoveOrder order,
+                                         Instant deadline) override;
   // Of the last look; of this node alone as long as it does not lead.
   repair::ClientLoad load() const { return load_; }
 
@@ -45,6 +49,7 @@ class HealPeers final : public PeriodicTask, public repair::HealNodes {
 
  private:
   Task<Result<void>> run_once() override;
+  Task<Result<std::string>> execute(rpc::MessageType type, Buffer request);
   Task<void> look(Instant deadline);
 
   Environment env_;

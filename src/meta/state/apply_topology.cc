@@ -216,11 +216,12 @@ Result<void> apply_drop_ring(Transaction& txn, pb::DropRing& command) {
 
 Result<void> apply_settle_ring(Transaction& txn, pb::SettleRing& command) {
   const pb::RingSettlement& settlement = command.settlement();
-  const bool is_current =
-      settlement.ring_epoch() == txn.system.ring_epoch() &&
-      settlement.change_count() == txn.system.ring_settlement().change_count() &&
-      std::ranges::is_permutation(settlement.empty_nodes(), txn.system.closed_nodes());
-  if (!is_current) return make_error(ErrorCode::Conflict, "placement changed during the pass");
+  if (settlement.ring_epoch() != txn.system.ring_epoch() ||
+      settlement.change_count() != txn.system.ring_settlement().change_count())
+    return make_error(ErrorCode::Conflict, "placement changed during the pass");
+  const auto is_open = [&txn](std::uint64_t id) { return !is_closed(txn, NodeId{id}); };
+  if (std::ranges::any_of(settlement.empty_nodes(), is_open))
+    return make_error(ErrorCode::Conflict, "an empty node accepts shards");
   *txn.system.mutable_ring_settlement() = settlement;
   return {};
 }

@@ -31,6 +31,9 @@ class HealNodes {
   virtual NodeCapacities capacities() const = 0;  // of the same nodes
   // Has a node repair a chunk. An error: it did not, or its answer was lost.
   virtual Task<Result<RepairAnswer>> repair(NodeId worker, RepairOrder order, Instant deadline) = 0;
+  // The same for a move. Returns the transferred bytes.
+  virtual Task<Result<std::uint64_t>> move_chunk(NodeId worker, MoveOrder order,
+                                                 Instant deadline) = 0;
 };
 
 // Heals the cluster, on the node for which `is_active` says so (the leader of the metadata). It

@@ -78,6 +78,7 @@ Task<Result<void>> Outages::update(meta::ClusterState cluster, RepairSettings se
     decide(settings, topology, list);
   }
   if (!must_store(settings.outages, list)) co_return Result<void>{};
+  PREDA_CO_CHECK(co_await refill_returned(settings.outages, deadline));
   PREDA_CO_CHECK(co_await kOutages.put(meta_, list, deadline));
   stored_at_ = clock_.now();
   for (const auto& [node, outage] : list.nodes) {
@@ -87,6 +88,20 @@ Task<Result<void>> Outages::update(meta::ClusterState cluster, RepairSettings se
                         {{"name", telemetry::node_name(node)}, {"state", name_of(outage.state)}});
   }
   co_return Result<void>{};
+}
+
+// Starts a rebalance for nodes whose shards were moved away. `stored` is the caller's.
+Task<Result<void>> Outages::refill_returned(const OutageList& stored, Instant deadline) {
+  const bool has_returned = std::ranges::any_of(stored.nodes, [this](const auto& each) {
+    return each.second.has_started && planner_.up.contains(each.first);
+  });
+  if (!has_returned) co_return Result<void>{};
+  const auto job = co_await meta_.start_job(JobKind::rebalance, std::string{}, deadline);
+  // A rebalance is active, or too many jobs are. Neither must stop repair.
+  if (job || job.error().code == ErrorCode::AlreadyExists ||
+      job.error().code == ErrorCode::Conflict)
+    co_return Result<void>{};
+  co_return job.error();
 }
 
 // The nodes that are down, with their stored state and their current downtime.

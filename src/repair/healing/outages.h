@@ -43,6 +43,7 @@ class Outages {
 
   OutageList observe(const RingRecord& ring, const OutageList& stored);
   void decide(const RepairSettings& settings, const meta::Topology& topology, OutageList& list);
+  Task<Result<void>> refill_returned(const OutageList& stored, Instant deadline);
   bool must_store(const OutageList& stored, const OutageList& list) const;
 
   Clock& clock_;

@@ -146,6 +146,7 @@ TEST_F(OutageTest, a_node_that_returns_loses_only_the_replaced_shards) {
   heal_after(1h);
   cluster_.heal();
   heal_after(10s);
+  EXPECT_EQ(run(meta().jobs(soon())).value().size(), 1U);  // the rebalance that refills it
   run(meta_.advance(3));
   ASSERT_TRUE(run(repairer_.collect_once()));
   EXPECT_EQ(cluster_.shard_count(NodeId{2}), 0U);

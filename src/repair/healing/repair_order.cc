@@ -56,4 +56,27 @@ Result<RepairAnswer> decode_repair_answer(ByteSpan bytes) {
   return answer;
 }
 
+std::string encode_move_order(const MoveOrder& order) {
+  Encoder out;
+  out.raw(order.object_id.span()).le(order.chunk_index.value());
+  out.le(order.generation.value()).le(order.ring_epoch.value());
+  out.le(static_cast<std::uint8_t>(order.wanted.size()));
+  for (const NodeId node : order.wanted) out.le(node.value());
+  return std::move(out).take();
+}
+
+Result<MoveOrder> decode_move_order(ByteSpan bytes) {
+  Decoder in{bytes};
+  MoveOrder order;
+  const ByteSpan id = in.raw(sizeof(ObjectId));
+  order.chunk_index = ChunkIndex{in.le<std::uint32_t>()};
+  order.generation = Generation{in.le<std::uint32_t>()};
+  order.ring_epoch = RingEpoch{in.le<std::uint32_t>()};
+  order.wanted.resize(in.le<std::uint8_t>());
+  for (NodeId& node : order.wanted) node = NodeId{in.le<std::uint64_t>()};
+  if (!in.ok()) return make_error(ErrorCode::Corruption, "malformed move request");
+  order.object_id = ObjectId::from(id);
+  return order;
+}
+
 }  // namespace predastore::repair

@@ -44,6 +44,16 @@ struct RepairAnswer {
   friend bool operator==(const RepairAnswer&, const RepairAnswer&) = default;
 };
 
+// One chunk that a node is to move for a rebalance. From feature::kDistributedRepair on.
+struct MoveOrder {
+  ObjectId object_id;
+  ChunkIndex chunk_index;
+  Generation generation;         // of the layout, and
+  RingEpoch ring_epoch;          // of the ring, that the move was planned on
+  std::vector<NodeId> wanted{};  // by role
+  friend bool operator==(const MoveOrder&, const MoveOrder&) = default;
+};
+
 // Little-endian. Order: {object id 32 bytes, chunk index u32, roles u32, bytes a second u64,
 // damaged u8}, and if there are relocations {count u8, {role u8, from u64, to u64}}.
 // Answer: {outcome u8, good u8, needed u8}. A later version appends; a reader ignores the rest.
@@ -51,5 +61,10 @@ std::string encode(const RepairOrder& order);
 Result<RepairOrder> decode_repair_order(ByteSpan bytes);  // Corruption
 std::string encode(const RepairAnswer& answer);
 Result<RepairAnswer> decode_repair_answer(ByteSpan bytes);  // Corruption
+
+// {object id 32 bytes, chunk index u32, generation u32, ring epoch u32, count u8, nodes u64 each}.
+// The response is {transferred bytes u64}.
+std::string encode_move_order(const MoveOrder& order);
+Result<MoveOrder> decode_move_order(ByteSpan bytes);  // Corruption
 
 }  // namespace predastore::repair

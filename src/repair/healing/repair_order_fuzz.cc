@@ -12,6 +12,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (const auto answer = decode_repair_answer(bytes)) {
     PREDA_ASSERT(as_text(bytes).starts_with(encode(*answer)));
   }
+  if (const auto order = decode_move_order(bytes)) {
+    PREDA_ASSERT(as_text(bytes).starts_with(encode_move_order(*order)));
+  }
   if (const auto list = OutageList::decode(as_text(bytes))) {
     PREDA_ASSERT(list->encode() == as_text(bytes));
   }

@@ -37,6 +37,8 @@ Repairer::Repairer(Environment env, RepairOptions options, meta::MetaService& me
       chunk_repair_(
           env, options.chunk, meta, chunks, shards,
           [this](const ShardKey& key) { report_damage(key); }, loads_.node),
+      mover_(env, MoveOptions{}, meta, chunks, shards,
+             [this](const ShardKey& key) { report_damage(key); }),
       healer_(env, options.heal, meta, nodes, is_active_, loads_.cluster),
       stop_(env.clock),
       reported_(env.clock) {}

@@ -12,6 +12,7 @@
 #include "meta/meta_service.h"
 #include "repair/healing/chunk_repair.h"
 #include "repair/healing/healer.h"
+#include "repair/jobs/chunk_mover.h"
 #include "shard/shard_service.h"
 
 namespace predastore::repair {
@@ -61,6 +62,9 @@ class Repairer {
   std::size_t reports_waiting() const { return reports_.size() + reports_under_way_.size(); }
   // One chunk, as another node asks for it.
   Task<Result<RepairAnswer>> repair(RepairOrder order) { return chunk_repair_.repair(order); }
+  Task<Result<std::uint64_t>> move_chunk(MoveOrder order) {
+    return mover_.execute(std::move(order));
+  }
 
   HealStatus status() const;
   std::uint64_t garbage_removed() const { return garbage_removed_; }  // shards
@@ -96,6 +100,7 @@ class Repairer {
   std::function<bool()> is_active_;
   Loads loads_;
   ChunkRepair chunk_repair_;
+  ChunkMover mover_;
   Healer healer_;
   StopSignal stop_;
   Signal reported_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "meta/ring_settlement.h"
 #include "repair/jobs/ring_change.h"
 
 namespace predastore::repair {
@@ -41,6 +42,8 @@ Task<Result<void>> check_node_is_empty(Clock& clock, meta::MetaService& meta, No
   // There are too many chunks to look at now; their number by epoch may be enough.
   PREDA_CO_TRY(const meta::Topology topology, co_await meta.topology(clock.now() + kCallTimeout));
   if (is_left_behind(topology, node)) co_return Result<void>{};
+  const auto settlement = co_await meta::fetch_ring_settlement(&meta, clock.now() + kCallTimeout);
+  if (settlement && settlement->empty_nodes.contains(node)) co_return Result<void>{};
   co_return make_error(ErrorCode::Unavailable,
                        "failed to check all chunks; retry a few minutes after the job is done, "
                        "when its garbage has been collected");

@@ -2,52 +2,40 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <set>
-#include <string>
 #include <vector>
 
-#include "chunk/chunk_service.h"
-#include "chunk/stored_shard.h"
-#include "env/environment.h"
-#include "meta/meta_service.h"
-#include "repair/jobs/job_runner.h"
-#include "repair/jobs/placement.h"
-#include "shard/shard_service.h"
+#include "meta/ring_settlement.h"
+#include "repair/drive_budget.h"
+#include "repair/healing/healer.h"
+#include "repair/jobs/chunk_mover.h"
 
 namespace predastore::repair {
 
 struct RebalanceOptions {
   std::uint32_t page_layouts = 256;  // looked at in one step of the cursor
-  std::size_t at_once = 8;           // chunks that are moved at the same time
+  // Chunks that are moved at the same time: in all, or from feature::kDistributedRepair on from and
+  // to each node, and more if it has many drives.
+  std::size_t at_once = 8;
   Duration call_timeout = 10s;
-  Duration chunk_timeout = 120s;
-  Duration rebuild_timeout = 600s;  // of a chunk, the pauses for the rate included
+  Duration order_timeout = 650s;  // longer than MoveOptions allow a node
   JobPassOptions passes{.failure = "chunks could not be moved"};
 };
 
 // Brings every chunk to where the current ring wants it, whichever epoch its layout names: after
-// nodes came or went, and off nodes that are draining or have departed. A shard is copied from its
-// node, every record checked; where its node is away, or its copy is not what the layout says, it
-// is rebuilt from the others. A shard that is missing, or whose node has departed, is named as
-// missing at its new place and so left to healing, which is done by all nodes, and first where the
-// least is left. Then one command swaps the layout to the new epoch by its generation,
-// and the old copies become garbage of the old generation.
+// nodes came or went, and off nodes that are draining or have departed. Passes are made until one
+// finds nothing to move.
 //
-// Order of writes: what was lost is in the repair queue, then the new shards are durable, then the
-// swap. A crash between leaves the old layout right. The chunk can be read at every instant, under
-// the old layout or the new one. Passes are made until one finds nothing of an older epoch.
+// From feature::kDistributedRepair on, the leader only plans: the destination of a shard runs the
+// ChunkMover. A layout whose shards stay keeps its old epoch, and the last pass is recorded as the
+// meta::RingSettlement. Below that level the leader moves all bytes and rewrites every layout.
 class Rebalancer {
  public:
-  // All outlive this. `on_damage`: into the repair queue.
+  // All outlive this. `on_damage`: into the repair queue. `load` may be empty.
   Rebalancer(Environment env, RebalanceOptions options, meta::MetaService& meta,
-             chunk::ChunkService& chunks, shard::ShardService& shards,
-             std::function<void(const ShardKey&)> on_damage)
-      : env_(env),
-        options_(options),
-        meta_(meta),
-        chunks_(chunks),
-        shards_(shards),
-        on_damage_(std::move(on_damage)) {}
+             chunk::ChunkService& chunks, shard::ShardService& shards, HealNodes& nodes,
+             std::function<void(const ShardKey&)> on_damage, Throttle::Load load = {});
 
   // The work of a JobKind::rebalance. `control` outlives the call. Its progress counts in items the
   // shards that were moved.
@@ -55,49 +43,46 @@ class Rebalancer {
 
  private:
   struct Pass : JobPass {
+    JobControl* control = nullptr;
     ring::Ring ring;
-    WriteEpoch write_epoch;
-    std::set<NodeId> closed;    // draining or departed
-    std::set<NodeId> departed;  // they never come back
-    // From the second feature level on, see chunk::RebuildRequest.
-    std::optional<WriteEpoch> nameable_since;
+    std::set<NodeId> closed;  // draining or departed
+    std::set<NodeId> up;
+    ChunkMover::Context context;
+    bool is_distributed = false;
+    bool has_rate_limit = false;
+    std::multiset<NodeId> busy;  // Plan::nodes of the moves in flight
   };
-  struct Placed {
+  struct Plan {
     ChunkLayout layout;
-    std::uint64_t reports_seen = 0;  // of the chunk, before shards were rebuilt
-  };
-  struct Copied {
-    chunk::StoredTry stored;
-    std::vector<shard::ShardDrive> drives;  // of the shard, and of others on its node
+    RingEpoch ring_epoch;
+    std::vector<NodeId> wanted;  // empty: the ring is too small
+    std::vector<ShardMove> moves;
+    std::vector<DriveUse> uses;
+    std::vector<NodeId> nodes;     // that it occupies; the zero id stands for the leader
+    std::optional<NodeId> worker;  // none: this node, without an order
+    bool is_optional = false;      // a failure does not count
   };
 
-  Task<Result<JobPass>> one_pass(JobControl* control);
-  Task<Result<void>> run_pass(JobControl* control, Pass* pass);
-  Task<Result<void>> run_page(JobControl* control, Pass* pass, std::vector<ChunkLayout> layouts);
-  static void take_nodes(const meta::Topology& topology, Pass* pass);
-  bool is_settled(const ChunkLayout& layout, const Pass& pass) const;
-  Task<void> move_chunk(JobControl* control, Pass* pass, Semaphore* slots, ChunkLayout layout);
-  Task<Result<void>> try_chunk(JobControl* control, Pass* pass, ChunkLayout layout);
+  Task<Result<JobPass>> one_pass(JobControl* control, std::optional<meta::RingSettlement>* seen);
+  Task<Result<void>> scan(Pass* pass, TaskGroup* tasks);
+  Task<Result<void>> refresh(Pass* pass);
+  std::optional<Plan> plan(ChunkLayout layout, const Pass& pass) const;
+  bool can_return_home(const std::vector<ShardMove>& moves, const Pass& pass) const;
+  static void assign(Plan& plan, const Pass& pass);
+  Task<Result<void>> wait_for_turn(Pass* pass, const Plan* plan);
+  Task<void> run_move(Pass* pass, Plan plan);
+  Task<Result<void>> try_move(Pass* pass, const Plan* plan);
   Result<void> take_room(const ChunkLayout& layout, const std::vector<ShardMove>& moves);
-  Task<Result<Placed>> place_anew(JobControl* control, const Pass* pass, ChunkLayout layout,
-                                  std::vector<ShardMove> moves, Instant deadline);
-  Task<Result<ChunkLayout>> rebuild(JobControl* control, const Pass* pass,
-                                    chunk::RebuildRequest request, Instant deadline);
-  Task<Result<std::uint64_t>> report_lost(ChunkLayout layout, std::vector<ShardKey> lost,
-                                          Instant deadline);
-  static void take_copy(const ShardMove& move, const Copied& copy, ChunkLayout& layout);
-  Task<Result<Copied>> copy_shard(JobControl* control, const Pass* pass, ChunkLayout layout,
-                                  ShardMove move, RoleSet apart, std::vector<ShardKey>* lost,
-                                  Instant deadline);
-  Task<Result<shard::ShardStamp>> stamp_of(ChunkLayout layout, Instant deadline);
   Instant call_deadline() const { return env_.clock.now() + options_.call_timeout; }
 
   Environment env_;
   RebalanceOptions options_;
   meta::MetaService& meta_;
   chunk::ChunkService& chunks_;
-  shard::ShardService& shards_;
-  std::function<void(const ShardKey&)> on_damage_;
+  HealNodes& nodes_;
+  ChunkMover mover_;
+  DriveBudget budget_;
+  Signal move_ended_;
 };
 
 }  // namespace predastore::repair

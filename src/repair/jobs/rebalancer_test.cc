@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "meta/testing/test_objects.h"
 #include "repair/jobs/empty_node.h"
 #include "repair/jobs/ring_change.h"
 #include "repair/testing/stored_chunks.h"
@@ -17,7 +18,8 @@ constexpr std::size_t kSize = 300'000;
 // Six nodes, of which the ring begins with three.
 class RebalanceTest : public testing::StoredChunksTest {
  protected:
-  RebalanceTest() : StoredChunksTest{6, {2, 1}, kSize} {
+  explicit RebalanceTest(FeatureLevel level = kBuildFeatureLevel)
+      : StoredChunksTest{6, {2, 1}, kSize, 3, level} {
     for (std::uint64_t id = 4; id <= 6; ++id) {
       NodeRecord node;
       node.node = NodeId{id};
@@ -64,15 +66,15 @@ class RebalanceTest : public testing::StoredChunksTest {
     (void)run(meta().set_job_state(control.job().id, JobState::cancelled, soon()));
     return done;
   }
-  // Everything is where the ring wants it, and named by its epoch.
+  // Everything is where the ring wants it.
   void expect_placed(int count) {
     const meta::Topology now = topology();
     const ring::Ring ring = ring::Ring::make(now.ring).value();
     for (int i = 0; i < count; ++i) {
       const ChunkLayout layout = layout_of("k" + std::to_string(i));
-      EXPECT_EQ(layout.ring_epoch, now.ring.epoch);
       EXPECT_TRUE(moves_to(layout, wanted_nodes(layout, ring)).empty());
     }
+    EXPECT_EQ(run(meta().old_rings(soon()))->chunk_count, 0U);
   }
   void collect_garbage() {
     run(meta_.advance(3));
@@ -108,9 +110,10 @@ class RebalanceTest : public testing::StoredChunksTest {
   bool is_active_ = true;
   JobRunner runner_{cluster_.env(), runner_options(), meta(), [this] { return is_active_; }};
   int damage_ = 0;
-  Rebalancer rebalancer_{cluster_.env(), few_passes(), meta(),
-                         chunks_,        cluster_,     [this](const ShardKey&) {
-        ++damage_; }};
+  Rebalancer rebalancer_{
+      cluster_.env(), few_passes(), meta(), chunks_, cluster_, nodes_, [this](const ShardKey&) {
+        ++damage_;
+      }};
   JobProgress progress_;
 };
 
@@ -283,14 +286,92 @@ TEST_F(RebalanceTest, a_node_is_empty_when_no_chunk_has_a_shard_there_however_ma
   const EmptyNodeOptions all{.page_layouts = 4};
   const EmptyNodeOptions first_page{.page_layouts = 4, .look_for = 0s};
   EXPECT_EQ(check(all), ErrorCode::Conflict);
+  EXPECT_NE(check(first_page), std::nullopt);
   std::vector<std::string> keys{"k7"};
   ASSERT_TRUE(run(meta().delete_objects("b", std::move(keys), {}, soon())));
   ASSERT_TRUE(rebalance());
   EXPECT_EQ(check(all), std::nullopt);
-  // With more chunks than can be looked at it takes until nothing is of an older ring.
+  EXPECT_EQ(check(first_page), std::nullopt);  // by the record of the last pass
+  ASSERT_TRUE(run(meta().set_node_state(NodeId{2}, meta::NodeState::active, soon())));
   EXPECT_EQ(check(first_page), ErrorCode::Unavailable);
-  collect_garbage();
-  EXPECT_EQ(check(first_page), std::nullopt);
+}
+
+TEST_F(RebalanceTest, destinations_move_the_shards_and_other_layouts_are_not_rewritten) {
+  apply(with(4));
+  apply(with(5));
+  put_all(20);
+  apply(without(2));
+  ASSERT_TRUE(run(meta().set_node_state(NodeId{2}, meta::NodeState::draining, soon())));
+  ASSERT_TRUE(rebalance());
+  expect_placed(20);
+  std::uint64_t rewritten = 0;
+  for (int i = 0; i < 20; ++i)
+    rewritten += layout_of("k" + std::to_string(i)).generation.value() - 1;
+  EXPECT_EQ(rewritten, progress_.items_done);
+  EXPECT_LT(rewritten, 20U);
+  EXPECT_GE(nodes_.moves_of.size(), 3U);
+  // The old ring still names the node, but its removal loses nothing.
+  ASSERT_TRUE(run(meta().set_node_state(NodeId{2}, meta::NodeState::departed, soon())));
+  EXPECT_TRUE(run(meta().cluster_state(soon()))->unsettled_nodes.empty());
+  EXPECT_TRUE(run(meta().old_rings(soon()))->departed.empty());
+  cluster_.node(2).faults.is_down = cluster_.node(3).faults.is_down = true;
+  expect_all(20);
+}
+
+TEST_F(RebalanceTest, a_pass_with_a_cancelled_move_does_not_declare_a_node_empty) {
+  put_all(6);
+  apply(*with_replaced(topology().ring, NodeId{2}, NodeId{5}));
+  ASSERT_TRUE(run(meta().set_node_state(NodeId{2}, meta::NodeState::departed, soon())));
+  ASSERT_TRUE(rebalance());
+  apply(*with_replaced(topology().ring, NodeId{3}, NodeId{6}));
+  ASSERT_TRUE(run(meta().set_node_state(NodeId{3}, meta::NodeState::draining, soon())));
+  nodes_.dead_workers = {NodeId{6}};
+  EXPECT_FALSE(rebalance());
+  ASSERT_TRUE(run(meta().set_node_state(NodeId{3}, meta::NodeState::departed, soon())));
+  EXPECT_EQ(run(meta().cluster_state(soon()))->unsettled_nodes, (std::set<NodeId>{NodeId{3}}));
+}
+
+TEST_F(RebalanceTest, a_late_upload_invalidates_the_last_pass) {
+  const auto old_context = run(meta().write_context("b", soon())).value();
+  put_all(4);
+  apply(with(4));
+  ASSERT_TRUE(rebalance());
+  const meta::RingSettlement settled = run(meta::fetch_ring_settlement(&meta(), soon())).value();
+  EXPECT_EQ(settled.ring_epoch, topology().ring.epoch);
+  meta::TestObjects objects{1};
+  ASSERT_TRUE(run(meta().put_object(objects.put("b", "late", 1, old_context), soon())));
+  EXPECT_GT(run(meta().old_rings(soon()))->chunk_count, 0U);
+  EXPECT_EQ(run(meta::settle_ring(&meta(), settled, soon())).error().code, ErrorCode::Conflict);
+}
+
+TEST_F(RebalanceTest, substitutes_stay_until_their_node_has_returned) {
+  apply(with(4));
+  cluster_.node(2).faults.is_down = true;
+  put_all(12);
+  while (run(repairer_.repair_once()).value() > 0) {
+  }
+  ASSERT_TRUE(rebalance());
+  EXPECT_EQ(progress_.items_done, 0U);
+  cluster_.heal();
+  ASSERT_TRUE(rebalance());
+  EXPECT_GT(progress_.items_done, 0U);
+  expect_placed(12);
+  expect_all(12);
+}
+
+class LevelSevenRebalanceTest : public RebalanceTest {
+ protected:
+  LevelSevenRebalanceTest() : RebalanceTest{FeatureLevel::seventh} {}
+};
+
+TEST_F(LevelSevenRebalanceTest, the_leader_moves_the_shards_and_rewrites_every_layout) {
+  put_all(12);
+  apply(with(4));
+  ASSERT_TRUE(rebalance());
+  expect_placed(12);
+  expect_all(12);
+  EXPECT_EQ(topology().layouts_by_epoch.at(topology().ring.epoch), 12U);
+  EXPECT_TRUE(nodes_.moves_of.empty());
 }
 
 TEST_F(RebalanceTest, a_damaged_copy_is_not_spread) {

@@ -17,8 +17,10 @@ class StoredChunksTest : public ::testing::Test {
  protected:
   // The ring begins with the first `ring_nodes`.
   StoredChunksTest(std::uint32_t nodes, RsConfig rs, std::size_t size_bytes,
-                   std::size_t ring_nodes = 3)
-      : size_bytes_(size_bytes), cluster_{nodes}, meta_{cluster_.env(), options_of(ring_nodes)} {
+                   std::size_t ring_nodes = 3, FeatureLevel level = kBuildFeatureLevel)
+      : size_bytes_(size_bytes),
+        cluster_{nodes},
+        meta_{cluster_.env(), options_of(ring_nodes, level)} {
     nodes_.repairer = &repairer_;
     run(meta_.open());
     BucketRecord bucket;
@@ -65,8 +67,9 @@ class StoredChunksTest : public ::testing::Test {
     return *layout;
   }
 
-  static meta::TestMetaOptions options_of(std::size_t ring_nodes) {
+  static meta::TestMetaOptions options_of(std::size_t ring_nodes, FeatureLevel level) {
     meta::TestMetaOptions options;
+    options.feature_level = level;
     options.node_count = ring_nodes;
     return options;
   }

@@ -31,10 +31,17 @@ class TestHealNodes final : public HealNodes {
     if (dead_workers.contains(worker)) co_return make_error(ErrorCode::Unavailable, "no answer");
     co_return co_await repairer->repair(order);
   }
+  Task<Result<std::uint64_t>> move_chunk(NodeId worker, MoveOrder order, Instant) override {
+    ++moves_of[worker];
+    if (dead_workers.contains(worker)) co_return make_error(ErrorCode::Cancelled, "stopping");
+    const MoveOrder received = decode_move_order(as_bytes(encode_move_order(order))).value();
+    co_return co_await repairer->move_chunk(received);
+  }
 
   Repairer* repairer = nullptr;
   NodeCapacities capacity_of;
   std::map<NodeId, std::size_t> orders_of;
+  std::map<NodeId, std::size_t> moves_of;
   std::vector<RepairOrder> orders;  // in the order in which they were given
   std::set<NodeId> dead_workers;    // answer pings and nothing else
 
