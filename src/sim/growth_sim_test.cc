@@ -73,6 +73,13 @@ TEST_F(GrowthSimulation, a_node_that_is_lost_is_removed_and_its_shards_are_rebui
   expect_good(scenario({"add 4", "add 5", "lose 5"}), 11, 13);
 }
 
+// Later crashes last long enough to start rebuilds, which the return of their nodes interrupts.
+TEST_F(GrowthSimulation, nodes_that_stay_down_are_rebuilt_elsewhere_and_return) {
+  Scenario outages = scenario({"add 4", "outage 2", "add 5", "drain 4"});
+  outages.faults->longest = 10s;
+  expect_good(outages, 91, 92);
+}
+
 TEST_F(GrowthSimulation, one_of_three_nodes_is_replaced_by_a_new_machine) {
   expect_good(scenario({"replace 3 4"}), 21, 23);
 }

@@ -7,6 +7,7 @@
 
 #include "cluster/members/member_replica.h"
 #include "cluster/members/registry.h"
+#include "repair/healing/repair_settings.h"
 #include "repair/jobs/ring_change.h"
 #include "repair/shape/shape_steps.h"
 
@@ -53,7 +54,7 @@ Result<Step> parse_step(std::string_view text) {
       {"add", Step::Kind::add},         {"drain", Step::Kind::drain},
       {"remove", Step::Kind::remove},   {"lose", Step::Kind::lose},
       {"replace", Step::Kind::replace}, {"migrate", Step::Kind::migrate},
-      {"renew", Step::Kind::renew}};
+      {"renew", Step::Kind::renew},     {"outage", Step::Kind::outage}};
   const auto* const found =
       std::ranges::find(verbs, verb, [](const auto& entry) { return std::string{entry.first}; });
   if (found == std::end(verbs))
@@ -99,6 +100,7 @@ Task<Result<void>> Operator::perform(Step step, Instant deadline) {
       co_return co_await replace(step.machines[0], step.machines[1], deadline);
     case Step::Kind::migrate: co_return co_await migrate(step.rs, deadline);
     case Step::Kind::renew: co_return co_await renew(step.machines[0], step.machines[1], deadline);
+    case Step::Kind::outage: co_return co_await outage(step.machines[0], deadline);
     case Step::Kind::remove: break;
   }
   PREDA_CO_CHECK(co_await leave_group(step.machines[0], deadline));
@@ -167,6 +169,26 @@ Task<Result<void>> Operator::renew(std::size_t machine, std::size_t added, Insta
   cluster_.start(machine);
   if (faults_ != nullptr) faults_->start();
   co_return co_await watch_job(id, deadline);
+}
+
+Task<Result<void>> Operator::outage(std::size_t machine, Instant deadline) {
+  if (faults_ != nullptr) faults_->stop();
+  PREDA_CO_CHECK(co_await await_whole(deadline));
+  say("n" + std::to_string(machine + 1) + " is down until it is rebuilt elsewhere");
+  cluster_.kill(machine, Cluster::Death::power);
+  const NodeId node = cluster_.node_of(machine);
+  Attempt is_rebuilt = [this, node](std::shared_ptr<Life> life) -> Task<Result<bool>> {
+    meta::MetaService& service = node_at(life).meta();
+    PREDA_CO_CHECK(co_await meta::settings::kRebuildAfter.put(service, 1, soon()));
+    PREDA_CO_TRY(const auto settings, co_await repair::fetch_repair_settings(&service, soon()));
+    const auto found = settings.outages.nodes.find(node);
+    co_return found != settings.outages.nodes.end() &&
+        found->second.state == repair::OutageState::rebuilt;
+  };
+  PREDA_CO_CHECK(co_await until("the rebuild of a node", std::move(is_rebuilt), deadline));
+  cluster_.start(machine);
+  if (faults_ != nullptr) faults_->start();
+  co_return Result<void>{};
 }
 
 Task<Result<void>> Operator::drain(std::size_t machine, Instant deadline) {

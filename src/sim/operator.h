@@ -15,7 +15,7 @@ namespace predastore::sim {
 
 // What an operator does to a cluster. Machines are counted from 0.
 struct Step {
-  enum class Kind : std::uint8_t { add, drain, remove, lose, replace, migrate, renew };
+  enum class Kind : std::uint8_t { add, drain, remove, lose, replace, migrate, renew, outage };
   Kind kind = Kind::add;
   // replace: the old one and the new one; renew: whose drives, and which one is added.
   std::vector<std::size_t> machines;
@@ -23,7 +23,8 @@ struct Step {
 };
 // "add 4", "drain 2", "remove 2", "lose 3 5", "replace 3 6" (names of nodes are their numbers, from
 // 1), "migrate 3+2"; "renew 2 4": the drives of node 2 are replaced by empty ones while chunks move
-// to node 4, which is new. InvalidArgument.
+// to node 4, which is new; "outage 4": node 4 is down until its shards are rebuilt elsewhere, and
+// from then on any node is rebuilt after a few seconds. InvalidArgument.
 Result<Step> parse_step(std::string_view text);
 
 // Grows, shrinks and migrates a cluster through whichever of its nodes is up, step after step, as
@@ -68,6 +69,7 @@ class Operator {
   Task<Result<void>> leave_group(std::size_t machine, Instant deadline);
   Task<Result<void>> add(std::size_t machine, Instant deadline);
   Task<Result<void>> give_share(std::size_t machine, Instant deadline);
+  Task<Result<void>> outage(std::size_t machine, Instant deadline);
   Task<Result<void>> renew(std::size_t machine, std::size_t added, Instant deadline);
   Task<Result<void>> drain(std::size_t machine, Instant deadline);
   Task<Result<void>> lose(std::vector<std::size_t> machines, Instant deadline);
