@@ -842,6 +842,22 @@ paths:
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/JoinedNode" } } }
         default: { $ref: "#/components/responses/Error" }
+  /v1/nodes/{name}/maintenance:
+    put:
+      operationId: setMaintenance
+      summary: "Start or end the maintenance mode of a node"
+      x-audience: operators
+      x-action: predastore:SetMaintenance
+      x-feature-level: 8
+      parameters:
+        - { name: name, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/Maintenance" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/Maintenance" } } }
+        default: { $ref: "#/components/responses/Error" }
   /v1/nodes/{name}/{verb}:
     post:
       operationId: changeNode
@@ -1037,7 +1053,7 @@ components:
         with: { type: string, description: "For replace: the new node." }
     Cluster:
       type: object
-      required: [admin, compression, sweep, inline_max_bytes, write_epoch, commit_epochs, garbage_epochs, feature_level, new_buckets, minio_clients]
+      required: [admin, compression, sweep, inline_max_bytes, write_epoch, commit_epochs, garbage_epochs, feature_level, new_buckets, minio_clients, rebuild_after_seconds, drive_bytes_per_second]
       properties:
         admin: { type: string, enum: [operators, nodes], description: "Whose certificates may administer; `nodes` includes operators." }
         compression: { type: string, enum: [none, lz4, snappy, zstd], description: "The default for buckets." }
@@ -1049,6 +1065,8 @@ components:
         feature_level: { type: integer, minimum: 0 }
         new_buckets: { type: string, enum: [private, open], description: "Open buckets start with ACLs enabled and no public access block." }
         minio_clients: { type: boolean, description: "Whether AssumeRole and ListBuckets follow MinIO's rules." }
+        rebuild_after_seconds: { type: integer, minimum: 0, description: "How long a node is down before its shards are rebuilt on other nodes; 0 is never." }
+        drive_bytes_per_second: { type: integer, minimum: 0, description: "The speed that repair and rebalance assume." }
     CreateAccount:
       type: object
       additionalProperties: false
@@ -1337,6 +1355,12 @@ components:
         problem: { type: string, description: "Why the last attempt failed; empty if it succeeded." }
         scheduled_ms: { type: integer, minimum: 0, description: "When the schedule was set." }
         ring_epoch: { type: integer, minimum: 0, description: "At the last successful backup." }
+    Maintenance:
+      type: object
+      additionalProperties: false
+      required: [enabled]
+      properties:
+        enabled: { type: boolean, description: "While true, the shards of the node are not rebuilt on other nodes when it is down." }
     Manifest:
       type: object
       description: "Resources to create or update, by name."
@@ -1407,6 +1431,9 @@ components:
         problem: { type: string, description: "Why the node is down." }
         voter_failure: { type: string, description: "Why it no longer takes part in Raft." }
         clone: { type: string, description: "Where a second process recently used its identity." }
+        maintenance: { type: boolean, description: "True in maintenance mode." }
+        rebuild_state: { type: string, enum: [waiting, disabled, maintenance, too_many_down, too_few_nodes, no_space, rebuilding, incomplete, rebuilt], description: "Whether the shards of a node that is down are rebuilt on other nodes." }
+        rebuild_in_seconds: { type: integer, minimum: 0, description: "While `rebuild_state` is `waiting`." }
     Objection:
       type: object
       required: [reason, consent]
@@ -1465,6 +1492,7 @@ components:
         up: { type: boolean }
         used_bytes: { type: integer, minimum: 0 }
         capacity_bytes: { type: integer, minimum: 0 }
+        maintenance: { type: boolean, description: "True in maintenance mode." }
     ReloadDrives:
       type: object
       additionalProperties: false
@@ -1544,6 +1572,8 @@ components:
         admin: { type: string, enum: [operators, nodes], description: "Only an operator can set `operators`." }
         new_buckets: { type: string, enum: [private, open] }
         minio_clients: { type: boolean }
+        rebuild_after_seconds: { type: integer, minimum: 0, description: "0 is never. From feature level 8." }
+        drive_bytes_per_second: { type: integer, minimum: 0, description: "At least 1 MiB. From feature level 8." }
     ShardCounts:
       type: object
       required: [before, after]
@@ -1602,6 +1632,7 @@ components:
         tasks: { type: array, items: { $ref: "#/components/schemas/TaskStatus" }, description: "The periodic tasks of the responding node." }
         certificate_renewal_problem: { type: string, description: "Why the responding node cannot renew its certificate; empty if it can, or if no renewal is due." }
         s3_certificate_ends_ms: { type: integer, description: "The expiry of the responding node's S3 certificate, since 1970. Absent without HTTPS." }
+        drive_rebuild_seconds: { type: integer, minimum: 0, description: "The expected time to rebuild the fullest drive while clients are active. Absent without shards." }
     TaskStatus:
       type: object
       required: [name, interval_ms, enabled]

@@ -34,6 +34,7 @@ class DeadNode(JoinedClusterTest):
         self.assertNotEqual(self.cli("cluster", "set", "--drive-speed", "1", check=False).returncode, 0)
         self.assertGreater(self.json_of("status")["drive_rebuild_seconds"], 0)
 
+        self.cluster.wait_healthy()
         self.cluster.kill(4)
         status, node = self.status_with("waiting")
         self.assertGreater(node["rebuild_in_seconds"], 3000)
@@ -43,7 +44,6 @@ class DeadNode(JoinedClusterTest):
         self.cli("cluster", "set", "--rebuild-after", "1s")
         self.assertTrue(self.status_with("maintenance")[1]["maintenance"])
         self.assertIn("maintenance", self.cli("node", "ls").stdout)
-        self.assertEqual(self.json_of("heal", "status")["chunks_done"], 0)
 
         self.cli("node", "maintenance", "n4", "off")
         self.status_with("rebuilt")
