@@ -44,7 +44,7 @@ Task<Result<std::uint64_t>> ChunkMover::execute(MoveOrder order) {
 }
 
 Task<Result<void>> ChunkMover::move_chunk(Context* context, ChunkLayout layout,
-                                    std::vector<NodeId> wanted) {
+                                          std::vector<NodeId> wanted) {
   const Instant deadline = env_.clock.now() + options_.chunk_timeout;
   const std::vector<ShardMove> moves = moves_to(layout, wanted);
   meta::SwapLayout swap;
@@ -70,8 +70,7 @@ Task<Result<void>> ChunkMover::move_chunk(Context* context, ChunkLayout layout,
 // All shards that move, at their new nodes, under the next generation; what cannot be copied now is
 // rebuilt, what never can be is missing. An error when one of them is not durable: what was written
 // is an orphan.
-Task<Result<ChunkMover::Placed>> ChunkMover::place_anew(Context* context,
-                                                        ChunkLayout layout,
+Task<Result<ChunkMover::Placed>> ChunkMover::place_anew(Context* context, ChunkLayout layout,
                                                         std::vector<ShardMove> moves,
                                                         Instant deadline) {
   const auto is_gone = [context](const ShardMove& move) {
@@ -125,8 +124,8 @@ void ChunkMover::take_copy(const ShardMove& move, const Copied& copy, ChunkLayou
   chunk::take_drives(layout, move.to, copy.drives);
 }
 
-Task<Result<ChunkLayout>> ChunkMover::rebuild(Context* context,
-                                              chunk::RebuildRequest request, Instant deadline) {
+Task<Result<ChunkLayout>> ChunkMover::rebuild(Context* context, chunk::RebuildRequest request,
+                                              Instant deadline) {
   const std::vector<chunk::RebuildTarget> targets = request.targets;
   const std::uint64_t read_bytes = request.layout.size_bytes;
   PREDA_CO_TRY(const shard::ShardStamp stamp, co_await stamp_of(request.layout, deadline));
@@ -183,9 +182,9 @@ Task<Result<shard::ShardStamp>> ChunkMover::stamp_of(ChunkLayout layout, Instant
 // The records as they are, under a write id of this try. Nothing is decoded: each was checked
 // against its header by the fetch, and their number is that of the commit record. `lost` gets the
 // shard when its node has it no more; the caller waits for this.
-Task<Result<ChunkMover::Copied>> ChunkMover::copy_shard(Context* context,
-                                                        ChunkLayout layout, ShardMove move,
-                                                        RoleSet apart, std::vector<ShardKey>* lost,
+Task<Result<ChunkMover::Copied>> ChunkMover::copy_shard(Context* context, ChunkLayout layout,
+                                                        ShardMove move, RoleSet apart,
+                                                        std::vector<ShardKey>* lost,
                                                         Instant deadline) {
   const ShardKey key = key_of(layout, move.role);
   const WriteId held = layout.places[move.role.value()].write_id;

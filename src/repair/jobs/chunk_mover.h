@@ -25,8 +25,8 @@ struct MoveOptions {
 };
 
 // Moves the shards of one chunk. A shard is copied from its node, every record checked; where its
-// node is away, or its copy is not what the layout says, it is rebuilt from the others. A shard that
-// is missing, or whose node has departed, is named as missing at its new place and so left to
+// node is away, or its copy is not what the layout says, it is rebuilt from the others. A shard
+// that is missing, or whose node has departed, is named as missing at its new place and so left to
 // healing. Then one command swaps the layout to the new epoch by its generation, and the old copies
 // become garbage of the old generation.
 //
