@@ -312,7 +312,10 @@ Result<void> SimDisk::alive(std::uint64_t incarnation) const {
   return make_error(ErrorCode::Io, "the machine is off");
 }
 
-Instant SimDisk::draw_completion(const std::string& path) {
+Instant SimDisk::draw_completion(const std::string& path, HardDisks::Extent extent) {
+  if (hard_disks) {
+    if (const auto done = hard_disks->schedule(path, extent, scheduler_.now())) return *done;
+  }
   const Duration taken = random_.chance(faults.slow)
                              ? faults.slow_delay
                              : random_.between(options.latency_min, options.latency_max);

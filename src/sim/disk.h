@@ -10,6 +10,7 @@
 
 #include "env/file.h"
 #include "kv/memory_store.h"
+#include "sim/hard_disks.h"
 #include "sim/scheduler.h"
 
 namespace predastore::sim {
@@ -77,6 +78,7 @@ class SimDisk {
 
   DiskOptions options;
   DiskFaults faults;
+  std::optional<HardDisks> hard_disks;  // replaces the latencies of `options` for its files
   // Called at the beginning of every operation; an error is what the operation then returns.
   std::function<Result<void>(DiskOperation operation, const std::string& path)> hook;
 
@@ -113,7 +115,7 @@ class SimDisk {
   void crash_names();
   void crash_contents(Inode& inode, bool only_in_flight);
   Result<void> begin(DiskOperation operation, const std::string& path, std::uint64_t incarnation);
-  Instant draw_completion(const std::string& path);
+  Instant draw_completion(const std::string& path, HardDisks::Extent extent = {});
   Result<void> alive(std::uint64_t incarnation) const;
 
   Scheduler& scheduler_;

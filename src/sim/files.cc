@@ -54,7 +54,7 @@ class SimFile final : public File {
   static Task<Result<void>> truncate(Shared state, std::uint64_t size);
   static Task<Result<std::uint64_t>> size_bytes(Shared state);
   static Result<void> start(const State& state, DiskOperation operation);
-  static Task<Result<void>> finish(Shared state);
+  static Task<Result<void>> finish(Shared state, HardDisks::Extent extent = {});
   static std::shared_ptr<ContentChange> record(State& state, ContentChange change);
 
   Shared state_;
@@ -72,9 +72,9 @@ Result<void> SimFile::start(const State& state, DiskOperation operation) {
 }
 
 // Waits as long as the disk takes; fails when the machine went meanwhile.
-Task<Result<void>> SimFile::finish(Shared state) {
+Task<Result<void>> SimFile::finish(Shared state, HardDisks::Extent extent) {
   SimDisk& disk = state->mount->disk;
-  const Instant when = disk.draw_completion(state->path);
+  const Instant when = disk.draw_completion(state->path, extent);
   co_await sleep_until(state->mount->clock, when);
   co_return disk.alive(state->mount->incarnation);
 }
@@ -89,7 +89,8 @@ std::shared_ptr<ContentChange> SimFile::record(State& state, ContentChange chang
 Task<Result<Buffer>> SimFile::read(Shared state, std::uint64_t offset, std::size_t size) {
   SimDisk& disk = state->mount->disk;
   PREDA_CO_CHECK(start(*state, DiskOperation::read));
-  PREDA_CO_CHECK(co_await finish(state));
+  const HardDisks::Extent extent{offset, size};
+  PREDA_CO_CHECK(co_await finish(state, extent));
   if (disk.random_.chance(disk.faults.read_error))
     co_return make_error(ErrorCode::Io, "read " + state->path);
   const std::string& content = state->inode->content;
@@ -130,7 +131,8 @@ Task<Result<void>> SimFile::write(Shared state, std::uint64_t offset, BufferChai
     ++disk.damage_count_;
   }
   const auto recorded = record(*state, std::move(change));
-  PREDA_CO_CHECK(co_await finish(state));
+  const HardDisks::Extent extent{offset, end - offset};
+  PREDA_CO_CHECK(co_await finish(state, extent));
   recorded->is_complete = true;
   co_return Result<void>{};
 }
