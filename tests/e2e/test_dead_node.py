@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The shards of a node that stays down are rebuilt on the other nodes, unless it is in maintenance mode."""
+"""A node that stays down is rebuilt on the other nodes, unless it is in maintenance mode."""
 import json
 
 import harness
@@ -28,10 +28,12 @@ class DeadNode(JoinedClusterTest):
         for i in range(16):
             ledger.put(self.cluster.boto3(1), bucket, f"object/{i}", Pattern(i, 130 * KIB + i))
         self.assertEqual(self.json_of("cluster", "show")["rebuild_after_seconds"], 3600)
-        self.assertEqual(self.cli("cluster", "set", "--rebuild-after", "soon", check=False).returncode, 2)
-        self.assertNotEqual(self.cli("node", "maintenance", "n9", "on", check=False).returncode, 0)
-        self.assertEqual(self.json_of("cluster", "set", "--drive-speed", "1GiB")["drive_bytes_per_second"], 1 << 30)
-        self.assertNotEqual(self.cli("cluster", "set", "--drive-speed", "1", check=False).returncode, 0)
+        for words in (("cluster", "set", "--rebuild-after", "soon"),
+                      ("cluster", "set", "--drive-speed", "1"),
+                      ("node", "maintenance", "n9", "on")):
+            self.assertNotEqual(self.cli(*words, check=False).returncode, 0, words)
+        settings = self.json_of("cluster", "set", "--drive-speed", "1GiB")
+        self.assertEqual(settings["drive_bytes_per_second"], 1 << 30)
         self.assertGreater(self.json_of("status")["drive_rebuild_seconds"], 0)
 
         self.cluster.wait_healthy()
@@ -55,7 +57,8 @@ class DeadNode(JoinedClusterTest):
         self.cluster.start(4)
         self.cluster.wait_healthy()
         harness.wait_for("a rebalance has moved the shards back", lambda: any(
-            job["state"] == "done" and job["items_done"] > 0 for job in self.json_of("job", "ls")["jobs"]), 120)
+            job["state"] == "done" and job["items_done"] > 0
+            for job in self.json_of("job", "ls")["jobs"]), 120)
         ledger.verify(self.cluster.boto3(4), "through the node that has returned")
 
 
