@@ -1,53 +1,12 @@
 #!/usr/bin/env python3
-"""Lifecycle rules act on a joined cluster whose day lasts one second."""
-import concurrent.futures
-import shutil
+"""Lifecycle rules expire and transition versions, and free their space."""
 import time
 
 import harness
 from harness import KIB, Pattern, wait_for
-from joined_cluster import JoinedClusterTest
+from lifecycle_cluster import TIMEOUT, LifecycleTest, rule
 
-TIMEOUT = 120
 TAG = {"Key": "kind", "Value": "temporary"}
-
-
-def rule(prefix="", **actions):
-    return {"ID": f"rule {prefix}", "Status": "Enabled", "Filter": {"Prefix": prefix}, **actions}
-
-
-class LifecycleTest(JoinedClusterTest):
-    cluster_options = {"settings": "[epochs]\nwrite_epoch_seconds = 1\n"}
-
-    @classmethod
-    def setUpClass(cls):
-        super().setUpClass()
-        cls.cluster.query("lifecycle", "test-day", 1)
-
-    def set_rules(self, bucket, *rules):
-        self.s3.put_bucket_lifecycle_configuration(
-            Bucket=bucket, LifecycleConfiguration={"Rules": list(rules)})
-
-    def enable_versioning(self, bucket):
-        self.s3.put_bucket_versioning(Bucket=bucket, VersioningConfiguration={"Status": "Enabled"})
-
-    def put(self, bucket, key="k", **options):
-        return self.s3.put_object(Bucket=bucket, Key=key, Body=b"x", **options).get("VersionId")
-
-    def keys(self, bucket, client=None):
-        listing = (client or self.s3).list_objects_v2(Bucket=bucket)
-        return [entry["Key"] for entry in listing.get("Contents", [])]
-
-    def versions(self, bucket):
-        listing = self.s3.list_object_versions(Bucket=bucket)
-        return [entry["VersionId"]
-                for entry in listing.get("Versions", []) + listing.get("DeleteMarkers", [])]
-
-    def warnings(self):
-        return " ".join(self.cluster.status()[1]["warnings"])
-
-    def live_bytes(self):
-        return sum(drive["live_bytes"] for drive in self.cluster.query("drive", "ls")["drives"])
 
 
 class Lifecycle(LifecycleTest):
@@ -136,48 +95,6 @@ class Lifecycle(LifecycleTest):
         self.cluster.query("lifecycle", "enable")
         wait_for("the other bucket's object expires", lambda: not self.keys(other), TIMEOUT)
         self.assertEqual(self.keys(deleted), ["k"])
-
-    def test_the_next_leader_continues_the_job(self):
-        bucket, count = self.bucket("failover"), 300
-        with concurrent.futures.ThreadPoolExecutor(8) as pool:
-            list(pool.map(lambda number: self.put(bucket, f"k{number}"), range(count)))
-        self.cluster.query("job", "rate", 1024)  # The job waits after its first batch.
-        self.set_rules(bucket, rule(Expiration={"Date": "2020-01-01"}))
-        wait_for("the job starts deleting", lambda: len(self.keys(bucket)) < count, TIMEOUT)
-        job = self.cluster.query("job", "ls")["jobs"][-1]
-        self.assertEqual((job["kind"], job["state"]), ("lifecycle", "running"))
-        status = self.cluster.status()[1]
-        self.assertGreater(status["lifecycle"]["buckets_due"], 0)
-        leader = int(status["leader"][1:])
-        self.cluster.kill(leader)
-        survivor = leader % 3 + 1
-        wait_for("the survivors lift the rate limit", lambda: self.cluster.run(
-            "job", "rate", 0, "--config", self.cluster.config(survivor),
-            check=False).returncode == 0, TIMEOUT)
-        client = self.cluster.boto3(survivor)
-        wait_for("all objects expire", lambda: not self.keys(bucket, client), TIMEOUT)
-        self.cluster.start(leader)
-        self.cluster.wait_healthy()
-
-    def test_z_a_restore_turns_lifecycle_off(self):
-        """Runs last, because it replaces the metadata."""
-        bucket = self.bucket("restored")
-        self.cluster.query("lifecycle", "pause")
-        self.put(bucket)
-        self.set_rules(bucket, rule(Expiration={"Date": "2020-01-01"}))
-        backup = self.cluster.base / "backup"
-        self.cluster.run("meta", "backup", backup, "--dir", self.cluster.dir)
-        self.cluster.stop()
-        for number in (1, 2, 3):
-            shutil.rmtree(self.cluster.dir / f"n{number}" / "data" / "meta")
-        self.cluster.run("meta", "restore", backup, "--config", self.cluster.config(1), "--yes")
-        self.cluster.start_all()
-        wait_for("status warns", lambda: "lifecycle is off after" in self.warnings(), TIMEOUT)
-        self.assertEqual(self.cluster.query("lifecycle", "status")["state"], "paused-by-recovery")
-        self.assertEqual(len(self.cluster.query("lifecycle", "dry-run", bucket)["actions"]), 1)
-        self.assertEqual(self.keys(bucket), ["k"])
-        self.cluster.query("lifecycle", "enable")
-        wait_for("the object expires", lambda: not self.keys(bucket), TIMEOUT)
 
 
 if __name__ == "__main__":
