@@ -17,12 +17,12 @@ RULES = [
      "Expiration": {"ExpiredObjectDeleteMarker": True},
      "NoncurrentVersionExpiration": {"NoncurrentDays": 5, "NewerNoncurrentVersions": 2}},
     {"ID": "off", "Status": "Disabled", "Filter": {"ObjectSizeGreaterThan": 0},
-     "Expiration": {"Date": datetime.datetime(2020, 1, 1, tzinfo=datetime.timezone.utc)}},
+     "Expiration": {"Date": datetime.datetime(2020, 1, 1, tzinfo=datetime.UTC)}},
 ]
 
 
 def midnight_after(moment, days):
-    date = moment.astimezone(datetime.timezone.utc) + datetime.timedelta(days + 1)
+    date = moment.astimezone(datetime.UTC) + datetime.timedelta(days + 1)
     return date.replace(hour=0, minute=0, second=0, microsecond=0)
 
 
