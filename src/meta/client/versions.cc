@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <utility>
 
 #include "meta/bucket_service.h"
@@ -101,7 +102,7 @@ Task<Result<std::vector<DeleteResult>>> ObjectService::delete_versions(
     co_return co_await delete_null_versions(this, std::move(bucket), std::move(entries),
                                             std::move(deadline));
   }
-  const Duration timeout = deadline.at - env_.clock.now();
+  const Duration timeout = std::min<Duration>(deadline.at - env_.clock.now(), 1h);  // may be kNever
   std::vector<DeleteResult> results;
   while (results.size() < entries.size()) {
     pb::DeleteVersions request = delete_command(bucket, entries, results.size());
