@@ -52,6 +52,7 @@ class Growth(HistoryTest):
         table = self.cluster.run("bucket", "show", bucket, "--dir", self.cluster.dir).stdout
         self.assertRegex(table, r"noncurrent versions +10,")
 
+        self.cluster.wait_healthy()
         self.cluster.kill(1)
         survivor = self.cluster.boto3(2, config={"retries": {"max_attempts": 10}})
         self.assertEqual(self.listing(bucket, survivor), before)
