@@ -37,20 +37,25 @@ using Shared = std::shared_ptr<Parsed>;
 
 // ---- jobs
 
-std::string job_line(const api::Job& job) {
+constexpr std::size_t kJobTargetWidthMin = 20;
+
+std::string job_line(const api::Job& job, std::size_t target_width = kJobTargetWidthMin) {
   return fmt::format(
-      "{:>4}  {:<14}  {:<20}  {:<9}  {:>5.1f} %  {:>9}  {:>10}  {:>12}  {:>8}  {:<16}  {}\n",
-      job.id, job.kind, job.argument.empty() ? "-" : job.argument, job.state, job.percent,
-      job.items_done, size_text(job.bytes_done), size_text(job.bytes_per_second) + "/s",
+      "{:>4}  {:<14}  {:<{}}  {:<9}  {:>5.1f} %  {:>9}  {:>10}  {:>12}  {:>8}  {:<16}  {}\n",
+      job.id, job.kind, job.argument.empty() ? "-" : job.argument, target_width, job.state,
+      job.percent, job.items_done, size_text(job.bytes_done),
+      size_text(job.bytes_per_second) + "/s",
       job.seconds_left ? duration_text(*job.seconds_left) : "-", job.started_by.value_or("-"),
       job.detail);
 }
 
 void print_jobs(const api::JobList& list) {
-  fmt::print("{:>4}  {:<14}  {:<20}  {:<9}  {:>7}  {:>9}  {:>10}  {:>12}  {:>8}  {:<16}  {}\n",
-             "ID", "KIND", "TARGET", "STATE", "DONE", "CHANGED", "BYTES", "RATE", "LEFT", "BY",
-             "DETAIL");
-  for (const api::Job& job : list.jobs) fmt::print("{}", job_line(job));
+  std::size_t target_width = kJobTargetWidthMin;
+  for (const api::Job& job : list.jobs) target_width = std::max(target_width, job.argument.size());
+  fmt::print("{:>4}  {:<14}  {:<{}}  {:<9}  {:>7}  {:>9}  {:>10}  {:>12}  {:>8}  {:<16}  {}\n",
+             "ID", "KIND", "TARGET", target_width, "STATE", "DONE", "CHANGED", "BYTES", "RATE",
+             "LEFT", "BY", "DETAIL");
+  for (const api::Job& job : list.jobs) fmt::print("{}", job_line(job, target_width));
 }
 
 void print_job(const api::Job& job) { print_jobs({.jobs = {job}}); }
