@@ -56,8 +56,9 @@ class BucketRestore(JoinedClusterTest):
         self.set_versioning(bucket, "Enabled")  # The first object becomes a null version.
         self.put(bucket, "a/deleted", b"deleted")
         self.put(bucket, "a/unchanged", b"unchanged")
+        self.put(bucket, "a/small", bytes(KIB))
         expected, at = self.contents(bucket), self.mark(bucket)
-        for key in ("a/parts", "a/new", "outside"):
+        for key in ("a/parts", "a/small", "a/new", "outside"):
             self.put(bucket, key, b"mistake")
         self.s3.delete_object(Bucket=bucket, Key="a/deleted")
         damaged, ids = self.contents(bucket), self.version_ids(bucket)
@@ -65,11 +66,12 @@ class BucketRestore(JoinedClusterTest):
         restore = ("bucket", "restore", bucket, "--at", at, "--prefix", "a/")
         plan = self.cluster.query(*restore, "--dry-run")
         self.assertEqual([(change["key"], change["action"]) for change in plan["changes"]],
-                         [("a/deleted", "undelete"), ("a/new", "delete"), ("a/parts", "copy")])
-        self.assertEqual((plan["keys"], plan["copied_bytes"]), (4, 5 * MIB + KIB))
+                         [("a/deleted", "undelete"), ("a/new", "delete"), ("a/parts", "copy"),
+                          ("a/small", "copy")])
+        self.assertEqual((plan["keys"], plan["copied_bytes"]), (5, 5 * MIB + 2 * KIB))
         self.cluster.query("bucket", "set", bucket, "--quota", "6MiB")
         table = self.command(*restore, "--dry-run")
-        self.assertIn("1 to copy", table.stdout)
+        self.assertIn("2 to copy", table.stdout)
         self.assertIn("exceed the quota", table.stderr)
         self.assertEqual(self.contents(bucket), damaged)
 

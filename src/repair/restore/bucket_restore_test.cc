@@ -91,7 +91,7 @@ TEST_F(BucketRestoreTest, undoes_overwrites_deletes_and_new_keys_within_the_pref
   EXPECT_EQ(progress_.bytes_total, progress_.bytes_done);
   EXPECT_EQ(find("a/deleted").record, deleted);
   EXPECT_EQ(find("a/overwritten").record.headers, overwritten.headers);
-  EXPECT_EQ(find("a/small").inline_bytes, "old");
+  expect_bytes("a/small", "old");  // in a chunk, because the inline limit is 0
   EXPECT_EQ(use().part_bytes, 0U);
 
   // The copy shares no chunk with its source.
