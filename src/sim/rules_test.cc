@@ -213,14 +213,15 @@ TEST_F(Rules, generation_a_late_commit_or_delete_of_a_lower_one_changes_nothing)
 Task<Result<std::unique_ptr<shard::ShardWriter>>> write_segment(shard::ShardStore* drive,
                                                                 ShardKey key,
                                                                 shard::ShardStamp stamp,
-                                                                std::string bytes,
-                                                                Instant deadline) {
+                                                                std::string bytes, Instant deadline,
+                                                                std::uint32_t count = 1) {
   PREDA_CO_TRY(auto writer, drive->create(key, stamp));
   shard::Segment segment;
   segment.logical_size_bytes = static_cast<std::uint32_t>(bytes.size());
   segment.stored = Buffer::take(std::move(bytes));
   segment.crc32 = digest::crc32(segment.stored);
-  std::vector<shard::Segment> segments{segment};
+  std::vector<shard::Segment> segments(count, segment);
+  for (std::uint32_t i = 0; i < count; ++i) segments[i].index = SegmentIndex{i};
   PREDA_CO_CHECK(co_await writer->append(std::move(segments), deadline));
   co_return std::move(writer);
 }
@@ -234,12 +235,14 @@ TEST_F(Rules, commit_record_segments_without_one_are_no_shard) {
   const ShardKey done{ObjectId{}, ChunkIndex{2}, ShardRole{0}};
   const shard::ShardStamp stamp{WriteId{11}, Generation{1}, WriteEpoch{1}, Incarnation{1}};
   shard::ShardStore* drive = &store_of(1);
-  auto unfinished = run(write_segment(drive, begun, stamp, bytes_of(60'000, 1), soon()), 1).value();
+  // Enough segments for a run; fewer would stay in memory until their commit.
+  auto unfinished =
+      run(write_segment(drive, begun, stamp, bytes_of(60'000, 1), soon(), 5), 1).value();
   auto finished = run(write_segment(drive, done, stamp, bytes_of(60'000, 2), soon()), 1).value();
   // The sync of this commit makes the other shard's segments durable as well.
   ASSERT_TRUE(run(finished->commit(soon()), 1).has_value());
   const std::uint64_t written = drive->status().used_bytes;
-  EXPECT_GT(written, 120'000u);
+  EXPECT_GT(written, 360'000u);
   unfinished.reset();
   finished.reset();
   for (int round = 0; round < 2; ++round) {
