@@ -425,6 +425,38 @@ paths:
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/Bucket" } } }
         default: { $ref: "#/components/responses/Error" }
+  /v1/buckets/{name}/restore:
+    post:
+      operationId: restoreBucket
+      summary: "Start a job that restores a versioned bucket to an earlier time"
+      x-audience: operators
+      x-action: predastore:RestoreBucket
+      x-feature-level: 8
+      parameters:
+        - { name: name, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/RestoreBucket" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/Job" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/buckets/{name}/restore-plan:
+    post:
+      operationId: planRestore
+      summary: "List one page of the changes that a restore would make"
+      x-audience: operators
+      x-action: predastore:PlanRestore
+      x-feature-level: 8
+      parameters:
+        - { name: name, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/PlanRestore" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/RestorePlan" } } }
+        default: { $ref: "#/components/responses/Error" }
   /v1/certificates:
     get:
       operationId: listRevokedCertificates
@@ -450,6 +482,47 @@ paths:
         "200":
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/RevokedCertificates" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/classes:
+    get:
+      operationId: listStorageClasses
+      summary: "List the storage classes"
+      x-audience: operators
+      x-action: predastore:ListStorageClasses
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/StorageClassList" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/classes/{name}:
+    post:
+      operationId: setStorageClass
+      summary: "Set the scheme or compression of a storage class"
+      description: "All nodes apply the change to new objects within a second."
+      x-audience: operators
+      x-action: predastore:SetStorageClass
+      x-feature-level: 8
+      parameters:
+        - { name: name, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/SetStorageClass" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/StorageClass" } } }
+        default: { $ref: "#/components/responses/Error" }
+    delete:
+      operationId: resetStorageClass
+      summary: "Make a storage class use the settings of each bucket"
+      x-audience: operators
+      x-action: predastore:ResetStorageClass
+      x-feature-level: 8
+      parameters:
+        - { name: name, in: path, required: true, schema: { type: string } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/StorageClass" } } }
         default: { $ref: "#/components/responses/Error" }
   /v1/cluster:
     get:
@@ -730,6 +803,62 @@ paths:
         "200":
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/KeyWithSecret" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/lifecycle:
+    get:
+      operationId: getLifecycle
+      summary: "Show the state of lifecycle processing"
+      x-audience: operators
+      x-action: predastore:GetLifecycle
+      x-feature-level: 8
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/Lifecycle" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/lifecycle-plan:
+    post:
+      operationId: planLifecycle
+      summary: "List one page of the actions that a bucket's lifecycle rules would take"
+      description: "Changes nothing."
+      x-audience: operators
+      x-action: predastore:PlanLifecycle
+      x-feature-level: 8
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/LifecycleDryRun" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/LifecyclePlan" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/lifecycle/day:
+    put:
+      operationId: setLifecycleDay
+      summary: "Set the length of a lifecycle day, for tests"
+      description: "Only a cluster without buckets can shorten it."
+      x-audience: operators
+      x-action: predastore:SetLifecycleDay
+      x-feature-level: 8
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/LifecycleDay" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/Lifecycle" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/lifecycle/{verb}:
+    post:
+      operationId: changeLifecycle
+      summary: "Pause or enable lifecycle processing in all buckets"
+      x-audience: operators
+      x-action: predastore:ChangeLifecycle
+      x-feature-level: 8
+      parameters:
+        - { name: verb, in: path, required: true, schema: { type: string, enum: [pause, enable] } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/Lifecycle" } } }
         default: { $ref: "#/components/responses/Error" }
   /v1/meta:
     get:
@@ -1019,18 +1148,24 @@ components:
         last: { $ref: "#/components/schemas/LastBackup" }
     Bucket:
       type: object
-      required: [name, created_ms, region, rs, compression, quota_bytes]
+      required: [name, created_ms, region, rs, compression, quota_bytes, versioning, object_lock]
       properties:
         name: { type: string }
         created_ms: { type: integer }
         region: { type: string }
         rs: { type: string, description: "DATA+PARITY, such as 2+1." }
         compression: { type: string, enum: [default, none, lz4, snappy, zstd] }
-        quota_bytes: { type: integer, minimum: 0, description: "For objects and parts together; 0 is unlimited." }
+        quota_bytes: { type: integer, minimum: 0, description: "For all versions and parts together; 0 is unlimited." }
         objects: { type: integer, minimum: 0, description: "Usage is absent until it is counted after an upgrade." }
-        object_bytes: { type: integer, minimum: 0, description: "Without parity." }
+        object_bytes: { type: integer, minimum: 0, description: "Of current versions, without parity." }
         part_bytes: { type: integer, minimum: 0, description: "Of incomplete multipart uploads." }
         is_public: { type: boolean, description: "Whether a policy or ACL grants anything to everyone. Absent in lists." }
+        versioning: { type: string, enum: [off, enabled, suspended] }
+        object_lock: { type: boolean }
+        default_retention: { $ref: "#/components/schemas/DefaultRetention" }
+        noncurrent_versions: { type: integer, minimum: 0, description: "Without delete markers." }
+        noncurrent_bytes: { type: integer, minimum: 0 }
+        delete_markers: { type: integer, minimum: 0 }
     BucketList:
       type: object
       required: [buckets]
@@ -1092,9 +1227,17 @@ components:
         object_id: { type: string }
         bucket: { type: string, description: "Absent for parts of uploads, and until the search finds the object. Each request continues the search." }
         key: { type: string }
+        version_id: { type: string, description: "Absent if the bucket was never versioned." }
         chunk: { type: integer, minimum: 0 }
         shards_good: { type: integer, minimum: 0 }
         shards_needed: { type: integer, minimum: 0 }
+    DefaultRetention:
+      type: object
+      required: [mode, days, years]
+      properties:
+        mode: { type: string, enum: [GOVERNANCE, COMPLIANCE] }
+        days: { type: integer, minimum: 0 }
+        years: { type: integer, minimum: 0 }
     Drive:
       type: object
       required: [place, id, state, problem, given_up, leaving, obstacle, live_bytes, used_bytes, capacity_bytes]
@@ -1324,6 +1467,14 @@ components:
         user: { type: string, description: "Absent for a key of the root user." }
         expires_ms: { type: integer }
         has_policy: { type: boolean, description: "Whether a key policy limits the owner's permissions." }
+    KeyChange:
+      type: object
+      required: [key, action, copied_bytes]
+      properties:
+        key: { type: string }
+        action: { type: string, enum: [copy, undelete, delete] }
+        version_id: { type: string, description: "The version to restore. Absent for `delete`." }
+        copied_bytes: { type: integer, minimum: 0, description: "Without parity." }
     KeyList:
       type: object
       required: [keys]
@@ -1355,6 +1506,81 @@ components:
         problem: { type: string, description: "Why the last attempt failed; empty if it succeeded." }
         scheduled_ms: { type: integer, minimum: 0, description: "When the schedule was set." }
         ring_epoch: { type: integer, minimum: 0, description: "At the last successful backup." }
+    Lifecycle:
+      type: object
+      required: [state, day_seconds, safe_time_ms, totals, buckets]
+      properties:
+        state: { type: string, enum: [enabled, paused, paused-by-recovery] }
+        day_seconds: { type: integer }
+        safe_time_ms: { type: integer, description: "Actions fall due by this time." }
+        totals: { $ref: "#/components/schemas/LifecycleTotals" }
+        buckets: { type: array, items: { $ref: "#/components/schemas/LifecycleBucket" }, description: "Those with enabled rules." }
+    LifecycleAction:
+      type: object
+      required: [action, key, id, rule, due_ms, size_bytes]
+      properties:
+        action: { type: string, enum: [expire, remove-version, remove-marker, abort-upload, transition] }
+        key: { type: string }
+        id: { type: string, description: "Of the version or upload." }
+        rule: { type: string }
+        due_ms: { type: integer }
+        size_bytes: { type: integer, minimum: 0 }
+        storage_class: { type: string }
+    LifecycleBucket:
+      type: object
+      required: [name, scanning, keys_due]
+      properties:
+        name: { type: string }
+        scanning: { type: boolean, description: "New rules are being applied to existing objects." }
+        keys_due: { type: integer, minimum: 0, description: "An estimate." }
+        next_due_ms: { type: integer, description: "Absent if no key is scheduled." }
+    LifecycleDay:
+      type: object
+      additionalProperties: false
+      required: [seconds]
+      properties:
+        seconds: { type: integer, description: "86400 restores real days." }
+    LifecycleDryRun:
+      type: object
+      additionalProperties: false
+      required: [bucket]
+      properties:
+        bucket: { type: string }
+        days_ahead: { type: integer, minimum: 0, description: "Evaluate the rules this many days from now." }
+        include_disabled: { type: boolean, description: "Evaluate disabled rules as if they were enabled." }
+        after: { type: string, description: "The `next_after` of the previous page." }
+    LifecycleOverview:
+      type: object
+      required: [state, buckets, buckets_due]
+      properties:
+        state: { type: string, enum: [enabled, paused, paused-by-recovery] }
+        buckets: { type: integer, minimum: 0, description: "Buckets with enabled rules." }
+        buckets_due: { type: integer, minimum: 0, description: "Those that wait for the lifecycle job." }
+    LifecyclePlan:
+      type: object
+      required: [time_ms, keys_examined, action_count, removed_bytes, actions]
+      properties:
+        time_ms: { type: integer, description: "The time at which the rules were evaluated." }
+        keys_examined: { type: integer, minimum: 0 }
+        action_count: { type: integer, minimum: 0, description: "Exceeds the list if a key has very many versions." }
+        removed_bytes: { type: integer, minimum: 0, description: "Would be deleted permanently." }
+        actions: { type: array, items: { $ref: "#/components/schemas/LifecycleAction" } }
+        next_after: { type: string, description: "Absent on the last page." }
+    LifecycleTotals:
+      type: object
+      description: "Totals since the cluster was created."
+      required: [keys_examined, objects_expired, versions_removed, markers_removed, uploads_aborted, versions_transitioned, bytes_removed, bytes_transitioned, actions_skipped, transitions_failed]
+      properties:
+        keys_examined: { type: integer, minimum: 0 }
+        objects_expired: { type: integer, minimum: 0, description: "Deleted, or hidden by a delete marker." }
+        versions_removed: { type: integer, minimum: 0, description: "Noncurrent versions." }
+        markers_removed: { type: integer, minimum: 0 }
+        uploads_aborted: { type: integer, minimum: 0 }
+        versions_transitioned: { type: integer, minimum: 0 }
+        bytes_removed: { type: integer, minimum: 0 }
+        bytes_transitioned: { type: integer, minimum: 0 }
+        actions_skipped: { type: integer, minimum: 0, description: "The key changed after it was examined." }
+        transitions_failed: { type: integer, minimum: 0 }
     Maintenance:
       type: object
       additionalProperties: false
@@ -1440,6 +1666,14 @@ components:
       properties:
         reason: { type: string }
         consent: { type: string, enum: [force, lose_data], description: "The field that overrides the objection." }
+    PlanRestore:
+      type: object
+      additionalProperties: false
+      required: [at]
+      properties:
+        at: { type: string, description: "ISO 8601 with a time zone, such as 2026-01-31T12:00:00Z." }
+        prefix: { type: string, description: "Empty for all keys." }
+        next_token: { type: string, description: "From the previous page." }
     PolicyHolders:
       type: object
       additionalProperties: false
@@ -1498,6 +1732,21 @@ components:
       additionalProperties: false
       properties:
         replaced: { type: string, description: "The path of a failed drive that has been replaced." }
+    RestoreBucket:
+      type: object
+      additionalProperties: false
+      required: [at]
+      properties:
+        at: { type: string, description: "ISO 8601 with a time zone, such as 2026-01-31T12:00:00Z." }
+        prefix: { type: string, description: "Empty for all keys." }
+    RestorePlan:
+      type: object
+      required: [changes, keys, copied_bytes]
+      properties:
+        changes: { type: array, items: { $ref: "#/components/schemas/KeyChange" }, description: "Sorted by key. A page can be empty." }
+        keys: { type: integer, minimum: 0, description: "Keys scanned, including those that need no change." }
+        copied_bytes: { type: integer, minimum: 0, description: "Of these changes, without parity." }
+        next_token: { type: string, description: "Absent on the last page." }
     RevokedCertificate:
       type: object
       required: [serial, revoked_by]
@@ -1574,6 +1823,13 @@ components:
         minio_clients: { type: boolean }
         rebuild_after_seconds: { type: integer, minimum: 0, description: "0 is never. From feature level 8." }
         drive_bytes_per_second: { type: integer, minimum: 0, description: "At least 1 MiB. From feature level 8." }
+    SetStorageClass:
+      type: object
+      description: "At least one field must be present."
+      additionalProperties: false
+      properties:
+        rs: { type: string, description: "Such as 3+2, or `default`. Rejected if the ring is too small." }
+        compression: { type: string, enum: [default, none, lz4, snappy, zstd] }
     ShardCounts:
       type: object
       required: [before, after]
@@ -1624,6 +1880,7 @@ components:
         write_epoch: { type: integer, minimum: 0 }
         feature_level: { type: integer, minimum: 0 }
         upgrade: { $ref: "#/components/schemas/Upgrade" }
+        lifecycle: { $ref: "#/components/schemas/LifecycleOverview", description: "Absent if no bucket has enabled rules." }
         rs: { type: string, description: "DATA+PARITY, such as 2+1." }
         leader: { type: [string, "null"], description: "The name of the Raft leader." }
         term: { type: integer, minimum: 0 }
@@ -1633,6 +1890,18 @@ components:
         certificate_renewal_problem: { type: string, description: "Why the responding node cannot renew its certificate; empty if it can, or if no renewal is due." }
         s3_certificate_ends_ms: { type: integer, description: "The expiry of the responding node's S3 certificate, since 1970. Absent without HTTPS." }
         drive_rebuild_seconds: { type: integer, minimum: 0, description: "The expected time to rebuild the fullest drive while clients are active. Absent without shards." }
+    StorageClass:
+      type: object
+      required: [name, rs, compression]
+      properties:
+        name: { type: string }
+        rs: { type: string, description: "DATA+PARITY, or `default` for the scheme of the bucket." }
+        compression: { type: string, enum: [default, none, lz4, snappy, zstd], description: "The default is the compression of the bucket." }
+    StorageClassList:
+      type: object
+      required: [classes]
+      properties:
+        classes: { type: array, items: { $ref: "#/components/schemas/StorageClass" }, description: "All classes that clients can use." }
     TaskStatus:
       type: object
       required: [name, interval_ms, enabled]
