@@ -12,7 +12,6 @@ namespace {
 
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
-using ::testing::IsEmpty;
 
 std::string deny_document(std::string_view action, std::string_view resource,
                           std::string_view resource_field = "Resource") {
@@ -41,7 +40,7 @@ TEST(PolicyWarnings, are_absent_if_an_action_can_match) {
         deny_document("s3:GetObject", "b", "NotResource"), deny_document("s3:ListBucket", "b"),
         deny_document("s3:ListBucket", "*"), deny_document("s3:*", "b/*"),
         policy_from_grants({{"*"}, {"abc/x"}, {"def"}}).value()})
-    EXPECT_THAT(warnings_of(document), IsEmpty()) << document;
+    EXPECT_THAT(warnings_of(document), ElementsAre()) << document;
 }
 
 TEST(PolicyWarnings, name_the_entry_of_a_manifest) {
