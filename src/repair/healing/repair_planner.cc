@@ -55,7 +55,7 @@ std::optional<NodeId> RepairPlanner::substitute(const ChunkLayout& layout,
 int RepairPlanner::redundancy_of(const meta::RepairItem& item) const {
   const ChunkLayout& layout = item.layout;
   int redundancy = -static_cast<int>(layout.rs.data_shards);
-  for (std::uint8_t role = 0; role < layout.places.size(); ++role) {
+  for (std::uint8_t role = 0; role < layout.rs.width(); ++role) {
     const ShardPlace& place = layout.places[role];
     // A role without bytes is known to be zero.
     if (!place.is_stored ||
@@ -70,7 +70,7 @@ RepairOrder RepairPlanner::order_for(const meta::RepairItem& item) const {
   RepairOrder order;
   order.object_id = layout.object_id;
   order.chunk_index = layout.chunk_index;
-  for (std::uint8_t role = 0; role < layout.places.size(); ++role) {
+  for (std::uint8_t role = 0; role < layout.rs.width(); ++role) {
     const ShardPlace& place = layout.places[role];
     if (!place.is_stored) continue;
     if (!up.contains(place.node)) {
@@ -95,7 +95,7 @@ std::vector<DriveUse> RepairPlanner::uses_of(const meta::RepairItem& item,
   for (const Relocation& relocation : order.relocations)
     uses.push_back({relocation.to, 0, shard_bytes});
   std::vector<NodeId> sources;
-  for (std::uint8_t role = 0; role < layout.places.size(); ++role) {
+  for (std::uint8_t role = 0; role < layout.rs.width(); ++role) {
     const ShardPlace& place = layout.places[role];
     if (!place.is_stored || !up.contains(place.node)) continue;
     if (place.is_missing || is_reported(item, role)) {

@@ -169,7 +169,7 @@ Task<Result<std::uint64_t>> ChunkMover::report_lost(ChunkLayout layout, std::vec
 
 // Any shard's stamp tells the incarnation of the bucket.
 Task<Result<shard::ShardStamp>> ChunkMover::stamp_of(ChunkLayout layout, Instant deadline) {
-  for (std::uint8_t role = 0; role < layout.places.size(); ++role) {
+  for (std::uint8_t role = 0; role < layout.rs.width(); ++role) {
     const ShardPlace& place = layout.places[role];
     if (!place.is_stored || place.is_missing) continue;
     const auto info = co_await shards_.stat(place.node, key_of(layout, ShardRole{role}),

@@ -165,7 +165,7 @@ class JobTest : public ::testing::Test {
     const auto items = run(meta().garbage_queue(1000, soon())).value();
     for (const auto& item : items) {
       for (const ChunkLayout& layout : item.layouts) {
-        for (std::uint8_t role = 0; role < layout.places.size(); ++role) {
+        for (std::uint8_t role = 0; role < layout.rs.width(); ++role) {
           std::vector<shard::ShardRemoval> removals(1);
           removals[0].key = {layout.object_id, layout.chunk_index, ShardRole{role}};
           removals[0].generation = layout.generation;
