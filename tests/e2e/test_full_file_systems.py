@@ -57,7 +57,7 @@ class FullFileSystems(JoinedClusterTest):
             ledger.put(self.s3, BUCKET, f"k{index}", Pattern(index, (2 if index % 2 else 200) * KIB))
         self.fill()
         answers, end, index = collections.Counter(), time.monotonic() + FULL_SECONDS, 0
-        while time.monotonic() < end:
+        while time.monotonic() < end or index < 40:  # a busy machine manages few writes in that time
             client = self.cluster.boto3(index % 3 + 1)
             try:
                 client.put_object(Bucket=BUCKET, Key=f"new{index}", Body=os.urandom((2 if index % 2 else 200) * KIB))
