@@ -81,6 +81,18 @@ class BucketRestore(JoinedClusterTest):
         self.assertLess(ids, self.version_ids(bucket))
         self.assertEqual(self.cluster.query(*restore, "--dry-run")["changes"], [])
 
+    def test_lifecycle_rules_cause_a_warning(self):
+        bucket = self.versioned_bucket()
+        self.put(bucket, "key", b"kept")
+        restore = ("bucket", "restore", bucket, "--at", self.mark(bucket))
+        self.assertEqual(self.command(*restore, "--dry-run").stderr, "")
+        rule = {"Status": "Enabled", "Filter": {"Prefix": ""},
+                "NoncurrentVersionExpiration": {"NoncurrentDays": 1}}
+        self.s3.put_bucket_lifecycle_configuration(Bucket=bucket,
+                                                   LifecycleConfiguration={"Rules": [rule]})
+        for option in ("--dry-run", "--watch"):
+            self.assertIn("has lifecycle rules", self.command(*restore, option).stderr)
+
     def test_the_next_leader_finishes_the_job(self):
         bucket, keys = self.versioned_bucket(), [f"k{index:02}" for index in range(24)]
         for key in keys:

@@ -74,6 +74,12 @@ Result<void> check_no_overlap(const repair::RestoreSpec& spec, const std::vector
     if (!other || other->incarnation != spec.incarnation) continue;
     if (!other->prefix.starts_with(spec.prefix) && !spec.prefix.starts_with(other->prefix))
       continue;
+    if (job.state == JobState::failed)
+      return make_error(
+          ErrorCode::Conflict,
+          fmt::format("job {0} failed to restore keys of bucket {1}; remove the cause "
+                      "and run `predastore job retry {0}`, or cancel the job",
+                      job.id.value(), spec.bucket));
     return make_error(ErrorCode::Conflict,
                       fmt::format("job {0} is already restoring keys of bucket {1}; wait for it, "
                                   "or run `predastore job cancel {0}`",

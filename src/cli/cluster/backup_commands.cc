@@ -133,7 +133,8 @@ int restore(const Parsed& parsed) {
       "Access keys that were disabled or removed after the backup are valid again: check `key "
       "ls`.\n"
       "Users and policies are those of the backup, and all temporary credentials are invalid.\n"
-      "The sweep is off: orphaned shards are kept until `predastore cluster set --sweep on`.\n",
+      "The sweep is off: orphaned shards are kept until `predastore cluster set --sweep on`.\n"
+      "Lifecycle rules, if any, are paused until `predastore lifecycle enable`.\n",
       summary_of(restored->backup));
   return kExitOk;
 }

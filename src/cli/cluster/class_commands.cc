@@ -31,6 +31,10 @@ void print_changed_class(const api::StorageClass& changed) {
   fmt::print(
       "\nNew objects of this class use these settings. Existing ones change to its scheme at the\n"
       "next migration: `predastore rs migrate --all`, or automatic growth.\n");
+  if (changed.rs.ends_with("+0"))
+    fmt::print(stderr,
+               "warning: {} has no parity, so one failed drive loses objects of this class\n",
+               changed.name);
 }
 
 int list_classes(const ClassOptions& options) {
@@ -53,7 +57,7 @@ int reset_class(const ClassOptions& options) {
 std::string class_name_error(const std::string& name) {
   if (!name.empty() && name.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ_") == std::string::npos)
     return {};
-  return "not a valid storage class; see `predastore class ls`";
+  return fmt::format("\"{}\" is not a valid storage class; see `predastore class ls`", name);
 }
 
 }  // namespace

@@ -2,9 +2,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 #include <memory>
 
+#include "admin/api/lifecycle.h"
 #include "admin/api/options.h"
 #include "admin/api/restore.h"
 #include "cli/cluster/admin_call.h"
@@ -39,6 +41,19 @@ int warn_about_quota(const BucketRestoreArguments& arguments, std::uint64_t copi
   return reply.exit_code;
 }
 
+// A key whose version of that time has expired gets a marker, and the rules then delete the rest.
+void warn_about_lifecycle(const BucketRestoreArguments& arguments) {
+  const auto reply = call_cluster(arguments.cluster, api::kGetLifecycle);
+  if (std::ranges::count(reply.body.buckets, arguments.bucket, &api::LifecycleBucket::name) == 0)
+    return;
+  fmt::print(stderr,
+             "warning: bucket {0} has lifecycle rules. A key whose versions of that time have "
+             "expired gets a delete marker, and the rules can permanently delete the versions that "
+             "a restore hides. Run `predastore lifecycle pause`, and check `predastore lifecycle "
+             "dry-run {0} --days 30` before you enable them again\n",
+             arguments.bucket);
+}
+
 // The table is printed page by page. JSON is one document with all pages.
 int print_restore_plan(const BucketRestoreArguments& arguments) {
   constexpr const char* kLine = "{:<8}  {:<32}  {:>10}  {}\n";
@@ -71,6 +86,7 @@ int print_restore_plan(const BucketRestoreArguments& arguments) {
         total.keys, counts["copy"], size_text(total.copied_bytes), counts["undelete"],
         counts["delete"]);
   }
+  warn_about_lifecycle(arguments);
   return warn_about_quota(arguments, total.copied_bytes);
 }
 
@@ -80,6 +96,7 @@ int run_bucket_restore(const BucketRestoreArguments& arguments) {
   if (arguments.is_dry_run) return print_restore_plan(arguments);
   const auto reply =
       call_cluster(arguments.cluster, api::kRestoreBucket, {arguments.bucket}, arguments.request);
+  if (reply.exit_code == kExitOk) warn_about_lifecycle(arguments);
   return report_started_job(arguments.cluster, reply, arguments.is_watched);
 }
 
@@ -102,8 +119,10 @@ void add_bucket_restore_command(CLI::App& bucket, std::function<int()>* command)
       ->excludes("--dry-run");
   app->footer(
       "A background job copies overwritten versions, removes later delete markers, and adds a\n"
-      "delete marker to keys that did not exist. It destroys no object data, and skips keys\n"
-      "that are written after it starts.");
+      "delete marker to keys without a version of that time. That includes keys whose version\n"
+      "has expired, or was overwritten before versioning was enabled: use --dry-run first.\n"
+      "The job deletes no versions, but lifecycle rules can delete those that it hides. It\n"
+      "skips keys that are written after it starts.");
 }
 
 }  // namespace predastore::cli
