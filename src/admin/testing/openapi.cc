@@ -109,6 +109,13 @@ std::string path_parameters(const Route& row) {
   return out.empty() ? out : "      parameters:\n" + out;
 }
 
+// Quoted, because YAML 1.1 reads words such as "off" as booleans.
+std::string quoted_list(std::string words) {
+  for (std::size_t at = 0; (at = words.find(", ", at)) != std::string::npos; at += 4)
+    words.replace(at, 2, "\", \"");
+  return "[\"" + words + "\"]";
+}
+
 class OpenApiWriter {
  public:
   explicit OpenApiWriter(Comments comments) : comments_(std::move(comments)) {}
@@ -199,7 +206,7 @@ class OpenApiWriter {
         required.emplace_back(field.name);
       std::string entries = schema(*field.type, use);
       if (constexpr std::string_view kEnum = "One of: "; text.starts_with(kEnum))
-        entries += ", enum: [" + take_sentence(text).substr(kEnum.size()) + "]";
+        entries += ", enum: " + quoted_list(take_sentence(text).substr(kEnum.size()));
       if (!text.empty()) entries += ", description: " + encode_json(text);
       properties += fmt::format("        {}: {{ {} }}\n", field.name, entries);
     }
