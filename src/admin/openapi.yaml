@@ -1103,8 +1103,8 @@ components:
       type: object
       required: [action, kind, name]
       properties:
-        action: { type: string, enum: [create, update] }
-        kind: { type: string, enum: [bucket, group, key, policy, user] }
+        action: { type: string, enum: ["create", "update"] }
+        kind: { type: string, enum: ["bucket", "group", "key", "policy", "user"] }
         name: { type: string }
     AppliedChanges:
       type: object
@@ -1154,13 +1154,13 @@ components:
         created_ms: { type: integer }
         region: { type: string }
         rs: { type: string, description: "DATA+PARITY, such as 2+1." }
-        compression: { type: string, enum: [default, none, lz4, snappy, zstd] }
+        compression: { type: string, enum: ["default", "none", "lz4", "snappy", "zstd"] }
         quota_bytes: { type: integer, minimum: 0, description: "For all versions and parts together; 0 is unlimited." }
         objects: { type: integer, minimum: 0, description: "Usage is absent until it is counted after an upgrade." }
         object_bytes: { type: integer, minimum: 0, description: "Of current versions, without parity." }
         part_bytes: { type: integer, minimum: 0, description: "Of incomplete multipart uploads." }
         is_public: { type: boolean, description: "Whether a policy or ACL grants anything to everyone. Absent in lists." }
-        versioning: { type: string, enum: [off, enabled, suspended] }
+        versioning: { type: string, enum: ["off", "enabled", "suspended"] }
         object_lock: { type: boolean }
         default_retention: { $ref: "#/components/schemas/DefaultRetention" }
         noncurrent_versions: { type: integer, minimum: 0, description: "Without delete markers." }
@@ -1190,15 +1190,15 @@ components:
       type: object
       required: [admin, compression, sweep, inline_max_bytes, write_epoch, commit_epochs, garbage_epochs, feature_level, new_buckets, minio_clients, rebuild_after_seconds, drive_bytes_per_second]
       properties:
-        admin: { type: string, enum: [operators, nodes], description: "Whose certificates may administer; `nodes` includes operators." }
-        compression: { type: string, enum: [none, lz4, snappy, zstd], description: "The default for buckets." }
+        admin: { type: string, enum: ["operators", "nodes"], description: "Whose certificates may administer; `nodes` includes operators." }
+        compression: { type: string, enum: ["none", "lz4", "snappy", "zstd"], description: "The default for buckets." }
         sweep: { type: boolean, description: "Whether orphaned shards are deleted." }
         inline_max_bytes: { type: integer, minimum: 0, description: "Objects up to this size are stored in the metadata." }
         write_epoch: { type: integer, minimum: 0 }
         commit_epochs: { type: integer, minimum: 0, description: "A commit that is this many write epochs old is rejected." }
         garbage_epochs: { type: integer, minimum: 0, description: "How long garbage is kept for readers." }
         feature_level: { type: integer, minimum: 0 }
-        new_buckets: { type: string, enum: [private, open], description: "Open buckets start with ACLs enabled and no public access block." }
+        new_buckets: { type: string, enum: ["private", "open"], description: "Open buckets start with ACLs enabled and no public access block." }
         minio_clients: { type: boolean, description: "Whether AssumeRole and ListBuckets follow MinIO's rules." }
         rebuild_after_seconds: { type: integer, minimum: 0, description: "How long a node is down before its shards are rebuilt on other nodes; 0 is never." }
         drive_bytes_per_second: { type: integer, minimum: 0, description: "The speed that repair and rebalance assume." }
@@ -1235,7 +1235,7 @@ components:
       type: object
       required: [mode, days, years]
       properties:
-        mode: { type: string, enum: [GOVERNANCE, COMPLIANCE] }
+        mode: { type: string, enum: ["GOVERNANCE", "COMPLIANCE"] }
         days: { type: integer, minimum: 0 }
         years: { type: integer, minimum: 0 }
     Drive:
@@ -1244,7 +1244,7 @@ components:
       properties:
         place: { type: string, description: "The path in the configuration." }
         id: { type: string }
-        state: { type: string, enum: [ok, near_full, full, failed, rebuilding] }
+        state: { type: string, enum: ["ok", "near_full", "full", "failed", "rebuilding"] }
         problem: { type: string, description: "Why the drive failed." }
         given_up: { type: boolean, description: "Its shards are being rebuilt elsewhere." }
         leaving: { type: boolean, description: "Its shards are moving to the other drives." }
@@ -1271,7 +1271,7 @@ components:
       properties:
         id: { type: string }
         place: { type: string, description: "The path in the configuration." }
-        state: { type: string, enum: [ok, near_full, full, failed, rebuilding] }
+        state: { type: string, enum: ["ok", "near_full", "full", "failed", "rebuilding"] }
         reconciled: { type: boolean, description: "False while a new or failed drive may be missing shards." }
         capacity_bytes: { type: integer, minimum: 0 }
         used_bytes: { type: integer, minimum: 0 }
@@ -1361,7 +1361,7 @@ components:
       type: object
       required: [state, percent, chunks_done, chunks_left, chunks_waiting, chunks_unrepairable, bytes_done, bytes_left, bytes_per_second, limit_bytes_per_second, elapsed_seconds, by_redundancy, damaged, nodes]
       properties:
-        state: { type: string, enum: [idle, healing, waiting, paused, unknown], description: "`waiting`: the remaining chunks wait for nodes or are unrepairable. `unknown`: a leader has just been elected." }
+        state: { type: string, enum: ["idle", "healing", "waiting", "paused", "unknown"], description: "`waiting`: the remaining chunks wait for nodes or are unrepairable. `unknown`: a leader has just been elected." }
         percent: { type: number, description: "Of the bytes queued under this leader." }
         chunks_done: { type: integer, minimum: 0 }
         chunks_left: { type: integer, minimum: 0 }
@@ -1416,7 +1416,7 @@ components:
         id: { type: integer, minimum: 0 }
         kind: { type: string }
         argument: { type: string }
-        state: { type: string, enum: [running, paused, done, failed, cancelled] }
+        state: { type: string, enum: ["running", "paused", "done", "failed", "cancelled"] }
         worker: { type: string, description: "The node that last claimed the job." }
         claims: { type: integer, minimum: 0 }
         started_ms: { type: integer }
@@ -1472,7 +1472,7 @@ components:
       required: [key, action, copied_bytes]
       properties:
         key: { type: string }
-        action: { type: string, enum: [copy, undelete, delete] }
+        action: { type: string, enum: ["copy", "undelete", "delete"] }
         version_id: { type: string, description: "The version to restore. Absent for `delete`." }
         copied_bytes: { type: integer, minimum: 0, description: "Without parity." }
     KeyList:
@@ -1510,7 +1510,7 @@ components:
       type: object
       required: [state, day_seconds, safe_time_ms, totals, buckets]
       properties:
-        state: { type: string, enum: [enabled, paused, paused-by-recovery] }
+        state: { type: string, enum: ["enabled", "paused", "paused-by-recovery"] }
         day_seconds: { type: integer }
         safe_time_ms: { type: integer, description: "Actions fall due by this time." }
         totals: { $ref: "#/components/schemas/LifecycleTotals" }
@@ -1519,7 +1519,7 @@ components:
       type: object
       required: [action, key, id, rule, due_ms, size_bytes]
       properties:
-        action: { type: string, enum: [expire, remove-version, remove-marker, abort-upload, transition] }
+        action: { type: string, enum: ["expire", "remove-version", "remove-marker", "abort-upload", "transition"] }
         key: { type: string }
         id: { type: string, description: "Of the version or upload." }
         rule: { type: string }
@@ -1553,7 +1553,7 @@ components:
       type: object
       required: [state, buckets, buckets_due]
       properties:
-        state: { type: string, enum: [enabled, paused, paused-by-recovery] }
+        state: { type: string, enum: ["enabled", "paused", "paused-by-recovery"] }
         buckets: { type: integer, minimum: 0, description: "Buckets with enabled rules." }
         buckets_due: { type: integer, minimum: 0, description: "Those that wait for the lifecycle job." }
     LifecyclePlan:
@@ -1638,7 +1638,7 @@ components:
       properties:
         id: { type: string }
         name: { type: string }
-        state: { type: string, enum: [up, down] }
+        state: { type: string, enum: ["up", "down"] }
         unused: { type: boolean, description: "The node is down, but holds no data and does not vote." }
         drive_ok: { type: boolean, description: "The shards of all its drives are accounted for." }
         clock_ahead_ms: { type: integer, description: "Relative to most nodes. Absent if unknown." }
@@ -1658,14 +1658,14 @@ components:
         voter_failure: { type: string, description: "Why it no longer takes part in Raft." }
         clone: { type: string, description: "Where a second process recently used its identity." }
         maintenance: { type: boolean, description: "True in maintenance mode." }
-        rebuild_state: { type: string, enum: [waiting, disabled, maintenance, too_many_down, too_few_nodes, no_space, rebuilding, incomplete, rebuilt], description: "Whether the shards of a node that is down are rebuilt on other nodes." }
+        rebuild_state: { type: string, enum: ["waiting", "disabled", "maintenance", "too_many_down", "too_few_nodes", "no_space", "rebuilding", "incomplete", "rebuilt"], description: "Whether the shards of a node that is down are rebuilt on other nodes." }
         rebuild_in_seconds: { type: integer, minimum: 0, description: "While `rebuild_state` is `waiting`." }
     Objection:
       type: object
       required: [reason, consent]
       properties:
         reason: { type: string }
-        consent: { type: string, enum: [force, lose_data], description: "The field that overrides the objection." }
+        consent: { type: string, enum: ["force", "lose_data"], description: "The field that overrides the objection." }
     PlanRestore:
       type: object
       additionalProperties: false
@@ -1721,7 +1721,7 @@ components:
         s3_address: { type: string }
         admin_address: { type: string }
         voter: { type: boolean }
-        state: { type: string, enum: [active, draining, departed] }
+        state: { type: string, enum: ["active", "draining", "departed"] }
         weight: { type: integer, minimum: 0, description: "0 if the node is not in the current ring." }
         up: { type: boolean }
         used_bytes: { type: integer, minimum: 0 }
@@ -1804,7 +1804,7 @@ components:
       description: "At least one field must be present."
       additionalProperties: false
       properties:
-        compression: { type: string, enum: [default, none, lz4, snappy, zstd] }
+        compression: { type: string, enum: ["default", "none", "lz4", "snappy", "zstd"] }
         rs: { type: string, description: "Such as 3+2. Rejected if the ring is too small." }
         quota: { type: string, description: "Such as 10GiB, or `none`. Existing objects are kept." }
         is_public: { type: boolean, description: "True lets everyone read the objects. False blocks all public access." }
@@ -1813,13 +1813,13 @@ components:
       description: "At least one field must be present."
       additionalProperties: false
       properties:
-        compression: { type: string, enum: [none, lz4, snappy, zstd] }
+        compression: { type: string, enum: ["none", "lz4", "snappy", "zstd"] }
         reconcile: { type: boolean, description: "Makes every node compare its drives with the layouts once." }
         inline_max_bytes: { type: integer, description: "From 0 to 65536." }
         sweep: { type: boolean }
-        upgrade: { type: string, enum: [auto, now, hold], description: "When the feature level rises: a day after all nodes support it, as soon as they do, or never." }
-        admin: { type: string, enum: [operators, nodes], description: "Only an operator can set `operators`." }
-        new_buckets: { type: string, enum: [private, open] }
+        upgrade: { type: string, enum: ["auto", "now", "hold"], description: "When the feature level rises: a day after all nodes support it, as soon as they do, or never." }
+        admin: { type: string, enum: ["operators", "nodes"], description: "Only an operator can set `operators`." }
+        new_buckets: { type: string, enum: ["private", "open"] }
         minio_clients: { type: boolean }
         rebuild_after_seconds: { type: integer, minimum: 0, description: "0 is never. From feature level 8." }
         drive_bytes_per_second: { type: integer, minimum: 0, description: "At least 1 MiB. From feature level 8." }
@@ -1829,7 +1829,7 @@ components:
       additionalProperties: false
       properties:
         rs: { type: string, description: "Such as 3+2, or `default`. Rejected if the ring is too small." }
-        compression: { type: string, enum: [default, none, lz4, snappy, zstd] }
+        compression: { type: string, enum: ["default", "none", "lz4", "snappy", "zstd"] }
     ShardCounts:
       type: object
       required: [before, after]
@@ -1859,14 +1859,14 @@ components:
       type: object
       required: [kind]
       properties:
-        kind: { type: string, enum: [rs-migrate, rebalance] }
+        kind: { type: string, enum: ["rs-migrate", "rebalance"] }
         bucket: { type: string, description: "Empty for all buckets." }
     Status:
       type: object
       required: [cluster_id, state, reasons, warnings, readable, failures_left, drive_failures_left, may_fail, repair_pending, garbage_pending, objects, ring_epoch, write_epoch, rs, leader, term, nodes_up, nodes, tasks]
       properties:
         cluster_id: { type: string }
-        state: { type: string, enum: [healthy, degraded, unavailable], description: "`degraded`: the cluster serves, but needs repair or attention. `unavailable`: some data, or the metadata, cannot be read." }
+        state: { type: string, enum: ["healthy", "degraded", "unavailable"], description: "`degraded`: the cluster serves, but needs repair or attention. `unavailable`: some data, or the metadata, cannot be read." }
         reasons: { type: array, items: { type: string }, description: "Why the cluster is not healthy." }
         warnings: { type: array, items: { type: string }, description: "Developing problems, such as a nearly full drive." }
         readable: { type: boolean, description: "Every object is readable through this node." }
@@ -1896,7 +1896,7 @@ components:
       properties:
         name: { type: string }
         rs: { type: string, description: "DATA+PARITY, or `default` for the scheme of the bucket." }
-        compression: { type: string, enum: [default, none, lz4, snappy, zstd], description: "The default is the compression of the bucket." }
+        compression: { type: string, enum: ["default", "none", "lz4", "snappy", "zstd"], description: "The default is the compression of the bucket." }
     StorageClassList:
       type: object
       required: [classes]
@@ -1924,7 +1924,7 @@ components:
         refused: { type: boolean, description: "Whether the change would be rejected." }
         notes: { type: array, items: { type: string } }
         node: { type: string }
-        state: { type: string, enum: [active, draining, departed] }
+        state: { type: string, enum: ["active", "draining", "departed"] }
         epoch: { type: integer, minimum: 0 }
     Upgrade:
       type: object
