@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """What a drive does beside the raw disk under it, as one table: append, group commit, reads, rebuild, scrub and compaction, by
-threads and by io_uring. Takes two to three minutes. docs/reference/performance.md has the current figures.
+threads and by io_uring. Takes two to three minutes.
 
     ninja -C build/release bench_shard_shard
     python3 tools/shard_table.py [--dir DIRECTORY_ON_THE_DRIVE] [--build build/release] [--repetitions 1] [--json FILE]
