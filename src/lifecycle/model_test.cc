@@ -1,5 +1,5 @@
 // Random rules, writes and stale batches, checked against a direct reading of AWS's rules. Safety:
-// whatever lifecycle changes was due at that moment. Liveness: after a day's job, nothing is due.
+// every lifecycle action was due at that moment. Liveness: after a day's job, nothing is due.
 #include <gtest/gtest.h>
 
 #include <algorithm>

@@ -98,7 +98,7 @@ class BucketService : public virtual Client {
   // Conflict kBucketState: a bucket with Object Lock cannot be suspended.
   Task<Result<BucketRecord>> set_versioning(std::string bucket, Versioning versioning,
                                             WriteDeadline deadline);
-  // Enables Object Lock for good. Conflict kBucketState unless versioning is enabled.
+  // Enables Object Lock permanently. Conflict kBucketState unless versioning is enabled.
   Task<Result<BucketRecord>> set_bucket_lock(std::string bucket, DefaultRetention retention,
                                              WriteDeadline deadline);
 };

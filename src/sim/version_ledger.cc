@@ -84,7 +84,7 @@ void VersionLedger::see_listing(const std::vector<Listed>& versions, WallTime be
   check_order(versions);
 }
 
-// A write that started after another was acknowledged is listed first, whatever the clocks showed.
+// A write that started after another was acknowledged is listed first, even with wrong clocks.
 void VersionLedger::check_order(const std::vector<Listed>& versions) {
   std::map<std::string, WallTime> first_acknowledged;  // of the versions listed so far, by key
   for (const auto& [key, record] : versions) {

@@ -193,7 +193,7 @@ void Versions::promote(const std::string& key, const std::string& removed_positi
   if (auto older = rows_.find_older(key, removed_position)) flip(key, *std::move(older));
 }
 
-// Always above the current version, so the order is that of the log whatever the clocks say. A
+// Always above the current version, so the order is that of the log, even with wrong clocks. A
 // restore turns back the index and the log time, but not the wall clock too, so no id repeats.
 std::string Versions::next_position(const std::string& key,
                                     const std::optional<VersionRow>& current) {

@@ -19,7 +19,7 @@ struct ObjectName {
 };
 
 // Whose bytes an ObjectID is. The metadata know it in the other direction only, so this looks at
-// all versions, as long as it may; the next search goes on from there. It is for the few chunks
+// all versions, until its deadline; the next search resumes there. It is for the few chunks
 // that are damaged beyond repair. Used on one loop.
 class ObjectNames {
  public:

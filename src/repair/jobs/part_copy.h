@@ -24,7 +24,7 @@ struct PartTarget {
   ObjectId object_id;
 };
 
-// One part of an object, written anew with the scheme of the target's context, chunk by chunk and
+// One part of an object, rewritten with the scheme of the target's context, chunk by chunk and
 // with a few stripes in memory. What was read is proved by the checksum of each chunk before the
 // copy of the chunk is committed, and by the MD5 of the part before run() returns without error.
 class PartCopy {

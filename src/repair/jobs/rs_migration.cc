@@ -13,7 +13,7 @@ constexpr std::uint32_t kUploadsPage = 100;
 constexpr std::uint32_t kPartsPage = 1000;
 constexpr std::uint32_t kCountPage = 1000;
 
-// Where a pass goes on: after all versions of this key, or (without a key) at the beginning of the
+// Where a pass resumes: after all versions of this key, or (without a key) at the beginning of the
 // bucket.
 struct Place {
   std::string bucket;
