@@ -18,7 +18,9 @@ inline std::string id_of(NodeId node) { return fmt::format("{:016x}", node.value
 inline constexpr Setting<std::string> kAccessKey{"access_key/"};
 inline constexpr Setting<std::string> kAdministeredBy{"admin.by"};
 inline constexpr Setting<std::string> kRevokedBy{"admin.revoked."};  // by certificate serial
-inline constexpr Setting<int> kFirstAccessKey{"first_access_key/"};  // by key id
+inline constexpr Setting<std::string> kBulkTransport{"cluster/bulk_transport"};
+inline constexpr Setting<std::int64_t> kEndedSessionMs{"console/ended_session/"};  // by session id
+inline constexpr Setting<int> kFirstAccessKey{"first_access_key/"};                // by key id
 inline constexpr Setting<std::uint64_t> kHealRate{"heal.bytes_per_second"};
 inline constexpr Setting<std::uint64_t> kJobRate{"jobs.bytes_per_second"};
 inline constexpr Setting<std::uint64_t> kDriveSpeed{"repair/drive_bytes_per_second"};

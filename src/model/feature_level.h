@@ -18,9 +18,10 @@ enum class FeatureLevel : std::uint32_t {
   sixth = 6,
   seventh = 7,
   eighth = 8,
+  ninth = 9,
 };
 
-inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::eighth;  // the highest known
+inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::ninth;  // the highest known
 
 // The level that each feature requires. Code compares with these names, not with numbers.
 namespace feature {
@@ -56,6 +57,11 @@ inline constexpr FeatureLevel kBucketRestore = FeatureLevel::eighth;
 inline constexpr FeatureLevel kDistributedRepair = FeatureLevel::eighth;
 inline constexpr FeatureLevel kNodeMaintenance = FeatureLevel::eighth;
 inline constexpr FeatureLevel kReplicaReads = FeatureLevel::eighth;
+inline constexpr FeatureLevel kLargeClusterDefaults = FeatureLevel::eighth;
+inline constexpr FeatureLevel kDistributedMigration = FeatureLevel::ninth;
+inline constexpr FeatureLevel kConsole = FeatureLevel::ninth;
+inline constexpr FeatureLevel kLiveActivity = FeatureLevel::ninth;
+inline constexpr FeatureLevel kTcpLane = FeatureLevel::ninth;
 }  // namespace feature
 
 }  // namespace predastore

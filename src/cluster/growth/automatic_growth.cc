@@ -114,7 +114,7 @@ Task<void> AutomaticGrowth::choose_scheme(meta::Topology topology) {
     is_large_ = false;
   } else if (!is_large_) {
     const auto is_supported =
-        co_await meta_.has_reached(kLargeClusterLevel, env_.clock.now() + kTimeout);
+        co_await meta_.has_reached(feature::kLargeClusterDefaults, env_.clock.now() + kTimeout);
     is_large_ = is_supported && *is_supported;
   }
 }

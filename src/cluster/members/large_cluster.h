@@ -10,7 +10,6 @@
 // on.
 namespace predastore::cluster {
 
-inline constexpr FeatureLevel kLargeClusterLevel = FeatureLevel::eighth;
 inline constexpr std::size_t kLargeClusterNodes = 6;
 inline constexpr std::size_t kLargeClusterVoters = 5;
 inline constexpr RsConfig kLargeClusterRs{3, 2};
