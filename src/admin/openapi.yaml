@@ -386,6 +386,93 @@ paths:
         "204":
           description: Success
         default: { $ref: "#/components/responses/Error" }
+  /v1/accounts/{account}/users/{name}/keys:
+    get:
+      operationId: listUserKeys
+      summary: "List a user's access keys"
+      x-audience: operators
+      x-action: predastore:ListUserKeys
+      x-feature-level: 7
+      parameters:
+        - { name: account, in: path, required: true, schema: { type: string } }
+        - { name: name, in: path, required: true, schema: { type: string } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/KeyList" } } }
+        default: { $ref: "#/components/responses/Error" }
+    post:
+      operationId: createUserKey
+      summary: "Create an access key for a user"
+      x-audience: operators
+      x-action: predastore:CreateUserKey
+      x-feature-level: 7
+      parameters:
+        - { name: account, in: path, required: true, schema: { type: string } }
+        - { name: name, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/CreateUserKey" } } }
+      responses:
+        "201":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/KeyWithSecret" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/accounts/{account}/users/{name}/keys/{id}:
+    delete:
+      operationId: removeUserKey
+      summary: "Remove a user's access key"
+      x-audience: operators
+      x-action: predastore:RemoveUserKey
+      x-feature-level: 7
+      parameters:
+        - { name: account, in: path, required: true, schema: { type: string } }
+        - { name: name, in: path, required: true, schema: { type: string } }
+        - { name: id, in: path, required: true, schema: { type: string } }
+      responses:
+        "204":
+          description: Success
+        default: { $ref: "#/components/responses/Error" }
+  /v1/accounts/{account}/users/{name}/keys/{id}/{verb}:
+    post:
+      operationId: changeUserKey
+      summary: "Enable or disable a user's access key"
+      x-audience: operators
+      x-action: predastore:ChangeUserKey
+      x-feature-level: 7
+      parameters:
+        - { name: account, in: path, required: true, schema: { type: string } }
+        - { name: name, in: path, required: true, schema: { type: string } }
+        - { name: id, in: path, required: true, schema: { type: string } }
+        - { name: verb, in: path, required: true, schema: { type: string, enum: [enable, disable] } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/Key" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/activity:
+    get:
+      operationId: getActivity
+      summary: "Show the throughput, latency and errors of the last 10 minutes"
+      x-audience: operators
+      x-action: predastore:GetActivity
+      x-feature-level: 9
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/Activity" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/browse:
+    get:
+      operationId: browse
+      summary: "List the buckets and prefixes that the caller can open"
+      x-audience: operators
+      x-action: predastore:Browse
+      x-feature-level: 7
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/BrowsableBuckets" } } }
+        default: { $ref: "#/components/responses/Error" }
   /v1/buckets:
     get:
       operationId: listBuckets
@@ -424,6 +511,21 @@ paths:
         "200":
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/Bucket" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/buckets/{name}/placement:
+    post:
+      operationId: getObjectPlacement
+      summary: "Show the node, drive and state of an object's shards"
+      x-audience: operators
+      x-action: predastore:GetObjectPlacement
+      parameters:
+        - { name: name, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/PlacementQuery" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/Placement" } } }
         default: { $ref: "#/components/responses/Error" }
   /v1/buckets/{name}/restore:
     post:
@@ -1003,6 +1105,33 @@ paths:
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/TopologyChange" } } }
         default: { $ref: "#/components/responses/Error" }
+  /v1/permissions:
+    post:
+      operationId: getPermissions
+      summary: "List the actions that the caller may take"
+      x-audience: operators
+      x-action: predastore:GetPermissions
+      x-feature-level: 7
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/PermissionsQuery" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/Permissions" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/policies/validate:
+    post:
+      operationId: validatePolicy
+      summary: "Check a policy document without saving it"
+      x-audience: operators
+      x-action: predastore:ValidatePolicy
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/PolicyDraft" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/PolicyValidation" } } }
+        default: { $ref: "#/components/responses/Error" }
   /v1/ring:
     get:
       operationId: showRing
@@ -1063,6 +1192,20 @@ paths:
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/Status" } } }
         default: { $ref: "#/components/responses/Error" }
+  /v1/trace:
+    post:
+      operationId: traceRequests
+      summary: "Poll the S3 requests that all nodes have finished"
+      x-audience: operators
+      x-action: predastore:TraceRequests
+      x-feature-level: 9
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/TraceQuery" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/TracePage" } } }
+        default: { $ref: "#/components/responses/Error" }
 components:
   responses:
     Error:
@@ -1092,6 +1235,28 @@ components:
         canonical_id: { type: string, description: "Identifies the account in ACLs." }
         access_key_id: { type: string, description: "Of the account's root user." }
         secret_access_key: { type: string, description: "No other response contains the secret." }
+    Activity:
+      type: object
+      description: "The S3 requests of all nodes during the last 10 minutes."
+      required: [start_ms, slot_ms, reads, writes, others, missing_nodes]
+      properties:
+        start_ms: { type: integer, description: "The start of the first slot, since 1970." }
+        slot_ms: { type: integer, description: "The duration of a slot." }
+        reads: { $ref: "#/components/schemas/ActivitySeries", description: "GET and HEAD of objects." }
+        writes: { $ref: "#/components/schemas/ActivitySeries", description: "Uploads and copies of objects and parts." }
+        others: { $ref: "#/components/schemas/ActivitySeries", description: "Listings, deletions and settings." }
+        missing_nodes: { type: array, items: { type: string }, description: "Nodes whose latest slots are not included." }
+    ActivitySeries:
+      type: object
+      description: "One value for each slot, oldest first. Divide counts by the slot's duration to get rates."
+      required: [requests, bytes, client_errors, server_errors, p50_us, p99_us]
+      properties:
+        requests: { type: array, items: { type: integer, minimum: 0 }, description: "Requests that finished in the slot." }
+        bytes: { type: array, items: { type: integer, minimum: 0 }, description: "Body bytes received and sent during the slot." }
+        client_errors: { type: array, items: { type: integer, minimum: 0 }, description: "Responses with a 4xx status." }
+        server_errors: { type: array, items: { type: integer, minimum: 0 }, description: "Responses with a 5xx status." }
+        p50_us: { type: array, items: { type: integer, minimum: 0 }, description: "Latency, within 12 %. 0 without requests." }
+        p99_us: { type: array, items: { type: integer, minimum: 0 } }
     AddDrive:
       type: object
       additionalProperties: false
@@ -1146,6 +1311,22 @@ components:
       properties:
         schedule: { $ref: "#/components/schemas/BackupScheduleOrNull" }
         last: { $ref: "#/components/schemas/LastBackup" }
+    BrowsableBucket:
+      type: object
+      required: [name, created_ms, can_list, prefixes, versioning]
+      properties:
+        name: { type: string }
+        created_ms: { type: integer }
+        can_list: { type: boolean, description: "The caller may list the top level of the bucket." }
+        prefixes: { type: array, items: { type: string }, description: "Otherwise, the prefixes that the caller may list." }
+        versioning: { type: string, enum: ["off", "enabled", "suspended"] }
+        objects: { type: integer, minimum: 0, description: "Usage is absent without `can_list`." }
+        object_bytes: { type: integer, minimum: 0 }
+    BrowsableBuckets:
+      type: object
+      required: [buckets]
+      properties:
+        buckets: { type: array, items: { $ref: "#/components/schemas/BrowsableBucket" }, description: "Those that ListBuckets returns to the caller, and those that it may list. Sorted by name." }
     Bucket:
       type: object
       required: [name, created_ms, region, rs, compression, quota_bytes, versioning, object_lock]
@@ -1178,6 +1359,15 @@ components:
       properties:
         is_public: { type: boolean, description: "Whether everyone may read the objects." }
         policy: { type: string, description: "The bucket policy; empty removes it." }
+    Capacity:
+      type: object
+      description: "Of the nodes that are up."
+      required: [raw_bytes, raw_used_bytes, usable_bytes, usable_free_bytes]
+      properties:
+        raw_bytes: { type: integer, minimum: 0 }
+        raw_used_bytes: { type: integer, minimum: 0 }
+        usable_bytes: { type: integer, minimum: 0, description: "An estimate of `raw_bytes` without parity and reserved space, with the default scheme." }
+        usable_free_bytes: { type: integer, minimum: 0 }
     ChangeNode:
       type: object
       properties:
@@ -1186,6 +1376,17 @@ components:
         lose_data: { type: boolean, description: "Remove a dead node even if chunks become unreadable." }
         dead: { type: boolean, description: "For remove and replace: the node has failed permanently." }
         with: { type: string, description: "For replace: the new node." }
+    ChunkPlacement:
+      type: object
+      required: [index, part, offset, size_bytes, rs, shards_to_spare, shards]
+      properties:
+        index: { type: integer, minimum: 0, description: "Counted over all parts." }
+        part: { type: integer, minimum: 0, description: "0 unless the object is from a multipart upload." }
+        offset: { type: integer, minimum: 0 }
+        size_bytes: { type: integer, minimum: 0 }
+        rs: { type: string, description: "DATA+PARITY, such as 2+1." }
+        shards_to_spare: { type: integer, description: "Negative if the chunk is unreadable now." }
+        shards: { type: array, items: { $ref: "#/components/schemas/ShardPlacement" } }
     Cluster:
       type: object
       required: [admin, compression, sweep, inline_max_bytes, write_epoch, commit_epochs, garbage_epochs, feature_level, new_buckets, minio_clients, rebuild_after_seconds, drive_bytes_per_second]
@@ -1219,6 +1420,13 @@ components:
         user: { type: string }
         root: { type: boolean }
         policy: { type: string, description: "A document that limits the owner's permissions." }
+        expires_ms: { type: integer, description: "Since 1970; 0 is never." }
+    CreateUserKey:
+      type: object
+      additionalProperties: false
+      properties:
+        description: { type: string, description: "At most 256 bytes." }
+        policy: { type: string, description: "A document that limits the user's permissions." }
         expires_ms: { type: integer, description: "Since 1970; 0 is never." }
     DamagedChunk:
       type: object
@@ -1326,7 +1534,7 @@ components:
         error: { type: string }
     Explain:
       type: object
-      description: "Exactly one of `user`, `role`, `key` and `anonymous` selects the caller."
+      description: "Exactly one of `user`, `role`, `key` and `anonymous` selects the caller. With `draft_policy` and none of them, the caller is a user that has no other policy."
       additionalProperties: false
       required: [action, resource]
       properties:
@@ -1337,6 +1545,9 @@ components:
         key: { type: string }
         anonymous: { type: boolean }
         context: { type: array, items: { type: string }, description: "The request's condition keys, as KEY=VALUE." }
+        draft_policy: { type: string, description: "An unsaved policy, added to the caller's." }
+        draft_replaces: { type: string, description: "The name of a managed or inline policy that the draft replaces." }
+        draft_bucket_policy: { type: string, description: "An unsaved replacement of the bucket policy." }
     Explanation:
       type: object
       required: [allowed, reason, missing_keys]
@@ -1344,6 +1555,7 @@ components:
         allowed: { type: boolean }
         reason: { type: string, description: "Names the deciding statement, if there is one." }
         missing_keys: { type: array, items: { type: string }, description: "Condition keys that were tested but had no value." }
+        draft_line: { type: integer, minimum: 0, description: "Of the deciding statement, if a draft contains it." }
     GroupMembers:
       type: object
       additionalProperties: false
@@ -1617,6 +1829,13 @@ components:
         group: { type: string }
         last_index: { type: integer, minimum: 0, description: "Of the leader's log." }
         members: { type: array, items: { $ref: "#/components/schemas/Member" } }
+    MetadataReplica:
+      type: object
+      required: [node, zone, state]
+      properties:
+        node: { type: string }
+        zone: { type: string }
+        state: { type: string, enum: ["ok", "node_down"] }
     Moves:
       type: object
       required: [chunks, shards, bytes, estimated, into]
@@ -1660,12 +1879,47 @@ components:
         maintenance: { type: boolean, description: "True in maintenance mode." }
         rebuild_state: { type: string, enum: ["waiting", "disabled", "maintenance", "too_many_down", "too_few_nodes", "no_space", "rebuilding", "incomplete", "rebuilt"], description: "Whether the shards of a node that is down are rebuilt on other nodes." }
         rebuild_in_seconds: { type: integer, minimum: 0, description: "While `rebuild_state` is `waiting`." }
+        zone: { type: string, description: "Absent if the node has none." }
+        membership: { type: string, enum: ["active", "draining", "spare"], description: "`spare`: the node is not in the ring, such as before it joins." }
     Objection:
       type: object
       required: [reason, consent]
       properties:
         reason: { type: string }
         consent: { type: string, enum: ["force", "lose_data"], description: "The field that overrides the objection." }
+    Permissions:
+      type: object
+      required: [actions]
+      properties:
+        actions: { type: array, items: { type: string }, description: "The allowed actions, sorted. With a bucket: S3 actions on the bucket and the key, such as s3:PutObject. Without: s3:ListAllMyBuckets and s3:CreateBucket. Always the predastore: actions." }
+    PermissionsQuery:
+      type: object
+      additionalProperties: false
+      properties:
+        bucket: { type: string, description: "Empty for the account and the admin API." }
+        key: { type: string, description: "An object. If empty or ending in `/`: any object with this prefix." }
+    Placement:
+      type: object
+      required: [bucket, key, size_bytes, inline_bytes, metadata_replicas, chunk_count, chunks]
+      properties:
+        bucket: { type: string }
+        key: { type: string }
+        version_id: { type: string, description: "Absent if the bucket was never versioned." }
+        size_bytes: { type: integer, minimum: 0 }
+        inline_bytes: { type: integer, minimum: 0, description: "Stored in the metadata instead of chunks." }
+        metadata_replicas: { type: array, items: { $ref: "#/components/schemas/MetadataReplica" }, description: "The voters that store the object's record and its inline bytes." }
+        chunk_count: { type: integer, minimum: 0, description: "0 for empty and inline objects." }
+        chunks: { type: array, items: { $ref: "#/components/schemas/ChunkPlacement" } }
+        next_chunk: { type: integer, minimum: 0, description: "The `first_chunk` of the next page." }
+    PlacementQuery:
+      type: object
+      additionalProperties: false
+      required: [key]
+      properties:
+        key: { type: string }
+        version_id: { type: string, description: "The current version by default." }
+        first_chunk: { type: integer, minimum: 0, description: "Counted over all parts." }
+        limit: { type: integer, minimum: 0, description: "Chunks per page, from 1 to 64. The default is 16." }
     PlanRestore:
       type: object
       additionalProperties: false
@@ -1674,6 +1928,23 @@ components:
         at: { type: string, description: "ISO 8601 with a time zone, such as 2026-01-31T12:00:00Z." }
         prefix: { type: string, description: "Empty for all keys." }
         next_token: { type: string, description: "From the previous page." }
+    PolicyDraft:
+      type: object
+      additionalProperties: false
+      required: [policy]
+      properties:
+        policy: { type: string, description: "The JSON document." }
+        kind: { type: string, enum: ["identity", "bucket", "trust"], description: "The default is `identity`." }
+        bucket: { type: string, description: "The bucket of a bucket policy." }
+    PolicyFinding:
+      type: object
+      required: [severity, line, column, message]
+      properties:
+        severity: { type: string, enum: ["error", "warning"], description: "A policy with an error cannot be saved." }
+        line: { type: integer, minimum: 0, description: "From 1." }
+        column: { type: integer, minimum: 0 }
+        message: { type: string }
+        suggestion: { type: string, description: "A replacement for the string at this position." }
     PolicyHolders:
       type: object
       additionalProperties: false
@@ -1687,6 +1958,24 @@ components:
       required: [policy]
       properties:
         policy: { type: string, description: "The JSON document." }
+    PolicyValidation:
+      type: object
+      required: [valid, findings]
+      properties:
+        valid: { type: boolean, description: "There is no error." }
+        findings: { type: array, items: { $ref: "#/components/schemas/PolicyFinding" }, description: "The first error, and warnings, sorted by position." }
+    Problem:
+      type: object
+      description: "One entry of `reasons` or `warnings`, with advice."
+      required: [code, severity, text, next_step]
+      properties:
+        code: { type: string, description: "Stable, such as node_down or drive_failed. New codes may be added." }
+        severity: { type: string, enum: ["critical", "error", "warning"], description: "`critical`: requests fail. `error`: the cluster is degraded." }
+        text: { type: string }
+        next_step: { type: string, description: "Complete sentences." }
+        command: { type: string, description: "For a shell. Words in upper case are placeholders." }
+        node: { type: string, description: "The name of the affected node." }
+        drive: { type: string, description: "The path of the affected drive." }
     PutNode:
       type: object
       required: [id, name, cluster]
@@ -1836,6 +2125,16 @@ components:
       properties:
         before: { type: integer, minimum: 0 }
         after: { type: integer, minimum: 0 }
+    ShardPlacement:
+      type: object
+      required: [index, role, node, zone, state]
+      properties:
+        index: { type: integer, minimum: 0, description: "In the chunk; data shards come first." }
+        role: { type: string, enum: ["data", "parity"] }
+        node: { type: string }
+        zone: { type: string }
+        drive: { type: string, description: "The path in the node's configuration, if known." }
+        state: { type: string, enum: ["ok", "empty", "missing", "damaged", "node_down", "unknown"], description: "`empty`: the chunk is too short to have bytes in this shard. `unknown`: the node is up, but did not report the shard." }
     Slot:
       type: object
       required: [slot, node, name, weight, zone]
@@ -1863,7 +2162,7 @@ components:
         bucket: { type: string, description: "Empty for all buckets." }
     Status:
       type: object
-      required: [cluster_id, state, reasons, warnings, readable, failures_left, drive_failures_left, may_fail, repair_pending, garbage_pending, objects, ring_epoch, write_epoch, rs, leader, term, nodes_up, nodes, tasks]
+      required: [cluster_id, state, reasons, warnings, readable, failures_left, drive_failures_left, may_fail, repair_pending, garbage_pending, objects, ring_epoch, write_epoch, rs, leader, term, nodes_up, nodes, tasks, problems, capacity, node]
       properties:
         cluster_id: { type: string }
         state: { type: string, enum: ["healthy", "degraded", "unavailable"], description: "`degraded`: the cluster serves, but needs repair or attention. `unavailable`: some data, or the metadata, cannot be read." }
@@ -1890,6 +2189,9 @@ components:
         certificate_renewal_problem: { type: string, description: "Why the responding node cannot renew its certificate; empty if it can, or if no renewal is due." }
         s3_certificate_ends_ms: { type: integer, description: "The expiry of the responding node's S3 certificate, since 1970. Absent without HTTPS." }
         drive_rebuild_seconds: { type: integer, minimum: 0, description: "The expected time to rebuild the fullest drive while clients are active. Absent without shards." }
+        problems: { type: array, items: { $ref: "#/components/schemas/Problem" }, description: "The most severe first." }
+        capacity: { $ref: "#/components/schemas/Capacity" }
+        node: { type: string, description: "The name of the responding node." }
     StorageClass:
       type: object
       required: [name, rs, compression]
@@ -1926,6 +2228,54 @@ components:
         node: { type: string }
         state: { type: string, enum: ["active", "draining", "departed"] }
         epoch: { type: integer, minimum: 0 }
+    TraceGap:
+      type: object
+      required: [node, reason]
+      properties:
+        node: { type: string }
+        reason: { type: string }
+    TracePage:
+      type: object
+      required: [cursor, requests, dropped, has_more, gaps]
+      properties:
+        cursor: { type: string, description: "For the next request, to any node, within 10 s." }
+        requests: { type: array, items: { $ref: "#/components/schemas/TracedRequest" }, description: "Since the previous response, oldest first." }
+        dropped: { type: integer, minimum: 0, description: "Matching requests since then that overflowed a node's queue." }
+        has_more: { type: boolean, description: "More requests are queued: poll again immediately." }
+        gaps: { type: array, items: { $ref: "#/components/schemas/TraceGap" }, description: "Nodes from which an unknown number of requests is missing." }
+    TraceQuery:
+      type: object
+      description: "A request must match all filters that are set."
+      additionalProperties: false
+      properties:
+        cursor: { type: string, description: "From the previous response. Empty starts a trace. Start a new trace when a filter changes." }
+        node: { type: string, description: "A name." }
+        bucket: { type: string }
+        prefix: { type: string, description: "Of the key." }
+        user: { type: string, description: "As in the response, or an access key id." }
+        operation: { type: string, description: "Such as GetObject, in any case." }
+        errors_only: { type: boolean, description: "Status 400 and above." }
+        min_duration_ms: { type: integer, minimum: 0 }
+    TracedRequest:
+      type: object
+      description: "A finished S3 request, without its query string and headers."
+      required: [time_ms, node, request_id, operation, method, bucket, key, user, access_key_id, client, status, error, duration_us, received_bytes, sent_bytes]
+      properties:
+        time_ms: { type: integer, description: "When it finished, since 1970." }
+        node: { type: string }
+        request_id: { type: string }
+        operation: { type: string, description: "Empty if the request matched no operation." }
+        method: { type: string }
+        bucket: { type: string }
+        key: { type: string }
+        user: { type: string, description: "The user or role, `root`, or empty if the request was not authenticated." }
+        access_key_id: { type: string }
+        client: { type: string, description: "The address." }
+        status: { type: integer, minimum: 0 }
+        error: { type: string, description: "The S3 error code, such as NoSuchKey." }
+        duration_us: { type: integer, minimum: 0 }
+        received_bytes: { type: integer, minimum: 0 }
+        sent_bytes: { type: integer, minimum: 0 }
     Upgrade:
       type: object
       required: [waits_for, held]

@@ -121,7 +121,8 @@ struct AppliedChanges {
 };
 BOOST_DESCRIBE_STRUCT(AppliedChanges, (), (changes))
 
-// Exactly one of `user`, `role`, `key` and `anonymous` selects the caller.
+// Exactly one of `user`, `role`, `key` and `anonymous` selects the caller. With `draft_policy` and
+// none of them, the caller is a user that has no other policy.
 struct Explain {
   std::string action{};    // Required. An S3 action, such as s3:GetObject.
   std::string resource{};  // Required. BUCKET, BUCKET/KEY, an S3 ARN, or `*` for the account.
@@ -129,16 +130,29 @@ struct Explain {
   std::string role{};
   std::string key{};
   bool anonymous = false;
-  std::vector<std::string> context{};  // The request's condition keys, as KEY=VALUE.
+  std::vector<std::string> context{};         // The request's condition keys, as KEY=VALUE.
+  std::optional<std::string> draft_policy{};  // An unsaved policy, added to the caller's.
+  std::string draft_replaces{};  // The name of a managed or inline policy that the draft replaces.
+  std::optional<std::string> draft_bucket_policy{};  // An unsaved replacement of the bucket policy.
 };
-BOOST_DESCRIBE_STRUCT(Explain, (), (action, resource, user, role, key, anonymous, context))
+BOOST_DESCRIBE_STRUCT(Explain, (),
+                      (action, resource, user, role, key, anonymous, context, draft_policy,
+                       draft_replaces, draft_bucket_policy))
 
 struct Explanation {
   bool allowed = false;
-  std::string reason{};                     // Names the deciding statement, if there is one.
-  std::vector<std::string> missing_keys{};  // Condition keys that were tested but had no value.
+  std::string reason{};                       // Names the deciding statement, if there is one.
+  std::vector<std::string> missing_keys{};    // Condition keys that were tested but had no value.
+  std::optional<std::uint32_t> draft_line{};  // Of the deciding statement, if a draft contains it.
 };
-BOOST_DESCRIBE_STRUCT(Explanation, (), (allowed, reason, missing_keys))
+BOOST_DESCRIBE_STRUCT(Explanation, (), (allowed, reason, missing_keys, draft_line))
+
+struct CreateUserKey {
+  std::optional<std::string> description{};  // At most 256 bytes.
+  std::optional<std::string> policy{};       // A document that limits the user's permissions.
+  std::optional<std::int64_t> expires_ms{};  // Since 1970; 0 is never.
+};
+BOOST_DESCRIBE_STRUCT(CreateUserKey, (), (description, policy, expires_ms))
 
 // {account} is an id or a name. This is the name of the cluster's first account.
 inline constexpr const char* kFirstAccount = "root";
@@ -156,6 +170,14 @@ inline constexpr Endpoint<Empty, EntityDetails> kGetUser{"GET", kUserPath};
 inline constexpr Endpoint<UserSettings, Empty> kCreateUser{"PUT", kUserPath};
 inline constexpr Endpoint<UserSettings, Empty> kSetUser{"POST", kUserPath};
 inline constexpr Endpoint<Empty, Empty> kRemoveUser{"DELETE", kUserPath};
+
+inline constexpr std::string_view kUserKeysPath = "/v1/accounts/{account}/users/{name}/keys";
+inline constexpr Endpoint<Empty, KeyList> kListUserKeys{"GET", kUserKeysPath};
+inline constexpr Endpoint<CreateUserKey, KeyWithSecret> kCreateUserKey{"POST", kUserKeysPath};
+inline constexpr Endpoint<Empty, Empty> kRemoveUserKey{
+    "DELETE", "/v1/accounts/{account}/users/{name}/keys/{id}"};
+inline constexpr Endpoint<Empty, Key> kChangeUserKey{
+    "POST", "/v1/accounts/{account}/users/{name}/keys/{id}/{verb}", "enable/disable"};
 
 inline constexpr std::string_view kGroupPath = "/v1/accounts/{account}/groups/{name}";
 inline constexpr Endpoint<Empty, EntityList> kListGroups{"GET", "/v1/accounts/{account}/groups"};

@@ -67,12 +67,16 @@ struct NodeStatus {
   // incomplete, rebuilt. Whether the shards of a node that is down are rebuilt on other nodes.
   std::optional<std::string> rebuild_state{};
   std::optional<std::uint64_t> rebuild_in_seconds{};  // While `rebuild_state` is `waiting`.
+  std::optional<std::string> zone{};                  // Absent if the node has none.
+  // One of: active, draining, spare. `spare`: the node is not in the ring, such as before it joins.
+  std::optional<std::string> membership{};
 };
 BOOST_DESCRIBE_STRUCT(NodeStatus, (),
                       (id, name, state, unused, drive_ok, clock_ahead_ms, voter, leader,
                        cluster_address, s3_address, admin_address, version, capacity_bytes,
                        used_bytes, damage_count, applied_index, drives, upkeep, problem,
-                       voter_failure, clone, maintenance, rebuild_state, rebuild_in_seconds))
+                       voter_failure, clone, maintenance, rebuild_state, rebuild_in_seconds, zone,
+                       membership))
 
 struct Upgrade {
   std::optional<std::uint32_t> next_level{};   // A higher level that all nodes support.
@@ -96,6 +100,29 @@ struct LifecycleOverview {
   std::uint64_t buckets_due = 0;  // Those that wait for the lifecycle job.
 };
 BOOST_DESCRIBE_STRUCT(LifecycleOverview, (), (state, buckets, buckets_due))
+
+// One entry of `reasons` or `warnings`, with advice.
+struct Problem {
+  std::string code{};  // Stable, such as node_down or drive_failed. New codes may be added.
+  // One of: critical, error, warning. `critical`: requests fail. `error`: the cluster is degraded.
+  std::string severity{};
+  std::string text{};
+  std::string next_step{};               // Complete sentences.
+  std::optional<std::string> command{};  // For a shell. Words in upper case are placeholders.
+  std::optional<std::string> node{};     // The name of the affected node.
+  std::optional<std::string> drive{};    // The path of the affected drive.
+};
+BOOST_DESCRIBE_STRUCT(Problem, (), (code, severity, text, next_step, command, node, drive))
+
+// Of the nodes that are up.
+struct Capacity {
+  std::uint64_t raw_bytes = 0;
+  std::uint64_t raw_used_bytes = 0;
+  // An estimate of `raw_bytes` without parity and reserved space, with the default scheme.
+  std::uint64_t usable_bytes = 0;
+  std::uint64_t usable_free_bytes = 0;
+};
+BOOST_DESCRIBE_STRUCT(Capacity, (), (raw_bytes, raw_used_bytes, usable_bytes, usable_free_bytes))
 
 struct Status {
   std::string cluster_id{};
@@ -131,13 +158,16 @@ struct Status {
   std::optional<std::int64_t> s3_certificate_ends_ms{};
   // The expected time to rebuild the fullest drive while clients are active. Absent without shards.
   std::optional<std::uint64_t> drive_rebuild_seconds{};
+  std::vector<Problem> problems{};  // The most severe first.
+  Capacity capacity{};
+  std::string node{};  // The name of the responding node.
 };
 BOOST_DESCRIBE_STRUCT(Status, (),
                       (cluster_id, state, reasons, warnings, readable, failures_left,
                        drive_failures_left, may_fail, repair_pending, garbage_pending, objects,
                        ring_epoch, write_epoch, feature_level, upgrade, lifecycle, rs, leader, term,
                        nodes_up, nodes, tasks, certificate_renewal_problem, s3_certificate_ends_ms,
-                       drive_rebuild_seconds))
+                       drive_rebuild_seconds, problems, capacity, node))
 
 struct Health {
   bool serving = false;

@@ -1,0 +1,65 @@
+#pragma once
+
+#include "admin/api/endpoint.h"
+
+namespace predastore::admin::api {
+
+struct BrowsableBucket {
+  std::string name{};
+  std::int64_t created_ms = 0;
+  bool can_list = false;                   // The caller may list the top level of the bucket.
+  std::vector<std::string> prefixes{};     // Otherwise, the prefixes that the caller may list.
+  std::string versioning{};                // One of: off, enabled, suspended.
+  std::optional<std::uint64_t> objects{};  // Usage is absent without `can_list`.
+  std::optional<std::uint64_t> object_bytes{};
+};
+BOOST_DESCRIBE_STRUCT(BrowsableBucket, (),
+                      (name, created_ms, can_list, prefixes, versioning, objects, object_bytes))
+
+struct BrowsableBuckets {
+  // Those that ListBuckets returns to the caller, and those that it may list. Sorted by name.
+  std::vector<BrowsableBucket> buckets{};
+};
+BOOST_DESCRIBE_STRUCT(BrowsableBuckets, (), (buckets))
+
+struct PermissionsQuery {
+  std::string bucket{};  // Empty for the account and the admin API.
+  std::string key{};     // An object. If empty or ending in `/`: any object with this prefix.
+};
+BOOST_DESCRIBE_STRUCT(PermissionsQuery, (), (bucket, key))
+
+struct Permissions {
+  // The allowed actions, sorted. With a bucket: S3 actions on the bucket and the key, such as
+  // s3:PutObject. Without: s3:ListAllMyBuckets and s3:CreateBucket. Always the predastore: actions.
+  std::vector<std::string> actions{};
+};
+BOOST_DESCRIBE_STRUCT(Permissions, (), (actions))
+
+struct PolicyDraft {
+  std::string policy{};  // Required. The JSON document.
+  std::string kind{};    // One of: identity, bucket, trust. The default is `identity`.
+  std::string bucket{};  // The bucket of a bucket policy.
+};
+BOOST_DESCRIBE_STRUCT(PolicyDraft, (), (policy, kind, bucket))
+
+struct PolicyFinding {
+  std::string severity{};  // One of: error, warning. A policy with an error cannot be saved.
+  std::uint32_t line = 1;  // From 1.
+  std::uint32_t column = 1;
+  std::string message{};
+  std::optional<std::string> suggestion{};  // A replacement for the string at this position.
+};
+BOOST_DESCRIBE_STRUCT(PolicyFinding, (), (severity, line, column, message, suggestion))
+
+struct PolicyValidation {
+  bool valid = false;                     // There is no error.
+  std::vector<PolicyFinding> findings{};  // The first error, and warnings, sorted by position.
+};
+BOOST_DESCRIBE_STRUCT(PolicyValidation, (), (valid, findings))
+
+inline constexpr Endpoint<Empty, BrowsableBuckets> kBrowse{"GET", "/v1/browse"};
+inline constexpr Endpoint<PermissionsQuery, Permissions> kGetPermissions{"POST", "/v1/permissions"};
+inline constexpr Endpoint<PolicyDraft, PolicyValidation> kValidatePolicy{"POST",
+                                                                         "/v1/policies/validate"};
+
+}  // namespace predastore::admin::api
