@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "admin/error_text.h"
+#include "admin/http_messages.h"
 #include "telemetry/log.h"
 
 namespace predastore::admin {
@@ -10,82 +10,23 @@ namespace {
 
 constexpr Duration kRulesPollInterval = 50ms;
 constexpr Duration kRulesTimeout = 10s;
-constexpr std::size_t kReadBytes = 16 * 1024;
-
-unsigned http_status_of(ErrorCode code) {
-  switch (code) {
-    case ErrorCode::InvalidArgument: return 400;
-    case ErrorCode::Unauthorized: return 403;
-    case ErrorCode::NotFound: return 404;
-    case ErrorCode::AlreadyExists:
-    case ErrorCode::Conflict: return 409;
-    case ErrorCode::Unavailable: return 503;
-    default: return 500;
-  }
-}
-
-Response error_response(unsigned status, std::string message) {
-  return {.status = status, .body = encode_json(api::ErrorBody{std::move(message)}) + "\n"};
-}
-
-Task<Result<std::string>> read_body(http::Exchange& exchange, std::size_t bytes_max) {
-  std::string body;
-  PREDA_CO_CHECK(co_await exchange.send_continue());
-  for (;;) {
-    PREDA_CO_TRY(const Buffer piece, co_await exchange.body().read(kReadBytes));
-    if (piece.empty()) co_return body;
-    if (body.size() + piece.size() > bytes_max)
-      co_return make_error(ErrorCode::InvalidArgument, "the body is too large");
-    body += piece.text();
-  }
-}
-
-Task<Result<void>> send_stream(http::Exchange& exchange, backup::BackupSource& stream) {
-  for (;;) {
-    PREDA_CO_TRY(Buffer piece, co_await stream.read());
-    if (piece.empty()) co_return co_await exchange.finish();
-    BufferChain chain{std::move(piece)};
-    PREDA_CO_CHECK(co_await exchange.write(std::move(chain)));
-  }
-}
-
-Task<void> send_response(http::Exchange& exchange, Response& response,
-                         std::string_view content_type) {
-  http::ResponseHead head;
-  head.status = response.status;
-  if (response.status != 204) {
-    head.headers.add("Content-Type", std::string{content_type});
-    head.headers.add("Cache-Control", "no-store");
-  }
-  if (!response.stream) {
-    Buffer bytes = Buffer::take(std::move(response.body));
-    (void)co_await exchange.respond(std::move(head), std::move(bytes));
-    co_return;
-  }
-  exchange.begin(std::move(head), std::nullopt);
-  const Result<void> sent = co_await send_stream(exchange, *response.stream);
-  co_await response.stream->close();
-  if (sent) co_return;
-  telemetry::log_warn("failed to send a metadata backup", {{"error", sent.error().to_string()}});
-  exchange.abort();  // so that the client cannot mistake the stream for complete
-}
 
 }  // namespace
 
 Task<void> AdminApi::handle(http::Exchange& exchange) {
-  const RouteMatch match = find_route(exchange.request().method, exchange.request().path());
+  RouteMatch match = find_route(exchange.request().method, exchange.request().path());
+  match.query = exchange.request().query();
   AuditedRequest audited{exchange.request().method, exchange.request().path(),
                          exchange.remote_address()};
   if (match.route != nullptr) audited.action = match.route->action;
   Result<Response> response = co_await execute(exchange, match, audited);
-  if (!response)
-    response = error_response(http_status_of(response.error().code),
-                              operator_error_text(response.error()));
+  if (!response) response = error_response(response.error());
   audited.status = response->status;
   if (audit_) audit_(audited);
   const std::string_view content_type =
       response->status < 400 ? match.route->options.content_type : kJsonContentType;
-  co_await send_response(exchange, *response, content_type);
+  http::Headers headers;
+  co_await send_response(exchange, *response, content_type, std::move(headers));
 }
 
 // A node that has just started waits for the admission rules, instead of rejecting the request.
@@ -125,11 +66,13 @@ Task<Result<Response>> AdminApi::execute(http::Exchange& exchange, RouteMatch ma
   if (!match.is_path_known) co_return error_response(404, "no such admin API path: " + path);
   if (match.route == nullptr) co_return error_response(405, "method not allowed for this path");
   std::string body;
-  if (match.route->method != "GET") {
+  if (match.route->method != "GET" && !match.route->options.is_read_only) {
     telemetry::log_info("administration", {{"by", holder->to_text()},
                                            {"method", method},
                                            {"path", path},
                                            {"remote", caller.address}});
+  }
+  if (match.route->method != "GET") {
     PREDA_CO_TRY(body, co_await read_body(exchange, match.route->options.body_bytes_max));
   }
   co_return co_await dispatcher_.dispatch(std::move(match), std::move(caller), std::move(body));

@@ -19,6 +19,7 @@ class AdminApi {
         dispatcher_(std::move(services)) {}
 
   Task<void> handle(http::Exchange& exchange);
+  Dispatcher& dispatcher() { return dispatcher_; }  // shared with the console
 
  private:
   Task<Result<void>> authorize(const crypto::Holder& holder, const RouteMatch& match);

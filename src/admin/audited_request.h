@@ -17,6 +17,7 @@ struct AuditedRequest {
   std::string_view address{};
   std::string_view action{};  // empty without a route
   std::optional<crypto::Holder> holder{};
+  std::string principal{};  // the ARN of a console user
   bool is_allowed = false;
   std::string reason{};
   unsigned status = 0;

@@ -64,7 +64,8 @@ std::vector<std::string_view> path_segments(std::string_view path) {
 
 Task<Result<Response>> Dispatcher::dispatch(RouteMatch match, Caller caller, std::string body) {
   const Route& row = *match.route;
-  const Call call{services_, object_names_, std::move(caller), std::move(match.parameters)};
+  const Call call{services_, object_names_, std::move(caller), std::move(match.parameters),
+                  std::move(match.query)};
   const std::vector<std::string_view> verbs = path_segments(row.verbs);
   if (!verbs.empty() && std::ranges::count(verbs, call.parameters.back()) == 0)
     co_return make_error(ErrorCode::NotFound, "no such resource");

@@ -13,6 +13,7 @@ info:
     `its-node` (the node whose id is in the path), `serving-node`, or `operators`. Operators may
     use all routes, and so may nodes while `admin` in /v1/cluster is `nodes`.
     `x-action` is the route's IAM action, and `x-feature-level` the level that it requires.
+    `x-sessions` and the session schemas apply to the console: see docs/internals/console.md.
 paths:
   /health:
     get:
@@ -55,6 +56,7 @@ paths:
       summary: "Create an account and a key for its root user"
       x-audience: operators
       x-action: predastore:CreateAccount
+      x-sessions: root
       x-feature-level: 7
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/CreateAccount" } } }
@@ -69,6 +71,7 @@ paths:
       summary: "Remove an empty account and its root keys"
       x-audience: operators
       x-action: predastore:RemoveAccount
+      x-sessions: root
       x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
@@ -83,6 +86,7 @@ paths:
       description: "An invalid manifest changes nothing."
       x-audience: operators
       x-action: predastore:Apply
+      x-sessions: root
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
       requestBody:
@@ -114,6 +118,7 @@ paths:
       summary: "List the groups"
       x-audience: operators
       x-action: predastore:ListGroups
+      x-sessions: own-account
       x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
@@ -128,6 +133,7 @@ paths:
       summary: "Show a group"
       x-audience: operators
       x-action: predastore:GetGroup
+      x-sessions: own-account
       x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
@@ -142,6 +148,7 @@ paths:
       summary: "Create a group"
       x-audience: operators
       x-action: predastore:CreateGroup
+      x-sessions: root
       x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
@@ -157,6 +164,7 @@ paths:
       summary: "Change a group"
       x-audience: operators
       x-action: predastore:SetGroup
+      x-sessions: root
       x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
@@ -172,6 +180,7 @@ paths:
       summary: "Remove a group that has no members"
       x-audience: operators
       x-action: predastore:RemoveGroup
+      x-sessions: root
       x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
@@ -186,6 +195,7 @@ paths:
       summary: "Add or remove members"
       x-audience: operators
       x-action: predastore:ChangeGroupMembers
+      x-sessions: root
       x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
@@ -203,6 +213,7 @@ paths:
       summary: "List the managed policies"
       x-audience: operators
       x-action: predastore:ListPolicies
+      x-sessions: own-account
       x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
@@ -217,6 +228,7 @@ paths:
       summary: "Show a managed policy"
       x-audience: operators
       x-action: predastore:GetPolicy
+      x-sessions: own-account
       x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
@@ -231,6 +243,7 @@ paths:
       summary: "Create a managed policy, or add a new default version"
       x-audience: operators
       x-action: predastore:SetPolicy
+      x-sessions: root
       x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
@@ -246,6 +259,7 @@ paths:
       summary: "Remove an unused managed policy"
       x-audience: operators
       x-action: predastore:RemovePolicy
+      x-sessions: root
       x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
@@ -260,6 +274,7 @@ paths:
       summary: "Attach or detach a managed policy"
       x-audience: operators
       x-action: predastore:ChangePolicyHolders
+      x-sessions: root
       x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
@@ -277,6 +292,7 @@ paths:
       summary: "List the roles"
       x-audience: operators
       x-action: predastore:ListRoles
+      x-sessions: own-account
       x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
@@ -291,6 +307,7 @@ paths:
       summary: "Show a role"
       x-audience: operators
       x-action: predastore:GetRole
+      x-sessions: own-account
       x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
@@ -306,6 +323,7 @@ paths:
       summary: "Deny all requests of a role's current sessions"
       x-audience: operators
       x-action: predastore:RevokeSessions
+      x-sessions: root
       x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
@@ -320,6 +338,7 @@ paths:
       summary: "List the users"
       x-audience: operators
       x-action: predastore:ListUsers
+      x-sessions: own-account
       x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
@@ -334,6 +353,7 @@ paths:
       summary: "Show a user"
       x-audience: operators
       x-action: predastore:GetUser
+      x-sessions: own-account
       x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
@@ -348,6 +368,7 @@ paths:
       summary: "Create a user"
       x-audience: operators
       x-action: predastore:CreateUser
+      x-sessions: root
       x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
@@ -363,6 +384,7 @@ paths:
       summary: "Change a user"
       x-audience: operators
       x-action: predastore:SetUser
+      x-sessions: root
       x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
@@ -378,6 +400,7 @@ paths:
       summary: "Remove a user and its access keys"
       x-audience: operators
       x-action: predastore:RemoveUser
+      x-sessions: root
       x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
@@ -577,6 +600,7 @@ paths:
       description: "All nodes reject it within a second. Revoking the caller's own certificate returns 409."
       x-audience: operators
       x-action: predastore:RevokeCertificate
+      x-sessions: never
       x-feature-level: 2
       parameters:
         - { name: serial, in: path, required: true, schema: { type: string } }
@@ -830,6 +854,7 @@ paths:
       description: "All nodes accept it within 5 s."
       x-audience: operators
       x-action: predastore:CreateKey
+      x-sessions: root
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/CreateKey" } } }
       responses:
@@ -843,6 +868,7 @@ paths:
       summary: "Add an access key with an existing id and secret"
       x-audience: operators
       x-action: predastore:ImportKey
+      x-sessions: root
       x-feature-level: 7
       parameters:
         - { name: id, in: path, required: true, schema: { type: string } }
@@ -859,6 +885,7 @@ paths:
       description: "All nodes reject it within 5 s."
       x-audience: operators
       x-action: predastore:RemoveKey
+      x-sessions: root
       parameters:
         - { name: id, in: path, required: true, schema: { type: string } }
       responses:
@@ -872,6 +899,7 @@ paths:
       description: "All nodes reject it within 5 s."
       x-audience: operators
       x-action: predastore:DisableKey
+      x-sessions: root
       parameters:
         - { name: id, in: path, required: true, schema: { type: string } }
       responses:
@@ -885,6 +913,7 @@ paths:
       summary: "Enable a disabled access key"
       x-audience: operators
       x-action: predastore:EnableKey
+      x-sessions: root
       parameters:
         - { name: id, in: path, required: true, schema: { type: string } }
       responses:
@@ -899,6 +928,7 @@ paths:
       description: "All nodes reject the old one within 5 s."
       x-audience: operators
       x-action: predastore:RotateKey
+      x-sessions: root
       parameters:
         - { name: id, in: path, required: true, schema: { type: string } }
       responses:
@@ -980,6 +1010,7 @@ paths:
       description: "It contains all acknowledged writes, and the secret keys. An aborted response is incomplete."
       x-audience: operators
       x-action: predastore:GetBackup
+      x-sessions: never
       responses:
         "200":
           description: Success
@@ -1002,6 +1033,7 @@ paths:
       description: "The first one starts immediately."
       x-audience: operators
       x-action: predastore:SetBackupSchedule
+      x-sessions: never
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/SetBackupSchedule" } } }
       responses:
@@ -1014,6 +1046,7 @@ paths:
       summary: "Stop scheduled backups"
       x-audience: operators
       x-action: predastore:EndBackupSchedule
+      x-sessions: never
       responses:
         "200":
           description: Success
@@ -1050,6 +1083,7 @@ paths:
       summary: "Register a node, or change its name or addresses"
       x-audience: operators
       x-action: predastore:PutNode
+      x-sessions: never
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/PutNode" } } }
       responses:
@@ -1064,6 +1098,7 @@ paths:
       description: "`name` is the id of the node."
       x-audience: its-node
       x-action: predastore:JoinNode
+      x-sessions: never
       parameters:
         - { name: name, in: path, required: true, schema: { type: string } }
       requestBody:
@@ -1421,6 +1456,15 @@ components:
         root: { type: boolean }
         policy: { type: string, description: "A document that limits the owner's permissions." }
         expires_ms: { type: integer, description: "Since 1970; 0 is never." }
+    CreateShareLink:
+      type: object
+      additionalProperties: false
+      required: [bucket, key, seconds]
+      properties:
+        bucket: { type: string }
+        key: { type: string }
+        version_id: { type: string }
+        seconds: { type: integer, minimum: 0 }
     CreateUserKey:
       type: object
       additionalProperties: false
@@ -1556,6 +1600,13 @@ components:
         reason: { type: string, description: "Names the deciding statement, if there is one." }
         missing_keys: { type: array, items: { type: string }, description: "Condition keys that were tested but had no value." }
         draft_line: { type: integer, minimum: 0, description: "Of the deciding statement, if a draft contains it." }
+    FinishOidc:
+      type: object
+      additionalProperties: false
+      required: [code, state]
+      properties:
+        code: { type: string }
+        state: { type: string }
     GroupMembers:
       type: object
       additionalProperties: false
@@ -1887,6 +1938,11 @@ components:
       properties:
         reason: { type: string }
         consent: { type: string, enum: ["force", "lose_data"], description: "The field that overrides the objection." }
+    OidcRedirect:
+      type: object
+      required: [url]
+      properties:
+        url: { type: string }
     Permissions:
       type: object
       required: [actions]
@@ -2074,6 +2130,32 @@ components:
         epochs: { type: array, items: { $ref: "#/components/schemas/EpochUse" } }
         staged: { $ref: "#/components/schemas/StagedRing" }
         preview: { $ref: "#/components/schemas/RingPreview" }
+    Session:
+      type: object
+      required: [providers, roles]
+      properties:
+        user: { $ref: "#/components/schemas/SessionUser", description: "Absent unless signed in." }
+        providers: { type: array, items: { $ref: "#/components/schemas/SignInProvider" } }
+        refusal: { type: string, description: "Why sign-in cannot succeed, and what to do." }
+        roles: { type: array, items: { type: string }, description: "To select from, if several trust the provider's user." }
+    SessionUser:
+      type: object
+      required: [name, type, arn, account_id, account_name, csrf_token, expires_ms, actions, s3_url, region, share_seconds_max, node, version]
+      properties:
+        name: { type: string }
+        type: { type: string, enum: ["root", "user", "role"] }
+        arn: { type: string }
+        account_id: { type: string }
+        account_name: { type: string }
+        access_key_id: { type: string, description: "Absent after single sign-on." }
+        csrf_token: { type: string, description: "For the header X-Predastore-Csrf." }
+        expires_ms: { type: integer }
+        actions: { type: array, items: { type: string }, description: "Allowed actions, sorted." }
+        s3_url: { type: string, description: "The public S3 endpoint." }
+        region: { type: string }
+        share_seconds_max: { type: integer, minimum: 0 }
+        node: { type: string, description: "The node that serves this console." }
+        version: { type: string }
     SetBackupSchedule:
       type: object
       additionalProperties: false
@@ -2135,6 +2217,25 @@ components:
         zone: { type: string }
         drive: { type: string, description: "The path in the node's configuration, if known." }
         state: { type: string, enum: ["ok", "empty", "missing", "damaged", "node_down", "unknown"], description: "`empty`: the chunk is too short to have bytes in this shard. `unknown`: the node is up, but did not report the shard." }
+    ShareLink:
+      type: object
+      required: [url, expires_ms]
+      properties:
+        url: { type: string }
+        expires_ms: { type: integer }
+    SignIn:
+      type: object
+      additionalProperties: false
+      required: [access_key_id, secret_access_key]
+      properties:
+        access_key_id: { type: string }
+        secret_access_key: { type: string }
+    SignInProvider:
+      type: object
+      required: [id, name]
+      properties:
+        id: { type: string }
+        name: { type: string }
     Slot:
       type: object
       required: [slot, node, name, weight, zone]
@@ -2160,6 +2261,14 @@ components:
       properties:
         kind: { type: string, enum: ["rs-migrate", "rebalance"] }
         bucket: { type: string, description: "Empty for all buckets." }
+    StartOidc:
+      type: object
+      additionalProperties: false
+      required: [provider, redirect_uri]
+      properties:
+        provider: { type: string }
+        redirect_uri: { type: string, description: "The URL of the page." }
+        role: { type: string }
     Status:
       type: object
       required: [cluster_id, state, reasons, warnings, readable, failures_left, drive_failures_left, may_fail, repair_pending, garbage_pending, objects, ring_epoch, write_epoch, rs, leader, term, nodes_up, nodes, tasks, problems, capacity, node]

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <span>
 #include <string>
@@ -9,7 +10,6 @@
 
 #include "admin/api/endpoint.h"
 #include "admin/services.h"
-#include "backup/backup_source.h"
 #include "cluster/identity/admission.h"
 #include "crypto/holder.h"
 #include "model/feature_level.h"
@@ -19,10 +19,16 @@ namespace predastore::admin {
 
 using cluster::Audience;
 
-// The authenticated sender of a request.
+// The authenticated sender of a request: the holder of a certificate, or a console user.
 struct Caller {
   crypto::Holder holder{};
   std::string address{};
+  // Both are null for a certificate. The context has the condition keys of the identity and of the
+  // request, such as aws:SourceIp.
+  access::IdentityPtr identity{};
+  std::shared_ptr<const access::policy::Context> context{};
+
+  std::string name() const { return identity != nullptr ? identity->arn : holder.to_text(); }
 };
 
 // The context of a handler. It outlives the handler's task.
@@ -30,19 +36,38 @@ struct Call : Services {
   repair::ObjectNames& object_names;  // continues its search across requests
   Caller caller;
   std::vector<std::string> parameters;  // the values of the path's {placeholders}, in order
+  std::string query{};                  // of the URL, still encoded
 
   Instant deadline(Duration timeout = 10s) const { return env.clock.now() + timeout; }
   Task<cluster::ClusterReport> poll_nodes() const { return view.look(deadline(1500ms)); }
 };
 
+// A response body that is generated while it is sent. Used on the dispatcher's loop.
+class BodyStream {
+ public:
+  virtual ~BodyStream() = default;
+  virtual Task<Result<Buffer>> read() = 0;  // empty at the end
+  virtual Task<void> close() = 0;           // before destruction
+};
+
 struct Response {
   unsigned status = 0;  // 0: the route's status
   std::string body{};
-  std::unique_ptr<backup::BackupSource> stream{};  // replaces `body`; the receiver must close it
+  std::unique_ptr<BodyStream> stream{};  // replaces `body`; the receiver must close it
 };
 
 inline constexpr std::string_view kJsonContentType = "application/json";
 inline constexpr std::string_view kBinaryContentType = "application/octet-stream";
+
+// Which console sessions may use a route. Except with `handler`, the user's policies must also
+// allow the route's action.
+enum class Sessions : std::uint8_t {
+  first_account,  // the account that owns the cluster
+  own_account,    // also the account in the path
+  root,           // the first account's root user, because the route can grant permissions
+  handler,        // every session; the handler applies the caller's policies
+  never,
+};
 
 struct RouteOptions {
   FeatureLevel feature = feature::kBase;  // the dispatcher returns Conflict below this level
@@ -50,6 +75,8 @@ struct RouteOptions {
   std::string_view content_type = kJsonContentType;
   std::size_t body_bytes_max = 16 * 1024;
   bool is_strict = true;  // see JsonOptions
+  Sessions sessions = Sessions::first_account;
+  bool is_read_only = false;  // a POST that changes nothing, and is therefore not logged
 };
 // For released routes that ignore unknown and mistyped fields. New routes are strict.
 inline constexpr RouteOptions kLenient{.body_bytes_max = 64 * 1024, .is_strict = false};

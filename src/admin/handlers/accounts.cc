@@ -60,19 +60,22 @@ Task<Result<api::AppliedChanges>> apply_to_account(const Call& call, api::Manife
 std::span<const Route> account_routes() {
   static constexpr std::array kRoutes{
       route<list_accounts>(api::kListAccounts, Audience::operators, "predastore:ListAccounts",
-                           "List the accounts. The first account is named `root`.", kAccessRead),
-      route<add_account>(api::kCreateAccount, Audience::operators, "predastore:CreateAccount",
-                         "Create an account and a key for its root user.",
-                         {.feature = feature::kAccessControl, .status = 201}),
+                           "List the accounts. The first account is named `root`.",
+                           {.feature = feature::kAccessControl}),
+      route<add_account>(
+          api::kCreateAccount, Audience::operators, "predastore:CreateAccount",
+          "Create an account and a key for its root user.",
+          {.feature = feature::kAccessControl, .status = 201, .sessions = Sessions::root}),
       route<remove_account>(api::kRemoveAccount, Audience::operators, "predastore:RemoveAccount",
                             "Remove an empty account and its root keys.", kAccessChange),
       route<apply_to_account>(
           api::kApply, Audience::operators, "predastore:Apply",
           "Create or update buckets and identities. An invalid manifest changes nothing.",
-          {.body_bytes_max = api::kManifestMaxBytes}),
+          {.body_bytes_max = api::kManifestMaxBytes, .sessions = Sessions::root}),
       route<explain_access>(
           api::kExplain, Audience::operators, "predastore:Explain",
-          "Decide an S3 action without running it, and name the deciding statement.", kAccessRead),
+          "Decide an S3 action without running it, and name the deciding statement.",
+          {.feature = feature::kAccessControl}),
   };
   return kRoutes;
 }

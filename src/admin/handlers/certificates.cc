@@ -39,7 +39,7 @@ std::span<const Route> certificate_routes() {
       route<revoke_certificate>(api::kRevoke, Audience::operators, "predastore:RevokeCertificate",
                                 "Revoke a certificate permanently. All nodes reject it within a "
                                 "second. Revoking the caller's own certificate returns 409.",
-                                {.feature = feature::kOperators}),
+                                {.feature = feature::kOperators, .sessions = Sessions::never}),
   };
   return kRoutes;
 }

@@ -167,7 +167,7 @@ api::Job job_body(const JobRecord& job) {
 Task<void> record_job_starter(const Call& call, JobId job) {
   const auto add = [&](std::optional<JobStarters> starters) {
     auto& by_job = (starters ? *starters : starters.emplace()).by_job;
-    by_job.emplace(job, call.caller.holder.to_text());
+    by_job.emplace(job, call.caller.name());
     while (by_job.size() > kStartersMax) by_job.erase(by_job.begin());
     return starters;
   };

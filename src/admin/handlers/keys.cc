@@ -92,25 +92,30 @@ Task<Result<api::KeyWithSecret>> rotate_key(const Call& call) {
 }  // namespace
 
 std::span<const Route> key_routes() {
+  constexpr RouteOptions kRootOnly{.sessions = Sessions::root};
   static constexpr std::array kRoutes{
       route<list_keys>(api::kListKeys, Audience::operators, "predastore:ListKeys",
                        "List the S3 access keys, without their secrets."),
-      route<create_key>(api::kCreateKey, Audience::operators, "predastore:CreateKey",
-                        "Create an access key. All nodes accept it within 5 s.",
-                        {.status = 201, .body_bytes_max = kPolicyRequestMaxBytes}),
+      route<create_key>(
+          api::kCreateKey, Audience::operators, "predastore:CreateKey",
+          "Create an access key. All nodes accept it within 5 s.",
+          {.status = 201, .body_bytes_max = kPolicyRequestMaxBytes, .sessions = Sessions::root}),
       route<import_key>(api::kImportKey, Audience::operators, "predastore:ImportKey",
                         "Add an access key with an existing id and secret.",
                         {.feature = feature::kAccessControl,
                          .status = 201,
-                         .body_bytes_max = kPolicyRequestMaxBytes}),
+                         .body_bytes_max = kPolicyRequestMaxBytes,
+                         .sessions = Sessions::root}),
       route<remove_key>(api::kRemoveKey, Audience::operators, "predastore:RemoveKey",
-                        "Remove an access key. All nodes reject it within 5 s.", {.status = 204}),
+                        "Remove an access key. All nodes reject it within 5 s.",
+                        {.status = 204, .sessions = Sessions::root}),
       route<enable_key>(api::kEnableKey, Audience::operators, "predastore:EnableKey",
-                        "Enable a disabled access key."),
+                        "Enable a disabled access key.", kRootOnly),
       route<disable_key>(api::kDisableKey, Audience::operators, "predastore:DisableKey",
-                         "Disable an access key. All nodes reject it within 5 s."),
+                         "Disable an access key. All nodes reject it within 5 s.", kRootOnly),
       route<rotate_key>(api::kRotateKey, Audience::operators, "predastore:RotateKey",
-                        "Generate a new secret. All nodes reject the old one within 5 s."),
+                        "Generate a new secret. All nodes reject the old one within 5 s.",
+                        kRootOnly),
   };
   return kRoutes;
 }

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "admin/route.h"
+#include "backup/backup_source.h"
 #include "meta/settings.h"
 
 namespace predastore::admin {
@@ -58,9 +59,22 @@ Task<Result<api::Members>> change_member(const Call& call) {
   co_return co_await list_members(call);
 }
 
+class BackupStream final : public BodyStream {
+ public:
+  explicit BackupStream(std::unique_ptr<backup::BackupSource> source)
+      : source_(std::move(source)) {}
+
+  Task<Result<Buffer>> read() override { return source_->read(); }
+  Task<void> close() override { return source_->close(); }
+
+ private:
+  std::unique_ptr<backup::BackupSource> source_;
+};
+
 Task<Result<Response>> get_backup(const Call& call) {
+  PREDA_CO_TRY(auto source, co_await call.backups.begin(call.deadline(kMetadataTimeout)));
   Response response;
-  PREDA_CO_TRY(response.stream, co_await call.backups.begin(call.deadline(kMetadataTimeout)));
+  response.stream = std::make_unique<BackupStream>(std::move(source));
   co_return response;
 }
 
@@ -110,14 +124,14 @@ std::span<const Route> metadata_routes() {
       route<get_backup>(api::kGetBackup, Audience::operators, "predastore:GetBackup",
                         "Download a consistent metadata backup. It contains all acknowledged "
                         "writes, and the secret keys. An aborted response is incomplete.",
-                        {.content_type = kBinaryContentType}),
+                        {.content_type = kBinaryContentType, .sessions = Sessions::never}),
       route<show_schedule>(api::kGetSchedule, Audience::operators, "predastore:GetBackupSchedule",
                            "Show the backup schedule and its last result."),
-      route<put_schedule>(
-          api::kSetSchedule, Audience::operators, "predastore:SetBackupSchedule",
-          "Schedule backups to another S3 store. The first one starts immediately."),
+      route<put_schedule>(api::kSetSchedule, Audience::operators, "predastore:SetBackupSchedule",
+                          "Schedule backups to another S3 store. The first one starts immediately.",
+                          {.sessions = Sessions::never}),
       route<end_schedule>(api::kEndSchedule, Audience::operators, "predastore:EndBackupSchedule",
-                          "Stop scheduled backups."),
+                          "Stop scheduled backups.", {.sessions = Sessions::never}),
       route<change_member>(api::kChangeMember, Audience::operators, "predastore:ChangeMember",
                            "Change the metadata replica of a node, by name or id. Changes are "
                            "committed one at a time, and rejected if they would lose the quorum."),

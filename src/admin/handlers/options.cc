@@ -118,6 +118,11 @@ Task<Result<BucketRecord>> store_bucket_options(const Call& call, meta::BucketOp
 Task<Result<api::Bucket>> change_bucket(const Call& call, api::SetBucket request) {
   if (api::has_no_fields(request))
     co_return invalid_option("the request specifies no setting to change");
+  // It would bypass the policies that govern s3:PutBucketPolicy.
+  if (request.is_public.has_value() && call.caller.identity != nullptr)
+    co_return make_error(ErrorCode::Unauthorized,
+                         "\"is_public\" requires a certificate; use PutBucketPolicy and "
+                         "PutPublicAccessBlock");
   meta::BucketOptions options;
   options.bucket = call.parameters[0];
   PREDA_CO_TRY(options.compression, compression_option(request.compression));
@@ -214,6 +219,10 @@ Task<Result<void>> set_repair_options(const Call& call, const api::SetCluster& r
 Task<Result<api::Cluster>> change_cluster(const Call& call, api::SetCluster request) {
   if (api::has_no_fields(request))
     co_return invalid_option("the request specifies no setting to change");
+  if (request.admin && call.caller.identity != nullptr)
+    co_return make_error(ErrorCode::Unauthorized,
+                         "the setting \"admin\" requires a certificate; use `predastore cluster "
+                         "set --admin`");
   meta::ClusterOptions options;
   PREDA_CO_TRY(options.compression, compression_option(request.compression));
   if (request.sweep) options.is_sweep_off = !*request.sweep;

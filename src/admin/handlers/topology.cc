@@ -214,13 +214,15 @@ Task<Result<api::TopologyChange>> apply_ring(const Call& call, api::ApplyRing re
 }  // namespace
 
 std::span<const Route> topology_routes() {
+  constexpr RouteOptions kRegistration{
+      .body_bytes_max = kLenient.body_bytes_max, .is_strict = false, .sessions = Sessions::never};
   static constexpr std::array kRoutes{
       route<list_nodes>(api::kListNodes, Audience::operators, "predastore:ListNodes",
                         "List the nodes, including removed ones."),
       route<put_node>(api::kPutNode, Audience::operators, "predastore:PutNode",
-                      "Register a node, or change its name or addresses.", kLenient),
+                      "Register a node, or change its name or addresses.", kRegistration),
       route<join_node>(api::kJoinNode, Audience::its_node, "predastore:JoinNode",
-                       "Join with a token. `name` is the id of the node.", kLenient),
+                       "Join with a token. `name` is the id of the node.", kRegistration),
       route<set_maintenance>(api::kSetMaintenance, Audience::operators, "predastore:SetMaintenance",
                              "Start or end the maintenance mode of a node.",
                              {.feature = feature::kNodeMaintenance}),

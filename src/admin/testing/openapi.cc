@@ -9,6 +9,7 @@
 #include <map>
 #include <sstream>
 
+#include "admin/api/session.h"
 #include "admin/dispatcher.h"
 
 namespace predastore::admin {
@@ -31,6 +32,7 @@ info:
     `its-node` (the node whose id is in the path), `serving-node`, or `operators`. Operators may
     use all routes, and so may nodes while `admin` in /v1/cluster is `nodes`.
     `x-action` is the route's IAM action, and `x-feature-level` the level that it requires.
+    `x-sessions` and the session schemas apply to the console: see docs/internals/console.md.
 paths:
 )";
 
@@ -86,6 +88,18 @@ std::string_view audience_name(Audience audience) {
   return "operators";
 }
 
+// Empty for the default.
+std::string_view sessions_name(Sessions sessions) {
+  switch (sessions) {
+    case Sessions::own_account: return "own-account";
+    case Sessions::root: return "root";
+    case Sessions::handler: return "handler";
+    case Sessions::never: return "never";
+    case Sessions::first_account: break;
+  }
+  return {};
+}
+
 char lower_case(char c) { return static_cast<char>(std::tolower(static_cast<unsigned char>(c))); }
 
 // Removes the first sentence from `text` and returns it without its period.
@@ -124,6 +138,7 @@ class OpenApiWriter {
     std::map<std::string_view, std::string> paths;
     for (const Route& row : routes()) paths[row.path] += operation(row);
     add_component(JsonTypeOf<api::ErrorBody>::kType, Use::response);
+    add_console_components();
     if (!mismatch_.empty())
       return make_error(ErrorCode::Internal,
                         "BOOST_DESCRIBE_STRUCT does not list exactly the members of " + mismatch_);
@@ -137,6 +152,17 @@ class OpenApiWriter {
  private:
   enum class Use : std::uint8_t { response, request, strict_request };
 
+  void add_console_components() {
+    for (const JsonType* type :
+         {&JsonTypeOf<api::Session>::kType, &JsonTypeOf<api::OidcRedirect>::kType,
+          &JsonTypeOf<api::ShareLink>::kType})
+      add_component(*type, Use::response);
+    for (const JsonType* type :
+         {&JsonTypeOf<api::SignIn>::kType, &JsonTypeOf<api::StartOidc>::kType,
+          &JsonTypeOf<api::FinishOidc>::kType, &JsonTypeOf<api::CreateShareLink>::kType})
+      add_component(*type, Use::strict_request);
+  }
+
   std::string operation(const Route& row) {
     std::string method{row.method};
     std::ranges::transform(method, method.begin(), lower_case);
@@ -149,6 +175,8 @@ class OpenApiWriter {
     if (!details.empty()) out += "      description: " + encode_json(details) + "\n";
     out += fmt::format("      x-audience: {}\n      x-action: {}\n", audience_name(row.audience),
                        row.action);
+    if (const std::string_view sessions = sessions_name(row.options.sessions); !sessions.empty())
+      out += fmt::format("      x-sessions: {}\n", sessions);
     if (row.options.feature > feature::kBase)
       out += fmt::format("      x-feature-level: {}\n", static_cast<int>(row.options.feature));
     out += path_parameters(row);

@@ -83,6 +83,7 @@ std::string describe_request(std::string line, const admin::AuditedRequest& requ
     append_fields(
         line, {{"principal", request.holder->to_text()}, {"certificate", request.holder->serial}});
   }
+  if (!request.principal.empty()) append_fields(line, {{"principal", request.principal}});
   const std::string path = client_text(request.path, kAuditedPathBytes);
   append_fields(line, {{"method", client_text(request.method)}, {"path", path}});
   std::vector<s3::AccessCheck> checks;
