@@ -1,0 +1,121 @@
+import type { ComponentChildren } from "preact";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { currentUser, signOut } from "../api/session";
+import { Button, Icon, Name, toastError, type IconName } from "../components";
+import { href, useRoute } from "../lib/router";
+import { useStore } from "../lib/store";
+import { setTheme, theme, type Theme } from "../lib/theme";
+import logo from "../logo.svg";
+import type { Section } from "./sections";
+
+interface Props {
+  sections: Section[];
+  current: Section | undefined;
+  children: ComponentChildren;
+}
+
+export function Layout({ sections, current, children }: Props) {
+  const [menuIsOpen, setMenuIsOpen] = useState(false);
+  const main = useRef<HTMLElement>(null);
+  const path = href(useRoute().path);
+  const shownPath = useRef(path);
+
+  // Like a page load, a new path starts at the top, and the keyboard continues in the content.
+  useEffect(() => {
+    if (shownPath.current === path) return;
+    shownPath.current = path;
+    if (!main.current?.contains(document.activeElement)) main.current?.focus({ preventScroll: true });
+    scrollTo(0, 0);
+  }, [path]);
+
+  return (
+    <div class="layout">
+      <header class={menuIsOpen ? "sidebar open" : "sidebar"}>
+        <div class="skip-link">
+          <Button onClick={() => main.current?.focus()}>Skip to content</Button>
+        </div>
+        <div class="sidebar-top">
+          <a class="brand" href={href([])}>
+            <img src={logo} alt="" width={26} height={26} />
+            Predastore
+          </a>
+          <button
+            class="button ghost icon-only"
+            aria-label="Menu"
+            aria-expanded={menuIsOpen}
+            onClick={() => setMenuIsOpen(!menuIsOpen)}
+          >
+            <Icon name={menuIsOpen ? "close" : "menu"} size={20} />
+          </button>
+        </div>
+        <div class="sidebar-menu">
+          <nav class="navigation" aria-label="Main">
+            {sections.map(({ id, icon, label }) => (
+              <a
+                key={id}
+                href={href([id])}
+                aria-current={id === current?.id ? "page" : undefined}
+                onClick={() => setMenuIsOpen(false)}
+              >
+                <Icon name={icon} size={18} />
+                {label}
+              </a>
+            ))}
+          </nav>
+          <div class="sidebar-footer">
+            <ThemeSwitch />
+            <Account />
+          </div>
+        </div>
+      </header>
+      <main ref={main} tabIndex={-1}>
+        {children}
+      </main>
+    </div>
+  );
+}
+
+const THEMES: [Theme, IconName, string][] = [
+  ["system", "monitor", "System theme"],
+  ["light", "sun", "Light theme"],
+  ["dark", "moon", "Dark theme"],
+];
+
+function ThemeSwitch() {
+  const current = useStore(theme);
+  return (
+    <div class="segmented" role="group" aria-label="Theme">
+      {THEMES.map(([choice, icon, label]) => (
+        <button
+          key={choice}
+          title={label}
+          aria-label={label}
+          aria-pressed={choice === current}
+          onClick={() => setTheme(choice)}
+        >
+          <Icon name={icon} />
+        </button>
+      ))}
+    </div>
+  );
+}
+
+function Account() {
+  const user = currentUser();
+  return (
+    <div class="account">
+      <span class="avatar">
+        <Icon name="user" />
+      </span>
+      <div class="grow" title={user.arn}>
+        <p class="strong">
+          <Name value={user.name} />
+        </p>
+        <p class="hint">
+          {user.node} · {user.version}
+        </p>
+      </div>
+      <Button variant="ghost" icon="signOut" label="Sign out" onClick={() => void signOut().catch(toastError)} />
+    </div>
+  );
+}

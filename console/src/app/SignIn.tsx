@@ -1,0 +1,108 @@
+import type { ComponentChildren } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import { signIn, startSingleSignOn, type RoleChoice, type Session } from "../api/session";
+import { Button, ErrorNotice, Name, Notice, TextField } from "../components";
+import { capitalize } from "../lib/format";
+import { useAction } from "../lib/hooks";
+import logo from "../logo.svg";
+import "./sign-in.css";
+
+export function EntryFrame({ title, children }: { title: string; children: ComponentChildren }) {
+  useEffect(() => {
+    document.title = title;
+  }, [title]);
+  return (
+    <main class="entry">
+      <img src={logo} alt="" width={44} height={44} />
+      <h1>{title}</h1>
+      <div class="card stack">{children}</div>
+    </main>
+  );
+}
+
+interface Props {
+  session: Session;
+  expired: boolean;
+  /** The outcome of a single sign-on that returned to this page. */
+  choice: RoleChoice | null | undefined;
+  error: Error | undefined;
+}
+
+export function SignIn({ session, expired, choice, error }: Props) {
+  const singleSignOn = useAction(startSingleSignOn);
+  if (session.refusal !== undefined) {
+    return (
+      <EntryFrame title="Sign in to Predastore">
+        <Notice tone="warning" title="Sign-in is unavailable">
+          {capitalize(session.refusal)}
+        </Notice>
+        <Button icon="refresh" onClick={() => location.reload()}>
+          Try again
+        </Button>
+      </EntryFrame>
+    );
+  }
+  if (choice) {
+    return (
+      <EntryFrame title="Select a role">
+        <p class="muted">The role determines your permissions in this session.</p>
+        {choice.roles.map((role) => (
+          <Button key={role} onClick={() => singleSignOn.run(choice.provider, role)}>
+            <Name value={role} />
+          </Button>
+        ))}
+        <ErrorNotice error={singleSignOn.error} />
+      </EntryFrame>
+    );
+  }
+  return (
+    <EntryFrame title="Sign in to Predastore">
+      {expired && <Notice>Your session has ended. Sign in again to continue.</Notice>}
+      <ErrorNotice error={singleSignOn.error ?? error} />
+      {session.providers.map(({ id, name }) => (
+        <Button key={id} icon="globe" busy={singleSignOn.busy} onClick={() => singleSignOn.run(id)}>
+          Continue with {name}
+        </Button>
+      ))}
+      {session.providers.length > 0 && <p class="divider hint">or use an access key</p>}
+      <AccessKeyForm />
+    </EntryFrame>
+  );
+}
+
+function AccessKeyForm() {
+  const [id, setId] = useState("");
+  const [secret, setSecret] = useState("");
+  const action = useAction(() => signIn({ access_key_id: id.trim(), secret_access_key: secret }));
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    action.run();
+  };
+  return (
+    <form class="stack" onSubmit={submit}>
+      <TextField
+        label="Access key ID"
+        name="username"
+        autocomplete="username"
+        required
+        autofocus
+        value={id}
+        onChange={setId}
+      />
+      <TextField
+        label="Secret access key"
+        type="password"
+        name="password"
+        autocomplete="current-password"
+        required
+        value={secret}
+        onChange={setSecret}
+      />
+      <ErrorNotice error={action.error} />
+      <Button type="submit" variant="primary" busy={action.busy}>
+        Sign in
+      </Button>
+      <p class="hint">Use the same key as for an S3 client. A new server prints its root key on first start.</p>
+    </form>
+  );
+}

@@ -1,0 +1,36 @@
+import { useEffect, useState } from "preact/hooks";
+import { copyText } from "../lib/clipboard";
+import { shellCommand, type Words } from "../lib/shell";
+import { Button } from "./Button";
+import { toastError } from "./Toast";
+
+export function CopyButton({ text, label = "Copy" }: { text: string; label?: string }) {
+  const [copied, setCopied] = useState(false);
+  useEffect(() => {
+    const timer = copied ? setTimeout(() => setCopied(false), 1500) : undefined;
+    return () => clearTimeout(timer);
+  }, [copied]);
+  const copy = (): void => void copyText(text).then(() => setCopied(true), toastError);
+  return (
+    <Button variant="ghost" small icon={copied ? "check" : "copy"} label={copied ? "Copied" : label} onClick={copy} />
+  );
+}
+
+/** Text to copy, such as a configuration file or a link. */
+export function CodeBlock({ text, title }: { text: string; title?: string }) {
+  return (
+    <div class="code-block">
+      {title && <p class="code-title">{title}</p>}
+      <pre>{text}</pre>
+      <CopyButton text={text} label={title ? `Copy: ${title}` : "Copy"} />
+    </div>
+  );
+}
+
+type CommandProps = { title?: string } & ({ words: Words } | { lines: Words[] });
+
+/** The shell command, or the commands, that do the same as a form. Each word is quoted. */
+export function Command({ title = "Equivalent command", ...props }: CommandProps) {
+  const lines = "words" in props ? [props.words] : props.lines;
+  return <CodeBlock title={title} text={lines.map(shellCommand).filter(Boolean).join("\n")} />;
+}

@@ -1,0 +1,14 @@
+export { Badge, StateBadge, stateTone, TONE_ICONS, type Tone } from "./Badge";
+export { Button } from "./Button";
+export { CodeBlock, Command, CopyButton } from "./Command";
+export { Dialog, FormDialog } from "./Dialog";
+export { Checkbox, Field, Select, TextArea, TextField } from "./Fields";
+export { Icon, type IconName } from "./Icon";
+export { Name, visibleName } from "./Name";
+export { Card, Facts, Page } from "./Page";
+export { Progress } from "./Progress";
+export { Empty, ErrorNotice, ErrorState, Loaded, Loading, Notice } from "./States";
+export { Table, type Column } from "./Table";
+export { Tabs } from "./Tabs";
+export { toast, toastError } from "./Toast";
+export { formatPolicy, PolicyEditor } from "./PolicyEditor";

@@ -1,0 +1,72 @@
+import { useState } from "preact/hooks";
+import { api } from "../../api/client";
+import { currentUser } from "../../api/session";
+import { Card, CodeBlock, CopyButton, Name, Page, Tabs, TextField } from "../../components";
+import { useLoad } from "../../lib/hooks";
+import { href, navigate, useRoute } from "../../lib/router";
+import { CLIENTS, SECRET_PLACEHOLDER, type Target } from "./snippets";
+
+export function ConnectPage() {
+  const user = currentUser();
+  const { query } = useRoute();
+  const buckets = useLoad((signal) => api.get("/v1/browse", { signal }), []).data?.buckets.map(({ name }) => name);
+  const [bucket, setBucket] = useState("");
+  const [keyId, setKeyId] = useState("");
+  const defaults = { bucket: buckets?.[0] ?? "my-bucket", keyId: user.access_key_id ?? "YOUR_ACCESS_KEY_ID" };
+  const target: Target = {
+    endpoint: user.s3_url,
+    region: user.region,
+    accessKeyId: keyId.trim() || defaults.keyId,
+    bucket: bucket.trim() || defaults.bucket,
+  };
+  const client = CLIENTS.find(({ id }) => id === query.get("client")) ?? CLIENTS[0];
+  return (
+    <Page title="Connect" description="Configuration for S3 clients and SDKs, ready to copy.">
+      <div class="columns">
+        <Setting label="Endpoint" value={target.endpoint} />
+        <Setting label="Region" value={target.region} />
+        <Setting label="Access key ID" value={target.accessKeyId} />
+      </div>
+      <Card>
+        <Tabs
+          label="Client"
+          tabs={CLIENTS}
+          value={client?.id ?? ""}
+          onChange={(id) => navigate(href(["connect"], { client: id }), { replace: true })}
+        >
+          <div class="columns">
+            <TextField
+              label="Bucket"
+              placeholder={defaults.bucket}
+              suggestions={buckets}
+              value={bucket}
+              onChange={setBucket}
+            />
+            <TextField label="Access key" placeholder={defaults.keyId} value={keyId} onChange={setKeyId} />
+          </div>
+          {client?.steps(target).map(({ title, text }, index) => (
+            <CodeBlock key={title} title={`${index + 1}. ${title}`} text={text} />
+          ))}
+          <p class="hint">
+            Replace <code>{SECRET_PLACEHOLDER}</code> with the secret of the key. A secret is shown only when its key is
+            created.
+          </p>
+        </Tabs>
+      </Card>
+    </Page>
+  );
+}
+
+function Setting({ label, value }: { label: string; value: string }) {
+  return (
+    <div class="card card-body row">
+      <div class="grow">
+        <p class="hint">{label}</p>
+        <p class="strong">
+          <Name value={value} />
+        </p>
+      </div>
+      <CopyButton text={value} label={`Copy: ${label}`} />
+    </div>
+  );
+}
