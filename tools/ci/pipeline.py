@@ -29,6 +29,8 @@ THREADED_TESTS = "LoopThreads.*:Env*:Processors*:Buffer*:ServerLoopsTest.*"
 # --quick omits simulated clusters and the runs in a second time zone.
 NOT_QUICK = "^unit_(node|sim|.*_west)$"
 SMOKE_TESTS = "^e2e_(each_operation|server_directory)$"
+# Runs tsc, ESLint and Prettier.
+CHECK_CONSOLE: Command = ["npm", "--prefix", "console", "--silent", "run", "check"]
 
 
 def build(tree: pathlib.Path, *targets: str) -> list[Command]:
@@ -47,7 +49,7 @@ def tool(name: str) -> Command:
 
 def check_style(stages: Stages) -> None:
     checks = ("check_format", "tidy", "check_layers", "check_docs", "lint_python")
-    stages.run("style", *map(tool, checks))
+    stages.run("style", *map(tool, checks), CHECK_CONSOLE)
 
 
 def slow_tests() -> dict[str, list[str]]:

@@ -1,0 +1,149 @@
+"""Drives the web console in Debian's Chromium with Playwright.
+
+A test fails if a page violates its content security policy, throws, logs an error, sends a request
+to another host, or has an accessibility finding when the test calls `audit` or ends.
+"""
+import atexit
+import functools
+import os
+import shutil
+import sys
+import sysconfig
+import tomllib
+import urllib.parse
+
+import harness
+import outcomes
+
+# Appended, so that Debian's boto3 keeps precedence over the one in the virtual environment.
+sys.path.append(sysconfig.get_path("purelib", "venv", {"base": harness.ROOT / "build" / "venv"}))
+with outcomes.setup("import Playwright (scripts/install_dependencies --test)"):
+    from playwright.sync_api import expect, sync_playwright
+
+TIMEOUT_MS = 90_000
+DESKTOP, PHONE = {"width": 1280, "height": 800}, {"width": 390, "height": 844}
+# Resolves to loopback in the browser, which does not treat it as a secure context.
+INSECURE_HOST = "console.test"
+AXE = harness.ROOT / "console" / "node_modules" / "axe-core" / "axe.min.js"
+
+REPORT_VIOLATIONS = """addEventListener("securitypolicyviolation", (event) =>
+  console.error(`CSP violation: ${event.violatedDirective} ${event.blockedURI} ${event.sample}`))"""
+RUN_AXE = """async () => {
+  const options = {preload: false, resultTypes: ["violations"]};
+  const {violations} = await axe.run(document, options);
+  const findings = violations.flatMap(({id, nodes}) =>
+    nodes.slice(0, 3).map((node) => `${id}: ${node.html.slice(0, 200)}: ${node.failureSummary}`));
+  const {scrollWidth, clientWidth} = document.documentElement;
+  if (scrollWidth > clientWidth) findings.push(`the page is ${scrollWidth} px wide`);
+  return findings;
+}"""
+
+expect.set_options(timeout=TIMEOUT_MS)
+
+
+@functools.cache
+def chromium():
+    """One browser for all tests of a process, in the network namespace of its clusters."""
+    harness.enter_ethernet()
+    with outcomes.setup("start Chromium (scripts/install_dependencies --test)"):
+        playwright = sync_playwright().start()
+        atexit.register(playwright.stop)
+        rules = f"MAP {INSECURE_HOST} 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"
+        browser = playwright.chromium.launch(
+            executable_path=shutil.which("chromium") or "chromium", timeout=TIMEOUT_MS,
+            args=["--disable-gpu", "--no-proxy-server", f"--host-resolver-rules={rules}"])
+        atexit.register(browser.close)
+    return browser
+
+
+def console_url(config):
+    """The console of the node with this configuration file."""
+    port = tomllib.loads(config.read_text())["listen"]["console"].rpartition(":")[2]
+    return f"http://127.0.0.1:{port}/"
+
+
+def origin(url):
+    return "{}://{}".format(*urllib.parse.urlsplit(url))
+
+
+def audit(page):
+    """Fails on an axe finding, and if the page scrolls sideways."""
+    if not page.evaluate("'axe' in window"):
+        page.evaluate(AXE.read_text() + ";0")
+    if findings := page.evaluate(RUN_AXE):
+        raise AssertionError("\n".join([f"accessibility findings on {page.url}:", *findings]))
+
+
+def go(page, route):
+    """Opens a route such as "buckets/photos?prefix=a%2F" without loading the page again."""
+    page.evaluate("route => { location.hash = '#/' + route }", route)
+
+
+def screenshot(page, name):
+    """Saves the page for review, if PREDASTORE_SCREENSHOTS names a directory."""
+    if directory := os.environ.get("PREDASTORE_SCREENSHOTS"):
+        page.screenshot(path=f"{directory}/{name}.png", full_page=True)
+
+
+def new_page(viewport=DESKTOP, dark=False, **options):
+    context = chromium().new_context(viewport=viewport, color_scheme="dark" if dark else "light",
+                                     reduced_motion="reduce", **options)
+    context.set_default_timeout(TIMEOUT_MS)
+    return context.new_page()
+
+
+def sign_in(page, url, credentials):
+    """Stores a session cookie for (access key id, secret), without using the form."""
+    response = page.request.post(f"{url}session", headers={"Origin": origin(url)}, data={
+        "access_key_id": credentials[0], "secret_access_key": credentials[1]})
+    assert response.ok, f"sign-in returned {response.status}: {response.text()}"
+
+
+class BrowserMixin:
+    """For a unittest.TestCase."""
+
+    def open_url(self, url, route="", credentials=None, other_origins=(), **options):
+        """Returns a Playwright page with its own cookies. `options` are those of `new_page`."""
+        page, problems = new_page(**options), []
+        allowed = {origin(url), *other_origins}
+
+        def on_request(request):
+            if not request.url.startswith(("blob:", "data:")):
+                if origin(request.url) not in allowed:
+                    problems.append(f"request to another host: {request.url}")
+
+        def on_message(message):
+            # Chromium also logs each response with an error status.
+            if message.type == "error" and not message.text.startswith("Failed to load resource"):
+                problems.append(message.text)
+
+        page.add_init_script(REPORT_VIOLATIONS)
+        page.context.on("request", on_request)
+        page.on("console", on_message)
+        page.on("pageerror", lambda error: problems.append(f"uncaught: {error.stack or error}"))
+        self.addCleanup(self._finish, page, problems)
+        if credentials:
+            sign_in(page, url, credentials)
+        page.goto(f"{url}#/{route}")
+        return page
+
+    def _finish(self, page, problems):
+        try:
+            if not page.is_closed():
+                screenshot(page, f"end-{self._testMethodName}")
+                audit(page)
+        finally:
+            page.context.close()
+            self.assertEqual(problems, [])
+
+
+class ConsoleTest(BrowserMixin, harness.ClusterTest):
+    def open(self, route="", credentials=None, node=1, **options):
+        """Opens the console of a node, signed in as root unless `credentials` are given."""
+        return self.open_url(self.url(node), route, credentials or self.root_key(), **options)
+
+    def url(self, node=1):
+        return console_url(self.cluster.config(node))
+
+    def root_key(self):
+        return self.cluster.env["AWS_ACCESS_KEY_ID"], self.cluster.env["AWS_SECRET_ACCESS_KEY"]
