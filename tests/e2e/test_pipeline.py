@@ -164,6 +164,15 @@ class Background(PipelineTest):
         if os.path.exists("/proc/self/autogroup"):
             self.assertIn("nice 19", self.output.getvalue())
 
+    def test_the_summary_repeats_the_end_of_a_failed_stage(self):
+        with self.stages.in_background({"lint": [["sh", "-c", "seq 1000; echo finding; exit 1"]]}):
+            self.stages.run("tests", ["echo", "later output"])
+        Suite(self.stages, self.write("allowed.toml", "")).finish()
+        summary = self.output.getvalue().split("end of the failed stage: lint")[1]
+        self.assertIn("1000\nfinding\n", summary)
+        self.assertNotIn("\n900\n", summary)
+        self.assertNotIn("later output", summary)
+
 
 if __name__ == "__main__":
     harness.main()

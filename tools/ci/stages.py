@@ -1,4 +1,5 @@
 """Runs the commands of the pipeline, and records the result and duration of each stage."""
+import collections
 import contextlib
 import dataclasses
 import os
@@ -17,6 +18,8 @@ Command = Sequence[str | os.PathLike[str]]
 # the processes within one. So the session of a background command gets a low priority as well.
 LOW_PRIORITY = ["sh", "-c", '(echo 19 >/proc/self/autogroup) 2>/dev/null; exec nice -n 19 "$@"',
                 "sh"]
+# Log viewers show only the end of a long log, so the summary repeats the end of a failed stage.
+REPEATED_LINES = 40
 
 
 @dataclasses.dataclass
@@ -25,6 +28,13 @@ class Stage:
     passed: bool = False
     seconds: float = 0
     cpu_seconds: float = 0  # excludes servers that detach from their test
+    last_lines: collections.deque[str] = dataclasses.field(
+        default_factory=lambda: collections.deque(maxlen=REPEATED_LINES))
+
+    def copy_output(self, source: IO[str], target: IO[str]) -> None:
+        for line in source:
+            self.last_lines.append(line)
+            print(line, end="", file=target, flush=True)
 
 
 class Stages:
@@ -48,13 +58,17 @@ class Stages:
         return stage
 
     def execute(self, stage: Stage, command: Command, background_log: IO[str] | None) -> bool:
+        process = subprocess.Popen([*LOW_PRIORITY, *command] if background_log else command,
+                                   start_new_session=bool(background_log), stdout=subprocess.PIPE,
+                                   stderr=subprocess.STDOUT, text=True, errors="replace")
         if background_log:
-            process = subprocess.Popen([*LOW_PRIORITY, *command], start_new_session=True,
-                                       stdout=background_log, stderr=subprocess.STDOUT)
             self.background_sessions.add(process.pid)
-        else:
-            process = subprocess.Popen(command)
+        stage.last_lines.clear()
+        reader = threading.Thread(target=stage.copy_output, daemon=True,
+                                  args=[process.stdout, background_log or sys.stdout])
+        reader.start()
         _, status, usage = os.wait4(process.pid, 0)
+        reader.join(timeout=10)  # a service that the command started may keep the pipe open
         process.returncode = os.waitstatus_to_exitcode(status)
         self.background_sessions.discard(process.pid)
         stage.cpu_seconds += usage.ru_utime + usage.ru_stime
@@ -82,6 +96,12 @@ class Stages:
                     os.killpg(session, signal.SIGTERM)
             log.seek(0)
             print(log.read(), flush=True)
+
+    def print_failures(self) -> None:
+        for stage in self.stages:
+            if not stage.passed:
+                print(f"\n== end of the failed stage: {stage.name}", "".join(stage.last_lines),
+                      sep="\n", end="")
 
     def print_times(self) -> None:
         print(f"\n{'stage':<44}{'elapsed':>8}{'CPU':>8}")

@@ -95,6 +95,7 @@ class Suite:
             for case, message in result.skips.items():
                 reason = self.justification(result, case) or f"NOT ALLOWED by {self.allowlist}"
                 print(f"skipped {result.name}:{case} ({message}): {reason}")
+        self.stages.print_failures()
         self.stages.print_times()
         for result in self.results:
             if result.status == "failed":
