@@ -2,7 +2,6 @@
 """Builds the Dockerfile, and runs the Compose examples with Docker Compose on podman."""
 import functools
 import os
-import shutil
 import subprocess
 import unittest
 
@@ -15,17 +14,14 @@ from containers import output, podman
 from test_other_packages import mirror
 
 BASE = "docker.io/library/debian:bookworm-slim"
-# Checks that CMake finds every dependency and source, but does not compile a second time.
-BUILD_SCRIPT = """#!/bin/sh -e
-cmake -S . -B build/release -G Ninja -DPREDASTORE_UNITY=ON
-cp scripts/prebuilt build/release/predastore
-"""
 # Builds on the host's network, which reaches the package mirror, and never contacts a registry.
+# The host's compiler cache saves time where the compilers and sources are identical.
 ENGINE = """#!/bin/sh
 command=$1
 shift
 case $command in
-  build) exec nsenter --net={network} podman build --pull-never --isolation=chroot "$@" ;;
+  build) exec nsenter --net={network} podman build --pull-never --isolation=chroot \\
+           --volume={cache}:/root/.cache/ccache "$@" ;;
   run) exec podman run {cgroup} "$@" ;;
   *) exec podman "$command" "$@" ;;
 esac
@@ -49,9 +45,8 @@ class Dockerfile(unittest.TestCase):
                    "--exclude=./var/lib/apt/lists/*", ".")
             podman("import", "--change=ENV=PATH=/usr/sbin:/usr/bin", base / "debian.tar", BASE)
         output("git", "clone", "--quiet", harness.ROOT, cls.clone)
-        shutil.copy(harness.BINARY, cls.clone / "scripts/prebuilt")
-        (cls.clone / "scripts/build").write_text(BUILD_SCRIPT)
         engine.write_text(ENGINE.format(network=HOST_NETWORK,
+                                        cache=output("ccache", "--get-config", "cache_dir"),
                                         cgroup=" ".join(containers.CGROUP_OPTIONS)))
         engine.chmod(0o755)
         cls.environment = {**os.environ, "PREDASTORE_ENGINE": str(engine)}
