@@ -185,14 +185,15 @@ S3Result<lifecycle::Rule> read_lifecycle_rule(const Element& element) {
 }
 
 S3Error violation_error(lifecycle::Violation violation) {
-  using Kind = lifecycle::Violation::Kind;
   switch (violation.kind) {
-    case Kind::invalid_argument:
+    case lifecycle::Violation::Kind::invalid_argument:
       return invalid_argument(std::move(violation.message), violation.argument_name,
                               violation.argument_value);
-    case Kind::invalid_request: return {S3Code::InvalidRequest, std::move(violation.message)};
-    case Kind::unsupported: return {S3Code::NotImplemented, std::move(violation.message)};
-    case Kind::malformed: break;
+    case lifecycle::Violation::Kind::invalid_request:
+      return {S3Code::InvalidRequest, std::move(violation.message)};
+    case lifecycle::Violation::Kind::unsupported:
+      return {S3Code::NotImplemented, std::move(violation.message)};
+    case lifecycle::Violation::Kind::malformed: break;
   }
   return {S3Code::MalformedXML, std::move(violation.message)};
 }
