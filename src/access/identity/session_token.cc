@@ -41,11 +41,11 @@ crypto::Secret session_secret(const pb::TokenKey& key, std::string_view key_id) 
 
 }  // namespace
 
-Result<TemporaryCredentials> issue_token(const AccessState& state,
-                                         const pb::SessionToken& session) {
+Result<TemporaryCredentials> issue_token(const AccessState& state, const pb::SessionToken& session,
+                                         std::string_view key_id_prefix) {
   const pb::TokenKey* key = newest_token_key(state);
   if (key == nullptr) return make_error(ErrorCode::Unavailable, "the cluster has no token key");
-  PREDA_TRY(const std::string id, generate_key_id("ASIA"));
+  PREDA_TRY(const std::string id, generate_key_id(key_id_prefix));
   PREDA_TRY(const auto sealed, crypto::seal(sealing_key(*key, id), session.SerializeAsString()));
   Encoder encoder;
   encoder.le(kTokenVersion).le(key->id()).raw(as_bytes(sealed));

@@ -21,7 +21,8 @@ struct TemporaryCredentials {
   std::string token;
 };
 // NoSpace above kTokenMaxBytes. The state must have a token key.
-Result<TemporaryCredentials> issue_token(const AccessState& state, const pb::SessionToken& session);
+Result<TemporaryCredentials> issue_token(const AccessState& state, const pb::SessionToken& session,
+                                         std::string_view key_id_prefix = "ASIA");
 
 struct OpenedToken {
   pb::SessionToken session;

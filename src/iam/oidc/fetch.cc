@@ -15,6 +15,26 @@ Result<s3client::Endpoint> endpoint_of(const std::string& url) {
       url.substr(0, url.find('/', std::string_view{"https://"}.size())));
 }
 
+Result<std::string> call_provider(s3client::HttpRequest request, bool allows_loopback) {
+  PREDA_CHECK(check_url(request.url, allows_loopback));
+  s3client::TransportOptions options;
+  options.uses_proxy = !is_loopback_url(request.url);
+  options.connect_timeout = options.request_timeout = 5s;
+  options.response_max_bytes = 256 * 1024;
+  options.allows_address = [allows_loopback](std::string_view address) {
+    return is_allowed_address(address, allows_loopback);
+  };
+  request.headers["accept"] = "application/json";
+  auto response = s3client::make_curl_transport(std::move(options))->send(request);
+  const unsigned status = response ? response->status : 0;
+  if (status == 200 || (request.method == "POST" && (status == 400 || status == 401)))
+    return std::move(response->body);
+  const std::string cause =
+      response ? fmt::format("HTTP status {}", status) : response.error().detail;
+  return make_error(ErrorCode::Unavailable,
+                    fmt::format("{} {}: {}", request.method, request.url, cause));
+}
+
 }  // namespace
 
 bool is_loopback_url(const std::string& url) {
@@ -44,23 +64,15 @@ bool is_allowed_address(std::string_view address, bool allows_loopback) {
 }
 
 Result<std::string> fetch_document(const std::string& url, bool allows_loopback) {
-  PREDA_CHECK(check_url(url, allows_loopback));
-  s3client::TransportOptions options;
-  options.uses_proxy = !is_loopback_url(url);
-  options.connect_timeout = options.request_timeout = 5s;
-  options.response_max_bytes = 256 * 1024;
-  options.allows_address = [allows_loopback](std::string_view address) {
-    return is_allowed_address(address, allows_loopback);
-  };
-  s3client::HttpRequest request;
-  request.method = "GET";
-  request.url = url;
-  request.headers["accept"] = "application/json";
-  auto response = s3client::make_curl_transport(std::move(options))->send(request);
-  if (response && response->status == 200) return std::move(response->body);
-  const std::string cause =
-      response ? fmt::format("HTTP status {}", response->status) : response.error().detail;
-  return make_error(ErrorCode::Unavailable, fmt::format("GET {}: {}", url, cause));
+  return call_provider({"GET", url, {}, {}}, allows_loopback);
+}
+
+Result<std::string> post_form(const std::string& url, std::string_view form,
+                              const std::string& authorization, bool allows_loopback) {
+  s3client::HttpRequest request{"POST", url, {}, form};
+  request.headers["content-type"] = "application/x-www-form-urlencoded";
+  if (!authorization.empty()) request.headers["authorization"] = authorization;
+  return call_provider(std::move(request), allows_loopback);
 }
 
 }  // namespace predastore::iam::oidc

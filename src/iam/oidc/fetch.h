@@ -17,5 +17,9 @@ bool is_allowed_address(std::string_view address, bool allows_loopback);
 
 // Blocks for at most 5 s. Reads at most 256 KiB, and follows no redirect.
 Result<std::string> fetch_document(const std::string& url, bool allows_loopback);
+// Posts a form within the same limits. A response with status 400 or 401 is returned too, because
+// it describes an OAuth error.
+Result<std::string> post_form(const std::string& url, std::string_view form,
+                              const std::string& authorization, bool allows_loopback);
 
 }  // namespace predastore::iam::oidc

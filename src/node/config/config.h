@@ -84,6 +84,20 @@ struct AuditOptions {
   std::string webhook_token_file{};
 };
 
+// The console is off without an address, and single sign-on without an issuer.
+struct ConsoleOptions {
+  std::string address{};
+  std::string url{};     // as browsers reach the console
+  std::string s3_url{};  // as clients reach S3
+  std::optional<bool> allows_http{};
+  std::string oidc_issuer{};
+  std::string oidc_client_id{};
+  std::string oidc_client_secret{};  // from the environment
+  std::string oidc_client_secret_file{};
+  std::string oidc_name{};
+  std::string oidc_scopes{};
+};
+
 struct RootKey {
   std::string access_key_id;
   std::string secret_access_key;
@@ -100,6 +114,7 @@ struct StartupOptions {
   std::string audit_file{};
   std::string audit_webhook{};
   std::string audit_webhook_token{};
+  ConsoleOptions console{};  // the address "off" disables the console
 };
 
 inline constexpr std::uint32_t kLoopsMax = 16;
@@ -141,6 +156,7 @@ struct Config {
   std::string s3_account_id;               // 12 digits
   std::uint32_t access_log_seconds = 300;  // between the objects of a bucket's access log
   AuditOptions audit;
+  ConsoleOptions console;  // see console_options_of()
   Limits limits;
   Tunables tunables;
   RepairTimes repair;

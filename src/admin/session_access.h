@@ -1,0 +1,21 @@
+#pragma once
+
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "admin/route.h"
+
+// Authorizes console users. The caller must have an identity and a context.
+namespace predastore::admin {
+
+// Evaluates the caller's own policies for a resource of its account.
+access::policy::Decision evaluate_for(const Caller& caller, std::string_view action,
+                                      std::string_view resource);
+
+// Returns why the caller may use the route, or Unauthorized. `parameters` are the values of the
+// path's placeholders. Without them, it decides about all buckets and the caller's own account.
+Result<std::string> authorize_session(const Route& route, std::span<const std::string> parameters,
+                                      const Caller& caller, const access::AccessState& state);
+
+}  // namespace predastore::admin
