@@ -65,3 +65,9 @@ export function capitalize(text: string): string {
   const words = /^[a-z_]+$/.test(text) ? text.replaceAll("_", " ") : text;
   return words.charAt(0).toUpperCase() + words.slice(1);
 }
+
+/** Server messages start in lower case and have no full stop. A leading name, such as n1, keeps its case. */
+export function sentence(text: string): string {
+  const start = /^[a-z]+[ :,]/.test(text) ? capitalize(text) : text;
+  return /[.?!]$/.test(start) ? start : `${start}.`;
+}

@@ -1,0 +1,214 @@
+import { useState } from "preact/hooks";
+import { can } from "../../api/session";
+import {
+  Button,
+  Card,
+  Command,
+  Dialog,
+  formatPolicy,
+  FormDialog,
+  Loaded,
+  Name,
+  PolicyEditor,
+  Select,
+  Table,
+  TextField,
+  toast,
+  type Column,
+} from "../../components";
+import { useLoad } from "../../lib/hooks";
+import { getInlinePolicy, iam, iamCommand, isBuiltIn, listPermissions, listPolicies, type Kind } from "./iam";
+import { IamDialog, NAME_HINT, policyHref } from "./shared";
+import { TEMPLATES } from "./templates";
+
+interface Owner {
+  kind: Kind;
+  name: string;
+}
+
+interface Permission {
+  name: string;
+  arn: string | undefined;
+}
+
+type Open = { dialog: "attach" } | { dialog: "inline"; policy?: string } | { dialog: "remove"; permission: Permission };
+
+export function Permissions({ kind, name, onChange }: Owner & { onChange: () => void }) {
+  const permissions = useLoad((signal) => listPermissions(kind, name, signal), [kind, name]);
+  const [open, setOpen] = useState<Open>();
+  const onClose = (): void => {
+    setOpen(undefined);
+    permissions.reload();
+    onChange();
+  };
+  const columns: Column<Permission>[] = [
+    {
+      header: "Policy",
+      cell: ({ name, arn }) =>
+        arn ? (
+          <a href={policyHref(arn)}>
+            <Name value={name} />
+          </a>
+        ) : (
+          <button class="link-button" onClick={() => setOpen({ dialog: "inline", policy: name })}>
+            <Name value={name} />
+          </button>
+        ),
+    },
+    { header: "Type", cell: ({ arn }) => (!arn ? "Inline" : isBuiltIn(arn) ? "Built-in" : "Custom") },
+    {
+      header: "Actions",
+      kind: "actions",
+      cell: (permission) => {
+        const verb = permission.arn ? "Detach" : "Delete";
+        return (
+          can(`iam:${verb}${kind}Policy`) && (
+            <Button
+              small
+              label={`${verb} ${permission.name}`}
+              onClick={() => setOpen({ dialog: "remove", permission })}
+            >
+              {verb}
+            </Button>
+          )
+        );
+      },
+    },
+  ];
+  const actions = (
+    <>
+      {can(`iam:Put${kind}Policy`) && (
+        <Button small onClick={() => setOpen({ dialog: "inline" })}>
+          Add inline policy
+        </Button>
+      )}
+      {can(`iam:Attach${kind}Policy`) && (
+        <Button small onClick={() => setOpen({ dialog: "attach" })}>
+          Attach policy
+        </Button>
+      )}
+    </>
+  );
+  const common = { kind, name, onClose };
+  const existing: Permission[] = permissions.data ?? [];
+  return (
+    <Card title="Permissions" flush actions={actions}>
+      <Loaded resource={permissions}>
+        {() =>
+          existing.length === 0 ? (
+            <p class="table-note">No policy is attached.</p>
+          ) : (
+            <Table label="Permissions" columns={columns} rows={existing} rowKey={(row) => row.arn ?? row.name} />
+          )
+        }
+      </Loaded>
+      {open?.dialog === "attach" && <AttachDialog {...common} existing={existing} />}
+      {open?.dialog === "inline" && <InlinePolicyDialog {...common} existing={existing} policy={open.policy} />}
+      {open?.dialog === "remove" && <RemoveDialog {...common} permission={open.permission} />}
+    </Card>
+  );
+}
+
+type DialogProps = Owner & { onClose: () => void };
+
+function AttachDialog({ kind, name, existing, onClose }: DialogProps & { existing: Permission[] }) {
+  const policies = useLoad(listPolicies, []);
+  const options = (policies.data ?? [])
+    .filter(({ arn }) => !existing.some((each) => each.arn === arn))
+    .map(({ arn, name }) => ({ value: arn, label: name }));
+  // No default: it would be one click from granting a policy that the user has not read.
+  const [arn, setArn] = useState("");
+  return (
+    <IamDialog
+      title="Attach policy"
+      action={`Attach${kind}Policy`}
+      parameters={{ [`${kind}Name`]: name, PolicyArn: arn }}
+      disabled={!arn}
+      done={`Attached the policy to ${name}`}
+      onClose={onClose}
+    >
+      <Loaded resource={policies}>
+        {() => (
+          <Select
+            label="Policy"
+            options={[{ value: "", label: "Select a policy" }, ...options]}
+            value={arn}
+            onChange={setArn}
+          />
+        )}
+      </Loaded>
+    </IamDialog>
+  );
+}
+
+function RemoveDialog({ kind, name, permission, onClose }: DialogProps & { permission: Permission }) {
+  const [verb, done] = permission.arn ? ["Detach", "Detached"] : ["Delete", "Deleted"];
+  const policy = permission.arn ? { PolicyArn: permission.arn } : { PolicyName: permission.name };
+  return (
+    <IamDialog
+      title={`${verb} policy`}
+      danger
+      action={`${verb}${kind}Policy`}
+      parameters={{ [`${kind}Name`]: name, ...policy }}
+      done={`${done} ${permission.name}`}
+      onClose={onClose}
+    >
+      <p>
+        The policy {permission.name} no longer applies to {name}.
+      </p>
+    </IamDialog>
+  );
+}
+
+function InlinePolicyDialog({
+  kind,
+  name,
+  policy,
+  existing,
+  onClose,
+}: DialogProps & { policy?: string; existing: Permission[] }) {
+  const stored = useLoad(
+    async (signal) =>
+      policy === undefined ? TEMPLATES[0].document : formatPolicy(await getInlinePolicy(kind, name, policy, signal)),
+    [],
+  );
+  const [policyName, setPolicyName] = useState(policy ?? "");
+  const [draft, setDraft] = useState<string>();
+  const document = draft ?? stored.data;
+  if (!can(`iam:Put${kind}Policy`)) {
+    return (
+      <Dialog wide title={`Inline policy ${policyName}`} onClose={onClose}>
+        <Loaded resource={stored}>{(text) => <PolicyEditor value={text} />}</Loaded>
+      </Dialog>
+    );
+  }
+  const isTaken =
+    policy === undefined && existing.some((each) => !each.arn && each.name.toLowerCase() === policyName.toLowerCase());
+  const action = `Put${kind}Policy`;
+  const parameters = { [`${kind}Name`]: name, PolicyName: policyName };
+  const submit = () =>
+    iam(action, { ...parameters, PolicyDocument: document }).then(() => toast(`Saved ${policyName}`));
+  return (
+    <FormDialog
+      wide
+      title={policy === undefined ? "Add inline policy" : `Inline policy ${policy}`}
+      submitLabel="Save policy"
+      disabled={isTaken || document === undefined}
+      onSubmit={submit}
+      onClose={onClose}
+    >
+      {policy === undefined && (
+        <TextField
+          label="Name"
+          required
+          hint={NAME_HINT}
+          error={isTaken ? "An inline policy with this name exists." : undefined}
+          value={policyName}
+          onChange={setPolicyName}
+        />
+      )}
+      <Loaded resource={stored}>{(text) => <PolicyEditor value={draft ?? text} onChange={setDraft} />}</Loaded>
+      <Command words={iamCommand(action, { ...parameters, PolicyDocument: "file://policy.json" })} />
+    </FormDialog>
+  );
+}

@@ -1,0 +1,294 @@
+import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
+import { can } from "../../api/session";
+import {
+  Badge,
+  Button,
+  Card,
+  Command,
+  ErrorNotice,
+  formatPolicy,
+  FormDialog,
+  Loaded,
+  Name,
+  Page,
+  PolicyEditor,
+  Select,
+  Table,
+  TextField,
+  toast,
+} from "../../components";
+import { formatCount, formatTime } from "../../lib/format";
+import { useAction, useLoad } from "../../lib/hooks";
+import { href, navigate, useRoute } from "../../lib/router";
+import {
+  accountOption,
+  createPolicy,
+  deletePolicy,
+  getPolicy,
+  iamCommand,
+  listPolicies,
+  listPolicyHolders,
+  updatePolicy,
+  type Policy,
+} from "./iam";
+import { PolicyTester, useDecision } from "./PolicyTester";
+import { entityHref, NAME_HINT, policyHref, SearchableTable } from "./shared";
+import { TEMPLATES } from "./templates";
+
+const PARENTS = [{ label: "Policies", href: href(["policies"]) }];
+
+export function PoliciesPage() {
+  const { path, query } = useRoute();
+  const arn = query.get("arn");
+  if (path[1] === "new") return <NewPolicy />;
+  return arn === null ? <PolicyList /> : <StoredPolicy key={arn} arn={arn} />;
+}
+
+function PolicyList() {
+  const policies = useLoad(listPolicies, []);
+  return (
+    <Page
+      title="Policies"
+      description="Permissions that you can attach to users and groups."
+      actions={
+        can("iam:CreatePolicy") && (
+          <Button variant="primary" icon="plus" href={href(["policies", "new"])}>
+            Create policy
+          </Button>
+        )
+      }
+    >
+      <Loaded resource={policies}>
+        {(rows) => (
+          <SearchableTable
+            label="Policies"
+            rows={rows}
+            columns={[
+              {
+                header: "Name",
+                cell: ({ name, arn }) => (
+                  <a href={policyHref(arn)}>
+                    <Name value={name} />
+                  </a>
+                ),
+              },
+              { header: "Type", cell: (policy) => <TypeBadge policy={policy} /> },
+              { header: "Attachments", kind: "number", cell: ({ attachments }) => formatCount(attachments) },
+              {
+                header: "Created",
+                kind: "number",
+                cell: ({ created, isBuiltIn }) => (isBuiltIn ? "–" : formatTime(created)),
+              },
+            ]}
+          />
+        )}
+      </Loaded>
+    </Page>
+  );
+}
+
+function TypeBadge({ policy }: { policy: Policy }) {
+  return policy.isBuiltIn ? <Badge icon="lock">Built-in</Badge> : <Badge tone="info">Custom</Badge>;
+}
+
+interface WorkbenchProps {
+  document: string;
+  onChange?: (document: string) => void;
+  /** The name of the stored policy. */
+  replaces?: string;
+  onSubmit: () => void;
+  above?: ComponentChildren;
+  below?: ComponentChildren;
+  aside?: ComponentChildren;
+}
+
+/** The editor, with a tester that marks the deciding statement in it. */
+function Workbench({ document, onChange, replaces, onSubmit, above, below, aside }: WorkbenchProps) {
+  const decision = useDecision({ draft_policy: document, draft_replaces: replaces });
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    onSubmit();
+  };
+  return (
+    <div class="split">
+      <Card>
+        <form class="stack" onSubmit={submit}>
+          {above}
+          <PolicyEditor value={document} onChange={onChange} markedLine={decision.result.data?.draft_line} />
+          {below}
+        </form>
+      </Card>
+      <div class="stack">
+        <PolicyTester decision={decision} />
+        {aside}
+      </div>
+    </div>
+  );
+}
+
+function NewPolicy() {
+  const [name, setName] = useState("");
+  const [document, setDocument] = useState(TEMPLATES[0].document);
+  const create = useAction(async () => {
+    const { arn } = await createPolicy(name, document);
+    toast(`Created the policy ${name}`);
+    navigate(policyHref(arn), { replace: true });
+  });
+  const templates = TEMPLATES.map(({ label, document }) => ({ label, value: document }));
+  const isEdited = !templates.some(({ value }) => value === document);
+  const above = (
+    <div class="columns">
+      <TextField label="Name" required hint={NAME_HINT} value={name} onChange={setName} />
+      <Select
+        label="Template"
+        options={isEdited ? [{ label: "Custom", value: document }, ...templates] : templates}
+        value={document}
+        onChange={setDocument}
+      />
+    </div>
+  );
+  const below = (
+    <>
+      <Command words={iamCommand("CreatePolicy", { PolicyName: name, PolicyDocument: "file://policy.json" })} />
+      <ErrorNotice error={create.error} />
+      <div class="row">
+        <Button type="submit" variant="primary" busy={create.busy}>
+          Create policy
+        </Button>
+      </div>
+    </>
+  );
+  return (
+    <Page title="Create policy" parents={PARENTS}>
+      <Workbench {...{ document, above, below }} onChange={setDocument} onSubmit={create.run} />
+    </Page>
+  );
+}
+
+function StoredPolicy({ arn }: { arn: string }) {
+  const policy = useLoad((signal) => getPolicy(arn, signal), [arn]);
+  const [isDeleting, setIsDeleting] = useState(false);
+  const name = arn.slice(arn.lastIndexOf("/") + 1);
+  const remove = async (): Promise<void> => {
+    await deletePolicy(arn);
+    toast(`Deleted the policy ${name}`);
+    navigate(href(["policies"]));
+  };
+  const isAttached = (policy.data?.attachments ?? 0) > 0;
+  return (
+    <Page
+      title={name}
+      parents={PARENTS}
+      badges={policy.data && <TypeBadge policy={policy.data} />}
+      description={
+        <code>
+          <Name value={arn} />
+        </code>
+      }
+      actions={
+        policy.data?.isBuiltIn === false &&
+        can("iam:DeletePolicy") && (
+          <Button icon="trash" onClick={() => setIsDeleting(true)}>
+            Delete policy
+          </Button>
+        )
+      }
+    >
+      <Loaded resource={policy}>{(data) => <PolicyForm policy={data} onSave={policy.reload} />}</Loaded>
+      {isDeleting && (
+        <FormDialog
+          title={`Delete policy ${name}`}
+          submitLabel="Delete policy"
+          danger
+          disabled={isAttached}
+          onSubmit={remove}
+          onClose={() => setIsDeleting(false)}
+        >
+          <p>
+            {isAttached
+              ? "Detach the policy from all users, groups and roles first."
+              : "All versions of the policy are deleted. This cannot be undone."}
+          </p>
+          <Command words={["predastore", "policy", "rm", name, accountOption()]} />
+        </FormDialog>
+      )}
+    </Page>
+  );
+}
+
+function PolicyForm({ policy, onSave }: { policy: Policy & { document: string }; onSave: () => void }) {
+  const stored = formatPolicy(policy.document);
+  const [document, setDocument] = useState(stored);
+  const save = useAction(async () => {
+    await updatePolicy(policy.arn, document);
+    toast(`Saved ${policy.name}`);
+    onSave();
+  });
+  const isEditable = !policy.isBuiltIn && can("iam:CreatePolicyVersion");
+  const isUnchanged = formatPolicy(document) === stored;
+  const below = isEditable && (
+    <>
+      <Command
+        words={[
+          iamCommand("CreatePolicyVersion", { PolicyArn: policy.arn, PolicyDocument: "file://policy.json" }),
+          "--set-as-default",
+        ]}
+      />
+      <ErrorNotice error={save.error} />
+      <div class="row">
+        <Button type="submit" variant="primary" busy={save.busy} disabled={isUnchanged}>
+          Save policy
+        </Button>
+        <Button disabled={isUnchanged} onClick={() => setDocument(stored)}>
+          Discard changes
+        </Button>
+        <span class="hint">Version {policy.version}. The last five versions are kept.</span>
+      </div>
+    </>
+  );
+  return (
+    <Workbench
+      {...{ document, below }}
+      onChange={isEditable ? setDocument : undefined}
+      replaces={policy.name}
+      onSubmit={save.run}
+      aside={<Holders arn={policy.arn} />}
+    />
+  );
+}
+
+function Holders({ arn }: { arn: string }) {
+  const holders = useLoad((signal) => listPolicyHolders(arn, signal), [arn]);
+  return (
+    <Card title="Used by" flush>
+      <Loaded resource={holders}>
+        {(rows) =>
+          rows.length === 0 ? (
+            <p class="table-note">The policy is not attached. Attach it on the page of a user or group.</p>
+          ) : (
+            <Table
+              label="Used by"
+              rows={rows}
+              rowKey={({ kind, name }) => kind + name}
+              columns={[
+                {
+                  header: "Name",
+                  cell: ({ kind, name }) =>
+                    kind === "Role" ? (
+                      <Name value={name} />
+                    ) : (
+                      <a href={entityHref(kind, name)}>
+                        <Name value={name} />
+                      </a>
+                    ),
+                },
+                { header: "Type", cell: ({ kind }) => kind },
+              ]}
+            />
+          )
+        }
+      </Loaded>
+    </Card>
+  );
+}

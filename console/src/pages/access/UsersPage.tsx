@@ -1,0 +1,161 @@
+import { useRef, useState } from "preact/hooks";
+import { can } from "../../api/session";
+import {
+  Button,
+  Card,
+  Checkbox,
+  Command,
+  Empty,
+  FormDialog,
+  Loaded,
+  Name,
+  Page,
+  Select,
+  Tabs,
+  TextField,
+  toast,
+} from "../../components";
+import { formatTime } from "../../lib/format";
+import { useLoad } from "../../lib/hooks";
+import { href, navigate, useRoute } from "../../lib/router";
+import { EntityPage } from "./EntityPage";
+import { createKey, iam, iamCommand, listEntities, listPolicies, type Kind, type NewKey } from "./iam";
+import { NewKeyDialog } from "./Keys";
+import { entityHref, NAME_HINT, SearchableTable, type Request } from "./shared";
+
+const TABS = [
+  { id: "User", label: "Users" },
+  { id: "Group", label: "Groups" },
+] as const;
+
+export function UsersPage() {
+  const [, segment, name] = useRoute().path;
+  const kind: Kind = segment === "group" ? "Group" : "User";
+  return name === undefined ? <EntityList kind={kind} /> : <EntityPage key={kind + name} kind={kind} name={name} />;
+}
+
+function EntityList({ kind }: { kind: Kind }) {
+  const entities = useLoad((signal) => listEntities(kind, signal), [kind]);
+  const [isCreating, setIsCreating] = useState(false);
+  const noun = kind.toLowerCase();
+  const create = can(`iam:Create${kind}`) && (
+    <Button variant="primary" icon="plus" onClick={() => setIsCreating(true)}>
+      Create {noun}
+    </Button>
+  );
+  const close = (): void => {
+    setIsCreating(false);
+    entities.reload();
+  };
+  return (
+    <Page
+      title="Users"
+      description="Identities for people and applications, with their keys and permissions."
+      actions={create}
+    >
+      <Tabs
+        label="Kind"
+        tabs={TABS}
+        value={kind}
+        onChange={(id) => navigate(href(["users", id.toLowerCase()]), { replace: true })}
+      >
+        <Loaded resource={entities}>
+          {(rows) =>
+            rows.length === 0 ? (
+              <Card flush>
+                <Empty icon="users" title={`No ${noun}s yet`}>
+                  {kind === "User"
+                    ? "Create a user for each person or application, instead of sharing the root key."
+                    : "A group gives the same policies to all its members."}
+                </Empty>
+              </Card>
+            ) : (
+              <SearchableTable
+                key={kind}
+                label={`${kind}s`}
+                rows={rows}
+                columns={[
+                  {
+                    header: "Name",
+                    cell: ({ name }) => (
+                      <a href={entityHref(kind, name)}>
+                        <Name value={name} />
+                      </a>
+                    ),
+                  },
+                  {
+                    header: "ARN",
+                    cell: ({ arn }) => (
+                      <code class="muted">
+                        <Name value={arn} />
+                      </code>
+                    ),
+                  },
+                  { header: "Created", kind: "number", cell: ({ created }) => formatTime(created) },
+                ]}
+              />
+            )
+          }
+        </Loaded>
+      </Tabs>
+      {isCreating && <CreateDialog kind={kind} onClose={close} />}
+    </Page>
+  );
+}
+
+function CreateDialog({ kind, onClose }: { kind: Kind; onClose: () => void }) {
+  const [name, setName] = useState("");
+  const [policy, setPolicy] = useState("");
+  const mayHaveKey = kind === "User" && can("iam:CreateAccessKey");
+  const [wantsKey, setWantsKey] = useState(mayHaveKey);
+  const [key, setKey] = useState<NewKey>();
+  const policies = useLoad(can(`iam:Attach${kind}Policy`) ? listPolicies : null, []).data;
+  // If a later step fails, the next attempt must not create the entity again.
+  const created = useRef<string>();
+  const staysOpen = useRef(false);
+
+  const owner = { [`${kind}Name`]: name };
+  const create: Request = { action: `Create${kind}`, parameters: owner };
+  const attach: Request = { action: `Attach${kind}Policy`, parameters: { ...owner, PolicyArn: policy } };
+  const finish = (): void => {
+    toast(`Created the ${kind.toLowerCase()} ${name}`);
+    navigate(entityHref(kind, name));
+  };
+  const submit = async (): Promise<void> => {
+    if (created.current !== name) await iam(create.action, create.parameters);
+    created.current = name;
+    if (policy) await iam(attach.action, attach.parameters);
+    if (!wantsKey) return finish();
+    setKey(await createKey(name));
+    staysOpen.current = true;
+  };
+
+  if (key) return <NewKeyDialog accessKey={key} onClose={finish} />;
+  const title = `Create ${kind.toLowerCase()}`;
+  const steps = [create, policy !== "" && attach, wantsKey && { action: "CreateAccessKey", parameters: owner }];
+  return (
+    <FormDialog title={title} submitLabel={title} onSubmit={submit} onClose={() => staysOpen.current || onClose()}>
+      <TextField label="Name" required hint={NAME_HINT} value={name} onChange={setName} />
+      {policies && (
+        <Select
+          label="Policy"
+          value={policy}
+          onChange={setPolicy}
+          options={[
+            { value: "", label: "No permissions yet" },
+            ...policies.map(({ arn, name }) => ({ value: arn, label: name })),
+          ]}
+        />
+      )}
+      {mayHaveKey && (
+        <Checkbox
+          label="Create an access key"
+          hint="The user needs a key for S3 clients and for this console."
+          value={wantsKey}
+          onChange={setWantsKey}
+        />
+      )}
+      <Command lines={steps.map((step) => (step ? iamCommand(step.action, step.parameters) : []))} />
+    </FormDialog>
+  );
+}

@@ -1,0 +1,61 @@
+import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
+import { Card, Command, Empty, FormDialog, Table, TextField, toast, type Column } from "../../components";
+import { formatCount } from "../../lib/format";
+import { href } from "../../lib/router";
+import { iam, iamCommand, type Entity, type Kind } from "./iam";
+import "./access.css";
+
+export const entityHref = (kind: Kind, name: string): string => href(["users", kind.toLowerCase(), name]);
+export const policyHref = (arn: string): string => href(["policies", "edit"], { arn });
+
+export const NAME_HINT = "Letters, digits and + = , . @ _ -";
+
+export interface Request {
+  action: string;
+  parameters: Record<string, string | undefined>;
+}
+
+interface IamDialogProps extends Request {
+  title: string;
+  /** The message after success. */
+  done: string;
+  danger?: boolean;
+  disabled?: boolean;
+  onClose: () => void;
+  children: ComponentChildren;
+}
+
+/** A form that sends one IAM request, and shows the same request as a command. */
+export function IamDialog({ action, parameters, done, children, ...dialog }: IamDialogProps) {
+  return (
+    <FormDialog {...dialog} submitLabel={dialog.title} onSubmit={() => iam(action, parameters).then(() => toast(done))}>
+      {children}
+      <Command words={iamCommand(action, parameters)} />
+    </FormDialog>
+  );
+}
+
+const ROWS_MAX = 200;
+
+/** An account can have 10,000 users, so the table shows the first matches of a search. */
+export function SearchableTable<Row extends Entity>(props: { label: string; rows: Row[]; columns: Column<Row>[] }) {
+  const [search, setSearch] = useState("");
+  const matches = props.rows.filter(({ name }) => name.toLowerCase().includes(search.trim().toLowerCase()));
+  const label = `Search ${props.label.toLowerCase()}`;
+  return (
+    <Card flush>
+      <div class="table-search">
+        <TextField type="search" hideLabel label={label} placeholder={label} value={search} onChange={setSearch} />
+        <p class="hint">
+          {formatCount(Math.min(matches.length, ROWS_MAX))} of {formatCount(props.rows.length)}
+        </p>
+      </div>
+      {matches.length > 0 ? (
+        <Table {...props} rows={matches.slice(0, ROWS_MAX)} rowKey={(row) => row.arn} />
+      ) : (
+        <Empty icon="search" title="No matches" />
+      )}
+    </Card>
+  );
+}

@@ -1,0 +1,58 @@
+import { api, type Schema } from "../../api/client";
+import { CodeBlock, Icon, Name, Notice, TONE_ICONS, type Tone } from "../../components";
+import { formatClock, sentence } from "../../lib/format";
+import { POLL_MS, useLoad, type Resource } from "../../lib/hooks";
+import { href } from "../../lib/router";
+import "./cluster.css";
+
+export type Status = Schema<"Status">;
+export type Node = Schema<"NodeStatus">;
+export type Drive = Schema<"DriveStatus">;
+
+export function useStatus(): Resource<Status> {
+  return useLoad((signal) => api.get("/v1/status", { signal }), [], { pollMs: POLL_MS });
+}
+
+export function percentOf(part: number, total: number): number {
+  return total > 0 ? (100 * part) / total : 0;
+}
+
+export function usageTone(percent: number): Tone {
+  return percent >= 95 ? "danger" : percent >= 85 ? "warning" : "info";
+}
+
+/** Tells the user that the page shows an old status, and which nodes to try instead. */
+export function StaleNotice({ status: { data, error, loadedMs } }: { status: Resource<Status> }) {
+  if (!data || !error || loadedMs === undefined) return null;
+  const others = data.nodes.filter((node) => node.state === "up" && node.name !== data.node).slice(0, 3);
+  return (
+    <Notice tone="danger" title={`Node ${data.node} has not reported since ${formatClock(loadedMs)}`}>
+      {sentence(error.message)} This page shows the last known status.
+      {others.length > 0 && ` You can also open the console of ${others.map(({ name }) => name).join(" or ")}.`}
+    </Notice>
+  );
+}
+
+export function Problems({ problems, linkNodes }: { problems: Schema<"Problem">[]; linkNodes?: boolean }) {
+  return (
+    <ul class="plain-list problems" aria-label="Problems">
+      {problems.map(({ severity, text, next_step, command, node }, index) => {
+        const tone = severity === "critical" ? "danger" : severity === "error" ? "warning" : "info";
+        return (
+          <li key={index} class={`tone-${tone}`}>
+            <Icon name={TONE_ICONS[tone]} size={18} />
+            <div class="grow">
+              <p class="strong">
+                <Name value={sentence(text)} />
+              </p>
+              <p class="muted">
+                <Name value={next_step} /> {linkNodes && node && <a href={href(["cluster", node])}>Open node {node}</a>}
+              </p>
+            </div>
+            {command && <CodeBlock text={command} />}
+          </li>
+        );
+      })}
+    </ul>
+  );
+}

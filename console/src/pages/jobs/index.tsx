@@ -1,0 +1,178 @@
+import { useState } from "preact/hooks";
+import { api, type Schema } from "../../api/client";
+import { can } from "../../api/session";
+import {
+  Button,
+  Card,
+  Command,
+  Empty,
+  ErrorNotice,
+  Facts,
+  FormDialog,
+  Loaded,
+  Name,
+  Page,
+  Progress,
+  StateBadge,
+  Table,
+  type Column,
+} from "../../components";
+import {
+  formatBytes,
+  formatCount,
+  formatDuration,
+  formatPercent,
+  formatRate,
+  formatTime,
+  sentence,
+} from "../../lib/format";
+import { POLL_MS, useAction, useLoad } from "../../lib/hooks";
+import { RepairCard } from "./RepairCard";
+
+type Job = Schema<"Job">;
+type Verb = "pause" | "resume" | "cancel" | "retry";
+
+const KINDS = new Map([
+  ["rebalance", "Rebalance"],
+  ["rs-migrate", "Coding scheme migration"],
+  ["lifecycle", "Lifecycle rules"],
+  ["bucket-restore", "Bucket restore"],
+]);
+
+const titleOf = (job: Job): string => `${KINDS.get(job.kind) ?? job.kind} #${job.id}`;
+const isActive = (job: Job): boolean => job.state === "running" || job.state === "paused";
+const changeJob = (job: Job, verb: Verb) => api.post("/v1/jobs/{id}/{verb}", { path: { id: String(job.id), verb } });
+
+export function JobsPage() {
+  const jobs = useLoad((signal) => api.get("/v1/jobs", { signal }), [], { pollMs: POLL_MS });
+  return (
+    <Page title="Jobs" description="Repair, rebalancing and other background work.">
+      {can("predastore:GetHeal") && <RepairCard />}
+      <ErrorNotice error={jobs.data && jobs.error} />
+      <Loaded resource={jobs}>
+        {(data) => {
+          const active = data.jobs.filter(isActive);
+          const finished = data.jobs.filter((job) => !isActive(job)).reverse();
+          return (
+            <>
+              {active.map((job) => (
+                <ActiveJob key={job.id} job={job} onChange={jobs.reload} />
+              ))}
+              {active.length === 0 && (
+                <Card flush>
+                  <Empty icon="jobs" title="No active jobs">
+                    A job starts when you add or drain a node, change a coding scheme or restore a bucket, and when
+                    lifecycle rules are due.
+                  </Empty>
+                </Card>
+              )}
+              {finished.length > 0 && <FinishedJobs jobs={finished} onChange={jobs.reload} />}
+            </>
+          );
+        }}
+      </Loaded>
+    </Page>
+  );
+}
+
+function ActiveJob({ job, onChange }: { job: Job; onChange: () => void }) {
+  const [isCancelling, setIsCancelling] = useState(false);
+  const isPaused = job.state === "paused";
+  const toggle = useAction(() => changeJob(job, isPaused ? "resume" : "pause").then(onChange));
+  const actions = can("predastore:ChangeJob") && (
+    <>
+      <Button small icon={isPaused ? "play" : "pause"} busy={toggle.busy} onClick={toggle.run}>
+        {isPaused ? "Resume" : "Pause"}
+      </Button>
+      <Button small onClick={() => setIsCancelling(true)}>
+        Cancel job
+      </Button>
+    </>
+  );
+  return (
+    <Card
+      title={
+        <span class="row">
+          {titleOf(job)} <StateBadge state={job.state} />
+        </span>
+      }
+      description={job.argument && <Name value={job.argument} />}
+      actions={actions}
+    >
+      <Progress label={titleOf(job)} percent={job.percent} tone={isPaused ? "warning" : "info"} />
+      <Facts
+        items={[
+          ["Progress", formatPercent(job.percent)],
+          ["Data", formatBytes(job.bytes_done) + (job.bytes_total > 0 ? ` of ${formatBytes(job.bytes_total)}` : "")],
+          ["Rate", isPaused ? "–" : formatRate(job.bytes_per_second)],
+          ["Time remaining", isPaused || job.seconds_left === undefined ? "–" : formatDuration(job.seconds_left)],
+          ["Started", formatTime(job.started_ms)],
+          job.started_by !== undefined && ["Started by", <Name value={job.started_by} />],
+          job.errors > 0 && ["Errors", formatCount(job.errors)],
+        ]}
+      />
+      {job.detail && (
+        <p class="hint">
+          <Name value={sentence(job.detail)} />
+        </p>
+      )}
+      <ErrorNotice error={toggle.error} />
+      {isCancelling && (
+        <FormDialog
+          title={`Cancel ${titleOf(job)}`}
+          submitLabel="Cancel job"
+          danger
+          onSubmit={() => changeJob(job, "cancel").then(onChange)}
+          onClose={() => setIsCancelling(false)}
+        >
+          <p>The job stops. The changes that it has already made are kept.</p>
+          <Command words={["predastore", "job", "cancel", String(job.id)]} />
+        </FormDialog>
+      )}
+    </Card>
+  );
+}
+
+function FinishedJobs({ jobs, onChange }: { jobs: Job[]; onChange: () => void }) {
+  const retry = useAction((job: Job) => changeJob(job, "retry").then(onChange));
+  const columns: Column<Job>[] = [
+    {
+      header: "Job",
+      cell: (job) => (
+        <>
+          {titleOf(job)}{" "}
+          <span class="muted">
+            <Name value={job.argument} />
+          </span>
+          {job.state === "failed" && (
+            <p class="field-error">
+              <Name value={job.detail} />
+            </p>
+          )}
+        </>
+      ),
+    },
+    { header: "State", cell: (job) => <StateBadge state={job.state} /> },
+    { header: "Finished", cell: (job) => formatTime(job.updated_ms) },
+    { header: "Duration", kind: "number", cell: (job) => formatDuration((job.updated_ms - job.started_ms) / 1000) },
+    { header: "Items changed", kind: "number", cell: (job) => formatCount(job.items_done) },
+    { header: "Data", kind: "number", cell: (job) => formatBytes(job.bytes_done) },
+  ];
+  if (can("predastore:ChangeJob") && jobs.some((job) => job.state === "failed")) {
+    const cell = (job: Job) =>
+      job.state === "failed" && (
+        <Button small onClick={() => retry.run(job)}>
+          Retry
+        </Button>
+      );
+    columns.push({ header: "Actions", kind: "actions", cell });
+  }
+  return (
+    <>
+      <ErrorNotice error={retry.error} />
+      <Card title="Finished jobs" flush>
+        <Table label="Finished jobs" columns={columns} rows={jobs} rowKey={(job) => job.id} />
+      </Card>
+    </>
+  );
+}

@@ -1,0 +1,230 @@
+import { useMemo, useState } from "preact/hooks";
+import {
+  Badge,
+  Button,
+  Card,
+  Checkbox,
+  Command,
+  Dialog,
+  Empty,
+  ErrorNotice,
+  Facts,
+  Loading,
+  Name,
+  Notice,
+  Page,
+  Table,
+  TextField,
+  type Column,
+} from "../../components";
+import { formatBytes, formatClock, formatCount, formatLatency, formatTime, plural } from "../../lib/format";
+import { useDebounced } from "../../lib/hooks";
+import { href, navigate, useRoute } from "../../lib/router";
+import "./requests.css";
+import { ROWS_MAX, useTrace, type Filter, type Request } from "./useTrace";
+
+const TEXT_FILTERS = [
+  ["bucket", "Bucket"],
+  ["prefix", "Key prefix"],
+  ["user", "User or key"],
+  ["operation", "Operation"],
+  ["node", "Node"],
+] as const;
+
+const OPERATIONS = [
+  "GetObject",
+  "HeadObject",
+  "PutObject",
+  "UploadPart",
+  "CopyObject",
+  "DeleteObject",
+  "ListObjectsV2",
+];
+
+function parseFilter(text: string): Filter {
+  const query = new URLSearchParams(text);
+  const filter: Filter = {};
+  for (const [name] of TEXT_FILTERS) filter[name] = query.get(name) ?? undefined;
+  const slowerMs = Math.floor(Number(query.get("slower")));
+  return { ...filter, errors_only: query.has("errors"), min_duration_ms: slowerMs > 0 ? slowerMs : undefined };
+}
+
+function traceCommand(filter: Filter) {
+  return [
+    "predastore",
+    "trace",
+    TEXT_FILTERS.map(([name]) => filter[name] !== undefined && [`--${name}`, filter[name]]),
+    filter.errors_only === true && "--errors",
+    filter.min_duration_ms !== undefined && ["--min-duration-ms", String(filter.min_duration_ms)],
+  ];
+}
+
+export function RequestsPage() {
+  const { query } = useRoute();
+  const settled = useDebounced(query.toString());
+  const filter = useMemo(() => parseFilter(settled), [settled]);
+  const [isPaused, setIsPaused] = useState(false);
+  const [generation, setGeneration] = useState(0);
+  const trace = useTrace(filter, isPaused, generation);
+  return (
+    <Page
+      title="Live requests"
+      badges={
+        <Badge tone={isPaused || trace.error ? "neutral" : "success"} icon={isPaused ? "pause" : "activity"}>
+          {isPaused ? "Paused" : trace.error ? "Disconnected" : "Live"}
+        </Badge>
+      }
+      description="S3 requests on all nodes, as they finish."
+      actions={
+        <>
+          <Button onClick={() => setGeneration(generation + 1)}>Clear</Button>
+          <Button icon={isPaused ? "play" : "pause"} onClick={() => setIsPaused(!isPaused)}>
+            {isPaused ? "Resume" : "Pause"}
+          </Button>
+        </>
+      }
+    >
+      <Card>
+        <Filters query={query} />
+        <Command words={traceCommand(filter)} />
+      </Card>
+      <ErrorNotice error={trace.error} />
+      {trace.gaps.map(({ node, reason }) => (
+        <Notice key={node} tone="warning">
+          Requests on {node} are missing: {reason}
+        </Notice>
+      ))}
+      {trace.dropped > 0 && (
+        <Notice tone="warning">
+          Skipped {plural(trace.dropped, "request")} that arrived too fast. Set a filter to see all that match.
+        </Notice>
+      )}
+      <Card flush>
+        {trace.requests.length > 0 ? (
+          <Requests requests={trace.requests} />
+        ) : trace.cursor || isPaused || trace.error ? (
+          <Empty icon="activity" title={isPaused || trace.error ? "No requests" : "Waiting for requests"}>
+            {settled
+              ? "Requests that match the filters appear here."
+              : "Requests appear here when a client uses the cluster."}
+          </Empty>
+        ) : (
+          <Loading label="Connecting" />
+        )}
+      </Card>
+      {trace.seen > ROWS_MAX && (
+        <p class="hint">
+          Showing the latest {ROWS_MAX} of {formatCount(trace.seen)} requests.
+        </p>
+      )}
+    </Page>
+  );
+}
+
+/** The filters are stored in the URL, so a view can be shared. */
+function Filters({ query }: { query: URLSearchParams }) {
+  const set = (name: string) => (value: string) =>
+    navigate(href(["requests"], { ...Object.fromEntries(query), [name]: value || undefined }), { replace: true });
+  return (
+    <div class="filters" role="search" aria-label="Filters">
+      {TEXT_FILTERS.map(([name, label]) => (
+        <TextField
+          key={name}
+          label={label}
+          suggestions={name === "operation" ? OPERATIONS : undefined}
+          value={query.get(name) ?? ""}
+          onChange={set(name)}
+        />
+      ))}
+      <TextField
+        label="Slower than (ms)"
+        type="number"
+        min={0}
+        value={query.get("slower") ?? ""}
+        onChange={set("slower")}
+      />
+      <Checkbox label="Errors only" value={query.has("errors")} onChange={(isSet) => set("errors")(isSet ? "1" : "")} />
+    </div>
+  );
+}
+
+const resourceOf = ({ bucket, key }: Request): string => (key ? `${bucket}/${key}` : bucket);
+
+function StatusBadge({ request: { status, error } }: { request: Request }) {
+  return (
+    <Badge tone={status >= 500 ? "danger" : status >= 400 ? "warning" : "success"}>
+      {status} {error}
+    </Badge>
+  );
+}
+
+function Requests({ requests }: { requests: Request[] }) {
+  const [selected, setSelected] = useState<Request>();
+  const columns: Column<Request>[] = [
+    { header: "Time", cell: (request) => <span class="request-time">{formatClock(request.time_ms)}</span> },
+    { header: "Status", cell: (request) => <StatusBadge request={request} /> },
+    {
+      header: "Operation",
+      cell: (request) => (
+        <button class="link-button" onClick={() => setSelected(request)}>
+          {request.operation || request.method}
+        </button>
+      ),
+    },
+    {
+      header: "Resource",
+      cell: (request) => (
+        <div class="request-resource">
+          <Name value={resourceOf(request)} />
+        </div>
+      ),
+    },
+    { header: "User", cell: ({ user }) => (user ? <Name value={user} /> : <span class="muted">anonymous</span>) },
+    { header: "Node", cell: (request) => request.node },
+    { header: "Size", kind: "number", cell: (request) => formatBytes(request.received_bytes + request.sent_bytes) },
+    { header: "Duration", kind: "number", cell: (request) => formatLatency(request.duration_us / 1000) },
+  ];
+  return (
+    <>
+      <Table
+        dense
+        label="Requests"
+        columns={columns}
+        rows={requests}
+        rowKey={(request) => request.node + request.request_id}
+      />
+      {selected && <RequestDialog request={selected} onClose={() => setSelected(undefined)} />}
+    </>
+  );
+}
+
+function RequestDialog({ request, onClose }: { request: Request; onClose: () => void }) {
+  return (
+    <Dialog title={request.operation || request.method} onClose={onClose}>
+      <p>
+        <code>
+          {request.method} /<Name value={resourceOf(request)} />
+        </code>
+      </p>
+      <Facts
+        items={[
+          ["Status", <StatusBadge request={request} />],
+          ["Finished", formatTime(request.time_ms) + formatClock(request.time_ms).slice(5)],
+          ["Duration", formatLatency(request.duration_us / 1000)],
+          ["User", <Name value={request.user || "anonymous"} />],
+          request.access_key_id !== "" && [
+            "Access key",
+            <code>
+              <Name value={request.access_key_id} />
+            </code>,
+          ],
+          ["Client", <Name value={request.client} />],
+          ["Received", formatBytes(request.received_bytes)],
+          ["Sent", formatBytes(request.sent_bytes)],
+          ["Node", request.node],
+          ["Request ID", <code>{request.request_id}</code>],
+        ]}
+      />
+    </Dialog>
+  );
+}
