@@ -11,6 +11,8 @@ export class ApiError extends Error {
   }
 }
 
+export const NO_RESPONSE = "The server did not respond. Check the node and your connection, then try again.";
+
 export const csrfToken = new Store("");
 /** Becomes true when the server rejects the session. */
 export const sessionExpired = new Store(false);
@@ -35,7 +37,7 @@ export async function send(
     response = await fetch(url, { cache: "no-store", ...init, headers: { ...csrfHeaders(), ...init.headers } });
   } catch (error) {
     if (init.signal?.aborted) throw error;
-    throw new ApiError("The server did not respond. Check the node and your connection, then try again.", 0);
+    throw new ApiError(NO_RESPONSE, 0);
   }
   checkSession(response.status);
   return response;

@@ -6,6 +6,7 @@ import { Toasts } from "../components/Toast";
 import { toError, useLoad } from "../lib/hooks";
 import { href, useRoute } from "../lib/router";
 import { useStore } from "../lib/store";
+import { UploadTray } from "../pages/objects";
 import { Layout } from "./Layout";
 import { SECTIONS, type Section } from "./sections";
 import { EntryFrame, SignIn } from "./SignIn";
@@ -40,6 +41,7 @@ function SignedIn() {
   return (
     <Layout sections={offered} current={section}>
       <Content key={section?.id} section={section} isOffered={section !== undefined && offered.includes(section)} />
+      <UploadTray />
       <Toasts />
     </Layout>
   );

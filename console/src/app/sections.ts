@@ -4,6 +4,7 @@ import type { IconName } from "../components";
 import { KeysPage } from "../pages/access/Keys";
 import { PoliciesPage } from "../pages/access/PoliciesPage";
 import { UsersPage } from "../pages/access/UsersPage";
+import { BucketsPage } from "../pages/buckets";
 import { ClusterPage } from "../pages/cluster";
 import { ConnectPage } from "../pages/connect";
 import { JobsPage } from "../pages/jobs";
@@ -25,6 +26,7 @@ const hasKeys = () => currentUser().type !== "role" && can("iam:ListAccessKeys")
 /** In the order of the menu. The first section that is offered is the start page. */
 export const SECTIONS: Section[] = [
   { id: "overview", label: "Overview", icon: "overview", Page: OverviewPage, isOffered: needs("predastore:GetStatus") },
+  { id: "buckets", label: "Buckets", icon: "bucket", Page: BucketsPage },
   { id: "cluster", label: "Cluster", icon: "server", Page: ClusterPage, isOffered: needs("predastore:GetStatus") },
   { id: "jobs", label: "Jobs", icon: "jobs", Page: JobsPage, isOffered: needs("predastore:ListJobs") },
   {

@@ -1,0 +1,179 @@
+// The bucket policy, and public access, which consists of policy statements and the public access block.
+import { useState } from "preact/hooks";
+import { currentUser } from "../../api/session";
+import { Button, Checkbox, Notice, PolicyEditor, formatPolicy } from "../../components";
+import { useLoad } from "../../lib/hooks";
+import { type PublicAccessBlock, deleteSetting, getPolicy, getSetting, putPolicy, putSetting } from "../../s3/settings";
+import { policyCommand, s3api } from "./commands";
+import { hasOtherPublicStatements, publicAccessOf, withPublicAccess } from "./publicPolicy";
+import { type FormProps, SettingCard, SettingForm, type SettingProps, rejectIfChanged } from "./SettingForm";
+
+interface Stored {
+  policy: string;
+  block: PublicAccessBlock;
+}
+
+const BLOCK_ALL = {
+  BlockPublicAcls: true,
+  IgnorePublicAcls: true,
+  BlockPublicPolicy: true,
+  RestrictPublicBuckets: true,
+};
+
+function storePolicy(bucket: string, policy: string): Promise<void> {
+  return policy.trim() ? putPolicy(bucket, policy) : deleteSetting(bucket, "policy");
+}
+
+async function loadAccess(bucket: string): Promise<Stored> {
+  const [policy, block] = await Promise.all([getPolicy(bucket), getSetting(bucket, "publicAccessBlock")]);
+  return { policy, block };
+}
+
+export function PublicAccess({ bucket, can }: SettingProps) {
+  const access = useLoad(() => loadAccess(bucket), [bucket]);
+  return (
+    <SettingCard
+      title="Public access"
+      description="Choose what clients may do without signing their requests."
+      resource={access}
+    >
+      {(stored) => <PublicAccessForm {...{ bucket, can, stored }} onSaved={access.reload} />}
+    </SettingCard>
+  );
+}
+
+function PublicAccessForm({ bucket, can, stored, onSaved }: FormProps<Stored>) {
+  const wasBlocked = stored.block.RestrictPublicBuckets ?? false;
+  const granted = publicAccessOf(stored.policy);
+  const before = {
+    isBlocked: wasBlocked,
+    canRead: granted.canRead && !wasBlocked,
+    canList: granted.canList && !wasBlocked,
+  };
+  const [choice, setChoice] = useState(before);
+  const hasOthers = hasOtherPublicStatements(stored.policy);
+
+  const changesPolicy = choice.canRead !== granted.canRead || choice.canList !== granted.canList;
+  const policy = changesPolicy ? withPublicAccess(stored.policy, bucket, choice) : stored.policy;
+  const block = choice.isBlocked
+    ? BLOCK_ALL
+    : { ...stored.block, BlockPublicPolicy: false, RestrictPublicBuckets: false };
+  const steps = [
+    {
+      command: s3api("put-public-access-block", bucket, "--public-access-block-configuration", JSON.stringify(block)),
+      run: () => putSetting(bucket, "publicAccessBlock", block),
+    },
+  ];
+  // The block rejects public policies, so it is lifted before the policy changes, and set afterwards.
+  if (changesPolicy)
+    steps[choice.isBlocked ? "unshift" : "push"]({
+      command: policyCommand(bucket, policy),
+      run: () => storePolicy(bucket, policy),
+    });
+
+  const save = async (): Promise<void> => {
+    await rejectIfChanged(() => loadAccess(bucket), stored);
+    try {
+      for (const step of steps) await step.run();
+    } catch (error) {
+      // A failed change must not leave the bucket less protected than it was.
+      if (wasBlocked) await putSetting(bucket, "publicAccessBlock", stored.block);
+      throw error;
+    }
+  };
+  return (
+    <SettingForm
+      name="Public access"
+      canSave={can("s3:PutBucketPolicy") && can("s3:PutBucketPublicAccessBlock")}
+      isChanged={JSON.stringify(choice) !== JSON.stringify(before)}
+      commands={steps.map(({ command }) => command)}
+      onSave={save}
+      onSaved={onSaved}
+    >
+      <Checkbox
+        label="Block public access"
+        hint="Policies and ACLs that grant access to everyone are rejected or ignored."
+        value={choice.isBlocked}
+        onChange={(isBlocked) => setChoice({ isBlocked, canRead: false, canList: false })}
+      />
+      <Checkbox
+        label="Anyone can download objects"
+        hint="Clients need to know an object's key. They cannot list, upload or delete objects."
+        value={choice.canRead}
+        onChange={(canRead) =>
+          setChoice({ ...choice, isBlocked: before.isBlocked && !canRead && !choice.canList, canRead })
+        }
+      />
+      <Checkbox
+        label="Anyone can list objects"
+        hint="The keys and sizes of all objects become public."
+        value={choice.canList}
+        onChange={(canList) =>
+          setChoice({ ...choice, isBlocked: before.isBlocked && !canList && !choice.canRead, canList })
+        }
+      />
+      {hasOthers && !choice.isBlocked && (
+        <Notice tone="warning">
+          Other statements of the bucket policy also grant access to everyone. Review them on the Policy tab.
+        </Notice>
+      )}
+    </SettingForm>
+  );
+}
+
+export function BucketPolicy({ bucket, can }: SettingProps) {
+  const policy = useLoad(() => getPolicy(bucket), [bucket]);
+  return (
+    <SettingCard
+      title="Bucket policy"
+      description="Allow or deny access to this bucket, in addition to the policies of users and roles."
+      resource={policy}
+    >
+      {(stored) => <PolicyForm {...{ bucket, can, stored }} onSaved={policy.reload} />}
+    </SettingCard>
+  );
+}
+
+function examplePolicy(bucket: string): string {
+  const statement = {
+    Effect: "Allow",
+    Principal: { AWS: `arn:aws:iam::${currentUser().account_id}:user/NAME` },
+    Action: "s3:GetObject",
+    Resource: `arn:aws:s3:::${bucket}/*`,
+  };
+  return JSON.stringify({ Version: "2012-10-17", Statement: [statement] }, null, 2);
+}
+
+function PolicyForm({ bucket, can, stored, onSaved }: FormProps<string>) {
+  const [text, setText] = useState(formatPolicy(stored));
+  const canSave = can("s3:PutBucketPolicy");
+  const isEmpty = text.trim() === "";
+  const save = async (): Promise<void> => {
+    await rejectIfChanged(() => getPolicy(bucket), stored);
+    await storePolicy(bucket, text);
+  };
+  return (
+    <SettingForm
+      name="Bucket policy"
+      canSave={canSave}
+      isChanged={
+        text.trim() !== formatPolicy(stored).trim() && text !== stored && (!isEmpty || can("s3:DeleteBucketPolicy"))
+      }
+      commands={isEmpty && !stored ? [] : [policyCommand(bucket, text)]}
+      onSave={save}
+      onSaved={onSaved}
+    >
+      <PolicyEditor kind="bucket" bucket={bucket} value={text} onChange={canSave ? setText : undefined} />
+      {isEmpty && (
+        <div class="row spread">
+          <p class="hint">{stored ? "Saving an empty document deletes the policy." : "This bucket has no policy."}</p>
+          {canSave && (
+            <Button small onClick={() => setText(examplePolicy(bucket))}>
+              Insert an example
+            </Button>
+          )}
+        </div>
+      )}
+    </SettingForm>
+  );
+}

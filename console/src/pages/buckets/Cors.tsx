@@ -1,0 +1,115 @@
+import { Checkbox, TextArea, TextField } from "../../components";
+import { type CorsRule, deleteSetting, getSetting, putSetting } from "../../s3/settings";
+import { s3api } from "./commands";
+import { Lines, type RuleKind, RuleList } from "./RuleList";
+import type { SettingProps } from "./SettingForm";
+
+const METHODS = ["GET", "HEAD", "PUT", "POST", "DELETE"];
+
+interface Fields {
+  origins: string;
+  methods: string[];
+  allowedHeaders: string;
+  exposedHeaders: string;
+  maxAge: string;
+}
+
+function itemsOf(text: string): string[] | undefined {
+  return text.match(/[^\s,]+/g) ?? undefined;
+}
+
+const CORS: RuleKind<CorsRule, Fields, { rules: CorsRule[] }> = {
+  name: "CORS",
+  title: "CORS rules",
+  description: "Let web pages of other origins send requests to this bucket. The first matching rule applies.",
+  icon: "globe",
+  columns: [
+    { header: "Origins", cell: (rule) => <Lines lines={rule.AllowedOrigins} /> },
+    { header: "Methods", cell: (rule) => rule.AllowedMethods.join(", ") },
+    { header: "Allowed headers", cell: (rule) => <Lines lines={rule.AllowedHeaders ?? ["–"]} /> },
+    { header: "Exposed headers", cell: (rule) => <Lines lines={rule.ExposeHeaders ?? ["–"]} /> },
+  ],
+  newRule: { AllowedOrigins: [], AllowedMethods: ["GET", "HEAD"] },
+  fieldsOf: (rule) => ({
+    origins: rule.AllowedOrigins.join("\n"),
+    methods: rule.AllowedMethods,
+    allowedHeaders: rule.AllowedHeaders?.join(", ") ?? "",
+    exposedHeaders: rule.ExposeHeaders?.join(", ") ?? "",
+    maxAge: rule.MaxAgeSeconds?.toString() ?? "",
+  }),
+  applyFields: (original, fields) => ({
+    ...original,
+    AllowedOrigins: itemsOf(fields.origins) ?? [],
+    AllowedMethods: fields.methods,
+    AllowedHeaders: itemsOf(fields.allowedHeaders),
+    ExposeHeaders: itemsOf(fields.exposedHeaders),
+    MaxAgeSeconds: fields.maxAge ? Number(fields.maxAge) : undefined,
+  }),
+  problemOf: (rule) =>
+    rule.AllowedOrigins.length * rule.AllowedMethods.length === 0
+      ? "Specify at least one origin and one method."
+      : undefined,
+  Form: RuleForm,
+  load: async (bucket) => ({ rules: (await getSetting(bucket, "cors")).CORSRules ?? [] }),
+  store: (bucket, { rules }) =>
+    rules.length > 0 ? putSetting(bucket, "cors", { CORSRules: rules }) : deleteSetting(bucket, "cors"),
+  command: (bucket, { rules }) =>
+    rules.length > 0
+      ? s3api("put-bucket-cors", bucket, "--cors-configuration", JSON.stringify({ CORSRules: rules }))
+      : s3api("delete-bucket-cors", bucket),
+};
+
+export function Cors({ bucket, can }: SettingProps) {
+  return <RuleList kind={CORS} bucket={bucket} canEdit={can("s3:PutBucketCORS")} />;
+}
+
+function RuleForm({ fields, onChange }: { fields: Fields; onChange: (changed: Partial<Fields>) => void }) {
+  const setMethod = (method: string, isAllowed: boolean) =>
+    onChange({ methods: METHODS.filter((each) => (each === method ? isAllowed : fields.methods.includes(each))) });
+  return (
+    <>
+      <TextArea
+        label="Allowed origins"
+        hint="One per line. An origin may contain one * as a wildcard."
+        rows={3}
+        placeholder="https://app.example.com"
+        value={fields.origins}
+        onChange={(origins) => onChange({ origins })}
+      />
+      <fieldset>
+        <legend>Allowed methods</legend>
+        <div class="row methods">
+          {METHODS.map((method) => (
+            <Checkbox
+              key={method}
+              label={method}
+              value={fields.methods.includes(method)}
+              onChange={(isAllowed) => setMethod(method, isAllowed)}
+            />
+          ))}
+        </div>
+      </fieldset>
+      <div class="columns">
+        <TextField
+          label="Allowed headers"
+          hint="Comma-separated, or *"
+          value={fields.allowedHeaders}
+          onChange={(allowedHeaders) => onChange({ allowedHeaders })}
+        />
+        <TextField
+          label="Exposed headers"
+          hint="Comma-separated, such as ETag"
+          value={fields.exposedHeaders}
+          onChange={(exposedHeaders) => onChange({ exposedHeaders })}
+        />
+        <TextField
+          type="number"
+          label="Preflight cache (seconds)"
+          min={0}
+          value={fields.maxAge}
+          onChange={(maxAge) => onChange({ maxAge })}
+        />
+      </div>
+    </>
+  );
+}

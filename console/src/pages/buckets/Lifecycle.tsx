@@ -1,0 +1,128 @@
+import { Checkbox, Name, Notice, Select, StateBadge, TextField } from "../../components";
+import { type LifecycleRule, MINIMUM_SIZE_HEADER, deleteSetting, getLifecycle, putSetting } from "../../s3/settings";
+import { s3api } from "./commands";
+import {
+  NEW_RULE,
+  type RuleFields,
+  TRANSITION_CLASSES,
+  applyFields,
+  describeActions,
+  describeConditions,
+  fieldsOf,
+} from "./lifecycleRule";
+import { Lines, type RuleKind, RuleList } from "./RuleList";
+import type { SettingProps } from "./SettingForm";
+
+const DEFAULT_MINIMUM_SIZE = "all_storage_classes_128K";
+
+function describeScope(rule: LifecycleRule): string[] {
+  const { prefix } = fieldsOf(rule);
+  const conditions = [...(prefix ? [`Prefix ${prefix}`] : []), ...describeConditions(rule)];
+  return conditions.length > 0 ? conditions : ["All objects"];
+}
+
+const LIFECYCLE: RuleKind<LifecycleRule, RuleFields, Awaited<ReturnType<typeof getLifecycle>>> = {
+  name: "lifecycle",
+  title: "Lifecycle rules",
+  description: "Expire old objects, versions and incomplete uploads, or change their storage class.",
+  icon: "clock",
+  columns: [
+    { header: "Name", cell: (rule) => <Name value={rule.ID ?? ""} /> },
+    { header: "Applies to", cell: (rule) => <Lines lines={describeScope(rule)} /> },
+    { header: "Effect", cell: (rule) => <Lines lines={describeActions(rule)} /> },
+    { header: "Status", cell: (rule) => <StateBadge state={rule.Status.toLowerCase()} /> },
+  ],
+  newRule: NEW_RULE,
+  fieldsOf,
+  applyFields,
+  problemOf: (rule) =>
+    describeActions(rule).length === 0 ? "Specify a number of days for at least one action." : undefined,
+  Form: RuleForm,
+  load: getLifecycle,
+  store: (bucket, { rules, minimumSize = DEFAULT_MINIMUM_SIZE }) =>
+    rules.length > 0
+      ? putSetting(bucket, "lifecycle", { Rules: rules }, { [MINIMUM_SIZE_HEADER]: minimumSize })
+      : deleteSetting(bucket, "lifecycle"),
+  command: (bucket, { rules, minimumSize = DEFAULT_MINIMUM_SIZE }) =>
+    rules.length > 0
+      ? s3api(
+          "put-bucket-lifecycle-configuration",
+          bucket,
+          minimumSize !== DEFAULT_MINIMUM_SIZE && ["--transition-default-minimum-object-size", minimumSize],
+          ["--lifecycle-configuration", JSON.stringify({ Rules: rules })],
+        )
+      : s3api("delete-bucket-lifecycle", bucket),
+};
+
+export function Lifecycle({ bucket, can }: SettingProps) {
+  return <RuleList kind={LIFECYCLE} bucket={bucket} canEdit={can("s3:PutLifecycleConfiguration")} />;
+}
+
+function RuleForm({
+  rule,
+  fields,
+  onChange,
+}: {
+  rule: LifecycleRule;
+  fields: RuleFields;
+  onChange: (changed: Partial<RuleFields>) => void;
+}) {
+  const days = (name: "expireDays" | "noncurrentDays" | "abortDays" | "transitionDays", label: string, min = 1) => (
+    <TextField
+      type="number"
+      label={label}
+      placeholder="Never"
+      min={min}
+      value={fields[name]}
+      onChange={(value) => onChange({ [name]: value })}
+    />
+  );
+  const actions = describeActions(rule);
+  return (
+    <>
+      <div class="columns">
+        <TextField
+          label="Rule name"
+          required
+          autofocus
+          maxLength={255}
+          value={fields.id}
+          onChange={(id) => onChange({ id })}
+        />
+        <TextField
+          label="Prefix"
+          placeholder="All objects"
+          value={fields.prefix}
+          onChange={(prefix) => onChange({ prefix })}
+        />
+      </div>
+      <div class="columns rule-fields">
+        {days("expireDays", "Expire objects after (days)")}
+        {days("noncurrentDays", "Delete noncurrent versions after (days)")}
+        {days("transitionDays", "Change the storage class after (days)", 0)}
+        <Select
+          label="New storage class"
+          options={TRANSITION_CLASSES}
+          disabled={!fields.transitionDays}
+          value={fields.transitionClass}
+          onChange={(transitionClass) => onChange({ transitionClass })}
+        />
+        {days("abortDays", "Abort incomplete uploads after (days)")}
+      </div>
+      <Checkbox
+        label="Enabled"
+        hint="An enabled rule acts on existing objects within seconds."
+        value={fields.isEnabled}
+        onChange={(isEnabled) => onChange({ isEnabled })}
+      />
+      {actions.length > 0 && (
+        <Notice>
+          <p class="strong">
+            <Name value={describeScope(rule).join(" · ")} />
+          </p>
+          <Lines lines={actions} />
+        </Notice>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,65 @@
+// Adds and removes the statements that make a bucket public. All other statements are kept.
+
+export interface PublicAccess {
+  canRead: boolean;
+  canList: boolean;
+}
+
+interface Statement {
+  Sid?: string;
+  Effect?: string;
+  Principal?: unknown;
+  Action?: unknown;
+  Resource?: unknown;
+}
+
+interface Policy {
+  Version?: string;
+  Statement?: Statement | Statement[];
+}
+
+// `predastore bucket set --public` writes the same statement.
+const READ_SID = "PredastorePublicRead";
+const LIST_SID = "PredastorePublicList";
+
+// Conditions can compare a number as a string, so its digits must survive: 1.0 is not 1.
+function parse(text: string): Policy {
+  const numbersAsStrings = text.replace(/"(?:[^"\\]|\\.)*"|(-?\d[\d.eE+-]*)/g, (token, number?: string) =>
+    number ? `"${number}"` : token,
+  );
+  return text ? (JSON.parse(numbersAsStrings) as Policy) : { Version: "2012-10-17" };
+}
+
+function statementsOf(policy: Policy): Statement[] {
+  return [policy.Statement ?? []].flat();
+}
+
+function isManaged({ Sid }: Statement): boolean {
+  return Sid === READ_SID || Sid === LIST_SID;
+}
+
+export function publicAccessOf(text: string): PublicAccess {
+  const sids = statementsOf(parse(text)).map(({ Sid }) => Sid);
+  return { canRead: sids.includes(READ_SID), canList: sids.includes(LIST_SID) };
+}
+
+/** Whether a statement that this form does not manage allows something to everyone. */
+export function hasOtherPublicStatements(text: string): boolean {
+  return statementsOf(parse(text)).some(
+    (statement) =>
+      !isManaged(statement) &&
+      statement.Effect === "Allow" &&
+      JSON.stringify(statement.Principal ?? "*").includes('"*"'),
+  );
+}
+
+/** The changed policy, or "" if no statement remains. */
+export function withPublicAccess(text: string, bucket: string, access: PublicAccess): string {
+  const policy = parse(text);
+  const statements = statementsOf(policy).filter((statement) => !isManaged(statement));
+  const everyone = { Effect: "Allow", Principal: "*" };
+  const arn = `arn:aws:s3:::${bucket}`;
+  if (access.canRead) statements.push({ Sid: READ_SID, ...everyone, Action: "s3:GetObject", Resource: `${arn}/*` });
+  if (access.canList) statements.push({ Sid: LIST_SID, ...everyone, Action: "s3:ListBucket", Resource: arn });
+  return statements.length > 0 ? JSON.stringify({ ...policy, Statement: statements }, null, 2) : "";
+}

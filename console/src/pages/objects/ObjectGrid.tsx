@@ -1,0 +1,249 @@
+// The virtualized list of a folder. Focus stays on the grid, because rows leave the document as it scrolls.
+import { useEffect, useId, useLayoutEffect, useMemo, useState } from "preact/hooks";
+import { Badge, Icon, Name, visibleName } from "../../components";
+import { formatBytes, formatTime } from "../../lib/format";
+import { navigate } from "../../lib/router";
+import { type Entry, compareKeys } from "../../s3/listing";
+import { type Location, baseName, folderOf, listingHref, objectHref } from "./location";
+import type { Listing } from "./useListing";
+import { useVirtualRows } from "./useVirtualRows";
+
+const PREFETCH_ROWS = 300;
+const COLUMNS = { key: "Name", size: "Size", modifiedMs: "Last modified" };
+
+interface Order {
+  column: keyof typeof COLUMNS;
+  isDescending: boolean;
+}
+
+/** The state that is restored when the user returns from an object. */
+export interface Position {
+  scrollTop: number;
+  active: number;
+  order?: Order;
+}
+
+interface Props {
+  location: Location;
+  listing: Listing;
+  entries: Entry[];
+  position: Position;
+  selection: ReadonlySet<string>;
+  /** Absent if the user can do nothing with a selection. */
+  onSelect?: (selection: Set<string>) => void;
+  onDelete?: () => void;
+}
+
+/** Folders come first. */
+function sorted(entries: Entry[], { column, isDescending }: Order): Entry[] {
+  return [...entries].sort((a, b) => {
+    const byValue = a.kind === "folder" || b.kind === "folder" || column === "key" ? 0 : a[column] - b[column];
+    return (
+      Number(b.kind === "folder") - Number(a.kind === "folder") ||
+      (byValue || compareKeys(a.key, b.key)) * (isDescending ? -1 : 1)
+    );
+  });
+}
+
+function entryHref(location: Location, entry: Entry): string {
+  return entry.kind === "folder" ? listingHref({ ...location, prefix: entry.key }) : objectHref(location, entry.key);
+}
+
+export function ObjectGrid({ location, listing, entries, position, selection, onSelect, onDelete }: Props) {
+  const id = useId();
+  const [chosenOrder, setOrder] = useState(position.order);
+  const [active, setActive] = useState(position.active);
+  // Rows must not move when a page is appended, so a long listing keeps S3's order until the user sorts it.
+  const { isComplete, pages, error, loadMore } = listing;
+  const order = useMemo<Order | undefined>(
+    () =>
+      isComplete ? (chosenOrder ?? (pages === 1 ? { column: "key", isDescending: false } : undefined)) : undefined,
+    [chosenOrder, isComplete, pages],
+  );
+  const rows = useMemo(() => (order ? sorted(entries, order) : entries), [entries, order]);
+  const { viewport, first, end, rowHeight, pageRows } = useVirtualRows(rows.length);
+  Object.assign(position, { active, order: chosenOrder });
+
+  useLayoutEffect(() => viewport.current?.scrollTo(0, position.scrollTop), [viewport, position, rowHeight]);
+  useEffect(() => {
+    if (rows.length - end < PREFETCH_ROWS && !error) loadMore();
+  }, [rows, end, error, loadMore]);
+
+  const toggle = (index: number, isRange: boolean): void => {
+    const isSelected = selection.has(rows[index]?.key ?? "");
+    const changed = new Set(selection);
+    const from = isRange ? active : index;
+    for (const { key } of rows.slice(Math.min(from, index), Math.max(from, index) + 1))
+      changed[isSelected ? "delete" : "add"](key);
+    setActive(index);
+    onSelect?.(changed);
+  };
+  const selectAll = (all: boolean): void => onSelect?.(new Set(all ? rows.map(({ key }) => key) : []));
+  const moveTo = (wanted: number): void => {
+    const index = Math.max(0, Math.min(rows.length - 1, wanted));
+    setActive(index);
+    const element = viewport.current;
+    if (!element) return;
+    // The sticky header covers one row.
+    const lowest = (index + 2) * rowHeight - element.clientHeight;
+    element.scrollTop = Math.min(index * rowHeight, Math.max(element.scrollTop, lowest));
+  };
+  const onKeyDown = (event: KeyboardEvent): void => {
+    const entry = rows[active];
+    const commands: Record<string, (() => void) | false | undefined> = {
+      ArrowUp: () => moveTo(active - 1),
+      ArrowDown: () => moveTo(active + 1),
+      PageUp: () => moveTo(active - pageRows + 2),
+      PageDown: () => moveTo(active + pageRows - 2),
+      Home: () => moveTo(0),
+      End: () => moveTo(rows.length),
+      Enter: entry && (() => navigate(entryHref(location, entry))),
+      " ": () => toggle(active, false),
+      a: (event.ctrlKey || event.metaKey) && (() => selectAll(true)),
+      Escape: () => selectAll(false),
+      Delete: onDelete,
+    };
+    const command = event.target === event.currentTarget && commands[event.key];
+    if (!command) return;
+    event.preventDefault();
+    command();
+  };
+
+  return (
+    <div
+      ref={viewport}
+      class={onSelect ? "object-grid selectable" : "object-grid"}
+      role="grid"
+      tabIndex={0}
+      aria-label="Objects"
+      aria-rowcount={isComplete ? rows.length + 1 : -1}
+      aria-multiselectable={Boolean(onSelect)}
+      aria-activedescendant={active >= first && active < end ? `${id}-${active}` : undefined}
+      onKeyDown={onKeyDown}
+      onScroll={(event) => (position.scrollTop = event.currentTarget.scrollTop)}
+    >
+      <Header
+        order={order}
+        onSort={isComplete ? setOrder : undefined}
+        selected={selection.size / rows.length}
+        onSelectAll={onSelect && selectAll}
+      />
+      <div role="rowgroup" style={{ height: `${rows.length * rowHeight}px`, paddingTop: `${first * rowHeight}px` }}>
+        {rows.slice(first, end).map((entry, offset) => {
+          const index = first + offset;
+          return (
+            <div
+              key={entry.key}
+              id={`${id}-${index}`}
+              role="row"
+              class={index === active ? "active" : undefined}
+              aria-rowindex={index + 2}
+              aria-selected={onSelect && selection.has(entry.key)}
+              onClick={() => setActive((position.active = index))}
+            >
+              <Cells
+                {...{ location, entry }}
+                isSelected={selection.has(entry.key)}
+                onToggle={onSelect && ((isRange) => toggle(index, isRange))}
+              />
+            </div>
+          );
+        })}
+      </div>
+    </div>
+  );
+}
+
+interface HeaderProps {
+  order?: Order;
+  onSort?: (order: Order) => void;
+  /** The selected fraction of the rows. */
+  selected: number;
+  onSelectAll?: (all: boolean) => void;
+}
+
+function Header({ order, onSort, selected, onSelectAll }: HeaderProps) {
+  return (
+    <div role="row" class="header" aria-rowindex={1}>
+      {onSelectAll && (
+        <div role="columnheader" class="select">
+          <label>
+            <input
+              type="checkbox"
+              checked={selected === 1}
+              indeterminate={selected > 0 && selected < 1}
+              onChange={() => onSelectAll(selected === 0)}
+            />
+            <span class="visually-hidden">Select all</span>
+          </label>
+        </div>
+      )}
+      {(Object.keys(COLUMNS) as Order["column"][]).map((column) => {
+        const direction = order?.column === column ? (order.isDescending ? "descending" : "ascending") : undefined;
+        return (
+          <div
+            key={column}
+            role="columnheader"
+            class={column === "modifiedMs" ? "modified" : column}
+            aria-sort={direction}
+          >
+            {onSort ? (
+              <button type="button" onClick={() => onSort({ column, isDescending: direction === "ascending" })}>
+                {COLUMNS[column]}
+                {direction && <Icon name={direction === "ascending" ? "chevronUp" : "chevronDown"} size={13} />}
+              </button>
+            ) : (
+              COLUMNS[column]
+            )}
+          </div>
+        );
+      })}
+      <div role="columnheader" class="storage-class">
+        Storage class
+      </div>
+    </div>
+  );
+}
+
+function Cells(props: {
+  location: Location;
+  entry: Entry;
+  isSelected: boolean;
+  onToggle?: (isRange: boolean) => void;
+}) {
+  const { location, entry, isSelected, onToggle } = props;
+  const name = entry.key.slice(folderOf(location.prefix).length) || baseName(entry.key);
+  return (
+    <>
+      {onToggle && (
+        <div role="gridcell" class="select">
+          <label>
+            <input
+              type="checkbox"
+              tabIndex={-1}
+              aria-label={`Select ${visibleName(name)}`}
+              checked={isSelected}
+              onClick={(event) => onToggle(event.shiftKey)}
+            />
+          </label>
+        </div>
+      )}
+      <div role="gridcell" class={`key ${entry.kind}`}>
+        <Icon name={entry.kind === "folder" ? "folder" : "file"} size={18} />
+        <a href={entryHref(location, entry)} tabIndex={-1} title={visibleName(name)} draggable={false}>
+          <Name value={name} />
+        </a>
+        {entry.kind === "marker" && <Badge>Deleted</Badge>}
+      </div>
+      <div role="gridcell" class="size">
+        {entry.kind === "object" && formatBytes(entry.size)}
+      </div>
+      <div role="gridcell" class="modified">
+        {entry.kind !== "folder" && formatTime(entry.modifiedMs)}
+      </div>
+      <div role="gridcell" class="storage-class">
+        {entry.kind === "object" && entry.storageClass}
+      </div>
+    </>
+  );
+}
