@@ -12,16 +12,33 @@ const PARTS_MAX = 10_000;
 export const UPLOAD_CONNECTIONS = 4;
 
 let connectionsInUse = 0;
-const waiting: (() => void)[] = [];
+const waiting = new Set<() => void>();
 
-async function withConnection<T>(work: () => Promise<T>): Promise<T> {
+function nextFreeConnection(signal: AbortSignal): Promise<void> {
+  return new Promise((resolve, reject) => {
+    signal.throwIfAborted();
+    const grant = (): void => {
+      waiting.delete(grant);
+      signal.removeEventListener("abort", abort);
+      resolve();
+    };
+    const abort = (): void => {
+      waiting.delete(grant);
+      reject(signal.reason as Error);
+    };
+    waiting.add(grant);
+    signal.addEventListener("abort", abort);
+  });
+}
+
+async function withConnection<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
   if (connectionsInUse < UPLOAD_CONNECTIONS) connectionsInUse++;
-  else await new Promise<void>((resolve) => waiting.push(resolve));
+  else await nextFreeConnection(signal);
   try {
     return await work();
   } finally {
-    const next = waiting.shift();
-    if (next) next();
+    const [grant] = waiting;
+    if (grant) grant();
     else connectionsInUse--;
   }
 }
@@ -141,7 +158,7 @@ export class Upload {
       this.sentByPart.set(number, bytes);
       onProgress();
     };
-    return withConnection(async () => {
+    return withConnection(signal, async () => {
       const checksum = await crc32(slice, signal);
       const put = {
         ...this.target("PUT"),

@@ -71,7 +71,7 @@ function RuleForm({
     <TextField
       type="number"
       label={label}
-      placeholder="Never"
+      placeholder={name === "expireDays" && rule.Expiration?.Date ? `On ${rule.Expiration.Date.slice(0, 10)}` : "Never"}
       min={min}
       value={fields[name]}
       onChange={(value) => onChange({ [name]: value })}

@@ -108,7 +108,7 @@ export function FolderPage({ location, listing, position, isVersioned }: Props) 
                 Download
               </Button>
             )}
-            {can("s3:GetObject") && selected.length === 0 && Boolean(entries?.length) && (
+            {can("s3:GetObject") && can("s3:ListBucket") && selected.length === 0 && Boolean(entries?.length) && (
               <Button icon="download" onClick={() => downloadPrefix(bucket, prefix)}>
                 Download all
               </Button>

@@ -13,7 +13,7 @@ const LABELS: Record<UploadState, string> = {
   exists: "Already exists",
   uploading: "Uploading",
   waiting: "Waiting",
-  cancelled: "Not uploaded",
+  cancelled: "Cancelled",
   done: "Uploaded",
 };
 
@@ -63,7 +63,7 @@ export function UploadTray() {
             <p class="hint">{summary.filter(Boolean).join(" · ")}</p>
           </div>
           {isBusy && (
-            <Button small onClick={() => uploadQueue.cancel(inState("uploading", "waiting"))}>
+            <Button small onClick={() => uploadQueue.cancelAll()}>
               Cancel all
             </Button>
           )}

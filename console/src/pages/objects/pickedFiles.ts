@@ -6,10 +6,18 @@ import { uploadQueue } from "./uploadQueue";
 export function chooseFiles(bucket: string, prefix: string, isFolder: boolean): void {
   const input = Object.assign(document.createElement("input"), {
     type: "file",
+    hidden: true,
     multiple: true,
     webkitdirectory: isFolder,
   });
-  input.onchange = () => uploadSelected(bucket, prefix, input.files ?? []);
+  input.onchange = () => {
+    for (const file of input.files ?? [])
+      uploadQueue.add(bucket, prefix + (file.webkitRelativePath || file.name), file);
+    input.remove();
+  };
+  input.oncancel = () => input.remove();
+  // Safari sends no events to an input outside the document.
+  document.body.append(input);
   input.click();
 }
 
@@ -44,53 +52,50 @@ export function useFileDrop(bucket: string, prefix: string | undefined): boolean
   return isDragging;
 }
 
-function uploadSelected(bucket: string, prefix: string, files: Iterable<File>): void {
-  uploadQueue.add(
-    bucket,
-    Array.from(files, (file) => ({ key: prefix + (file.webkitRelativePath || file.name), content: file })),
-  );
-}
-
 // The browser empties `transfer` after the drop event, so all items are taken before the first await.
 function uploadDropped(bucket: string, prefix: string, transfer: DataTransfer): void {
-  const entries = [];
+  const folders: FileSystemEntry[] = [];
   for (const item of transfer.items) {
     const entry = item.webkitGetAsEntry();
     const file = entry?.isDirectory ? null : item.getAsFile();
-    if (file) uploadSelected(bucket, prefix, [file]);
-    else if (entry) entries.push(entry);
+    if (file) uploadQueue.add(bucket, prefix + file.name, file);
+    else if (entry) folders.push(entry);
   }
-  void uploadEntries(bucket, prefix, entries);
+  void uploadQueue.scan((signal) => uploadEntries(bucket, prefix, folders, signal));
 }
 
-async function uploadEntries(bucket: string, prefix: string, entries: FileSystemEntry[]): Promise<void> {
+async function uploadEntries(
+  bucket: string,
+  prefix: string,
+  entries: FileSystemEntry[],
+  signal: AbortSignal,
+): Promise<void> {
   for (const entry of entries) {
     const key = prefix + entry.name;
     try {
-      if (entry.isDirectory) {
-        await uploadDirectory(bucket, `${key}/`, entry as FileSystemDirectoryEntry);
-      } else {
-        const content = await new Promise<File>((resolve, reject) => {
-          (entry as FileSystemFileEntry).file(resolve, reject);
-        });
-        uploadQueue.add(bucket, [{ key, content }]);
-      }
+      const content = await (entry.isDirectory
+        ? readDirectory(entry as FileSystemDirectoryEntry)
+        : openFile(entry as FileSystemFileEntry));
+      if (signal.aborted) return;
+      if (Array.isArray(content)) await uploadEntries(bucket, `${key}/`, content, signal);
+      else uploadQueue.add(bucket, key, content);
     } catch (error) {
       uploadQueue.addUnreadable(bucket, key, error);
     }
   }
 }
 
+function openFile(entry: FileSystemFileEntry): Promise<File> {
+  return new Promise((resolve, reject) => entry.file(resolve, reject));
+}
+
 // readEntries returns at most 100 entries per call, and none at the end.
-async function uploadDirectory(bucket: string, prefix: string, directory: FileSystemDirectoryEntry): Promise<void> {
+async function readDirectory(directory: FileSystemDirectoryEntry): Promise<FileSystemEntry[]> {
   const reader = directory.createReader();
   const entries: FileSystemEntry[] = [];
   for (;;) {
-    const batch = await new Promise<FileSystemEntry[]>((resolve, reject) => {
-      reader.readEntries(resolve, reject);
-    });
-    if (batch.length === 0) break;
-    entries.push(...batch);
+    const batch = await new Promise<FileSystemEntry[]>((resolve, reject) => reader.readEntries(resolve, reject));
+    if (batch.length === 0) return entries;
+    for (const entry of batch) entries.push(entry);
   }
-  await uploadEntries(bucket, prefix, entries);
 }

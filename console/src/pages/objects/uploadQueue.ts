@@ -38,37 +38,40 @@ class UploadQueue {
   /** Counts finished uploads, so that a listing can tell that it is out of date. */
   completed = 0;
   private waiting: UploadItem[] = [];
+  private readonly scans = new Set<AbortController>();
   private running = 0;
   private nextId = 0;
   private isNotifying = false;
 
   get isBusy(): boolean {
-    return this.running > 0;
+    return this.running > 0 || this.scans.size > 0;
   }
 
-  add(bucket: string, files: { key: string; content: Blob }[]): void {
-    this.items = this.items.concat(
-      files.map(({ key, content }) => {
-        const item: UploadItem = {
-          id: this.nextId++,
-          upload: new Upload(bucket, key, content),
-          state: "waiting",
-          overwrite: false,
-        };
-        this.waiting.push(item);
-        return item;
-      }),
-    );
+  add(bucket: string, key: string, content: Blob): void {
+    const item: UploadItem = {
+      id: this.nextId++,
+      upload: new Upload(bucket, key, content),
+      state: "waiting",
+      overwrite: false,
+    };
+    this.items.push(item);
+    this.waiting.push(item);
     this.dispatch();
   }
 
   /** Records a dropped file or folder that the browser could not open. */
   addUnreadable(bucket: string, key: string, error: unknown): void {
     const upload = new Upload(bucket, key, new Blob());
-    this.items = [
-      ...this.items,
-      { id: this.nextId++, upload, state: "unreadable", overwrite: false, error: describe(error) },
-    ];
+    this.items.push({ id: this.nextId++, upload, state: "unreadable", overwrite: false, error: describe(error) });
+    this.notify();
+  }
+
+  /** Runs the scan of a dropped folder. The queue is busy until it ends, and `cancelAll` stops it. */
+  async scan(addFiles: (signal: AbortSignal) => Promise<void>): Promise<void> {
+    const controller = new AbortController();
+    this.scans.add(controller);
+    await addFiles(controller.signal);
+    this.scans.delete(controller);
     this.notify();
   }
 
@@ -97,9 +100,14 @@ class UploadQueue {
     this.notify();
   }
 
+  cancelAll(): void {
+    for (const scan of this.scans) scan.abort();
+    this.cancel(this.items.filter(({ state }) => state === "uploading" || state === "waiting"));
+  }
+
   /** Cancels all unfinished uploads and empties the list. */
   clear(): void {
-    this.cancel(this.items);
+    this.cancelAll();
     for (const item of this.items) discard(item);
     this.items = [];
     this.notify();
