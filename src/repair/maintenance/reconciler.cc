@@ -40,7 +40,8 @@ void Reconciler::request(std::string reason) {
 Task<Result<void>> Reconciler::run_once() {
   if (!seen_requests_ || !is_requested_) co_await look_for_request();
   if (!is_requested_ && env_.clock.now() < next_pass_) co_return Result<void>{};
-  if (std::exchange(is_requested_, false)) next_again_ = 0;
+  is_urgent_ = std::exchange(is_requested_, false);
+  if (is_urgent_) next_again_ = 0;
   const auto done = co_await reconcile_once();
   if (!done) {
     is_requested_ = true;
@@ -96,6 +97,7 @@ Task<Result<std::size_t>> Reconciler::reconcile_pages() {
     if (is_stopping()) co_return make_error(ErrorCode::Cancelled, "stopped");
     if (!shards_.is_whole())
       co_return make_error(ErrorCode::Unavailable, "a drive is offline or being opened");
+    const Instant began = env_.clock.now();
     PREDA_CO_TRY(meta::LayoutPage page,
                  co_await meta_.layouts_on(options_.self, after, options_.page_size,
                                            env_.clock.now() + options_.call_timeout));
@@ -105,7 +107,7 @@ Task<Result<std::size_t>> Reconciler::reconcile_pages() {
     status_.chunks_compared += count;
     status_.shards_missing += missing;
     status_.shards_missing_total += missing;
-    co_await pace(options_.page_size);
+    co_await pace(env_.clock.now() - began);
   } while (!after.empty());
   co_return static_cast<std::size_t>(status_.shards_missing);
 }
@@ -161,11 +163,14 @@ Task<Result<std::size_t>> Reconciler::queue_missing(std::vector<ShardKey> suspec
   co_return count;
 }
 
-Task<void> Reconciler::pace(std::size_t chunks) {
+// Lost shards are not repaired until a requested pass finds them, so it only pauses in proportion
+// to the time that a page took. That slows it down when the metadata is busy.
+Task<void> Reconciler::pace(Duration page_time) {
   if (options_.chunks_per_second == 0) co_return;
   const auto pause = std::chrono::duration_cast<Duration>(std::chrono::duration<double>(
-      static_cast<double>(chunks) / static_cast<double>(options_.chunks_per_second)));
-  (void)co_await sleep_for(pause);
+      static_cast<double>(options_.page_size) / static_cast<double>(options_.chunks_per_second)));
+  const Duration rest = is_urgent_ ? std::min(pause, page_time / 2) : pause;
+  (void)co_await sleep_for(rest);
 }
 
 Task<Result<void>> request_reconcile(meta::SettingsService& meta, Instant deadline) {

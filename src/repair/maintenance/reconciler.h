@@ -20,9 +20,10 @@ struct ReconcileOptions {
   // After a pass that was requested. A drive may have lost shards that no layout named yet: of a
   // repair or a move that was under way, and of an upload, which may take G write epochs.
   std::vector<Duration> again_after = {15min, 25h};
-  Duration retry_interval = 2s;              // after a pass that could not come to its end
-  Duration look_interval = 2s;               // whether an operator wants a pass
-  std::uint64_t chunks_per_second = 20'000;  // scanned in the layout table; 0: without a limit
+  Duration retry_interval = 2s;  // after a pass that could not come to its end
+  Duration look_interval = 2s;   // whether an operator wants a pass
+  // Layouts that a scheduled pass scans; 0: without a limit. Requested passes are not limited.
+  std::uint64_t chunks_per_second = 20'000;
   Duration call_timeout = 10s;
   std::uint32_t page_size = 1000;  // layouts scanned at a time
 };
@@ -52,13 +53,14 @@ class Reconciler final : public PeriodicTask {
   Task<Result<std::size_t>> compare(std::vector<ChunkLayout> layouts, InventoryWalk* walk);
   Task<Result<std::size_t>> queue_missing(std::vector<ShardKey> suspects);
   Task<void> look_for_request();
-  Task<void> pace(std::size_t chunks);
+  Task<void> pace(Duration page_time);
 
   Environment env_;
   ReconcileOptions options_;
   meta::MetaService& meta_;
   OwnShards& shards_;
   bool is_requested_ = false;
+  bool is_urgent_ = false;  // the current pass was requested
   Instant next_pass_;
   std::size_t next_again_;  // of again_after; behind its end: none
   std::optional<std::uint64_t> seen_requests_;

@@ -408,6 +408,24 @@ TEST_F(UpkeepTest, a_pass_that_was_asked_for_is_made_again_a_little_later) {
   (void)run(tasks.join());
 }
 
+TEST_F(UpkeepTest, only_scheduled_passes_keep_to_the_rate) {
+  put("k", 1);
+  StoreShards shards{*cluster_.node(1).store};
+  ReconcileOptions options;
+  options.self = NodeId{1};
+  options.chunks_per_second = options.page_size / 100;  // a page takes 100 s
+  options.again_after = {10s};
+  Reconciler one{cluster_.env(), options, meta(), shards};
+  TaskGroup tasks{cluster_.env().executor, cluster_.clock()};
+  tasks.spawn(one.run());
+  one.request("a drive was replaced");
+  for (int i = 0; i < 50; ++i) cluster_.advance(1s);
+  EXPECT_EQ(one.status().passes, 1U);
+  EXPECT_TRUE(one.status().is_running);
+  one.stop();
+  (void)run(tasks.join());
+}
+
 // ---- drives of a removed node
 
 TEST_F(UpkeepTest, drives_that_return_give_what_a_layout_misses_and_nothing_else) {
