@@ -1,5 +1,8 @@
 #pragma once
 
+#include <map>
+#include <set>
+#include <string>
 #include <vector>
 
 #include "base/result.h"
@@ -17,9 +20,18 @@ struct ShardMove {
   friend bool operator==(const ShardMove&, const ShardMove&) = default;
 };
 
+// Nodes of the ring that must get no shards, and what the choice of their substitutes needs.
+struct Detour {
+  std::set<NodeId> out;   // down, and being rebuilt elsewhere
+  std::set<NodeId> open;  // up, and accepting shards
+  std::map<NodeId, std::string> zones;
+};
+
 // The node of every role of a chunk by `ring`: a node that stays keeps its role, newcomers take the
-// vacated ones. Empty when the ring has too few nodes (or drives) for its scheme.
-std::vector<NodeId> wanted_nodes(const ChunkLayout& layout, const ring::Ring& ring);
+// vacated ones. Empty when the ring has too few nodes (or drives) for its scheme. A node that is
+// out gets no new role if there is a substitute.
+std::vector<NodeId> wanted_nodes(const ChunkLayout& layout, const ring::Ring& ring,
+                                 const Detour& detour = {});
 // What has to move for a chunk to be where `wanted` says: shards with bytes, and those that are
 // missing. `wanted` has a node for every role.
 std::vector<ShardMove> moves_to(const ChunkLayout& layout, const std::vector<NodeId>& wanted);

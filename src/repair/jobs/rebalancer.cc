@@ -20,6 +20,18 @@ std::uint64_t shard_bytes_of(const ChunkLayout& layout) {
   return (layout.size_bytes + k - 1) / k;
 }
 
+Detour detour_of(const meta::Topology& topology, const std::set<NodeId>& up,
+                 const OutageList& outages) {
+  Detour detour;
+  for (const auto& [node, outage] : outages.nodes) {
+    if (outage.has_started && !up.contains(node)) detour.out.insert(node);
+  }
+  detour.open = up;
+  for (const NodeId node : topology.closed()) detour.open.erase(node);
+  for (const RingSlot& slot : topology.ring.slots) detour.zones[slot.node] = slot.zone;
+  return detour;
+}
+
 }  // namespace
 
 Rebalancer::Rebalancer(Environment env, RebalanceOptions options, meta::MetaService& meta,
@@ -90,6 +102,9 @@ Task<Result<void>> Rebalancer::refresh(Pass* pass) {
   PREDA_CO_TRY(const auto rate, co_await meta::settings::kJobRate.get(meta_, call_deadline()));
   pass->has_rate_limit = rate.value_or(0) > 0;
   pass->up = co_await nodes_.up(call_deadline());
+  Detour detour = detour_of(topology, pass->up, settings.outages);
+  if (detour.out != pass->detour.out) ++pass->changed;
+  pass->detour = std::move(detour);
   budget_.configure(nodes_.capacities(), settings.drive_bytes_per_second);
   co_return Result<void>{};
 }
@@ -129,7 +144,7 @@ std::optional<Rebalancer::Plan> Rebalancer::plan(ChunkLayout layout, const Pass&
   const bool is_current = layout.ring_epoch == pass.ring.epoch() && !is_on_closed;
   if (is_current && !pass.is_distributed) return std::nullopt;
   Plan plan;
-  plan.wanted = wanted_nodes(layout, pass.ring);
+  plan.wanted = wanted_nodes(layout, pass.ring, pass.detour);
   if (!plan.wanted.empty()) plan.moves = moves_to(layout, plan.wanted);
   if (pass.is_distributed) {
     const bool stays =

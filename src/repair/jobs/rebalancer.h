@@ -30,6 +30,8 @@ struct RebalanceOptions {
 // From feature::kDistributedRepair on, the leader only plans: the destination of a shard runs the
 // ChunkMover. A layout whose shards stay keeps its old epoch, and the last pass is recorded as the
 // meta::RingSettlement. Below that level the leader moves all bytes and rewrites every layout.
+//
+// Shards do not move to a node that is down and rebuilt elsewhere. Its return starts a rebalance.
 class Rebalancer {
  public:
   // All outlive this. `on_damage`: into the repair queue. `load` may be empty.
@@ -47,6 +49,7 @@ class Rebalancer {
     ring::Ring ring;
     std::set<NodeId> closed;  // draining or departed
     std::set<NodeId> up;
+    Detour detour;
     ChunkMover::Context context;
     bool is_distributed = false;
     bool has_rate_limit = false;

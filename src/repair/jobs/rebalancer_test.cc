@@ -359,6 +359,40 @@ TEST_F(RebalanceTest, substitutes_stay_until_their_node_has_returned) {
   expect_all(12);
 }
 
+TEST_F(RebalanceTest, a_node_that_was_rebuilt_elsewhere_gets_no_shards_until_it_returns) {
+  apply(with(4));
+  put_all(20);
+  cluster_.node(2).faults.is_down = true;
+  ASSERT_TRUE(run(meta::settings::kRebuildAfter.put(meta(), 1, soon())));
+  const auto is_rebuilt = [this] {
+    auto outages = run(fetch_repair_settings(&meta(), soon())).value().outages;
+    return outages.nodes[NodeId{2}].state == OutageState::rebuilt;
+  };
+  for (int i = 0; i < 20 && !is_rebuilt(); ++i) {
+    cluster_.advance(5s);
+    ASSERT_TRUE(run(repairer_.repair_once()));
+  }
+  ASSERT_TRUE(is_rebuilt());
+
+  apply(with(5));
+  ASSERT_TRUE(rebalance());
+  EXPECT_EQ(progress_.errors, 0U);
+  EXPECT_GT(cluster_.shard_count(NodeId{5}), 0U);
+  // Substitutes on a drained node need new substitutes.
+  apply(without(3));
+  ASSERT_TRUE(run(meta().set_node_state(NodeId{3}, meta::NodeState::draining, soon())));
+  ASSERT_TRUE(rebalance());
+  collect_garbage();
+  EXPECT_EQ(cluster_.shard_count(NodeId{3}), 0U);
+  cluster_.node(4).faults.is_down = true;
+  expect_all(20);
+
+  cluster_.heal();
+  ASSERT_TRUE(rebalance());
+  expect_placed(20);
+  expect_all(20);
+}
+
 class LevelSevenRebalanceTest : public RebalanceTest {
  protected:
   LevelSevenRebalanceTest() : RebalanceTest{FeatureLevel::seventh} {}
@@ -441,6 +475,25 @@ TEST(Placement, who_stays_keeps_its_role) {
   layout.places[1].is_stored = false;  // a short chunk
   EXPECT_TRUE(moves_to(layout, wanted).empty());
   EXPECT_EQ(in_epoch(layout, RingEpoch{2}, wanted).places[1].node, NodeId{4});
+}
+
+TEST(Placement, a_substitute_keeps_the_zones_apart) {
+  RingRecord record;
+  record.epoch = RingEpoch{1};
+  Detour detour;
+  for (std::uint64_t id = 1; id <= 6; ++id) {
+    detour.zones[NodeId{id}] = "zone" + std::to_string(id % 3);
+    record = *with_node(record, NodeId{id}, 100, detour.zones[NodeId{id}]);
+    (id == 1 ? detour.out : detour.open).insert(NodeId{id});
+  }
+  const ring::Ring ring = ring::Ring::make(record).value();
+  ChunkLayout layout;
+  for (const std::uint64_t removed : {7U, 8U, 9U})
+    layout.places.push_back({.node = NodeId{removed}, .write_id = WriteId{removed}});
+  for (std::uint64_t i = 0; i < 64; ++i) {
+    layout.placement_hash = i << 58;
+    EXPECT_EQ(std::ranges::count(wanted_nodes(layout, ring, detour), NodeId{4}), 1) << i;
+  }
 }
 
 TEST(RingChange, slots_are_the_lowest_that_are_free) {
