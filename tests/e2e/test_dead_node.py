@@ -49,10 +49,14 @@ class DeadNode(JoinedClusterTest):
 
         self.cli("node", "maintenance", "n4", "off")
         self.status_with("rebuilt")
-        self.cli("cluster", "set", "--rebuild-after", "never")
+        harness.wait_for("another node may fail",
+                         lambda: self.json_of("status").get("failures_left") == 1, 120)
         self.cluster.kill(3)
         ledger.verify(self.cluster.boto3(1), "without two of four nodes")
+        harness.wait_for("status reports that all data is readable",
+                         lambda: self.json_of("status")["state"] == "degraded", 120)
 
+        self.cli("cluster", "set", "--rebuild-after", "never")
         self.cluster.start(3)
         self.cluster.start(4)
         self.cluster.wait_healthy()
@@ -60,6 +64,21 @@ class DeadNode(JoinedClusterTest):
             job["state"] == "done" and job["items_done"] > 0
             for job in self.json_of("job", "ls")["jobs"]), 120)
         ledger.verify(self.cluster.boto3(4), "through the node that has returned")
+
+    def test_a_stopped_node_that_was_drained_is_not_a_failure(self):
+        self.cluster.wait_healthy()
+        bucket, ledger = self.bucket("drained"), Ledger()
+        for i in range(16):
+            ledger.put(self.cluster.boto3(1), bucket, f"object/{i}", Pattern(i, 130 * KIB + i))
+        self.cli("node", "drain", "n4")
+        harness.wait_for("the drain is done", lambda: all(
+            job["state"] == "done" for job in self.json_of("job", "ls")["jobs"]), 120)
+        self.cluster.kill(4)
+        self.assertEqual(self.cluster.wait_healthy()["failures_left"], 1)
+        self.cluster.kill(3)
+        ledger.verify(self.cluster.boto3(1), "without the drained node and another one")
+        harness.wait_for("status reports that all data is readable",
+                         lambda: self.json_of("status")["state"] == "degraded", 120)
 
 
 if __name__ == "__main__":

@@ -10,12 +10,14 @@
 #include "cluster/growth/automatic_growth.h"
 #include "cluster/growth/automatic_growth_plan.h"
 #include "cluster/health/cluster_time.h"
+#include "cluster/health/repair_outlook.h"
 #include "cluster/health/time_agreement.h"
 #include "cluster/members/founders.h"
 #include "cluster/members/members_file.h"
 #include "cluster/members/registry.h"
 #include "cluster/upgrades/upgrades.h"
 #include "meta/lifecycle.h"
+#include "meta/ring_settlement.h"
 #include "model/rs_scheme.h"
 #include "raft/copies/copies.h"
 #include "ring/ring.h"
@@ -243,6 +245,7 @@ void ClusterView::complete(ClusterReport& report, MetadataAnswers& answers) cons
                                               node_.local.node_name, to_text(report.rs)));
     note_ring(*report.state, report);
     note_uploads(answers.statuses, report);
+    if (auto advice = migration_advice(report)) report.notes.push_back(*std::move(advice));
     note_time_agreement(node_.agreement, report);
   } else {
     report.unverified.clear();  // the missing leader explains all of them
@@ -265,9 +268,18 @@ Task<void> ClusterView::read_early_state(MetadataAnswers* answers, Instant deadl
 Task<void> ClusterView::read_schemes(ClusterReport* report, Instant deadline) {
   auto topology = co_await node_.meta.topology(deadline);
   if (topology) {
-    report->stored_schemes = std::move(topology->schemes);
+    report->stored_schemes = topology->schemes;
+    report->chunk_count = topology->layout_count;
   } else {
     report->unverified.emplace_back("failed to read the erasure coding schemes in use");
+    co_return;
+  }
+  if (topology->draining.empty()) co_return;
+  // Old rings still name a drained node. Without the settlement, it counts as a holder of data.
+  const auto settlement = co_await meta::fetch_ring_settlement(&node_.meta, deadline);
+  if (!settlement) co_return;
+  for (NodeReport& entry : report->nodes) {
+    if (settlement->empty_nodes.contains(entry.id)) entry.may_hold_data = false;
   }
 }
 

@@ -7,6 +7,7 @@
 #include <map>
 
 #include "base/codec.h"
+#include "cluster/health/repair_outlook.h"
 
 namespace predastore::cluster {
 namespace {
@@ -29,8 +30,10 @@ std::vector<Spread> spreads_of(const ClusterReport& report) {
 bool is_out(const shard::DriveInfo& drive) { return !shard::is_accounted_for(drive); }
 
 // Shards of one chunk that cannot be had from the node now, in the worst case.
-int shards_away(const NodeReport& node, int shards_on_it) {
-  if (!is_missed(node) || (node.is_up && node.is_drive_good)) return 0;
+int shards_away(const ClusterReport& report, const NodeReport& node, int shards_on_it) {
+  if (!node.may_hold_data || (node.is_up && node.is_drive_good)) return 0;
+  const repair::Outage* outage = outage_of(report, node);
+  if (outage != nullptr && outage->state == repair::OutageState::rebuilt) return 0;
   const auto drives = static_cast<int>(std::ranges::count_if(node.drives, is_out));
   return node.is_up && drives > 0 ? std::min(drives, shards_on_it) : shards_on_it;
 }
@@ -39,7 +42,8 @@ int shards_away(const NodeReport& node, int shards_on_it) {
 // have them still, as long as nobody has looked.
 Tolerance whole_chunks(const ClusterReport& report, const Spread& spread) {
   int away = 0;
-  for (const NodeReport& node : report.nodes) away += shards_away(node, spread.shards_on_one_node);
+  for (const NodeReport& node : report.nodes)
+    away += shards_away(report, node, spread.shards_on_one_node);
   int spare = static_cast<int>(spread.rs.parity_shards) -
               std::min(away, static_cast<int>(spread.rs.width()));
   // Whether a chunk with shards on nodes that are gone is still readable is not for a guess to

@@ -4,10 +4,21 @@
 
 #include <algorithm>
 
+#include "cluster/members/large_cluster.h"
+#include "model/limits.h"
+#include "model/rs_scheme.h"
 #include "repair/healing/heal_options.h"
 
 namespace predastore::cluster {
 namespace {
+
+// A seek of 8 ms, as bytes that a drive of 200 MB/s transfers meanwhile. So it shrinks as the
+// configured drive speed grows.
+constexpr double kSeekAsBytes = 1.6e6;
+// Fitted to RebuildTime in the simulator: read, write and sync, and some queueing.
+constexpr double kSeeksPerShard = 3.5;
+constexpr double kTransfersPerShard = 3.5;      // a read, at 2.5 times the cost of the write
+constexpr std::size_t kRefilledDrivesMax = 32;  // see DriveBudget::transfers_max()
 
 std::string outage_text(const ClusterReport& report, const NodeReport& node,
                         const repair::Outage& outage) {
@@ -51,6 +62,27 @@ std::size_t working_drives(const NodeReport& node) {
       node.drives, [](const auto& drive) { return drive.state != shard::DriveState::failed; }));
 }
 
+double average_shard_bytes(const ClusterReport& report, RsConfig rs) {
+  const double full = static_cast<double>(kChunkSizeBytes) / rs.data_shards;
+  const auto shards = static_cast<double>(report.chunk_count * rs.width());
+  if (shards < 1) return full;
+  double live_bytes = 0;
+  for (const NodeReport& node : report.nodes) {
+    for (const shard::DriveInfo& drive : node.drives)
+      live_bytes += static_cast<double>(drive.status.live_bytes);
+  }
+  return std::clamp(live_bytes / shards, 1.0, full);
+}
+
+// While clients are active, a node receives one shard per drive at a time. With small shards, their
+// latency limits the rebuild before the budget does.
+double refill_seconds(double bytes, double shard_bytes, std::size_t drives, double drive_speed) {
+  const double shard_seconds =
+      (kTransfersPerShard * shard_bytes + kSeeksPerShard * kSeekAsBytes) / drive_speed;
+  const auto streams = static_cast<double>(std::clamp<std::size_t>(drives, 1, kRefilledDrivesMax));
+  return bytes / shard_bytes * shard_seconds / streams;
+}
+
 }  // namespace
 
 const repair::Outage* outage_of(const ClusterReport& report, const NodeReport& node) {
@@ -74,10 +106,12 @@ bool is_in_maintenance(const ClusterReport& report, NodeId node) {
 
 std::optional<double> drive_rebuild_seconds(const ClusterReport& report) {
   if (!report.state || !report.repair_settings) return std::nullopt;
-  std::uint8_t data_shards = 0;
+  std::optional<RsConfig> widest;
   for (const RsConfig rs : report.stored_schemes) {
-    if (rs.parity_shards > 0) data_shards = std::max(data_shards, rs.data_shards);
+    if (rs.parity_shards > 0 && (!widest || rs.data_shards > widest->data_shards)) widest = rs;
   }
+  if (!widest) return std::nullopt;
+  const double shard_bytes = average_shard_bytes(report, *widest);
   std::size_t all_drives = 0;
   for (const NodeReport& node : report.nodes) all_drives += working_drives(node);
   const repair::RepairSettings& settings = *report.repair_settings;
@@ -90,21 +124,38 @@ std::optional<double> drive_rebuild_seconds(const ClusterReport& report) {
   const auto budget_seconds = [&](const repair::DriveUse& use, std::size_t drives) {
     return repair::DriveBudget::seconds_for(use, drives, settings.drive_bytes_per_second);
   };
+  const auto drive_speed =
+      static_cast<double>(std::max<std::uint64_t>(1, settings.drive_bytes_per_second));
   double seconds = 0;
   for (const NodeReport& node : report.nodes) {
     const std::size_t own = std::max<std::size_t>(1, working_drives(node));
     const std::size_t sources = all_drives - std::min(all_drives, all_drives > own ? own : 1);
     for (const shard::DriveInfo& drive : node.drives) {
       const auto written = static_cast<double>(drive.status.live_bytes);
-      const double read = written * data_shards;
+      const double read = written * widest->data_shards;
       if (limit > 0) seconds = std::max(seconds, read / static_cast<double>(limit));
       if (!has_budgets) continue;
       seconds = std::max({seconds, budget_seconds({node.id, 0, written}, own - 1),
-                          budget_seconds({node.id, read, 0}, sources)});
+                          budget_seconds({node.id, read, 0}, sources),
+                          refill_seconds(written, shard_bytes, own - 1, drive_speed)});
     }
   }
-  if (data_shards == 0 || seconds <= 0) return std::nullopt;
+  if (seconds <= 0) return std::nullopt;
   return seconds;
+}
+
+std::optional<std::string> migration_advice(const ClusterReport& report) {
+  if (!report.state || report.rs.parity_shards < 2) return std::nullopt;
+  const auto nodes = static_cast<std::size_t>(std::ranges::count_if(
+      report.state->ring.slots, [](const RingSlot& slot) { return slot.weight > 0; }));
+  const auto weak =
+      std::ranges::find(report.stored_schemes, std::uint8_t{1}, &RsConfig::parity_shards);
+  if (nodes < kLargeClusterNodes || weak == report.stored_schemes.end()) return std::nullopt;
+  return fmt::format(
+      "some objects use {} and do not survive two concurrent drive failures, which become more "
+      "likely as a cluster grows. For each such bucket, run `predastore bucket set NAME --rs {}` "
+      "and `predastore rs migrate NAME`",
+      to_text(*weak), to_text(report.rs));
 }
 
 void explain_outages(const ClusterReport& report, Verdict& verdict) {

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "cluster/health/verdict.h"
 
@@ -15,9 +16,13 @@ std::optional<std::uint64_t> seconds_until_rebuild(const ClusterReport& report,
                                                    const NodeReport& node);
 bool is_in_maintenance(const ClusterReport& report, NodeId node);
 
-// How long the budgets and the rate limit take to rebuild the drive that takes longest, while
-// clients are active. None if no drive holds shards that can be rebuilt.
+// The longest rebuild of one drive while clients are active, by the budgets, the rate limit and the
+// seeks that shards of the average size need. None if no drive holds shards that can be rebuilt.
 std::optional<double> drive_rebuild_seconds(const ClusterReport& report);
+
+// Recommends a migration if a large cluster still stores chunks with one parity shard, although new
+// buckets get more.
+std::optional<std::string> migration_advice(const ClusterReport& report);
 
 // Adds a warning for each node that is down or in maintenance mode.
 void explain_outages(const ClusterReport& report, Verdict& verdict);

@@ -36,6 +36,59 @@ TEST(RepairOutlook, the_rebuild_time_follows_the_narrowest_budget) {
   EXPECT_FALSE(drive_rebuild_seconds(report));
 }
 
+TEST(RepairOutlook, small_shards_take_longer_to_rebuild) {
+  ClusterReport report = full_cluster(32, 12);
+  report.chunk_count = 32ULL * 12 * 20'000'000'000'000 / (5 << 20);  // shards of 1 MiB
+  EXPECT_NEAR(rebuild_hours(report), 22, 1);                         // as simulated
+  report.chunk_count *= 16;
+  EXPECT_GT(rebuild_hours(report), 200);
+}
+
+// Nodes 1 to 5 vote.
+ClusterReport running_cluster(std::uint64_t nodes, RsConfig rs) {
+  ClusterReport report = full_cluster(nodes, 1);
+  report.rs = rs;
+  report.stored_schemes = {rs};
+  for (NodeReport& node : report.nodes) {
+    node.is_drive_good = true;
+    node.is_voter = node.id.value() <= 5;
+    report.state->ring.slots.emplace_back().node = node.id;
+  }
+  return report;
+}
+
+TEST(RepairOutlook, a_node_that_was_rebuilt_elsewhere_is_not_counted_as_a_failure) {
+  ClusterReport report = running_cluster(6, {2, 1});
+  report.nodes[5].is_up = false;
+  repair::Outage& outage = report.repair_settings->outages.nodes[NodeId{6}];
+  outage.state = repair::OutageState::rebuilt;
+  EXPECT_EQ(judge(report).failures_left, 1U);
+  report.nodes[4].is_up = false;
+  EXPECT_EQ(judge(report).state, State::degraded);
+  EXPECT_EQ(judge(report).failures_left, 0U);
+  outage.state = repair::OutageState::incomplete;
+  EXPECT_EQ(judge(report).state, State::unavailable);
+}
+
+TEST(RepairOutlook, a_voter_without_shards_is_missed_only_as_a_voter) {
+  ClusterReport report = running_cluster(6, {2, 1});
+  report.nodes[4].is_up = report.nodes[4].may_hold_data = false;
+  report.nodes[5].is_up = false;
+  EXPECT_EQ(judge(report).state, State::degraded);
+}
+
+TEST(RepairOutlook, a_large_cluster_is_advised_to_migrate_chunks_with_one_parity_shard) {
+  ClusterReport report = running_cluster(6, {3, 2});
+  EXPECT_FALSE(migration_advice(report));
+  report.stored_schemes.insert({2, 1});
+  const std::string advice = migration_advice(report).value();
+  EXPECT_NE(advice.find("some objects use 2+1"), std::string::npos);
+  EXPECT_NE(advice.find("--rs 3+2"), std::string::npos);
+  EXPECT_FALSE(migration_advice(running_cluster(6, {2, 1})));  // the operator's choice
+  report.state->ring.slots.pop_back();
+  EXPECT_FALSE(migration_advice(report));
+}
+
 TEST(RepairOutlook, status_says_when_a_node_that_is_down_is_rebuilt) {
   ClusterReport report = full_cluster(6, 1);
   report.repair_settings->outages.nodes[NodeId{2}].down_seconds = 600;

@@ -111,6 +111,7 @@ struct ClusterReport {
   std::vector<meta::BucketUse> largest_buckets;  // those that hold most
   std::vector<meta::RepairItem> waiting;         // the start of the repair queue
   std::set<RsConfig> stored_schemes;             // of existing chunks
+  std::uint64_t chunk_count = 0;
   // Checks that could not be completed. With any of them, nothing may fail.
   std::vector<std::string> unverified;
   std::vector<TaskReport> tasks;  // the periodic tasks of this node
