@@ -163,7 +163,10 @@ Task<void> JobRunner::run_job(JobRecord job) {
     if (result) {
       state = JobState::done;
     } else if (result.error().code != ErrorCode::Cancelled) {
-      control.progress().detail = result.error().to_string();
+      // JobControl::repeat() reports failed items as Internal, which would mislead an operator.
+      const Error& error = result.error();
+      control.progress().detail =
+          error.code == ErrorCode::Internal ? error.detail : error.to_string();
       if (!is_passing(result.error().code)) state = JobState::failed;
     }
     (void)co_await control.report(state);

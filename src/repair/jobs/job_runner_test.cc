@@ -133,7 +133,7 @@ TEST_F(JobRunnerTest, a_job_that_failed_is_tried_again_less_and_less_often_until
   start();
   pass(5);
   EXPECT_EQ(job().state, JobState::failed);
-  EXPECT_NE(job().progress.detail.find("as the test wants it"), std::string::npos);
+  EXPECT_EQ(job().progress.detail, "as the test wants it");
   pass(60);
   EXPECT_GE(first_.begun_at.size(), 3U);
   EXPECT_LE(first_.begun_at.size(), 4U);  // after 10, 20 and 40 seconds
