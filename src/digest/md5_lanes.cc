@@ -2,6 +2,9 @@
 
 #include <algorithm>
 #include <cstring>
+#include <utility>
+
+#include "base/codec.h"
 
 namespace predastore::digest {
 
@@ -48,6 +51,24 @@ std::string Md5Stream::finish() {
   std::memcpy(digest.data(), state_.data(), digest.size());
   *this = Md5Stream{};
   return digest;
+}
+
+std::string Md5Stream::save() const {
+  Encoder out;
+  for (const std::uint32_t word : state_) out.le(word);
+  out.le(size_bytes_).raw(ByteSpan{rest_}.first(rest_size()));
+  return std::move(out).take();
+}
+
+bool Md5Stream::restore(std::string_view saved) {
+  Decoder in{as_bytes(saved)};
+  Md5Stream stream;
+  for (std::uint32_t& word : stream.state_) word = in.le<std::uint32_t>();
+  stream.size_bytes_ = in.le<std::uint64_t>();
+  std::ranges::copy(in.raw(stream.rest_size()), stream.rest_.begin());
+  if (!in.finished()) return false;
+  *this = stream;
+  return true;
 }
 
 // ---- many streams

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/buffer.h"
@@ -18,10 +19,15 @@ class Md5Stream {
   void update(ByteSpan bytes);
   std::string finish();  // 16 raw bytes; begins anew
 
+  // The intermediate state, for another node to continue: {A, B, C, D u32 each, size u64, the bytes
+  // of the incomplete block}, little-endian. restore() returns false if it is malformed.
+  std::string save() const;
+  bool restore(std::string_view saved);
+
  private:
   friend class Md5Lanes;
   Md5State state_ = kInitial;
-  std::array<std::byte, kMd5BlockBytes> rest_;  // of a block that is not whole yet
+  std::array<std::byte, kMd5BlockBytes> rest_{};  // of a block that is not whole yet
   std::uint64_t size_bytes_ = 0;
 
   static constexpr Md5State kInitial = {0x67452301, 0xefcdab89, 0x98badcfe, 0x10325476};

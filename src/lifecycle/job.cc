@@ -17,7 +17,7 @@ namespace {
 constexpr Duration kJobCallTimeout = 10s;
 constexpr int kPagesPerTurn = 16;  // then other buckets get their turn
 constexpr std::size_t kBatchActions = 400;
-constexpr std::size_t kConcurrentTransitions = 4;
+constexpr std::size_t kConcurrentTransitionsMin = 4;
 constexpr std::int64_t kTransitionRetriesPerDay = 24;
 // What the job's rate limit charges for a key or an action, which cost metadata work but no data.
 constexpr std::uint64_t kMetadataCostBytes = 4096;
@@ -31,11 +31,13 @@ bool is_obsolete(const Error& error) {
 class PageRun {
  public:
   PageRun(Environment env, meta::MetaService& meta, repair::JobControl& control,
-          const Transitioner& transitioner, const meta::LifecyclePage& page)
+          const Transitioner& transitioner, std::size_t concurrency,
+          const meta::LifecyclePage& page)
       : env_(std::move(env)),
         meta_(meta),
         control_(control),
         transitioner_(transitioner),
+        concurrency_(concurrency),
         page_(page),
         batch_{page.basis} {}
 
@@ -92,7 +94,7 @@ class PageRun {
 
   Task<Result<void>> flush() {
     TaskGroup workers{env_.executor, env_.clock};
-    for (std::size_t i = 0; i < std::min(kConcurrentTransitions, transitions_.size()); ++i)
+    for (std::size_t i = 0; i < std::min(concurrency_, transitions_.size()); ++i)
       workers.spawn(run_transitions());
     (void)co_await workers.join();
     if (cancellation_) co_return *cancellation_;
@@ -148,6 +150,7 @@ class PageRun {
   meta::MetaService& meta_;
   repair::JobControl& control_;
   const Transitioner& transitioner_;
+  std::size_t concurrency_;  // of transitions
   const meta::LifecyclePage& page_;
   meta::LifecycleBatch batch_;
   std::size_t action_count_ = 0;  // of the batch, with transitions
@@ -158,12 +161,13 @@ class PageRun {
 }  // namespace
 
 Transitioner class_transitioner(Environment env, meta::MetaService& meta,
-                                chunk::ChunkService& chunks) {
-  return [env, &meta, &chunks](repair::JobControl* control, TransitionOrder order) {
+                                chunk::ChunkService& chunks, repair::CopyWorkers& workers) {
+  return [env, &meta, &chunks, &workers](repair::JobControl* control, TransitionOrder order) {
     return repair::transition_version(
         env, &meta, &chunks, control,
         {std::move(order.basis.bucket), std::move(order.key), std::move(order.version),
-         std::move(order.storage_class), order.basis.generation});
+         std::move(order.storage_class), order.basis.generation},
+        {.workers = &workers});
   };
 }
 
@@ -215,7 +219,9 @@ Task<Result<void>> LifecycleJob::run_turn(repair::JobControl* control, RulesCach
         const StoredRules rules,
         co_await cache->rules_of(bucket, page.basis.incarnation, page.basis.generation, deadline));
     if (!rules.configuration) break;
-    PageRun page_run{env_, meta_, *control, transitioner_, page};
+    const std::size_t slots = workers_ == nullptr ? 0 : workers_->slot_count();
+    const std::size_t concurrency = std::max(kConcurrentTransitionsMin, slots);
+    PageRun page_run{env_, meta_, *control, transitioner_, concurrency, page};
     PREDA_CO_CHECK(co_await page_run.run(*rules.configuration));
   }
   co_return Result<void>{};

@@ -9,6 +9,7 @@
 #include "lifecycle/evaluate.h"
 #include "lifecycle/rules_cache.h"
 #include "meta/meta_service.h"
+#include "repair/jobs/copy_workers.h"
 #include "repair/jobs/job_runner.h"
 
 namespace predastore::lifecycle {
@@ -24,15 +25,20 @@ using Transitioner =
     std::function<Task<Result<std::uint64_t>>(repair::JobControl* control, TransitionOrder order)>;
 // All references outlive the result.
 Transitioner class_transitioner(Environment env, meta::MetaService& meta,
-                                chunk::ChunkService& chunks);
+                                chunk::ChunkService& chunks, repair::CopyWorkers& workers);
 
 // The work of a JobKind::lifecycle: processes due keys until none is left. All progress is in the
 // metadata's due rows, so any leader can continue. Used on one loop.
 class LifecycleJob {
  public:
-  // `meta` outlives this.
-  LifecycleJob(Environment env, meta::MetaService& meta, Transitioner transitioner)
-      : env_(std::move(env)), meta_(meta), transitioner_(std::move(transitioner)) {}
+  // `meta` and `workers` outlive this. Transitions run concurrently on the slots of `workers`,
+  // which may be null.
+  LifecycleJob(Environment env, meta::MetaService& meta, Transitioner transitioner,
+               const repair::CopyWorkers* workers = nullptr)
+      : env_(std::move(env)),
+        meta_(meta),
+        transitioner_(std::move(transitioner)),
+        workers_(workers) {}
 
   // `control` outlives the call.
   Task<Result<void>> run(repair::JobControl* control);
@@ -43,6 +49,7 @@ class LifecycleJob {
   Environment env_;
   meta::MetaService& meta_;
   Transitioner transitioner_;
+  const repair::CopyWorkers* workers_;
 };
 
 }  // namespace predastore::lifecycle

@@ -312,6 +312,9 @@ void Node::open_repair() {
   access.move_here = [this](repair::MoveOrder order) {
     return parts_->repairer->move_chunk(std::move(order));
   };
+  access.copy_here = [this](repair::CopyOrder order) {
+    return parts_->repairer->copy_chunk(std::move(order));
+  };
   access.near_full_share = config().near_full_percent / 100.0;
   access.full_share = config().full_percent / 100.0;
   parts_->heal_peers =

@@ -226,6 +226,7 @@ void Node::attach_handlers() {
   attach(cluster::kClock, parts_->clocks);
   attach(cluster::kRepairChunk, *parts_->heal_peers);
   attach(cluster::kMoveChunk, *parts_->heal_peers);
+  attach(cluster::kCopyChunk, *parts_->heal_peers);
   attach(cluster::kPresence, *parts_->identity);
   parts_->server.admit_by([this](NodeId peer, rpc::MessageType type) -> Result<void> {
     if (type != cluster::kPresence) {

@@ -15,6 +15,12 @@ repair::JobRunnerOptions runner_options(NodeId self) {
   return options;
 }
 
+repair::RsMigrationOptions migration_options(repair::CopyWorkers& workers) {
+  repair::RsMigrationOptions options;
+  options.moves.copy.workers = &workers;
+  return options;
+}
+
 }  // namespace
 
 Growing::Growing(Environment env, const Peers& peers, Services services)
@@ -22,12 +28,15 @@ Growing::Growing(Environment env, const Peers& peers, Services services)
       late_chunks_(env, services.meta, peers, services.is_rs_automatic),
       runner_(env, runner_options(peers.self().id), services.meta, peers.self().is_leader,
               services.load),
-      migration_(env, repair::RsMigrationOptions{}, services.meta, services.chunks),
+      copy_workers_(env, services.meta, services.nodes, services.load),
+      migration_(env, migration_options(copy_workers_), services.meta, services.chunks),
       rebalancer_(env, repair::RebalanceOptions{}, services.meta, services.chunks, services.shards,
                   services.nodes, std::move(services.on_damage), std::move(services.load)),
       bucket_restore_(env, repair::BucketRestoreOptions{}, services.meta, services.chunks),
-      lifecycle_job_(env, services.meta,
-                     lifecycle::class_transitioner(env, services.meta, services.chunks)),
+      lifecycle_job_(
+          env, services.meta,
+          lifecycle::class_transitioner(env, services.meta, services.chunks, copy_workers_),
+          &copy_workers_),
       lifecycle_scheduler_(env, services.meta, runner_, peers.self().is_leader) {
   runner_.handle(JobKind::rs_migrate,
                  [this](repair::JobControl* control) { return migration_.run(control); });

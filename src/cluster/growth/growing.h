@@ -7,6 +7,7 @@
 #include "lifecycle/job.h"
 #include "lifecycle/scheduler.h"
 #include "meta/meta_service.h"
+#include "repair/jobs/copy_workers.h"
 #include "repair/jobs/job_runner.h"
 #include "repair/jobs/rebalancer.h"
 #include "repair/jobs/rs_migration.h"
@@ -81,6 +82,7 @@ class Growing {
   RingCleanup ring_cleanup_;
   LateChunks late_chunks_;
   repair::JobRunner runner_;
+  repair::CopyWorkers copy_workers_;
   repair::RsMigration migration_;
   repair::Rebalancer rebalancer_;
   repair::BucketRestore bucket_restore_;

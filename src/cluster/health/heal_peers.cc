@@ -85,12 +85,26 @@ Task<Result<std::uint64_t>> HealPeers::move_chunk(NodeId worker, repair::MoveOrd
   co_return bytes;
 }
 
+Task<Result<repair::CopiedChunk>> HealPeers::copy_chunk(NodeId worker, repair::CopyOrder order,
+                                                        Instant deadline) {
+  if (worker == access_.peers.self().id) co_return co_await access_.copy_here(std::move(order));
+  BufferChain body{Buffer::take(repair::encode_copy_order(order))};
+  PREDA_CO_TRY(const Buffer response,
+               co_await client_.call(worker, kCopyChunk, std::move(body), deadline));
+  co_return repair::decode_copied_chunk(response);
+}
+
 // Returns the body of the response.
 Task<Result<std::string>> HealPeers::execute(rpc::MessageType type, Buffer request) {
   if (type == kRepairChunk) {
     PREDA_CO_TRY(const auto order, repair::decode_repair_order(request));
     PREDA_CO_TRY(const auto answer, co_await access_.repair_here(order));
     co_return encode(answer);
+  }
+  if (type == kCopyChunk) {
+    PREDA_CO_TRY(auto order, repair::decode_copy_order(request));
+    PREDA_CO_TRY(const auto copied, co_await access_.copy_here(std::move(order)));
+    co_return repair::encode_copied_chunk(copied);
   }
   PREDA_CO_TRY(const auto order, repair::decode_move_order(request));
   PREDA_CO_TRY(const std::uint64_t bytes, co_await access_.move_here(order));

@@ -16,6 +16,7 @@ namespace predastore::cluster {
 // rpc/rpc.h, those of the node itself begin with 32.
 inline constexpr rpc::MessageType kRepairChunk{32};
 inline constexpr rpc::MessageType kMoveChunk{34};  // from feature::kDistributedRepair on
+inline constexpr rpc::MessageType kCopyChunk{35};  // from feature::kDistributedMigration on
 
 // The nodes of the cluster for whoever leads the background work: who answers, what clients want of
 // all of them together, and how one is asked to repair a chunk. On one loop.
@@ -27,6 +28,7 @@ class HealPeers final : public PeriodicTask, public repair::HealNodes {
     // What this node does when it asks itself.
     std::function<Task<Result<repair::RepairAnswer>>(repair::RepairOrder order)> repair_here;
     std::function<Task<Result<std::uint64_t>>(repair::MoveOrder order)> move_here{};
+    std::function<Task<Result<repair::CopiedChunk>>(repair::CopyOrder order)> copy_here{};
     double near_full_share = 0.85;  // the watermarks of drives
     double full_share = 0.95;
   };
@@ -41,6 +43,8 @@ class HealPeers final : public PeriodicTask, public repair::HealNodes {
                                             Instant deadline) override;
   Task<Result<std::uint64_t>> move_chunk(NodeId worker, repair::MoveOrder order,
                                          Instant deadline) override;
+  Task<Result<repair::CopiedChunk>> copy_chunk(NodeId worker, repair::CopyOrder order,
+                                               Instant deadline) override;
   // Of the last look; of this node alone as long as it does not lead.
   repair::ClientLoad load() const { return load_; }
 

@@ -18,6 +18,7 @@
 #include "repair/healing/outages.h"
 #include "repair/healing/repair_backlog.h"
 #include "repair/healing/repair_order.h"
+#include "repair/jobs/copy_order.h"
 #include "repair/throttle.h"
 
 namespace predastore::repair {
@@ -34,6 +35,9 @@ class HealNodes {
   // The same for a move. Returns the transferred bytes.
   virtual Task<Result<std::uint64_t>> move_chunk(NodeId worker, MoveOrder order,
                                                  Instant deadline) = 0;
+  // The same for a copy. Never repeated: two workers must not write one chunk.
+  virtual Task<Result<CopiedChunk>> copy_chunk(NodeId worker, CopyOrder order,
+                                               Instant deadline) = 0;
 };
 
 // Heals the cluster, on the node for which `is_active` says so (the leader of the metadata). It

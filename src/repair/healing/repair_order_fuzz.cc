@@ -1,5 +1,6 @@
 #include "repair/healing/repair_order.h"
 #include "repair/healing/repair_settings.h"
+#include "repair/jobs/copy_order.h"
 
 // What one node asks another: whatever is understood is said again in the same bytes.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -14,6 +15,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   if (const auto order = decode_move_order(bytes)) {
     PREDA_ASSERT(as_text(bytes).starts_with(encode_move_order(*order)));
+  }
+  if (const auto order = decode_copy_order(bytes)) {
+    PREDA_ASSERT(as_text(bytes).starts_with(encode_copy_order(*order)));
+  }
+  if (const auto copied = decode_copied_chunk(bytes)) {
+    PREDA_ASSERT(as_text(bytes).starts_with(encode_copied_chunk(*copied)));
   }
   if (const auto list = OutageList::decode(as_text(bytes))) {
     PREDA_ASSERT(list->encode() == as_text(bytes));

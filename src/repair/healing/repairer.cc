@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "env/beat.h"
+#include "repair/jobs/chunk_copy.h"
 #include "telemetry/log.h"
 
 namespace predastore::repair {
@@ -56,6 +57,10 @@ void Repairer::stop() {
   chunk_repair_.stop();
   healer_.stop();
   reported_.notify_all();
+}
+
+Task<Result<CopiedChunk>> Repairer::copy_chunk(CopyOrder order) {
+  return execute_copy_order(env_, &meta_, &chunks_, std::move(order));
 }
 
 HealStatus Repairer::status() const {

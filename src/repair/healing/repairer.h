@@ -65,6 +65,7 @@ class Repairer {
   Task<Result<std::uint64_t>> move_chunk(MoveOrder order) {
     return mover_.execute(std::move(order));
   }
+  Task<Result<CopiedChunk>> copy_chunk(CopyOrder order);
 
   HealStatus status() const;
   std::uint64_t garbage_removed() const { return garbage_removed_; }  // shards

@@ -9,7 +9,7 @@ namespace predastore::repair {
 
 Task<Result<std::uint64_t>> transition_version(Environment env, meta::MetaService* meta,
                                                chunk::ChunkService* chunks, JobControl* control,
-                                               Transition transition) {
+                                               Transition transition, PartCopyOptions copy) {
   if (!is_storage_class(transition.storage_class))
     co_return make_error(ErrorCode::InvalidArgument,
                          "unsupported storage class " + transition.storage_class);
@@ -18,7 +18,7 @@ Task<Result<std::uint64_t>> transition_version(Environment env, meta::MetaServic
   owner.bucket = transition.bucket;
   owner.key = transition.key;
   owner.version_id = listed.version_id;
-  PartMover mover{env, PartMoverOptions{}, *meta, *chunks, *control, std::move(owner)};
+  PartMover mover{env, PartMoverOptions{.copy = copy}, *meta, *chunks, *control, std::move(owner)};
   PREDA_CO_TRY(meta::ObjectAndLayouts found, co_await mover.fetch_version());
   if (found.record.etag != listed.etag || found.record.last_modified_ms != listed.last_modified_ms)
     co_return make_error(ErrorCode::Conflict, "the object was replaced");

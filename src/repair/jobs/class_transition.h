@@ -7,6 +7,7 @@
 #include "env/environment.h"
 #include "meta/meta_service.h"
 #include "repair/jobs/job_runner.h"
+#include "repair/jobs/part_copy.h"
 
 namespace predastore::repair {
 
@@ -27,6 +28,6 @@ struct Transition {
 // Cancelled: from `control`, which also paces the copy. The pointers outlive the call.
 Task<Result<std::uint64_t>> transition_version(Environment env, meta::MetaService* meta,
                                                chunk::ChunkService* chunks, JobControl* control,
-                                               Transition transition);
+                                               Transition transition, PartCopyOptions copy = {});
 
 }  // namespace predastore::repair

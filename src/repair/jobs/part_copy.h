@@ -4,16 +4,18 @@
 #include <vector>
 
 #include "chunk/chunk_service.h"
-#include "digest/hash.h"
 #include "env/environment.h"
 #include "meta/object_service.h"
+#include "repair/jobs/copy_order.h"
 #include "repair/jobs/job_runner.h"
 
 namespace predastore::repair {
 
+class CopyWorkers;
+
 struct PartCopyOptions {
-  std::size_t window_bytes = 256u << 10;  // read at a time, and paced
-  Duration window_timeout = 30s;
+  // Rewrite the chunks from feature::kDistributedMigration on. Null: this node does.
+  CopyWorkers* workers = nullptr;
 };
 
 // Where a copy of a part goes.
@@ -24,9 +26,9 @@ struct PartTarget {
   ObjectId object_id;
 };
 
-// One part of an object, rewritten with the scheme of the target's context, chunk by chunk and
-// with a few stripes in memory. What was read is proved by the checksum of each chunk before the
-// copy of the chunk is committed, and by the MD5 of the part before run() returns without error.
+// One part of an object, rewritten chunk by chunk with the scheme of the target's context. Each
+// chunk is verified by its checksum, and the part by its MD5, whose state passes from one chunk's
+// worker to the next. Used once.
 class PartCopy {
  public:
   // All outlive this.
@@ -40,25 +42,22 @@ class PartCopy {
 
   // The layouts of the copy. Corruption: the bytes are not what the checksums say.
   Task<Result<std::vector<ChunkLayout>>> run(ObjectPart part, std::vector<ChunkLayout> layouts);
-  // The same of a part that is inline: its bytes into one chunk.
+  // The same of a part that is inline: its bytes into one chunk, on this node.
   Task<Result<std::vector<ChunkLayout>>> run_inline(ObjectPart part, Buffer bytes);
 
  private:
-  Task<Result<ChunkLayout>> copy_chunk(ChunkLayout from);
-  Result<std::unique_ptr<chunk::ChunkWriter>> begin(ChunkIndex chunk_index);
-  Task<Result<void>> copy_bytes(const ChunkLayout& from, chunk::ChunkWriter& writer);
-  Task<Result<void>> put(Buffer bytes, std::uint64_t left, chunk::ChunkWriter& writer);
-  Task<void> hash(std::vector<Buffer> pieces);
+  Result<CopyOrder> order_for(const ObjectId& source, ChunkIndex chunk_index);
+  Task<Result<CopiedChunk>> copy_chunk(ChunkLayout source);
+  void keep(CopiedChunk copied);
+  Result<std::vector<ChunkLayout>> verified_layouts(const ObjectPart& part);
 
   Environment env_;
   PartCopyOptions options_;
   chunk::ChunkService& chunks_;
   JobControl& control_;
   PartTarget target_;
-  digest::Md5 md5_;
-  std::uint64_t crc64nvme_ = 0;  // of the chunk so far
-  MutableBuffer stripe_;
-  std::size_t filled_ = 0;
+  digest::Md5Stream md5_;
+  std::vector<ChunkLayout> copied_;
 };
 
 }  // namespace predastore::repair

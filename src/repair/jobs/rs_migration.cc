@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "model/storage_class.h"
+#include "repair/jobs/copy_workers.h"
 #include "repair/version_scan.h"
 #include "telemetry/log.h"
 
@@ -12,6 +13,7 @@ namespace {
 constexpr std::uint32_t kUploadsPage = 100;
 constexpr std::uint32_t kPartsPage = 1000;
 constexpr std::uint32_t kCountPage = 1000;
+constexpr std::size_t kObjectsPerSlot = 8;  // in a page, at whose end the workers run idle
 
 // Where a pass resumes: after all versions of this key, or (without a key) at the beginning of the
 // bucket.
@@ -94,15 +96,20 @@ Task<Result<void>> RsMigration::run_objects(JobControl* control, JobPass* pass, 
                                             std::string after) {
   // The cached context can predate the change for which this job was started.
   PREDA_CO_CHECK(co_await meta_.fetch_write_context(bucket, call_deadline()));
-  for (VersionScan scan{meta_, bucket, std::move(after), options_.page_objects}; !scan.is_done();) {
+  PREDA_CO_TRY(std::size_t worker_slots, co_await fetch_worker_slots());
+  const auto page_objects = static_cast<std::uint32_t>(std::max<std::size_t>(
+      options_.page_objects, std::min<std::size_t>(kCountPage, kObjectsPerSlot * worker_slots)));
+  for (VersionScan scan{meta_, bucket, std::move(after), page_objects}; !scan.is_done();) {
     PREDA_CO_TRY(const auto page, co_await scan.next(call_deadline()));
-    Semaphore slots{env_.clock, options_.at_once};
+    PREDA_CO_TRY(worker_slots, co_await fetch_worker_slots());
+    Semaphore slots{env_.clock, std::max(options_.at_once, worker_slots)};
     TaskGroup tasks{env_.executor, env_.clock};
     Result<void> still_ours;
     for (const meta::ListedVersion& version : page) {
-      // Within the rate that is left beside clients one object at a time keeps up; more would only
-      // make the loop and the drives busy in bursts, which is what clients feel.
-      const std::uint64_t taken = control->has_clients() ? options_.at_once : 1;
+      // If the leader copies alone, one object at a time keeps up with the rate that clients leave.
+      // More would only load its loop and the drives in bursts.
+      const std::uint64_t taken =
+          worker_slots == 0 && control->has_clients() ? options_.at_once : 1;
       (void)co_await slots.acquire(taken, kNever);
       SemaphoreHold hold{slots, taken};
       still_ours = co_await control->step(0);
@@ -114,6 +121,14 @@ Task<Result<void>> RsMigration::run_objects(JobControl* control, JobPass* pass, 
     control->progress().cursor = cursor_of({bucket, scan.completed_key()});
   }
   co_return Result<void>{};
+}
+
+// 0: this node copies all chunks.
+Task<Result<std::size_t>> RsMigration::fetch_worker_slots() const {
+  CopyWorkers* const workers = options_.moves.copy.workers;
+  if (workers == nullptr) co_return std::size_t{0};
+  PREDA_CO_CHECK(co_await workers->refresh());
+  co_return workers->slot_count();
 }
 
 Task<void> RsMigration::move_object(JobControl* control, JobPass* pass,

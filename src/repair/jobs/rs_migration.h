@@ -13,6 +13,7 @@
 namespace predastore::repair {
 
 struct RsMigrationOptions {
+  // Both grow with the slots of `moves.copy.workers`.
   std::uint32_t page_objects = 64;  // of one page of a listing: the step of the cursor
   std::size_t at_once = 4;          // objects that are copied at the same time
   PartMoverOptions moves;
@@ -41,6 +42,7 @@ class RsMigration {
   Task<Result<void>> run_uploads(JobControl* control, JobPass* pass, std::string bucket);
   Task<void> move_object(JobControl* control, JobPass* pass, SemaphoreHold slots,
                          std::string bucket, meta::ListedVersion version);
+  Task<Result<std::size_t>> fetch_worker_slots() const;
   Task<Result<void>> count(JobControl* control);
   Task<void> move_upload(JobControl* control, JobPass* pass, meta::UploadRecord upload);
   Task<Result<std::uint64_t>> move_parts_of_object(JobControl* control, std::string bucket,

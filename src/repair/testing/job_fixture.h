@@ -19,7 +19,8 @@ inline constexpr std::size_t kChunkBytes = 1u << 20;
 // Six nodes with real shard stores, real metadata commands, and jobs over them.
 class JobTest : public ::testing::Test {
  protected:
-  JobTest() {
+  explicit JobTest(FeatureLevel level = kBuildFeatureLevel)
+      : meta_{cluster_.env(), six_nodes(level)} {
     cluster_.run(meta_.open());
     BucketRecord bucket;
     bucket.name = "b";
@@ -180,9 +181,10 @@ class JobTest : public ::testing::Test {
     return std::chrono::floor<std::chrono::milliseconds>(cluster_.clock().now() - Instant{})
         .count();
   }
-  meta::TestMetaOptions six_nodes() {
+  meta::TestMetaOptions six_nodes(FeatureLevel level) {
     meta::TestMetaOptions options;
     options.node_count = 6;
+    options.feature_level = level;
     options.stamp_time = [this] { return WallTime{std::chrono::milliseconds{time_ms()}}; };
     return options;
   }
@@ -199,7 +201,7 @@ class JobTest : public ::testing::Test {
   }
 
   TestCluster cluster_{6};
-  meta::TestMeta meta_{cluster_.env(), six_nodes()};
+  meta::TestMeta meta_;
   chunk::ChunkService chunks_{cluster_.env(), cluster_, chunk::ChunkOptions{}, {}};
   bool is_active_ = true;
   JobRunner runner_{cluster_.env(), runner_options(), meta(), [this] { return is_active_; }};

@@ -37,6 +37,9 @@ class TestHealNodes final : public HealNodes {
     const MoveOrder received = decode_move_order(as_bytes(encode_move_order(order))).value();
     co_return co_await repairer->move_chunk(received);
   }
+  Task<Result<CopiedChunk>> copy_chunk(NodeId, CopyOrder order, Instant) override {
+    return repairer->copy_chunk(std::move(order));
+  }
 
   Repairer* repairer = nullptr;
   NodeCapacities capacity_of;

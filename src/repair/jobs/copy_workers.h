@@ -1,0 +1,54 @@
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "env/sync.h"
+#include "repair/drive_budget.h"
+#include "repair/healing/healer.h"
+#include "repair/jobs/copy_order.h"
+#include "repair/jobs/job_runner.h"
+
+namespace predastore::repair {
+
+// Distributes the chunks of migrations and class transitions over all nodes, within a DriveBudget
+// and the optional job rate. Workers only write shards; the leader commits their layouts. Used on
+// the leader's home loop.
+class CopyWorkers {
+ public:
+  // The references outlive this. `load`: the client load of the cluster; may be empty.
+  CopyWorkers(Environment env, meta::MetaService& meta, HealNodes& nodes, Throttle::Load load = {});
+
+  // Reads the settings and the nodes that are up, at most once a second.
+  Task<Result<void>> refresh();
+  // How many chunks the nodes copy concurrently. 0 below feature::kDistributedMigration.
+  std::size_t slot_count() const;
+
+  // Waits for a free worker and has it copy the chunk. Cancelled comes only from `control`. After
+  // an error the worker may still be writing, so a retry must use a new object id.
+  Task<Result<CopiedChunk>> copy(JobControl* control, ChunkLayout source, CopyOrder order);
+
+ private:
+  Task<Result<NodeId>> admit(JobControl* control, const ChunkLayout& source,
+                             const chunk::ChunkTarget& target);
+  std::optional<NodeId> free_worker(const chunk::ChunkTarget& target) const;
+  std::size_t slots_of(NodeId node) const;
+
+  Environment env_;
+  meta::MetaService& meta_;
+  HealNodes& nodes_;
+  Throttle::Load load_;
+  DriveBudget budget_;
+  Semaphore admission_;  // chunks are admitted one by one, in order of arrival
+  Signal copy_ended_;
+  std::optional<Instant> refreshed_at_;
+  bool has_rate_limit_ = false;
+  std::set<NodeId> workers_;
+  std::map<NodeId, Instant> failed_at_;
+  std::multiset<NodeId> busy_;  // the worker of each chunk in flight
+};
+
+}  // namespace predastore::repair
