@@ -56,6 +56,27 @@ class StorageClasses(JoinedClusterTest):
             self.assertEqual(found["StorageClass"], "STANDARD_IA")
             self.assertTrue(found["Body"].read() == body, key)
 
+    def test_progress_and_remaining_time_of_a_migration_are_shown(self):
+        bucket, ledger = self.bucket(), harness.Ledger()
+        self.set_class("STANDARD_IA", "--rs", "2+1")
+        for i in range(24):
+            ledger.put(self.s3, bucket, f"k{i}", Pattern(i, 70_000), StorageClass="STANDARD_IA")
+        self.cluster.query("class", "set", "STANDARD_IA", "--rs", "1+1")
+        self.cluster.query("job", "rate", 40_000)
+        self.cluster.query("rs", "migrate", bucket)
+
+        def job():
+            return self.cluster.query("job", "ls")["jobs"][-1]
+
+        running = wait_for("the job has made progress",
+                           lambda: (found := job())["items_done"] > 0 and found, 120)
+        self.assertTrue(0 < running["percent"] < 100, running)
+        self.assertGreater(running["seconds_left"], 0)
+        self.cluster.query("job", "rate", 0)
+        wait_for("the job is done", lambda: job()["state"] == "done", 120)
+        self.assertEqual(job()["items_done"], 24)
+        ledger.verify(self.s3)
+
     def test_invalid_settings_change_nothing(self):
         before = self.cluster.query("class", "ls")
         for words, message in (
@@ -76,6 +97,18 @@ class StorageClasses(JoinedClusterTest):
         self.assertRegex(self.command("class", "ls").stdout, r"ONEZONE_IA +1\+1 +lz4")
         self.assertEqual(self.cluster.query("class", "set", "ONEZONE_IA", "--rs", "default"),
                          {"name": "ONEZONE_IA", "rs": "default", "compression": "lz4"})
+
+
+class DriveRemoval(JoinedClusterTest):
+    cluster_options = {"nodes": 1, "drives": 4}
+
+    def test_a_class_keeps_the_drives_that_its_scheme_needs(self):
+        self.cluster.query("class", "set", "STANDARD_IA", "--rs", "2+2")
+        remove = ("drive", "remove", "drives/3", "--config", self.cluster.config(1))
+        refused = self.cluster.run(*remove, check=False)
+        self.assertIn("chunks of 2+2 need 4 drives here, and 3 would be left", refused.stderr)
+        self.cluster.query("class", "rm", "STANDARD_IA")
+        self.cluster.run(*remove, timeout=180)
 
 
 if __name__ == "__main__":

@@ -73,6 +73,21 @@ class ShapePlanTest : public ::testing::Test {
   ShapeFacts facts_;
 };
 
+TEST_F(ShapePlanTest, a_drain_respects_the_scheme_of_a_storage_class_without_objects) {
+  start(5, {2, 1});
+  EXPECT_EQ(why(plan(ShapeVerb::drain, 5)), "");
+  facts_.topology.classes = {{"STANDARD_IA", RsConfig{3, 2}}};
+  EXPECT_EQ(why(plan(ShapeVerb::drain, 5)),
+            "the storage class STANDARD_IA needs 5 nodes, the ring would have 4");
+  facts_.topology.classes = {{"STANDARD_IA", RsConfig{3, 1}}};
+  kill(3);
+  kill(4);
+  const ShapePlan drain = plan(ShapeVerb::drain, 5).value();
+  EXPECT_TRUE(std::ranges::any_of(drain.objections, [](const auto& objection) {
+    return objection.why.starts_with("writes to the storage class STANDARD_IA would stop");
+  }));
+}
+
 TEST_F(ShapePlanTest, a_drain_takes_the_node_out_of_the_ring_and_closes_it) {
   start(4, {2, 1});
   const ShapePlan drain = plan(ShapeVerb::drain, 4).value();
