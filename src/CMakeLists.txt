@@ -183,6 +183,7 @@ predastore_folder(object USES chunk meta model env telemetry digest)
 predastore_folder(access USES meta model env telemetry digest crypto LINKS Boost::json TEST_USES kv)
 predastore_folder(repair USES chunk meta shard ring segment model env telemetry digest)
 predastore_folder(lifecycle USES repair chunk meta model env LINKS Boost::json)
+predastore_folder(activity USES rpc model env)
 # control plane
 set_source_files_properties(cluster/members/golden_replica_test.cc cluster/message_golden_test.cc PROPERTIES COMPILE_DEFINITIONS
                             PREDASTORE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
@@ -192,7 +193,7 @@ predastore_folder(backup USES cluster repair meta raft kv segment s3client model
 predastore_folder(s3 READS_TIMES USES lifecycle object access http model env telemetry digest LINKS Boost::json ${PUGIXML_LIBRARY}
                   TEST_USES meta kv)
 predastore_folder(iam USES s3 s3client access model env telemetry LINKS Boost::json OpenSSL::Crypto PkgConfig::CJOSE)
-predastore_folder(admin USES backup cluster lifecycle object repair access meta shard http crypto model env telemetry LINKS Boost::json
+predastore_folder(admin USES activity backup cluster lifecycle object repair access meta shard http crypto model env telemetry LINKS Boost::json
                   ${PROMETHEUS_LIBRARY})
 if(PREDASTORE_SANITIZE)
   # These folders process every byte of a test's data, and are cheap to optimize.
