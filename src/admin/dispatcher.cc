@@ -31,7 +31,8 @@ std::span<const Route> routes() {
     for (const auto section :
          {status_routes(), key_routes(), account_routes(), identity_routes(), job_routes(),
           heal_routes(), topology_routes(), drive_routes(), metadata_routes(), certificate_routes(),
-          option_routes(), class_routes(), lifecycle_routes(), restore_routes()})
+          option_routes(), class_routes(), lifecycle_routes(), restore_routes(), activity_routes(),
+          placement_routes(), permission_routes()})
       table.insert(table.end(), section.begin(), section.end());
     return table;
   }();
@@ -69,7 +70,9 @@ Task<Result<Response>> Dispatcher::dispatch(RouteMatch match, Caller caller, std
   const std::vector<std::string_view> verbs = path_segments(row.verbs);
   if (!verbs.empty() && std::ranges::count(verbs, call.parameters.back()) == 0)
     co_return make_error(ErrorCode::NotFound, "no such resource");
-  if (row.options.feature > feature::kBase) {
+  PREDA_CO_TRY(const bool is_supported,
+               co_await call.meta.has_reached(row.options.feature, call.deadline()));
+  if (!is_supported) {
     PREDA_CO_TRY(const auto state, co_await call.meta.cluster_state(call.deadline()));
     if (state.feature_level < row.options.feature)
       co_return make_error(ErrorCode::Conflict,
@@ -78,7 +81,11 @@ Task<Result<Response>> Dispatcher::dispatch(RouteMatch match, Caller caller, std
                                        static_cast<std::uint32_t>(state.feature_level),
                                        static_cast<std::uint32_t>(row.options.feature)));
   }
-  auto response = co_await row.invoke(row, call, std::move(body));
+  const bool is_shared = row.options.is_shared && call.caller.identity != nullptr;
+  const auto invoke = [&] { return row.invoke(row, call, std::move(body)); };
+  auto handling = is_shared ? shared_responses_.fetch(row, invoke) : invoke();
+  auto response = co_await std::move(handling);
+  if (row.method != "GET" && !row.options.is_read_only) shared_responses_.invalidate();
   if (response && response->status == 0) response->status = row.options.status;
   co_return response;
 }

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "admin/response_cache.h"
 #include "admin/route.h"
 
 namespace predastore::admin {
@@ -26,7 +27,9 @@ std::vector<std::string_view> path_segments(std::string_view path);
 class Dispatcher {
  public:
   explicit Dispatcher(Services services)
-      : services_(std::move(services)), object_names_(services_.env, services_.meta) {}
+      : services_(std::move(services)),
+        object_names_(services_.env, services_.meta),
+        shared_responses_(services_.env.clock) {}
 
   // `match` must have a route for which the transport has authorized `caller`.
   Task<Result<Response>> dispatch(RouteMatch match, Caller caller, std::string body);
@@ -34,6 +37,7 @@ class Dispatcher {
  private:
   Services services_;
   repair::ObjectNames object_names_;
+  ResponseCache shared_responses_;
 };
 
 }  // namespace predastore::admin

@@ -415,6 +415,7 @@ paths:
       summary: "List a user's access keys"
       x-audience: operators
       x-action: predastore:ListUserKeys
+      x-sessions: own-account
       x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
@@ -429,6 +430,7 @@ paths:
       summary: "Create an access key for a user"
       x-audience: operators
       x-action: predastore:CreateUserKey
+      x-sessions: root
       x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
@@ -446,6 +448,7 @@ paths:
       summary: "Remove a user's access key"
       x-audience: operators
       x-action: predastore:RemoveUserKey
+      x-sessions: root
       x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
@@ -461,6 +464,7 @@ paths:
       summary: "Enable or disable a user's access key"
       x-audience: operators
       x-action: predastore:ChangeUserKey
+      x-sessions: root
       x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
@@ -488,8 +492,10 @@ paths:
     get:
       operationId: browse
       summary: "List the buckets and prefixes that the caller can open"
+      description: "A certificate counts as the root user of the first account."
       x-audience: operators
       x-action: predastore:Browse
+      x-sessions: handler
       x-feature-level: 7
       responses:
         "200":
@@ -539,8 +545,10 @@ paths:
     post:
       operationId: getObjectPlacement
       summary: "Show the node, drive and state of an object's shards"
+      description: "The nodes look them up in their indexes, and read no data."
       x-audience: operators
       x-action: predastore:GetObjectPlacement
+      x-feature-level: 9
       parameters:
         - { name: name, in: path, required: true, schema: { type: string } }
       requestBody:
@@ -1144,8 +1152,10 @@ paths:
     post:
       operationId: getPermissions
       summary: "List the actions that the caller may take"
+      description: "Conditions on request headers, tags and object ACLs are evaluated as if those were absent."
       x-audience: operators
       x-action: predastore:GetPermissions
+      x-sessions: handler
       x-feature-level: 7
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/PermissionsQuery" } } }
@@ -1160,6 +1170,7 @@ paths:
       summary: "Check a policy document without saving it"
       x-audience: operators
       x-action: predastore:ValidatePolicy
+      x-sessions: handler
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/PolicyDraft" } } }
       responses:
@@ -1231,6 +1242,7 @@ paths:
     post:
       operationId: traceRequests
       summary: "Poll the S3 requests that all nodes have finished"
+      description: "The first call starts the trace and returns none. Repeating a call with the same cursor returns its requests again."
       x-audience: operators
       x-action: predastore:TraceRequests
       x-feature-level: 9
@@ -1290,7 +1302,7 @@ components:
         bytes: { type: array, items: { type: integer, minimum: 0 }, description: "Body bytes received and sent during the slot." }
         client_errors: { type: array, items: { type: integer, minimum: 0 }, description: "Responses with a 4xx status." }
         server_errors: { type: array, items: { type: integer, minimum: 0 }, description: "Responses with a 5xx status." }
-        p50_us: { type: array, items: { type: integer, minimum: 0 }, description: "Latency, within 12 %. 0 without requests." }
+        p50_us: { type: array, items: { type: integer, minimum: 0 }, description: "Latency, within 13 %. 0 without requests." }
         p99_us: { type: array, items: { type: integer, minimum: 0 } }
     AddDrive:
       type: object
@@ -1396,7 +1408,7 @@ components:
         policy: { type: string, description: "The bucket policy; empty removes it." }
     Capacity:
       type: object
-      description: "Of the nodes that are up."
+      description: "Of the nodes that are up and store data."
       required: [raw_bytes, raw_used_bytes, usable_bytes, usable_free_bytes]
       properties:
         raw_bytes: { type: integer, minimum: 0 }
@@ -1590,7 +1602,7 @@ components:
         anonymous: { type: boolean }
         context: { type: array, items: { type: string }, description: "The request's condition keys, as KEY=VALUE." }
         draft_policy: { type: string, description: "An unsaved policy, added to the caller's." }
-        draft_replaces: { type: string, description: "The name of a managed or inline policy that the draft replaces." }
+        draft_replaces: { type: string, description: "The caller's managed or inline policy that the draft replaces." }
         draft_bucket_policy: { type: string, description: "An unsaved replacement of the bucket policy." }
     Explanation:
       type: object
@@ -2019,7 +2031,7 @@ components:
       required: [valid, findings]
       properties:
         valid: { type: boolean, description: "There is no error." }
-        findings: { type: array, items: { $ref: "#/components/schemas/PolicyFinding" }, description: "The first error, and warnings, sorted by position." }
+        findings: { type: array, items: { $ref: "#/components/schemas/PolicyFinding" }, description: "The first error, or else the warnings." }
     Problem:
       type: object
       description: "One entry of `reasons` or `warnings`, with advice."

@@ -77,6 +77,7 @@ struct RouteOptions {
   bool is_strict = true;  // see JsonOptions
   Sessions sessions = Sessions::first_account;
   bool is_read_only = false;  // a POST that changes nothing, and is therefore not logged
+  bool is_shared = false;     // a GET that sessions poll; see ResponseCache
 };
 // For released routes that ignore unknown and mistyped fields. New routes are strict.
 inline constexpr RouteOptions kLenient{.body_bytes_max = 64 * 1024, .is_strict = false};
@@ -160,5 +161,8 @@ std::span<const Route> certificate_routes();
 std::span<const Route> option_routes();
 std::span<const Route> class_routes();
 std::span<const Route> restore_routes();
+std::span<const Route> activity_routes();
+std::span<const Route> placement_routes();
+std::span<const Route> permission_routes();
 
 }  // namespace predastore::admin

@@ -14,6 +14,14 @@
 #include "env/environment.h"
 #include "meta/meta_service.h"
 
+namespace predastore::activity {
+class Collector;
+}  // namespace predastore::activity
+
+namespace predastore::cluster {
+class ShardLocator;
+}  // namespace predastore::cluster
+
 namespace predastore::admin {
 
 // The parts of a node that handlers use. They outlive the dispatcher and run on its loop.
@@ -33,6 +41,8 @@ struct Services {
   std::function<void()> invalidate_buckets = [] {};
   // Runs a drive command on any node.
   std::function<Task<Result<api::DriveList>>(std::string node, DriveCall call)> drives{};
+  activity::Collector* collector = nullptr;
+  cluster::ShardLocator* locator = nullptr;
 };
 
 }  // namespace predastore::admin

@@ -2,6 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
+#include "admin/problems.h"
 #include "base/text.h"
 #include "cluster/health/may_fail.h"
 #include "cluster/health/repair_outlook.h"
@@ -70,7 +73,27 @@ api::NodeStatus node_status(const cluster::NodeReport& node, const cluster::Clus
     body.rebuild_state = std::string{name_of(outage->state)};
   body.rebuild_in_seconds = cluster::seconds_until_rebuild(report, node);
   if (report.clones.contains(node.id)) body.clone = report.clones.at(node.id);
+  if (!report.state) return body;
+  const std::vector<RingSlot>& slots = report.state->ring.slots;
+  const auto slot = std::ranges::find(slots, node.id, &RingSlot::node);
+  body.membership = slot == slots.end() ? "spare" : "active";
+  if (slot != slots.end()) body.zone = unless_empty(slot->zone);
   return body;
+}
+
+api::Capacity capacity_of(const cluster::ClusterReport& report) {
+  api::Capacity capacity;
+  const double data_share = static_cast<double>(report.rs.data_shards) / report.rs.width();
+  for (const cluster::NodeReport& node : report.nodes) {
+    if (!node.is_up || !node.may_hold_data) continue;
+    capacity.raw_bytes += node.capacity_bytes;
+    capacity.raw_used_bytes += node.used_bytes;
+    const double writable = static_cast<double>(node.capacity_bytes) * report.full_share;
+    const double free = std::max(0.0, writable - static_cast<double>(node.used_bytes));
+    capacity.usable_bytes += static_cast<std::uint64_t>(writable * data_share);
+    capacity.usable_free_bytes += static_cast<std::uint64_t>(free * data_share);
+  }
+  return capacity;
 }
 
 api::LifecycleOverview lifecycle_overview(const meta::LifecycleStatus& status) {
@@ -96,7 +119,9 @@ api::Status status_body(const cluster::ClusterReport& report, const cluster::Ver
                    .repair_pending = verdict.repair_pending,
                    .rs = fmt::format("{}+{}", report.rs.data_shards, report.rs.parity_shards),
                    .term = report.term,
-                   .nodes_up = verdict.nodes_up};
+                   .nodes_up = verdict.nodes_up,
+                   .problems = problems_of(verdict),
+                   .capacity = capacity_of(report)};
   for (const cluster::NodeReport& node : report.nodes) {
     body.nodes.push_back(node_status(node, report));
     if (report.leader == node.id) body.leader = node.name;

@@ -64,6 +64,37 @@ TEST(Status, the_json_reports_problems_of_nodes_drives_and_tasks) {
     EXPECT_THAT(text, ::testing::HasSubstr(part));
 }
 
+TEST(Status, every_reason_and_warning_is_a_problem_and_critical_ones_come_first) {
+  ClusterReport report = three_nodes();
+  shard::DriveInfo& drive = report.nodes[0].drives.emplace_back();
+  drive.place = "/mnt/it's b";
+  drive.state = shard::DriveState::failed;
+  report.alerts.emplace_back("something new");
+  report.state.reset();
+  const api::Status status = status_body(report, judge(report));
+  ASSERT_EQ(status.problems.size(), status.reasons.size() + status.warnings.size());
+  EXPECT_EQ(status.problems.at(0).code, "no_quorum");
+  EXPECT_EQ(status.problems.at(0).severity, "critical");
+  EXPECT_EQ(status.problems.at(1).command,
+            R"(predastore drive replace '/mnt/it'\''s b' --node n1)");
+  EXPECT_EQ(status.problems.back().code, "other");
+}
+
+TEST(Status, usable_capacity_excludes_parity_reserved_space_and_nodes_that_are_down) {
+  ClusterReport report = three_nodes();
+  report.rs = {1, 1};
+  report.full_share = 0.75;
+  for (cluster::NodeReport& node : report.nodes) {
+    node.capacity_bytes = 1000;
+    node.used_bytes = 250;
+  }
+  report.nodes[2].is_up = false;
+  const api::Capacity capacity = status_body(report, judge(report)).capacity;
+  EXPECT_EQ(capacity.raw_bytes, 2000U);
+  EXPECT_EQ(capacity.usable_bytes, 750U);
+  EXPECT_EQ(capacity.usable_free_bytes, 500U);
+}
+
 }  // namespace
 
 }  // namespace predastore::admin

@@ -20,9 +20,11 @@
 #include "cli/cluster/heal_commands.h"
 #include "cli/cluster/lifecycle_commands.h"
 #include "cli/cluster/meta_commands.h"
+#include "cli/cluster/placement_command.h"
 #include "cli/cluster/restore_command.h"
 #include "cli/cluster/revoke_command.h"
 #include "cli/cluster/topology_commands.h"
+#include "cli/cluster/trace_command.h"
 #include "cli/commands.h"
 #include "cli/debug/debug_commands.h"
 #include "cli/drives/drive_commands.h"
@@ -213,6 +215,7 @@ void add_bucket(CLI::App& root, Parsed& parsed) {
   set->add_flag("--private", parsed.options.is_private, "Block all public access")
       ->excludes("--public");
   add_bucket_restore_command(*bucket, &parsed.command);
+  add_placement_command(*bucket, &parsed.command);
   bucket->footer(
       "Settings apply to new objects within a second. Existing objects do not change.\n\n"
       "EXAMPLES\n"
@@ -448,6 +451,7 @@ void add_commands(CLI::App& root, Parsed& parsed) {
   add_server_commands(root, &parsed.command);
   add_demo(root, parsed);
   add_status(root, parsed);
+  add_trace_command(root, &parsed.command);
   add_access_commands(root, &parsed.command);
   add_bucket(root, parsed);
   add_class_commands(root, &parsed.command);

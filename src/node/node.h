@@ -31,6 +31,10 @@
 #include "rpc/rpc.h"
 #include "shard/drives/drive_set.h"
 
+namespace predastore::activity {
+class Collector;
+}  // namespace predastore::activity
+
 namespace predastore::backup {
 class ScheduledBackups;
 }  // namespace predastore::backup
@@ -40,6 +44,7 @@ class ClusterView;
 class MemberReplica;
 class Membership;
 class Registry;
+class ShardLocator;
 class Upgrades;
 }  // namespace predastore::cluster
 
@@ -147,6 +152,8 @@ class Node {
   cluster::MemberReplica& members();
   cluster::Membership& membership();
   cluster::ClusterView& view();
+  cluster::ShardLocator& locator();
+  activity::Collector& collector();
   TaskList& tasks();  // stop() stops them and waits for them
   const raft::Copies* copies() const { return options_.copies.get(); }  // may be none
   meta::StateMachine& state();

@@ -215,7 +215,14 @@ void Node::open_view() {
       .backup_health = [this](Instant deadline) { return backups().fetch_health(deadline); },
       .restore_notes = [this](Instant until) { return backup::restore_notes(&meta(), until); }};
   parts_->view = std::make_unique<cluster::ClusterView>(env_, std::move(sources));
+  const NodeId self = config().node_id;
+  parts_->locator = std::make_unique<cluster::ShardLocator>(self, *parts_->drives, parts_->client);
+  parts_->collector =
+      std::make_unique<activity::Collector>(env_, self, parts_->client, parts_->duties);
 }
+
+cluster::ShardLocator& Node::locator() { return *parts_->locator; }
+activity::Collector& Node::collector() { return *parts_->collector; }
 
 void Node::attach_handlers() {
   const auto attach = [this](rpc::MessageType type, auto& handler) {
@@ -228,6 +235,9 @@ void Node::attach_handlers() {
   attach(cluster::kMoveChunk, *parts_->heal_peers);
   attach(cluster::kCopyChunk, *parts_->heal_peers);
   attach(cluster::kPresence, *parts_->identity);
+  attach(cluster::kLocateShards, *parts_->locator);
+  attach(activity::kFetchSlots, *parts_->collector);
+  attach(activity::kReadTrace, *parts_->collector);
   parts_->server.admit_by([this](NodeId peer, rpc::MessageType type) -> Result<void> {
     if (type != cluster::kPresence) {
       PREDA_CHECK(parts_->groups.admit(peer, type));

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "activity/collector.h"
 #include "backup/scheduled_backups.h"
 #include "chunk/chunk_service.h"
 #include "cluster/growth/automatic_growth.h"
@@ -14,6 +15,7 @@
 #include "cluster/health/cluster_view.h"
 #include "cluster/health/heal_peers.h"
 #include "cluster/health/peers.h"
+#include "cluster/health/shard_locator.h"
 #include "cluster/identity/group_guard.h"
 #include "cluster/identity/identity.h"
 #include "cluster/members/member_replica.h"
@@ -119,6 +121,8 @@ struct Node::Parts {
   std::unique_ptr<cluster::MembersFileWriter> members_writer;
   std::unique_ptr<cluster::Membership> membership;
   std::unique_ptr<cluster::ClusterView> view;
+  std::unique_ptr<cluster::ShardLocator> locator;
+  std::unique_ptr<activity::Collector> collector;
   StopSignal stopping;  // wakes what waits between attempts
   Signal running;       // wakes stop() when run() has begun everything
   TaskGroup serving;    // what answers other nodes

@@ -311,6 +311,8 @@ class Process {
     services.invalidate_buckets = [this] {
       if (s3_) s3_->invalidate_buckets();
     };
+    services.collector = &node_->collector();
+    services.locator = &node_->locator();
     services.drives = std::bind_front(&DriveRouter::execute, &node_->drive_router());
     admin_api_ =
         std::make_unique<admin::AdminApi>(std::move(services), admission_, audit_.admin_hook());

@@ -97,6 +97,9 @@ Task<void> Gateway::handle_api(http::Exchange& unpaced, std::string_view api) {
     co_return;
   }
   ++in_flight_;
+  if (options_.on_transfer)
+    exchange.report_bytes(
+        [this, &trace](std::uint64_t bytes) { options_.on_transfer(trace.operation, bytes); });
   exchange.tell_waits(
       [this, &exchange](bool is_waiting) { turns_.tell_wait(exchange, is_waiting); });
   auto serving =
@@ -119,6 +122,8 @@ Task<void> Gateway::refuse(http::Exchange& exchange, Turns::Start why, Trace& tr
   over.code = is_gone ? "ClientGone" : "SlowDown";
   over.status = is_gone ? kClientGoneStatus : 503;
   over.is_aborted = is_gone;
+  over.exchange = &exchange;
+  over.request_id = trace.request_id;
   // It may be there after all: when this process stood still, nobody knows.
   const std::string& request_id = trace.request_id;
   http::ResponseHead head;

@@ -31,8 +31,15 @@ struct RequestReport {
   unsigned status = 200;
   bool is_aborted = false;  // the answer broke off
   Duration duration{};
-  std::uint64_t bytes_in = 0;   // of bodies
-  std::uint64_t bytes_out = 0;  // of bodies
+  std::uint64_t bytes_in = 0;          // of bodies
+  std::uint64_t bytes_out = 0;         // of bodies
+  std::uint64_t unreported_bytes = 0;  // of bodies, not yet passed to on_transfer
+  // For traces. Valid during the call, and absent for a request that could not be parsed.
+  const http::Exchange* exchange = nullptr;
+  const access::Identity* caller = nullptr;
+  std::string_view request_id{};
+  std::string_view bucket{};
+  std::string_view key{};
 };
 
 inline constexpr std::uint64_t kDocumentBytesMin = 2 * kDeleteBodyMaxBytes;
@@ -60,6 +67,8 @@ struct GatewayOptions {
   // Counts them for the gateways of several loops; null: this one counts for itself.
   std::shared_ptr<SharedCount> documents;
   std::function<void(const RequestReport&)> on_request;
+  // Reports the body bytes of a large request in steps, while it is in flight.
+  std::function<void(std::string_view operation, std::uint64_t bytes)> on_transfer;
   std::function<void(const DecidedRequest&)> on_decided;
   QueryService query_service;  // IAM and STS; null: NotImplemented
   // Shared by the gateways of a node, so that a change holds on all its loops immediately.

@@ -7,6 +7,7 @@
 #include "s3/logging/access_log.h"
 #include "s3/logging/access_record.h"
 #include "s3/logging/redaction.h"
+#include "s3/throttling/paced_exchange.h"
 #include "telemetry/log.h"
 
 namespace predastore::s3 {
@@ -35,6 +36,12 @@ void Gateway::report(http::Exchange& exchange, const Trace& trace) {
   if (!options_.on_request) return;
   RequestReport over{trace.operation, trace.code,     trace.status,   trace.is_aborted,
                      duration,        trace.bytes_in, trace.bytes_out};
+  over.unreported_bytes = trace.exchange->unreported_bytes();
+  over.exchange = &exchange;
+  over.caller = trace.caller.identity.get();
+  over.request_id = trace.request_id;
+  over.bucket = trace.bucket;
+  over.key = trace.key;
   options_.on_request(over);
 }
 

@@ -101,6 +101,12 @@ Error expected_value(std::string_view kind) {
 
 }  // namespace
 
+std::vector<std::string> operator_names() {
+  std::vector<std::string> names;
+  for (const auto& entry : kOperators) names.emplace_back(entry.first);
+  return names;
+}
+
 std::optional<Operator> Operator::parse(std::string_view name) {
   constexpr std::string_view kIfExists = "IfExists";
   Set qualifier = Set::none;

@@ -37,6 +37,9 @@ struct Operator {
   static std::optional<Operator> parse(std::string_view name);
 };
 
+// Without qualifiers and suffixes.
+std::vector<std::string> operator_names();
+
 // One key under one operator. The operator's type selects the list that holds the values.
 struct Condition {
   Operator op;

@@ -150,6 +150,12 @@ bool Pattern::matches_arn(std::string_view arn, MatchState& state) const {
   return match_wildcards(pattern, arn, state);
 }
 
+std::optional<std::string> Pattern::expanded_prefix(MatchState& state) const {
+  const auto expanded = expand(state);
+  if (!expanded) return std::nullopt;
+  return expanded->substr(0, expanded->find_first_of(kWildcards));
+}
+
 bool Pattern::uses_key(std::string_view prefix) const {
   return std::ranges::any_of(variables_,
                              [&](const Variable& each) { return each.key.starts_with(prefix); });

@@ -47,6 +47,8 @@ class Pattern {
   bool is_literal() const { return variables_.empty() && prefix_size_ == text_.size(); }
   // The text before the first wildcard or variable.
   std::string_view literal_prefix() const { return {text_.data(), prefix_size_}; }
+  // The text before the first wildcard, with variables replaced. Nullopt if a variable is absent.
+  std::optional<std::string> expanded_prefix(MatchState& state) const;
   // Whether a variable's key starts with `prefix`.
   bool uses_key(std::string_view prefix) const;
 

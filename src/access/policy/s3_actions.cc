@@ -39,20 +39,27 @@ constexpr auto kOtherActions = std::to_array<std::string_view>({
 });
 // clang-format on
 
-std::vector<std::string> all_s3_actions() {
-  std::vector<std::string> actions;
-  for (const std::string_view name : kOtherActions) actions.push_back("s3:" + fold_case(name));
-  for (const std::string_view name : kWithGetAndPut) {
-    actions.push_back("s3:get" + fold_case(name));
-    actions.push_back("s3:put" + fold_case(name));
-  }
+std::vector<std::string> folded_s3_actions() {
+  std::vector<std::string> actions = s3_action_names();
+  for (std::string& action : actions) action = fold_case(action);
   return actions;
 }
 
 }  // namespace
 
+std::vector<std::string> s3_action_names() {
+  std::vector<std::string> actions;
+  for (const std::string_view name : kOtherActions)
+    actions.push_back(std::string{"s3:"}.append(name));
+  for (const std::string_view name : kWithGetAndPut) {
+    actions.push_back(std::string{"s3:Get"}.append(name));
+    actions.push_back(std::string{"s3:Put"}.append(name));
+  }
+  return actions;
+}
+
 bool matches_s3_action(std::string_view action) {
-  static const std::vector<std::string> kActions = all_s3_actions();
+  static const std::vector<std::string> kActions = folded_s3_actions();
   const Pattern pattern = Pattern::glob(fold_case(action));
   const MapContext no_keys;
   MatchState state{no_keys};

@@ -11,6 +11,7 @@
 #include "access/rules/accounts.h"
 #include "access/rules/entities.h"
 #include "access/rules/keys.h"
+#include "admin/access/permissions.h"
 
 namespace predastore::admin {
 namespace {
@@ -29,6 +30,7 @@ class SimulatedKeys final : public access::policy::Context {
   void add_default(std::string_view key, std::string value) {
     if (values_.find(key).empty()) values_.add(key, std::move(value));
   }
+  void add_bucket(const access::BucketAccess& bucket) { add_versioning_key(values_, bucket); }
   Values find(std::string_view key) const override {
     Values found = values_.find(key);
     if (found.empty()) missing_.emplace(key);
@@ -41,12 +43,31 @@ class SimulatedKeys final : public access::policy::Context {
   mutable std::set<std::string> missing_;
 };
 
+constexpr const char* kDraftName = "draft";
+
+access::Identity user_without_policies(const access::AccessState& state,
+                                       const std::string& account) {
+  access::pb::AccessRecord stored;
+  access::Entity& user = *stored.mutable_entity();
+  user.set_kind(access::Entity::USER);
+  user.set_account(account);
+  user.set_id("AIDAEXAMPLE");
+  user.set_name("example");
+  user.set_path("/");
+  return access::principal_identity(state, *access::compile_record(std::move(stored)));
+}
+
 // Null if the key is disabled or has expired.
 Result<access::IdentityPtr> simulated_caller(const access::AccessStatePtr& state,
                                              const std::string& account,
                                              const api::Explain& request, std::int64_t now_ms) {
   const std::array selected{!request.user.empty(), !request.role.empty(), !request.key.empty(),
                             request.anonymous};
+  if (request.draft_policy && std::ranges::count(selected, true) == 0) {
+    PREDA_TRY(const access::Record* owner, access::get_account(*state, account));
+    return std::make_shared<const access::Identity>(
+        user_without_policies(*state, owner->account.id));
+  }
   if (std::ranges::count(selected, true) != 1)
     return make_error(ErrorCode::InvalidArgument,
                       "specify one caller: a user, a role, a key, or anonymous");
@@ -61,6 +82,45 @@ Result<access::IdentityPtr> simulated_caller(const access::AccessStatePtr& state
             access::get_entity(*state, is_user ? access::Entity::USER : access::Entity::ROLE,
                                owner->account.id, is_user ? request.user : request.role));
   return std::make_shared<const access::Identity>(access::principal_identity(*state, *principal));
+}
+
+// A draft that is too large or blocked as public is a fault of the request.
+template <class T>
+Result<T> with_request_error(Result<T> result) {
+  if (!result) result.error().code = ErrorCode::InvalidArgument;
+  return result;
+}
+
+// The caller and the bucket, as they would be after the drafts were saved.
+struct Drafted {
+  access::Identity identity;
+  access::BucketAccess bucket;
+  std::vector<const access::policy::Policy*> drafts{};
+};
+
+Result<Drafted> with_drafts(Drafted drafted, const api::Explain& request,
+                            const access::AccessState& state) {
+  if (request.draft_policy) {
+    PREDA_TRY(const auto draft, with_request_error(access::compile_policy(*request.draft_policy,
+                                                                          {.name = kDraftName})));
+    // An inline policy is named KIND/HOLDER/NAME.
+    const std::string& replaced = request.draft_replaces;
+    const std::string own_inline =
+        (request.role.empty() ? "user/" : "role/") + drafted.identity.name + "/" + replaced;
+    std::erase_if(drafted.identity.identity_policies, [&](const access::policy::PolicyPtr& each) {
+      return !replaced.empty() && (each->name == replaced || each->name == own_inline);
+    });
+    drafted.identity.identity_policies.insert(drafted.identity.identity_policies.begin(), draft);
+    drafted.drafts.push_back(draft.get());
+  }
+  if (request.draft_bucket_policy) {
+    PREDA_TRY(const std::string document,
+              with_request_error(access::encode_bucket_policy(*request.draft_bucket_policy,
+                                                              drafted.bucket, state)));
+    drafted.bucket.set_document(access::kPolicyDocument, document);
+    drafted.drafts.push_back(drafted.bucket.bucket_policy.get());
+  }
+  return drafted;
 }
 
 // Actions that need no existing bucket are decided in the caller's own account.
@@ -115,7 +175,9 @@ Task<Result<api::Explanation>> explain_access(const Call& call, api::Explain req
   if (is_on_object && key.empty())
     co_return make_error(ErrorCode::InvalidArgument,
                          request.action + " applies to an object: specify " + name + "/KEY");
-  access::BucketAction action{request.action, *bucket, key};
+  PREDA_CO_TRY(const Drafted drafted, with_drafts({*identity, *bucket}, request, *state));
+  keys.add_bucket(*bucket);
+  access::BucketAction action{request.action, drafted.bucket, key};
   if (request.action.starts_with("s3:ListBucket")) {
     keys.add_default("s3:prefix", key);
     action.key = {};
@@ -127,8 +189,10 @@ Task<Result<api::Explanation>> explain_access(const Call& call, api::Explain req
     if (found) headers = std::move(found->record.headers);
     action.object = &headers;
   }
-  const access::policy::Decision decision = access::decide(*state, *identity, action, keys);
+  const access::policy::Decision decision = access::decide(*state, drafted.identity, action, keys);
   explanation = {decision.is_allowed(), decision.explain(), keys.missing()};
+  if (decision.statement != nullptr && std::ranges::count(drafted.drafts, decision.policy) > 0)
+    explanation.draft_line = decision.statement->line;
   co_return explanation;
 }
 

@@ -132,7 +132,7 @@ struct Explain {
   bool anonymous = false;
   std::vector<std::string> context{};         // The request's condition keys, as KEY=VALUE.
   std::optional<std::string> draft_policy{};  // An unsaved policy, added to the caller's.
-  std::string draft_replaces{};  // The name of a managed or inline policy that the draft replaces.
+  std::string draft_replaces{};  // The caller's managed or inline policy that the draft replaces.
   std::optional<std::string> draft_bucket_policy{};  // An unsaved replacement of the bucket policy.
 };
 BOOST_DESCRIBE_STRUCT(Explain, (),

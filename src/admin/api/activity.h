@@ -10,7 +10,7 @@ struct ActivitySeries {
   std::vector<std::uint64_t> bytes{};          // Body bytes received and sent during the slot.
   std::vector<std::uint64_t> client_errors{};  // Responses with a 4xx status.
   std::vector<std::uint64_t> server_errors{};  // Responses with a 5xx status.
-  std::vector<std::uint64_t> p50_us{};         // Latency, within 12 %. 0 without requests.
+  std::vector<std::uint64_t> p50_us{};         // Latency, within 13 %. 0 without requests.
   std::vector<std::uint64_t> p99_us{};
 };
 BOOST_DESCRIBE_STRUCT(ActivitySeries, (),

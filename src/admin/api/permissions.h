@@ -53,7 +53,7 @@ BOOST_DESCRIBE_STRUCT(PolicyFinding, (), (severity, line, column, message, sugge
 
 struct PolicyValidation {
   bool valid = false;                     // There is no error.
-  std::vector<PolicyFinding> findings{};  // The first error, and warnings, sorted by position.
+  std::vector<PolicyFinding> findings{};  // The first error, or else the warnings.
 };
 BOOST_DESCRIBE_STRUCT(PolicyValidation, (), (valid, findings))
 

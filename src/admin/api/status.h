@@ -114,7 +114,7 @@ struct Problem {
 };
 BOOST_DESCRIBE_STRUCT(Problem, (), (code, severity, text, next_step, command, node, drive))
 
-// Of the nodes that are up.
+// Of the nodes that are up and store data.
 struct Capacity {
   std::uint64_t raw_bytes = 0;
   std::uint64_t raw_used_bytes = 0;

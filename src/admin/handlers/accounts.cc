@@ -75,7 +75,9 @@ std::span<const Route> account_routes() {
       route<explain_access>(
           api::kExplain, Audience::operators, "predastore:Explain",
           "Decide an S3 action without running it, and name the deciding statement.",
-          {.feature = feature::kAccessControl}),
+          {.feature = feature::kAccessControl,
+           .body_bytes_max = 2 * kPolicyRequestMaxBytes,
+           .is_read_only = true}),
   };
   return kRoutes;
 }

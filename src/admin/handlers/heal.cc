@@ -118,7 +118,8 @@ Task<Result<api::Heal>> change_heal(const Call& call) {
 std::span<const Route> heal_routes() {
   static constexpr std::array kRoutes{
       route<get_heal>(api::kGetHeal, Audience::operators, "predastore:GetHeal",
-                      "Show the progress of repair, as the leader reports it."),
+                      "Show the progress of repair, as the leader reports it.",
+                      {.is_shared = true}),
       route<change_heal>(
           api::kChangeHeal, Audience::operators, "predastore:ChangeHeal",
           "Start, pause or resume repair. `start` also scans all drives for missing shards."),

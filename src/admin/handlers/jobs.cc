@@ -185,7 +185,7 @@ Task<void> record_job_starter(const Call& call, JobId job) {
 std::span<const Route> job_routes() {
   static constexpr std::array kRoutes{
       route<list_jobs>(api::kListJobs, Audience::operators, "predastore:ListJobs",
-                       "List the background jobs."),
+                       "List the background jobs.", {.is_shared = true}),
       route<create_job>(api::kStartJob, Audience::operators, "predastore:StartJob", "Start a job.",
                         kLenient),
       route<change_job>(api::kChangeJob, Audience::operators, "predastore:ChangeJob",

@@ -1,5 +1,8 @@
 #include "admin/api/keys.h"
 
+#include <algorithm>
+
+#include "access/rules/accounts.h"
 #include "access/rules/keys.h"
 #include "admin/access/requests.h"
 #include "telemetry/log.h"
@@ -89,6 +92,49 @@ Task<Result<api::KeyWithSecret>> rotate_key(const Call& call) {
   co_return with_secret(key);
 }
 
+// The routes of one user's keys. Their parameters are the account, the user and the key id.
+Task<Result<api::KeyList>> list_user_keys(const Call& call) {
+  PREDA_CO_TRY(const auto state, co_await call.identities.latest(call.deadline()));
+  PREDA_CO_TRY(const access::Record* owner, access::get_account(*state, call.parameters[0]));
+  PREDA_CO_TRY(const access::Record* user, get_named_entity(*state, access::Entity::USER,
+                                                            owner->account.id, call.parameters[1]));
+  api::KeyList list;
+  for (const access::Record* key : access::keys_of(*state, owner->account.id, user->entity().id()))
+    list.keys.push_back(with_owner(*state, key->key()));
+  co_return list;
+}
+
+Task<Result<api::KeyWithSecret>> create_user_key(const Call& call, api::CreateUserKey request) {
+  return create_key(call, {.description = std::move(request.description),
+                           .account = call.parameters[0],
+                           .user = call.parameters[1],
+                           .policy = std::move(request.policy),
+                           .expires_ms = request.expires_ms});
+}
+
+Task<Result<api::Key>> find_user_key(const Call& call) {
+  PREDA_CO_TRY(const api::KeyList list, co_await list_user_keys(call));
+  const auto key = std::ranges::find(list.keys, call.parameters[2], &api::Key::access_key_id);
+  if (key == list.keys.end()) co_return access::not_found("access key", call.parameters[2]);
+  co_return *key;
+}
+
+Task<Result<void>> remove_user_key(const Call& call) {
+  PREDA_CO_TRY(const api::Key key, co_await find_user_key(call));
+  PREDA_CO_CHECK(co_await call.keys.remove(key.access_key_id, call.deadline()));
+  log_key_change("removed an access key", call, key.access_key_id);
+  co_return Result<void>{};
+}
+
+Task<Result<api::Key>> change_user_key(const Call& call) {
+  PREDA_CO_TRY(api::Key key, co_await find_user_key(call));
+  key.enabled = call.parameters[3] == "enable";
+  PREDA_CO_CHECK(co_await call.keys.set_enabled(key.access_key_id, key.enabled, call.deadline()));
+  log_key_change(key.enabled ? "enabled an access key" : "disabled an access key", call,
+                 key.access_key_id);
+  co_return key;
+}
+
 }  // namespace
 
 std::span<const Route> key_routes() {
@@ -116,6 +162,19 @@ std::span<const Route> key_routes() {
       route<rotate_key>(api::kRotateKey, Audience::operators, "predastore:RotateKey",
                         "Generate a new secret. All nodes reject the old one within 5 s.",
                         kRootOnly),
+      route<list_user_keys>(api::kListUserKeys, Audience::operators, "predastore:ListUserKeys",
+                            "List a user's access keys.", kAccessRead),
+      route<create_user_key>(api::kCreateUserKey, Audience::operators, "predastore:CreateUserKey",
+                             "Create an access key for a user.",
+                             {.feature = feature::kAccessControl,
+                              .status = 201,
+                              .body_bytes_max = kPolicyRequestMaxBytes,
+                              .sessions = Sessions::root}),
+      route<remove_user_key>(api::kRemoveUserKey, Audience::operators, "predastore:RemoveUserKey",
+                             "Remove a user's access key.", kAccessChange),
+      route<change_user_key>(api::kChangeUserKey, Audience::operators, "predastore:ChangeUserKey",
+                             "Enable or disable a user's access key.",
+                             {.feature = feature::kAccessControl, .sessions = Sessions::root}),
   };
   return kRoutes;
 }

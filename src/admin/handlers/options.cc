@@ -6,6 +6,7 @@
 #include "admin/access/apply.h"
 #include "admin/access/bucket_plan.h"
 #include "admin/access/requests.h"
+#include "admin/handlers/options.h"
 #include "base/text.h"
 #include "meta/administration.h"
 #include "meta/service/upgrade.h"
@@ -31,15 +32,6 @@ Result<std::optional<Compression>> compression_option(const std::optional<std::s
   if (const auto compression = parse_compression(*text)) return compression;
   return invalid_option(
       "\"compression\" must be none, lz4, snappy, zstd, or (for a bucket) default");
-}
-
-const char* versioning_state_name(Versioning versioning) {
-  switch (versioning) {
-    case Versioning::never_enabled: return "off";
-    case Versioning::enabled: return "enabled";
-    case Versioning::suspended: return "suspended";
-  }
-  return "unknown";
 }
 
 std::optional<api::DefaultRetention> retention_body(const DefaultRetention& retention) {
@@ -256,6 +248,15 @@ Task<Result<api::Cluster>> change_cluster(const Call& call, api::SetCluster requ
 }
 
 }  // namespace
+
+const char* versioning_state_name(Versioning versioning) {
+  switch (versioning) {
+    case Versioning::never_enabled: return "off";
+    case Versioning::enabled: return "enabled";
+    case Versioning::suspended: return "suspended";
+  }
+  return "unknown";
+}
 
 std::span<const Route> option_routes() {
   static constexpr std::array kRoutes{

@@ -4,6 +4,7 @@
 
 #include "admin/route.h"
 #include "admin/status.h"
+#include "cluster/members/registry.h"
 
 namespace predastore::admin {
 namespace {
@@ -11,6 +12,11 @@ namespace {
 Task<Result<api::Status>> get_status(const Call& call) {
   const cluster::ClusterReport report = co_await call.poll_nodes();
   api::Status body = status_body(report, cluster::judge(report));
+  body.node = call.node_name;
+  const std::set<NodeId>& draining = call.view.sources().registry.draining();
+  for (std::size_t i = 0; i < report.nodes.size(); ++i) {
+    if (draining.contains(report.nodes[i].id)) body.nodes[i].membership = "draining";
+  }
   const LocalNumbers local = call.local_numbers();
   body.certificate_renewal_problem = local.certificate_renewal_problem;
   if (local.s3_certificate_ends_ms != 0) body.s3_certificate_ends_ms = local.s3_certificate_ends_ms;
@@ -38,7 +44,8 @@ std::span<const Route> status_routes() {
   static constexpr std::array kRoutes{
       route<get_status>(
           api::kGetStatus, Audience::everyone, "predastore:GetStatus",
-          "Show the state of the cluster. Also returns 200 while it is degraded or unavailable."),
+          "Show the state of the cluster. Also returns 200 while it is degraded or unavailable.",
+          {.is_shared = true}),
       route<get_metrics>(api::kGetMetrics, Audience::everyone, "predastore:GetMetrics",
                          "Export the metrics of this node and the cluster for Prometheus.",
                          {.content_type = "text/plain; version=0.0.4; charset=utf-8"}),

@@ -218,7 +218,7 @@ std::span<const Route> topology_routes() {
       .body_bytes_max = kLenient.body_bytes_max, .is_strict = false, .sessions = Sessions::never};
   static constexpr std::array kRoutes{
       route<list_nodes>(api::kListNodes, Audience::operators, "predastore:ListNodes",
-                        "List the nodes, including removed ones."),
+                        "List the nodes, including removed ones.", {.is_shared = true}),
       route<put_node>(api::kPutNode, Audience::operators, "predastore:PutNode",
                       "Register a node, or change its name or addresses.", kRegistration),
       route<join_node>(api::kJoinNode, Audience::its_node, "predastore:JoinNode",

@@ -5,12 +5,12 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <boost/json.hpp>
-#include <charconv>
 #include <chrono>
 #include <cstdio>
 #include <memory>
 #include <thread>
 
+#include "base/text.h"
 #include "cli/cluster/admin_call.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_options.h"
@@ -119,7 +119,7 @@ void add_jobs(CLI::App& root, const Shared& parsed) {
   add_verb("retry", "Retry a failed job immediately");
   add_asking_command(*job, parsed, "rate", "Limit the combined transfer rate of all jobs",
                      set_job_rate)
-      ->add_option("BYTES", parsed->rate, "Bytes per second; 0 removes the limit")
+      ->add_option("BYTES", parsed->rate, "Bytes per second, such as 64MiB; 0 removes the limit")
       ->required();
   job->footer(
       "After a failover, the new leader resumes all jobs.\n\n"
@@ -130,7 +130,7 @@ void add_jobs(CLI::App& root, const Shared& parsed) {
       "    predastore job resume 3\n"
       "    predastore job cancel 3\n"
       "    predastore job retry 3\n"
-      "    predastore job rate 67108864");
+      "    predastore job rate 64MiB");
 }
 
 // ---- schemes
@@ -171,14 +171,20 @@ int report_started_job(const ClusterChoice& cluster, const Reply<api::Job>& repl
 int set_rate_limit(const ClusterChoice& cluster,
                    api::Endpoint<api::RateLimit, api::RateLimit> endpoint,
                    const std::string& rate) {
-  std::uint64_t bytes = 0;
-  const char* end = rate.data() + rate.size();
-  const auto parsed = std::from_chars(rate.data(), end, bytes);
-  if (parsed.ec != std::errc{} || parsed.ptr != end)
+  std::string_view size = rate;
+  if (size.ends_with("/s")) size.remove_suffix(2);
+  const std::optional<std::uint64_t> bytes = parse_size(size);
+  if (!bytes)
     return fail(
         kExitUsage,
-        fmt::format("\"{}\" is not a valid rate. Specify bytes per second as an integer", rate));
-  return call_cluster(cluster, endpoint, {}, {static_cast<std::int64_t>(bytes)}).print_json();
+        fmt::format(
+            "\"{}\" is not a valid rate. Specify bytes per second, such as 67108864 or 64MiB",
+            rate));
+  return call_cluster(cluster, endpoint, {}, {static_cast<std::int64_t>(*bytes)})
+      .print(cluster, [](const api::RateLimit& limit) {
+        const std::int64_t value = limit.bytes_per_second.value_or(0);
+        fmt::print("rate limit  {}\n", value == 0 ? "none" : size_text(value) + "/s");
+      });
 }
 
 void add_growth_commands(CLI::App& root, std::function<int()>* command) {

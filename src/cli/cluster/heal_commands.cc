@@ -85,7 +85,7 @@ void add_heal_commands(CLI::App& root, std::function<int()>* command) {
   add_verb("pause", "Pause repair");
   add_verb("resume", "Resume repair");
   add_asking_command(*heal, parsed, "rate", "Limit the combined repair rate of all nodes", set_rate)
-      ->add_option("BYTES", parsed->rate, "Bytes per second; 0 removes the limit")
+      ->add_option("BYTES", parsed->rate, "Bytes per second, such as 64MiB; 0 removes the limit")
       ->required();
   heal->footer(
       "Repair starts automatically. While clients are active, it uses a fifth of each\n"
@@ -95,7 +95,7 @@ void add_heal_commands(CLI::App& root, std::function<int()>* command) {
       "    predastore heal start\n"
       "    predastore heal pause\n"
       "    predastore heal resume\n"
-      "    predastore heal rate 67108864\n\n"
+      "    predastore heal rate 64MiB\n\n"
       "SEE ALSO\n"
       "  predastore status, predastore job");
 }

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cctype>
 #include <cstdio>
+#include <set>
 
 #include "cli/cluster/admin_call.h"
 #include "cli/cluster/answer_fields.h"
@@ -71,6 +72,16 @@ std::string upgrade_line(const api::Status& all) {
                      level, next, minutes / 60, minutes % 60);
 }
 
+// The advice for a reason or warning, unless `advised` shows that it has been printed.
+std::string advice_lines(const api::Status& all, const std::string& text,
+                         std::set<std::string>& advised) {
+  const auto problem = std::ranges::find(all.problems, text, &api::Problem::text);
+  if (problem == all.problems.end() || problem->code == "other") return {};
+  std::string lines = fmt::format("  next   {}\n", problem->next_step);
+  if (problem->command) lines += fmt::format("         {}\n", *problem->command);
+  return advised.insert(lines).second ? lines : std::string{};
+}
+
 int exit_code_of(const std::string& state) {
   if (state == "healthy") return kExitOk;
   return state == "degraded" ? kExitDegraded : kExitUnavailable;
@@ -129,8 +140,11 @@ std::string status_text(const std::string& text) {
                      "STATE", "USED");
   for (const api::NodeStatus& node : all.nodes)
     out += node_line(node, name_width) + drive_lines(node, name_width);
-  for (const std::string& reason : all.reasons) out += fmt::format("reason   {}\n", reason);
-  for (const std::string& warning : all.warnings) out += fmt::format("warning  {}\n", warning);
+  std::set<std::string> advised;
+  for (const std::string& reason : all.reasons)
+    out += fmt::format("reason   {}\n{}", reason, advice_lines(all, reason, advised));
+  for (const std::string& warning : all.warnings)
+    out += fmt::format("warning  {}\n{}", warning, advice_lines(all, warning, advised));
   return out;
 }
 

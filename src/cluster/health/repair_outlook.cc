@@ -161,12 +161,14 @@ std::optional<std::string> migration_advice(const ClusterReport& report) {
 void explain_outages(const ClusterReport& report, Verdict& verdict) {
   for (const NodeReport& node : report.nodes) {
     if (is_in_maintenance(report, node.id)) {
-      verdict.warnings.push_back(
+      verdict.add_warning(
+          {ProblemKind::node_maintenance, node.name},
           fmt::format("node {0} is in maintenance mode: its shards are not rebuilt on other nodes "
                       "while it is down. End this with `predastore node maintenance {0} off`",
                       node.name));
     } else if (const repair::Outage* outage = outage_of(report, node)) {
-      verdict.warnings.push_back(outage_text(report, node, *outage));
+      verdict.add_warning({ProblemKind::node_rebuild, node.name},
+                          outage_text(report, node, *outage));
     }
   }
 }

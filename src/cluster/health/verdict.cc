@@ -20,30 +20,38 @@ void explain_drives(const NodeReport& node, Verdict& verdict) {
   for (const shard::DriveInfo& drive : node.drives) {
     const std::string name = fmt::format("drive {} of node {}", drive.place, node.name);
     if (shard::is_accounted_for(drive) && drive.state == shard::DriveState::failed) {
-      verdict.warnings.push_back(
+      verdict.add_warning(
+          {ProblemKind::drive_lost, node.name, drive.place},
           fmt::format("{} is marked as lost and must be replaced: {}", name, drive.problem));
     } else if (drive.state == shard::DriveState::failed) {
-      verdict.reasons.push_back(fmt::format(
-          "{} has failed{}: {}", name,
-          drive.is_given_up ? ", and its shards are being queued for repair" : "", drive.problem));
+      verdict.add_reason(
+          {ProblemKind::drive_failed, node.name, drive.place},
+          fmt::format("{} has failed{}: {}", name,
+                      drive.is_given_up ? ", and its shards are being queued for repair" : "",
+                      drive.problem));
       is_explained = true;
     } else if (drive.state == shard::DriveState::rebuilding) {
-      verdict.reasons.push_back(fmt::format("the index of {} is being rebuilt: {} %", name,
-                                            shard::per_cent(drive.rebuild)));
+      verdict.add_reason({ProblemKind::drive_rebuilding, node.name, drive.place},
+                         fmt::format("the index of {} is being rebuilt: {} %", name,
+                                     shard::per_cent(drive.rebuild)));
       is_explained = true;
     } else if (drive.is_unreconciled) {
-      verdict.reasons.push_back(
+      verdict.add_reason(
+          {ProblemKind::drive_rebuilding, node.name, drive.place},
           fmt::format("{} is new: the shards of the previous drive are being rebuilt", name));
       is_explained = true;
     }
     if (drive.state == shard::DriveState::full) {
-      verdict.warnings.push_back(fmt::format("{} is full: it accepts no new data", name));
+      verdict.add_warning({ProblemKind::drive_full, node.name, drive.place},
+                          fmt::format("{} is full: it accepts no new data", name));
     } else if (drive.state == shard::DriveState::near_full) {
-      verdict.warnings.push_back(fmt::format("{} is near full", name));
+      verdict.add_warning({ProblemKind::drive_near_full, node.name, drive.place},
+                          fmt::format("{} is near full", name));
     }
   }
   if (!node.is_drive_good && !is_explained)
-    verdict.reasons.push_back(fmt::format("the drive of node {} has failed", node.name));
+    verdict.add_reason({ProblemKind::drive_failed, node.name},
+                       fmt::format("the drive of node {} has failed", node.name));
 }
 
 // Drives that are not what they seem: with the file system all of them are gone.
@@ -54,7 +62,8 @@ void warn_of_shared_file_systems(const NodeReport& node, Verdict& verdict) {
   }
   for (const auto& [file_system, names] : places) {
     if (names.size() < 2) continue;
-    verdict.warnings.push_back(
+    verdict.add_warning(
+        {ProblemKind::shared_file_system, node.name},
         fmt::format("the drives {} of node {} share one file system and would fail together",
                     fmt::join(names, ", "), node.name));
   }
@@ -94,7 +103,8 @@ void warn_of_few_voters(const ClusterReport& report, Verdict& verdict) {
   const auto up = std::ranges::count_if(report.nodes, &NodeReport::is_up);
   const auto voters = std::ranges::count_if(report.nodes, &NodeReport::is_voter);
   if (!report.state || up < 3 || voters >= 3) return;
-  verdict.warnings.push_back(
+  verdict.add_warning(
+      {ProblemKind::few_voters},
       fmt::format("only {} of {} nodes {} for the metadata, and the cluster stops without a quorum "
                   "of voters: see `meta ls`, and add voters with `meta add`",
                   voters, report.nodes.size(), voters == 1 ? "votes" : "vote"));
@@ -103,12 +113,14 @@ void warn_of_few_voters(const ClusterReport& report, Verdict& verdict) {
 void warn_of_time_agreement(const ClusterReport& report, Verdict& verdict) {
   constexpr std::string_view kEffect = "locks and objects may expire late";
   if (const auto step = report.distrusted_clock_step) {
-    verdict.warnings.push_back(fmt::format(
-        "the clock jumped {} by {} and is not trusted yet: {}. Correct the clock, or restart the "
-        "node if the clock is correct",
-        *step > 0s ? "ahead" : "back", duration_text(std::chrono::abs(*step)), kEffect));
+    verdict.add_warning({ProblemKind::clock_wrong},
+                        fmt::format("the clock jumped {} by {} and is not trusted yet: {}. Correct "
+                                    "the clock, or restart the node if the clock is correct",
+                                    *step > 0s ? "ahead" : "back",
+                                    duration_text(std::chrono::abs(*step)), kEffect));
   } else if (report.lacks_time_agreement) {
-    verdict.warnings.push_back(
+    verdict.add_warning(
+        {ProblemKind::clock_wrong},
         fmt::format("no majority of clocks agrees on the time: {}. Synchronize the clocks, and "
                     "start the nodes that are down",
                     kEffect));
@@ -125,81 +137,99 @@ void explain_clocks(const ClusterReport& report, Verdict& verdict) {
         fmt::format("the clock of node {} is {} {} those of most nodes", node.name,
                     duration_text(difference), *node.clock_ahead > 0s ? "ahead of" : "behind");
     if (is_clock_wrong(node)) {
-      verdict.reasons.push_back(text + ": it rejects signed requests. Correct the clock");
+      verdict.add_reason({ProblemKind::clock_wrong, node.name},
+                         text + ": it rejects signed requests. Correct the clock");
     } else {
-      verdict.warnings.push_back(text);
+      verdict.add_warning({ProblemKind::clock_wrong, node.name}, text);
     }
   }
 }
 
-void explain(const ClusterReport& report, int data_spare, Verdict& verdict) {
+void explain_nodes(const ClusterReport& report, Verdict& verdict) {
   for (const NodeReport& node : report.nodes) {
     if (!is_missed(node)) {
-      verdict.warnings.push_back(fmt::format(
-          "node {} is not up and stores no data: it has not joined yet or is a spare", node.name));
+      verdict.add_warning(
+          {ProblemKind::node_unused, node.name},
+          fmt::format("node {} is not up and stores no data: it has not joined yet or is a spare",
+                      node.name));
     } else if (!node.is_up) {
-      verdict.reasons.push_back(fmt::format("node {} is down: {}", node.name, node.problem));
+      verdict.add_reason({ProblemKind::node_down, node.name},
+                         fmt::format("node {} is down: {}", node.name, node.problem));
     } else {
       explain_drives(node, verdict);
       warn_of_shared_file_systems(node, verdict);
     }
     const auto clone = report.clones.find(node.id);
     if (clone != report.clones.end())
-      verdict.warnings.push_back(
+      verdict.add_warning(
+          {ProblemKind::node_cloned, node.name},
           fmt::format("a second process with the identity of node {} was rejected: {}. A cloned "
                       "machine must join as a new node",
                       node.name, clone->second));
   }
   for (const NodeReport& node : report.nodes) {
     if (node.is_up && !node.voter_failure.empty())
-      verdict.reasons.push_back(
-          fmt::format("node {} cannot vote: {}", node.name, node.voter_failure));
+      verdict.add_reason({ProblemKind::voter_failed, node.name},
+                         fmt::format("node {} cannot vote: {}", node.name, node.voter_failure));
   }
+}
+
+void explain(const ClusterReport& report, int data_spare, Verdict& verdict) {
+  explain_nodes(report, verdict);
   explain_clocks(report, verdict);
   if (!verdict.is_writable)
-    verdict.reasons.push_back(
+    verdict.add_reason(
+        {ProblemKind::no_space},
         fmt::format("new objects are rejected: {} of {} {} have free space, and {} are required. "
                     "Delete objects, or add drives or nodes",
                     places_with_room(report),
                     report.shards_on_one_node > 1 ? drive_count(report) : report.nodes.size(),
                     report.shards_on_one_node > 1 ? "drives" : "nodes", report.write_quorum));
-  if (!report.state) verdict.reasons.emplace_back("the metadata has no leader with a quorum");
+  if (!report.state)
+    verdict.add_reason({ProblemKind::no_quorum}, "the metadata has no leader with a quorum");
   if (data_spare < 0)
-    verdict.reasons.emplace_back("some data has too few shards on nodes that are up");
+    verdict.add_reason({ProblemKind::data_unavailable},
+                       "some data has too few shards on nodes that are up");
   warn_of_few_voters(report, verdict);
   if (report.copies.whole < report.copies.wanted)
-    verdict.reasons.push_back(
+    verdict.add_reason(
+        {ProblemKind::metadata_copies},
         fmt::format("{} of {} copies of the metadata {} in sync{}{}", report.copies.whole,
                     report.copies.wanted, report.copies.whole == 1 ? "is" : "are",
                     report.copies.problem.empty() ? "" : ": ", report.copies.problem));
   if (report.rs.parity_shards == 0 || has_unprotected_chunks(report))
-    verdict.warnings.emplace_back("nothing may fail: 1+0 has no redundancy");
+    verdict.add_warning({ProblemKind::no_redundancy}, "nothing may fail: 1+0 has no redundancy");
   if (!report.state) return;
   for (const NodeRecord& node : report.state->nodes) {
     if (!report.state->unsettled_nodes.contains(node.node)) continue;
-    verdict.reasons.push_back(fmt::format(
-        "the shards of removed node {} are being rebuilt: see `job ls` for the rebalance",
-        node.name));
+    verdict.add_reason(
+        {ProblemKind::node_removed, node.name},
+        fmt::format(
+            "the shards of removed node {} are being rebuilt: see `job ls` for the rebalance",
+            node.name));
   }
   verdict.warnings.insert(verdict.warnings.end(), report.notes.begin(), report.notes.end());
-  if (report.lifecycle)
-    std::ranges::move(lifecycle::warnings_of(*report.lifecycle),
-                      std::back_inserter(verdict.warnings));
+  if (report.backup) verdict.causes[report.backup->problem] = {ProblemKind::metadata_backup};
+  if (report.lifecycle) {
+    for (std::string& text : lifecycle::warnings_of(*report.lifecycle))
+      verdict.add_warning({ProblemKind::lifecycle}, std::move(text));
+  }
   for (const std::string& node : report.upgrade.refused) {
-    verdict.warnings.push_back(fmt::format(
-        "node {} is rejected: its build does not support feature level {} of the cluster; install "
-        "{} or later",
-        node, static_cast<std::uint32_t>(report.state->feature_level), report.upgrade.build));
+    verdict.add_warning({ProblemKind::node_outdated, node},
+                        fmt::format("node {} is rejected: its build does not support feature level "
+                                    "{} of the cluster; install {} or later",
+                                    node, static_cast<std::uint32_t>(report.state->feature_level),
+                                    report.upgrade.build));
   }
   for (const NodeReport& node : report.nodes) {
     if (node.is_up && node.heal.reports_waiting > 0)
-      verdict.reasons.push_back(
-          fmt::format("node {} has found {} damaged shards and is reporting them", node.name,
-                      node.heal.reports_waiting));
+      verdict.add_reason({ProblemKind::repair_pending, node.name},
+                         fmt::format("node {} has found {} damaged shards and is reporting them",
+                                     node.name, node.heal.reports_waiting));
   }
   if (verdict.repair_pending > 0) {
-    verdict.reasons.push_back(
-        fmt::format("{} chunks are waiting for repair", verdict.repair_pending));
+    verdict.add_reason({ProblemKind::repair_pending},
+                       fmt::format("{} chunks are waiting for repair", verdict.repair_pending));
   }
 }
 
@@ -213,11 +243,24 @@ void explain_lost_chunks(const ClusterReport& report, Verdict& verdict) {
   if (lost == 0) return;
   verdict.is_readable = false;
   verdict.failures_left = verdict.drive_failures_left = 0;
-  verdict.reasons.push_back(fmt::format(
-      "{} chunks are damaged beyond repair; `predastore heal status` lists their objects", lost));
+  verdict.add_reason(
+      {ProblemKind::data_damaged},
+      fmt::format(
+          "{} chunks are damaged beyond repair; `predastore heal status` lists their objects",
+          lost));
 }
 
 }  // namespace
+
+void Verdict::add_reason(ProblemCause cause, std::string text) {
+  causes[text] = std::move(cause);
+  reasons.push_back(std::move(text));
+}
+
+void Verdict::add_warning(ProblemCause cause, std::string text) {
+  causes[text] = std::move(cause);
+  warnings.push_back(std::move(text));
+}
 
 std::string duration_text(Duration duration) {
   const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(duration).count();
@@ -263,7 +306,8 @@ Verdict judge(const ClusterReport& report) {
   explain_lost_chunks(report, verdict);
   explain_outages(report, verdict);
   for (const std::string& check : report.unverified)
-    verdict.reasons.push_back("redundancy is not verified: " + check);
+    verdict.add_reason({ProblemKind::redundancy_unverified},
+                       "redundancy is not verified: " + check);
   verdict.may_fail = may_fail(report, verdict);
   verdict.reasons.insert(verdict.reasons.end(), report.alerts.begin(), report.alerts.end());
   if (verdict.state == State::healthy && !verdict.reasons.empty()) verdict.state = State::degraded;

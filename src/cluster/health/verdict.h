@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "cluster/health/backup_health.h"
+#include "cluster/health/problem.h"
 #include "env/clock.h"
 #include "meta/lifecycle_status.h"
 #include "meta/meta_service.h"
@@ -134,6 +135,10 @@ struct Verdict {
   std::vector<std::string> reasons;  // empty when healthy
   // What will be a reason if nobody does anything about it.
   std::vector<std::string> warnings;
+  std::map<std::string, ProblemCause> causes;  // of reasons and warnings, by their text
+
+  void add_reason(ProblemCause cause, std::string text);
+  void add_warning(ProblemCause cause, std::string text);
 };
 
 // Rounded down to one unit, such as "59 min".

@@ -7,6 +7,7 @@
 #include "cluster/members/registry.h"
 #include "env/call_on.h"
 #include "iam/service.h"
+#include "node/gateway/activity_hooks.h"
 #include "node/gateway/loop_store.h"
 #include "s3/refusals.h"
 
@@ -49,7 +50,11 @@ Health::Sources S3Service::health_sources() {
 // For one of the loops.
 S3Loop::Parts S3Service::parts(const Options& options, s3::Services services,
                                access::AccessCache& identities) {
-  const auto count = [this](const s3::RequestReport& report) { metrics_.count(report); };
+  const ActivityHooks activity{env_.clock, config(), node_.collector()};
+  const auto count = [this, activity](const s3::RequestReport& report) {
+    metrics_.count(report);
+    activity.on_request(report);
+  };
   const std::size_t others = options.other_loops.size();
   const std::size_t loops = others + (has_clients_at_home(others) ? 1 : 0);  // that have clients
   s3::GatewayOptions gateway;
@@ -67,6 +72,7 @@ S3Loop::Parts S3Service::parts(const Options& options, s3::Services services,
   gateway.documents = documents_;
   gateway.host_id = config().node_name;
   gateway.on_request = count;
+  gateway.on_transfer = std::bind_front(&ActivityHooks::on_transfer, activity);
   gateway.on_decided = options.audit;
   gateway.rate_limiter = rate_limiter_;
   gateway.query_service = iam::make_service(services.env, identities, provider_keys_);

@@ -4,20 +4,19 @@
 
 namespace predastore::s3 {
 
-http::BodyReader& PacedExchange::body() {
-  if (bandwidth_ == nullptr) return inner_.body();
-  return *this;
-}
-
 Task<Result<void>> PacedExchange::write(BufferChain chain) {
-  if (bandwidth_ == nullptr || chain.empty()) return inner_.write(std::move(chain));
-  return write_slices(std::move(chain));
+  if (bandwidth_ != nullptr && !chain.empty()) return write_slices(std::move(chain));
+  count(chain.size());
+  return inner_.write(std::move(chain));
 }
 
 Task<Result<Buffer>> PacedExchange::read(std::size_t max_bytes) {
-  const std::size_t size_bytes = std::min(max_bytes, slice_bytes());
+  const std::size_t size_bytes =
+      bandwidth_ == nullptr ? max_bytes : std::min(max_bytes, slice_bytes());
   Result<Buffer> piece = co_await inner_.body().read(size_bytes);
-  if (piece && !piece->empty()) co_await wait_for(piece->size());
+  if (!piece || piece->empty()) co_return piece;
+  count(piece->size());
+  if (bandwidth_ != nullptr) co_await wait_for(piece->size());
   co_return piece;
 }
 
@@ -27,6 +26,7 @@ Task<Result<void>> PacedExchange::write_slices(BufferChain chain) {
       BufferChain slice{buffer.slice(offset, std::min(buffer.size() - offset, slice_bytes()))};
       offset += slice.size();
       co_await wait_for(slice.size());
+      count(slice.size());
       PREDA_CO_CHECK(co_await inner_.write(std::move(slice)));
     }
   }
@@ -39,6 +39,13 @@ Task<void> PacedExchange::wait_for(std::size_t size_bytes) {
   if (due <= now) co_return;
   if (on_delay_) std::exchange(on_delay_, nullptr)();
   co_await sleep_until(clock_, due);
+}
+
+// Small requests stay below the step, and are counted once, when they finish.
+void PacedExchange::count(std::size_t size_bytes) {
+  constexpr std::uint64_t kStepBytes = 64 * 1024;
+  unreported_bytes_ += size_bytes;
+  if (on_bytes_ && unreported_bytes_ >= kStepBytes) on_bytes_(std::exchange(unreported_bytes_, 0));
 }
 
 // Slices of 20 ms keep all transfers of a user moving, so that none of them times out.

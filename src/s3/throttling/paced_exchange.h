@@ -10,8 +10,9 @@
 
 namespace predastore::s3 {
 
-// Forwards to another exchange. After pace(), it delays the request body and streamed responses.
-// The object store then sees a slow client, and reclaims its memory as from any other.
+// Forwards to another exchange, and counts body bytes. After pace(), it delays the request body and
+// streamed responses. The object store then sees a slow client, and reclaims its memory as from any
+// other.
 class PacedExchange final : public http::Exchange, private http::BodyReader {
  public:
   PacedExchange(http::Exchange& inner, Clock& clock) : inner_(inner), clock_(clock) {}
@@ -22,7 +23,13 @@ class PacedExchange final : public http::Exchange, private http::BodyReader {
     on_delay_ = std::move(on_delay);
   }
 
-  http::BodyReader& body() override;
+  // `on_bytes` receives the body bytes of both directions, in steps of at least 64 KiB.
+  void report_bytes(std::function<void(std::uint64_t)> on_bytes) {
+    on_bytes_ = std::move(on_bytes);
+  }
+  std::uint64_t unreported_bytes() const { return unreported_bytes_; }
+
+  http::BodyReader& body() override { return *this; }
   Task<Result<void>> write(BufferChain chain) override;
 
   const http::RequestHead& request() const override { return inner_.request(); }
@@ -33,6 +40,7 @@ class PacedExchange final : public http::Exchange, private http::BodyReader {
   bool is_waiting_for_continue() const override { return inner_.is_waiting_for_continue(); }
   Task<Result<void>> send_continue() override { return inner_.send_continue(); }
   Task<Result<void>> respond(http::ResponseHead head, Buffer bytes) override {
+    count(bytes.size());
     return inner_.respond(std::move(head), std::move(bytes));
   }
   void begin(http::ResponseHead head, std::optional<std::uint64_t> content_length) override {
@@ -53,11 +61,14 @@ class PacedExchange final : public http::Exchange, private http::BodyReader {
   Task<Result<void>> write_slices(BufferChain chain);
   Task<void> wait_for(std::size_t size_bytes);
   std::size_t slice_bytes() const;
+  void count(std::size_t size_bytes);
 
   http::Exchange& inner_;
   Clock& clock_;
   RateLimiter::Bandwidth bandwidth_;
   std::function<void()> on_delay_;
+  std::function<void(std::uint64_t)> on_bytes_;
+  std::uint64_t unreported_bytes_ = 0;
 };
 
 }  // namespace predastore::s3

@@ -1,0 +1,120 @@
+#include "admin/access/permissions.h"
+
+#include <algorithm>
+#include <set>
+
+#include "access/policy/s3_actions.h"
+
+namespace predastore::admin {
+namespace {
+
+namespace policy = access::policy;
+
+constexpr std::string_view kS3Arn = "arn:aws:s3:::";
+constexpr std::size_t kPrefixCandidatesMax = 200;  // for each bucket
+
+bool applies_to_objects(std::string_view action) {
+  const auto has = [action](std::string_view part) { return action.find(part) != action.npos; };
+  return !has("Bucket") && (has("Object") || has("MultipartUpload") || has("Governance"));
+}
+
+}  // namespace
+
+bool PermissionProbe::may_list_all_buckets() const {
+  return is_allowed({"s3:ListAllMyBuckets", {.owner = identity_.account.id}});
+}
+
+bool PermissionProbe::may_create_bucket(const std::string& name) const {
+  std::vector<std::string> names{name.empty() ? "*" : name};
+  for (const policy::Statement* statement : grants(nullptr)) {
+    for (const policy::Pattern& resource : statement->resources.values) {
+      const std::optional<std::string> start = fixed_start(resource);
+      if (name.empty() && start && start->starts_with(kS3Arn) && start->size() > kS3Arn.size() &&
+          start->find('/') == std::string::npos)
+        names.push_back(start->substr(kS3Arn.size()));
+    }
+  }
+  return std::ranges::any_of(names, [this](const std::string& each) {
+    return is_allowed({"s3:CreateBucket", {.name = each, .owner = identity_.account.id}});
+  });
+}
+
+std::vector<std::string> PermissionProbe::listable_prefixes(
+    const access::BucketAccess& stored) const {
+  access::BucketAccess bucket = stored;
+  if (bucket.account(state_) != identity_.account.id) {
+    if (bucket.bucket_policy == nullptr || bucket.is_policy_public) return {};
+    bucket.acl.reset();
+  }
+  const access::BucketAction listing{"s3:ListBucket", bucket};
+  if (is_allowed(listing)) return {""};
+  std::set<std::string> candidates;
+  const auto add = [&](const policy::Pattern& pattern, std::string_view lead) {
+    const std::optional<std::string> start = fixed_start(pattern);
+    if (start && start->starts_with(lead) && candidates.size() < kPrefixCandidatesMax)
+      candidates.insert(start->substr(lead.size()));
+  };
+  const std::string objects = listing.resource() + '/';
+  for (const policy::Statement* statement : grants(bucket.bucket_policy.get())) {
+    for (const policy::Pattern& resource : statement->resources.values) add(resource, objects);
+    for (const policy::Condition& condition : statement->conditions) {
+      if (condition.key != "s3:prefix") continue;
+      for (const policy::Pattern& prefix : condition.patterns) add(prefix, "");
+    }
+  }
+  std::erase_if(candidates, [&](const std::string& each) { return !is_allowed(listing, each); });
+  return {candidates.begin(), candidates.end()};
+}
+
+std::vector<std::string> PermissionProbe::allowed_actions(const access::BucketAccess& bucket,
+                                                          std::string_view key) const {
+  // A literal asterisk matches only the patterns that cover arbitrary names below the prefix.
+  const std::string object = std::string{key} + (key.empty() || key.ends_with('/') ? "*" : "");
+  std::vector<std::string> allowed;
+  for (const std::string& action : policy::s3_action_names()) {
+    if (action == "s3:CreateBucket" || action == "s3:ListAllMyBuckets") continue;
+    const std::string_view target = applies_to_objects(action) ? object : std::string_view{};
+    if (is_allowed({action, bucket, target}, key)) allowed.push_back(action);
+  }
+  return allowed;
+}
+
+bool PermissionProbe::is_allowed(const access::BucketAction& action,
+                                 std::string_view prefix) const {
+  policy::MapContext keys{&context_};
+  add_versioning_key(keys, action.bucket);
+  if (action.action.starts_with("s3:ListBucket")) {
+    keys.add("s3:prefix", std::string{prefix});
+    keys.add("s3:delimiter", "/");
+  }
+  return access::decide(state_, identity_, action, keys).is_allowed();
+}
+
+// Includes limiting policies: their prefixes may be narrower than those that they limit.
+std::vector<const policy::Statement*> PermissionProbe::grants(const policy::Policy* bucket) const {
+  std::vector<const policy::Policy*> policies{identity_.boundary.get(), identity_.key_policy.get()};
+  for (const auto& each : identity_.identity_policies) policies.push_back(each.get());
+  for (const auto& each : identity_.session_policies) policies.push_back(each.get());
+  policies.push_back(bucket);
+  std::vector<const policy::Statement*> statements;
+  for (const policy::Policy* each : policies) {
+    if (each == nullptr) continue;
+    for (const policy::Statement& statement : each->statements) {
+      if (!statement.is_deny) statements.push_back(&statement);
+    }
+  }
+  return statements;
+}
+
+std::optional<std::string> PermissionProbe::fixed_start(const policy::Pattern& pattern) const {
+  policy::MatchState match{identity_.context};
+  return pattern.expanded_prefix(match);
+}
+
+void add_versioning_key(policy::MapContext& keys, const access::BucketAccess& bucket) {
+  constexpr std::string_view kKey = "predastore:bucketversioning";
+  if (bucket.was_versioned() && keys.find(kKey).empty())
+    keys.add(kKey, bucket.versioning == Versioning::enabled ? "Enabled" : "Suspended");
+}
+
+}  // namespace predastore::admin

@@ -1,0 +1,145 @@
+#include "admin/api/permissions.h"
+
+#include <algorithm>
+#include <set>
+
+#include "access/identity/credentials.h"
+#include "admin/access/permissions.h"
+#include "admin/access/policy_lint.h"
+#include "admin/access/requests.h"
+#include "admin/dispatcher.h"
+#include "admin/handlers/options.h"
+#include "admin/session_access.h"
+#include "env/blocking.h"
+
+namespace predastore::admin {
+namespace {
+
+constexpr std::size_t kBucketsPerBatch = 64;  // their reads share one read barrier
+constexpr std::size_t kProbedKeyBytesMax = 1024;
+
+// An operator's certificate counts as the root user of the first account.
+Caller s3_caller(const Call& call, const access::AccessState& state) {
+  Caller caller = call.caller;
+  if (caller.identity != nullptr) return caller;
+  caller.identity =
+      std::make_shared<const access::Identity>(access::root_identity(state.first_account()));
+  caller.context = std::make_shared<const access::policy::MapContext>();
+  return caller;
+}
+
+// Leaves `access` null if the bucket does not exist.
+Task<Result<void>> load_access(const Call* call, std::string name,
+                               access::BucketAccessPtr* access) {
+  auto loaded = co_await access::load_bucket_access(call->meta, name, call->deadline(), nullptr);
+  if (loaded) *access = *std::move(loaded);
+  if (loaded || loaded.error().code == ErrorCode::NotFound) co_return Result<void>{};
+  co_return loaded.error();
+}
+
+void add_usage(api::BrowsableBuckets& list, const std::vector<meta::BucketUse>& uses) {
+  for (api::BrowsableBucket& bucket : list.buckets) {
+    const auto use = std::ranges::lower_bound(uses, bucket.name, {}, &meta::BucketUse::bucket);
+    if (!bucket.can_list || use == uses.end() || use->bucket != bucket.name || use->is_counting)
+      continue;
+    bucket.objects = use->objects;
+    bucket.object_bytes = use->object_bytes;
+  }
+}
+
+Task<Result<api::BrowsableBuckets>> browse(const Call& call) {
+  PREDA_CO_TRY(const auto state, co_await call.identities.state(call.deadline()));
+  PREDA_CO_TRY(const auto buckets, co_await call.meta.list_buckets(call.deadline()));
+  const Caller caller = s3_caller(call, *state);
+  const PermissionProbe probe{*state, *caller.identity, *caller.context};
+  const bool sees_own_buckets = probe.may_list_all_buckets();
+  api::BrowsableBuckets list;
+  for (std::size_t first = 0; first < buckets.size(); first += kBucketsPerBatch) {
+    std::vector<access::BucketAccessPtr> batch(std::min(kBucketsPerBatch, buckets.size() - first));
+    TaskGroup reads{call.env.executor, call.env.clock};
+    for (std::size_t i = 0; i < batch.size(); ++i)
+      reads.spawn(load_access(&call, buckets[first + i].name, &batch[i]));
+    PREDA_CO_CHECK(co_await reads.join());
+    for (std::size_t i = 0; i < batch.size(); ++i) {
+      if (batch[i] == nullptr) continue;
+      api::BrowsableBucket bucket{.name = batch[i]->name,
+                                  .created_ms = buckets[first + i].created_ms,
+                                  .prefixes = probe.listable_prefixes(*batch[i]),
+                                  .versioning = versioning_state_name(batch[i]->versioning)};
+      const bool is_own = batch[i]->account(*state) == caller.identity->account.id;
+      if (bucket.prefixes.empty() && !(is_own && sees_own_buckets)) continue;
+      bucket.can_list = std::erase(bucket.prefixes, std::string{}) > 0;
+      list.buckets.push_back(std::move(bucket));
+    }
+  }
+  const auto uses = co_await call.meta.bucket_uses(0, call.deadline());
+  if (uses) add_usage(list, *uses);
+  co_return list;
+}
+
+bool may_use(const Route& row, const Call& call, const std::string& bucket,
+             const access::AccessState& state) {
+  if (call.caller.identity == nullptr) return true;
+  std::vector<std::string> parameters;
+  if (!bucket.empty() && row.path.starts_with("/v1/buckets/{")) parameters.push_back(bucket);
+  return authorize_session(row, parameters, call.caller, state).has_value();
+}
+
+// A bucket that does not exist looks like one to which the caller has no access.
+Task<Result<api::Permissions>> get_permissions(const Call& call, api::PermissionsQuery query) {
+  if (std::max(query.bucket.size(), query.key.size()) > kProbedKeyBytesMax)
+    co_return make_error(ErrorCode::InvalidArgument, "the bucket or key exceeds 1024 bytes");
+  PREDA_CO_TRY(const auto state, co_await call.identities.state(call.deadline()));
+  access::BucketAccessPtr bucket;
+  if (!query.bucket.empty()) {
+    PREDA_CO_CHECK(co_await load_access(&call, query.bucket, &bucket));
+  }
+  const Caller caller = s3_caller(call, *state);
+  const PermissionProbe probe{*state, *caller.identity, *caller.context};
+  std::set<std::string> actions;
+  if (bucket != nullptr) {
+    for (std::string& action : probe.allowed_actions(*bucket, query.key))
+      actions.insert(std::move(action));
+  }
+  if (query.bucket.empty() && probe.may_list_all_buckets()) actions.emplace("s3:ListAllMyBuckets");
+  if (probe.may_create_bucket(query.bucket)) actions.emplace("s3:CreateBucket");
+  for (const Route& row : routes()) {
+    if (may_use(row, call, query.bucket, *state)) actions.emplace(row.action);
+  }
+  api::Permissions body{{actions.begin(), actions.end()}};
+  co_return body;
+}
+
+// Every user can call this, and a large draft takes tens of milliseconds.
+Task<Result<api::PolicyValidation>> validate_policy(const Call& call, api::PolicyDraft draft) {
+  std::vector<std::string> admin_actions;
+  for (const Route& row : routes()) admin_actions.emplace_back(row.action);
+  auto lint = [&] { return lint_policy(draft, admin_actions); };
+  co_return co_await run_blocking(call.env.blocking, std::move(lint));
+}
+
+}  // namespace
+
+std::span<const Route> permission_routes() {
+  static constexpr std::array kRoutes{
+      route<browse>(api::kBrowse, Audience::operators, "predastore:Browse",
+                    "List the buckets and prefixes that the caller can open. A certificate counts "
+                    "as the root user of the first account.",
+                    {.feature = feature::kAccessControl, .sessions = Sessions::handler}),
+      route<get_permissions>(
+          api::kGetPermissions, Audience::operators, "predastore:GetPermissions",
+          "List the actions that the caller may take. Conditions on request headers, tags and "
+          "object ACLs are evaluated as if those were absent.",
+          {.feature = feature::kAccessControl,
+           .sessions = Sessions::handler,
+           .is_read_only = true}),
+      route<validate_policy>(api::kValidatePolicy, Audience::operators, "predastore:ValidatePolicy",
+                             "Check a policy document without saving it.",
+                             {.body_bytes_max = kPolicyRequestMaxBytes,
+                              .sessions = Sessions::handler,
+                              .is_read_only = true}),
+  };
+  return kRoutes;
+}
+
+}  // namespace predastore::admin

@@ -1,0 +1,124 @@
+#include "cli/cluster/trace_command.h"
+
+#include <fmt/format.h>
+
+#include <CLI/CLI.hpp>
+#include <chrono>
+#include <cstdio>
+#include <memory>
+#include <set>
+#include <thread>
+
+#include "admin/api/activity.h"
+#include "cli/cluster/answer_fields.h"
+#include "cli/cluster/cluster_options.h"
+
+namespace predastore::cli {
+namespace {
+
+constexpr auto kTracePollInterval = std::chrono::milliseconds{250};
+constexpr const char* kTraceLine =
+    "{:<12}  {:<6}  {:<15}  {:<12}  {:<16}  {:<6}  {:>10}  {:>10}  {}\n";
+
+struct TraceArguments {
+  ClusterChoice cluster;
+  std::function<int()>* command = nullptr;
+  api::TraceQuery query;
+  bool is_json = false;
+  std::uint64_t count = 0;  // 0: until interrupted
+};
+
+std::string text_or_dash(const std::string& text) { return text.empty() ? "-" : printable(text); }
+
+void print_request(const api::TracedRequest& request) {
+  const std::string date_and_time = time_text(request.time_ms);
+  const std::string time = fmt::format(
+      "{}.{:03}", date_and_time.substr(date_and_time.find(' ') + 1), request.time_ms % 1000);
+  std::string resource = request.bucket + (request.key.empty() ? "" : "/" + request.key);
+  resource = text_or_dash(resource);
+  if (!request.error.empty()) resource += "  (" + printable(request.error) + ")";
+  fmt::print(kTraceLine, time, printable(request.node), text_or_dash(request.client),
+             text_or_dash(request.user),
+             text_or_dash(request.operation.empty() ? request.method : request.operation),
+             request.status,
+             fmt::format("{:.1f} ms", static_cast<double>(request.duration_us) / 1000),
+             size_text(request.received_bytes + request.sent_bytes), resource);
+}
+
+// A lasting gap is reported once. Returns the gaps of this page.
+std::set<std::string> warn_about_losses(const api::TracePage& page,
+                                        const std::set<std::string>& previous) {
+  if (page.dropped > 0)
+    fmt::print(stderr, "warning: {} requests were dropped; use a narrower filter\n", page.dropped);
+  std::set<std::string> gaps;
+  for (const api::TraceGap& gap : page.gaps) {
+    const std::string text = printable(
+        fmt::format("warning: requests of node {} may be missing: {}", gap.node, gap.reason));
+    if (!previous.contains(text)) fmt::print(stderr, "{}\n", text);
+    gaps.insert(text);
+  }
+  return gaps;
+}
+
+int run_trace(const TraceArguments& arguments) {
+  const bool is_json = arguments.is_json || arguments.cluster.is_json();
+  api::TraceQuery query = arguments.query;
+  std::set<std::string> gaps;
+  for (std::uint64_t printed = 0;;) {
+    const bool is_first = query.cursor.empty();
+    const RawReply reply = call_cluster(arguments.cluster, api::kTrace.method,
+                                        std::string{api::kTrace.path}, encode_json(query));
+    // The cursor is valid on every node, so the trace outlives the node that it polls.
+    if (!is_first && (reply.exit_code == kExitUnreachable || reply.exit_code == kExitFailed)) {
+      std::this_thread::sleep_for(4 * kTracePollInterval);
+      continue;
+    }
+    if (reply.exit_code != kExitOk) return reply.exit_code;
+    api::TracePage page;  // unfiltered, so that JSON output has the exact names
+    (void)decode_json(reply.json, page);
+    if (is_first) fmt::print(stderr, "Tracing S3 requests. Press Ctrl-C to stop.\n");
+    if (is_first && !is_json)
+      fmt::print(kTraceLine, "TIME (UTC)", "NODE", "CLIENT", "USER", "OPERATION", "STATUS",
+                 "DURATION", "BYTES", "RESOURCE");
+    gaps = warn_about_losses(page, gaps);
+    for (const api::TracedRequest& request : page.requests) {
+      if (is_json)
+        fmt::print("{}\n", printable_json(encode_json(request)));
+      else
+        print_request(request);
+      if (++printed == arguments.count) return kExitOk;
+    }
+    if (std::fflush(stdout) != 0) return kExitFailed;
+    query.cursor = page.cursor;
+    if (!page.has_more) std::this_thread::sleep_for(kTracePollInterval);
+  }
+}
+
+}  // namespace
+
+void add_trace_command(CLI::App& root, std::function<int()>* command) {
+  auto arguments = std::make_shared<TraceArguments>();
+  arguments->command = command;
+  api::TraceQuery& query = arguments->query;
+  CLI::App* app = add_asking_command(root, arguments, "trace",
+                                     "Show the S3 requests of all nodes as they finish", run_trace);
+  app->add_option("--node", query.node, "Show only requests that this node served");
+  app->add_option("--bucket", query.bucket, "Show only requests for this bucket");
+  app->add_option("--prefix", query.prefix, "Show only requests for keys with this prefix");
+  app->add_option("--user", query.user, "Show only requests of this user, role or access key id");
+  app->add_option("--operation", query.operation, "Show only this operation, such as PutObject");
+  app->add_flag("--errors", query.errors_only, "Show only failed requests");
+  app->add_option("--min-duration-ms", query.min_duration_ms,
+                  "Show only requests that took at least this many milliseconds");
+  app->add_option("--count", arguments->count, "Exit after this number of requests");
+  app->add_flag("--json", arguments->is_json, "Print one JSON object per line, as --output json");
+  app->footer(
+      "Query strings and headers are never shown. Requests that were dropped, and nodes that are\n"
+      "unreachable, are reported on standard error.\n\n"
+      "EXAMPLES\n"
+      "    predastore trace\n"
+      "    predastore trace --bucket photos --prefix 2026/ --errors\n"
+      "    predastore trace --min-duration-ms 500 --count 100 --json");
+}
+
+}  // namespace predastore::cli

@@ -1,0 +1,32 @@
+#pragma once
+
+#include <string_view>
+
+#include "activity/collector.h"
+#include "node/config/config.h"
+#include "s3/gateway.h"
+
+namespace predastore::node {
+
+// Passes the reports of the S3 gateways to the activity counters and to traces. Any thread.
+class ActivityHooks {
+ public:
+  ActivityHooks(const Clock& clock, const Config& config, activity::Collector& collector)
+      : clock_(clock),
+        config_(config),
+        recorder_(collector.recorder()),
+        tracer_(collector.tracer()) {}
+
+  void on_transfer(std::string_view operation, std::uint64_t bytes) const;
+  void on_request(const s3::RequestReport& report) const;
+
+ private:
+  activity::TraceRecord trace_record(const s3::RequestReport& report) const;
+
+  const Clock& clock_;
+  const Config& config_;
+  activity::Recorder& recorder_;
+  activity::Tracer& tracer_;
+};
+
+}  // namespace predastore::node
