@@ -146,7 +146,7 @@ predastore_folder(segment USES model digest LINKS PkgConfig::LZ4 PkgConfig::ZSTD
 predastore_folder(kv USES model env telemetry LINKS ${ROCKSDB_LIBRARY})
 predastore_folder(http READS_TIMES USES model env telemetry crypto LINKS OpenSSL::SSL)
 predastore_folder(s3client USES env digest LINKS PkgConfig::CURL ${PUGIXML_LIBRARY})
-predastore_folder(net USES model env telemetry crypto LINKS PkgConfig::NGTCP2)
+predastore_folder(net USES model env telemetry crypto LINKS PkgConfig::NGTCP2 OpenSSL::SSL)
 predastore_folder(rpc USES net model env telemetry digest)
 set_source_files_properties(raft/log/log_golden_test.cc PROPERTIES COMPILE_DEFINITIONS
                             PREDASTORE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")

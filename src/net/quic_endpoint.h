@@ -29,6 +29,7 @@ class QuicEndpoint final : public QuicHost, public std::enable_shared_from_this<
 
   std::uint16_t local_port() const { return socket_->local_port(); }
   void set_address(NodeId node, std::string address);
+  std::optional<SocketAddress> connected_address(NodeId peer) const;
   Task<Result<std::unique_ptr<Stream>>> open(NodeId peer, Lane lane, Instant deadline);
   Task<Result<std::unique_ptr<Stream>>> accept();
   Task<void> stop();

@@ -26,6 +26,14 @@ void QuicEndpoint::set_address(NodeId node, std::string address) {
   }
 }
 
+std::optional<SocketAddress> QuicEndpoint::connected_address(NodeId peer) const {
+  const auto found = links_.find({peer, Lane::data});
+  if (found == links_.end()) return std::nullopt;
+  const std::shared_ptr<QuicConnection>& connection = found->second->connection;
+  if (!connection || !connection->is_ready()) return std::nullopt;
+  return connection->remote();
+}
+
 std::shared_ptr<QuicEndpoint::Link> QuicEndpoint::link_to(NodeId peer, Lane lane) {
   auto& link = links_[{peer, lane}];
   if (!link) link = std::make_shared<Link>(env_.clock);

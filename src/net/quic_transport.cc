@@ -21,6 +21,11 @@ class EndpointTransport final : public QuicTransport {
   Task<Result<std::unique_ptr<Stream>>> accept() override { return endpoint_->accept(); }
   Task<void> stop() override { return endpoint_->stop(); }
   std::uint16_t local_port() const override { return endpoint_->local_port(); }
+  const SocketAddress& local_address() const override { return endpoint_->local(); }
+  std::optional<SocketAddress> connected_address(NodeId peer) const override {
+    return endpoint_->connected_address(peer);
+  }
+  void deliver(std::unique_ptr<Stream> stream) override { endpoint_->on_stream(std::move(stream)); }
   QuicCounts counts() const override { return endpoint_->counts(); }
   Result<void> use_certificate(const crypto::CertificatePair& pair) override {
     return endpoint_->use_certificate(pair);

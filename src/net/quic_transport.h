@@ -4,11 +4,13 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "crypto/certificates.h"
 #include "env/buffer_pool.h"
 #include "env/environment.h"
+#include "net/quic_socket.h"
 #include "net/transport.h"
 
 namespace predastore::net {
@@ -59,6 +61,11 @@ std::shared_ptr<BufferPool> make_quic_memory();
 class QuicTransport : public Transport {
  public:
   virtual std::uint16_t local_port() const = 0;
+  virtual const SocketAddress& local_address() const = 0;
+  // Where the dialled data connection to `peer` leads; none unless it is established.
+  virtual std::optional<SocketAddress> connected_address(NodeId peer) const = 0;
+  // Queues a stream of another transport for accept().
+  virtual void deliver(std::unique_ptr<Stream> stream) = 0;
   virtual QuicCounts counts() const = 0;
   // Shown on connections that begin from now on. InvalidArgument: it is not this node's, or cannot
   // be used; the old one stays.

@@ -1,8 +1,9 @@
-// The contract of transports, held against both of ours.
+// The contract of transports, held against all of ours.
 #include "net/testing/transport_contract.h"
 
 #include "net/memory_transport.h"
 #include "net/testing/quic_cluster.h"
+#include "net/testing/tcp_cluster.h"
 
 namespace predastore::net::testing {
 namespace {
@@ -30,9 +31,11 @@ class MemoryWorld final : public TransportWorld {
 using Maker = std::function<std::unique_ptr<TransportWorld>()>;
 const Maker kMemory = [] { return std::make_unique<MemoryWorld>(); };
 const Maker kQuic = [] { return std::make_unique<QuicCluster>(); };
+const Maker kTcp = [] { return std::make_unique<TcpCluster>(); };
 
 INSTANTIATE_TEST_SUITE_P(memory, TransportContract, ::testing::Values(kMemory));
 INSTANTIATE_TEST_SUITE_P(quic, TransportContract, ::testing::Values(kQuic));
+INSTANTIATE_TEST_SUITE_P(tcp, TransportContract, ::testing::Values(kTcp));
 
 }  // namespace
 }  // namespace predastore::net::testing

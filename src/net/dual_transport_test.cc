@@ -1,0 +1,319 @@
+// The TCP lane: fallback, pooling, authentication, and peers that misbehave.
+#include "net/dual_transport.h"
+
+#include <gtest/gtest.h>
+
+#include <functional>
+#include <set>
+#include <vector>
+
+#include "crypto/self_renewal.h"
+#include "net/tcp_failure.h"
+#include "net/tcp_frames.h"
+#include "net/testing/tcp_cluster.h"
+#include "net/tls_channel.h"
+
+namespace predastore::net::testing {
+namespace {
+
+class TcpLaneTest : public ::testing::Test {
+ protected:
+  TcpLaneTest() : case_(std::make_unique<TcpCluster>()) {}
+  void TearDown() override { cluster().run(ContractCase::stop_all(case_)); }
+  TcpCluster& cluster() { return static_cast<TcpCluster&>(*case_.world); }
+  TcpStatus status(NodeId node) { return cluster().dual(node).tcp_status(); }
+  template <class T>
+  T run(Task<T> task) {
+    return run_until_done(cluster().loop(), std::move(task));
+  }
+  bool eventually(const std::function<bool()>& condition) {
+    const Instant deadline = case_.soon();
+    while (!condition() && case_.clock().now() < deadline) run(sleep_for(case_.clock(), 2ms));
+    return condition();
+  }
+
+  // Sends a request to Bert, and returns whether it used TCP.
+  bool echo(NodeId from = kAnna) {
+    const std::uint64_t before = status(from).stream_count;
+    const Buffer bytes = pattern(100'000, 5);
+    const auto response = run(ContractCase::ask_patiently(case_, cluster().at(from), kBert, bytes));
+    EXPECT_TRUE(response && is_same(*response, bytes));
+    return status(from).stream_count > before;
+  }
+  bool reaches_tcp(NodeId from = kAnna) {
+    return eventually([&] { return echo(from); });
+  }
+  void replace(NodeId node, const std::function<void(QuicOptions&, TcpOptions&)>& change) {
+    QuicOptions options = cluster().options_of(node);
+    TcpOptions tcp = TcpCluster::tcp_options();
+    change(options, tcp);
+    cluster().place(node, options, tcp);
+  }
+
+  TcpSocket connect_to_bert() {
+    TcpSocket socket{cluster().loop().io()};
+    socket.connect({boost::asio::ip::address_v4::loopback(), cluster().port_of(kBert)});
+    return socket;
+  }
+  // A client that writes its own frames. Null if Bert does not send READY.
+  std::shared_ptr<TlsChannel> raw_client(const crypto::CertificatePair& identity) {
+    const SslContext tls = make_lane_context(cluster().authority().cert_pem(), identity).value();
+    auto channel =
+        std::make_shared<TlsChannel>(case_.clock(), connect_to_bert(), tls.get(),
+                                     TlsChannel::Side::client, make_quic_memory(), 1U << 30U);
+    if (!run(channel->handshake(case_.soon()))) return nullptr;
+    FrameHeader header{};
+    EXPECT_TRUE(eventually([&] {
+      (void)channel->read_some(header);
+      return !channel->is_open() || header == encode_frame_header(FrameType::ready);
+    }));
+    return channel->is_open() ? channel : nullptr;
+  }
+
+  ContractCase case_;
+};
+
+TEST_F(TcpLaneTest, sequential_requests_reuse_connections) {
+  case_.serve_echo(kBert);
+  for (int i = 0; i < 50; ++i) ASSERT_TRUE(echo());
+  EXPECT_LE(status(kAnna).dialled_count, 10U);
+  EXPECT_EQ(cluster().dual(kBert).quic().counts().streams_to_accept, 0U);
+}
+
+TEST_F(TcpLaneTest, only_bulk_streams_use_tcp) {
+  case_.serve_echo(kBert);
+  for (const Lane lane : {Lane::data, Lane::raft})
+    EXPECT_TRUE(
+        run(ContractCase::ask(cluster().dual(kAnna), kBert, pattern(10, 1), lane, case_.soon())));
+  EXPECT_EQ(status(kAnna).stream_count, 0U);
+}
+
+TEST_F(TcpLaneTest, streams_beyond_the_pool_use_quic_and_idle_connections_expire) {
+  replace(kCleo, [](QuicOptions&, TcpOptions& tcp) {
+    tcp.dialled_per_peer_max = 3;
+    tcp.idle_timeout = 50ms;
+  });
+  case_.serve_echo(kBert);
+  ASSERT_TRUE(reaches_tcp(kCleo));
+  std::vector<std::unique_ptr<Stream>> streams;
+  for (int i = 0; i < 10; ++i)
+    streams.push_back(run(cluster().at(kCleo).open(kBert, Lane::data, case_.soon())).value());
+  EXPECT_EQ(status(kCleo).dialled_count, 3U);
+  for (const auto& stream : streams) {
+    ASSERT_TRUE(run(stream->finish()));
+    EXPECT_TRUE(run(ContractCase::read_all(*stream, case_.soon())));
+  }
+  streams.clear();
+  EXPECT_TRUE(eventually([&] { return status(kCleo).dialled_count == 1; }));
+}
+
+TEST_F(TcpLaneTest, a_peer_without_the_lane_is_reached_over_quic_until_it_listens) {
+  cluster().dual(kBert).set_tcp_enabled(false);
+  case_.serve_echo(kBert);
+  EXPECT_FALSE(echo(kCleo));
+  ASSERT_TRUE(eventually([&] { return status(kCleo).fallbacks.contains(kBert); }));
+  EXPECT_FALSE(echo(kCleo));
+  cluster().dual(kBert).set_tcp_enabled(true);
+  EXPECT_TRUE(eventually([&] { return status(kCleo).fallbacks.empty(); }));
+  EXPECT_TRUE(reaches_tcp(kCleo));
+}
+
+TEST_F(TcpLaneTest, a_port_in_use_is_reported_and_opened_when_it_is_free) {
+  DualTransport& bert = cluster().dual(kBert);
+  bert.set_tcp_enabled(false);
+  TcpAcceptor other = listen_tcp(cluster().loop().io(), bert.quic().local_address()).value();
+  replace(kCleo, [](QuicOptions& options, TcpOptions&) { options.handshake_timeout = 500ms; });
+  bert.set_tcp_enabled(true);
+  EXPECT_NE(status(kBert).problem.find(std::to_string(cluster().port_of(kBert))),
+            std::string::npos);
+  case_.serve_echo(kBert);
+  for (int i = 0; i < 3; ++i) EXPECT_FALSE(echo(kCleo));
+  other.close();
+  EXPECT_TRUE(reaches_tcp(kCleo));
+  EXPECT_EQ(status(kBert).problem, "");
+}
+
+TEST_F(TcpLaneTest, disabling_lets_streams_finish_and_closes_all_connections) {
+  auto pair = run(ContractCase::connect(case_)).value();
+  for (const NodeId node : {kAnna, kBert}) cluster().dual(node).set_tcp_enabled(false);
+  run(sleep_for(case_.clock(), 30ms));
+  ASSERT_TRUE(run(ContractCase::write(*pair.opened, "late", case_.soon())));
+  ASSERT_TRUE(run(pair.opened->finish()));
+  EXPECT_EQ(run(ContractCase::read_all(*pair.accepted, case_.soon())).value().size(), 4U);
+  pair = {};
+  EXPECT_TRUE(
+      eventually([&] { return status(kAnna).dialled_count + status(kBert).accepted_count == 0; }));
+  case_.serve_echo(kBert);
+  EXPECT_FALSE(echo());
+}
+
+TEST_F(TcpLaneTest, streams_end_when_quic_loses_the_peer) {
+  const auto pair = run(ContractCase::connect(case_)).value();
+  run(cluster().dual(kBert).quic().stop());
+  const auto read = run(pair.opened->read(1, case_.soon()));
+  ASSERT_FALSE(read);
+  EXPECT_EQ(read.error().code, ErrorCode::Unavailable);
+  EXPECT_TRUE(status(kAnna).fallbacks.empty());
+}
+
+TEST_F(TcpLaneTest, an_early_response_survives_the_rejected_upload) {
+  auto pair = run(ContractCase::connect(case_)).value();
+  ASSERT_TRUE(run(ContractCase::write(*pair.accepted, "error", case_.soon())));
+  ASSERT_TRUE(run(pair.accepted->finish()));
+  pair.accepted.reset();
+  constexpr std::size_t kLimitBytes = 100'000'000;
+  EXPECT_LT(run(ContractCase::fill(*pair.opened, kLimitBytes, case_.soon())), kLimitBytes);
+  const auto response = run(ContractCase::read_all(*pair.opened, case_.soon()));
+  ASSERT_TRUE(response) << response.error().to_string();
+  EXPECT_EQ(response->flatten().text(), "error");
+}
+
+TEST_F(TcpLaneTest, an_abandoned_response_does_not_reach_the_next_request) {
+  case_.serve_echo(kBert);
+  for (std::uint32_t i = 0; i < 10; ++i) {
+    auto stream = run(case_.anna().open(kBert, Lane::data, case_.soon())).value();
+    ASSERT_TRUE(run(stream->write(BufferChain{pattern(300'000, 100 + i)}, case_.soon())));
+    ASSERT_TRUE(run(stream->finish()));
+    ASSERT_TRUE(run(stream->read(1 + i, case_.soon())));
+    stream.reset();
+    EXPECT_TRUE(echo());
+  }
+}
+
+TEST_F(TcpLaneTest, a_write_that_timed_out_cannot_be_finished) {
+  const auto pair = run(ContractCase::connect(case_)).value();
+  (void)run(ContractCase::fill(*pair.opened, 1U << 30U, case_.in(100ms)));
+  EXPECT_FALSE(run(pair.opened->finish()));
+}
+
+TEST_F(TcpLaneTest, a_truncated_or_malformed_stream_is_never_complete) {
+  const auto frame = [](FrameType type, std::size_t size_bytes) {
+    return std::string{as_text(encode_frame_header(type, size_bytes))};
+  };
+  const std::string start = frame(FrameType::data, 4) + "data";
+  const std::string end = frame(FrameType::end, 0);
+  for (const std::string& rest :
+       {std::string{}, end.substr(0, 3), frame(FrameType::data, 100) + end,
+        frame(FrameType::data, 0) + end, frame(FrameType::ready, 0) + end,
+        frame(FrameType::end, 1) + end, "\x01\xff\xff\xff\xff" + end}) {
+    const auto client = raw_client(cluster().identity_of(kCleo));
+    ASSERT_TRUE(client);
+    client->write(as_bytes(start + rest));
+    const auto stream = run(case_.bert().accept()).value();
+    client->close(make_tcp_failure("closed by the test"));
+    const auto all = run(ContractCase::read_all(*stream, case_.soon()));
+    ASSERT_FALSE(all);
+    EXPECT_TRUE(is_tcp_failure(all.error())) << all.error().to_string();
+  }
+}
+
+TEST_F(TcpLaneTest, only_other_nodes_of_the_cluster_are_admitted) {
+  const crypto::CertificateAuthority& authority = cluster().authority();
+  EXPECT_FALSE(raw_client({}));
+  EXPECT_FALSE(raw_client(make_authority().issue(kCleo, {}).value()));
+  EXPECT_FALSE(raw_client(authority.issue(crypto::Role::operating, "admin").value()));
+  EXPECT_FALSE(raw_client(cluster().identity_of(kBert)));
+  const std::int64_t now_ms = case_.clock().wall_now().time_since_epoch().count();
+  crypto::CertificateAuthority expiring = authority;
+  expiring.set_end(now_ms - 3'600'000);
+  EXPECT_FALSE(raw_client(expiring.issue(kCleo, {}).value()));
+  crypto::CertificatePair cleo = cluster().identity_of(kCleo);
+  EXPECT_TRUE(raw_client(cleo));
+  cleo.cert_pem = crypto::self_renew(cleo, authority.cert_pem(), now_ms).value();
+  EXPECT_TRUE(raw_client(cleo));
+}
+
+TEST_F(TcpLaneTest, another_node_on_the_tcp_port_gets_no_streams) {
+  DualTransport& bert = cluster().dual(kBert);
+  bert.set_tcp_enabled(false);
+  TcpAcceptor impostor = listen_tcp(cluster().loop().io(), bert.quic().local_address()).value();
+  case_.serve_echo(kBert);
+  EXPECT_FALSE(echo(kCleo));
+  const SslContext tls =
+      make_lane_context(cluster().authority().cert_pem(), cluster().identity_of(kAnna)).value();
+  std::vector<std::shared_ptr<TlsChannel>> channels;
+  ASSERT_TRUE(eventually([&] {
+    SocketAddress remote;
+    if (auto socket = accept_tcp(impostor, remote)) {
+      channels.push_back(std::make_shared<TlsChannel>(case_.clock(), *std::move(socket), tls.get(),
+                                                      TlsChannel::Side::server, make_quic_memory(),
+                                                      1U << 30U));
+      (void)run(channels.back()->handshake(case_.soon()));
+      channels.back()->write(encode_frame_header(FrameType::ready));
+    }
+    return status(kCleo).fallbacks.contains(kBert);
+  }));
+  EXPECT_EQ(status(kCleo).fallbacks[kBert], "another node listens at the peer's address");
+  EXPECT_FALSE(echo(kCleo));
+}
+
+TEST_F(TcpLaneTest, revocation_ends_open_streams_until_the_certificate_is_replaced) {
+  const auto revoked = std::make_shared<std::set<std::string>>();
+  replace(kBert, [revoked](QuicOptions& options, TcpOptions&) {
+    options.admits = [revoked](const crypto::Holder& peer) {
+      return !revoked->contains(peer.serial);
+    };
+  });
+  case_.serve_echo(kBert);
+  ASSERT_TRUE(reaches_tcp(kCleo));
+  const auto stream = run(cluster().at(kCleo).open(kBert, Lane::data, case_.soon())).value();
+  ASSERT_TRUE(run(ContractCase::write(*stream, "open", case_.soon())));
+  revoked->insert(crypto::holder_of(cluster().identity_of(kCleo).cert_pem).value().serial);
+  const auto read = run(stream->read(1, case_.soon()));
+  ASSERT_FALSE(read);
+  EXPECT_TRUE(is_tcp_failure(read.error())) << read.error().to_string();
+  EXPECT_FALSE(raw_client(cluster().identity_of(kCleo)));
+  EXPECT_FALSE(
+      run(ContractCase::ask(cluster().at(kCleo), kBert, pattern(10, 1), Lane::data, case_.soon())));
+  DualTransport& cleo = cluster().dual(kCleo);
+  EXPECT_FALSE(cleo.use_certificate(cluster().identity_of(kAnna)));
+  ASSERT_TRUE(cleo.use_certificate(cluster().authority().issue(kCleo, {}).value()));
+  EXPECT_TRUE(reaches_tcp(kCleo));
+}
+
+TEST_F(TcpLaneTest, silent_connections_are_limited_and_members_still_connect) {
+  case_.serve_echo(kBert);
+  std::vector<TcpSocket> silent;
+  for (int i = 0; i < 100; ++i) silent.push_back(connect_to_bert());
+  ASSERT_TRUE(eventually([&] { return status(kBert).handshake_count >= 64; }));
+  EXPECT_TRUE(eventually([&] {
+    EXPECT_LE(status(kBert).handshake_count, 64U);
+    return echo(kCleo);
+  }));
+}
+
+TEST_F(TcpLaneTest, silent_and_garbled_connections_are_closed) {
+  replace(kBert, [](QuicOptions& options, TcpOptions&) { options.handshake_timeout = 100ms; });
+  for (const std::size_t size_bytes : {0U, 3U, 2000U}) {
+    TcpSocket socket = connect_to_bert();
+    const Buffer garbage = pattern(size_bytes, 1);
+    socket.send(boost::asio::buffer(garbage.data(), garbage.size()));
+    socket.non_blocking(true);
+    EXPECT_TRUE(eventually([&] {
+      std::array<char, 4096> alert{};
+      boost::system::error_code error;
+      socket.read_some(boost::asio::buffer(alert), error);
+      return error && error != boost::asio::error::would_block;
+    }));
+  }
+  EXPECT_EQ(cluster().dual(kBert).quic().counts().streams_to_accept, 0U);
+}
+
+TEST_F(TcpLaneTest, accepted_connections_are_limited_for_each_peer) {
+  replace(kBert, [](QuicOptions&, TcpOptions& tcp) { tcp.accepted_per_peer_max = 2; });
+  const auto first = raw_client(cluster().identity_of(kCleo));
+  const auto second = raw_client(cluster().identity_of(kCleo));
+  EXPECT_TRUE(first && second);
+  EXPECT_FALSE(raw_client(cluster().identity_of(kCleo)));
+}
+
+TEST_F(TcpLaneTest, a_node_at_every_ipv6_address_exchanges_streams_with_ipv4_peers) {
+  replace(kCleo, [](QuicOptions& options, TcpOptions&) { options.listen_host = "::"; });
+  replace(kBert, [](QuicOptions& options, TcpOptions&) { options.listen_host = "::"; });
+  case_.serve_echo(kBert);
+  EXPECT_TRUE(reaches_tcp(kCleo));
+  EXPECT_TRUE(reaches_tcp(kAnna));
+}
+
+}  // namespace
+}  // namespace predastore::net::testing

@@ -1,0 +1,69 @@
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "net/tcp_connection.h"
+
+namespace predastore::net {
+
+// The dialling side of the TCP lane: a bounded pool of connections for each peer. It dials only
+// peers that QUIC is connected to, at the same address, so QUIC alone resolves names and decides
+// whether a peer is up. Owned by a shared_ptr and used on one loop.
+class TcpPool : public std::enable_shared_from_this<TcpPool> {
+ public:
+  explicit TcpPool(std::shared_ptr<TcpLane> lane)
+      : lane_(std::move(lane)), tasks_(lane_->env.executor, lane_->env.clock) {}
+
+  void add_peer(NodeId node) { peers_.try_emplace(node, lane_->env.clock); }
+  // Disabling closes idle connections now, and the others when their streams end.
+  void set_enabled(bool is_enabled);
+  bool is_enabled() const { return is_enabled_; }
+  // Null if the caller must use QUIC. Waits briefly for a connection, unless the last one failed.
+  Task<std::unique_ptr<Stream>> open(NodeId node, Instant deadline);
+  // Closes stalled, revoked and surplus connections, and keeps one to every reachable peer.
+  void maintain();
+  void close(const Error& reason);
+
+  // The peers that repeatedly failed on TCP, with the reason.
+  std::map<NodeId, std::string> fallbacks() const;
+  std::size_t connection_count() const { return connection_count_; }
+  std::uint64_t stream_count() const { return stream_count_; }
+
+ private:
+  using Connections = std::vector<std::shared_ptr<TcpConnection>>;
+  struct Peer {
+    explicit Peer(Clock& clock) : changed(clock) {}
+    Connections connections;
+    Connections idle;  // the most recently used is last
+    std::size_t dialling_count = 0;
+    std::size_t waiting_count = 0;
+    unsigned failure_count = 0;  // since the last successful handshake
+    std::string failure;
+    Instant retry_at{};
+    Signal changed;
+  };
+
+  std::unique_ptr<Stream> take_idle(Peer& peer);
+  void maintain_peer(NodeId node, Peer& peer);
+  void dial(NodeId node, Peer& peer);
+  static Task<void> run(std::shared_ptr<TcpPool> self, NodeId node,
+                        std::shared_ptr<TcpConnection> connection);
+  Task<Result<void>> establish(NodeId node, std::shared_ptr<TcpConnection> connection);
+  void note_success(NodeId node, Peer& peer);
+  void note_failure(NodeId node, Peer& peer, const Error& reason);
+  void note_broken_streams(NodeId node, Peer& peer);
+  void fall_back(NodeId node, Peer& peer, const Error& reason);
+  static void close_idle(Peer& peer);
+
+  std::shared_ptr<TcpLane> lane_;
+  bool is_enabled_ = false;
+  std::map<NodeId, Peer> peers_;  // never erased: coroutines refer to the entries
+  std::size_t connection_count_ = 0;
+  std::uint64_t stream_count_ = 0;
+  TaskGroup tasks_;
+};
+
+}  // namespace predastore::net

@@ -1,0 +1,130 @@
+#pragma once
+
+// Nodes on loopback whose data streams use the TCP lane.
+#include <gtest/gtest.h>
+
+#include <map>
+#include <memory>
+#include <string>
+
+#include "net/dual_transport.h"
+#include "net/testing/quic_cluster.h"
+
+namespace predastore::net::testing {
+
+// Opens Lane::data as Lane::bulk, so that tests written for any transport exercise TCP.
+class BulkTransport final : public Transport {
+ public:
+  explicit BulkTransport(std::unique_ptr<DualTransport> inner) : inner_(std::move(inner)) {}
+  DualTransport& inner() { return *inner_; }
+
+  void set_address(NodeId node, std::string address) override {
+    inner_->set_address(node, std::move(address));
+  }
+  Task<Result<std::unique_ptr<Stream>>> open(NodeId peer, Lane lane, Instant deadline) override {
+    auto stream = co_await inner_->open(peer, bulk_for_data(lane), deadline);
+    if (stream && lane == Lane::data && must_use_tcp) {
+      EXPECT_GT(inner_->tcp_status().stream_count, 0U);
+    }
+    co_return std::move(stream);
+  }
+  Task<Result<std::unique_ptr<Stream>>> accept() override { return inner_->accept(); }
+  Task<void> stop() override { return inner_->stop(); }
+
+  bool must_use_tcp = false;
+
+ private:
+  static Lane bulk_for_data(Lane lane) { return lane == Lane::data ? Lane::bulk : lane; }
+
+  std::unique_ptr<DualTransport> inner_;
+};
+
+class TcpCluster final : public TransportWorld {
+ public:
+  // Anna and Bert are connected. A slow machine does not make them fall back to QUIC.
+  TcpCluster() {
+    for (const NodeId node : {kAnna, kBert, kCleo}) back(node);
+    for (const auto& [from, to] : {std::pair{kAnna, kBert}, std::pair{kBert, kAnna}}) {
+      connect_quic(from, to);
+      nodes_.at(from)->must_use_tcp = true;
+    }
+  }
+  ~TcpCluster() override {
+    nodes_.clear();
+    run(sleep_for(host_.loop.clock(), 20ms));
+  }
+
+  Environment env() override { return host_.environment(); }
+  Loop& loop() { return host_.loop; }
+  void run(Task<void> task) override { run_until_done(host_.loop, std::move(task)); }
+  Transport& at(NodeId node) override { return *nodes_.at(node); }
+  DualTransport& dual(NodeId node) { return nodes_.at(node)->inner(); }
+  void gone(NodeId node) override {
+    nodes_.at(node).reset();
+    // A TCP read fails without a turn of the loop, which QUIC needs to notice the same failure.
+    run(sleep_for(host_.loop.clock(), 5ms));
+  }
+  void back(NodeId node) override { place(node, options_of(node), tcp_options()); }
+  // The kernel's buffers on both sides, and the batch that is not sent yet.
+  std::size_t in_flight_max_bytes() const override { return std::size_t{12} * 1024 * 1024; }
+
+  const crypto::CertificateAuthority& authority() const { return authority_; }
+  const crypto::CertificatePair& identity_of(NodeId node) {
+    if (!identities_.contains(node)) identities_[node] = authority_.issue(node, {}).value();
+    return identities_[node];
+  }
+  QuicOptions options_of(NodeId node) {
+    QuicOptions options;
+    options.self = node;
+    options.ca_pem = authority_.cert_pem();
+    options.cert_pem = identity_of(node).cert_pem;
+    options.key_pem = identity_of(node).key_pem;
+    options.retry_after = 20ms;
+    options.handshake_timeout = 30s;
+    options.silence_max = 30s;
+    options.idle_timeout = 60s;
+    options.listen_port = ports_[node];
+    return options;
+  }
+  static TcpOptions tcp_options() {
+    TcpOptions options;
+    options.connect_wait = 30s;
+    options.check_interval = 10ms;
+    options.key_update_bytes = 1024 * 1024;
+    return options;
+  }
+  // Opens or replaces a node, with TCP enabled.
+  void place(NodeId node, const QuicOptions& options, const TcpOptions& tcp) {
+    // A free UDP port can be taken on TCP.
+    do {
+      nodes_[node].reset();
+      auto opened = run_until_done(loop(), DualTransport::create(env(), loop().io(), options, tcp));
+      nodes_[node] = std::make_unique<BulkTransport>(std::move(opened).value());
+      dual(node).set_tcp_enabled(true);
+    } while (options.listen_port == 0 && !dual(node).tcp_status().problem.empty());
+    ports_[node] = dual(node).quic().local_port();
+    for (auto& [other, transport] : nodes_) {
+      if (!transport || other == node) continue;
+      transport->must_use_tcp = false;  // QUIC has to reconnect first
+      transport->set_address(node, "127.0.0.1:" + std::to_string(ports_[node]));
+      nodes_[node]->set_address(other, "127.0.0.1:" + std::to_string(ports_[other]));
+    }
+  }
+  std::uint16_t port_of(NodeId node) { return ports_[node]; }
+
+ private:
+  // The TCP lane dials only peers that QUIC is connected to.
+  void connect_quic(NodeId from, NodeId to) {
+    auto stream = run_until_done(loop(), dual(from).open(to, Lane::data, env().clock.now() + 60s));
+    EXPECT_TRUE(run_until_done(loop(), stream.value()->finish()));
+    EXPECT_TRUE(run_until_done(loop(), dual(to).accept()));
+  }
+
+  ProductionHost host_{2};
+  crypto::CertificateAuthority authority_ = make_authority();
+  std::map<NodeId, crypto::CertificatePair> identities_;
+  std::map<NodeId, std::uint16_t> ports_;
+  std::map<NodeId, std::unique_ptr<BulkTransport>> nodes_;
+};
+
+}  // namespace predastore::net::testing
