@@ -6,6 +6,8 @@
 #include "base/codec.h"
 #include "base/overload.h"
 #include "env/work_note.h"
+#include "net/tcp_failure.h"
+#include "rpc/idempotent_call.h"
 
 namespace predastore::rpc {
 namespace {
@@ -16,6 +18,8 @@ constexpr std::size_t kAnswerHeadBytes = 1 + 4;
 constexpr std::size_t kDetailMaxBytes = 4096;
 constexpr std::size_t kDirectMinBytes = 16 * 1024;  // straight into memory of its own
 constexpr Duration kHeadTimeout = 10s;  // for a peer that opens a stream and says nothing
+constexpr Duration kTransferTimeout = 20s;
+constexpr int kAttemptsMax = 3;
 constexpr Duration kDeadlineMax =
     std::chrono::hours{24};  // 0 in the header; longer ones are cut to it
 
@@ -43,19 +47,7 @@ Task<Result<Buffer>> read_in_pieces(net::Stream& stream, std::size_t size_bytes,
   co_return std::move(whole).freeze();
 }
 
-}  // namespace
-
-Task<Result<Buffer>> read_exactly(net::Stream& stream, std::size_t size_bytes, Instant deadline) {
-  if (size_bytes == 0) co_return Buffer{};
-  if (size_bytes < kDirectMinBytes) co_return co_await read_in_pieces(stream, size_bytes, deadline);
-  if (auto here = stream.take_if_here(size_bytes)) co_return *std::move(here);
-  MutableBuffer whole = stream.memory(size_bytes);
-  PREDA_CO_CHECK(co_await stream.read_exactly(whole.bytes(), deadline));
-  co_return std::move(whole).freeze();
-}
-
-Task<Result<Buffer>> read_answer(net::Stream& stream, Instant deadline) {
-  PREDA_CO_TRY(Buffer head, co_await read_exactly(stream, kAnswerHeadBytes, deadline));
+Task<Result<Buffer>> read_answer_body(net::Stream& stream, Buffer head, Instant deadline) {
   Decoder decoder{head};
   const auto status = decoder.le<std::uint8_t>();
   const auto size_bytes = decoder.le<std::uint32_t>();
@@ -69,6 +61,32 @@ Task<Result<Buffer>> read_answer(net::Stream& stream, Instant deadline) {
   }
   PREDA_CO_TRY(Buffer detail, co_await read_exactly(stream, size_bytes, deadline));
   co_return make_error(static_cast<ErrorCode>(status - 1), std::string{detail.text()});
+}
+
+Task<Result<Buffer>> call_bulk(Client& client, Clock& clock, NodeId peer, MessageType type,
+                               BufferChain body, Instant deadline) {
+  PREDA_CO_TRY(auto stream,
+               co_await client.begin(peer, type, std::move(body), deadline, net::Lane::bulk));
+  PREDA_CO_CHECK(co_await stream->finish());
+  PREDA_CO_TRY(Buffer head, co_await read_exactly(*stream, kAnswerHeadBytes, deadline));
+  const Instant body_deadline = std::max(deadline, clock.now() + kTransferTimeout);
+  co_return co_await read_answer_body(*stream, std::move(head), body_deadline);
+}
+
+}  // namespace
+
+Task<Result<Buffer>> read_exactly(net::Stream& stream, std::size_t size_bytes, Instant deadline) {
+  if (size_bytes == 0) co_return Buffer{};
+  if (size_bytes < kDirectMinBytes) co_return co_await read_in_pieces(stream, size_bytes, deadline);
+  if (auto here = stream.take_if_here(size_bytes)) co_return *std::move(here);
+  MutableBuffer whole = stream.memory(size_bytes);
+  PREDA_CO_CHECK(co_await stream.read_exactly(whole.bytes(), deadline));
+  co_return std::move(whole).freeze();
+}
+
+Task<Result<Buffer>> read_answer(net::Stream& stream, Instant deadline) {
+  PREDA_CO_TRY(Buffer head, co_await read_exactly(stream, kAnswerHeadBytes, deadline));
+  co_return co_await read_answer_body(stream, std::move(head), deadline);
 }
 
 Call::Call(std::unique_ptr<net::Stream> stream, MessageType type, std::uint64_t request_id,
@@ -230,6 +248,15 @@ Task<Result<Buffer>> Client::call(NodeId peer, MessageType type, BufferChain bod
   PREDA_CO_TRY(auto stream, co_await begin(peer, type, std::move(body), deadline, lane));
   PREDA_CO_CHECK(co_await stream->finish());
   co_return co_await read_answer(*stream, deadline);
+}
+
+Task<Result<Buffer>> call_idempotent(Client& client, Clock& clock, NodeId peer, MessageType type,
+                                     BufferChain body, Instant deadline) {
+  for (int attempt = 1;; ++attempt) {
+    Result<Buffer> response = co_await call_bulk(client, clock, peer, type, body, deadline);
+    if (response || !net::is_tcp_failure(response.error()) || attempt == kAttemptsMax)
+      co_return response;
+  }
 }
 
 }  // namespace predastore::rpc

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/overload.h"
+#include "rpc/idempotent_call.h"
 #include "segment/record.h"
 #include "shard/service/shard_messages.h"
 #include "shard/service/write_slots.h"
@@ -196,8 +197,8 @@ Task<Result<std::vector<Segment>>> RoutedShardService::fetch_by(Path path, NodeI
       response = co_await relay_.fetch(node, request, deadline);
     if (path == Path::automatic && !response && response.error().code == ErrorCode::Unavailable) {
       BufferChain message{Buffer::take(encode_fetch_request(request))};
-      response = co_await client_.call(node, MessageType::fetch_shard, std::move(message), deadline,
-                                       net::Lane::bulk);
+      response = co_await rpc::call_idempotent(client_, env_.clock, node, MessageType::fetch_shard,
+                                               std::move(message), deadline);
     }
     PREDA_CO_TRY(Buffer body, std::move(response));
     auto answer = decode_fetch_answer(request, std::move(body));

@@ -48,9 +48,9 @@ Task<void> ShardServer::serve_fetch(rpc::Call call) {
   BufferChain body{Buffer::take(
       encode_fetch_head(records->crc32, static_cast<std::uint32_t>(records->bytes.size())))};
   body.append(records->bytes);
-  // The peer made room before it asked, but may be gone: the budget is not held for longer than a
-  // stalled stream is.
-  call.set_deadline(std::min(call.deadline(), env_.clock.now() + idle_timeout_));
+  // On a slow link the response outlasts the request's deadline; see rpc::call_idempotent. The peer
+  // may be gone, so the budget is not held for longer than a stalled stream is.
+  call.set_deadline(env_.clock.now() + idle_timeout_);
   co_await call.answer(std::move(body));
 }
 
