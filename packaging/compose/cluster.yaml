@@ -4,6 +4,7 @@ name: predastore-cluster
 x-node: &node
   image: ${PREDASTORE_IMAGE:-predastore}
   pull_policy: never
+  expose: ["7700/udp", "7700/tcp", "7800/tcp"]  # between the nodes only
   environment:
     PREDASTORE_PEERS: node{1...3}
     PREDASTORE_CLUSTER_SECRET: ${PREDASTORE_CLUSTER_SECRET:?set it to 32 or more random characters}

@@ -1436,7 +1436,7 @@ components:
         shards: { type: array, items: { $ref: "#/components/schemas/ShardPlacement" } }
     Cluster:
       type: object
-      required: [admin, compression, sweep, inline_max_bytes, write_epoch, commit_epochs, garbage_epochs, feature_level, new_buckets, minio_clients, rebuild_after_seconds, drive_bytes_per_second]
+      required: [admin, compression, sweep, inline_max_bytes, write_epoch, commit_epochs, garbage_epochs, feature_level, new_buckets, minio_clients, rebuild_after_seconds, drive_bytes_per_second, bulk_transport]
       properties:
         admin: { type: string, enum: ["operators", "nodes"], description: "Whose certificates may administer; `nodes` includes operators." }
         compression: { type: string, enum: ["none", "lz4", "snappy", "zstd"], description: "The default for buckets." }
@@ -1450,6 +1450,7 @@ components:
         minio_clients: { type: boolean, description: "Whether AssumeRole and ListBuckets follow MinIO's rules." }
         rebuild_after_seconds: { type: integer, minimum: 0, description: "How long a node is down before its shards are rebuilt on other nodes; 0 is never." }
         drive_bytes_per_second: { type: integer, minimum: 0, description: "The speed that repair and rebalance assume." }
+        bulk_transport: { type: string, enum: ["quic", "tcp"], description: "For shard data between nodes." }
     CreateAccount:
       type: object
       additionalProperties: false
@@ -1942,6 +1943,7 @@ components:
         maintenance: { type: boolean, description: "True in maintenance mode." }
         rebuild_state: { type: string, enum: ["waiting", "disabled", "maintenance", "too_many_down", "too_few_nodes", "no_space", "rebuilding", "incomplete", "rebuilt"], description: "Whether the shards of a node that is down are rebuilt on other nodes." }
         rebuild_in_seconds: { type: integer, minimum: 0, description: "While `rebuild_state` is `waiting`." }
+        bulk_transport: { type: string, enum: ["quic", "tcp", "mixed"], description: "How the node transfers shard data; `mixed`: TCP is enabled, but some traffic falls back to QUIC. Absent while the node is down." }
         zone: { type: string, description: "Absent if the node has none." }
         membership: { type: string, enum: ["active", "draining", "spare"], description: "`spare`: the node is not in the ring, such as before it joins." }
     Objection:
@@ -2206,6 +2208,7 @@ components:
         minio_clients: { type: boolean }
         rebuild_after_seconds: { type: integer, minimum: 0, description: "0 is never. From feature level 8." }
         drive_bytes_per_second: { type: integer, minimum: 0, description: "At least 1 MiB. From feature level 8." }
+        bulk_transport: { type: string, enum: ["quic", "tcp"], description: "From feature level 9." }
     SetStorageClass:
       type: object
       description: "At least one field must be present."

@@ -47,6 +47,11 @@ api::Upkeep upkeep_status(const repair::UpkeepStatus& upkeep) {
           .rolled_back_drives = upkeep.drives_rolled_back};
 }
 
+std::string_view bulk_transport(const cluster::LaneStatus& lane) {
+  if (!lane.is_tcp_enabled) return cluster::kBulkOverQuic;
+  return lane.problem.empty() && lane.fallback_count == 0 ? cluster::kBulkOverTcp : "mixed";
+}
+
 api::NodeStatus node_status(const cluster::NodeReport& node, const cluster::ClusterReport& report) {
   api::NodeStatus body{.id = fmt::format("{:016x}", node.id.value()),
                        .name = node.name,
@@ -67,6 +72,7 @@ api::NodeStatus node_status(const cluster::NodeReport& node, const cluster::Clus
   if (node.clock_ahead) body.clock_ahead_ms = *node.clock_ahead / 1ms;
   for (const shard::DriveInfo& drive : node.drives) body.drives.push_back(drive_status(drive));
   if (node.is_up) body.upkeep = upkeep_status(node.upkeep);
+  if (node.is_up) body.bulk_transport = bulk_transport(node.lane);
   if (!node.is_up) body.problem = node.problem;
   if (cluster::is_in_maintenance(report, node.id)) body.maintenance = true;
   if (const repair::Outage* outage = cluster::outage_of(report, node))

@@ -293,6 +293,11 @@ void add_cluster(CLI::App& root, Parsed& parsed) {
   set->add_option("--drive-speed", parsed.options.drive_speed,
                   "Specify the bytes per second of one drive, such as 2GiB. Repair and rebalance "
                   "each use a fifth of it while clients are active (default: 200 MB)");
+  set->add_option(
+         "--bulk-transport", parsed.options.bulk_transport,
+         "Transfer shard data between nodes over QUIC (default), or over TLS on TCP, which "
+         "needs less CPU. TCP uses the cluster port number and falls back to QUIC")
+      ->check(CLI::IsMember({"quic", "tcp"}));
   add_options_command(*cluster, parsed, "reconcile",
                       "Compare every node's drives with the metadata, in the background",
                       cluster_options);

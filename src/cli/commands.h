@@ -65,10 +65,11 @@ struct OptionsCommand {
   std::string upgrade;      // "auto", "now", "hold"; empty: as it is
   std::string admin;        // "operators", "nodes"; empty: as it is
   std::optional<std::uint32_t> inline_max_bytes;
-  std::string new_buckets;    // "private", "open"; empty: unchanged
-  std::string minio_clients;  // "on", "off"; empty: unchanged
-  std::string rebuild_after;  // a duration, or "never"; empty: unchanged
-  std::string drive_speed;    // a size; empty: unchanged
+  std::string new_buckets;     // "private", "open"; empty: unchanged
+  std::string minio_clients;   // "on", "off"; empty: unchanged
+  std::string rebuild_after;   // a duration, or "never"; empty: unchanged
+  std::string drive_speed;     // a size; empty: unchanged
+  std::string bulk_transport;  // "quic", "tcp"; empty: unchanged
   bool is_public = false;
   bool is_private = false;
   std::string config_file;  // one of the two

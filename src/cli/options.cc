@@ -122,6 +122,7 @@ int cluster_options(const OptionsCommand& command) {
   if (!command.admin.empty()) request.admin = command.admin;
   if (!command.new_buckets.empty()) request.new_buckets = command.new_buckets;
   if (!command.minio_clients.empty()) request.minio_clients = command.minio_clients == "on";
+  if (!command.bulk_transport.empty()) request.bulk_transport = command.bulk_transport;
   if (!command.drive_speed.empty()) {
     request.drive_bytes_per_second = parse_size(command.drive_speed);
     if (!request.drive_bytes_per_second)

@@ -350,6 +350,7 @@ cluster::NodeStatus Node::status() const {
   const Instant now = env_.clock.now();
   if (is_running_) status.uptime = now - serving_since_;
   status.uploads = parts_->shared_objects->uploads->summary(now);
+  if (options_.lane_status) status.lane = options_.lane_status();
   return status;
 }
 

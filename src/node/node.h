@@ -81,6 +81,7 @@ struct NodeOptions {
   bool run_repair = true;
   // Told who is not to be let in any more; may be empty.
   std::function<void(std::set<NodeId>)> refuse_peers;
+  std::function<cluster::LaneStatus()> lane_status;  // may be empty
   std::uint64_t shard_file_size_bytes = kShardFileSizeBytes;
   bool has_automatic_shard_file_size = false;  // larger on large drives
   std::uint64_t memory_limit_bytes = 0;        // 0: unknown; budgets do not grow with the drives

@@ -27,6 +27,7 @@ constexpr std::size_t kShardFilesMax = 128;
 constexpr std::size_t kAdminConnections = 64;
 constexpr std::size_t kAdminConnectionsMin = 16;
 constexpr std::size_t kS3ConnectionsMin = 64;
+constexpr std::size_t kLaneConnectionsMax = 4096;
 
 }  // namespace
 
@@ -59,6 +60,7 @@ Result<FileShares> share_files(std::size_t limit, std::size_t drive_count,
   shares.shard_files = shard_files_min + shard_files;
   shares.tables = kTablesMin + std::min(tables_more, left - shard_files) / stores;
   shares.unassigned = left - shard_files - stores * (shares.tables - kTablesMin);
+  shares.lane_connections = std::min(shares.unassigned / 2, kLaneConnectionsMax);
   return shares;
 }
 

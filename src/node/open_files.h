@@ -15,7 +15,8 @@ struct FileShares {
   std::size_t shard_files = 0;     // open for reading, of all drives together
   std::size_t s3_connections = 0;  // at most those that are configured
   std::size_t admin_connections = 0;
-  std::size_t unassigned = 0;
+  std::size_t unassigned = 0;        // the metadata may take half of these
+  std::size_t lane_connections = 0;  // of the TCP lane, out of the other half
 };
 
 // InvalidArgument: the limit is too low for a node with so many drives; the detail says what to

@@ -8,6 +8,7 @@ namespace {
 TEST(OpenFiles, connections_are_limited_to_what_storage_does_not_need) {
   const FileShares plenty = share_files(1 << 20, 1, 1024).value();
   EXPECT_EQ(plenty.s3_connections, 1024U);
+  EXPECT_EQ(plenty.lane_connections, 4096U);
   for (const std::size_t drives : {1U, 4U, 32U}) {
     for (std::size_t limit = 128; limit < 10'000; limit += 7) {
       const auto shares = share_files(limit, drives, 1024);
@@ -16,7 +17,8 @@ TEST(OpenFiles, connections_are_limited_to_what_storage_does_not_need) {
         continue;
       }
       const std::size_t counted = shares->s3_connections + shares->admin_connections +
-                                  shares->shard_files + (drives + 2) * shares->tables;
+                                  shares->lane_connections + shares->shard_files +
+                                  (drives + 2) * shares->tables;
       EXPECT_LT(counted + 20 * drives, limit) << drives;
       EXPECT_GE(shares->s3_connections, 64U);
       EXPECT_GE(shares->tables, 32U);

@@ -31,8 +31,9 @@
 #include "env/processors.h"
 #include "env/run_task.h"
 #include "http/server.h"
-#include "net/quic_transport.h"
+#include "net/dual_transport.h"
 #include "node/audit/audit_log.h"
+#include "node/bulk_transport.h"
 #include "node/config/surroundings.h"
 #include "node/copies/metadata_copies.h"
 #include "node/drives/drive_router.h"
@@ -175,6 +176,7 @@ class Process {
       admission_.set_departed(std::move(departed));
     };
     options.refuse = refuse_to_run;
+    options.lane_status = [this] { return lane_status(transport_->tcp_status()); };
     options.is_administered_by_nodes = cluster::needs_node_administration(config_.ca_file, ca_pem_);
     auto opening = Node::open(env_, *transport_, std::move(options));
     PREDA_CO_TRY(node_, co_await with_startup_progress(env_.clock, std::move(opening)));
@@ -194,7 +196,14 @@ class Process {
       PREDA_CO_CHECK(
           co_await metrics_server_->start(config_.startup.metrics_address, std::nullopt));
     }
-    co_return co_await open_s3();
+    PREDA_CO_CHECK(co_await open_s3());
+    // Last, so that the lane cannot take a TCP port that the configuration gives to a listener.
+    bulk_transport_.emplace(env_.clock, node_->meta(), [this](bool is_tcp) {
+      transport_->set_tcp_enabled(is_tcp);
+      on_other_loops([is_tcp](net::DualTransport& other) { other.set_tcp_enabled(is_tcp); });
+    });
+    node_->tasks().start(*bulk_transport_);
+    co_return Result<void>{};
   }
 
   Task<void> leave_metadata(std::string reason) {
@@ -214,7 +223,7 @@ class Process {
     PREDA_CO_CHECK(co_await provision(env_, node_.get(), options.tls));
     options.at = co_await find_listen_address(env_, config_.s3_address);
     co_await wait_for_port(env_, options.at, PortKind::Tcp);
-    loop_transports_ = std::vector<std::atomic<net::QuicTransport*>>(other_loops_.size());
+    loop_transports_ = std::vector<std::atomic<net::DualTransport*>>(other_loops_.size());
     for (std::size_t i = 0; i < other_loops_.size(); ++i) {
       Loop& loop = other_loops_.loop(i);
       const Environment env{loop.executor(), loop.clock(), host_.random, no_files_, host_.blocking};
@@ -243,20 +252,25 @@ class Process {
 
   // On the connections of the other loops.
   void show_certificate() {
+    on_other_loops(
+        [pair = certificate_](net::DualTransport& other) { (void)other.use_certificate(pair); });
+  }
+
+  void on_other_loops(const std::function<void(net::DualTransport&)>& call) {
     for (std::size_t i = 0; i < loop_transports_.size(); ++i) {
-      net::QuicTransport* const transport = loop_transports_[i];
+      net::DualTransport* const transport = loop_transports_[i];
       if (transport == nullptr) continue;
-      boost::asio::post(other_loops_.loop(i).executor(), [transport, pair = certificate_] {
-        (void)transport->use_certificate(pair);
-      });
+      boost::asio::post(other_loops_.loop(i).executor(), [transport, call] { call(*transport); });
     }
   }
 
   // Called on the loop of `env`, which dials other nodes from a port of its own.
   Task<Result<std::unique_ptr<net::Transport>>> connect(Environment env, std::size_t loop) {
     net::QuicOptions options = loop_options_;
-    PREDA_CO_TRY(auto transport, co_await net::open_quic_transport(
-                                     env, other_loops_.loop(loop).io(), std::move(options)));
+    net::TcpOptions tcp = tcp_options(files_, other_loops_.size() + 1);
+    tcp.is_listening = false;
+    PREDA_CO_TRY(auto transport, co_await net::DualTransport::create(
+                                     env, other_loops_.loop(loop).io(), std::move(options), tcp));
     loop_transports_[loop] = transport.get();
     co_return std::unique_ptr<net::Transport>{std::move(transport)};
   }
@@ -281,8 +295,9 @@ class Process {
     loop_options_.streams_max = 1;  // nobody calls these loops
     loop_options_.name_of = telemetry::node_name;
     options.name_of = [this](NodeId node) { return name_of(node); };
-    PREDA_CO_TRY(transport_,
-                 co_await net::open_quic_transport(env_, host_.loop.io(), std::move(options)));
+    const net::TcpOptions tcp = tcp_options(files_, other_loops_.size() + 1);
+    PREDA_CO_TRY(transport_, co_await net::DualTransport::create(env_, host_.loop.io(),
+                                                                 std::move(options), tcp));
     co_return Result<void>{};
   }
 
@@ -363,6 +378,7 @@ class Process {
     is_s3_open_ = false;
     if (s3_) s3_->tell_stopping();
     node_certificate_.stop();
+    if (bulk_transport_) bulk_transport_->stop();
     if (s3_certificate_) s3_certificate_->stop();
     admission_.stop();
     const Instant patience = env_.clock.now() + kRequestsMayFinish / 2;
@@ -432,13 +448,14 @@ class Process {
   cluster::NodeCertificate node_certificate_;
   std::string ca_pem_;
   crypto::CertificatePair certificate_;
-  std::unique_ptr<net::QuicTransport> transport_;
+  std::unique_ptr<net::DualTransport> transport_;
   net::QuicOptions loop_options_;  // of the transports of the other loops
   // Which the node has, until it stops. Each loop writes its own while it opens.
-  std::vector<std::atomic<net::QuicTransport*>> loop_transports_;
+  std::vector<std::atomic<net::DualTransport*>> loop_transports_;
   std::unique_ptr<MetadataCare> metadata_care_;
   std::unique_ptr<Node> node_;
   std::unique_ptr<cluster::AdmissionRules> admission_rules_;
+  std::optional<BulkTransportSetting> bulk_transport_;
   std::unique_ptr<admin::AdminApi> admin_api_;
   std::unique_ptr<cluster::CertificateFiles> s3_certificate_;
   std::unique_ptr<S3Service> s3_;

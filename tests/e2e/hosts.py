@@ -203,6 +203,12 @@ root_key_file = "root_key.toml"
 
     wait_healthy = harness.Cluster.wait_healthy
 
+    def use_bulk_transport(self, transport: str) -> None:
+        """Returns when every node has applied the setting."""
+        self.run("cluster", "set", "--bulk-transport", transport, "--config", self.config(1))
+        harness.wait_for(f"all nodes use {transport}", lambda: all(
+            node.get("bulk_transport") == transport for node in self.status()[1]["nodes"]), 60)
+
     def log_of(self, i):
         return (self.base / f"n{i}.log").read_text(errors="replace")
 

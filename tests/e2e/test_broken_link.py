@@ -16,6 +16,8 @@ BUCKET = "links"
 
 @unittest.skipUnless(os.geteuid() == 0, "only root makes network namespaces")
 class BrokenLink(unittest.TestCase):
+    bulk_transport = "quic"
+
     @classmethod
     def setUpClass(cls):
         with outcomes.setup("network namespaces"):
@@ -29,6 +31,7 @@ class BrokenLink(unittest.TestCase):
         self.addCleanup(lambda: self.cluster.close(failed=self.failed))
         leader = harness.wait_for("a leader", lambda: self.cluster.wait_healthy()["leader"], 60)
         self.leader = int(leader[1:])
+        self.cluster.use_bulk_transport(self.bulk_transport)
         self.cluster.boto3(1).create_bucket(Bucket=BUCKET)
 
     def client(self, node):

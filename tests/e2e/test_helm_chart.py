@@ -70,6 +70,11 @@ class Chart(unittest.TestCase):
         self.assertIn({"name": monitor["spec"]["endpoints"][0]["port"], "port": 9100},
                       service["spec"]["ports"])
 
+    def test_the_cluster_port_is_declared_for_udp_and_tcp(self):
+        ports = render()["Service-peers"]["spec"]["ports"]
+        self.assertEqual({port["protocol"] for port in ports if port["port"] == 7700},
+                         {"UDP", "TCP"})
+
     def test_invalid_values_are_rejected(self):
         for values, message in [
             ({"replicas": 2}, "/replicas"),

@@ -17,6 +17,8 @@ ANSWER_MAX = 4 if os.environ.get("PREDASTORE_SOAK") else 8  # seconds; a busy ma
 
 @unittest.skipUnless(os.geteuid() == 0, "only root makes network namespaces")
 class Hosts(unittest.TestCase):
+    bulk_transport = "quic"
+
     @classmethod
     def setUpClass(cls):
         try:
@@ -29,6 +31,7 @@ class Hosts(unittest.TestCase):
         cls.addClassCleanup(lambda: cls.cluster.close(failed=cls.failed))
         cls.ledger = harness.Ledger()
         cls.cluster.wait_healthy()
+        cls.cluster.use_bulk_transport(cls.bulk_transport)
         cls.cluster.boto3(1).create_bucket(Bucket="hosts")
         cls.count = 0
 

@@ -89,9 +89,9 @@ api::PolicyValidation lint_statement(const std::string& fields) {
 }
 
 TEST(PolicyLint, a_misspelled_action_is_a_warning_with_its_position_and_a_suggestion) {
-  const auto result = lint_statement(
-      R"("Action": ["s3:GetObjct", "predastore:GetStats", "s3:Get*", "ec2:Run"],)"
-      R"( "Effect": "Allow", "Resource": "*")");
+  const auto result =
+      lint_statement(R"("Action": ["s3:GetObjct", "predastore:GetStats", "s3:Get*", "ec2:Run"],)"
+                     R"( "Effect": "Allow", "Resource": "*")");
   EXPECT_TRUE(result.valid);
   ASSERT_EQ(result.findings.size(), 2U);
   EXPECT_EQ(result.findings[0].line, 2U);

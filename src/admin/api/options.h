@@ -66,11 +66,12 @@ struct Cluster {
   // How long a node is down before its shards are rebuilt on other nodes; 0 is never.
   std::uint32_t rebuild_after_seconds = 0;
   std::uint64_t drive_bytes_per_second = 0;  // The speed that repair and rebalance assume.
+  std::string bulk_transport{};              // One of: quic, tcp. For shard data between nodes.
 };
 BOOST_DESCRIBE_STRUCT(Cluster, (),
                       (admin, compression, sweep, inline_max_bytes, write_epoch, commit_epochs,
                        garbage_epochs, feature_level, new_buckets, minio_clients,
-                       rebuild_after_seconds, drive_bytes_per_second))
+                       rebuild_after_seconds, drive_bytes_per_second, bulk_transport))
 
 // At least one field must be present.
 struct SetCluster {
@@ -87,10 +88,12 @@ struct SetCluster {
   std::optional<bool> minio_clients{};
   std::optional<std::uint32_t> rebuild_after_seconds{};   // 0 is never. From feature level 8.
   std::optional<std::uint64_t> drive_bytes_per_second{};  // At least 1 MiB. From feature level 8.
+  std::optional<std::string> bulk_transport{};  // One of: quic, tcp. From feature level 9.
 };
 BOOST_DESCRIBE_STRUCT(SetCluster, (),
                       (compression, reconcile, inline_max_bytes, sweep, upgrade, admin, new_buckets,
-                       minio_clients, rebuild_after_seconds, drive_bytes_per_second))
+                       minio_clients, rebuild_after_seconds, drive_bytes_per_second,
+                       bulk_transport))
 
 bool has_no_fields(const auto& request) { return encode_json(request) == "{}"; }
 

@@ -67,7 +67,10 @@ struct NodeStatus {
   // incomplete, rebuilt. Whether the shards of a node that is down are rebuilt on other nodes.
   std::optional<std::string> rebuild_state{};
   std::optional<std::uint64_t> rebuild_in_seconds{};  // While `rebuild_state` is `waiting`.
-  std::optional<std::string> zone{};                  // Absent if the node has none.
+  // One of: quic, tcp, mixed. How the node transfers shard data; `mixed`: TCP is enabled, but some
+  // traffic falls back to QUIC. Absent while the node is down.
+  std::optional<std::string> bulk_transport{};
+  std::optional<std::string> zone{};  // Absent if the node has none.
   // One of: active, draining, spare. `spare`: the node is not in the ring, such as before it joins.
   std::optional<std::string> membership{};
 };
@@ -75,8 +78,8 @@ BOOST_DESCRIBE_STRUCT(NodeStatus, (),
                       (id, name, state, unused, drive_ok, clock_ahead_ms, voter, leader,
                        cluster_address, s3_address, admin_address, version, capacity_bytes,
                        used_bytes, damage_count, applied_index, drives, upkeep, problem,
-                       voter_failure, clone, maintenance, rebuild_state, rebuild_in_seconds, zone,
-                       membership))
+                       voter_failure, clone, maintenance, rebuild_state, rebuild_in_seconds,
+                       bulk_transport, zone, membership))
 
 struct Upgrade {
   std::optional<std::uint32_t> next_level{};   // A higher level that all nodes support.

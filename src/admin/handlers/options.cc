@@ -8,6 +8,7 @@
 #include "admin/access/requests.h"
 #include "admin/handlers/options.h"
 #include "base/text.h"
+#include "cluster/health/lane_status.h"
 #include "meta/administration.h"
 #include "meta/service/upgrade.h"
 #include "meta/settings.h"
@@ -22,6 +23,7 @@ namespace predastore::admin {
 namespace {
 
 using meta::settings::kAdministeredBy;
+using meta::settings::kBulkTransport;
 
 Error invalid_option(std::string why) {
   return make_error(ErrorCode::InvalidArgument, std::move(why));
@@ -157,6 +159,8 @@ Task<Result<api::Cluster>> show_cluster(const Call& call) {
   body.drive_bytes_per_second = repairs.drive_bytes_per_second;
   if (state.feature_level >= feature::kNodeMaintenance)
     body.rebuild_after_seconds = repairs.rebuild_after_seconds;
+  PREDA_CO_TRY(const auto transport, co_await kBulkTransport.get(call.meta, call.deadline()));
+  body.bulk_transport = transport.value_or(std::string{cluster::kBulkOverQuic});
   co_return body;
 }
 
@@ -208,6 +212,18 @@ Task<Result<void>> set_repair_options(const Call& call, const api::SetCluster& r
   co_return Result<void>{};
 }
 
+Task<Result<void>> set_bulk_transport(const Call& call, std::string transport) {
+  if (transport == cluster::kBulkOverQuic)
+    co_return co_await kBulkTransport.clear(call.meta, call.deadline());
+  PREDA_CO_TRY(const bool is_supported,
+               co_await call.meta.has_reached(feature::kTcpLane, call.deadline()));
+  if (!is_supported)
+    co_return make_error(ErrorCode::Conflict,
+                         "the TCP lane requires feature level 9; see `predastore cluster set "
+                         "--upgrade`");
+  co_return co_await kBulkTransport.put(call.meta, transport, call.deadline());
+}
+
 Task<Result<api::Cluster>> change_cluster(const Call& call, api::SetCluster request) {
   if (api::has_no_fields(request))
     co_return invalid_option("the request specifies no setting to change");
@@ -228,7 +244,13 @@ Task<Result<api::Cluster>> change_cluster(const Call& call, api::SetCluster requ
   if (request.upgrade) upgrade = meta::parse_upgrade_wish(*request.upgrade);
   if (request.upgrade && !upgrade)
     co_return invalid_option("\"upgrade\" must be auto, now or hold");
+  const auto& transport = request.bulk_transport;
+  if (transport && transport != cluster::kBulkOverQuic && transport != cluster::kBulkOverTcp)
+    co_return invalid_option("\"bulk_transport\" must be quic or tcp");
 
+  if (transport) {
+    PREDA_CO_CHECK(co_await set_bulk_transport(call, *transport));
+  }
   PREDA_CO_CHECK(co_await set_repair_options(call, request));
   if (request.new_buckets || request.minio_clients.has_value()) {
     PREDA_CO_CHECK(co_await set_access_options(call, request));

@@ -31,7 +31,7 @@ inline void add_address_options(CLI::App& app, NodeAddress& address) {
       ->required();
   app.add_option("--s3-port", address.s3_port, "Set the S3 port")->capture_default_str();
   app.add_option("--cluster-port", address.cluster_port,
-                 "Set the UDP port for traffic between nodes")
+                 "Set the port for traffic between nodes: UDP, and TCP if enabled")
       ->capture_default_str();
   app.add_option("--admin-port", address.admin_port, "Set the admin API port")
       ->capture_default_str();

@@ -82,6 +82,21 @@ std::string advice_lines(const api::Status& all, const std::string& text,
   return advised.insert(lines).second ? lines : std::string{};
 }
 
+// Empty for a single node, and for servers that do not report the transport.
+std::string transport_line(const api::Status& all) {
+  const auto count = [&all](const char* transport) {
+    return std::ranges::count_if(all.nodes, [transport](const api::NodeStatus& node) {
+      return node.bulk_transport == transport;
+    });
+  };
+  const auto reporting = count("quic") + count("tcp") + count("mixed");
+  if (reporting == 0 || all.nodes.size() < 2) return {};
+  if (count("quic") == reporting) return "shards   transferred over QUIC\n";
+  if (count("tcp") == reporting) return "shards   transferred over TCP\n";
+  return fmt::format("shards   transferred over TCP; {} of {} nodes fall back to QUIC\n",
+                     reporting - count("tcp"), reporting);
+}
+
 int exit_code_of(const std::string& state) {
   if (state == "healthy") return kExitOk;
   return state == "degraded" ? kExitDegraded : kExitUnavailable;
@@ -133,6 +148,7 @@ std::string status_text(const std::string& text) {
   if (all.drive_rebuild_seconds)
     out += fmt::format("rebuild  about {} for a failed drive, under client load\n",
                        duration_text(static_cast<double>(*all.drive_rebuild_seconds)));
+  out += transport_line(all);
   out += upgrade_line(all);
   std::size_t name_width = 6;
   for (const api::NodeStatus& node : all.nodes) name_width = std::max(name_width, node.name.size());

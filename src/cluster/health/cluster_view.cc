@@ -348,6 +348,7 @@ Task<void> ClusterView::ask(NodeReport* entry, ClusterReport* report, MetadataAn
         fmt::format("node {} is verifying its shards after a start", entry->name));
   entry->drives = std::move(status->drives);
   entry->upkeep = status->upkeep;
+  entry->lane = status->lane;
   entry->heal = std::move(status->heal);
   entry->node_digest = status->node_digest;
   for (const CloneSighting& clone : status->clones) report->clones[clone.node] = clone.where;

@@ -187,6 +187,22 @@ bool decode_activity(Decoder& in, NodeStatus& status) {
   return in.ok();
 }
 
+void encode_lane(Encoder& out, const LaneStatus& lane) {
+  out.le(flag(lane.is_tcp_enabled));
+  out.string(std::string_view{lane.problem}.substr(0, kFailureMaxBytes));
+  out.le(lane.fallback_count).le(lane.fallback_peer.value());
+  out.string(std::string_view{lane.fallback_reason}.substr(0, kFailureMaxBytes));
+}
+
+bool decode_lane(Decoder& in, LaneStatus& lane) {
+  lane.is_tcp_enabled = in.le<std::uint8_t>() != 0;
+  lane.problem = in.string();
+  lane.fallback_count = in.le<std::uint32_t>();
+  lane.fallback_peer = NodeId{in.le<std::uint64_t>()};
+  lane.fallback_reason = in.string();
+  return lane.problem.size() <= kFailureMaxBytes && lane.fallback_reason.size() <= kFailureMaxBytes;
+}
+
 }  // namespace
 
 // An upload that is older than the holder's process may have a stream to the previous process. The
@@ -225,6 +241,7 @@ std::string encode_node_status(const NodeStatus& status) {
   out.le(status.heal.reports_waiting);
   for (const shard::DriveInfo& info : status.drives) write_fields(out, leaving_fields(info));
   encode_activity(out, status);
+  if (status.lane.is_tcp_enabled) encode_lane(out, status.lane);
   return std::move(out).take();
 }
 
@@ -267,6 +284,7 @@ Result<NodeStatus> decode_node_status(ByteSpan bytes) {
     for (shard::DriveInfo& info : status.drives) read_fields(in, leaving_fields(info));
   }
   if (has_more()) is_good = decode_activity(in, status);
+  if (has_more()) is_good = decode_lane(in, status.lane);
   if (!is_good || !in.ok()) return make_error(ErrorCode::Corruption, "malformed ping response");
   return status;
 }

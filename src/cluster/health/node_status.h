@@ -5,6 +5,7 @@
 
 #include "base/buffer.h"
 #include "base/result.h"
+#include "cluster/health/lane_status.h"
 #include "cluster/identity/presence.h"
 #include "model/feature_level.h"
 #include "model/ids.h"
@@ -32,6 +33,7 @@ struct NodeStatus {
   bool is_adopting = false;  // it may hold shards that restored metadata does not refer to yet
   Duration uptime{};         // zero: unknown
   object::UploadsInFlight uploads{};
+  LaneStatus lane{};
 };
 
 // No drive is known to lack shards, except those that are queued for repair.
@@ -57,8 +59,9 @@ bool has_upload_without(const NodeStatus& gateway, const NodeStatus& holder);
 // bytes, chunk index u32, good u8, needed u8}; then of clones {count u32, {node u64, where
 // string}}; then {feature level u32}, then {reports of damage that wait u64}; then for each drive
 // {leaving u8, file system u64}; then {starting u8, adopting u8, uptime ms u64, age of the oldest
-// upload ms u64, count u32, nodes that uploads have skipped u64 each}. A later version appends; a
-// reader ignores what it does not know.
+// upload ms u64, count u32, nodes that uploads have skipped u64 each}; then, if the TCP lane is
+// enabled, {enabled u8, problem string, fallbacks u32, peer u64, reason string}. A later version
+// appends; a reader ignores what it does not know.
 std::string encode_node_status(const NodeStatus& status);
 Result<NodeStatus> decode_node_status(ByteSpan bytes);  // Corruption
 

@@ -58,6 +58,16 @@ NodeStatus sample() {
   return status;
 }
 
+TEST(NodeStatus, the_lane_is_reported_only_while_tcp_is_enabled) {
+  NodeStatus status = sample();
+  const std::string without = encode_node_status(status);
+  status.lane = {true, "the port is in use", 2, NodeId{9}, "timed out connecting"};
+  const std::string with = encode_node_status(status);
+  EXPECT_TRUE(with.starts_with(without));
+  EXPECT_EQ(decode_node_status(as_bytes(with)).value().lane, status.lane);
+  EXPECT_EQ(decode_node_status(as_bytes(without)).value().lane, LaneStatus{});
+}
+
 TEST(NodeStatus, what_is_encoded_comes_back) {
   const auto back = decode_node_status(as_bytes(encode_node_status(sample())));
   ASSERT_TRUE(back.has_value());

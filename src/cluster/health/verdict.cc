@@ -98,6 +98,23 @@ bool is_any_full(const ClusterReport& report) {
   });
 }
 
+void warn_of_tcp_fallbacks(const ClusterReport& report, Verdict& verdict) {
+  for (const NodeReport& node : report.nodes) {
+    const LaneStatus& lane = node.lane;
+    if (!lane.problem.empty())
+      verdict.warnings.push_back(
+          fmt::format("node {} cannot accept shard data over TCP: {}", node.name, lane.problem));
+    if (lane.fallback_count == 0) continue;
+    const auto peer = std::ranges::find(report.nodes, lane.fallback_peer, &NodeReport::id);
+    if (peer == report.nodes.end()) continue;
+    const std::string others =
+        lane.fallback_count > 1 ? fmt::format(" and {} more", lane.fallback_count - 1) : "";
+    verdict.warnings.push_back(
+        fmt::format("node {} falls back to QUIC for node {}{} ({}). Allow TCP to {}", node.name,
+                    peer->name, others, lane.fallback_reason, peer->cluster_address));
+  }
+}
+
 // The leader gives nodes votes by itself, unless an operator has said how many are to vote.
 void warn_of_few_voters(const ClusterReport& report, Verdict& verdict) {
   const auto up = std::ranges::count_if(report.nodes, &NodeReport::is_up);
@@ -302,6 +319,7 @@ Verdict judge(const ClusterReport& report) {
   }
   verdict.is_writable = !is_any_full(report) || places_with_room(report) >= report.write_quorum;
   verdict.state = verdict.is_readable ? State::healthy : State::unavailable;
+  warn_of_tcp_fallbacks(report, verdict);
   explain(report, data.shards, verdict);
   explain_lost_chunks(report, verdict);
   explain_outages(report, verdict);

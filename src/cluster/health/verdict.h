@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "cluster/health/backup_health.h"
+#include "cluster/health/lane_status.h"
 #include "cluster/health/problem.h"
 #include "env/clock.h"
 #include "meta/lifecycle_status.h"
@@ -46,6 +47,7 @@ struct NodeReport {
   repair::HealStatus heal;
   std::uint64_t node_digest = 0;        // of the nodes it knows; 0: of a version that did not tell
   std::optional<Duration> clock_ahead;  // of those of most nodes; none: not known
+  LaneStatus lane;
 };
 
 // A node whose clock differs more refuses signed requests sooner or later.

@@ -22,6 +22,7 @@ spec:
     {{- include "predastore.selector" . | nindent 4 }}
   ports:
     - {name: cluster, port: 7700, protocol: UDP}
+    - {name: cluster-tcp, port: 7700, protocol: TCP}
     - {name: admin, port: 7800}
     {{- if or .Values.metrics.enabled .Values.serviceMonitor.enabled }}
     - {name: metrics, port: 9100}

@@ -80,6 +80,7 @@ spec:
           ports:
             - {name: s3, containerPort: 9000}
             - {name: cluster, containerPort: 7700, protocol: UDP}
+            - {name: cluster-tcp, containerPort: 7700, protocol: TCP}
             - {name: admin, containerPort: 7800}
             {{- if $hasMetrics }}
             - {name: metrics, containerPort: 9100}
