@@ -222,6 +222,11 @@ class WithCluster(harness.ClusterTest):
             answer = json.loads(done.stdout)
             self.assertEqual(answer["errors"], {}, mode)
             self.assertGreater(answer["operations"]["get" if mode in ("mixed", "hot-key") else mode]["requests"], 0, mode)
+        done = self.cluster.run("bench", "ranged", "--dir", self.cluster.dir, "--size", "300KiB", "--objects", 2, "--range-size", "128KiB",
+                                "--sequential", "--requests", 6, "--concurrency", 1, "--warm-up", "0s", "--duration", "120s", "--verify",
+                                "--output", "json")
+        ranged = json.loads(done.stdout)["operations"]["ranged"]
+        self.assertAlmostEqual(ranged["mib_per_s"] / ranged["requests_per_s"], 100 / 1024, delta=0.01)  # 128, 128 and 44 KiB
         left = self.cluster.boto3().list_objects_v2(Bucket="predastore-bench")
         self.assertEqual(left["KeyCount"], 0)
         refused = self.cluster.run("bench", "get", "--dir", self.cluster.dir, "--size", "many", check=False)

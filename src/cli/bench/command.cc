@@ -179,6 +179,8 @@ void add_load(CLI::App& app, Words& words) {
       ->check(CLI::IsMember({"unsigned", "signed"}))
       ->capture_default_str();
   app.add_flag("--verify", options.verify, "Verify all downloaded data");
+  app.add_flag("--sequential", options.is_sequential,
+               "Read objects, and the ranges of each, in order instead of at random");
   app.add_flag("--prepared", options.is_prepared,
                "Reuse the objects of an earlier run with --keep, and do not delete them");
   app.add_flag("--keep", options.keep, "Keep the objects after the run");

@@ -61,6 +61,7 @@ struct Options {
   std::uint64_t part_bytes = 16 << 20;
   bool sign_payload = false;   // SHA-256 of every body, instead of UNSIGNED-PAYLOAD
   bool verify = false;         // compare every byte that is read
+  bool is_sequential = false;  // objects and ranges in order, not at random
   bool is_prepared = false;    // the objects are there already: neither made nor removed
   bool keep = false;           // leave the objects
   bool shows_seconds = false;  // the answers of each second

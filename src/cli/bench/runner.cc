@@ -60,8 +60,19 @@ Runner::Work Runner::new_object(Kind kind) {
 }
 
 Runner::Work Runner::existing_object(Kind kind) {
-  const std::uint64_t number = env_.random.below(prepared_);
+  const std::uint64_t number =
+      options_.is_sequential ? next_read_++ % prepared_ : env_.random.below(prepared_);
   return {kind, key_of(number), options_.sizes.draw(number)};
+}
+
+Runner::Work Runner::next_range() {
+  if (!options_.is_sequential || unread_.size_bytes == 0) unread_ = existing_object(Kind::ranged);
+  Work range = unread_;
+  range.size_bytes = std::min(options_.range_bytes, unread_.size_bytes);
+  unread_.offset_bytes += range.size_bytes;
+  unread_.size_bytes -= range.size_bytes;
+  if (!options_.is_sequential) range.offset_bytes = env_.random.below(unread_.size_bytes + 1);
+  return range;
 }
 
 // The shares of warp: 45 % GET, 30 % HEAD, 15 % PUT, 10 % DELETE. What is deleted was put by this
@@ -88,7 +99,7 @@ bool Runner::next_work(Work* work) {
       *work = Work{Kind::remove, key_of(next_removed_++), 0};
       return true;
     case Mode::multipart: *work = new_object(Kind::multipart); return true;
-    case Mode::ranged: *work = existing_object(Kind::ranged); return true;
+    case Mode::ranged: *work = next_range(); return true;
     case Mode::hot_key: *work = Work{Kind::get, key_of(0), options_.sizes.draw(0)}; return true;
   }
   return false;
@@ -103,11 +114,8 @@ Task<Result<Done>> Runner::perform(Worker* worker, Work work) {
     case Kind::stat: co_return co_await operations.stat(work.key);
     case Kind::remove: co_return co_await operations.remove(work.key);
     case Kind::multipart: co_return co_await operations.put_multipart(work.key, work.size_bytes);
-    case Kind::ranged: {
-      const std::uint64_t size = std::min(options_.range_bytes, work.size_bytes);
-      const std::uint64_t offset = env_.random.below(work.size_bytes - size + 1);
-      co_return co_await operations.get_range(work.key, offset, size);
-    }
+    case Kind::ranged:
+      co_return co_await operations.get_range(work.key, work.offset_bytes, work.size_bytes);
   }
   co_return make_error(ErrorCode::Internal, "unknown benchmark operation");
 }

@@ -32,6 +32,7 @@ class Runner {
     Kind kind = Kind::get;
     std::string key;
     std::uint64_t size_bytes = 0;
+    std::uint64_t offset_bytes = 0;  // of a range
   };
   struct Worker {
     Worker(Environment env, const Options& options, const Pattern& pattern, Endpoint endpoint)
@@ -52,6 +53,7 @@ class Runner {
   Work mixed_work();
   Work new_object(Kind kind);
   Work existing_object(Kind kind);
+  Work next_range();
   std::string key_of(std::uint64_t number) const;
   void count_second(const Result<Done>& done);
   void account(const Work& work, Instant due, Instant begun, const Result<Done>& done);
@@ -67,6 +69,8 @@ class Runner {
   std::uint64_t next_prepared_ = 0;
   std::uint64_t next_new_ = 0;  // number of the next object that a PUT makes
   std::uint64_t next_removed_ = 0;
+  std::uint64_t next_read_ = 0;  // in sequential mode
+  Work unread_;                  // in sequential mode: the rest of the object whose ranges are read
   std::vector<std::string> own_;  // made by this run and not yet removed
   std::string prepare_error_;
   Instant window_begin_;
