@@ -17,6 +17,7 @@
 #include <optional>
 #include <utility>
 
+#include "env/direct_read.h"
 #include "env/kernel.h"
 #include "env/open_path.h"
 #include "env/ring_transfer.h"
@@ -42,7 +43,7 @@ namespace {
 constexpr std::size_t kVectorMax = 512;  // buffers of one pwritev
 constexpr std::size_t kCachedReadMax =
     1024 * 1024 + 64 * 1024;               // so long the loop may copy at once
-constexpr std::size_t kBlockBytes = 4096;  // what direct reads are multiples of
+constexpr std::size_t kBlockBytes = 4096;  // the smallest page size
 constexpr std::uint64_t kInodesMin = 64;   // below that a drive takes no new shards
 constexpr std::size_t kViewStepBytes = 64u << 20;
 
@@ -100,30 +101,8 @@ Result<Descriptor> open_descriptor(const std::string& path, int flags, IoMonitor
   return Descriptor{fd};
 }
 
-// Direct reads take whole blocks, into memory that begins on one.
-Result<Buffer> read_past_cache(const OpenPath& file, std::uint64_t offset_bytes,
-                               std::size_t size_bytes) {
-  const std::uint64_t begin = offset_bytes / kBlockBytes * kBlockBytes;
-  const std::size_t skip = static_cast<std::size_t>(offset_bytes - begin);
-  const std::size_t whole = (skip + size_bytes + kBlockBytes - 1) / kBlockBytes * kBlockBytes;
-  MutableBuffer buffer = MutableBuffer::aligned(whole);
-  std::size_t done = 0;
-  while (done < whole) {
-    const ssize_t count = ::pread(file.read.get(), buffer.data() + done, whole - done,
-                                  static_cast<off_t>(begin + done));
-    if (count < 0) {
-      const int number = errno;
-      if (is_interrupted(*file.monitor, number)) continue;
-      return error_of(number, "read " + file.path);
-    }
-    done += static_cast<std::size_t>(count);
-    if (count == 0 || static_cast<std::size_t>(count) % kBlockBytes != 0) break;  // the end
-  }
-  if (done <= skip) return Buffer{};
-  return std::move(buffer).freeze(done).slice(skip, std::min(size_bytes, done - skip));
-}
-
-Result<Buffer> read_at(const OpenPath& file, std::uint64_t offset_bytes, std::size_t size_bytes) {
+Result<Buffer> read_at(const OpenPath& file, std::uint64_t offset_bytes, std::size_t size_bytes,
+                       bool prefers_direct) {
   PREDA_CHECK(file.monitor->available());
   const IoMonitor::Call call{*file.monitor, "read"};
   const int fd = file.read.get();
@@ -134,7 +113,11 @@ Result<Buffer> read_at(const OpenPath& file, std::uint64_t offset_bytes, std::si
   if (offset_bytes >= end) return Buffer{};
   size_bytes = static_cast<std::size_t>(
       std::min<std::uint64_t>(size_bytes, end - offset_bytes));  // before memory is taken
-  if (file.is_past_cache) return read_past_cache(file, offset_bytes, size_bytes);
+  if (file.is_past_cache) return read_direct(file, fd, offset_bytes, size_bytes);
+  if (prefers_direct) {
+    auto bytes = try_read_direct(file, offset_bytes, size_bytes);
+    if (bytes) return *std::move(bytes);
+  }
   MutableBuffer buffer = file.pool->take(size_bytes);
   std::size_t done = 0;
   while (done < size_bytes) {
@@ -276,8 +259,10 @@ bool is_for_threads(const Result<T>& done) {
 
 class PosixFile final : public File {
  public:
-  PosixFile(Lane& lane, OpenPath opened)
+  // Without `direct_reads`, no read bypasses the page cache unless the file was opened that way.
+  PosixFile(Lane& lane, OpenPath opened, std::shared_ptr<DirectReadHistory> direct_reads)
       : lane_(lane),
+        direct_reads_(std::move(direct_reads)),
         let_go_(lane.let_go()),
         state_(std::make_shared<const OpenPath>(std::move(opened))) {}
   // Closing a file that was removed may have to wait for the drive. The lane may be gone by now.
@@ -291,12 +276,15 @@ class PosixFile final : public File {
       auto cached = read_if_cached(*state_, offset_bytes, size_bytes);
       if (cached) co_return *std::move(cached);
     }
-    if (ring != nullptr && !state_->is_past_cache) {
+    const bool prefers_direct = direct_reads_ != nullptr && size_bytes >= kDirectReadMinBytes &&
+                                !is_tampered &&
+                                direct_reads_->is_first_read(state_->path, offset_bytes);
+    if (ring != nullptr && !state_->is_past_cache && !prefers_direct) {
       auto result = co_await read_by_ring(*ring, state_, offset_bytes, size_bytes);
       if (!is_for_threads(result)) co_return result;
     }
-    auto work = [state = state_, offset_bytes, size_bytes] {
-      return read_at(*state, offset_bytes, size_bytes);
+    auto work = [state = state_, offset_bytes, size_bytes, prefers_direct] {
+      return read_at(*state, offset_bytes, size_bytes, prefers_direct);
     };
     co_return co_await run_blocking(lane_.threads(), std::move(work));
   }
@@ -364,6 +352,7 @@ class PosixFile final : public File {
 
  private:
   Lane& lane_;
+  std::shared_ptr<DirectReadHistory> direct_reads_;
   ThreadPool::LetGo let_go_;
   std::shared_ptr<const OpenPath> state_;
 };
@@ -449,6 +438,12 @@ bool CacheView::has(std::uint64_t offset_bytes, std::size_t size_bytes) const {
                      [](unsigned char page) { return (page & 1U) != 0; });
 }
 
+PosixFiles::PosixFiles(Lane& lane, std::shared_ptr<BufferPool> pool, LaneOf lane_of)
+    : lane_(lane),
+      lane_of_(std::move(lane_of)),
+      pool_(std::move(pool)),
+      direct_reads_(std::make_shared<DirectReadHistory>()) {}
+
 Task<Result<std::shared_ptr<File>>> PosixFiles::open(std::string path, FileMode mode) {
   struct Opened {
     OpenPath path;
@@ -464,7 +459,9 @@ Task<Result<std::shared_ptr<File>>> PosixFiles::open(std::string path, FileMode 
   Lane& lane = lane_of_ ? lane_of_(opened.device) : lane_;
   opened.path.pool = pool_;
   opened.path.monitor = lane.monitor();
-  std::shared_ptr<File> file = std::make_shared<PosixFile>(lane, std::move(opened.path));
+  const bool reads_direct = mode.direct && !mode.write && !mode.past_cache;
+  std::shared_ptr<File> file = std::make_shared<PosixFile>(lane, std::move(opened.path),
+                                                           reads_direct ? direct_reads_ : nullptr);
   co_return file;
 }
 

@@ -11,11 +11,14 @@
 
 namespace predastore {
 
+class DirectReadHistory;
+
 // The files of this machine. Names go by the threads of `lane`, and so do the files, unless there
 // is a lane for the device that they lie on; both outlive this and all files. With a ring, reads,
 // writes and syncs go to it instead. Direct files are written past the page cache (where the file
-// system can) and read through it. What is read comes in memory that is used again; at most
-// `keep_bytes` of it are kept while nobody reads.
+// system can) and read through it, except
+// for the first large read of a range in a read-only file. What is read comes in memory that is
+// used again; at most `keep_bytes` of it are kept while nobody reads.
 class PosixFiles final : public FileSystem {
  public:
   using LaneOf = std::function<Lane&(dev_t device)>;
@@ -23,8 +26,7 @@ class PosixFiles final : public FileSystem {
   explicit PosixFiles(Lane& lane, LaneOf lane_of = {}, std::size_t keep_bytes = kKeepBytes)
       : PosixFiles(lane, std::make_shared<BufferPool>(keep_bytes, kStepBytes), std::move(lane_of)) {
   }
-  PosixFiles(Lane& lane, std::shared_ptr<BufferPool> pool, LaneOf lane_of = {})
-      : lane_(lane), lane_of_(std::move(lane_of)), pool_(std::move(pool)) {}
+  PosixFiles(Lane& lane, std::shared_ptr<BufferPool> pool, LaneOf lane_of = {});
   // Has memory ready for so many reads of this size.
   void prefault(std::size_t read_bytes, std::size_t count) { pool_->prefault(read_bytes, count); }
   const std::shared_ptr<BufferPool>& pool() const { return pool_; }
@@ -46,6 +48,7 @@ class PosixFiles final : public FileSystem {
   Lane& lane_;
   LaneOf lane_of_;
   std::shared_ptr<BufferPool> pool_;
+  std::shared_ptr<DirectReadHistory> direct_reads_;
 };
 
 }  // namespace predastore

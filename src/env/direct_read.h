@@ -1,0 +1,41 @@
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "base/buffer.h"
+#include "env/open_path.h"
+
+// Reads with O_DIRECT. Filling the page cache costs several times the CPU time of the read itself,
+// and most large objects are not read again soon.
+namespace predastore {
+
+// Smaller reads always use the page cache.
+inline constexpr std::size_t kDirectReadMinBytes = 128 * 1024;
+
+// Remembers which reads recently bypassed the page cache, so that a second read can fill it. A lost
+// entry costs one more read from the drive. Any thread.
+class DirectReadHistory {
+ public:
+  // Records the read and returns true, or forgets it and returns false if it was recorded.
+  bool is_first_read(std::string_view path, std::uint64_t offset_bytes);
+
+ private:
+  // Fingerprints; 0 is unused. With reads of 512 KiB they cover 32 GiB.
+  std::array<std::atomic<std::uint32_t>, 64 * 1024> slots_{};
+};
+
+// Reads any range from `fd`, a descriptor of `file` with O_DIRECT. Blocks.
+Result<Buffer> read_direct(const OpenPath& file, int fd, std::uint64_t offset_bytes,
+                           std::size_t size_bytes);
+
+// The same through a temporary descriptor, so that an open file needs only one. None after any
+// failure, for example if the file system rejects O_DIRECT or the file has lost its name. The
+// caller then reads through the page cache, which also reports an error of the drive.
+std::optional<Buffer> try_read_direct(const OpenPath& file, std::uint64_t offset_bytes,
+                                      std::size_t size_bytes);
+
+}  // namespace predastore
