@@ -84,6 +84,8 @@ void DriveWriter::refuse_conflicts(Group& group, const KeyStates& states) const 
 
 void DriveWriter::decide(Placed& placed, std::map<ShardKey, std::optional<HeldTry>>& held) const {
   const RecordHeader& header = placed.record.header;
+  placed.is_refused = false;  // a group is decided again if it has a damaged segment
+  placed.outcome = {};
   const auto refuse = [&placed](Result<void> outcome) {
     placed.is_refused = true;
     placed.outcome = std::move(outcome);
@@ -101,6 +103,7 @@ void DriveWriter::decide(Placed& placed, std::map<ShardKey, std::optional<HeldTr
     if (abandoned_.contains(extent.file_id))
       return refuse(make_error(ErrorCode::Io, "failed to write a shard file"));
   }
+  placed.record.attempt->stored_instead = WriteId{};
   std::optional<HeldTry>& current = held[header.key];
   if (current && current->generation > header.generation)
     return refuse(make_error(ErrorCode::Conflict, "a higher generation is stored"));
@@ -126,24 +129,54 @@ MutableByteSpan DriveWriter::group_memory(std::size_t size_bytes) {
   return {static_cast<std::byte*>(memory_.get()), size_bytes};
 }
 
-// Gives every record its place and number. The group begins on a block of its own, since none that
-// may be durable is written again.
-Buffer DriveWriter::lay_out(Group& group) {
-  const std::uint64_t base = open_->end_bytes;
-  std::uint64_t size_bytes = base == 0 ? kFileHeaderSizeBytes : 0;
-  const std::uint64_t frame_bytes = size_bytes;
+// Returns the group's memory with the payloads in place, or nothing if no record is written. Each
+// copy is checked while it is in the CPU cache, which also covers the time that the segment was
+// queued. A mismatch fails its shard.
+Result<MutableByteSpan> DriveWriter::copy_payloads(const Group& group) {
+  std::uint64_t at = open_->end_bytes == 0 ? kFileHeaderSizeBytes : 0;
+  std::uint64_t size_bytes = 0;
   for (const Placed& placed : group) {
     if (!placed.is_refused) size_bytes += placed.record.header.record_size_bytes();
   }
-  if (size_bytes == frame_bytes) return Buffer{};
-  MutableByteSpan out = group_memory(round_up_to_block(size_bytes));
+  if (size_bytes == 0) return MutableByteSpan{};
+  const MutableByteSpan out = group_memory(round_up_to_block(at + size_bytes));
+  for (const Placed& placed : group) {
+    if (placed.is_refused) continue;
+    const QueuedRecord& record = placed.record;
+    if (record.header.kind == RecordKind::segment) {
+      const MutableByteSpan copy = out.subspan(at + kRecordHeaderSizeBytes, record.payload.size());
+      std::memcpy(copy.data(), record.payload.data(), copy.size());
+      if (!segment::is_payload_good(record.header, copy)) {
+        record.attempt->error =
+            make_error(ErrorCode::Corruption, "checksum mismatch in a received segment");
+        return *record.attempt->error;
+      }
+    }
+    at += record.header.record_size_bytes();
+  }
+  return out;
+}
+
+// Decides which records are written, and gives each its place and number. The group begins on a
+// block of its own, since none that may be durable is written again.
+Buffer DriveWriter::lay_out(Group& group, const KeyStates& states) {
+  // Other decisions may depend on the commit of a shard that turns out to be damaged. Each
+  // repetition excludes one more shard.
+  Result<MutableByteSpan> copied = MutableByteSpan{};
+  do {
+    refuse_conflicts(group, states);
+    copied = copy_payloads(group);
+  } while (!copied);
+  const MutableByteSpan out = *copied;
+  if (out.empty()) return Buffer{};
+  const std::uint64_t base = open_->end_bytes;
   if (base == 0) {
     const std::string header =
         encode_file_header({options_->cluster, options_->node, options_->drive, open_->id,
                             options_->shard_file_size_bytes});
     std::memcpy(out.data(), header.data(), header.size());
   }
-  std::uint64_t at = frame_bytes;
+  std::uint64_t at = base == 0 ? kFileHeaderSizeBytes : 0;
   for (Placed& placed : group) {
     if (placed.is_refused) continue;
     RecordHeader& header = placed.record.header;
@@ -153,17 +186,13 @@ Buffer DriveWriter::lay_out(Group& group) {
     const MutableByteSpan encoded = out.subspan(at, kRecordHeaderSizeBytes);
     segment::encode_record_header(header, encoded);
     open_->footer.add(header, encoded);
-    const ByteSpan payload = placed.record.payload;
-    if (!payload.empty())
-      std::memcpy(out.data() + at + kRecordHeaderSizeBytes, payload.data(), payload.size());
     at += header.record_size_bytes();
   }
   std::memset(out.data() + at, 0, out.size() - at);
   return Buffer{memory_, out};
 }
 
-Task<Result<void>> DriveWriter::store_group(Group& group) {
-  Buffer bytes = lay_out(group);
+Task<Result<void>> DriveWriter::store_group(Group& group, Buffer bytes) {
   if (bytes.empty()) co_return Result<void>{};
   const std::size_t size_bytes = bytes.size();
   const bool has_decisions = std::ranges::any_of(

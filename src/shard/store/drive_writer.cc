@@ -4,7 +4,6 @@
 #include <cstring>
 
 #include "env/blocking.h"
-#include "segment/checksum.h"
 #include "segment/codec.h"
 
 namespace predastore::shard {
@@ -128,8 +127,8 @@ Task<void> DriveWriter::write_group(Group& group) {
     answer(group, make_error(ErrorCode::Unavailable, "the drive's index cannot be read"));
     co_return;
   }
-  refuse_conflicts(group, *states);
-  const auto stored = co_await store_group(group);
+  Buffer bytes = lay_out(group, *states);
+  const auto stored = co_await store_group(group, std::move(bytes));
   if (!stored) {
     note_error(stored.error());
     const ShardFileId file_id = open_->id;
@@ -189,8 +188,6 @@ Result<void> DriveWriter::check_segment(const ShardTry& attempt, const Segment& 
                         (segment.codec != 0 || segment.stored.size() == segment.logical_size_bytes);
   if (!is_sized || !segment::is_known_codec(segment.codec))
     return make_error(ErrorCode::InvalidArgument, "invalid segment size or codec");
-  if (segment::crc32(segment.stored) != segment.crc32)
-    return make_error(ErrorCode::Corruption, "checksum mismatch in a received segment");
   return has_room(kRecordMaxBytes);
 }
 

@@ -138,8 +138,9 @@ class DriveWriter {
   Task<Result<KeyStates>> look_up(const Group& group);
   void refuse_conflicts(Group& group, const KeyStates& states) const;
   void decide(Placed& placed, HeldTries& held) const;
-  Buffer lay_out(Group& group);
-  Task<Result<void>> store_group(Group& group);
+  Result<MutableByteSpan> copy_payloads(const Group& group);
+  Buffer lay_out(Group& group, const KeyStates& states);
+  Task<Result<void>> store_group(Group& group, Buffer bytes);
   Task<Result<void>> update_index(const Group& group, KeyStates states);
   Task<void> note_failed_commits(const Group& group, KeyStates states, ShardFileId file_id);
   void answer(Group& group, const Result<void>& result);

@@ -1,5 +1,7 @@
 #include "shard/store/shard_store.h"
 
+#include <array>
+
 #include "segment/codec.h"
 #include "shard/testing/test_support.h"
 
@@ -280,14 +282,64 @@ TEST_F(ShardStoreTest, refuses_segments_that_arrive_damaged_or_out_of_order) {
   auto writer = machine_.store->create(key_of(1), stamp_of(5));
   Segment damaged = segment_of(5, 0, 100);
   ++damaged.crc32;
-  EXPECT_EQ(machine_.run((*writer)->append({damaged}, machine_.soon())).error().code,
+  EXPECT_EQ(machine_.run(write_shard(std::move(writer), {damaged}, machine_.soon())).error().code,
             ErrorCode::Corruption);
-  EXPECT_EQ(machine_.run((*writer)->commit(machine_.soon())).error().code,
-            ErrorCode::Corruption);  // final
   auto second = machine_.store->create(key_of(1), stamp_of(6));
   EXPECT_EQ(machine_.run((*second)->append({segment_of(6, 1, 100)}, machine_.soon())).error().code,
             ErrorCode::InvalidArgument);
   EXPECT_EQ(get(1).error().code, ErrorCode::NotFound);
+}
+
+TEST_F(ShardStoreTest, a_segment_that_is_damaged_while_it_is_queued_is_not_stored) {
+  for (const std::uint32_t damaged : {0U, 17U, 39U}) {
+    std::vector<Segment> segments = segments_of(5, 40 * 65536);
+    const auto memory = std::make_shared<std::string>(segments[damaged].stored.text());
+    segments[damaged].stored = Buffer{memory, as_bytes(*memory)};
+    auto writer = machine_.store->create(key_of(1), stamp_of(5)).value();
+    // A second open shard makes the drive collect runs.
+    const auto other = machine_.store->create(key_of(2), stamp_of(6)).value();
+    std::vector<Segment> rest(segments.begin() + damaged + 1, segments.end());
+    segments.resize(damaged + 1);
+    ASSERT_TRUE(machine_.run(writer->append(std::move(segments), machine_.soon())));
+    memory->back() ^= 1;
+    (void)machine_.run(writer->append(std::move(rest), machine_.soon()));
+    EXPECT_EQ(machine_.run(writer->commit(machine_.soon())).error().code, ErrorCode::Corruption);
+    EXPECT_EQ(get(1).error().code, ErrorCode::NotFound);
+  }
+}
+
+Task<Result<void>> commit_yielding(ShardWriter* writer, Instant deadline, Result<WriteId>* stored) {
+  *stored = co_await writer->commit_unless_stored(deadline);
+  co_return Result<void>{};
+}
+
+TEST_F(ShardStoreTest, a_damaged_shard_does_not_affect_the_others_of_its_group) {
+  // The first commit occupies the drive, so the others form one group. The last two have the same
+  // key: the intact shard must not yield to the damaged one.
+  const std::array<std::uint32_t, 4> keys{1, 2, 3, 3};
+  std::vector<std::unique_ptr<ShardWriter>> writers;
+  for (std::size_t i = 0; i < keys.size(); ++i)
+    writers.push_back(machine_.store->create(key_of(keys[i]), stamp_of(5 + i)).value());
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    std::vector<Segment> segments = segments_of(5 + i, 70'000);
+    if (i == 2) ++segments.back().crc32;
+    ASSERT_TRUE(machine_.run(writers[i]->append(std::move(segments), machine_.soon())));
+  }
+  const std::uint64_t groups_before = machine_.store->status().group_count;
+  std::vector<Result<WriteId>> stored(keys.size(), WriteId{});
+  TaskGroup commits{machine_.env().executor, machine_.env().clock};
+  for (std::size_t i = 0; i < keys.size(); ++i)
+    commits.spawn(commit_yielding(writers[i].get(), machine_.soon(), &stored[i]));
+  ASSERT_TRUE(machine_.run(commits.join()));
+  writers.clear();
+  EXPECT_LE(machine_.store->status().group_count - groups_before, 2U);
+  EXPECT_EQ(stored[2].error().code, ErrorCode::Corruption);
+  EXPECT_EQ(stored[3].value(), WriteId{8});
+  for (int round = 0; round < 2; ++round) {
+    for (const std::size_t i : {0U, 1U, 3U}) expect_holds(keys[i], 5 + i, 70'000);
+    machine_.index = {};
+    reopen();
+  }
 }
 
 TEST_F(ShardStoreTest, a_flipped_bit_is_damage_and_never_wrong_bytes) {
