@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <boost/asio/post.hpp>
+#include <limits>
 #include <utility>
 
 #include "env/blocking.h"
@@ -47,6 +48,20 @@ void HashPool::hurry() {
   consider(std::move(lock));
 }
 
+// How many pieces a batch takes from each lane: those that all lanes have, because the surplus of
+// one lane would be hashed alone. It waits for the next batch unless it is urgent.
+std::size_t HashPool::batch_pieces(const std::vector<std::shared_ptr<HashLane>>& lanes) const {
+  std::size_t common = std::numeric_limits<std::size_t>::max();
+  if (queue_->is_hurried_ || memory_.is_short()) return common;
+  std::size_t urgent = 0;
+  for (const auto& lane : lanes) {
+    const std::size_t queued = lane->queue_.size();
+    common = std::min(common, queued);
+    if (lane->is_urgent()) urgent = std::max(urgent, lane->is_ending_ ? queued : queued / 4);
+  }
+  return std::max(common, urgent);
+}
+
 // False: the batch was the last one for now.
 bool HashPool::take(std::vector<std::shared_ptr<HashLane>>& lanes,
                     std::vector<digest::Md5Work>& works) {
@@ -55,13 +70,14 @@ bool HashPool::take(std::vector<std::shared_ptr<HashLane>>& lanes,
     --queue_->running_count_;
     return false;
   }
-  queue_->is_hurried_ = false;
   auto& waiting = queue_->waiting_;
   while (!waiting.empty() && lanes.size() < digest::kMd5LanesMax) {
     lanes.push_back(std::move(waiting.front()));
     waiting.pop_front();
-    works.push_back(lanes.back()->begin_work());
   }
+  const std::size_t pieces_max = batch_pieces(lanes);
+  for (const auto& lane : lanes) works.push_back(lane->begin_work(pieces_max));
+  queue_->is_hurried_ = false;
   return true;
 }
 
@@ -134,13 +150,13 @@ bool HashLane::is_busy() const {
   return is_busy_;
 }
 
-digest::Md5Work HashLane::begin_work() {
+digest::Md5Work HashLane::begin_work(std::size_t pieces_max) {
   digest::Md5Work work{&md5_, {}};
-  for (Piece& piece : queue_) {
-    work.pieces.push_back(piece.bytes.bytes());
-    in_work_.push_back(std::move(piece));
+  while (!queue_.empty() && work.pieces.size() < pieces_max) {
+    work.pieces.push_back(queue_.front().bytes.bytes());
+    in_work_.push_back(std::move(queue_.front()));
+    queue_.pop_front();
   }
-  queue_.clear();
   return work;
 }
 

@@ -55,6 +55,7 @@ class HashPool {
   using Lock = std::unique_lock<std::mutex>;
   void consider(Lock lock);  // whether it is time for a batch; unlocks
   bool is_time() const;      // with the lock held
+  std::size_t batch_pieces(const std::vector<std::shared_ptr<HashLane>>& lanes) const;
   bool take(std::vector<std::shared_ptr<HashLane>>& lanes, std::vector<digest::Md5Work>& works);
   void give_back(std::shared_ptr<HashLane> lane);
   Task<void> run();
@@ -90,7 +91,7 @@ class HashLane : public std::enable_shared_from_this<HashLane> {
     std::shared_ptr<void> hold;
   };
   // With the lock of the pool's queue held, like all that reads or changes what is below.
-  digest::Md5Work begin_work();
+  digest::Md5Work begin_work(std::size_t pieces_max);
   bool is_urgent() const { return is_ending_ || 2 * queue_.size() >= backlog_max_; }
   HashPool::Lock lock() const { return HashPool::Lock{pool_.queue_->mutex_}; }
   bool is_full() const;
