@@ -22,6 +22,10 @@ bool has_repeated(const std::vector<NodeId>& nodes) {
   return std::set<NodeId>{nodes.begin(), nodes.end()}.size() < nodes.size();
 }
 
+bool is_compressed(const ChunkTarget& target) {
+  return codec_of(target.compression) != segment::Codec::raw;
+}
+
 }  // namespace
 
 std::size_t stripe_size_bytes(RsConfig rs) { return rs.data_shards * kSegmentSizeBytes; }
@@ -172,6 +176,8 @@ void WriterState::enqueue(const Buffer& stripe, const Hold& hold) {
     segment.index = SegmentIndex{index.value()};
     segment.logical_size_bytes = static_cast<std::uint32_t>(segments[i].size());
     segment.stored = std::move(segments[i]);
+    // Now the bytes are in the CPU cache. Compressed segments get their checksum in feed().
+    if (!is_compressed(target)) segment.crc32 = digest::crc32(segment.stored);
     role.queue.push_back({std::move(segment), hold});
     role.wake.notify_all();
     if (role.phase == Phase::idle) start(i);
@@ -311,7 +317,9 @@ Task<Result<void>> WriterState::feed(std::size_t index, shard::ShardWriter& writ
       role.queue.pop_front();
     }
     role.in_append = batch.size();
-    batch = co_await encode_segments(service.env_, codec_of(target.compression), std::move(batch));
+    if (is_compressed(target))
+      batch =
+          co_await encode_segments(service.env_, codec_of(target.compression), std::move(batch));
     const Instant deadline = service.env_.clock.now() + service.options_.append_timeout;
     auto appended = co_await writer.append(std::move(batch), deadline);
     role.in_append = 0;
