@@ -105,6 +105,21 @@ Task<void> ChunkService::remove(ChunkService& service, NodeId node,
 
 Task<Result<std::vector<Buffer>>> ChunkService::read(ChunkLayout layout, std::uint64_t offset_bytes,
                                                      std::uint64_t size_bytes, Instant deadline) {
+  PREDA_CO_TRY(auto segments, co_await read_segments(*this, std::move(layout), offset_bytes,
+                                                     size_bytes, deadline));
+  co_return buffers_of(std::move(segments));
+}
+
+std::vector<Buffer> buffers_of(std::vector<ReadSegment> segments) {
+  std::vector<Buffer> buffers;
+  buffers.reserve(segments.size());
+  for (ReadSegment& segment : segments) buffers.push_back(std::move(segment.bytes));
+  return buffers;
+}
+
+Task<Result<std::vector<ReadSegment>>> read_segments(ChunkService& service, ChunkLayout layout,
+                                                     std::uint64_t offset_bytes,
+                                                     std::uint64_t size_bytes, Instant deadline) {
   PREDA_CO_CHECK(check_layout(layout));
   if (size_bytes == 0 || offset_bytes >= layout.size_bytes ||
       size_bytes > layout.size_bytes - offset_bytes)
@@ -113,7 +128,7 @@ Task<Result<std::vector<Buffer>>> ChunkService::read(ChunkLayout layout, std::ui
                            .offset_bytes = offset_bytes,
                            .size_bytes = size_bytes,
                            .deadline = deadline};
-  auto run = std::make_shared<ReadRun>(*this, std::move(request));
+  auto run = std::make_shared<ReadRun>(service, std::move(request));
   PREDA_CO_CHECK(co_await ReadRun::execute(run));
   co_return run->take_wanted();
 }

@@ -298,9 +298,11 @@ void ReadRun::take(std::size_t role, std::size_t row, std::size_t count,
     if (filled.state != State::pending) continue;  // it was late, and is decoded by now
     Result<Buffer> bytes = make_error(ErrorCode::Corruption, "a shard is too short");
     const std::uint8_t codec = i < segments.size() ? segments[i].codec : std::uint8_t{0};
+    const std::uint32_t crc32 = i < segments.size() ? segments[i].crc32 : 0;
     if (i < segments.size()) bytes = check(role, row + i, std::move(segments[i]));
     if (bytes) {
       if (codec != 0) codec_ = static_cast<segment::Codec>(codec);
+      if (codec == 0) filled.crc32 = crc32;
       filled.state = State::good;
       filled.bytes = std::move(*bytes);
       continue;
@@ -365,8 +367,8 @@ Result<void> ReadRun::decode(std::size_t row) {
   return {};
 }
 
-std::vector<Buffer> ReadRun::take_wanted() {
-  std::vector<Buffer> out;
+std::vector<ReadSegment> ReadRun::take_wanted() {
+  std::vector<ReadSegment> out;
   for (std::size_t row = 0; row < row_count_; ++row) {
     for (std::size_t role = 0; role < k(); ++role) {
       if (!is_needed(row, role)) continue;
@@ -375,8 +377,9 @@ std::vector<Buffer> ReadRun::take_wanted() {
       const Buffer& bytes = cell(row, role).bytes;
       const std::uint64_t from = std::max(begin, begin_bytes_) - begin;
       const std::uint64_t to = std::min(begin + bytes.size(), end_bytes_) - begin;
-      out.push_back(
-          bytes.slice(static_cast<std::size_t>(from), static_cast<std::size_t>(to - from)));
+      const auto size = static_cast<std::size_t>(to - from);
+      out.push_back({bytes.slice(static_cast<std::size_t>(from), size),
+                     size == bytes.size() ? cell(row, role).crc32 : std::nullopt});
     }
   }
   // Fetches that are late keep this run, not what it read.

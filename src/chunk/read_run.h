@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "chunk/chunk_service.h"
+#include "chunk/read_segments.h"
 #include "segment/codec.h"
 
 namespace predastore::chunk {
@@ -25,7 +26,7 @@ class ReadRun : public std::enable_shared_from_this<ReadRun> {
 
   static Task<Result<void>> execute(std::shared_ptr<ReadRun> self);
   // After execute(), once: the wanted bytes in order, as slices of segments, one for each segment.
-  std::vector<Buffer> take_wanted();
+  std::vector<ReadSegment> take_wanted();
   // How the segments that were read and did get smaller are compressed (the last of them).
   segment::Codec codec() const { return codec_; }
 
@@ -36,6 +37,7 @@ class ReadRun : public std::enable_shared_from_this<ReadRun> {
     ErrorCode error = ErrorCode::Internal;  // of a bad one
     Buffer bytes;
     bool was_relayed = false;
+    std::optional<std::uint32_t> crc32{};  // as in ReadSegment
   };
   struct Source {
     ShardKey key;

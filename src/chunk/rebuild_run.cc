@@ -144,7 +144,7 @@ Task<Result<std::vector<Buffer>>> RebuildRun::read_window(std::uint32_t first,
   auto run = std::make_shared<ReadRun>(service_, std::move(request));
   PREDA_CO_CHECK(co_await ReadRun::execute(run));
   codec_ = run->codec();
-  co_return run->take_wanted();
+  co_return buffers_of(run->take_wanted());
 }
 
 // All segments of a stripe by role, from those of its data roles that have bytes.

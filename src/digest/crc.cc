@@ -30,23 +30,24 @@ constexpr T multiply(T polynomial, T a, T b) {
   return product;
 }
 
-// x^(8·size_bytes) modulo the polynomial, by squaring.
+// x^(8·2^i) modulo the polynomial.
 template <class T>
-constexpr T power_of_bytes(T polynomial, std::uint64_t size_bytes) {
+constexpr std::array<T, 64> make_squares(T polynomial) {
   constexpr T kOne = T{1} << (std::numeric_limits<T>::digits - 1);
-  T result = kOne;
-  T square = kOne >> 8;  // x^8
-  for (; size_bytes != 0; size_bytes >>= 1) {
-    if (size_bytes & 1) result = multiply(polynomial, result, square);
-    square = multiply(polynomial, square, square);
-  }
-  return result;
+  std::array<T, 64> squares{kOne >> 8};
+  for (std::size_t i = 1; i < squares.size(); ++i)
+    squares[i] = multiply(polynomial, squares[i - 1], squares[i - 1]);
+  return squares;
 }
 
-template <class T>
-T combine(T polynomial, T a, T b, std::uint64_t b_size_bytes) {
-  if (a == 0) return b;  // as of nothing, which most combinations begin with
-  return multiply(polynomial, power_of_bytes(polynomial, b_size_bytes), a) ^ b;
+// a·x^(8·b_size_bytes) + b. A full segment takes one multiplication.
+template <auto kPolynomial, class T>
+T combine(T a, T b, std::uint64_t b_size_bytes) {
+  static constexpr auto kSquares = make_squares(kPolynomial);
+  for (; b_size_bytes != 0 && a != 0; b_size_bytes &= b_size_bytes - 1)
+    a = multiply(kPolynomial, kSquares[static_cast<std::size_t>(std::countr_zero(b_size_bytes))],
+                 a);
+  return a ^ b;
 }
 
 // Slicing by 8: table[k][byte] is the remainder of that byte with k zero bytes after it. Debian
@@ -139,13 +140,13 @@ std::uint64_t crc64nvme(ByteSpan bytes, std::uint64_t so_far) {
 }
 
 std::uint32_t crc32_combine(std::uint32_t a, std::uint32_t b, std::uint64_t b_size_bytes) {
-  return combine(kCrc32Polynomial, a, b, b_size_bytes);
+  return combine<kCrc32Polynomial>(a, b, b_size_bytes);
 }
 std::uint32_t crc32c_combine(std::uint32_t a, std::uint32_t b, std::uint64_t b_size_bytes) {
-  return combine(kCrc32cPolynomial, a, b, b_size_bytes);
+  return combine<kCrc32cPolynomial>(a, b, b_size_bytes);
 }
 std::uint64_t crc64nvme_combine(std::uint64_t a, std::uint64_t b, std::uint64_t b_size_bytes) {
-  return combine(kCrc64NvmePolynomial, a, b, b_size_bytes);
+  return combine<kCrc64NvmePolynomial>(a, b, b_size_bytes);
 }
 
 }  // namespace predastore::digest

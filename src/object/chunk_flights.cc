@@ -4,8 +4,10 @@
 
 namespace predastore::object {
 
-Task<Result<std::vector<Buffer>>> ChunkFlights::read(ChunkLayout layout, std::uint64_t offset_bytes,
-                                                     std::uint64_t size_bytes, Instant deadline) {
+Task<Result<std::vector<chunk::ReadSegment>>> ChunkFlights::read(ChunkLayout layout,
+                                                                 std::uint64_t offset_bytes,
+                                                                 std::uint64_t size_bytes,
+                                                                 Instant deadline) {
   const Key key{layout.object_id, layout.chunk_index, layout.generation, offset_bytes, size_bytes};
   if (const auto found = flights_.find(key); found != flights_.end()) {
     const std::shared_ptr<Flight> flight = found->second;
@@ -18,7 +20,8 @@ Task<Result<std::vector<Buffer>>> ChunkFlights::read(ChunkLayout layout, std::ui
   }
   auto flight = std::make_shared<Flight>(env_.clock);
   flights_.emplace(key, flight);
-  flight->bytes = co_await chunks_.read(std::move(layout), offset_bytes, size_bytes, deadline);
+  flight->bytes =
+      co_await chunk::read_segments(chunks_, std::move(layout), offset_bytes, size_bytes, deadline);
   flight->has_landed = true;
   flights_.erase(key);
   flight->landed.notify_all();

@@ -6,7 +6,7 @@
 #include <memory>
 #include <vector>
 
-#include "chunk/chunk_service.h"
+#include "chunk/read_segments.h"
 #include "env/environment.h"
 #include "env/sync.h"
 
@@ -21,9 +21,9 @@ class ChunkFlights {
   // `chunks` outlives this.
   ChunkFlights(Environment env, chunk::ChunkService& chunks) : env_(env), chunks_(chunks) {}
 
-  // As ChunkService::read.
-  Task<Result<std::vector<Buffer>>> read(ChunkLayout layout, std::uint64_t offset_bytes,
-                                         std::uint64_t size_bytes, Instant deadline);
+  // As chunk::read_segments.
+  Task<Result<std::vector<chunk::ReadSegment>>> read(ChunkLayout layout, std::uint64_t offset_bytes,
+                                                     std::uint64_t size_bytes, Instant deadline);
   std::uint64_t shared_count() const { return shared_count_; }
 
  private:
@@ -37,7 +37,7 @@ class ChunkFlights {
   };
   struct Flight {
     explicit Flight(Clock& clock) : landed(clock) {}
-    Result<std::vector<Buffer>> bytes = make_error(ErrorCode::Internal);
+    Result<std::vector<chunk::ReadSegment>> bytes = make_error(ErrorCode::Internal);
     bool has_landed = false;
     Signal landed;
   };

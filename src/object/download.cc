@@ -178,7 +178,8 @@ Download::Download(ChunkedObjectStore& store, ChunkedObjectReader& reader, ByteR
       reader_(reader),
       sink_(sink),
       next_byte_(range.first),
-      end_byte_(range.last + 1) {
+      end_byte_(range.last + 1),
+      read_ahead_(store.options_.read_windows_max) {
   const ObjectRecord& record = reader_.record();
   is_whole_ = end_byte_ - next_byte_ == record.size_bytes;
   if (!is_whole_ || !ObjectVerifier::is_of_use(record.checksum)) return;
@@ -192,8 +193,8 @@ Task<Result<void>> Download::run() {
     sent = co_await fill();
     if (!sent || windows_.empty()) break;
     auto window = windows_.front();
-    // Bounded by the read's own time-out.
-    while (!window->is_done) co_await window->changed.wait();
+    sent = co_await wait_for(*window);
+    if (!sent) break;
     sent = co_await write(*window);
     windows_.pop_front();
     if (window->has_reserve) {
@@ -203,6 +204,20 @@ Task<Result<void>> Download::run() {
   }
   for (const auto& window : windows_) window->is_abandoned = true;
   co_return sent;
+}
+
+Task<Result<void>> Download::wait_for(Window& window) {
+  if (!window.is_done && next_byte_ < end_byte_)
+    co_await window.changed.wait_until(store_.env_.clock.now() + ReadAhead::kLateAfter);
+  if (window.is_done) {
+    read_ahead_.note_punctual();
+    co_return Result<void>{};
+  }
+  read_ahead_.note_late();
+  PREDA_CO_CHECK(co_await fill());
+  // Bounded by the read's own time-out.
+  while (!window.is_done) co_await window.changed.wait();
+  co_return Result<void>{};
 }
 
 // Who has room for a whole window gives others the room for a stripe each when they wait.
@@ -253,7 +268,7 @@ Task<Result<void>> Download::acquire_reserve(std::uint64_t bytes) {
 }
 
 Task<Result<void>> Download::fill() {
-  const std::size_t windows_max = is_slow_ ? 1 : store_.options_.read_windows_max;
+  const std::size_t windows_max = is_slow_ ? 1 : read_ahead_.windows();
   while (next_byte_ < end_byte_ && windows_.size() < windows_max) {
     PREDA_CO_TRY(ChunkedObjectReader::Piece piece, reader_.piece_at(next_byte_, end_byte_));
     PREDA_CO_TRY(ChunkLayout layout, co_await reader_.layout_of(piece));
@@ -307,7 +322,7 @@ Task<void> Download::fetch(ChunkedObjectStore& store, std::shared_ptr<Window> wi
 }
 
 // The layout may be an old one: its chunk was repaired or moved since.
-Task<Result<std::vector<Buffer>>> Download::again(Window& window) {
+Task<Result<Download::Segments>> Download::again(Window& window) {
   Error error = window.bytes.error();
   auto fresh = co_await reader_.fresh_layout_of(window.piece, window.layout);
   if (!fresh) {
@@ -316,19 +331,19 @@ Task<Result<std::vector<Buffer>>> Download::again(Window& window) {
   }
   window.layout = std::move(*fresh);
   const Instant deadline = store_.env_.clock.now() + store_.options_.read_timeout;
-  co_return co_await store_.chunks_.read(window.layout, window.piece.offset_bytes,
-                                         window.piece.size_bytes, deadline);
+  co_return co_await chunk::read_segments(store_.chunks_, window.layout, window.piece.offset_bytes,
+                                          window.piece.size_bytes, deadline);
 }
 
 // A chunk that is read from its first to its last byte is the one that was written, or its last
 // bytes are not sent.
-Result<void> Download::verify_chunk(const Window& window, const std::vector<Buffer>& bytes) {
+Result<void> Download::verify_chunk(const Window& window, const Segments& bytes) {
   if (window.piece.offset_bytes == 0) {
     is_verifying_ = true;
     crc64nvme_ = 0;
   }
   if (!is_verifying_) return {};
-  for (const Buffer& buffer : bytes) crc64nvme_ = digest::crc64nvme(buffer, crc64nvme_);
+  for (const auto& segment : bytes) crc64nvme_ = digest::crc64nvme(segment.bytes, crc64nvme_);
   if (window.piece.offset_bytes + window.piece.size_bytes < window.piece.chunk_size_bytes)
     return {};
   is_verifying_ = false;
@@ -365,12 +380,12 @@ void Download::begin_part(const Window& window) {
 }
 
 // Right chunks in the wrong places are found here.
-Task<Result<void>> Download::verify_bytes(const Window& window, const std::vector<Buffer>& bytes) {
+Task<Result<void>> Download::verify_bytes(const Window& window, const Segments& bytes) {
   if (!verifier_) co_return Result<void>{};
   const ChunkedObjectReader::Piece& piece = window.piece;
   if (verifier_->needs_bytes()) {
     const auto work = [this, &bytes] {
-      for (const Buffer& buffer : bytes) verifier_->add_bytes(buffer);
+      for (const auto& segment : bytes) verifier_->add_bytes(segment.bytes, segment.crc32);
     };
     if (verifier_->is_costly() && piece.size_bytes > store_.options_.inline_hash_bytes)
       co_await run_blocking(store_.env_.blocking, work);
@@ -387,7 +402,7 @@ Task<Result<void>> Download::verify_bytes(const Window& window, const std::vecto
 Task<Result<void>> Download::write(Window& window) {
   if (!window.bytes) window.bytes = co_await again(window);
   if (!window.bytes) co_return unreadable(window.bytes.error());
-  std::vector<Buffer> bytes = std::move(*window.bytes);
+  Segments bytes = std::move(*window.bytes);
   if (is_slow_) keep_alone(window, bytes);
   unsent_.assign(std::make_move_iterator(bytes.begin()), std::make_move_iterator(bytes.end()));
   co_return co_await write_slices(window);
@@ -397,13 +412,14 @@ Task<Result<void>> Download::write(Window& window) {
 Task<Result<void>> Download::write_slices(Window& window) {
   window.piece.size_bytes = 0;
   while (!unsent_.empty()) {
-    std::vector<Buffer> slice = take_slice(window);
+    Segments slice = take_slice(window);
     begin_part(window);
     PREDA_CO_CHECK(verify_chunk(window, slice));
     PREDA_CO_CHECK(co_await verify_bytes(window, slice));
     timer_ = store_.env_.clock.call_at(store_.env_.clock.now() + kSlowAfter,
                                        [this, &window] { look_at_client(&window); });
-    const Result<void> written = co_await sink_.write_all(std::move(slice));
+    std::vector<Buffer> buffers = chunk::buffers_of(std::move(slice));
+    const Result<void> written = co_await sink_.write_all(std::move(buffers));
     store_.env_.clock.cancel(std::exchange(timer_, 0));
     if (!written) co_return written;
     if (is_slow_) note_pace(window.piece.size_bytes);
@@ -411,15 +427,15 @@ Task<Result<void>> Download::write_slices(Window& window) {
   co_return Result<void>{};
 }
 
-std::vector<Buffer> Download::take_slice(Window& window) {
+Download::Segments Download::take_slice(Window& window) {
   ChunkedObjectReader::Piece& piece = window.piece;
   piece.offset_bytes += std::exchange(piece.size_bytes, 0);
-  std::vector<Buffer> slice;
+  Segments slice;
   do {
-    piece.size_bytes += unsent_.front().size();
+    piece.size_bytes += unsent_.front().bytes.size();
     slice.push_back(std::move(unsent_.front()));
     unsent_.pop_front();
-  } while (!unsent_.empty() && piece.size_bytes + unsent_.front().size() <= kSliceBytes);
+  } while (!unsent_.empty() && piece.size_bytes + unsent_.front().bytes.size() <= kSliceBytes);
   return slice;
 }
 
@@ -459,8 +475,8 @@ void Download::release_reserve() {
 }
 
 // The segment for a slow client: what was fetched may lie in larger blocks, which go.
-void Download::keep_alone(Window& window, std::vector<Buffer>& bytes) {
-  for (Buffer& buffer : bytes) buffer = Buffer::copy_of(buffer.bytes());
+void Download::keep_alone(Window& window, Segments& bytes) {
+  for (auto& segment : bytes) segment.bytes = Buffer::copy_of(segment.bytes.bytes());
   window.ahead.release();
   window.has_reserve = false;
   release_reserve();

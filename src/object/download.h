@@ -10,6 +10,7 @@
 #include "object/chunked_object_store.h"
 #include "object/long_reads.h"
 #include "object/object_verifier.h"
+#include "object/read_ahead.h"
 
 namespace predastore::object {
 
@@ -72,11 +73,12 @@ class Download {
   Task<Result<void>> run();
 
  private:
+  using Segments = std::vector<chunk::ReadSegment>;
   struct Window {
     explicit Window(Clock& clock) : changed(clock) {}
     ChunkedObjectReader::Piece piece;
     ChunkLayout layout;
-    Result<std::vector<Buffer>> bytes = make_error(ErrorCode::Internal);
+    Result<Segments> bytes = make_error(ErrorCode::Internal);
     bool is_done = false;
     bool is_abandoned = false;
     SemaphoreHold ahead;
@@ -91,30 +93,33 @@ class Download {
   bool try_acquire_reserve(std::uint64_t bytes, RsConfig rs);
   Task<Result<void>> acquire_reserve(std::uint64_t bytes);
   Task<Result<void>> fill();
+  Task<Result<void>> wait_for(Window& window);
   Task<Result<void>> write(Window& window);
   Task<Result<void>> write_slices(Window& window);
-  std::vector<Buffer> take_slice(Window& window);
+  Segments take_slice(Window& window);
   void look_at_client(Window* window);
   void give_back(Window& window);
   void release_reserve();
-  void keep_alone(Window& window, std::vector<Buffer>& bytes);
+  void keep_alone(Window& window, Segments& bytes);
   void note_pace(std::uint64_t sent_bytes);
-  Result<void> verify_chunk(const Window& window, const std::vector<Buffer>& bytes);
+  Result<void> verify_chunk(const Window& window, const Segments& bytes);
   // Of an object whose checksum is that of the checksums of its parts.
   Result<void> verify_composite() const;
   void begin_part(const Window& window);
   // Before the last bytes of what is verified are sent.
-  Task<Result<void>> verify_bytes(const Window& window, const std::vector<Buffer>& bytes);
+  Task<Result<void>> verify_bytes(const Window& window, const Segments& bytes);
   static Task<void> fetch(ChunkedObjectStore& store, std::shared_ptr<Window> window);
-  Task<Result<std::vector<Buffer>>> again(Window& window);
+  Task<Result<Segments>> again(Window& window);
 
   ChunkedObjectStore& store_;
   ChunkedObjectReader& reader_;
   BodySink& sink_;
   std::uint64_t next_byte_;
   std::uint64_t end_byte_;
+  ReadAhead read_ahead_;
   std::deque<std::shared_ptr<Window>> windows_;
-  std::deque<Buffer> unsent_;  // of the first window, behind the slice that is being written
+  std::deque<chunk::ReadSegment>
+      unsent_;  // of the first window, behind the slice that is being written
   // The client takes its bytes slowly, and others needed the memory: it gets a segment at a time,
   // which counts only while it is fetched.
   bool is_slow_ = false;

@@ -144,6 +144,34 @@ TEST(ObjectGet, the_checksum_of_the_object_is_verified_when_all_of_it_is_read) {
   }
 }
 
+TEST(ObjectGet, a_crc32_from_segment_checksums_detects_chunks_of_another_object) {
+  TestStore test{3};
+  const std::string bytes = bytes_of(1'000'000, 1);
+  TextBody body{bytes};
+  body.sent = {ChecksumAlgorithm::crc32, ChecksumType::full_object,
+               Encoder{}.be(digest::crc32(as_bytes(bytes))).str()};
+  ASSERT_TRUE(test.put("key", body));
+  ASSERT_TRUE(test.put("other", bytes_of(bytes.size(), 2)));
+  test.meta.objects["key"].parts.front().object_id =
+      test.meta.objects["other"].parts.front().object_id;
+  const auto got = test.get("key");
+  ASSERT_FALSE(got.has_value());
+  EXPECT_EQ(got.error().detail, "object checksum mismatch");
+}
+
+TEST(ObjectGet, a_compressed_object_matches_its_crc32) {
+  TestStore test{3};
+  test.meta.compression = Compression::lz4;
+  const std::string bytes = std::string(500'000, 'a') + bytes_of(500'000, 1);
+  TextBody body{bytes};
+  body.sent = {ChecksumAlgorithm::crc32, ChecksumType::full_object,
+               Encoder{}.be(digest::crc32(as_bytes(bytes))).str()};
+  ASSERT_TRUE(test.put("key", body));
+  EXPECT_TRUE(test.text("key") == bytes);
+  test.meta.objects["key"].checksum.value.front() ^= 1;
+  EXPECT_EQ(test.get("key").error().code, ErrorCode::Corruption);
+}
+
 // Three parts of several chunks each, with checksums that clients sent.
 std::string put_in_parts(TestStore& test, ChecksumAlgorithm algorithm) {
   meta::UploadRecord upload;

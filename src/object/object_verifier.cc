@@ -21,8 +21,13 @@ bool ObjectVerifier::is_costly() const {
          expected_.algorithm != ChecksumAlgorithm::crc32c && needs_bytes();
 }
 
-void ObjectVerifier::add_bytes(ByteSpan bytes) {
-  if (needs_bytes()) state_.update(bytes);
+void ObjectVerifier::add_bytes(ByteSpan bytes, std::optional<std::uint32_t> crc32) {
+  if (expected_.algorithm == ChecksumAlgorithm::crc32) {
+    crc32_ =
+        crc32 ? digest::crc32_combine(crc32_, *crc32, bytes.size()) : digest::crc32(bytes, crc32_);
+  } else if (needs_bytes()) {
+    state_.update(bytes);
+  }
 }
 
 void ObjectVerifier::add_chunk(std::uint64_t crc64nvme, std::uint64_t size_bytes) {
@@ -31,12 +36,12 @@ void ObjectVerifier::add_chunk(std::uint64_t crc64nvme, std::uint64_t size_bytes
 
 Result<void> ObjectVerifier::finish() {
   std::string value;
-  if (needs_bytes()) {
+  if (expected_.algorithm == ChecksumAlgorithm::crc32) {
+    value = Encoder{}.be(crc32_).str();
+  } else if (needs_bytes()) {
     value = state_.finish();
   } else {
-    Encoder number;
-    number.be(crc_);
-    value = std::move(number).take();
+    value = Encoder{}.be(crc_).str();
   }
   if (value == expected_.value) return {};
   return make_error(ErrorCode::Corruption, "object checksum mismatch");

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "base/buffer.h"
 #include "base/result.h"
@@ -9,8 +10,8 @@
 namespace predastore::object {
 
 // The stored checksum of a whole object against its bytes as they are read again, from the first
-// to the last. A CRC64NVME is put together from those of the chunks, which have been verified; for
-// the others every byte is looked at.
+// to the last. A CRC64NVME is put together from those of the chunks, which have been verified, and
+// a CRC32 from those of the segments; for the others every byte is looked at.
 class ObjectVerifier {
  public:
   // Whether a checksum says something about the bytes one after the other.
@@ -19,7 +20,8 @@ class ObjectVerifier {
 
   bool needs_bytes() const { return expected_.algorithm != ChecksumAlgorithm::crc64nvme; }
   bool is_costly() const;  // much more than reading them
-  void add_bytes(ByteSpan bytes);
+  // `crc32`: of `bytes`, if that has been verified already.
+  void add_bytes(ByteSpan bytes, std::optional<std::uint32_t> crc32 = std::nullopt);
   void add_chunk(std::uint64_t crc64nvme, std::uint64_t size_bytes);
   // After all of it. Corruption when it is another one.
   Result<void> finish();
@@ -28,6 +30,7 @@ class ObjectVerifier {
   ObjectChecksum expected_;
   ChecksumState state_;
   std::uint64_t crc_ = 0;  // of the chunks so far
+  std::uint32_t crc32_ = 0;
 };
 
 }  // namespace predastore::object

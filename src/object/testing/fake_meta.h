@@ -31,6 +31,7 @@ class FakeMeta final : public meta::ObjectService {
   std::size_t layouts_given_max = 0;  // by one get_object
 
   std::uint32_t inline_max_bytes = 0;
+  Compression compression = Compression::none;
   FeatureLevel feature_level = kBuildFeatureLevel;
 
   std::map<std::string, ObjectRecord> objects;
@@ -99,7 +100,7 @@ class FakeMeta final : public meta::ObjectService {
       *context.mutable_bucket() = meta::to_message(bucket_);
       *context.mutable_ring() = meta::to_message(ring_);
       context.set_write_epoch(3);
-      context.set_compression(static_cast<std::uint32_t>(Compression::none));
+      context.set_compression(static_cast<std::uint32_t>(compression));
       context.set_inline_max_bytes(inline_max_bytes);
       context.set_feature_level(static_cast<std::uint32_t>(feature_level));
     } else if (request.has_cluster_state()) {

@@ -1,0 +1,43 @@
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+
+#include "env/clock.h"
+
+namespace predastore::object {
+
+// The number of windows that a download holds, including the one that it is writing. A window that
+// is fetched too early takes memory, and leaves the CPU cache before it is sent.
+//
+// One late window raises the number to its maximum, so a distant or lossy path loses at most
+// `kLateAfter`. It falls again only while the client is slower than the shards.
+class ReadAhead {
+ public:
+  static constexpr Duration kLateAfter = std::chrono::microseconds{500};
+
+  explicit ReadAhead(std::size_t windows_max)
+      : windows_max_(windows_max), windows_(std::min(kWindowsMin, windows_max)) {}
+
+  std::size_t windows() const { return windows_; }
+
+  void note_late() {
+    windows_ = windows_max_;
+    punctual_count_ = 0;
+  }
+  // Windows that were requested together arrive together, so a short series means nothing.
+  void note_punctual() {
+    if (++punctual_count_ < 2 * windows_max_) return;
+    punctual_count_ = 0;
+    if (windows_ > kWindowsMin) --windows_;
+  }
+
+ private:
+  static constexpr std::size_t kWindowsMin = 2;
+
+  std::size_t windows_max_;
+  std::size_t windows_;
+  std::size_t punctual_count_ = 0;  // in a row
+};
+
+}  // namespace predastore::object
