@@ -7,6 +7,7 @@ import urllib.parse
 
 import harness
 from harness import GIB, MIB, Pattern
+from joined_cluster import JoinedClusterTest
 
 BUCKET = "large"
 BOUND = 400 * MIB
@@ -75,6 +76,19 @@ class Memory(harness.ClusterTest):
             self.assertLess(peak, BOUND, number)
         for answer in answers:
             answer["Body"].close()
+
+
+class SmallNodes(JoinedClusterTest):
+    def test_three_nodes_with_default_limits_stay_under_256_mib_each(self) -> None:
+        # The inline objects fill the write buffers of the metadata several times.
+        for load in (("put", "--size", "16KiB", "--requests", 4000, "--concurrency", 32),
+                     ("mixed", "--size", "4KiB:70,1MiB:28,16MiB:2", "--objects", 100, "--requests", 300)):
+            self.cluster.run("bench", *load, "--warm-up", "0s", "--duration", "10m", "--keep",
+                             "--dir", self.cluster.dir, timeout=700)
+        for number, pid in self.cluster.pids().items():
+            peak = harness.resident_bytes(pid)[1]
+            harness.log(f"highest resident memory of n{number}: {peak / MIB:.0f} MiB")
+            self.assertLess(peak, 256 * MIB, f"node {number}")
 
 
 if __name__ == "__main__":
