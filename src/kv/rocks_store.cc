@@ -1,10 +1,6 @@
-#include <rocksdb/cache.h>
 #include <rocksdb/db.h>
-#include <rocksdb/filter_policy.h>
 #include <rocksdb/options.h>
-#include <rocksdb/table.h>
 #include <rocksdb/utilities/checkpoint.h>
-#include <rocksdb/utilities/table_properties_collectors.h>
 #include <rocksdb/write_batch.h>
 
 #include <algorithm>
@@ -14,10 +10,12 @@
 #include <utility>
 
 #include "kv/checkpoint.h"
+#include "kv/family_options.h"
 #include "kv/file_count.h"
 #include "kv/kv.h"
 #include "kv/rocks_env.h"
 #include "kv/rocks_log.h"
+#include "kv/scan_compaction.h"
 
 namespace predastore::kv {
 namespace {
@@ -25,20 +23,6 @@ namespace {
 // What all families together keep before it is flushed, in buffers: each alone has one or two, but
 // a load that writes to all of them would fill a dozen.
 constexpr std::size_t kWriteBuffersMax = 3;
-constexpr std::uint64_t kLargeValueBytes = 512;
-// Large values would fill any cache, even in a small store. The page cache serves them well.
-constexpr std::size_t kLargeValueCacheBytes = 16u << 20;
-constexpr double kFilterBitsPerKey = 10;
-// A listing goes through a hundred records a block, with a quarter of RocksDB's usual reads.
-constexpr std::size_t kTableBlockBytes = 16u << 10;
-constexpr std::uint64_t kBlobFileBytes = 32u << 20;
-// What a memtable's filter takes, of its size: about twenty bits for each of our smaller records.
-constexpr double kMemtableFilterShare = 0.01;
-// What is flushed is merged with all of the first level when its keys are in no order, so that this
-// is small; the levels below grow tenfold, their files with them.
-constexpr std::uint64_t kFirstLevelBytes = 16u << 20;
-constexpr std::uint64_t kFirstLevelFileBytes = 8u << 20;
-constexpr int kFileGrowth = 2;
 // While it collects garbage among large values, each compaction copies the oldest quarter of all of
 // them, so that it is to do that only when at least this share of their bytes is garbage.
 constexpr std::uint64_t kGarbageShare = 4;  // a quarter
@@ -75,20 +59,23 @@ class Damage {
   std::shared_ptr<std::atomic<bool>> is_found_ = std::make_shared<std::atomic<bool>>(false);
 };
 
-constexpr std::size_t kTombstoneWindow = 32'768;  // consecutive entries of a table
-
 class RocksIterator final : public Iterator {
  public:
   // An empty `end` is no bound.
   RocksIterator(rocksdb::DB& db, rocksdb::ReadOptions options, rocksdb::ColumnFamilyHandle* family,
-                std::string_view end, Damage damage)
-      : end_(end), end_slice_(end_), damage_(std::move(damage)) {
+                std::string_view end, Damage damage, std::optional<ScanCompaction::Meter> meter)
+      : end_(end), end_slice_(end_), damage_(std::move(damage)), meter_(meter) {
     if (!end_.empty()) options.iterate_upper_bound = &end_slice_;
     iterator_.reset(db.NewIterator(options, family));
   }
   void seek(std::string_view key) override { iterator_->Seek(slice_of(key)); }
   bool valid() const override { return iterator_->Valid(); }
-  void next() override { iterator_->Next(); }
+  void next() override {
+    if (meter_)
+      meter_->next(*iterator_);
+    else
+      iterator_->Next();
+  }
   std::string_view key() const override {
     return {iterator_->key().data(), iterator_->key().size()};
   }
@@ -105,6 +92,7 @@ class RocksIterator final : public Iterator {
   const rocksdb::Slice end_slice_;  // RocksDB keeps a pointer to it
   std::unique_ptr<rocksdb::Iterator> iterator_;
   mutable Damage damage_;
+  std::optional<ScanCompaction::Meter> meter_;
 };
 
 class RocksStore final : public KeyValueStore, public Checkpoints {
@@ -116,6 +104,7 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
         waits_for_space_(std::move(waits)),
         monitor_(options.monitor),
         db_(std::move(db)),
+        scan_compaction_(*db_, kSpareSpaceBytes),
         handles_(std::move(handles)),
         family_count_(options.families.size()),
         use_wal_(options.use_wal),
@@ -257,7 +246,11 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
   }
   std::unique_ptr<Iterator> iterate_with(const rocksdb::ReadOptions& options, Family family,
                                          std::string_view end = {}) {
-    return std::make_unique<RocksIterator>(*db_, options, handle_of(family), end, damage_);
+    // A scan of memory must not block, and the index of a drive (with a WAL) serves no listings.
+    std::optional<ScanCompaction::Meter> meter;
+    if (options.read_tier == rocksdb::kReadAllTier && !use_wal_)
+      meter.emplace(scan_compaction_, handle_of(family));
+    return std::make_unique<RocksIterator>(*db_, options, handle_of(family), end, damage_, meter);
   }
   Result<bool> has_range_deletions(Family family) {
     rocksdb::TablePropertiesCollection tables;
@@ -326,6 +319,7 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
   WaitsForSpace waits_for_space_;
   std::shared_ptr<IoMonitor> monitor_;
   std::unique_ptr<rocksdb::DB> db_;
+  ScanCompaction scan_compaction_;
   // Ours in order, then RocksDB's own default family and those of later builds.
   std::vector<rocksdb::ColumnFamilyHandle*> handles_;
   std::size_t family_count_;
@@ -378,41 +372,8 @@ Result<std::unique_ptr<KeyValueStore>> open_rocks(RocksOptions options) {
   if (options.monitor == nullptr) options.monitor = std::make_shared<IoMonitor>();
   const WaitsForSpace waits = std::make_shared<std::atomic<bool>>(false);
   PREDA_TRY(auto env, make_rocks_env(options.monitor, waits));
-  rocksdb::ColumnFamilyOptions family;
-  family.write_buffer_size = options.write_buffer_bytes;
-  // Scans step over tombstones, so a table with a long run of them is compacted early.
-  family.table_properties_collector_factories.push_back(
-      rocksdb::NewCompactOnDeletionCollectorFactory(kTombstoneWindow, kTombstoneWindow / 2));
-  // Most of what is looked up before it is written is not there, and a filter says so at once.
-  family.memtable_whole_key_filtering = true;
-  family.memtable_prefix_bloom_size_ratio = kMemtableFilterShare;
-  family.max_bytes_for_level_base = kFirstLevelBytes;
-  family.target_file_size_base = kFirstLevelFileBytes;
-  family.target_file_size_multiplier = kFileGrowth;
-  rocksdb::BlockBasedTableOptions table;
-  table.block_cache = rocksdb::NewLRUCache(options.cache_bytes);
-  table.format_version = 5;
-  table.block_size = kTableBlockBytes;
-  table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(kFilterBitsPerKey));
-  family.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
-
-  std::vector<rocksdb::ColumnFamilyDescriptor> descriptors;
-  for (const std::string& name : options.families) descriptors.emplace_back(name, family);
-  if (options.large_values) {
-    rocksdb::ColumnFamilyOptions& large = descriptors[*options.large_values].options;
-    large.enable_blob_files = true;
-    large.blob_file_starting_level = kDeferredBlobLevel;
-    large.compression = rocksdb::kNoCompression;  // as in blob files
-    if (options.cache_bytes > kLargeValueCacheBytes) {
-      table.block_cache = rocksdb::NewLRUCache(kLargeValueCacheBytes);
-      large.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
-    }
-    large.blob_cache = table.block_cache;
-    large.min_blob_size = kLargeValueBytes;
-    large.blob_file_size = kBlobFileBytes;
-    large.write_buffer_size = 2 * options.write_buffer_bytes;
-  }
-  descriptors.emplace_back(rocksdb::kDefaultColumnFamilyName, family);
+  std::vector<rocksdb::ColumnFamilyDescriptor> descriptors = family_descriptors(options);
+  const rocksdb::ColumnFamilyOptions family = descriptors.back().options;
   const rocksdb::DBOptions database = database_options(options, env.get());
   (void)env->CreateDirIfMissing(options.path);  // or Open warns that it cannot be listed
   add_unknown_families(database, options.path, family, descriptors);

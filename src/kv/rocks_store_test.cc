@@ -1,6 +1,7 @@
 // What RocksDB does when its drive is damaged, large or old, and what becomes of it here.
 #include <gtest/gtest.h>
 #include <rocksdb/db.h>
+#include <rocksdb/perf_context.h>
 #include <rocksdb/table_properties.h>
 #include <unistd.h>
 
@@ -213,6 +214,58 @@ TEST_F(RocksFaults, marks_of_short_lived_names_do_not_pile_up) {
     if (raw.db != nullptr) left = raw.deletions();
   }
   EXPECT_LE(left, 5 * kNames);
+}
+
+// Every key has its current value on level 0, and overwritten values on two lower levels.
+class OverwrittenKeys : public RocksFaults {
+ protected:
+  void write_keys(int count) {
+    open();
+    store_.reset();
+    Raw raw{options_};
+    for (const int level : {2, 1, 0}) {
+      for (int i = 0; i < count; ++i)
+        ASSERT_TRUE(raw.db->Put({}, raw.handles[0], key_of(i), std::to_string(level)).ok());
+      ASSERT_TRUE(raw.db->Flush({}, raw.handles[0]).ok());
+      rocksdb::ColumnFamilyMetaData found;
+      raw.db->GetColumnFamilyMetaData(raw.handles[0], &found);
+      if (level == 0) break;
+      const std::string table = found.levels[0].files.at(0).name;
+      ASSERT_TRUE(raw.db->CompactFiles({}, raw.handles[0], {table}, level).ok());
+    }
+  }
+  // Returns the number of entries that RocksDB has read.
+  std::uint64_t scan_all(int count) {
+    const std::uint64_t before = rocksdb::get_perf_context()->internal_key_skipped_count;
+    const auto scan = store_->iterate(0);
+    int current = 0;
+    for (scan->seek(""); scan->valid(); scan->next()) current += scan->value() == "0" ? 1 : 0;
+    EXPECT_EQ(current, count);
+    return rocksdb::get_perf_context()->internal_key_skipped_count - before;
+  }
+};
+
+TEST_F(OverwrittenKeys, repeated_scans_stop_reading_overwritten_values) {
+  constexpr int kKeys = 2'000;
+  write_keys(kKeys);
+  open();
+  std::uint64_t entries = scan_all(kKeys);
+  EXPECT_EQ(entries, 3U * kKeys);
+  for (int i = 0; i < 6'000 && entries > kKeys; ++i) {
+    ::usleep(10'000);
+    entries = scan_all(kKeys);
+  }
+  EXPECT_EQ(entries, 1U * kKeys);
+}
+
+TEST_F(OverwrittenKeys, a_single_pass_starts_no_compaction) {
+  constexpr int kKeys = 60'000;  // enough for three samples
+  write_keys(kKeys);
+  open();
+  const std::vector<std::string> before = tables();
+  EXPECT_EQ(scan_all(kKeys), 3U * kKeys);
+  ::usleep(200'000);  // lets a wrongly requested compaction create its output
+  EXPECT_EQ(tables(), before);
 }
 
 }  // namespace

@@ -1,6 +1,9 @@
 // The cost of a long version history, on RocksDB and without Raft.
 //
-//   bench_meta_versions DIRECTORY [KEYS [VERSIONS]]     default: 10,000 keys, 1,000 versions each
+//   bench_meta_versions DIRECTORY [KEYS [VERSIONS [--keep]]]
+//
+// The default is 10,000 keys with 1,000 versions each. --keep omits the deletes, and the next run
+// in DIRECTORY reuses the versions.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -34,7 +37,14 @@ class History {
     kv::RocksOptions options;
     options.path = directory;
     options.families = family_names();
+    options.large_values = kInline;
+    options.cache_bytes = std::size_t{256} << 20;  // as on a server with 8 GiB
     store_ = kv::open_rocks(std::move(options)).value();
+  }
+
+  bool has_bucket(const std::string& name) {
+    StateView view{*store_};
+    return State{view, cache_}.find_bucket(name).has_value();
   }
 
   // Returns the bytes of keys and values written for each version.
@@ -134,15 +144,32 @@ class History {
   std::int64_t time_ms_ = 1'800'000'000'000;
 };
 
-void measure(const std::string& directory, int keys, int versions) {
-  History history{directory};
-  history.fill("short", 1, keys, 1);
-  fmt::print("bytes per version: {:.0f}\n", history.fill("long", 2, keys, versions));
+// Both buckets are versioned, have the same keys and records, and share the store. The ratio
+// changes over time, because listings trigger compactions.
+void compare_listings(History& history, int versions) {
+  constexpr int kDurationMs = 32'000;
+  const auto start = BenchClock::now();
+  for (int until_ms = 250; until_ms <= kDurationMs; until_ms *= 2) {
+    std::vector<double> ratios;
+    std::vector<double> times_ms;
+    do {
+      times_ms.push_back(history.list_objects_ms("short"));
+      ratios.push_back(times_ms.back() / history.list_objects_ms("long"));
+    } while (milliseconds_since(start) < until_ms);
+    fmt::print(
+        "until {:5.2f} s: listing rate, {} versions per key / one: {:.2f} (one: {:.1f} ms)\n",
+        until_ms / 1000.0, versions, median(ratios), median(times_ms));
+  }
+}
 
-  std::vector<double> ratios(51);
-  for (double& ratio : ratios)
-    ratio = history.list_objects_ms("short") / history.list_objects_ms("long");
-  fmt::print("listing rate, {} versions per key / one: {:.2f}\n", versions, median(ratios));
+void measure(const std::string& directory, int keys, int versions, bool keeps_versions) {
+  History history{directory};
+  if (!history.has_bucket("long")) {
+    history.fill("short", 1, keys, 1);
+    fmt::print("bytes per version: {:.0f}\n", history.fill("long", 2, keys, versions));
+  }
+  compare_listings(history, versions);
+  if (keeps_versions) return;
 
   const std::vector<double> deletes = history.delete_all_ms("long");
   const std::size_t tenth = std::max<std::size_t>(deletes.size() / 10, 1);
@@ -157,9 +184,10 @@ void measure(const std::string& directory, int keys, int versions) {
 int main(int argc, char** argv) {
   const std::vector<std::string> arguments(argv + 1, argv + argc);
   if (arguments.empty()) {
-    fmt::print(stderr, "usage: bench_meta_versions DIRECTORY [KEYS [VERSIONS]]\n");
+    fmt::print(stderr, "usage: bench_meta_versions DIRECTORY [KEYS [VERSIONS [--keep]]]\n");
     return 2;
   }
   predastore::meta::measure(arguments[0], arguments.size() > 1 ? std::stoi(arguments[1]) : 10'000,
-                            arguments.size() > 2 ? std::stoi(arguments[2]) : 1'000);
+                            arguments.size() > 2 ? std::stoi(arguments[2]) : 1'000,
+                            arguments.size() > 3 && arguments[3] == "--keep");
 }

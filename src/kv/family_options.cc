@@ -1,0 +1,72 @@
+#include "kv/family_options.h"
+
+#include <rocksdb/cache.h>
+#include <rocksdb/filter_policy.h>
+#include <rocksdb/table.h>
+#include <rocksdb/utilities/table_properties_collectors.h>
+
+#include <cstddef>
+#include <string>
+
+#include "kv/file_count.h"
+
+namespace predastore::kv {
+namespace {
+
+// Large values would fill any cache, even in a small store. The page cache serves them well.
+constexpr std::size_t kLargeValueCacheBytes = 16u << 20;
+constexpr double kFilterBitsPerKey = 10;
+// A listing goes through a hundred records a block, with a quarter of RocksDB's usual reads.
+constexpr std::size_t kTableBlockBytes = 16u << 10;
+constexpr std::uint64_t kBlobFileBytes = 32u << 20;
+// What a memtable's filter takes, of its size: about twenty bits for each of our smaller records.
+constexpr double kMemtableFilterShare = 0.01;
+// What is flushed is merged with all of the first level when its keys are in no order, so that this
+// is small; the levels below grow tenfold, their files with them.
+constexpr std::uint64_t kFirstLevelBytes = 16u << 20;
+constexpr std::uint64_t kFirstLevelFileBytes = 8u << 20;
+constexpr int kFileGrowth = 2;
+constexpr std::size_t kTombstoneWindow = 32'768;  // consecutive entries of a table
+
+}  // namespace
+
+std::vector<rocksdb::ColumnFamilyDescriptor> family_descriptors(const RocksOptions& options) {
+  rocksdb::ColumnFamilyOptions family;
+  family.write_buffer_size = options.write_buffer_bytes;
+  // Scans step over tombstones, so a table with a long run of them is compacted early.
+  family.table_properties_collector_factories.push_back(
+      rocksdb::NewCompactOnDeletionCollectorFactory(kTombstoneWindow, kTombstoneWindow / 2));
+  // Most of what is looked up before it is written is not there, and a filter says so at once.
+  family.memtable_whole_key_filtering = true;
+  family.memtable_prefix_bloom_size_ratio = kMemtableFilterShare;
+  family.max_bytes_for_level_base = kFirstLevelBytes;
+  family.target_file_size_base = kFirstLevelFileBytes;
+  family.target_file_size_multiplier = kFileGrowth;
+  rocksdb::BlockBasedTableOptions table;
+  table.block_cache = rocksdb::NewLRUCache(options.cache_bytes);
+  table.format_version = 5;
+  table.block_size = kTableBlockBytes;
+  table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(kFilterBitsPerKey));
+  family.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
+
+  std::vector<rocksdb::ColumnFamilyDescriptor> descriptors;
+  for (const std::string& name : options.families) descriptors.emplace_back(name, family);
+  if (options.large_values) {
+    rocksdb::ColumnFamilyOptions& large = descriptors[*options.large_values].options;
+    large.enable_blob_files = true;
+    large.blob_file_starting_level = kDeferredBlobLevel;
+    large.compression = rocksdb::kNoCompression;  // as in blob files
+    if (options.cache_bytes > kLargeValueCacheBytes) {
+      table.block_cache = rocksdb::NewLRUCache(kLargeValueCacheBytes);
+      large.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
+    }
+    large.blob_cache = table.block_cache;
+    large.min_blob_size = kLargeValueBytes;
+    large.blob_file_size = kBlobFileBytes;
+    large.write_buffer_size = 2 * options.write_buffer_bytes;
+  }
+  descriptors.emplace_back(rocksdb::kDefaultColumnFamilyName, family);
+  return descriptors;
+}
+
+}  // namespace predastore::kv
