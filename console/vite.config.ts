@@ -21,7 +21,7 @@ function sizeBudget(): Plugin {
 }
 
 // `npm run dev` forwards everything but the page to a running console.
-const target = process.env.PREDASTORE_CONSOLE_URL ?? "http://127.0.0.1:7900";
+const target = process.env.PREDASTORE_CONSOLE_URL ?? "http://127.0.0.1:7979";
 
 export default defineConfig({
   // Relative URLs work below any path of a reverse proxy.

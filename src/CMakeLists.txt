@@ -195,6 +195,9 @@ predastore_folder(s3 READS_TIMES USES lifecycle object access http model env tel
 predastore_folder(iam USES s3 s3client access model env telemetry LINKS Boost::json OpenSSL::Crypto PkgConfig::CJOSE)
 predastore_folder(admin USES activity backup cluster lifecycle object repair access meta shard http crypto model env telemetry LINKS Boost::json
                   ${PROMETHEUS_LIBRARY})
+include(${CMAKE_SOURCE_DIR}/console/embed.cmake)
+predastore_folder(console USES admin iam s3 s3client access meta http crypto model env telemetry LINKS predastore_console_files
+                  PkgConfig::ISAL TEST_USES kv)
 if(PREDASTORE_SANITIZE)
   # These folders process every byte of a test's data, and are cheap to optimize.
   foreach(folder base digest erasure segment)
@@ -202,7 +205,7 @@ if(PREDASTORE_SANITIZE)
   endforeach()
 endif()
 # assembly and tools
-predastore_folder(node USES admin iam s3 backup cluster repair object access chunk meta shard raft rpc net http kv crypto model env telemetry)
+predastore_folder(node USES console admin iam s3 backup cluster repair object access chunk meta shard raft rpc net http kv crypto model env telemetry)
 predastore_folder(sim USES node)
 predastore_folder(cli READS_TIMES USES node http shard LINKS Boost::json)
 

@@ -124,6 +124,18 @@ Task<ListenAddress> find_listen_address(Environment env, std::string address) {
   }
 }
 
+Task<Result<ListenAddress>> try_listen_address(Environment env, std::string address) {
+  ListenAddress at = split_address(address);
+  if (is_wildcard_host(at.host)) co_return at;
+  auto work = [host = at.host] { return look_up(host); };
+  Result<std::string> found = co_await run_blocking(env.blocking, std::move(work));
+  if (!found)
+    co_return make_error(found.error().code,
+                         fmt::format("cannot listen on {}: {}", address, found.error().detail));
+  at.host = *std::move(found);
+  co_return at;
+}
+
 Result<void> check_advertised_address(const std::string& address) {
   const std::string host = split_address(address).host;
   PREDA_TRY(const std::string resolved, look_up(host));

@@ -19,6 +19,8 @@ ListenAddress split_address(const std::string& address);
 // With the number of a name: its first IPv4 address that is one of this machine, else the first of
 // IPv6. Waits until the name resolves and the machine has the address, which can be late at boot.
 Task<ListenAddress> find_listen_address(Environment env, std::string address);
+// The same without waiting, for a port that the node can do without.
+Task<Result<ListenAddress>> try_listen_address(Environment env, std::string address);
 
 // Checks the "host:port" at which other nodes will contact this machine. Blocks. InvalidArgument:
 // the name resolves to a loopback address. Unavailable: this machine does not have the address at

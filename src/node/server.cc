@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <atomic>
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/post.hpp>
@@ -24,6 +25,7 @@
 #include "cluster/identity/certificate_files.h"
 #include "cluster/identity/node_certificate.h"
 #include "cluster/members/registry.h"
+#include "console/backend.h"
 #include "env/host.h"
 #include "env/loop_threads.h"
 #include "env/memory_limit.h"
@@ -34,11 +36,13 @@
 #include "net/dual_transport.h"
 #include "node/audit/audit_log.h"
 #include "node/bulk_transport.h"
+#include "node/config/console_config.h"
 #include "node/config/surroundings.h"
 #include "node/copies/metadata_copies.h"
 #include "node/drives/drive_router.h"
 #include "node/drives/metadata_care.h"
 #include "node/drives/unmounted_drive.h"
+#include "node/gateway/console_setup.h"
 #include "node/gateway/s3_service.h"
 #include "node/listen_address.h"
 #include "node/metadata_budget.h"
@@ -132,7 +136,8 @@ class Process {
                                     {"version", version()},
                                     {"s3", config_.s3_address},
                                     {"cluster", config_.cluster_address},
-                                    {"admin", config_.admin_address}});
+                                    {"admin", config_.admin_address},
+                                    {"console", console_url()}});
       print_banner();
       env_.clock.cancel(ready_timer_);
       tell_service_manager(fmt::format("READY=1\nSTATUS=serving S3 at {}", config_.s3_address));
@@ -229,6 +234,11 @@ class Process {
       const Environment env{loop.executor(), loop.clock(), host_.random, no_files_, host_.blocking};
       options.other_loops.push_back({env, [this, env, i] { return connect(env, i); }});
     }
+    if (const Result<void> opened = open_console(); !opened)
+      telemetry::log_error("failed to start the console", {{"error", opened.error().detail}});
+    options.console_backend = console_.get();
+    // At least the spare files of the process; half of the unassigned ones go to the metadata.
+    options.console_connections_max = std::clamp<std::size_t>(files_.unassigned / 2, 16, 1024);
     s3_ = std::make_unique<S3Service>(env_, *node_);
     PREDA_CO_CHECK(co_await s3_->open(std::move(options)));
     is_s3_open_ = true;
@@ -240,6 +250,19 @@ class Process {
     }
     co_return Result<void>{};
   }
+
+  Result<void> open_console() {
+    if (console_options_of(config_).address.empty()) return {};
+    PREDA_TRY(console::Options options, load_console_options(config_));
+    console_ = std::make_unique<console::Backend>(
+        console::Backend::Parts{env_, node_->meta(), node_->access(), admin_api_->dispatcher(),
+                                audit_.admin_hook()},
+        std::move(options));
+    node_->tasks().start(console_->upkeep());
+    return {};
+  }
+
+  std::string console_url() const { return s3_->serves_console() ? console_url_of(config_) : ""; }
 
   // A renewed one, for other nodes and for operators.
   Result<void> use(const crypto::CertificatePair& pair) {
@@ -427,12 +450,13 @@ class Process {
   }
 
   void print_banner() const {
-    if (::isatty(STDOUT_FILENO) == 0) return;
+    if (::isatty(STDOUT_FILENO) == 0) return;  // the log has the same addresses
     fmt::print(
         "predastore {} node {}\n  S3              {}://{}\n  admin API       https://{}\n"
         "  status          predastore status --config {}\n",
         version(), config_.node_name, s3_certificate_ ? "https" : "http", config_.s3_address,
         config_.admin_address, config_.path);
+    if (s3_->serves_console()) fmt::print("  console         {}\n", console_url());
     std::fflush(stdout);
   }
 
@@ -458,6 +482,7 @@ class Process {
   std::optional<BulkTransportSetting> bulk_transport_;
   std::unique_ptr<admin::AdminApi> admin_api_;
   std::unique_ptr<cluster::CertificateFiles> s3_certificate_;
+  std::unique_ptr<console::Backend> console_;
   std::unique_ptr<S3Service> s3_;
   bool is_s3_open_ = false;
   std::unique_ptr<http::Server> admin_server_;

@@ -29,7 +29,7 @@ BUILD = pathlib.Path(os.environ.get("PREDASTORE_BUILD", ROOT / "build" / "releas
 BINARY = BUILD / "predastore"
 KIB, MIB, GIB = 1 << 10, 1 << 20, 1 << 30
 LOCALES = BUILD / "locale"
-CLUSTER_BELOW, ADMIN_BELOW = 1300, 1200  # of the S3 port, as docs/reference/configuration.md says
+CLUSTER_BELOW, ADMIN_BELOW, CONSOLE_BELOW = 1300, 1200, 1021  # of the S3 port, as docs/reference/configuration.md says
 
 # Clients and servers live west of UTC, and under decimal commas where the build could make such a locale. The unit tests live east
 # of it (tests/surroundings.cmake).
@@ -84,12 +84,12 @@ def _is_free(kind, port):
 
 
 def free_s3_port(count):
-    """A port p so that the S3, cluster and administration ports of `count` nodes are free, below the ephemeral range."""
+    """A port p so that the S3, cluster, admin and console ports of `count` nodes are free, below the ephemeral range."""
     start = 12000 + (os.getpid() * 97) % 15000
     for offset in range(0, 15000, 40):
         port = 12000 + (start - 12000 + offset) % 15000
         if all(_is_free(socket.SOCK_STREAM, port + i) and _is_free(socket.SOCK_STREAM, port - ADMIN_BELOW + i) and
-               _is_free(socket.SOCK_DGRAM, port - CLUSTER_BELOW + i) for i in range(count)):
+               _is_free(socket.SOCK_STREAM, port - CONSOLE_BELOW + i) and _is_free(socket.SOCK_DGRAM, port - CLUSTER_BELOW + i) for i in range(count)):
             return port
     raise outcomes.SetupFailure("no free ports")
 

@@ -50,7 +50,7 @@ class ServerEnvironment(DeclaredServerTest):
             [BINARY, "server", "disk{1...4}", "--address", f":{self.port}",
              "--console-address", ":9001", "--quiet"],
             {"MINIO_ROOT_USER": ACCESS_KEY, "MINIO_ROOT_PASSWORD_FILE": self.base / "password",
-             "MINIO_REGION": "eu-west-1", "MINIO_BROWSER": "off", "PREDASTORE_DOMAIN": "s3.test",
+             "MINIO_REGION": "eu-west-1", "MINIO_UPDATE": "off", "PREDASTORE_DOMAIN": "s3.test",
              "PREDASTORE_BUCKETS": ",".join(buckets)})
         self.wait_for("the server is live", lambda: any(
             fetch(self.address, "/minio/health/live")[0] == 200 for _ in range(200)))
@@ -62,7 +62,8 @@ class ServerEnvironment(DeclaredServerTest):
                          b"object")
         self.assertEqual(fetch(f"127.0.0.2:{self.port}", "/minio/health/ready"), (200, "ok\n"))
         self.assertEqual(len(list(self.base.glob("disk[1-4]"))), 4)
-        self.assertIn("MINIO_BROWSER", self.log())
+        self.assertIn("MINIO_UPDATE", self.log())
+        self.assertEqual(fetch("127.0.0.1:9001", "/session")[0], 200)
         self.assertIn('"did_you_mean":"PREDASTORE_DOMAINS"', self.log())
         self.assertNotIn(SECRET_KEY, self.log())
         self.assertFalse((self.base / "disk1/root_key.toml").exists())

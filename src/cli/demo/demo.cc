@@ -20,6 +20,7 @@
 #include "cli/exit_codes.h"
 #include "cli/s3_client.h"
 #include "env/host.h"
+#include "node/config/console_config.h"
 
 namespace predastore::cli {
 
@@ -173,9 +174,12 @@ void print_banner(const DemoLayout& layout) {
   for (const node::Config& config : layout.nodes)
     endpoints += fmt::format(" {}://{}", layout.has_tls() ? "https" : "http", config.s3_address);
   const node::Config& first = layout.nodes.front();
+  std::string console = node::console_url_of(first);
+  if (!console.empty()) console = fmt::format("  console  {}\n", console);
   fmt::print(
       "predastore {}: a cluster of {} nodes, RS({},{}), in {}\n"
       "  S3       {}\n"
+      "{}"
       "  keys     {} (only you can read it)\n"
       "  logs     {}/n*/server.log\n\n"
       "next:\n"
@@ -186,7 +190,7 @@ void print_banner(const DemoLayout& layout) {
       "  {}\n"
       "  {}\n",
       version(), layout.nodes.size(), first.rs.data_shards, first.rs.parity_shards,
-      layout.directory, endpoints.substr(1), first.root_key_file, layout.directory,
+      layout.directory, endpoints.substr(1), console, first.root_key_file, layout.directory,
       command_of(layout, "env"), program_name(), layout.directory, what_may_fail(layout),
       command_of(layout, "stop"));
   std::fflush(stdout);

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "cli/demo/demo_layout.h"
 #include "env/system_random.h"
+#include "node/config/console_config.h"
 
 namespace predastore::cli {
 
@@ -46,10 +47,11 @@ std::string config_text(const NodeFiles& files) {
       "# Made by `predastore`. Paths are relative to this file.\n"
       "[cluster]\nid = \"{}\"\nca = \"{}\"\ncertificate = \"node.pem\"\nkey = \"node.key\"\n\n"
       "[node]\nid = \"{:016x}\"\nname = \"{}\"\n\n"
-      "[listen]\ns3 = \"{}\"\ncluster = \"{}\"\nadmin = \"{}\"\n\n"
+      "[listen]\ns3 = \"{}\"\ncluster = \"{}\"\nadmin = \"{}\"\nconsole = \"{}\"\n\n"
       "[storage]\ndata_dir = \"{}\"\n",
       to_hex(files.cluster.span()), files.ca_pem ? "ca.pem" : "../ca.pem", entry.id.value(),
-      entry.name, entry.s3_address, entry.cluster_address, entry.admin_address, files.data_dir);
+      entry.name, entry.s3_address, entry.cluster_address, entry.admin_address,
+      node::default_console_address(entry.s3_address), files.data_dir);
   if (files.drive_capacity_bytes > 0)
     text += fmt::format("drive_capacity_bytes = {}\n", files.drive_capacity_bytes);
   text += files.storage_settings;

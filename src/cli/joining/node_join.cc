@@ -24,6 +24,7 @@
 #include "crypto/sealed.h"
 #include "env/run_task.h"
 #include "env/system_random.h"
+#include "node/config/console_config.h"
 #include "shard/drives/drive_handover.h"
 
 namespace predastore::cli {
@@ -381,6 +382,7 @@ int finish_join(const JoinToken& token, const std::string& directory, bool is_st
   const std::string config = directory + "/predastore.toml";
   fmt::print("node {} (id {:016x}) has joined; its configuration is in {}\n", token.node.name,
              token.node.id.value(), directory);
+  fmt::print("console: http://{}\n", node::default_console_address(token.node.s3_address));
   if (token.has_https)
     fmt::print("the other nodes serve S3 over HTTPS: set s3.tls_certificate and s3.tls_key in {}\n",
                config);

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "cli/joining/host_check.h"
+#include "node/config/console_config.h"
 
 namespace predastore::cli {
 namespace {
@@ -41,6 +42,18 @@ void set_key(std::string& text, ConfigSection section, const std::string& key,
     if (is_inside) text += assignment;
   }
   if (seen == 0) text += fmt::format("\n{}\n{}", section.header, assignment);
+}
+
+// Without --console, the console moves with S3 for as long as it has its default address.
+void set_console(std::string& text, const node::Config& before, std::string address) {
+  const std::string current =
+      before.console.address.empty() ? std::string{node::kConsoleOff} : before.console.address;
+  if (address.empty() && current == node::default_console_address(before.s3_address)) {
+    if (const auto after = node::check_config(text, before.path).config)
+      address = node::default_console_address(after->s3_address);
+  }
+  if (!address.empty() && address != current)
+    set_key(text, {"[listen]"}, "console", fmt::format("\"{}\"", address));
 }
 
 void set_listen(std::string& text, const node::Config& config, const HostPort& listen,
@@ -81,6 +94,7 @@ Result<std::string> with_settings(std::string text, const node::Config& config,
   } else {
     text = with_address(std::move(text), config, settings.host, settings.s3_port);
   }
+  set_console(text, config, settings.console);
   if (!settings.region.empty() && settings.region != config.region)
     set_key(text, {"[s3]"}, "region", fmt::format("\"{}\"", settings.region));
   if (!settings.domains.empty() && settings.domains != config.s3_domains)
@@ -110,6 +124,12 @@ std::string with_address(std::string text, const node::Config& config, const std
     const std::string own_host = url_host(at->host);
     changes["\"" + address + "\""] =
         fmt::format("\"{}:{}\"", host.empty() ? own_host : host, at->port + shift);
+  }
+  if (config.console.address == node::default_console_address(config.s3_address)) {
+    const std::string moved =
+        fmt::format("{}:{}", host.empty() ? url_host(s3->host) : host, s3->port + shift);
+    changes["\"" + config.console.address + "\""] =
+        "\"" + node::default_console_address(moved) + "\"";
   }
   // In one pass: a new address may be an old one of another port.
   for (std::size_t at = text.find('"'); at != std::string::npos; at = text.find('"', at + 1)) {

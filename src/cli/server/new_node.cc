@@ -14,6 +14,7 @@
 #include "cli/server/config_update.h"
 #include "cli/server/discovery.h"
 #include "model/rs_scheme.h"
+#include "node/config/console_config.h"
 #include "node/drives/new_drive.h"
 
 namespace predastore::cli {
@@ -103,6 +104,8 @@ void print_new_node(const FirstNode& created, node::Config config, const node::R
   fmt::print("created a new cluster of one node in {}{}, S3 at http://{}\n", created.directory,
              drives == 1 ? "" : fmt::format(" with {} drives ({})", drives, to_text(config.rs)),
              config.s3_address);
+  if (const std::string url = node::console_url_of(config); !url.empty())
+    fmt::print("console: {}\n", url);
   if (created.generates_key)
     fmt::print("credentials for S3 clients (shown once, and saved in {}/root_key.toml):\n  {}\n",
                created.directory, client_environment(config, key));
@@ -125,6 +128,7 @@ Result<node::Config> create_node(const ServerSettings& settings, DriveSurvey& su
   }
   PREDA_TRY(const node::RootKey key, make_first_node(wanted));
   PREDA_TRY(node::Config config, store_settings(settings, wanted.directory + "/predastore.toml"));
+  config.startup = settings.startup;
   print_new_node(wanted, config, key);
   return config;
 }

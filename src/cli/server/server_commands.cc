@@ -51,8 +51,8 @@ void add_server_flags(CLI::App* app, ServerFlags* flags) {
                   "With DIR: advertise this address, and listen on it unless --listen is given "
                   "(initially 127.0.0.1)");
   app->add_option("--s3-port", flags->s3_port,
-                  "With DIR: set the S3 port (initially 9000). The cluster and admin ports are "
-                  "1300 and 1200 lower");
+                  "With DIR: set the S3 port (initially 9000). The cluster, admin and console "
+                  "ports are 1300, 1200 and 1021 lower");
   app->add_option(
       "--log-file", flags->log_file,
       "Write the log to this file, and rotate it to FILE.1 at 64 MiB (default: standard error)");
@@ -60,8 +60,11 @@ void add_server_flags(CLI::App* app, ServerFlags* flags) {
                   "Apply this file before serving requests; see `predastore apply`")
       ->envname("PREDASTORE_APPLY");
   app->add_option("--address", flags->listen, "Same as --listen");
-  // MinIO's flags for its console and log format are hidden and have no effect.
-  app->add_option("--console-address")->group("");
+  app->add_option("--console", flags->console,
+                  "Serve the console on HOST:PORT or :PORT, or turn it `off`. With DIR, the "
+                  "setting is saved (initially port 7979)");
+  // MinIO's flags are hidden. Those for its log format have no effect.
+  app->add_option("--console-address", flags->console_address)->group("");
   app->add_flag("--quiet,--json,--anonymous")->group("");
 }
 
@@ -78,6 +81,7 @@ void add_server_command(CLI::App& root, std::function<int()>* command) {
       "    PREDASTORE_REGION, PREDASTORE_DOMAINS                    s3.region, s3.domains\n"
       "    PREDASTORE_DIR, PREDASTORE_LISTEN, PREDASTORE_HOST       DIR, --listen, --host\n"
       "    PREDASTORE_PEERS, PREDASTORE_CLUSTER_SECRET              form a cluster\n"
+      "    PREDASTORE_CONSOLE_LISTEN, PREDASTORE_CONSOLE_URL        listen.console, console.url\n"
       "    PREDASTORE_METRICS_LISTEN                                serve /metrics over HTTP\n\n"
       "EXAMPLES\n"
       "    predastore server ./s3                    # prints credentials on first start\n"

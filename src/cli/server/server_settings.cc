@@ -12,6 +12,7 @@
 #include "access/access_keys.h"
 #include "cli/access/manifest_file.h"
 #include "cli/joining/host_check.h"
+#include "cli/server/console_settings.h"
 #include "cli/server/ranges.h"
 #include "model/bucket_name.h"
 #include "node/audit/audit_sink.h"
@@ -49,16 +50,6 @@ Result<std::string> parse_host(const NamedValue& source, const std::string& text
   if (is_plain_name(text) || is_ip_address(AF_INET6, bare)) return url_host(bare);
   return source.invalid(fmt::format(
       "invalid host \"{}\". Use a name or an IP address, without scheme or port", text));
-}
-
-Result<std::optional<HostPort>> parse_listen(const NamedValue& value) {
-  if (value.text.empty()) return std::optional<HostPort>{};
-  std::string_view any_host;
-  if (value.text.rfind(':') == 0) any_host = is_foreign_host("::") ? "0.0.0.0" : "[::]";
-  const auto address = parse_host_port(fmt::format("{}{}", any_host, value.text));
-  if (!address || !parse_host(value, address->host))
-    return value.invalid(fmt::format("invalid address \"{}\". Use HOST:PORT or :PORT", value.text));
-  return std::optional{*address};
 }
 
 Result<std::optional<node::RootKey>> load_declared_key(Variables& variables) {
@@ -138,6 +129,7 @@ Result<node::StartupOptions> load_startup_options(const ServerFlags& flags, Vari
   PREDA_TRY(const auto website_at, parse_listen(website));
   if (website_at) startup.website_address = website_at->to_string();
   PREDA_CHECK(load_audit_options(variables, startup));
+  PREDA_TRY(startup.console, load_console_settings(flags, variables));
   return startup;
 }
 
@@ -274,8 +266,19 @@ Result<ServerSettings> load_server_settings(const ServerFlags& flags, Variables&
     variables.discard("MINIO_");  // they belong to another server on this machine
   }
   PREDA_TRY(settings.startup, load_startup_options(flags, variables));
+  if (!flags.console.empty()) settings.console = settings.startup.console.address;
   PREDA_CHECK(load_peers(variables, hostname, settings));
   return settings;
+}
+
+Result<std::optional<HostPort>> parse_listen(const NamedValue& value) {
+  if (value.text.empty()) return std::optional<HostPort>{};
+  std::string_view any_host;
+  if (value.text.rfind(':') == 0) any_host = is_foreign_host("::") ? "0.0.0.0" : "[::]";
+  const auto address = parse_host_port(fmt::format("{}{}", any_host, value.text));
+  if (!address || !parse_host(value, address->host))
+    return value.invalid(fmt::format("invalid address \"{}\". Use HOST:PORT or :PORT", value.text));
+  return std::optional{*address};
 }
 
 Result<std::optional<HostPort>> load_listen_address(const std::string& flag, Variables& variables) {

@@ -23,6 +23,8 @@ struct ServerFlags {
   std::uint16_t s3_port = 0;
   std::string log_file{};
   std::string apply_file{};
+  std::string console{};
+  std::string console_address{};  // MinIO's flag, which is not saved
 };
 
 // Flags and environment variables, combined and validated: docs/reference/environment.md. An empty
@@ -32,6 +34,7 @@ struct ServerSettings {
   std::string host;                      // advertised, as in a URL; also bound without `listen`
   std::optional<HostPort> listen;
   std::uint16_t s3_port = 0;  // equals the port of `listen`, if that is set
+  std::string console;        // HOST:PORT, or "off"
   std::string region;
   std::vector<std::string> domains;
   std::vector<std::string> peers;  // sorted hosts, including `host`
@@ -43,7 +46,9 @@ struct ServerSettings {
 Result<ServerSettings> load_server_settings(const ServerFlags& flags, Variables& variables,
                                             const std::string& hostname);
 
-// The S3 listen address from `flag` or the environment. ":PORT" means all addresses.
+// ":PORT" means all addresses.
+Result<std::optional<HostPort>> parse_listen(const NamedValue& value);
+// The S3 listen address from `flag` or the environment.
 Result<std::optional<HostPort>> load_listen_address(const std::string& flag, Variables& variables);
 
 // The node name of a peer: the first label of its host name if that is unique, or else the host.

@@ -96,6 +96,9 @@ TEST_F(ServerSettingsTest, an_error_names_the_invalid_variable) {
                                                       {"PREDASTORE_LISTEN", "9000"},
                                                       {"PREDASTORE_LISTEN", "http://a:1"},
                                                       {"PREDASTORE_METRICS_LISTEN", ":70000"},
+                                                      {"PREDASTORE_CONSOLE_LISTEN", "7979"},
+                                                      {"PREDASTORE_CONSOLE_ALLOW_HTTP", "maybe"},
+                                                      {"PREDASTORE_S3_URL", "https://a/path"},
                                                       {"PREDASTORE_HOST", "other"},
                                                       {"PREDASTORE_PEERS", ""},
                                                       {"PREDASTORE_PEERS", "pod-1,a,a"},
@@ -119,6 +122,13 @@ TEST_F(ServerSettingsTest, minio_variables_override_the_image_defaults_but_not_a
   EXPECT_EQ(settings.s3_port, 80);
   EXPECT_TRUE(settings.startup.root_key);
   EXPECT_FALSE(settings_from(values, {.config_file = "node.toml"}).value().startup.root_key);
+}
+
+TEST_F(ServerSettingsTest, the_console_follows_s3_and_ignores_invalid_minio_variables) {
+  const node::Config config = configured({{"PREDASTORE_LISTEN", "0.0.0.0:9100"},
+                                          {"MINIO_SERVER_URL", "s3.test"},
+                                          {"MINIO_CONSOLE_ADDRESS", "9001"}});
+  EXPECT_EQ(config.console.address, "0.0.0.0:8079");
 }
 
 TEST_F(ServerSettingsTest, a_listen_address_alone_exposes_only_s3) {

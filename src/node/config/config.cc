@@ -9,26 +9,21 @@
 #include <stdexcept>
 #include <system_error>
 
-#include "base/host_port.h"
-#include "base/text.h"
 #include "model/limits.h"
 #include "model/rs_scheme.h"
 #include "node/audit/audit_sink.h"
-#include "node/config/config_schema.h"
-#include "node/config/toml.h"
+#include "node/config/config_reader.h"
+#include "node/config/console_config.h"
 #include "ring/ring.h"
 #include "shard/drives/drive_identity.h"
 
 namespace predastore::node {
 namespace {
-bool is_address(std::string_view text) { return parse_host_port(text).has_value(); }
 
 // Collects problems while it takes the keys of one file apart.
-class Checker {
+class Checker : private ConfigReader {
  public:
-  explicit Checker(std::string path) : directory_(std::filesystem::path(path).parent_path()) {
-    config_.path = std::move(path);
-  }
+  explicit Checker(std::string path) : ConfigReader(path) { config_.path = std::move(path); }
 
   ConfigCheck run(std::string_view text) {
     toml::table root;
@@ -41,10 +36,10 @@ class Checker {
       problem({}, "the file is not valid TOML");
       return finish();
     }
-    known_keys(
-        root, "",
-        {"cluster", "node", "server", "listen", "storage", "drive", "io", "log", "upkeep", "rs",
-         "s3", "limits", "epochs", "repair", "metadata", "ring", "nodes", "access_log", "audit"});
+    known_keys(root, "",
+               {"cluster",  "node",   "server", "listen",     "storage", "drive",  "io",
+                "log",      "upkeep", "rs",     "s3",         "limits",  "epochs", "repair",
+                "metadata", "ring",   "nodes",  "access_log", "audit",   "console"});
     read_identity(root);
     read_server(root);
     read_listen(root);
@@ -53,6 +48,7 @@ class Checker {
     read_upkeep(root);
     read_s3(root);
     read_audit(root);
+    read_console(root);
     read_limits(root);
     read_repair(root);
     read_metadata(root);
@@ -64,11 +60,6 @@ class Checker {
   const ConfigSchema& schema() const { return schema_; }
 
  private:
-  void problem(const toml::source_region& where, std::string message) {
-    const auto line = std::max<std::size_t>(1, where.begin.line);
-    problems_.push_back({line, std::max<std::size_t>(1, where.begin.column), std::move(message)});
-  }
-
   ConfigCheck finish() {
     std::stable_sort(problems_.begin(), problems_.end(),
                      [](const ConfigProblem& left, const ConfigProblem& right) {
@@ -81,96 +72,6 @@ class Checker {
     return check;
   }
 
-  static std::string where_name(const std::string& section) {
-    return section.empty() ? "" : " in [" + section + "]";
-  }
-
-  void known_keys(const toml::table& table, const std::string& section,
-                  const std::vector<std::string>& known) {
-    for (const std::string& key : known) schema_.try_emplace(section + "." + key);
-    for (const auto& [key, value] : table) {
-      if (std::find(known.begin(), known.end(), key.str()) != known.end()) continue;
-      std::string message = fmt::format("unknown {} \"{}\"{}", section.empty() ? "section" : "key",
-                                        key.str(), where_name(section));
-      if (const auto meant = did_you_mean(key.str(), known)) {
-        message += fmt::format("; did you mean \"{}\"?", *meant);
-      } else {
-        message += fmt::format("; valid names: {}", fmt::join(known, ", "));
-      }
-      problem(key.source(), std::move(message));
-    }
-  }
-
-  // The section, empty when it is missing (which is a problem only if a key in it is required).
-  const toml::table& section(const toml::table& root, const std::string& name,
-                             const std::vector<std::string>& known) {
-    static const toml::table kNone;
-    known_keys(kNone, name, known);  // records the schema even if the section is missing
-    const toml::node* node = root.get(name);
-    if (node == nullptr) return kNone;
-    if (!node->is_table()) {
-      problem(node->source(), fmt::format("\"{}\" must be a section: [{}]", name, name));
-      return kNone;
-    }
-    known_keys(*node->as_table(), name, known);
-    return *node->as_table();
-  }
-
-  std::optional<std::string> text(const toml::table& table, const std::string& section,
-                                  const std::string& key, bool is_required) {
-    schema_[section + "." + key].is_required = is_required;
-    const toml::node* node = table.get(key);
-    if (node == nullptr) {
-      if (is_required)
-        problem(table.source(), fmt::format("\"{}\" is missing{}", key, where_name(section)));
-      return std::nullopt;
-    }
-    if (!node->is_string()) {
-      problem(node->source(), fmt::format("{}.{} must be a quoted string", section, key));
-      return std::nullopt;
-    }
-    if (node->as_string()->get().empty()) {
-      problem(node->source(), fmt::format("{}.{} is empty", section, key));
-      return std::nullopt;
-    }
-    return node->as_string()->get();
-  }
-
-  void path(const toml::table& table, const std::string& section, const std::string& key,
-            std::string& target, bool is_required = true) {
-    const auto value = text(table, section, key, is_required);
-    if (value) target = (directory_ / *value).lexically_normal().string();
-  }
-
-  void address(const toml::table& table, const std::string& section, const std::string& key,
-               std::string& target) {
-    const auto value = text(table, section, key, true);
-    if (!value) return;
-    if (!is_address(*value)) {
-      problem(table.get(key)->source(),
-              fmt::format("{}.{} = \"{}\" is not a valid address; use HOST:PORT", section, key,
-                          *value));
-    }
-    target = *value;
-  }
-
-  template <std::size_t Size>
-  std::optional<std::array<std::byte, Size>> hex(const toml::table& table,
-                                                 const std::string& section,
-                                                 const std::string& key) {
-    const auto value = text(table, section, key, true);
-    if (!value) return std::nullopt;
-    const auto raw = from_hex(*value);
-    if (!raw || raw->size() != Size) {
-      problem(table.get(key)->source(),
-              fmt::format("{}.{} must be {} hexadecimal digits", section, key, 2 * Size));
-      return std::nullopt;
-    }
-    std::array<std::byte, Size> bytes{};
-    std::memcpy(bytes.data(), raw->data(), Size);
-    return bytes;
-  }
-
   NodeId node_id(const toml::table& table, const std::string& section) {
     const auto bytes = hex<8>(table, section, "id");
     std::uint64_t value = 0;
@@ -178,28 +79,6 @@ class Checker {
       for (const std::byte byte : *bytes) value = value << 8 | std::to_integer<std::uint64_t>(byte);
     }
     return NodeId{value};
-  }
-
-  std::uint64_t number(const toml::table& table, const std::string& section, const std::string& key,
-                       std::uint64_t fallback, std::uint64_t low, std::uint64_t high) {
-    schema_[section + "." + key].number = {fallback, low, high};
-    const toml::node* node = table.get(key);
-    if (node == nullptr) return fallback;
-    std::optional<std::uint64_t> value;
-    if (node->is_integer() && node->as_integer()->get() >= 0)
-      value = static_cast<std::uint64_t>(node->as_integer()->get());
-    if (node->is_string()) value = parse_size(node->as_string()->get());
-    if (!value) {
-      problem(node->source(),
-              fmt::format("{}.{} must be an integer, or a string such as \"64MiB\"", section, key));
-      return fallback;
-    }
-    if (*value < low || *value > high) {
-      problem(node->source(), fmt::format("{}.{} = {} is out of range; use {} to {}", section, key,
-                                          *value, low, high));
-      return fallback;
-    }
-    return *value;
   }
 
   void read_identity(const toml::table& root) {
@@ -230,11 +109,14 @@ class Checker {
   }
 
   void read_listen(const toml::table& root) {
-    const toml::table& listen = required(root, "listen", {"s3", "cluster", "admin", "website"});
+    const toml::table& listen =
+        required(root, "listen", {"s3", "cluster", "admin", "website", "console"});
     address(listen, "listen", "s3", config_.s3_address);
     address(listen, "listen", "cluster", config_.cluster_address);
     address(listen, "listen", "admin", config_.admin_address);
     if (listen.contains("website")) address(listen, "listen", "website", config_.website_address);
+    if (listen["console"].value<std::string_view>() != kConsoleOff && listen.contains("console"))
+      address(listen, "listen", "console", config_.console.address);
   }
 
   void read_storage(const toml::table& root) {
@@ -361,9 +243,11 @@ class Checker {
     const toml::table& log = section(root, "access_log", {"interval_seconds"});
     config_.access_log_seconds = static_cast<std::uint32_t>(
         number(log, "access_log", "interval_seconds", 300, 1, 24 * 3600));
-    const toml::table& s3 = section(root, "s3",
-                                    {"region", "root_key_file", "tls_certificate", "tls_key",
-                                     "domains", "signature_v2", "trusted_proxies", "account_id"});
+    const toml::table& s3 =
+        section(root, "s3",
+                {"region", "root_key_file", "tls_certificate", "tls_key", "domains", "signature_v2",
+                 "trusted_proxies", "account_id", "url"});
+    config_.console.s3_url = url(s3, "s3", "url", UrlPath::forbidden);
     config_.region = text(s3, "s3", "region", false).value_or("us-east-1");
     config_.s3_account_id = text(s3, "s3", "account_id", false).value_or("000000000000");
     const bool is_account =
@@ -422,6 +306,37 @@ class Checker {
     if (!out.webhook.empty() && !is_webhook_url(out.webhook))
       problem(audit.get("webhook")->source(), "audit.webhook must be http(s)://HOST[:PORT][/PATH]");
     path(audit, "audit", "webhook_token_file", out.webhook_token_file, false);
+  }
+
+  std::string url(const toml::table& table, const std::string& in, const std::string& key,
+                  UrlPath url_path) {
+    std::string value = text(table, in, key, false).value_or("");
+    if (!value.empty() && !is_http_url(value, url_path))
+      problem(table.get(key)->source(),
+              fmt::format("{}.{} must be http(s)://HOST[:PORT]{}", in, key,
+                          url_path == UrlPath::allowed ? "[/PATH]" : ""));
+    return value;
+  }
+
+  void read_console(const toml::table& root) {
+    const toml::table& console = section(root, "console",
+                                         {"url", "allow_http", "oidc_issuer", "oidc_client_id",
+                                          "oidc_client_secret_file", "oidc_name", "oidc_scopes"});
+    ConsoleOptions& out = config_.console;
+    out.url = url(console, "console", "url", UrlPath::allowed);
+    if (const toml::node* allow_http = console.get("allow_http")) {
+      if (!allow_http->is_boolean())
+        problem(allow_http->source(), "console.allow_http must be true or false");
+      out.allows_http = allow_http->value_or(false);
+    }
+    out.oidc_issuer = url(console, "console", "oidc_issuer", UrlPath::allowed);
+    out.oidc_client_id = text(console, "console", "oidc_client_id", false).value_or("");
+    if (out.oidc_issuer.empty() != out.oidc_client_id.empty())
+      problem(console.source(),
+              "console.oidc_issuer and console.oidc_client_id must be set together");
+    path(console, "console", "oidc_client_secret_file", out.oidc_client_secret_file, false);
+    out.oidc_name = text(console, "console", "oidc_name", false).value_or("");
+    out.oidc_scopes = text(console, "console", "oidc_scopes", false).value_or("");
   }
 
   void read_limits(const toml::table& root) {
@@ -556,10 +471,7 @@ class Checker {
     }
   }
 
-  std::filesystem::path directory_;
   Config config_;
-  ConfigSchema schema_;
-  std::vector<ConfigProblem> problems_;
   std::vector<std::size_t> node_lines_;
 };
 

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "console/frontend.h"
 #include "node/gateway/health.h"
 
 namespace predastore::node {
@@ -15,37 +16,50 @@ s3::GatewayOptions with_log(s3::GatewayOptions options, s3::AccessLog& log) {
 }  // namespace
 
 S3Loop::S3Loop(Parts& parts)
-    : access_log_(parts.services, std::move(parts.access_log)),
+    : env_(parts.services.env),
+      access_log_(parts.services, std::move(parts.access_log)),
       gateway_(parts.services, parts.identities, with_log(std::move(parts.gateway), access_log_)),
-      website_stop_(parts.services.env.executor, parts.services.env.clock),
+      stopping_(parts.services.env.executor, parts.services.env.clock),
       tasks_(parts.services.env.executor, parts.services.env.clock) {}
 
 Result<std::unique_ptr<S3Loop>> S3Loop::make(Parts parts, bool has_port) {
   std::unique_ptr<S3Loop> loop{new S3Loop{parts}};
-  const Environment env = parts.services.env;
   http::Handler handler = answer_health(std::move(parts.problem), loop->gateway_.handler());
-  const auto open = [&](http::ServerOptions options,
-                        http::Handler serve) -> Result<std::unique_ptr<http::Server>> {
-    if (has_port) return http::Server::listen(env, std::move(options), std::move(serve));
-    return http::Server::behind(env, std::move(options), std::move(serve));
-  };
-  PREDA_TRY(loop->server_, open(std::move(parts.server), std::move(handler)));
+  PREDA_TRY(loop->server_,
+            loop->open_server(std::move(parts.server), std::move(handler), has_port));
   if (parts.website) {
-    PREDA_TRY(loop->website_, open(*parts.website, loop->gateway_.website_handler()));
+    PREDA_TRY(loop->website_,
+              loop->open_server(*parts.website, loop->gateway_.website_handler(), has_port));
   }
   loop->tasks_.spawn(loop->access_log_.run());
   return loop;
 }
 
+Result<void> S3Loop::open_console(console::Backend& backend, http::ServerOptions options,
+                                  bool has_port) {
+  http::Handler handler = console::make_handler(env_.clock, backend, gateway_.handler());
+  PREDA_TRY(console_, open_server(std::move(options), std::move(handler), has_port));
+  return {};
+}
+
+Result<std::unique_ptr<http::Server>> S3Loop::open_server(http::ServerOptions options,
+                                                          http::Handler handler,
+                                                          bool has_port) const {
+  if (has_port) return http::Server::listen(env_, std::move(options), std::move(handler));
+  return http::Server::behind(env_, std::move(options), std::move(handler));
+}
+
 void S3Loop::run() {
   tasks_.spawn(server_->run());
   if (website_) tasks_.spawn(website_->run());
+  if (console_) tasks_.spawn(console_->run());
 }
 
 Task<void> S3Loop::stop(Instant deadline) {
-  if (website_) website_stop_.spawn(website_->stop(deadline));
+  if (website_) stopping_.spawn(website_->stop(deadline));
+  if (console_) stopping_.spawn(console_->stop(deadline));
   co_await server_->stop(deadline);
-  (void)co_await website_stop_.join();
+  (void)co_await stopping_.join();
   access_log_.stop();
   (void)co_await tasks_.join();
 }

@@ -7,9 +7,11 @@
 #include "cluster/members/registry.h"
 #include "env/call_on.h"
 #include "iam/service.h"
+#include "node/config/console_config.h"
 #include "node/gateway/activity_hooks.h"
 #include "node/gateway/loop_store.h"
 #include "s3/refusals.h"
+#include "telemetry/log.h"
 
 namespace predastore::node {
 namespace {
@@ -106,7 +108,7 @@ Task<Result<void>> S3Service::open(Options options) {
     PREDA_CO_CHECK(co_await open_other(&options, &loop));
   }
   S3Loop::Parts own = parts(options, {env_, node_.objects(), node_.meta()}, node_.access());
-  own.server.tls = std::move(options.tls);
+  own.server.tls = options.tls;
   own.problem = [this](Probe probe) { return health_.problem(probe); };
   PREDA_CO_TRY(own_, S3Loop::make(std::move(own), true));
   std::vector<http::Server*> servers;
@@ -118,7 +120,41 @@ Task<Result<void>> S3Service::open(Options options) {
     for (const Other& other : others_) websites.push_back(other.loop->website());
     own_->website()->share(std::move(websites), has_clients_at_home(others_.size()));
   }
+  if (options.console_backend != nullptr) {
+    // A node must not stop serving data because another program has taken this port.
+    const Result<void> opened = co_await open_console(&options);
+    if (!opened)
+      telemetry::log_error(
+          "failed to start the console; select a free port with --console or listen.console",
+          {{"error", opened.error().detail}});
+  }
   own_->run();
+  co_return Result<void>{};
+}
+
+Task<Result<void>> S3Service::open_console(const Options* options) {
+  const std::string address = console_options_of(config()).address;
+  PREDA_CO_TRY(const ListenAddress at, co_await try_listen_address(env_, address));
+  co_await wait_for_port(env_, at, PortKind::Tcp);
+  http::ServerOptions server;
+  server.address = at.host;
+  server.port = at.port;
+  server.connections_max = options->console_connections_max;
+  http::ServerOptions listener = server;
+  listener.tls = options->tls;
+  PREDA_CO_CHECK(own_->open_console(*options->console_backend, std::move(listener), true));
+  const auto open_behind = [](S3Loop* loop, console::Backend* backend,
+                              http::ServerOptions behind) -> Task<Result<void>> {
+    co_return loop->open_console(*backend, std::move(behind), false);
+  };
+  std::vector<http::Server*> servers;
+  for (const Other& other : others_) {
+    auto call = [&] { return open_behind(other.loop.get(), options->console_backend, server); };
+    PREDA_CO_CHECK(co_await call_on(other.env.executor, std::move(call)));
+    servers.push_back(other.loop->console_server());
+  }
+  if (!servers.empty())
+    own_->console_server()->share(std::move(servers), has_clients_at_home(others_.size()));
   co_return Result<void>{};
 }
 
@@ -163,6 +199,9 @@ Task<void> S3Service::stop(Instant deadline) {
 
 // Connections take the certificates with them to their loop.
 Result<void> S3Service::reload_tls(const crypto::CertificatePair& pair) {
+  if (serves_console()) {
+    PREDA_CHECK(own_->console_server()->reload_tls(http::TlsServerOptions{pair, {}}));
+  }
   return own_->server().reload_tls(http::TlsServerOptions{pair, {}});
 }
 

@@ -30,6 +30,8 @@ class S3Service {
     std::optional<http::TlsServerOptions> tls;
     std::vector<OtherLoop> other_loops;
     std::function<void(const s3::DecidedRequest&)> audit;
+    console::Backend* console_backend = nullptr;  // outlives this; null: the console is off
+    std::size_t console_connections_max = 0;
   };
 
   S3Service(Environment env, Node& node);
@@ -42,6 +44,7 @@ class S3Service {
   void invalidate_buckets() {
     for (auto& changes : *bucket_changes_) ++changes;
   }
+  bool serves_console() const { return own_->console_server() != nullptr; }
   Result<void> reload_tls(const crypto::CertificatePair& pair);
   http::ServerStats stats() const;
   std::uint64_t lost_log_lines() const;
@@ -57,6 +60,7 @@ class S3Service {
   S3Loop::Parts parts(const Options& options, s3::Services services,
                       access::AccessCache& identities);
   Task<Result<void>> open_other(const Options* options, const OtherLoop* loop);
+  Task<Result<void>> open_console(const Options* options);
   Health::Sources health_sources();
   const Config& config() const { return node_.config(); }
 

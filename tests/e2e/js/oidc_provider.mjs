@@ -1,4 +1,4 @@
-// An OpenID Connect provider on a free loopback port, with one client per signature algorithm.
+// An OpenID Connect provider on a free loopback port, with one client per signature algorithm, and one for the console.
 // Usage: node oidc_provider.mjs CERTIFICATE KEY ISSUER_FILE
 import { generateKeyPairSync } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -8,22 +8,30 @@ import Provider from "oidc-provider";
 const [certificate, key, issuerFile] = process.argv.slice(2);
 const signingKey = (type, options) => generateKeyPairSync(type, options).privateKey.export({ format: "jwk" });
 
+const GROUPS = new Map([
+  ["guest", ["visitors"]],
+  ["busy", ["staff", ...Array.from({ length: 300 }, (_, index) => `group-${index}`)]],
+]);
+
 const configuration = {
   jwks: {
     keys: [signingKey("ed25519"), signingKey("rsa", { modulusLength: 2048 }), signingKey("ec", { namedCurve: "P-256" })],
   },
-  clients: ["RS256", "PS256", "ES256", "EdDSA"].map((algorithm) => ({
-    client_id: algorithm,
-    client_secret: "secret",
-    token_endpoint_auth_method: "client_secret_post",
-    id_token_signed_response_alg: algorithm,
-    redirect_uris: ["https://127.0.0.1/callback"],
-  })),
+  clients: [
+    ...["RS256", "PS256", "ES256", "EdDSA"].map((algorithm) => ({
+      client_id: algorithm,
+      client_secret: "secret",
+      token_endpoint_auth_method: "client_secret_post",
+      id_token_signed_response_alg: algorithm,
+      redirect_uris: ["https://127.0.0.1/callback"],
+    })),
+    { client_id: "console", client_secret: "s3cret +/%", redirect_uris: ["https://127.0.0.1/callback"] },
+  ],
   claims: { openid: ["sub", "groups"] },
-  pkce: { required: () => false },
+  pkce: { required: (context, client) => client.clientId === "console" },
   findAccount: (context, name) => ({
     accountId: name,
-    claims: () => ({ sub: name, groups: name === "guest" ? ["visitors"] : ["visitors", "staff"] }),
+    claims: () => ({ sub: name, groups: GROUPS.get(name) ?? ["visitors", "staff"] }),
   }),
 };
 

@@ -1,0 +1,14 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "admin/route.h"
+
+namespace predastore::console {
+
+// The sorted actions for which the page shows pages and buttons. Each request is still authorized.
+std::vector<std::string> allowed_actions(const admin::Caller& caller,
+                                         const access::AccessState& state);
+
+}  // namespace predastore::console

@@ -1,0 +1,171 @@
+#include "console/backend.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "access/identity/record.h"
+#include "access/identity/session_token.h"
+#include "admin/http_messages.h"
+#include "admin/session_access.h"
+#include "base/build_name.h"
+#include "base/host_port.h"
+#include "console/allowed_actions.h"
+#include "console/signing.h"
+#include "telemetry/log.h"
+
+namespace predastore::console {
+namespace {
+
+constexpr std::chrono::seconds kPresignedLifetimeMax = 7 * 24h;
+
+// Keeps the identity alive, whose keys the context refers to.
+struct RequestKeys {
+  access::IdentityPtr identity;
+  access::policy::MapContext context;
+};
+
+}  // namespace
+
+Backend::Backend(Parts parts, Options options)
+    : parts_(std::move(parts)),
+      options_(std::move(options)),
+      session_cookie_("session", options_),
+      oidc_cookie_("oidc", options_),
+      sessions_(parts_.env.clock, parts_.meta, parts_.identities) {
+  if (options_.oidc) single_sign_on_.emplace(parts_.env, parts_.identities, *options_.oidc);
+}
+
+Task<Result<std::optional<Session>>> Backend::find_session(const Request& request,
+                                                           SessionStore::Staleness staleness) {
+  return sessions_.find(std::string{session_cookie_.find(request.head.headers)}, staleness);
+}
+
+Task<Result<Reply>> Backend::call_admin(const Request& request, const Session& session,
+                                        const admin::RouteMatch& match) {
+  const admin::Route& route = *match.route;
+  admin::Caller caller = caller_of(request, session);
+  const auto decision = admin::authorize_session(route, match.parameters, caller, *session.state);
+  const bool is_change = route.method != "GET" && !route.options.is_read_only;
+  if (is_change)
+    telemetry::log(decision ? telemetry::LogLevel::info : telemetry::LogLevel::warn,
+                   decision ? "administration" : "denied an admin request",
+                   {{"by", caller.name()},
+                    {"method", route.method},
+                    {"path", request.head.path()},
+                    {"remote", caller.address}});
+  Reply reply;
+  if (decision) {
+    auto response = co_await parts_.dispatcher.dispatch(match, std::move(caller), request.body);
+    reply.response = response ? *std::move(response) : admin::error_response(response.error());
+  } else {
+    reply.response = admin::error_response(decision.error());
+  }
+  audit(request, {.action = route.action,
+                  .principal = session.identity->arn,
+                  .is_allowed = decision.has_value(),
+                  .reason = decision ? *decision : decision.error().detail,
+                  .status = reply.response.status});
+  co_return reply;
+}
+
+Task<bool> Backend::may_continue(const Request& request, const admin::RouteMatch& match) {
+  const auto found = co_await find_session(request, SessionStore::Staleness::accept);
+  if (!found || !found->has_value()) co_return false;
+  const Session& session = **found;
+  co_return admin::authorize_session(*match.route, match.parameters, caller_of(request, session),
+                                     *session.state)
+      .has_value();
+}
+
+Result<Reply> Backend::share(const Request& request, const Session& session) const {
+  admin::api::CreateShareLink body;
+  PREDA_CHECK(decode_json(request.body, body, {.is_strict = true}));
+  if (body.bucket.empty() || body.key.empty())
+    return make_error(ErrorCode::InvalidArgument, "a share link needs a bucket and a key");
+  if (body.seconds == 0 || body.seconds > kPresignedLifetimeMax.count())
+    return make_error(ErrorCode::InvalidArgument, "a share link is valid for 1 second to 7 days");
+  const PresignedGet object{
+      s3_endpoint(request), std::move(body.bucket), std::move(body.key),
+      body.version_id.value_or(""),
+      std::min(std::chrono::seconds{body.seconds}, share_lifetime_max(session))};
+  const WallTime now = parts_.env.clock.wall_now();
+  admin::api::ShareLink link;
+  PREDA_TRY(link.url, presign(object, session, {options_.region, now}));
+  link.expires_ms = (now.time_since_epoch().count() / 1000 + object.lifetime.count()) * 1000;
+  return json_reply(link);
+}
+
+admin::api::Session Backend::describe(const Request& request, const Session* session) const {
+  admin::api::Session body;
+  if (options_.oidc) body.providers.push_back({"default", options_.oidc->name});
+  if (session == nullptr) return body;
+  const access::Identity& identity = *session->identity;
+  admin::api::SessionUser user{
+      .name = identity.name,
+      .type = "user",
+      .arn = identity.arn,
+      .account_id = identity.account.id,
+      .account_name = identity.account.name,
+      .csrf_token = session->csrf_token,
+      .expires_ms = session->expires_ms,
+      .actions = allowed_actions(caller_of(request, *session), *session->state),
+      .s3_url = s3_endpoint(request).to_string(),
+      .region = options_.region,
+      .share_seconds_max = static_cast<std::uint32_t>(share_lifetime_max(*session).count()),
+      .node = options_.node_name,
+      .version = std::string{version()}};
+  if (identity.type == access::Identity::Type::root) user.name = user.type = "root";
+  if (identity.session == nullptr) {
+    user.access_key_id = identity.access_key_id;
+  } else {
+    user.name = identity.session->name();
+    user.type = "role";
+  }
+  body.user = std::move(user);
+  return body;
+}
+
+admin::Caller Backend::caller_of(const Request& request, const Session& session) const {
+  const auto keys = std::make_shared<RequestKeys>(
+      RequestKeys{session.identity, access::policy::MapContext{&session.identity->context}});
+  access::policy::MapContext& context = keys->context;
+  context.add("aws:CurrentTime", access::policy_date(now_ms()));
+  context.add("aws:EpochTime", std::to_string(now_ms() / 1000));
+  context.add("aws:RequestedRegion", options_.region);
+  context.add("aws:SecureTransport", request.client.is_secure ? "true" : "false");
+  if (!request.client.ip.empty()) context.add("aws:SourceIp", request.client.ip);
+  if (const std::string* agent = request.head.headers.find("user-agent"))
+    context.add("aws:UserAgent", *agent);
+  return {.address = url_host(request.client.ip),
+          .identity = session.identity,
+          .context = {keys, &context}};
+}
+
+Origin Backend::s3_endpoint(const Request& request) const {
+  if (auto configured = origin_of(options_.s3_url)) return *std::move(configured);
+  const Origin page = page_origin(request.head, options_);
+  return origin_of(fmt::format("{}://{}:{}", options_.has_tls ? "https" : "http",
+                               url_host(host_part(page.authority)), options_.s3_port))
+      .value_or(page);
+}
+
+// A link ends with the credentials that signed it.
+std::chrono::seconds Backend::share_lifetime_max(const Session& session) const {
+  const std::int64_t expires_ms = session.identity->expires_ms;
+  if (expires_ms == 0) return kPresignedLifetimeMax;
+  return std::clamp(std::chrono::seconds{(expires_ms - now_ms()) / 1000}, 1s,
+                    kPresignedLifetimeMax);
+}
+
+void Backend::audit(const Request& request, admin::AuditedRequest audited) const {
+  if (!parts_.audit) return;
+  const std::string address = url_host(request.client.ip);
+  audited.method = request.head.method;
+  audited.path = request.head.path();
+  audited.address = address;
+  parts_.audit(audited);
+}
+
+}  // namespace predastore::console

@@ -1,0 +1,89 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "admin/api/session.h"
+#include "admin/audited_request.h"
+#include "admin/dispatcher.h"
+#include "console/browser.h"
+#include "console/session_store.h"
+#include "console/sign_in_limiter.h"
+#include "console/single_sign_on.h"
+
+namespace predastore::console {
+
+struct Request {
+  const http::RequestHead& head;
+  s3::Client client{};
+  std::string body{};
+};
+
+struct Reply {
+  admin::Response response{};
+  http::Headers headers{};
+};
+
+// The part of the console that all loops of a node share: sessions, sign-in and the admin API. Used
+// on the home loop, except for the const functions. Parameters outlive the returned tasks.
+class Backend {
+ public:
+  struct Parts {
+    Environment env;
+    meta::SettingsService& meta;
+    access::AccessCache& identities;
+    admin::Dispatcher& dispatcher;
+    admin::AuditHook audit;
+  };
+
+  Backend(Parts parts, Options options);
+
+  const Executor& home() const { return parts_.env.executor; }
+  const Options& options() const { return options_; }
+  PeriodicTask& upkeep() { return sessions_; }
+
+  Task<Result<std::optional<Session>>> find_session(const Request& request,
+                                                    SessionStore::Staleness staleness);
+
+  Task<Result<Reply>> show_session(const Request& request);
+  Task<Result<Reply>> sign_in(const Request& request);
+  Task<Result<Reply>> start_oidc(const Request& request);
+  Task<Result<Reply>> finish_oidc(const Request& request);
+  Task<Result<Reply>> sign_out(const Request& request, const Session& session);
+
+  // Authorizes, runs and audits a route.
+  Task<Result<Reply>> call_admin(const Request& request, const Session& session,
+                                 const admin::RouteMatch& match);
+  // Whether the session of a streamed response is still valid, and may still use the route.
+  Task<bool> may_continue(const Request& request, const admin::RouteMatch& match);
+  Result<Reply> share(const Request& request, const Session& session) const;
+
+ private:
+  Task<std::optional<Error>> find_refusal(const Request& request, Duration timeout);
+  std::optional<Reply> throttle(const std::vector<std::string>& subjects) const;
+  Reply reject_sign_in(const Request& request, const std::vector<std::string>& subjects,
+                       std::string reason);
+  Task<Result<Reply>> open_session(const Request& request, const meta::pb::SessionToken& token);
+  admin::api::Session describe(const Request& request, const Session* session) const;
+  admin::Caller caller_of(const Request& request, const Session& session) const;
+  Origin s3_endpoint(const Request& request) const;
+  std::chrono::seconds share_lifetime_max(const Session& session) const;
+  void audit(const Request& request, admin::AuditedRequest audited) const;
+  std::int64_t now_ms() const { return parts_.env.clock.wall_now().time_since_epoch().count(); }
+
+  Parts parts_;
+  const Options options_;
+  const Cookie session_cookie_;
+  const Cookie oidc_cookie_;
+  SessionStore sessions_;
+  SignInLimiter limiter_;
+  std::optional<SingleSignOn> single_sign_on_;
+};
+
+template <class Body>
+Reply json_reply(const Body& body) {
+  return {{.status = 200, .body = encode_json(body) + "\n"}};
+}
+
+}  // namespace predastore::console

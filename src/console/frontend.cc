@@ -1,0 +1,195 @@
+#include "console/frontend.h"
+
+#include <algorithm>
+#include <array>
+#include <memory>
+#include <utility>
+
+#include "admin/http_messages.h"
+#include "console/backend.h"
+#include "console/folder_download.h"
+#include "console/page_files.h"
+#include "digest/hash.h"
+#include "env/call_on.h"
+
+namespace predastore::console {
+namespace {
+
+constexpr std::size_t kConsoleBodyMaxBytes = std::size_t{16} << 10;
+
+// The routes that need no session.
+struct PublicRoute {
+  std::string_view method;
+  std::string_view path;
+  Task<Result<Reply>> (Backend::*handler)(const Request&);
+};
+constexpr std::array kPublicRoutes{
+    PublicRoute{"GET", "/session", &Backend::show_session},
+    PublicRoute{"POST", "/session", &Backend::sign_in},
+    PublicRoute{"POST", "/session/oidc/start", &Backend::start_oidc},
+    PublicRoute{"POST", "/session/oidc/finish", &Backend::finish_oidc},
+};
+
+bool is_api_path(std::string_view path) {
+  return path.starts_with("/v1/") || path.starts_with("/session") || path == "/s3" ||
+         path == "/zip" || path == "/share";
+}
+
+Reply error_reply(unsigned status, std::string message) {
+  return {admin::error_response(status, std::move(message))};
+}
+
+// Reads a stream of the home loop from another loop, for as long as the session may.
+class SessionStream final : public admin::BodyStream {
+ public:
+  SessionStream(Backend& backend, const Request& request, const admin::RouteMatch& match,
+                std::unique_ptr<admin::BodyStream> source)
+      : backend_(backend), request_(request), match_(match), source_(std::move(source)) {}
+
+  Task<Result<Buffer>> read() override {
+    return call_on(backend_.home(), [this] { return read_at_home(); });
+  }
+  Task<void> close() override {
+    return call_on(backend_.home(), [this] { return close_at_home(); });
+  }
+
+ private:
+  Task<Result<Buffer>> read_at_home() {
+    PREDA_CO_TRY(Buffer piece, co_await source_->read());
+    const bool is_allowed = co_await backend_.may_continue(request_, match_);
+    if (!is_allowed) piece = {};
+    co_return piece;
+  }
+  Task<void> close_at_home() {
+    co_await source_->close();
+    source_.reset();
+  }
+
+  Backend& backend_;
+  const Request& request_;
+  const admin::RouteMatch& match_;
+  std::unique_ptr<admin::BodyStream> source_;
+};
+
+// One request to a route other than the page's files.
+class ApiRequest {
+ public:
+  ApiRequest(Clock& clock, Backend& backend, const http::Handler& gateway, http::Exchange& exchange)
+      : clock_(clock),
+        backend_(backend),
+        gateway_(gateway),
+        exchange_(exchange),
+        request_{exchange.request(), s3::client_of(exchange, backend.options().trusted_proxies)} {
+    if (!request_.head.path().starts_with("/v1/")) return;
+    match_ = admin::find_route(request_.head.method, request_.head.path());
+    match_.query = request_.head.query();
+  }
+
+  Task<void> run() {
+    Result<Reply> reply = co_await route();
+    if (exchange_.has_begun()) co_return;
+    if (!reply) reply = Reply{admin::error_response(reply.error())};
+    reply->headers.add(inert_headers());
+    const bool is_json = match_.route == nullptr || reply->response.status >= 400;
+    const std::string_view type =
+        is_json ? admin::kJsonContentType : match_.route->options.content_type;
+    co_await admin::send_response(exchange_, reply->response, type, std::move(reply->headers));
+  }
+
+ private:
+  bool is(std::string_view method, std::string_view path) const {
+    return request_.head.method == method && request_.head.path() == path;
+  }
+
+  Task<Result<void>> read_body(std::size_t bytes_max) {
+    if (is_safe_method(request_.head.method)) co_return Result<void>{};
+    PREDA_CO_TRY(request_.body, co_await admin::read_body(exchange_, bytes_max));
+    co_return Result<void>{};
+  }
+
+  Task<Result<Reply>> route() {
+    if (!is_same_origin(request_.head, backend_.options()))
+      co_return error_reply(403,
+                            "the request does not come from the console's origin. Behind a proxy, "
+                            "pass the Host header on, or set console.url");
+    for (const PublicRoute& row : kPublicRoutes) {
+      if (!is(row.method, row.path)) continue;
+      PREDA_CO_CHECK(co_await read_body(kConsoleBodyMaxBytes));
+      const auto call = [this, &row] { return (backend_.*row.handler)(request_); };
+      co_return co_await call_on(backend_.home(), call);
+    }
+    using Staleness = SessionStore::Staleness;
+    const bool is_status =
+        match_.route != nullptr && match_.route->action == "predastore:GetStatus";
+    const Staleness staleness = is_status ? Staleness::accept : Staleness::reject;
+    const auto find = [this, staleness] { return backend_.find_session(request_, staleness); };
+    PREDA_CO_TRY(const auto session, co_await call_on(backend_.home(), find));
+    if (!session) co_return error_reply(401, "the session has ended. Sign in again");
+    if (!is_safe_method(request_.head.method) &&
+        !digest::constant_time_equal(request_.head.headers.get(kCsrfHeader), session->csrf_token))
+      co_return error_reply(403, "the CSRF token is missing or incorrect. Reload the page");
+    co_return co_await route_signed_in(*session);
+  }
+
+  Task<Result<Reply>> route_signed_in(const Session& session) {
+    const GatewayAccess gateway{exchange_, session, gateway_, clock_, backend_.options().region};
+    if (request_.head.path() == "/s3") {
+      PREDA_CO_CHECK(co_await relay_to_gateway(gateway));
+      co_return error_reply(500, "the S3 gateway sent no response");  // unless it has
+    }
+    if (is("GET", "/zip")) {
+      PREDA_CO_CHECK(co_await download_folder(gateway));
+      co_return Reply{};
+    }
+    if (is("POST", "/share")) {
+      PREDA_CO_CHECK(co_await read_body(kConsoleBodyMaxBytes));
+      co_return backend_.share(request_, session);
+    }
+    if (is("DELETE", "/session")) {
+      const auto call = [this, &session] { return backend_.sign_out(request_, session); };
+      co_return co_await call_on(backend_.home(), call);
+    }
+    if (match_.route != nullptr) co_return co_await call_admin(session);
+    if (match_.is_path_known) co_return error_reply(405, "method not allowed for this path");
+    co_return error_reply(404, "the console has no such route");
+  }
+
+  Task<Result<Reply>> call_admin(const Session& session) {
+    PREDA_CO_CHECK(co_await read_body(match_.route->options.body_bytes_max));
+    const auto call = [this, &session] { return backend_.call_admin(request_, session, match_); };
+    PREDA_CO_TRY(Reply reply, co_await call_on(backend_.home(), call));
+    if (std::unique_ptr<admin::BodyStream>& stream = reply.response.stream) {
+      stream = std::make_unique<SessionStream>(backend_, request_, match_, std::move(stream));
+      reply.headers.add("X-Accel-Buffering", "no");  // nginx
+    }
+    co_return reply;
+  }
+
+  Clock& clock_;
+  Backend& backend_;
+  const http::Handler& gateway_;
+  http::Exchange& exchange_;
+  Request request_;
+  admin::RouteMatch match_;
+};
+
+Task<void> serve_console(Clock& clock, Backend& backend, const http::Handler& gateway,
+                         http::Exchange& exchange) {
+  if (is_api_path(exchange.request().path())) {
+    ApiRequest request{clock, backend, gateway, exchange};
+    co_await request.run();
+    co_return;
+  }
+  FileResponse file = serve_file(exchange.request(), embedded_files());
+  (void)co_await exchange.respond(std::move(file.head), std::move(file.body));
+}
+
+}  // namespace
+
+http::Handler make_handler(Clock& clock, Backend& backend, http::Handler gateway) {
+  return [&clock, &backend, gateway = std::move(gateway)](http::Exchange& exchange) {
+    return serve_console(clock, backend, gateway, exchange);
+  };
+}
+
+}  // namespace predastore::console

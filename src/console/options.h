@@ -1,0 +1,35 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "access/policy/ip_range.h"
+#include "crypto/secret.h"
+
+namespace predastore::console {
+
+struct OidcOptions {
+  std::string issuer{};
+  std::string client_id{};
+  crypto::Secret client_secret{};  // empty for a public client
+  std::string name{};
+  std::string scopes{};
+};
+
+struct Options {
+  std::string url{};  // as browsers reach the console; may be empty
+  bool allows_http = false;
+  bool has_tls = false;  // also on the S3 port
+  // Distinguishes the cookies of clusters on one host, because browsers share them between ports.
+  std::string cluster_tag{};
+  std::string node_name{};
+  std::string region{};
+  std::string s3_url{};  // empty: the page's host with `s3_port`
+  std::uint16_t s3_port = 0;
+  std::vector<access::policy::IpRange> trusted_proxies{};
+  std::optional<OidcOptions> oidc{};
+};
+
+}  // namespace predastore::console

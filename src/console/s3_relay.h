@@ -1,0 +1,34 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "console/session_store.h"
+#include "http/server.h"
+
+// The route `s3`: passes a browser's request to the gateway of the same loop.
+namespace predastore::console {
+
+// One request of a signed-in browser, and the gateway that serves it.
+struct GatewayAccess {
+  http::Exchange& browser;
+  const Session& session;
+  const http::Handler& gateway;
+  Clock& clock;
+  std::string_view region;
+};
+
+struct S3Target {
+  std::string target;  // path and query
+  std::string key;
+};
+// Moves the parameters `bucket` and `key` into the path. Fails with InvalidArgument.
+Result<S3Target> to_s3_target(std::string_view query);
+
+// Rewrites the headers of a response, so that browsers save its body and never display it.
+void force_download(http::ResponseHead& head, std::string_view key);
+
+// An error means that no response has been sent.
+Task<Result<void>> relay_to_gateway(GatewayAccess access);
+
+}  // namespace predastore::console

@@ -1,0 +1,55 @@
+#include "node/config/console_config.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/host_port.h"
+#include "s3client/transport.h"
+
+namespace predastore::node {
+
+std::string default_console_address(const std::string& s3_address) {
+  constexpr std::uint16_t kUnprivilegedPortMin = 1024;
+  constexpr std::uint16_t kUsualS3Port = 9000;
+  auto at = parse_host_port(s3_address);
+  if (!at) return s3_address;  // the configuration check reports it
+  if (at->port < kUnprivilegedPortMin + kConsolePortBelow) at->port = kUsualS3Port;
+  at->port -= kConsolePortBelow;
+  return at->to_string();
+}
+
+ConsoleOptions console_options_of(const Config& config) {
+  using Options = ConsoleOptions;
+  Options options = config.console;
+  const Options& declared = config.startup.console;
+  for (const auto field :
+       {&Options::address, &Options::url, &Options::s3_url, &Options::oidc_issuer,
+        &Options::oidc_client_id, &Options::oidc_client_secret, &Options::oidc_name,
+        &Options::oidc_scopes}) {
+    if (!(declared.*field).empty()) options.*field = declared.*field;
+  }
+  if (declared.allows_http.has_value()) options.allows_http = declared.allows_http;
+  if (options.address == kConsoleOff) options.address.clear();
+  return options;
+}
+
+std::string console_url_of(const Config& config) {
+  const ConsoleOptions options = console_options_of(config);
+  auto at = parse_host_port(options.address);
+  if (!at) return {};
+  if (!options.url.empty()) return options.url;
+  if (at->host == "0.0.0.0" || at->host == "::") at->host = "localhost";
+  return fmt::format("{}://{}", config.s3_tls_certificate_file.empty() ? "http" : "https",
+                     at->to_string());
+}
+
+bool is_http_url(std::string_view text, UrlPath path) {
+  if (std::ranges::any_of(text, [](unsigned char c) { return c <= ' ' || c == '?' || c == '#'; }))
+    return false;
+  if (path == UrlPath::allowed)
+    text = text.substr(0, text.find('/', std::string_view{"https://"}.size()));
+  return s3client::parse_endpoint(std::string{text}).has_value();
+}
+
+}  // namespace predastore::node

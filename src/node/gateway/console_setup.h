@@ -1,0 +1,11 @@
+#pragma once
+
+#include "console/options.h"
+#include "node/config/config.h"
+
+namespace predastore::node {
+
+// Reads the client secret. InvalidArgument if the settings are incomplete.
+Result<console::Options> load_console_options(const Config& config);
+
+}  // namespace predastore::node
