@@ -23,7 +23,7 @@ ENV PATH=/usr/bin PREDASTORE_DIR=/data PREDASTORE_LISTEN=:9000
 USER 10001:0
 WORKDIR /data
 VOLUME /data
-EXPOSE 9000
+EXPOSE 9000 7979
 HEALTHCHECK --interval=5s --start-period=60s CMD ["predastore", "health"]
 ENTRYPOINT ["predastore"]
 CMD ["server"]

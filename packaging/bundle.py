@@ -18,6 +18,8 @@ GLIBC_LIBRARY = re.compile(r"(ld-linux.*|lib(c|dl|m|pthread|resolv|rt))\.so\.\d+
 CONDA_PACKAGES = {"libstdc++.so.6": "libstdcxx", "libgcc_s.so.1": "libgcc"}
 # Header-only or statically linked.
 COMPILED_IN = ("libboost1.83-dev", "libcli11-dev", "libjemalloc-dev", "libtomlplusplus-dev")
+# The npm packages in the console's bundle, and their files in licences/.
+CONSOLE_PACKAGES = {"preact": "preact", "uplot": "uplot", "@fontsource-variable/inter": "inter"}
 COMMON_LICENCES = Path("/usr/share/common-licenses")
 CA_BUNDLE = "etc/ssl/certs/ca-certificates.crt"
 NOTICE = """\
@@ -90,6 +92,13 @@ def conda_component(runtime: Path, name: str) -> Component:
                      runtime / "share/licenses/gcc-libs/RUNTIME.LIBRARY.EXCEPTION")
 
 
+def console_components() -> set[Component]:
+    here = Path(__file__).parent
+    versions = json.loads((here.parent / "console/package.json").read_text())["dependencies"]
+    return {Component(name, versions[package], f"npm package {package}", here / "licences" / name)
+            for package, name in CONSOLE_PACKAGES.items()}
+
+
 def write_licences(directory: Path, components: set[Component]) -> None:
     shutil.copytree(COMMON_LICENCES, directory / "common", symlinks=True)
     shutil.copyfile(Path(__file__).parent.parent / "LICENSE", directory / "predastore")
@@ -156,7 +165,7 @@ def main() -> None:
     if options.root:
         add_system_files(options.root, program, glibc)
         packages += ["libc6", "ca-certificates"]
-    components = debian_components(packages)
+    components = debian_components(packages) | console_components()
     if options.runtime:
         components |= {conda_component(options.runtime, name) for name in CONDA_PACKAGES.values()}
     write_licences(options.tree / "share/doc/predastore/licences", components)

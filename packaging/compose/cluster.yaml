@@ -23,17 +23,17 @@ services:
   node1:
     <<: *node
     hostname: node1
-    ports: ["127.0.0.1:9000:9000"]
+    ports: ["127.0.0.1:9000:9000", "127.0.0.1:7979:7979"]
     volumes: ["node1:/data"]
   node2:
     <<: *node
     hostname: node2
-    ports: ["127.0.0.1:9001:9000"]
+    ports: ["127.0.0.1:9001:9000", "127.0.0.1:7980:7979"]
     volumes: ["node2:/data"]
   node3:
     <<: *node
     hostname: node3
-    ports: ["127.0.0.1:9002:9000"]
+    ports: ["127.0.0.1:9002:9000", "127.0.0.1:7981:7979"]
     volumes: ["node3:/data"]
 
 volumes:

@@ -1,4 +1,4 @@
-# One node for development and tests. Its credentials are public, so the port is on loopback only.
+# One node for development and tests. Its credentials are public, so the ports are on loopback only.
 name: predastore
 
 services:
@@ -9,7 +9,7 @@ services:
       PREDASTORE_ROOT_ACCESS_KEY: test
       PREDASTORE_ROOT_SECRET_KEY: test-secret
       PREDASTORE_BUCKETS: uploads
-    ports: ["127.0.0.1:9000:9000"]
+    ports: ["127.0.0.1:9000:9000", "127.0.0.1:7979:7979"]
     volumes: ["data:/data"]
     read_only: true
     cap_drop: [ALL]

@@ -39,7 +39,8 @@ class Chart(unittest.TestCase):
     def test_an_existing_secret_is_mounted_and_none_is_created(self):
         objects = render()
         self.assertCountEqual(objects, ["StatefulSet", "Service", "Service-peers",
-                                        "ConfigMap-peers", "PodDisruptionBudget"])
+                                        "Service-console", "ConfigMap-peers",
+                                        "PodDisruptionBudget"])
         self.assertIn({"secret": {"name": "mine"}},
                       pod_of(objects)["spec"]["volumes"][0]["projected"]["sources"])
 
@@ -74,6 +75,18 @@ class Chart(unittest.TestCase):
         ports = render()["Service-peers"]["spec"]["ports"]
         self.assertEqual({port["protocol"] for port in ports if port["port"] == 7700},
                          {"UDP", "TCP"})
+
+    def test_the_console_is_on_unless_it_is_disabled(self):
+        def variables(objects):
+            return {each["name"]: each.get("value")
+                    for each in pod_of(objects)["spec"]["containers"][0]["env"]}
+
+        enabled = variables(render(console={"s3Url": "https://s3.example.com"}))
+        self.assertEqual(enabled["PREDASTORE_CONSOLE_LISTEN"], ":7979")
+        self.assertEqual(enabled["PREDASTORE_S3_URL"], "https://s3.example.com")
+        disabled = render(console={"enabled": False})
+        self.assertEqual(variables(disabled)["PREDASTORE_CONSOLE_LISTEN"], "off")
+        self.assertNotIn("Service-console", disabled)
 
     def test_invalid_values_are_rejected(self):
         for values, message in [

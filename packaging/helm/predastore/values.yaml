@@ -50,6 +50,12 @@ ingress:
   hosts: []
   tlsSecret: ""
 
+# Serves the web console on port 7979 of each pod, and of the Service NAME-console.
+console:
+  enabled: true
+  url: ""    # as browsers reach the console, if it is behind an Ingress
+  s3Url: ""  # as clients reach S3, for share links
+
 # Serves /metrics on port 9100 of each pod, without authentication.
 metrics:
   enabled: false

@@ -1,5 +1,7 @@
 {{- $name := include "predastore.name" . }}
 {{- $hasMetrics := or .Values.metrics.enabled .Values.serviceMonitor.enabled }}
+{{- /* `helm upgrade --reuse-values` from an earlier chart has no such section. */}}
+{{- $console := .Values.console | default dict }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -74,6 +76,13 @@ spec:
             {{- if $hasMetrics }}
             - {name: PREDASTORE_METRICS_LISTEN, value: ":9100"}
             {{- end }}
+            - {name: PREDASTORE_CONSOLE_LISTEN, value: "{{ if $console.enabled }}:7979{{ else }}off{{ end }}"}
+            {{- with $console.url }}
+            - {name: PREDASTORE_CONSOLE_URL, value: {{ quote . }}}
+            {{- end }}
+            {{- with $console.s3Url }}
+            - {name: PREDASTORE_S3_URL, value: {{ quote . }}}
+            {{- end }}
             {{- with .Values.extraEnv }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -82,6 +91,7 @@ spec:
             - {name: cluster, containerPort: 7700, protocol: UDP}
             - {name: cluster-tcp, containerPort: 7700, protocol: TCP}
             - {name: admin, containerPort: 7800}
+            - {name: console, containerPort: 7979}
             {{- if $hasMetrics }}
             - {name: metrics, containerPort: 9100}
             {{- end }}
