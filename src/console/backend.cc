@@ -70,15 +70,6 @@ Task<Result<Reply>> Backend::call_admin(const Request& request, const Session& s
   co_return reply;
 }
 
-Task<bool> Backend::may_continue(const Request& request, const admin::RouteMatch& match) {
-  const auto found = co_await find_session(request, SessionStore::Staleness::accept);
-  if (!found || !found->has_value()) co_return false;
-  const Session& session = **found;
-  co_return admin::authorize_session(*match.route, match.parameters, caller_of(request, session),
-                                     *session.state)
-      .has_value();
-}
-
 Result<Reply> Backend::share(const Request& request, const Session& session) const {
   admin::api::CreateShareLink body;
   PREDA_CHECK(decode_json(request.body, body, {.is_strict = true}));

@@ -52,11 +52,9 @@ class Backend {
   Task<Result<Reply>> finish_oidc(const Request& request);
   Task<Result<Reply>> sign_out(const Request& request, const Session& session);
 
-  // Authorizes, runs and audits a route.
+  // Authorizes, runs and audits a route. Routes with a streamed response are `Sessions::never`.
   Task<Result<Reply>> call_admin(const Request& request, const Session& session,
                                  const admin::RouteMatch& match);
-  // Whether the session of a streamed response is still valid, and may still use the route.
-  Task<bool> may_continue(const Request& request, const admin::RouteMatch& match);
   Result<Reply> share(const Request& request, const Session& session) const;
 
  private:

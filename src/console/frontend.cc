@@ -1,8 +1,6 @@
 #include "console/frontend.h"
 
-#include <algorithm>
 #include <array>
-#include <memory>
 #include <utility>
 
 #include "admin/http_messages.h"
@@ -38,38 +36,6 @@ bool is_api_path(std::string_view path) {
 Reply error_reply(unsigned status, std::string message) {
   return {admin::error_response(status, std::move(message))};
 }
-
-// Reads a stream of the home loop from another loop, for as long as the session may.
-class SessionStream final : public admin::BodyStream {
- public:
-  SessionStream(Backend& backend, const Request& request, const admin::RouteMatch& match,
-                std::unique_ptr<admin::BodyStream> source)
-      : backend_(backend), request_(request), match_(match), source_(std::move(source)) {}
-
-  Task<Result<Buffer>> read() override {
-    return call_on(backend_.home(), [this] { return read_at_home(); });
-  }
-  Task<void> close() override {
-    return call_on(backend_.home(), [this] { return close_at_home(); });
-  }
-
- private:
-  Task<Result<Buffer>> read_at_home() {
-    PREDA_CO_TRY(Buffer piece, co_await source_->read());
-    const bool is_allowed = co_await backend_.may_continue(request_, match_);
-    if (!is_allowed) piece = {};
-    co_return piece;
-  }
-  Task<void> close_at_home() {
-    co_await source_->close();
-    source_.reset();
-  }
-
-  Backend& backend_;
-  const Request& request_;
-  const admin::RouteMatch& match_;
-  std::unique_ptr<admin::BodyStream> source_;
-};
 
 // One request to a route other than the page's files.
 class ApiRequest {
@@ -158,10 +124,7 @@ class ApiRequest {
     PREDA_CO_CHECK(co_await read_body(match_.route->options.body_bytes_max));
     const auto call = [this, &session] { return backend_.call_admin(request_, session, match_); };
     PREDA_CO_TRY(Reply reply, co_await call_on(backend_.home(), call));
-    if (std::unique_ptr<admin::BodyStream>& stream = reply.response.stream) {
-      stream = std::make_unique<SessionStream>(backend_, request_, match_, std::move(stream));
-      reply.headers.add("X-Accel-Buffering", "no");  // nginx
-    }
+    PREDA_ASSERT(reply.response.stream == nullptr);  // it would belong to the home loop
     co_return reply;
   }
 
