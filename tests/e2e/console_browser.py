@@ -6,6 +6,7 @@ to another host, or has an accessibility finding when the test calls `audit` or 
 import atexit
 import functools
 import os
+import re
 import shutil
 import sys
 import sysconfig
@@ -24,7 +25,8 @@ TIMEOUT_MS = 90_000
 DESKTOP, PHONE = {"width": 1280, "height": 800}, {"width": 390, "height": 844}
 # Resolves to loopback in the browser, which does not treat it as a secure context.
 INSECURE_HOST = "console.test"
-AXE = harness.ROOT / "console" / "node_modules" / "axe-core" / "axe.min.js"
+DIST = harness.ROOT / "console" / "dist"
+AXE =  harness.ROOT / "console" / "node_modules" / "axe-core" / "axe.min.js"
 
 REPORT_VIOLATIONS = """addEventListener("securitypolicyviolation", (event) =>
   console.error(`CSP violation: ${event.violatedDirective} ${event.blockedURI} ${event.sample}`))"""
@@ -79,16 +81,58 @@ def go(page, route):
     page.evaluate("route => { location.hash = '#/' + route }", route)
 
 
+def button(scope, name):
+    return scope.get_by_role("button", name=name, exact=True)
+
+
+def link(scope, name):
+    return scope.get_by_role("link", name=name, exact=True)
+
+
+def heading(scope, name):
+    return scope.get_by_role("heading", name=name, exact=True)
+
+
+def field(scope, label):
+    return scope.get_by_label(label, exact=True)
+
+
+def confirm(page, name):
+    """Submits the open dialog, and waits until it has closed."""
+    button(page.get_by_role("dialog"), name).click()
+    expect(page.get_by_role("dialog")).to_have_count(0)
+
+
+def review(page, name):
+    """Audits the page once it has loaded, and saves its screenshot."""
+    expect(page.locator(".loading")).to_have_count(0)
+    screenshot(page, name)
+    audit(page)
+
+
 def screenshot(page, name):
     """Saves the page for review, if PREDASTORE_SCREENSHOTS names a directory."""
     if directory := os.environ.get("PREDASTORE_SCREENSHOTS"):
         page.screenshot(path=f"{directory}/{name}.png", full_page=True)
 
 
+def serve_local_build(route):
+    """Replaces the page in the binary with console/dist, and keeps the server's headers."""
+    path = urllib.parse.urlsplit(route.request.url).path
+    if path.endswith("/"):
+        response = route.fetch(url=route.request.url.replace(INSECURE_HOST, "127.0.0.1"))
+        route.fulfill(body=(DIST / "index.html").read_text(), content_type="text/html", headers={
+            "Content-Security-Policy": response.headers["content-security-policy"]})
+    else:
+        route.fulfill(path=DIST / "assets" / path.rpartition("/")[2])
+
+
 def new_page(viewport=DESKTOP, dark=False, **options):
     context = chromium().new_context(viewport=viewport, color_scheme="dark" if dark else "light",
                                      reduced_motion="reduce", **options)
     context.set_default_timeout(TIMEOUT_MS)
+    if os.environ.get("PREDASTORE_LOCAL_PAGE"):
+        context.route(re.compile(r"^http://[^?]*/(assets/[^?]+|(\?.*)?)$"), serve_local_build)
     return context.new_page()
 
 

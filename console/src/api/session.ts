@@ -8,6 +8,8 @@ export type User = Schema<"SessionUser">;
 
 export const session = new Store<Session | undefined>(undefined);
 let lastUser: User | undefined;
+let refreshesStarted = 0;
+let refreshAdopted = 0;
 
 function adopt(next: Session): void {
   if (next.user) lastUser = next.user;
@@ -28,10 +30,12 @@ export function can(action: string): boolean {
 }
 
 export async function refreshSession(signal?: AbortSignal): Promise<void> {
-  const before = session.get();
+  const number = ++refreshesStarted;
   const next = await sendJson<Session>("GET", "session", undefined, signal);
-  // A sign-in that finished meanwhile is newer than this response.
-  if (session.get() === before) adopt(next);
+  // A slow response must not undo a sign-in that has finished meanwhile.
+  if (number < refreshAdopted) return;
+  refreshAdopted = number;
+  adopt(next);
 }
 
 /** Reads the session back, to detect a browser or proxy that dropped the cookie. */

@@ -52,6 +52,9 @@ export function SignIn({ session, expired, choice, error }: Props) {
           </Button>
         ))}
         <ErrorNotice error={singleSignOn.error} />
+        <Button variant="ghost" onClick={() => location.reload()}>
+          Cancel
+        </Button>
       </EntryFrame>
     );
   }

@@ -16,12 +16,19 @@ export function CopyButton({ text, label = "Copy" }: { text: string; label?: str
   );
 }
 
+/** Browsers break lines after a hyphen, which would split options such as --with. */
+function keepWordsWhole(text: string) {
+  return text
+    .split(/(\s+)/)
+    .map((word) => (word.includes("-") && word.length <= 28 ? <span class="nowrap">{word}</span> : word));
+}
+
 /** Text to copy, such as a configuration file or a link. */
 export function CodeBlock({ text, title }: { text: string; title?: string }) {
   return (
     <div class="code-block">
       {title && <p class="code-title">{title}</p>}
-      <pre>{text}</pre>
+      <pre>{keepWordsWhole(text)}</pre>
       <CopyButton text={text} label={title ? `Copy: ${title}` : "Copy"} />
     </div>
   );

@@ -12,7 +12,9 @@ interface DialogProps {
 }
 
 /** A modal dialog that is open while it is mounted. The browser traps the focus and handles Escape. */
-export function Dialog(props: DialogProps & { footer?: ComponentChildren; onSubmit?: () => void }) {
+export function Dialog(
+  props: DialogProps & { footer?: ComponentChildren; onSubmit?: () => void; onEdit?: () => void },
+) {
   const ref = useRef<HTMLDialogElement>(null);
   const titleId = useId();
   useLayoutEffect(() => {
@@ -32,7 +34,7 @@ export function Dialog(props: DialogProps & { footer?: ComponentChildren; onSubm
   };
   return (
     <dialog ref={ref} class={props.wide ? "dialog wide" : "dialog"} aria-labelledby={titleId} onCancel={cancel}>
-      <form onSubmit={submit}>
+      <form onSubmit={submit} onBeforeInput={props.onEdit}>
         <h2 id={titleId}>{props.title}</h2>
         <div class="dialog-body stack">{props.children}</div>
         <div class="dialog-footer">{props.footer ?? <Button onClick={props.onClose}>Close</Button>}</div>
@@ -61,7 +63,7 @@ export function FormDialog({ submitLabel, danger, disabled, onSubmit, children, 
     </>
   );
   return (
-    <Dialog {...dialog} footer={footer} onSubmit={action.run}>
+    <Dialog {...dialog} footer={footer} onSubmit={action.run} onEdit={action.clearError}>
       {children}
       <ErrorNotice error={action.error} />
     </Dialog>

@@ -20,7 +20,7 @@ function dismiss(id: number): void {
 }
 
 function show(message: ComponentChildren, failed: boolean): number {
-  toasts.set([...toasts.get(), { id: ++nextId, message, failed }].slice(-VISIBLE_MAX));
+  toasts.set([...toasts.get().filter((entry) => entry.failed), { id: ++nextId, message, failed }].slice(-VISIBLE_MAX));
   return nextId;
 }
 

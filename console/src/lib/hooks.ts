@@ -2,6 +2,22 @@ import { useCallback, useEffect, useRef, useState } from "preact/hooks";
 
 export const POLL_MS = 2000;
 
+/** A node that hangs must not leave old figures on the page without a warning. */
+const POLL_TIMEOUT_MS = 20_000;
+
+async function withTimeout<T>(load: (signal: AbortSignal) => Promise<T>, parent: AbortSignal): Promise<T> {
+  const controller = new AbortController();
+  const abort = (): void => controller.abort(new Error("The server did not respond in time."));
+  const timer = setTimeout(abort, POLL_TIMEOUT_MS);
+  parent.addEventListener("abort", abort);
+  try {
+    return await load(controller.signal);
+  } finally {
+    clearTimeout(timer);
+    parent.removeEventListener("abort", abort);
+  }
+}
+
 export function toError(thrown: unknown): Error {
   return thrown instanceof Error ? thrown : new Error(String(thrown));
 }
@@ -48,7 +64,7 @@ export function useLoad<T>(
     const run = async (): Promise<void> => {
       if (!latest.current) return;
       try {
-        const data = await latest.current(signal);
+        const data = await (pollMs === undefined ? latest.current(signal) : withTimeout(latest.current, signal));
         if (!signal.aborted) setState({ key, data, loadedMs: Date.now() });
       } catch (thrown) {
         if (!signal.aborted) setState((last) => ({ ...(last.key === key && last), key, error: toError(thrown) }));
@@ -71,6 +87,7 @@ export interface Action<Args extends unknown[]> {
   run: (...args: Args) => void;
   busy: boolean;
   error: Error | undefined;
+  clearError: () => void;
 }
 
 /** Tracks a change that the user starts. Calls are ignored while one is in flight. */
@@ -88,7 +105,8 @@ export function useAction<Args extends unknown[]>(action: (...args: Args) => Pro
         setState({ busy: false, error });
       });
   };
-  return { run, busy: state.busy, error: state.error };
+  const clearError = (): void => setState((last) => (last.error ? { busy: last.busy } : last));
+  return { run, busy: state.busy, error: state.error, clearError };
 }
 
 /** Returns `value` once it has not changed for `delayMs`. */

@@ -25,7 +25,7 @@ const configuration = {
       id_token_signed_response_alg: algorithm,
       redirect_uris: ["https://127.0.0.1/callback"],
     })),
-    { client_id: "console", client_secret: "s3cret +/%", redirect_uris: ["https://127.0.0.1/callback"] },
+    { client_id: "console", client_secret: "s3cret +/%", redirect_uris: [process.env.CONSOLE_URL ?? "https://127.0.0.1/callback"] },
   ],
   claims: { openid: ["sub", "groups"] },
   pkce: { required: (context, client) => client.clientId === "console" },
@@ -38,6 +38,12 @@ const configuration = {
 const server = createServer({ cert: readFileSync(certificate), key: readFileSync(key) });
 server.listen(0, "127.0.0.1", () => {
   const issuer = `https://127.0.0.1:${server.address().port}`;
-  server.on("request", new Provider(issuer, configuration).callback());
+  const provider = new Provider(issuer, configuration);
+  // Its sign-in form imports a font from the internet.
+  provider.use(async (context, next) => {
+    await next();
+    if (typeof context.body === "string") context.body = context.body.replace(/@import url\(.*?\);/g, "");
+  });
+  server.on("request", provider.callback());
   writeFileSync(issuerFile, issuer);
 });

@@ -43,6 +43,12 @@ function EntityList({ kind }: { kind: Kind }) {
       Create {noun}
     </Button>
   );
+  const [secret, setSecret] = useState<{ name: string; key: NewKey }>();
+  const onCreate = (name: string, key?: NewKey): void => {
+    toast(`Created the ${noun} ${name}`);
+    if (key) setSecret({ name, key });
+    else navigate(entityHref(kind, name));
+  };
   const close = (): void => {
     setIsCreating(false);
     entities.reload();
@@ -98,43 +104,45 @@ function EntityList({ kind }: { kind: Kind }) {
           }
         </Loaded>
       </Tabs>
-      {isCreating && <CreateDialog kind={kind} onClose={close} />}
+      {isCreating && <CreateDialog kind={kind} onCreate={onCreate} onClose={close} />}
+      {secret && !isCreating && (
+        <NewKeyDialog accessKey={secret.key} onClose={() => navigate(entityHref(kind, secret.name))} />
+      )}
     </Page>
   );
 }
 
-function CreateDialog({ kind, onClose }: { kind: Kind; onClose: () => void }) {
+interface CreateProps {
+  kind: Kind;
+  onCreate: (name: string, key?: NewKey) => void;
+  onClose: () => void;
+}
+
+function CreateDialog({ kind, onCreate, onClose }: CreateProps) {
   const [name, setName] = useState("");
   const [policy, setPolicy] = useState("");
   const mayHaveKey = kind === "User" && can("iam:CreateAccessKey");
   const [wantsKey, setWantsKey] = useState(mayHaveKey);
-  const [key, setKey] = useState<NewKey>();
+
   const policies = useLoad(can(`iam:Attach${kind}Policy`) ? listPolicies : null, []).data;
   // If a later step fails, the next attempt must not create the entity again.
   const created = useRef<string>();
-  const staysOpen = useRef(false);
 
   const owner = { [`${kind}Name`]: name };
   const create: Request = { action: `Create${kind}`, parameters: owner };
   const attach: Request = { action: `Attach${kind}Policy`, parameters: { ...owner, PolicyArn: policy } };
-  const finish = (): void => {
-    toast(`Created the ${kind.toLowerCase()} ${name}`);
-    navigate(entityHref(kind, name));
-  };
+
   const submit = async (): Promise<void> => {
     if (created.current !== name) await iam(create.action, create.parameters);
     created.current = name;
     if (policy) await iam(attach.action, attach.parameters);
-    if (!wantsKey) return finish();
-    setKey(await createKey(name));
-    staysOpen.current = true;
+    onCreate(name, wantsKey ? await createKey(name) : undefined);
   };
 
-  if (key) return <NewKeyDialog accessKey={key} onClose={finish} />;
   const title = `Create ${kind.toLowerCase()}`;
   const steps = [create, policy !== "" && attach, wantsKey && { action: "CreateAccessKey", parameters: owner }];
   return (
-    <FormDialog title={title} submitLabel={title} onSubmit={submit} onClose={() => staysOpen.current || onClose()}>
+    <FormDialog title={title} submitLabel={title} onSubmit={submit} onClose={onClose}>
       <TextField label="Name" required hint={NAME_HINT} value={name} onChange={setName} />
       {policies && (
         <Select

@@ -202,7 +202,9 @@ export async function deletePolicy(arn: string): Promise<void> {
 /** The `aws iam` command for an action. */
 export function iamCommand(action: string, parameters: Parameters): Words {
   const kebab = (name: string) => name.replace(/\B[A-Z]/g, "-$&").toLowerCase();
-  const options = Object.entries(parameters).map(([name, value]) => value !== undefined && [`--${kebab(name)}`, value]);
+  const options = Object.entries(parameters).map(
+    ([name, value]) => value !== undefined && [`--${kebab(name)}`, value || kebab(name).toUpperCase()],
+  );
   return ["aws", "--endpoint-url", currentUser().s3_url, "iam", kebab(action), options];
 }
 

@@ -47,7 +47,7 @@ export function SearchableTable<Row extends Entity>(props: { label: string; rows
     <Card flush>
       <div class="table-search">
         <TextField type="search" hideLabel label={label} placeholder={label} value={search} onChange={setSearch} />
-        <p class="hint">
+        <p class="hint nowrap">
           {formatCount(Math.min(matches.length, ROWS_MAX))} of {formatCount(props.rows.length)}
         </p>
       </div>

@@ -82,7 +82,8 @@ function NodeDetails({ node, status, onChange }: Props) {
             title="Add the node to the ring"
             lines={[
               ["predastore", "ring", "assign", node.name],
-              ["predastore", "ring", "apply"],
+              ["predastore", "ring", "show"],
+              ["predastore", "ring", "apply", "--sum", "CHECKSUM"],
             ]}
           />
         </Card>

@@ -48,7 +48,9 @@ const byName = new Intl.Collator("en", { numeric: true });
 
 function ClusterMap({ status }: { status: Status }) {
   const nodes = [...status.nodes].sort((a, b) => byName.compare(a.name, b.name));
-  const zones = [...new Set(nodes.map((node) => node.zone ?? ""))].sort((a, b) => byName.compare(a, b));
+  const zones = [...new Set(nodes.map((node) => node.zone ?? ""))].sort(
+    (a, b) => Number(!a) - Number(!b) || byName.compare(a, b),
+  );
   const problems = status.problems.filter((problem) => problem.node !== undefined);
   return (
     <>

@@ -1,13 +1,25 @@
 import { useState } from "preact/hooks";
 import { api, type Schema } from "../../api/client";
 import { Card, Loaded, Notice, Table, type Column } from "../../components";
-import { formatClock, formatLatency, formatNumber, formatRate } from "../../lib/format";
+import { formatClock, formatDuration, formatLatency, formatNumber, formatRate } from "../../lib/format";
 import { POLL_MS, useLoad } from "../../lib/hooks";
 import { Chart, type Metric } from "./Chart";
 
 type Slots = Schema<"Activity">;
 
-const TABLE_ROWS = 15;
+const VIEWS = [
+  { label: "10 min", spanMs: 600_000, View: Chart },
+  { label: "2 min", spanMs: 120_000, View: Chart },
+  { label: "Tables", spanMs: 30_000, View: MetricTable },
+] as const;
+
+function latestSlots(slots: Slots, spanMs: number): Slots {
+  const first = Math.max(slots.reads.requests.length - Math.ceil(spanMs / slots.slot_ms), 0);
+  const cut = (series: Slots["reads"]) =>
+    Object.fromEntries(Object.entries(series).map(([name, values]) => [name, values.slice(first)])) as typeof series;
+  const [reads, writes, others] = [cut(slots.reads), cut(slots.writes), cut(slots.others)];
+  return { ...slots, reads, writes, others, start_ms: slots.start_ms + first * slots.slot_ms };
+}
 
 function metricsOf({ reads, writes, others, slot_ms }: Slots): Metric[] {
   const perSecond = (counts: number[]) => counts.map((count) => (count * 1000) / slot_ms);
@@ -39,9 +51,9 @@ function metricsOf({ reads, writes, others, slot_ms }: Slots): Metric[] {
       format: formatLatency,
       series: [
         { label: "Read p50", color: "series-1", values: latency(reads.p50_us) },
-        { label: "Read p99", color: "series-1", values: latency(reads.p99_us), isDashed: true },
+        { label: "Read p99", color: "series-1", values: latency(reads.p99_us), isFaint: true },
         { label: "Write p50", color: "series-2", values: latency(writes.p50_us) },
-        { label: "Write p99", color: "series-2", values: latency(writes.p99_us), isDashed: true },
+        { label: "Write p99", color: "series-2", values: latency(writes.p99_us), isFaint: true },
       ],
     },
     {
@@ -57,27 +69,26 @@ function metricsOf({ reads, writes, others, slot_ms }: Slots): Metric[] {
 
 export function Activity() {
   const activity = useLoad((signal) => api.get("/v1/activity", { signal }), [], { pollMs: POLL_MS });
-  const [showsTables, setShowsTables] = useState(false);
+  const [view, setView] = useState<(typeof VIEWS)[number]>(VIEWS[0]);
   return (
     <>
       <div class="row spread">
         <div>
           <h2 class="section-title">S3 activity</h2>
-          <p class="hint">All nodes, last {showsTables ? "30 seconds" : "10 minutes"}</p>
+          <p class="hint">All nodes, last {formatDuration(view.spanMs / 1000)}</p>
         </div>
         <div class="segmented" role="group" aria-label="Presentation">
-          <button aria-pressed={!showsTables} onClick={() => setShowsTables(false)}>
-            Charts
-          </button>
-          <button aria-pressed={showsTables} onClick={() => setShowsTables(true)}>
-            Tables
-          </button>
+          {VIEWS.map((each) => (
+            <button key={each.label} aria-pressed={each === view} onClick={() => setView(each)}>
+              {each.label}
+            </button>
+          ))}
         </div>
       </div>
       <Loaded resource={activity}>
-        {(slots) => {
+        {(all) => {
+          const slots = latestSlots(all, view.spanMs);
           const times = slots.reads.requests.map((_, slot) => slots.start_ms + (slot + 1) * slots.slot_ms);
-          const View = showsTables ? MetricTable : Chart;
           return (
             <>
               {slots.missing_nodes.length > 0 && (
@@ -85,7 +96,7 @@ export function Activity() {
               )}
               <div class="charts">
                 {metricsOf(slots).map((metric) => (
-                  <View key={metric.title} times={times} metric={metric} />
+                  <view.View key={metric.title} times={times} metric={metric} />
                 ))}
               </div>
             </>
@@ -104,7 +115,7 @@ function MetricTable({ times, metric }: { times: number[]; metric: Metric }) {
       return { header: label, kind: "number", cell };
     }),
   ];
-  const newestFirst = [...times.keys()].slice(-TABLE_ROWS).reverse();
+  const newestFirst = [...times.keys()].reverse();
   return (
     <Card title={metric.title} flush>
       <Table dense label={metric.title} columns={columns} rows={newestFirst} rowKey={(slot) => slot} />

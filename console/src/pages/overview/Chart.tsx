@@ -12,7 +12,7 @@ interface Series {
   color: string;
   /** Null where there is no value. */
   values: (number | null)[];
-  isDashed?: boolean;
+  isFaint?: boolean;
 }
 
 export interface Metric {
@@ -67,10 +67,10 @@ function plotOptions(metric: Metric, width: number, onCursor: (slot: number | nu
     ],
     series: [
       {},
-      ...metric.series.map(({ color, isDashed }) => ({
-        stroke: token(color),
-        width: isDashed ? 1 : 1.5,
-        ...(isDashed ? { dash: [3, 3] } : { fill: `${token(color)}14` }),
+      ...metric.series.map(({ color, isFaint }) => ({
+        stroke: isFaint ? `${token(color)}80` : token(color),
+        width: isFaint ? 1 : 1.5,
+        fill: isFaint ? undefined : `${token(color)}14`,
         points: { show: false, size: 4, fill: token(color), filter: isolatedPoints },
       })),
     ],
@@ -103,9 +103,9 @@ export function Chart({ times, metric }: { times: number[]; metric: Metric }) {
   return (
     <Card title={metric.title} actions={cursor !== null && <span class="hint">{formatClock(times[slot] ?? 0)}</span>}>
       <dl class="legend">
-        {metric.series.map(({ label, color, values, isDashed }) => (
+        {metric.series.map(({ label, color, values, isFaint }) => (
           <div key={label}>
-            <dt class={isDashed ? "dashed" : undefined} style={{ "--swatch": `var(--${color})` }}>
+            <dt class={isFaint ? "faint" : undefined} style={{ "--swatch": `var(--${color})` }}>
               {label}
             </dt>
             <dd>{typeof values[slot] === "number" ? metric.format(values[slot]) : "–"}</dd>

@@ -1,0 +1,193 @@
+#!/usr/bin/env python3
+"""The console's Overview, Cluster, Jobs and Live requests pages, on a cluster that changes."""
+import json
+import re
+import subprocess
+
+import harness
+from console_browser import (
+    PHONE,
+    ConsoleTest,
+    button,
+    confirm,
+    expect,
+    field,
+    go,
+    heading,
+    link,
+    review,
+)
+from harness import MIB, Pattern, wait_for
+from iam_clients import allow, client, outcome
+
+HOSTILE_PREFIX = "<img src=x onerror=alert(1)> '$(id)' \u202e"
+
+
+def tile(page, name):
+    return page.get_by_role("listitem").filter(has=link(page, name))
+
+
+def fact(scope, label):
+    return scope.locator(f"dt:text-is('{label}') + dd")
+
+
+class Operations(ConsoleTest):
+    """The tests run in the order of their names, because the later ones change the cluster."""
+
+    cluster_options = {"nodes": 4, "drives": 2}
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        for number in range(1, 5):
+            cls.command("ring", "assign", f"n{number}", "--zone", f"rack-{min(number, 3)}")
+        cls.command("ring", "apply", "--sum", cls.command("ring", "show")["staged"]["sum"])
+        cls.cluster.demo("add", "--spare", timeout=180)
+        cls.cluster.nodes = 5
+        cls.s3.create_bucket(Bucket="data")
+        cls.ledger = harness.Ledger()
+        for number in range(16):
+            cls.ledger.put(cls.s3, "data", f"file-{number}", Pattern(number, MIB // 2))
+        cls.cluster.wait_healthy()
+
+    @classmethod
+    def command(cls, *words):
+        done = cls.cluster.run(*words, "--output", "json", "--dir", cls.cluster.dir, timeout=180)
+        return json.loads(done.stdout)
+
+    def states(self):
+        return {node["name"]: node["state"] for node in self.command("node", "ls")["nodes"]}
+
+    def test_1_overview_shows_health_capacity_and_activity(self):
+        page = self.open()
+        expect(heading(page, "Healthy")).to_be_visible()
+        expect(page.get_by_text("Any 1 node")).to_be_visible()
+        expect(page.locator(".total", has_text="Objects")).to_contain_text("16")
+        expect(page.get_by_role("progressbar", name="Used capacity")).to_be_visible()
+        expect(page.locator(".plot canvas")).to_have_count(4)
+        review(page, "overview")
+
+        button(page, "Tables").click()
+        for table, column in (("Throughput", 1), ("Latency", 1), ("Errors", 1)):
+            cells = page.get_by_role("table", name=table).locator(f"td:nth-child({column + 1})")
+
+            def shows_the_requests_of_another_node(cells=cells):
+                other = self.cluster.boto3(2)
+                other.get_object(Bucket="data", Key="file-0")["Body"].read()
+                outcome(other.get_object, Bucket="data", Key="missing")
+                return any(re.search("[1-9]", text) for text in cells.all_inner_texts())
+            wait_for(f"{table} has a value", shows_the_requests_of_another_node, 90)
+
+    def test_2_live_requests_are_filtered_like_the_command_that_the_page_shows(self):
+        page = self.open("requests")
+        field(page, "Key prefix").fill(HOSTILE_PREFIX)
+        field(page, "Errors only").check()
+        command = page.locator(".code-block pre")
+        expect(command).to_contain_text("--errors")
+        expect(page.get_by_text("Waiting for requests")).to_be_visible()
+        script = 'predastore() { exec "$0" "$@" --count 1 --json --dir "$DIR"; }; DIR=$1\n'
+        trace = subprocess.Popen(["bash", "-c", script + command.inner_text(), harness.BINARY,
+                                  self.cluster.dir], stdout=subprocess.PIPE)
+        self.addCleanup(trace.communicate)
+        self.addCleanup(trace.kill)
+        other, key = self.cluster.boto3(3), HOSTILE_PREFIX + "gpj.exe"
+        rows = page.get_by_role("table", name="Requests").locator("tbody tr")
+
+        def both_have_a_request():
+            other.list_objects_v2(Bucket="data", Prefix=key)
+            outcome(other.get_object, Bucket="data", Key="other-prefix")
+            outcome(other.get_object, Bucket="data", Key=key)
+            return trace.poll() is not None and rows.count() > 0
+        wait_for("the page and the command show a request", both_have_a_request, 90)
+        self.assertEqual(json.loads(trace.stdout.readline())["key"], key)
+        button(page, "Pause").click()
+        for text in rows.all_inner_texts():
+            self.assertIn("data/" + key.replace("\u202e", "⟨U+202E⟩"), text)
+            self.assertRegex(text, r"(?s)404 NoSuchKey.*GetObject.*n3")
+        review(page, "requests")
+        button(rows.first, "GetObject").click()
+        expect(fact(page, "Access key")).to_have_text(self.root_key()[0])
+
+    def test_3_a_drain_is_previewed_and_its_job_can_be_paused(self):
+        self.command("job", "rate", "1024")
+        page = self.open("cluster")
+        expect(page.get_by_role("region", name="Zone rack-3")).to_contain_text("2 of 2 nodes up")
+        expect(tile(page, "n1").get_by_role("progressbar")).to_have_count(2)
+        expect(tile(page, "n5")).to_contain_text("Spare")
+        review(page, "cluster")
+        link(page, "n4").click()
+        button(page, "Drain").click()
+        moves = self.command("node", "drain", "n4", "--dry-run")["moves"]
+        self.assertGreater(moves["shards"], 0)
+        expect(fact(page, "Shards to move")).to_have_text(str(moves["shards"]))
+        expect(page.get_by_role("table", name="Destinations")).to_contain_text("n3")
+        self.assertEqual(self.states()["n4"], "active")
+        review(page, "drain")
+        confirm(page, "Drain node")
+        self.assertEqual(self.states()["n4"], "draining")
+
+        link(page, "Jobs").click()
+        button(page, "Pause").click()
+        expect(button(page, "Resume")).to_be_visible()
+        self.assertEqual(self.command("job", "ls")["jobs"][-1]["state"], "paused")
+        for label in ("Progress", "Rate", "Time remaining"):
+            expect(fact(page, label)).to_be_visible()
+        review(page, "jobs")
+        self.command("job", "rate", "0")
+        button(page, "Resume").click()
+        expect(page.get_by_text("No active jobs")).to_be_visible()
+        self.assertEqual(self.command("job", "ls")["jobs"][-1]["state"], "done")
+        button(page, "Pause repair").click()
+        expect(button(page, "Resume repair")).to_be_visible()
+        self.assertEqual(self.command("heal", "status")["state"], "paused")
+        button(page, "Resume repair").click()
+        expect(button(page, "Pause repair")).to_be_visible()
+
+    def test_4_a_monitor_sees_the_cluster_and_is_offered_no_change(self):
+        iam = client(self.cluster, "iam")
+        iam.create_user(UserName="monitor")
+        iam.put_user_policy(UserName="monitor", PolicyName="monitor", PolicyDocument=allow(
+            ["predastore:GetStatus", "predastore:ListJobs", "predastore:GetHeal"]))
+        key = iam.create_access_key(UserName="monitor")["AccessKey"]
+        page = self.open("cluster/n1", (key["AccessKeyId"], key["SecretAccessKey"]), dark=True)
+        expect(page.get_by_role("table", name="Drives")).to_be_visible()
+        expect(page.get_by_role("main").get_by_role("button")).to_have_count(0)
+        link(page, "Jobs").click()
+        expect(page.get_by_role("table", name="Finished jobs")).to_contain_text("Rebalance")
+        expect(page.get_by_role("main").get_by_role("button")).to_have_count(0)
+
+    def test_5_a_killed_node_is_explained_and_replaced(self):
+        page = self.open()
+        on_n3 = self.open(node=3, viewport=PHONE, dark=True)
+        expect(on_n3.locator(".health")).to_be_visible()
+        self.cluster.kill(3)
+        expect(on_n3.get_by_role("alert").first).to_contain_text("Node n3 has not reported since")
+        expect(on_n3.get_by_text("Last known state")).to_be_visible()
+
+        expect(heading(page, "Degraded")).to_be_visible()
+        expect(page.get_by_text("Nothing more", exact=True)).to_be_visible()
+        problems = page.get_by_role("list", name="Problems")
+        for problem in self.cluster.status()[1]["problems"]:
+            if problem["code"] == "node_down":
+                expect(problems).to_contain_text(problem["command"])
+        review(page, "overview-degraded")
+        go(page, "cluster")
+        expect(tile(page, "n3")).to_contain_text("Down")
+        review(page, "cluster-degraded")
+
+        link(page, "n3").click()
+        button(page, "Replace").click()
+        expect(field(page, "Replacement")).to_have_value("n5")
+        field(page, "The node has failed permanently").check()
+        expect(page.get_by_role("dialog")).to_contain_text("node replace n3 --with n5 --dead")
+        expect(page.get_by_role("table", name="Destinations")).to_contain_text("n5")
+        review(page, "replace")
+        confirm(page, "Replace node")
+        self.assertEqual(self.states()["n3"], "departed")
+        link(page, "Overview").click()
+        expect(heading(page, "Healthy")).to_be_visible()
+        self.ledger.verify(self.s3)
+
+
+if __name__ == "__main__":
+    harness.main()

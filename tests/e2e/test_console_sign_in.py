@@ -1,0 +1,136 @@
+#!/usr/bin/env python3
+"""Sign-in to the console in a browser: by keyboard, over plain HTTP, and with OpenID Connect."""
+import os
+
+import harness
+import outcomes
+from console_browser import (
+    INSECURE_HOST,
+    ConsoleTest,
+    button,
+    expect,
+    field,
+    heading,
+    link,
+    review,
+)
+from console_machine import Machine
+from iam_clients import allow, client
+from test_single_sign_on import Provider
+
+
+def tab_to(page, target):
+    """Presses Tab until `target` has the focus."""
+    expect(target).to_be_visible()
+    for _ in range(30):
+        if target.evaluate("element => element === document.activeElement"):
+            return
+        page.keyboard.press("Tab")
+    raise AssertionError(f"Tab does not reach {target}")
+
+
+def type_key(page, access_key_id, secret):
+    for label, text in (("Access key ID", access_key_id), ("Secret access key", secret)):
+        tab_to(page, field(page, label))
+        page.keyboard.press("Control+A")
+        page.keyboard.insert_text(text)
+    page.keyboard.press("Enter")
+
+
+class SignIn(ConsoleTest):
+    """The tests run in the order of their names, because the second one changes the settings."""
+
+    cluster_class = Machine
+
+    def insecure_url(self):
+        return self.url().replace("127.0.0.1", INSECURE_HOST)
+
+    def test_1_the_console_works_with_the_keyboard_alone(self):
+        page = self.open_url(self.url(), "users")
+        type_key(page, self.root_key()[0], "wrong")
+        expect(page.get_by_role("alert")).to_be_visible()
+        review(page, "sign-in")
+        type_key(page, *self.root_key())
+        self.assertEqual(page.evaluate("document.cookie"), "")
+
+        tab_to(page, page.get_by_role("tab", name="Users"))
+        page.keyboard.press("ArrowRight")
+        tab_to(page, button(page, "Create group"))
+        page.keyboard.press("Enter")
+        expect(field(page, "Name")).to_be_focused()
+        page.keyboard.press("Escape")
+        expect(button(page, "Create group")).to_be_focused()
+        page.keyboard.press("Enter")
+        expect(field(page, "Name")).to_be_focused()
+        page.keyboard.type("staff\n")
+        expect(heading(page, "staff")).to_be_visible()
+        client(self.cluster, "iam").get_group(GroupName="staff")
+        tab_to(page, button(page, "Sign out"))
+        page.keyboard.press("Enter")
+        expect(heading(page, "Sign in to Predastore")).to_be_visible()
+        self.assertEqual(page.request.get(f"{self.url()}v1/status").status, 401)
+
+    def test_2_plain_http_names_its_setting_and_then_works(self):
+        page = self.open_url(self.insecure_url(), "connect")
+        expect(page.get_by_role("main")).to_contain_text("allow_http")
+        expect(button(page, "Sign in")).to_have_count(0)
+        review(page, "sign-in-refused")
+
+        os.environ["CONSOLE_URL"] = self.url()  # the provider's redirect URI
+        with outcomes.setup("start the identity provider"):
+            type(self).provider = Provider(self.addClassCleanup)
+        (self.cluster.dir / "oidc_secret").write_text("s3cret +/%")
+        self.cluster.restart(f"""[console]
+            allow_http = true
+            oidc_issuer = "{self.provider.issuer}"
+            oidc_client_id = "console"
+            oidc_client_secret_file = "oidc_secret"
+            oidc_name = "Example SSO"
+            """, SSL_CERT_FILE=self.provider.certificate)
+        button(page, "Try again").click()
+        type_key(page, *self.root_key())
+        self.assertFalse(page.evaluate("isSecureContext"))
+        button(page, "Copy: Endpoint").click()
+        expect(button(page, "Copied")).to_be_visible()
+        field(page, "Bucket").press("Control+V")
+        expect(field(page, "Bucket")).to_have_value(f"http://{INSECURE_HOST}:{self.cluster.s3_port}")
+
+    def test_3_a_disabled_key_ends_the_session(self):
+        iam = client(self.cluster, "iam")
+        iam.create_user(UserName="ann")
+        iam.put_user_policy(UserName="ann", PolicyName="status",
+                            PolicyDocument=allow("predastore:GetStatus"))
+        key = iam.create_access_key(UserName="ann")["AccessKey"]
+        page = self.open("", (key["AccessKeyId"], key["SecretAccessKey"]), dark=True)
+        expect(page.get_by_text("No objects yet")).to_be_visible()
+        review(page, "overview-empty")
+        iam.update_access_key(UserName="ann", AccessKeyId=key["AccessKeyId"], Status="Inactive")
+        expect(page.get_by_text("Your session has ended")).to_be_visible()
+
+    def test_4_single_sign_on_offers_the_roles_and_returns_to_the_page(self):
+        iam = client(self.cluster, "iam")
+        provider = iam.create_open_id_connect_provider(
+            Url=self.provider.issuer, ClientIDList=["console"], ThumbprintList=[])
+        trust = allow("sts:AssumeRoleWithWebIdentity",
+                      Principal={"Federated": provider["OpenIDConnectProviderArn"]})
+        for role in ("monitor", "visitor"):
+            iam.create_role(RoleName=role, AssumeRolePolicyDocument=trust)
+        iam.put_role_policy(RoleName="monitor", PolicyName="status",
+                            PolicyDocument=allow("predastore:GetStatus"))
+        page = self.open_url(self.url(), "cluster", other_origins=[self.provider.issuer],
+                             ignore_https_errors=True)
+        button(page, "Continue with Example SSO").click()
+        page.locator("[name=login]").fill("bob")
+        page.locator("[name=password]").fill("any")
+        page.get_by_role("button").click()
+        button(page, "Continue").click()
+        expect(button(page, "visitor")).to_be_visible()
+        review(page, "sign-in-roles")
+        button(page, "monitor").click()
+        expect(page.get_by_text("1 of 1 node up")).to_be_visible()
+        self.assertEqual(page.url, f"{self.url()}#/cluster")
+        expect(link(page, "Users")).to_have_count(0)
+
+
+if __name__ == "__main__":
+    harness.main()
