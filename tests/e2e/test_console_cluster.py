@@ -188,6 +188,17 @@ class Operations(ConsoleTest):
         expect(heading(page, "Healthy")).to_be_visible()
         self.ledger.verify(self.s3)
 
+    def test_6_an_open_session_reports_the_loss_of_the_quorum(self):
+        page = self.open()
+        expect(page.locator(".health")).to_be_visible()
+        for number in (2, 4, 5):
+            self.cluster.kill(number)
+        expect(heading(page, "Unavailable")).to_be_visible()
+        expect(page.get_by_role("list", name="Problems")).to_contain_text("Start the voters")
+        review(page, "overview-unavailable")
+        go(page, "cluster/n1")
+        expect(button(page, "Start maintenance")).to_be_disabled()
+
 
 if __name__ == "__main__":
     harness.main()
