@@ -1,14 +1,16 @@
 #!/usr/bin/env python3
 """The admin routes behind the console's live pages, on a joined cluster with two event loops:
-activity, request traces, placement, problems, and policy drafts."""
+activity, request traces, placement, problems, browsing, and policy drafts."""
 import concurrent.futures
 import http.client
 import json
 import ssl
 import subprocess
+import tomllib
 import urllib.error
 import urllib.parse
 import urllib.request
+from collections.abc import Callable
 from typing import Any
 
 from botocore.exceptions import ClientError
@@ -62,6 +64,32 @@ class Activity(JoinedClusterTest):
         return self.ask("POST", "/v1/buckets/{name}/placement", {"key": key, **query},
                         expected=expected, name=bucket)
 
+    def session_of(self, user: str, *statements: Json) -> Callable[..., tuple[int, Json]]:
+        """Creates a user and signs in to the console. The result sends a GET, or POSTs a body."""
+        iam = iam_clients.client(self.cluster, "iam")
+        iam.create_user(UserName=user)
+        iam.put_user_policy(UserName=user, PolicyName="test", PolicyDocument=json.dumps({
+            "Version": "2012-10-17",
+            "Statement": [{"Effect": "Allow", **each} for each in statements]}))
+        key = iam.create_access_key(UserName=user)["AccessKey"]
+        port = tomllib.loads(self.cluster.config(1).read_text())["listen"]["console"].split(":")[-1]
+        connection = http.client.HTTPConnection("127.0.0.1", int(port), timeout=TIMEOUT)
+        self.addCleanup(connection.close)
+        headers = {"Origin": f"http://127.0.0.1:{port}", "Content-Type": "application/json"}
+
+        def call(path: str, body: Json | None = None) -> tuple[int, Json]:
+            connection.request("GET" if body is None else "POST", path,
+                               None if body is None else json.dumps(body), headers)
+            response = connection.getresponse()
+            if cookie := response.getheader("Set-Cookie"):
+                headers["Cookie"] = cookie.partition(";")[0]
+            return response.status, json.load(response)
+
+        _, session = call("/session", {"access_key_id": key["AccessKeyId"],
+                                       "secret_access_key": key["SecretAccessKey"]})
+        headers["X-Predastore-Csrf"] = session["user"]["csrf_token"]
+        return call
+
     def test_activity_sums_all_nodes_and_loops(self) -> None:
         bucket = self.bucket()
         self.s3.put_object(Bucket=bucket, Key="k", Body=bytes(300 * KIB))
@@ -85,6 +113,31 @@ class Activity(JoinedClusterTest):
         for requests, p50, p99 in zip(reads["requests"], reads["p50_us"], reads["p99_us"],
                                       strict=True):
             self.assertEqual(0 < p50 <= p99, requests > 0)
+
+    def test_browse_shows_a_restricted_user_only_what_it_can_open(self) -> None:
+        for name in ("home", "payroll", "reports"):
+            self.bucket(name)
+        call = self.session_of(
+            "dave",
+            {"Action": ["s3:ListBucket", "predastore:GetObjectPlacement"],
+             "Resource": "arn:aws:s3:::reports"},
+            {"Action": "s3:ListBucket", "Resource": "arn:aws:s3:::home",
+             "Condition": {"StringLike": {"s3:prefix": "${aws:username}/*"}}},
+            {"Action": "s3:DeleteObject*", "Resource": "arn:aws:s3:::home/${aws:username}/*"})
+        self.assertEqual([(each["name"], each["can_list"], each["prefixes"], "objects" in each)
+                          for each in call("/v1/browse")[1]["buckets"]],
+                         [("home", False, ["dave/"], False), ("reports", True, [], True)])
+
+        def actions(bucket: str, key: str = "") -> list[str]:
+            return call("/v1/permissions", {"bucket": bucket, "key": key})[1]["actions"]
+
+        self.assertIn("s3:DeleteObject", actions("home", "dave/"))
+        self.assertNotIn("s3:DeleteObject", actions("home", "erin/"))
+        self.assertIn("predastore:GetObjectPlacement", actions("reports"))
+        self.assertEqual(actions("payroll"), actions("no-such-bucket"))
+        for path, body in (("/v1/status", None), ("/v1/activity", None), ("/v1/trace", {}),
+                           ("/v1/buckets/home/placement", {"key": "dave/k"})):
+            self.assertEqual(call(path, body)[0], 403, path)
 
     def test_bytes_are_counted_while_an_upload_is_in_flight(self) -> None:
         url = urllib.parse.urlsplit(self.cluster.boto3(2).generate_presigned_url(
