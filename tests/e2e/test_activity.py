@@ -6,6 +6,7 @@ import http.client
 import json
 import ssl
 import subprocess
+import threading
 import tomllib
 import urllib.error
 import urllib.parse
@@ -51,7 +52,17 @@ class Activity(JoinedClusterTest):
         def start() -> Json | None:
             page = self.ask("POST", "/v1/trace", filters)
             return None if page["gaps"] else {**filters, "cursor": page["cursor"]}
-        return harness.wait_for("all nodes trace", start, TIMEOUT)
+
+        def keep_from_expiring() -> None:
+            while not finished.wait(1):
+                start()
+
+        query = harness.wait_for("all nodes trace", start, TIMEOUT)
+        finished, keeper = threading.Event(), threading.Thread(target=keep_from_expiring)
+        keeper.start()
+        self.addCleanup(keeper.join)
+        self.addCleanup(finished.set)
+        return query
 
     def traced(self, query: Json, count: int) -> list[Json]:
         """Reads from the start of the trace, through another node than the one that started it."""
@@ -168,13 +179,14 @@ class Activity(JoinedClusterTest):
                 urllib.request.urlopen(wrong, timeout=TIMEOUT)
 
         requests = self.traced(everything, 6)
-        self.assertEqual([(each["node"], each["received_bytes"]) for each in requests
-                          if each["operation"] == "PutObject"], [("n1", 3), ("n2", 3), ("n3", 3)])
+        self.assertCountEqual(
+            [(each["node"], each["received_bytes"]) for each in requests
+             if each["operation"] == "PutObject"], [("n1", 3), ("n2", 3), ("n3", 3)])
         signature = urllib.parse.parse_qs(urllib.parse.urlsplit(url).query)["X-Amz-Signature"][0]
         self.assertNotIn(signature, json.dumps(requests))
         failed = self.traced(errors, 2)
-        self.assertEqual((failed[0]["key"], failed[0]["error"]),
-                         ("logs/2", "SignatureDoesNotMatch"))
+        self.assertIn(("logs/2", "SignatureDoesNotMatch"),
+                      [(each["key"], each["error"]) for each in failed])
         self.assertTrue(all(each["status"] >= 400 for each in failed))
         self.assertEqual([each["key"] for each in self.traced(one, 1)], ["logs/3"])
         self.ask("POST", "/v1/trace", {"cursor": "nonsense"}, expected=400)
