@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """AssumeRoleWithWebIdentity with ID tokens from npm's oidc-provider, which runs over HTTPS."""
+import fcntl
 import json
 import os
 import pathlib
@@ -20,13 +21,20 @@ CALLBACK = "https://127.0.0.1/callback"  # never requested
 
 
 def install():
+    """Returns the provider's script. Several test files may call this concurrently."""
     target = harness.BUILD / "e2e-oidc"
-    if not (target / "package-lock.json").exists():
-        target.mkdir(parents=True, exist_ok=True)
-        (target / "package.json").write_text('{"private": true}\n')
-        subprocess.run(["npm", "install", "--no-audit", "--no-fund", "--ignore-scripts",
-                        "--loglevel=error", PACKAGE], cwd=target, check=True, timeout=600)
-    return shutil.copy(pathlib.Path(__file__).parent / "js" / "oidc_provider.mjs", target)
+    target.mkdir(parents=True, exist_ok=True)
+    source = pathlib.Path(__file__).parent / "js" / "oidc_provider.mjs"
+    script = target / source.name
+    with (target / "lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not (target / "package-lock.json").exists():
+            (target / "package.json").write_text('{"private": true}\n')
+            subprocess.run(["npm", "install", "--no-audit", "--no-fund", "--ignore-scripts",
+                            "--loglevel=error", PACKAGE], cwd=target, check=True, timeout=600)
+        if not script.exists() or script.read_bytes() != source.read_bytes():
+            shutil.copy(source, script)
+    return script
 
 
 class StopAtCallback(urllib.request.HTTPErrorProcessor):
