@@ -199,7 +199,7 @@ class Hosts(harness.ClusterTest):
             shutil.copy(self.cluster.dir / name, home)
         config = home / "n1" / "predastore.toml"
         listen, rest = config.read_text().split("[storage]", 1)
-        for below in (0, CLUSTER_BELOW, ADMIN_BELOW):
+        for below in (0, CLUSTER_BELOW, ADMIN_BELOW, harness.CONSOLE_BELOW):
             port = self.cluster.s3_port - below
             listen = listen.replace(f":{port}\"", f":{port + 9}\"")
         config.write_text(listen + "[storage]" + rest)
