@@ -498,7 +498,7 @@ class ConsoleApi(JoinedClusterTest):
         )
 
     def test_without_a_quorum_an_open_session_reads_only_the_status(self) -> None:
-        """Sorted last, because it leaves two nodes stopped."""
+        # Runs last, because it leaves two nodes stopped.
         unprivileged = self.new_user()
         self.cluster.kill(2)
         self.cluster.kill(3)
@@ -507,9 +507,12 @@ class ConsoleApi(JoinedClusterTest):
             lambda: self.root.request("GET", "v1/status").json()["state"] == "unavailable",
             90,
         )
+        harness.wait_for(
+            "other routes fail", lambda: self.root.request("GET", "v1/nodes").status == 503, 90
+        )
+        self.assertEqual(self.root.request("GET", "v1/status").status, 200)
         self.assertEqual(self.root.request("GET", "session").json()["user"]["name"], "root")
         self.assertEqual(unprivileged.request("GET", "v1/status").status, 403)
-        self.assertEqual(self.root.request("GET", "v1/nodes").status, 503)
         self.assertIn(
             "predastore status", Browser(self.url(1)).request("GET", "session").json()["refusal"]
         )
