@@ -7,7 +7,6 @@ import atexit
 import functools
 import os
 import re
-import shutil
 import sys
 import sysconfig
 import tomllib
@@ -25,7 +24,9 @@ TIMEOUT_MS = 90_000
 DESKTOP, PHONE = {"width": 1280, "height": 800}, {"width": 390, "height": 844}
 # Resolves to loopback in the browser, which does not treat it as a secure context.
 INSECURE_HOST = "console.test"
-DIST = harness.ROOT / "console" / "dist"
+# Chromium without its user interface, which costs more CPU than the pages do.
+HEADLESS_SHELL = "/usr/bin/chromium-headless-shell"
+DIST =  harness.ROOT / "console" / "dist"
 AXE =  harness.ROOT / "console" / "node_modules" / "axe-core" / "axe.min.js"
 
 REPORT_VIOLATIONS = """addEventListener("securitypolicyviolation", (event) =>
@@ -52,8 +53,9 @@ def chromium():
         atexit.register(playwright.stop)
         rules = f"MAP {INSECURE_HOST} 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"
         browser = playwright.chromium.launch(
-            executable_path=shutil.which("chromium") or "chromium", timeout=TIMEOUT_MS,
-            args=["--disable-gpu", "--no-proxy-server", f"--host-resolver-rules={rules}"])
+            executable_path=HEADLESS_SHELL, timeout=TIMEOUT_MS,
+            args=["--disable-gpu", "--font-render-hinting=none", "--no-proxy-server",
+                  f"--host-resolver-rules={rules}"])
         atexit.register(browser.close)
     return browser
 
@@ -120,7 +122,7 @@ def serve_local_build(route):
     """Replaces the page in the binary with console/dist, and keeps the server's headers."""
     path = urllib.parse.urlsplit(route.request.url).path
     if path.endswith("/"):
-        response = route.fetch(url=route.request.url.replace(INSECURE_HOST, "127.0.0.1"))
+        response = route.fetch()
         route.fulfill(body=(DIST / "index.html").read_text(), content_type="text/html", headers={
             "Content-Security-Policy": response.headers["content-security-policy"]})
     else:
@@ -132,7 +134,7 @@ def new_page(viewport=DESKTOP, dark=False, **options):
                                      reduced_motion="reduce", **options)
     context.set_default_timeout(TIMEOUT_MS)
     if os.environ.get("PREDASTORE_LOCAL_PAGE"):
-        context.route(re.compile(r"^http://[^?]*/(assets/[^?]+|(\?.*)?)$"), serve_local_build)
+        context.route(re.compile(r"^http://127[^?]*/(assets/[^?]+|(\?.*)?)$"), serve_local_build)
     return context.new_page()
 
 

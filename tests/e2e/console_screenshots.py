@@ -94,7 +94,7 @@ def capture(cluster, policy):
 
 def main():
     IMAGES.mkdir(exist_ok=True)
-    cluster, stop = harness.Cluster(nodes=6, drives=4, drive_capacity="2GiB"), threading.Event()
+    cluster, stop = harness.Cluster(nodes=6, drive_capacity="2GiB"), threading.Event()
     try:
         policy = populate(cluster)
         with concurrent.futures.ThreadPoolExecutor() as pool:

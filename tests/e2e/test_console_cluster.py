@@ -66,13 +66,15 @@ class Operations(ConsoleTest):
         expect(page.get_by_role("progressbar", name="Used capacity")).to_be_visible()
         expect(page.locator(".plot canvas")).to_have_count(4)
         review(page, "overview")
+        page.get_by_text("4 warnings").click()
+        expect(page.get_by_text("of node n2 share one file system")).to_be_visible()
 
         button(page, "Tables").click()
-        for table, column in (("Throughput", 1), ("Latency", 1), ("Errors", 1)):
-            cells = page.get_by_role("table", name=table).locator(f"td:nth-child({column + 1})")
+        other = self.cluster.boto3(2)
+        for table in ("Throughput", "Latency", "Errors"):
+            cells = page.get_by_role("table", name=table).locator("td:nth-child(2)")
 
             def shows_the_requests_of_another_node(cells=cells):
-                other = self.cluster.boto3(2)
                 other.get_object(Bucket="data", Key="file-0")["Body"].read()
                 outcome(other.get_object, Bucket="data", Key="missing")
                 return any(re.search("[1-9]", text) for text in cells.all_inner_texts())
@@ -151,7 +153,7 @@ class Operations(ConsoleTest):
         key = iam.create_access_key(UserName="monitor")["AccessKey"]
         page = self.open("cluster/n1", (key["AccessKeyId"], key["SecretAccessKey"]), dark=True)
         expect(page.get_by_role("table", name="Drives")).to_be_visible()
-        expect(page.get_by_role("main").get_by_role("button")).to_have_count(0)
+        expect(page.get_by_role("main").locator("button:not(.code-block *)")).to_have_count(0)
         link(page, "Jobs").click()
         expect(page.get_by_role("table", name="Finished jobs")).to_contain_text("Rebalance")
         expect(page.get_by_role("main").get_by_role("button")).to_have_count(0)
@@ -166,10 +168,9 @@ class Operations(ConsoleTest):
 
         expect(heading(page, "Degraded")).to_be_visible()
         expect(page.get_by_text("Nothing more", exact=True)).to_be_visible()
-        problems = page.get_by_role("list", name="Problems")
-        for problem in self.cluster.status()[1]["problems"]:
-            if problem["code"] == "node_down":
-                expect(problems).to_contain_text(problem["command"])
+        problems = page.get_by_role("list", name="Problems").first
+        expect(problems).to_contain_text("Start the node")
+        expect(problems).to_contain_text("predastore node replace n3")
         review(page, "overview-degraded")
         go(page, "cluster")
         expect(tile(page, "n3")).to_contain_text("Down")
@@ -194,7 +195,7 @@ class Operations(ConsoleTest):
         for number in (2, 4, 5):
             self.cluster.kill(number)
         expect(heading(page, "Unavailable")).to_be_visible()
-        expect(page.get_by_role("list", name="Problems")).to_contain_text("Start the voters")
+        expect(page.get_by_role("list", name="Problems").first).to_contain_text("Start the voters")
         review(page, "overview-unavailable")
         go(page, "cluster/n1")
         expect(button(page, "Start maintenance")).to_be_disabled()

@@ -16,7 +16,7 @@ from console_browser import (
 )
 from console_machine import Machine
 from iam_clients import allow, client
-from test_single_sign_on import Provider
+from test_single_sign_on import Provider, install
 
 
 def tab_to(page, target):
@@ -133,4 +133,5 @@ class SignIn(ConsoleTest):
 
 
 if __name__ == "__main__":
+    install()  # before the test leaves the host's network
     harness.main()

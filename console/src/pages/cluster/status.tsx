@@ -1,6 +1,6 @@
 import { api, type Schema } from "../../api/client";
 import { CodeBlock, Icon, Name, Notice, TONE_ICONS, type Tone } from "../../components";
-import { formatClock, sentence } from "../../lib/format";
+import { formatClock, plural, sentence } from "../../lib/format";
 import { POLL_MS, useLoad, type Resource } from "../../lib/hooks";
 import { href } from "../../lib/router";
 import "./cluster.css";
@@ -33,7 +33,34 @@ export function StaleNotice({ status: { data, error, loadedMs } }: { status: Res
   );
 }
 
-export function Problems({ problems, linkNodes }: { problems: Schema<"Problem">[]; linkNodes?: boolean }) {
+interface ProblemsProps {
+  /** The most severe first. */
+  problems: Schema<"Problem">[];
+  linkNodes?: boolean;
+}
+
+const ERRORS_SHOWN_MAX = 4;
+
+/** A large cluster can have a warning for each node, so only the first errors are expanded. */
+export function Problems({ problems, linkNodes }: ProblemsProps) {
+  const errors = problems.filter(({ severity }) => severity !== "warning").length;
+  const first = Math.min(errors, ERRORS_SHOWN_MAX);
+  const shown = problems.length - first > 1 ? first : problems.length;
+  const rest = problems.slice(shown);
+  return (
+    <div class="problem-groups">
+      {shown > 0 && <ProblemList problems={problems.slice(0, shown)} linkNodes={linkNodes} />}
+      {rest.length > 0 && (
+        <details>
+          <summary>{plural(rest.length, errors > shown ? "more problem" : "warning")}</summary>
+          <ProblemList problems={rest} linkNodes={linkNodes} />
+        </details>
+      )}
+    </div>
+  );
+}
+
+function ProblemList({ problems, linkNodes }: ProblemsProps) {
   return (
     <ul class="plain-list problems" aria-label="Problems">
       {problems.map(({ severity, text, next_step, command, node }, index) => {
