@@ -23,6 +23,13 @@ export function Dialog(
     // Closing before removal returns the focus to the control that opened the dialog.
     return () => dialog?.close();
   }, []);
+  // In a long form, an error would otherwise appear below the visible area.
+  const shownAlert = useRef<Element | null>();
+  useLayoutEffect(() => {
+    const alert = ref.current?.querySelector(".dialog-body > [role=alert]");
+    if (alert !== shownAlert.current) alert?.scrollIntoView({ block: "nearest" });
+    shownAlert.current = alert;
+  });
   const submit = (event: Event): void => {
     event.preventDefault();
     event.stopPropagation();

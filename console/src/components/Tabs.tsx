@@ -1,5 +1,5 @@
 import type { ComponentChildren } from "preact";
-import { useId } from "preact/hooks";
+import { useId, useLayoutEffect } from "preact/hooks";
 
 interface Props<Id extends string> {
   /** The accessible name of the tab list. */
@@ -13,6 +13,12 @@ interface Props<Id extends string> {
 
 export function Tabs<Id extends string>({ label, tabs, value, onChange, children }: Props<Id>) {
   const prefix = useId();
+  // At phone width, the tab list scrolls sideways.
+  useLayoutEffect(() => {
+    const tab = document.getElementById(`${prefix}-${value}`);
+    const list = tab?.parentElement;
+    if (list) list.scrollLeft = tab.offsetLeft - list.offsetLeft - (list.clientWidth - tab.offsetWidth) / 2;
+  }, [prefix, value]);
   const onKeyDown = (event: KeyboardEvent): void => {
     const current = tabs.findIndex((tab) => tab.id === value);
     const index = { ArrowLeft: current - 1, ArrowRight: (current + 1) % tabs.length, Home: 0, End: -1 }[event.key];

@@ -18,6 +18,9 @@ export interface S3Request {
   signal?: AbortSignal;
 }
 
+/** The error code of a read that finds a delete marker. S3 reports that only in a header. */
+export const DELETE_MARKER = "DeleteMarker";
+
 const RETRY_DELAYS_MS = [500, 2000];
 const TRANSIENT_STATUSES = [0, 500, 502, 503, 504];
 // The response to HEAD has no body.
@@ -53,8 +56,9 @@ export async function request(call: S3Request): Promise<Response> {
   const headers = { ...call.headers };
   if (body !== undefined && !call.omitChecksum) headers["x-amz-checksum-crc32"] = await crc32(body);
   const response = await send(s3Url(call), { method, headers, body, keepalive, signal });
-  if (!response.ok) throw await errorOf(response.status, await response.text());
-  return response;
+  if (response.ok) return response;
+  const error = await errorOf(response.status, await response.text());
+  throw response.headers.has("x-amz-delete-marker") ? new ApiError(error.message, error.status, DELETE_MARKER) : error;
 }
 
 export async function requestXml(call: S3Request): Promise<Element> {

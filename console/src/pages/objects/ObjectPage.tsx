@@ -18,7 +18,7 @@ import { capitalize, formatBytes, formatCount, formatTime } from "../../lib/form
 import { useLoad } from "../../lib/hooks";
 import { navigate } from "../../lib/router";
 import { type ObjectId, type ObjectInfo, headObject } from "../../s3/object";
-import { hasStatus } from "../../s3/request";
+import { DELETE_MARKER, hasStatus } from "../../s3/request";
 import { usePermissions } from "../buckets/usePermissions";
 import { DeleteDialog } from "./DeleteDialog";
 import { downloadObject } from "./download";
@@ -95,7 +95,7 @@ export function ObjectPage({ id, location, isVersioned, tab, onChange }: Props) 
       title={baseName(key)}
       parents={parents}
       actions={actions}
-      badges={isMissing && <Badge>{hasVersions ? "No current version" : "Not found"}</Badge>}
+      badges={hasStatus(head.error, 404) && head.error.code === DELETE_MARKER && <Badge>Deleted</Badge>}
     >
       {versionId && (
         <Notice>

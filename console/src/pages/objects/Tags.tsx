@@ -100,7 +100,7 @@ function TagsDialog({
           <Button small icon="plus" disabled={rows.length >= TAGS_MAX} onClick={() => setRows([...rows, blank])}>
             Add tag
           </Button>
-          <span class="hint">An object can have {TAGS_MAX} tags.</span>
+          <span class="hint">Up to {TAGS_MAX} tags. Use letters, digits, spaces and + - = . _ : / @</span>
         </div>
       </div>
       <Command

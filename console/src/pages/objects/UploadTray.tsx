@@ -48,7 +48,9 @@ export function UploadTray() {
   const size = totalBytes(counted, ({ upload }) => upload.content.size);
   const sent = totalBytes(counted, ({ upload }) => upload.sentBytes);
   const summary = [
-    isBusy ? `${formatCount(done.length)} done, ${formatBytes(sent)} of ${formatBytes(size)}` : formatBytes(size),
+    isBusy
+      ? `${formatCount(done.length)} done, ${formatBytes(sent)} of ${formatBytes(size)}`
+      : done.length > 0 && formatBytes(size),
     failed.length > 0 && `${formatCount(failed.length)} failed`,
     existing.length > 0 && `${formatCount(existing.length)} waiting for your decision`,
   ];

@@ -1,5 +1,5 @@
 // Adds dropped or selected files to the upload queue.
-import { useEffect, useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 import { uploadQueue } from "./uploadQueue";
 
 /** Opens the browser's file or folder picker. */
@@ -27,7 +27,7 @@ export function chooseFiles(bucket: string, prefix: string, isFolder: boolean): 
  */
 export function useFileDrop(bucket: string, prefix: string | undefined): boolean {
   const [isDragging, setDragging] = useState(false);
-  useEffect(() => {
+  useLayoutEffect(() => {
     // Each element that the pointer crosses sends its own enter and leave events.
     let depth = 0;
     const handle = (event: DragEvent): void => {
