@@ -2,6 +2,7 @@
 """Builds the Dockerfile, and runs the Compose examples with Docker Compose on podman."""
 import functools
 import os
+import shutil
 import subprocess
 import unittest
 
@@ -40,10 +41,13 @@ class Dockerfile(unittest.TestCase):
         with outcomes.setup("create the base image"):
             output("nsenter", f"--net={HOST_NETWORK}", "debootstrap", "--variant=minbase",
                    "bookworm", root, mirror())
+            # npm must trust what this host trusts, such as the CA of a proxy.
+            shutil.copy("/etc/ssl/certs/ca-certificates.crt", root / "host-ca.pem")
             # The official image has no package lists either.
             output("tar", "-C", root, "-cf", base / "debian.tar", "--exclude=*.deb",
                    "--exclude=./var/lib/apt/lists/*", ".")
-            podman("import", "--change=ENV=PATH=/usr/sbin:/usr/bin", base / "debian.tar", BASE)
+            podman("import", "--change=ENV=PATH=/usr/sbin:/usr/bin",
+                   "--change=ENV=NODE_EXTRA_CA_CERTS=/host-ca.pem", base / "debian.tar", BASE)
         output("git", "clone", "--quiet", harness.ROOT, cls.clone)
         engine.write_text(ENGINE.format(network=HOST_NETWORK,
                                         cache=output("ccache", "--get-config", "cache_dir"),
