@@ -6,6 +6,7 @@
 #include <rocksdb/utilities/table_properties_collectors.h>
 
 #include <cstddef>
+#include <memory>
 #include <string>
 
 #include "kv/file_count.h"
@@ -27,6 +28,23 @@ constexpr std::uint64_t kFirstLevelBytes = 16u << 20;
 constexpr std::uint64_t kFirstLevelFileBytes = 8u << 20;
 constexpr int kFileGrowth = 2;
 constexpr std::size_t kTombstoneWindow = 32'768;  // consecutive entries of a table
+
+// Compacts runs of tombstones early on the first levels only. Deletes of random keys also form such
+// runs, and pushing those to the last level would rewrite the whole family each time.
+class UpperLevelTombstones final : public rocksdb::TablePropertiesCollectorFactory {
+ public:
+  const char* Name() const override { return "UpperLevelTombstones"; }
+  rocksdb::TablePropertiesCollector* CreateTablePropertiesCollector(Context context) override {
+    return (context.level_at_creation <= 1 ? marking_ : disabled_)
+        ->CreateTablePropertiesCollector(context);
+  }
+
+ private:
+  using Factory = std::shared_ptr<rocksdb::TablePropertiesCollectorFactory>;
+  Factory marking_ =
+      rocksdb::NewCompactOnDeletionCollectorFactory(kTombstoneWindow, kTombstoneWindow / 2);
+  Factory disabled_ = rocksdb::NewCompactOnDeletionCollectorFactory(0, 0);
+};
 
 }  // namespace
 
@@ -53,6 +71,8 @@ std::vector<rocksdb::ColumnFamilyDescriptor> family_descriptors(const RocksOptio
   for (const std::string& name : options.families) descriptors.emplace_back(name, family);
   if (options.large_values) {
     rocksdb::ColumnFamilyOptions& large = descriptors[*options.large_values].options;
+    // No request scans this family, so its tombstones only delay the release of space.
+    large.table_properties_collector_factories = {std::make_shared<UpperLevelTombstones>()};
     large.enable_blob_files = true;
     large.blob_file_starting_level = kDeferredBlobLevel;
     large.compression = rocksdb::kNoCompression;  // as in blob files

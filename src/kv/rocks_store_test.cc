@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "env/testing/no_descriptors.h"
+#include "kv/family_options.h"
 #include "kv/kv.h"
 #include "kv/testing/kv_contract.h"
 
@@ -214,6 +215,24 @@ TEST_F(RocksFaults, marks_of_short_lived_names_do_not_pile_up) {
     if (raw.db != nullptr) left = raw.deletions();
   }
   EXPECT_LE(left, 5 * kNames);
+}
+
+TEST_F(RocksFaults, tombstones_of_large_values_are_not_pushed_to_the_last_level) {
+  options_.large_values = 1;
+  const auto is_marked = [&](Family family, int level) {
+    const auto factory =
+        family_descriptors(options_)[family].options.table_properties_collector_factories.at(0);
+    rocksdb::TablePropertiesCollectorFactory::Context context{};
+    context.level_at_creation = level;
+    const std::unique_ptr<rocksdb::TablePropertiesCollector> collector{
+        factory->CreateTablePropertiesCollector(context)};
+    for (int i = 0; i < 20'000; ++i)
+      EXPECT_TRUE(collector->AddUserKey(key_of(i), "", rocksdb::kEntryDelete, 0, 0).ok());
+    return collector->NeedCompact();
+  };
+  EXPECT_TRUE(is_marked(1, 1));
+  EXPECT_FALSE(is_marked(1, 2));
+  EXPECT_TRUE(is_marked(0, 2));
 }
 
 // Every key has its current value on level 0, and overwritten values on two lower levels.
