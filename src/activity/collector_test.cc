@@ -129,7 +129,7 @@ TEST_F(CollectorTest, each_slot_is_added_once_and_leaves_after_ten_minutes) {
     EXPECT_EQ(all_reads(fetch()).requests, round);
   }
   pass(10min - 4s);
-  EXPECT_EQ(all_reads(fetch()).requests, 3U);
+  EXPECT_EQ(all_reads(fetch()).requests, 2U);  // the slots of the last two rounds
 }
 
 TEST_F(CollectorTest, a_hanging_node_delays_one_poll_briefly_and_catches_up_later) {
