@@ -282,8 +282,6 @@ class Activity(JoinedClusterTest):
 
     def test_job_rate_accepts_units(self) -> None:
         self.assertEqual(self.cluster.query("job", "rate", "64MiB"), {"bytes_per_second": 64 * MIB})
-        self.assertEqual(self.cluster.run("job", "rate", 0, "--dir", self.cluster.dir).stdout,
-                         "rate limit  none\n")
 
     def test_with_a_killed_node(self) -> None:
         bucket = self.bucket()

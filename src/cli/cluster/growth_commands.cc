@@ -180,11 +180,8 @@ int set_rate_limit(const ClusterChoice& cluster,
         fmt::format(
             "\"{}\" is not a valid rate. Specify bytes per second, such as 67108864 or 64MiB",
             rate));
-  return call_cluster(cluster, endpoint, {}, {static_cast<std::int64_t>(*bytes)})
-      .print(cluster, [](const api::RateLimit& limit) {
-        const std::int64_t value = limit.bytes_per_second.value_or(0);
-        fmt::print("rate limit  {}\n", value == 0 ? "none" : size_text(value) + "/s");
-      });
+  // JSON in every output mode: scripts written for earlier releases parse it.
+  return call_cluster(cluster, endpoint, {}, {static_cast<std::int64_t>(*bytes)}).print_json();
 }
 
 void add_growth_commands(CLI::App& root, std::function<int()>* command) {
