@@ -52,7 +52,6 @@ export function UploadTray() {
       ? `${formatCount(done.length)} done, ${formatBytes(sent)} of ${formatBytes(size)}`
       : done.length > 0 && formatBytes(size),
     failed.length > 0 && `${formatCount(failed.length)} failed`,
-    existing.length > 0 && `${formatCount(existing.length)} waiting for your decision`,
   ];
   return (
     <section class="upload-tray" aria-label="Uploads">
