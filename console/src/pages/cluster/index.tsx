@@ -77,7 +77,7 @@ function Zone({ title, nodes, isAlone }: { title: string; nodes: Node[]; isAlone
   const up = nodes.filter((node) => node.state === "up");
   const sum = (field: "used_bytes" | "capacity_bytes") => up.reduce((total, node) => total + node[field], 0);
   return (
-    <section class="zone" style={{ "--nodes": nodes.length }} aria-label={visibleName(title)}>
+    <section class="zone" aria-label={visibleName(title)}>
       <div class="row spread">
         <h2>
           <Name value={title} />
