@@ -32,9 +32,9 @@ Caller s3_caller(const Call& call, const access::AccessState& state) {
 Task<Result<void>> load_access(const Call* call, std::string name,
                                access::BucketAccessPtr* access) {
   auto loaded = co_await access::load_bucket_access(call->meta, name, call->deadline(), nullptr);
+  if (!loaded && loaded.error().code != ErrorCode::NotFound) co_return loaded.error();
   if (loaded) *access = *std::move(loaded);
-  if (loaded || loaded.error().code == ErrorCode::NotFound) co_return Result<void>{};
-  co_return loaded.error();
+  co_return Result<void>{};
 }
 
 void add_usage(api::BrowsableBuckets& list, const std::vector<meta::BucketUse>& uses) {
