@@ -12,7 +12,6 @@ using access::allow_policy;
 using ::testing::Contains;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
-using ::testing::IsEmpty;
 using ::testing::Not;
 
 class PermissionProbeTest : public access::AccessFixture {
@@ -40,7 +39,7 @@ TEST_F(PermissionProbeTest, one_bucket_is_offered_without_list_all_my_buckets) {
   EXPECT_FALSE(probe.may_list_all_buckets());
   EXPECT_FALSE(probe.may_create_bucket());
   EXPECT_THAT(probe.listable_prefixes(bucket_named("photos")), ElementsAre(""));
-  EXPECT_THAT(probe.listable_prefixes(bucket_named("payroll")), IsEmpty());
+  EXPECT_TRUE(probe.listable_prefixes(bucket_named("payroll")).empty());
 }
 
 TEST_F(PermissionProbeTest, prefixes_are_expanded_for_the_caller) {
@@ -49,7 +48,7 @@ TEST_F(PermissionProbeTest, prefixes_are_expanded_for_the_caller) {
                    R"({"StringLike": {"s3:prefix": ["u/${aws:username}/*", "shared/*"]},)"
                    R"( "StringNotLike": {"s3:prefix": "secret/*"}})"));
   EXPECT_THAT(probe.listable_prefixes(bucket_named("home")), ElementsAre("shared/", "u/alice/"));
-  EXPECT_THAT(probe.listable_prefixes(bucket_named("other")), IsEmpty());
+  EXPECT_TRUE(probe.listable_prefixes(bucket_named("other")).empty());
 }
 
 TEST_F(PermissionProbeTest, wildcard_actions_on_a_resource_with_a_variable_are_offered) {
@@ -59,8 +58,8 @@ TEST_F(PermissionProbeTest, wildcard_actions_on_a_resource_with_a_variable_are_o
   EXPECT_THAT(probe.allowed_actions(home, "alice/"), Contains("s3:DeleteObject"));
   EXPECT_THAT(probe.allowed_actions(home, "alice/a.txt"), Contains("s3:DeleteObjectVersion"));
   EXPECT_THAT(probe.allowed_actions(home, "alice/"), Not(Contains("s3:PutObject")));
-  EXPECT_THAT(probe.allowed_actions(home, "bob/"), IsEmpty());
-  EXPECT_THAT(probe.allowed_actions(home, ""), IsEmpty());
+  EXPECT_TRUE(probe.allowed_actions(home, "bob/").empty());
+  EXPECT_TRUE(probe.allowed_actions(home, "").empty());
 }
 
 TEST_F(PermissionProbeTest, a_grant_for_some_names_offers_bucket_creation) {
@@ -76,9 +75,9 @@ TEST_F(PermissionProbeTest, buckets_of_other_accounts_appear_only_if_shared_by_n
   const PermissionProbe probe = alice_with(allow_policy("s3:*"));
   access::BucketAccess foreign = bucket_named("foreign", "111111111111");
   foreign.block = {};
-  EXPECT_THAT(probe.listable_prefixes(foreign), IsEmpty());
+  EXPECT_TRUE(probe.listable_prefixes(foreign).empty());
   grant_listing(foreign, "*");
-  EXPECT_THAT(probe.listable_prefixes(foreign), IsEmpty());
+  EXPECT_TRUE(probe.listable_prefixes(foreign).empty());
   grant_listing(foreign, access::kTestAccount);
   EXPECT_THAT(probe.listable_prefixes(foreign), ElementsAre(""));
 }
