@@ -101,7 +101,7 @@ export function ChangeNodeDialog({ verb, node, nodes, onClose }: Props) {
         />
       )}
       {plan.data ? (
-        <Plan plan={plan.data} />
+        <Plan plan={plan.data} nodes={nodes} />
       ) : plan.error ? (
         <ErrorNotice error={plan.error} />
       ) : (
@@ -123,10 +123,14 @@ export function ChangeNodeDialog({ verb, node, nodes, onClose }: Props) {
 
 function Plan({
   plan: { moves, failures_during, failures_after, objections = [], notes = [] },
+  nodes,
 }: {
   plan: Schema<"TopologyChange">;
+  nodes: Node[];
 }) {
   const targets = Object.entries(moves?.into ?? {});
+  const isDown = (name: string) => nodes.some((node) => node.name === name && node.state === "down");
+  const downTargets = targets.map(([name]) => name).filter(isDown);
   const tolerance = (count: number) => (count > 0 ? plural(count, "node") : "No node");
   return (
     <section class="stack" aria-label="Preview">
@@ -137,7 +141,7 @@ function Plan({
               items={[
                 ["Data to move", `${moves.estimated ? "About " : ""}${formatBytes(moves.bytes)}`],
                 ["Shards to move", formatCount(moves.shards)],
-                moves.seconds !== undefined && ["Estimated time", formatDuration(moves.seconds)],
+                moves.seconds !== undefined && ["Estimated time", formatDuration(Math.max(1, moves.seconds))],
                 failures_during !== undefined && ["Can fail meanwhile", tolerance(failures_during)],
                 failures_after !== undefined && ["Can fail afterwards", tolerance(failures_after)],
               ]}
@@ -152,12 +156,21 @@ function Plan({
               columns={[
                 { header: "Destination", cell: ([name]) => name },
                 { header: "Receives", kind: "number", cell: ([, target]) => formatBytes(target.bytes) },
-                { header: "Free space", kind: "number", cell: ([, target]) => formatBytes(target.room_bytes) },
+                {
+                  header: "Free space",
+                  kind: "number",
+                  cell: ([name, target]) => (isDown(name) ? "Unknown" : formatBytes(target.room_bytes)),
+                },
               ]}
             />
           )}
         </div>
       )}
+      {downTargets.map((name) => (
+        <Notice key={name} tone="warning">
+          Destination {name} is down and cannot receive data. Start it before you continue.
+        </Notice>
+      ))}
       {objections.map(({ reason, consent }) => (
         <Notice key={reason} tone="danger">
           {sentence(reason)} To proceed anyway, run the command with{" "}

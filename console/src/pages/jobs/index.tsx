@@ -61,8 +61,8 @@ export function JobsPage() {
               {active.length === 0 && (
                 <Card flush>
                   <Empty icon="jobs" title="No active jobs">
-                    A job starts when you add or drain a node, change a coding scheme or restore a bucket, and when
-                    lifecycle rules are due.
+                    A job starts when you add or drain a node, migrate objects to another coding scheme or restore a
+                    bucket, and when lifecycle rules are due.
                   </Empty>
                 </Card>
               )}
