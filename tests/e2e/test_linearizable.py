@@ -184,6 +184,8 @@ class Clients:
                 return  # nothing was done
             else:
                 return self.note(key, operation)
+        except botocore.exceptions.EndpointConnectionError:
+            return  # never sent; each write with an unknown outcome enlarges the checker's search
         except Exception:
             return self.note(key, operation)
         operation.end = time.monotonic()
