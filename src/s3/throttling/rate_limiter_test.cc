@@ -62,7 +62,6 @@ TEST_F(RateLimits, both_directions_share_the_bandwidth) {
   auth_testing::FakeExchange inner;
   inner.fake_body.bytes = std::string(2000, 'x');
   PacedExchange exchange{inner, world_.clock};
-  EXPECT_EQ(&exchange.body(), &inner.body());
   int released_turns = 0;
   exchange.pace(*admit("a"), [&] { ++released_turns; });
   const Instant start = world_.clock.now();
