@@ -157,8 +157,8 @@ Result<MutableByteSpan> DriveWriter::copy_payloads(const Group& group) {
   return out;
 }
 
-// Decides which records are written, and gives each its place and number. The group begins on a
-// block of its own, since none that may be durable is written again.
+// Decides which records are written, and assigns their offsets and sequence numbers. The group
+// starts at a block boundary, so that no durable block is rewritten.
 Buffer DriveWriter::lay_out(Group& group, const KeyStates& states) {
   // Other decisions may depend on the commit of a shard that turns out to be damaged. Each
   // repetition excludes one more shard.
