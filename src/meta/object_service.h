@@ -64,6 +64,7 @@ struct UploadRecord {
   ChecksumAlgorithm checksum_algorithm = ChecksumAlgorithm::none;
   ChecksumType checksum_type = ChecksumType::full_object;
   ObjectLock lock{};  // of the version that the upload becomes
+  ObjectEncryption encryption{};
   friend bool operator==(const UploadRecord&, const UploadRecord&) = default;
 };
 struct CompletePart {

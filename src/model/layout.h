@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "model/encryption.h"
 #include "model/ids.h"
 #include "model/version.h"
 
@@ -65,6 +66,10 @@ struct ObjectChecksum {
   ChecksumAlgorithm algorithm = ChecksumAlgorithm::none;
   ChecksumType type = ChecksumType::full_object;
   std::string value;  // raw bytes (big-endian for CRCs), not base64
+  // Replaces `value` where the encryption mode hides digests. See object/data_key.h.
+  std::string sealed_value{};
+
+  bool is_sealed() const { return !sealed_value.empty(); }
   friend bool operator==(const ObjectChecksum&, const ObjectChecksum&) = default;
 };
 
@@ -72,11 +77,26 @@ struct ObjectChecksum {
 // or one part of a multipart one.
 struct ObjectPart {
   ObjectId object_id;
-  PartNumber part_number;  // 0 for a plain object
-  std::uint64_t size_bytes = 0;
+  PartNumber part_number;              // 0 for a plain object
+  std::uint64_t size_bytes = 0;        // of the plaintext
   std::uint32_t chunk_size_bytes = 0;  // 0 of what is not empty: no chunks, the bytes lie inline
-  std::string etag_md5;                // 16 raw bytes
+  std::string etag_md5;                // 16 raw bytes; keyed if the encryption hides digests
   ObjectChecksum checksum;
+  std::string salt{};  // of the part's key; empty if the part is not encrypted
+
+  bool is_encrypted() const { return !salt.empty(); }
+  // The size in chunks, or inline.
+  std::uint64_t stored_size_bytes() const {
+    return is_encrypted() ? encrypted_size(size_bytes) : size_bytes;
+  }
+  // The plaintext in a full chunk.
+  std::uint64_t plain_bytes_per_chunk() const {
+    return is_encrypted() ? plain_capacity(chunk_size_bytes) : chunk_size_bytes;
+  }
+  std::uint64_t chunk_count() const {
+    if (chunk_size_bytes == 0) return 0;
+    return (stored_size_bytes() + chunk_size_bytes - 1) / chunk_size_bytes;
+  }
   // The bytes are with the metadata, under the ObjectID, and not in chunks.
   bool is_inline() const { return chunk_size_bytes == 0 && size_bytes > 0; }
   friend bool operator==(const ObjectPart&, const ObjectPart&) = default;
@@ -99,6 +119,7 @@ struct ObjectRecord {
   std::string position{};
   bool is_delete_marker = false;
   ObjectLock lock{};
+  ObjectEncryption encryption{};
 
   bool is_null_version() const { return version_id.empty() || version_id == kNullVersionId; }
   // Selects this version in any later state of the bucket.

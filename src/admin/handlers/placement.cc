@@ -57,9 +57,9 @@ std::vector<PagedChunk> select_chunks(const ObjectRecord& record, const api::Pla
   std::vector<PagedChunk> page;
   std::uint64_t part_offset = 0;
   for (const ObjectPart& part : record.parts) {
-    if (part.is_inline()) placement.inline_bytes += part.size_bytes;
-    const std::uint64_t size = part.chunk_size_bytes;
-    const std::uint64_t count = size == 0 ? 0 : (part.size_bytes + size - 1) / size;
+    if (part.is_inline()) placement.inline_bytes += part.stored_size_bytes();
+    const std::uint64_t size = part.plain_bytes_per_chunk();
+    const std::uint64_t count = part.chunk_count();
     const std::uint32_t number = part.part_number.value();
     std::uint64_t i = query.first_chunk - std::min(query.first_chunk, placement.chunk_count);
     for (; i < count && page.size() < query.limit; ++i) {

@@ -85,6 +85,9 @@ Task<Result<ObjectRecord>> ObjectService::put_object(PutObject put, WriteDeadlin
   if (put.record.lock != ObjectLock{}) {
     PREDA_CO_CHECK(co_await require_level(feature::kObjectLock, "Object Lock", deadline.at));
   }
+  if (put.record.encryption.is_encrypted()) {
+    PREDA_CO_CHECK(co_await require_level(feature::kEncryption, "Encryption", deadline.at));
+  }
   put.record.version_id.clear();  // of a copy's source; apply assigns the new one
   const std::string bucket = put.bucket;
   auto answer = co_await submit(put_object_command(std::move(put)), std::move(deadline));
@@ -93,6 +96,9 @@ Task<Result<ObjectRecord>> ObjectService::put_object(PutObject put, WriteDeadlin
 }
 
 Task<Result<ObjectRecord>> ObjectService::insert_version(PutObject put, WriteDeadline deadline) {
+  if (put.record.encryption.is_encrypted()) {
+    PREDA_CO_CHECK(co_await require_level(feature::kEncryption, "Encryption", deadline.at));
+  }
   const std::string bucket = put.bucket;
   pb::InsertVersion request;
   *request.mutable_put() = put_object_command(std::move(put));
@@ -144,6 +150,9 @@ Task<Result<UploadRecord>> ObjectService::create_upload(UploadRecord upload,
                                                         WriteDeadline deadline) {
   if (upload.lock != ObjectLock{}) {
     PREDA_CO_CHECK(co_await require_level(feature::kObjectLock, "Object Lock", deadline.at));
+  }
+  if (upload.encryption.is_encrypted()) {
+    PREDA_CO_CHECK(co_await require_level(feature::kEncryption, "Encryption", deadline.at));
   }
   if (upload.checksum_algorithm != ChecksumAlgorithm::none) {
     const FeatureLevel needed = info_of(upload.checksum_algorithm).feature_level;

@@ -14,7 +14,7 @@ bool add_inline(State& state, const ObjectPart& part, const pb::GetObject& query
                 pb::ObjectAnswer& answer) {
   if (query.first_byte() > query.last_byte()) return true;
   auto bytes = state.find_inline(part.object_id);
-  if (!bytes || bytes->size() != part.size_bytes) return false;
+  if (!bytes || bytes->size() != part.stored_size_bytes()) return false;
   answer.set_inline_bytes(*std::move(bytes));
   return true;
 }
@@ -29,8 +29,8 @@ bool add_layouts(State& state, const ObjectPart& part, std::uint64_t begin,
   const std::uint64_t first = std::max(query.first_byte(), begin) - begin;
   const std::uint64_t last = std::min(query.last_byte(), end - 1) - begin;
   const auto base = static_cast<std::uint32_t>(part.part_number.value()) * kChunksPerPartMax;
-  const auto first_chunk = static_cast<std::uint32_t>(first / part.chunk_size_bytes);
-  const auto last_chunk = static_cast<std::uint32_t>(last / part.chunk_size_bytes);
+  const auto first_chunk = static_cast<std::uint32_t>(first / part.plain_bytes_per_chunk());
+  const auto last_chunk = static_cast<std::uint32_t>(last / part.plain_bytes_per_chunk());
   Cursor cursor{state.view(), kLayouts};
   cursor.seek(chunk_key(part.object_id, ChunkIndex{base + first_chunk}));
   for (std::uint32_t chunk = first_chunk; chunk <= last_chunk; ++chunk) {

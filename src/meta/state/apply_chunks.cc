@@ -140,7 +140,7 @@ Result<std::vector<ChunkLayout>> new_layouts(
   int next_message = 0;
   for (const ObjectPart& part : parts) {
     if (part.size_bytes > 0 && part.chunk_size_bytes == 0) return refused("a chunk size of zero");
-    std::uint64_t left = part.size_bytes;
+    std::uint64_t left = part.stored_size_bytes();
     for (std::uint32_t i = 0; left > 0; ++i) {
       if (i == kChunksPerPartMax) return refused("too many chunks in a part");
       if (next_message == messages.size()) return refused("a chunk without a layout");

@@ -61,6 +61,8 @@ Result<void> apply_move_parts(Transaction& txn, pb::MoveParts& command) {
     before.push_back(*found->second);
     PREDA_TRY(found->second->object_id, object_id_from(move.to()));
     if (found->second->is_inline()) found->second->chunk_size_bytes = move.chunk_size_bytes();
+    if (found->second->is_encrypted() && found->second->chunk_size_bytes % kPackageBytes != 0)
+      return make_error(ErrorCode::InvalidArgument, "the chunk size splits encrypted packages");
     after.push_back(*found->second);
     changed.insert(found->second);
     by_id.erase(found);

@@ -61,7 +61,7 @@ std::int64_t time_after(std::int64_t before_ms, std::int64_t now_ms) {
 // only what can never be.
 Result<void> check_inline(Transaction& txn, const ObjectRecord& record, const std::string& bytes) {
   if (record.parts.size() != 1 || !record.parts.front().is_inline() ||
-      bytes.size() != record.size_bytes || bytes.size() > kInlineMaxBytes)
+      bytes.size() != record.parts.front().stored_size_bytes() || bytes.size() > kInlineMaxBytes)
     return make_error(ErrorCode::InvalidArgument, "the inline bytes are not those of the object");
   if (txn.state.find_inline(record.parts.front().object_id))
     return make_error(ErrorCode::InvalidArgument, "an ObjectID that was used before");
@@ -79,6 +79,7 @@ template <class Store>
 Result<pb::Object> put_with_data(Transaction& txn, const BucketRecord& bucket,
                                  pb::PutObject& command, ObjectRecord record, Store store) {
   PREDA_CHECK(check_write_epoch(txn, command.write_epoch()));
+  PREDA_CHECK(check_encryption(txn, record.encryption, record.parts));
   std::uint64_t size_bytes = 0;
   for (const ObjectPart& part : record.parts) size_bytes += part.size_bytes;
   if (size_bytes != record.size_bytes)
@@ -124,10 +125,22 @@ std::int64_t overwrite_time_ms(const Transaction& txn, std::int64_t replaced_ms)
   return std::max(txn.time_ms, replaced_ms);
 }
 
-Result<pb::Object> apply_put_object(Transaction& txn, pb::PutObject& command) {
-  PREDA_TRY(ObjectRecord record, from_message(command.object()));
-  PREDA_TRY(const BucketRecord bucket,
-            find_bucket(txn.state, command.bucket(), record.incarnation));
+Result<void> check_encryption(const Transaction& txn, const ObjectEncryption& encryption,
+                              const std::vector<ObjectPart>& parts) {
+  const bool is_encrypted = encryption.is_encrypted();
+  if (is_encrypted && !txn.has_reached(feature::kEncryption))
+    return make_error(ErrorCode::Unsupported, "encryption requires a higher feature level");
+  if (is_encrypted && encryption.wrapped_key.empty())
+    return make_error(ErrorCode::InvalidArgument, "the encryption record has no data key");
+  for (const ObjectPart& part : parts) {
+    if (part.is_encrypted() != is_encrypted)
+      return make_error(ErrorCode::InvalidArgument, "a part is not encrypted like its object");
+  }
+  return {};
+}
+
+Result<pb::Object> add_object(Transaction& txn, const BucketRecord& bucket, pb::PutObject& command,
+                              ObjectRecord record) {
   record.version_id.clear();
   record.is_delete_marker = false;
   const Precondition precondition = from_message(command.precondition());
@@ -135,6 +148,13 @@ Result<pb::Object> apply_put_object(Transaction& txn, pb::PutObject& command) {
                        [&](Versions& versions, ObjectRecord checked) {
                          return versions.add(command.key(), std::move(checked), precondition);
                        });
+}
+
+Result<pb::Object> apply_put_object(Transaction& txn, pb::PutObject& command) {
+  PREDA_TRY(ObjectRecord record, from_message(command.object()));
+  PREDA_TRY(const BucketRecord bucket,
+            find_bucket(txn.state, command.bucket(), record.incarnation));
+  return add_object(txn, bucket, command, std::move(record));
 }
 
 Result<pb::Object> apply_insert_version(Transaction& txn, pb::InsertVersion& command) {

@@ -29,7 +29,8 @@ Result<void> remove_markers(Versions& versions, const pb::RestoreKey& command) {
 Result<ObjectRecord> copy_with_parts(ObjectRecord source, std::vector<ObjectPart> parts) {
   const auto has_same_bytes = [](const ObjectPart& left, const ObjectPart& right) {
     return left.part_number == right.part_number && left.size_bytes == right.size_bytes &&
-           left.etag_md5 == right.etag_md5 && left.checksum == right.checksum;
+           left.etag_md5 == right.etag_md5 && left.checksum == right.checksum &&
+           left.salt == right.salt;
   };
   if (!std::ranges::equal(source.parts, parts, has_same_bytes))
     return make_error(ErrorCode::Conflict, "the parts are not copies of the version");
@@ -40,21 +41,20 @@ Result<ObjectRecord> copy_with_parts(ObjectRecord source, std::vector<ObjectPart
   return source;
 }
 
-Result<void> add_copy(Transaction& txn, pb::RestoreKey& command, ObjectRecord source) {
+Result<void> add_copy(Transaction& txn, const BucketRecord& bucket, pb::RestoreKey& command,
+                      ObjectRecord source) {
   std::vector<ObjectPart> parts;
   for (const pb::Part& message : command.parts()) {
     PREDA_TRY(ObjectPart part, from_message(message));
     parts.push_back(std::move(part));
   }
-  PREDA_TRY(const ObjectRecord copy, copy_with_parts(std::move(source), std::move(parts)));
+  PREDA_TRY(ObjectRecord copy, copy_with_parts(std::move(source), std::move(parts)));
   pb::PutObject put;
-  put.set_bucket(command.bucket());
   put.set_key(command.key());
-  *put.mutable_object() = to_message(copy);
   put.mutable_layouts()->Swap(command.mutable_layouts());
   put.set_write_epoch(command.write_epoch());
   put.set_inline_bytes(std::move(*command.mutable_inline_bytes()));
-  PREDA_CHECK(apply_put_object(txn, put));
+  PREDA_CHECK(add_object(txn, bucket, put, std::move(copy)));
   return {};
 }
 
@@ -92,7 +92,7 @@ Result<void> apply_restore_key(Transaction& txn, pb::RestoreKey& command) {
   if (!command.marker_ids().empty()) return remove_markers(versions, command);
   PREDA_TRY(StoredVersion source, versions.find_object(command.key(), command.version_id()));
   if (source.record.position != command.version_position()) return key_changed();
-  if (command.upload_id().empty()) return add_copy(txn, command, std::move(source.record));
+  if (command.upload_id().empty()) return add_copy(txn, bucket, command, std::move(source.record));
   return add_staged_copy(txn, versions, command, std::move(source.record));
 }
 

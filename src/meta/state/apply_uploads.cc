@@ -31,6 +31,7 @@ Result<ObjectRecord> assemble(Transaction& txn, const pb::CompleteUpload& comman
   record.headers = upload.headers;
   record.user_metadata = upload.user_metadata;
   record.lock = upload.lock;
+  record.encryption = upload.encryption;
   PREDA_TRY(record.checksum, from_message(command.checksum()));
   digest::Md5 md5;
   std::uint32_t last_number = 0;
@@ -73,6 +74,7 @@ Result<pb::Upload> apply_create_upload(Transaction& txn, pb::CreateUpload& comma
   if (upload.key.empty() || upload.upload_id.empty() || upload.upload_id.size() > kUploadIdMaxBytes)
     return make_error(ErrorCode::InvalidArgument, "key or id of an upload");
   PREDA_CHECK(check_new_lock(bucket, upload.lock));
+  PREDA_CHECK(check_encryption(txn, upload.encryption, {}));
   upload.incarnation = bucket.incarnation;
   upload.initiated_ms = txn.time_ms;
   if (txn.state.find_upload(upload.incarnation, upload.key, upload.upload_id))
@@ -85,13 +87,14 @@ Result<pb::Upload> apply_create_upload(Transaction& txn, pb::CreateUpload& comma
 Result<pb::StoredPart> apply_put_part(Transaction& txn, pb::PutPart& command) {
   PREDA_TRY(const BucketRecord bucket,
             find_bucket(txn.state, command.bucket(), Incarnation{command.incarnation()}));
-  if (!txn.state.find_upload(bucket.incarnation, command.key(), command.upload_id()))
-    return make_error(ErrorCode::NotFound, kNoUpload);
+  const auto upload = txn.state.find_upload(bucket.incarnation, command.key(), command.upload_id());
+  if (!upload) return make_error(ErrorCode::NotFound, kNoUpload);
   PREDA_CHECK(check_write_epoch(txn, command.write_epoch()));
   PartRecord record;
   PREDA_TRY(record.part, from_message(command.part()));
   if (record.part.part_number.value() == 0 || record.part.part_number.value() > kPartNumberMax)
     return make_error(ErrorCode::InvalidArgument, "part number");
+  PREDA_CHECK(check_encryption(txn, upload->encryption, {record.part}));
   PREDA_TRY(const auto layouts,
             new_layouts(txn, {record.part}, command.layouts(), command.write_epoch()));
   record.last_modified_ms = txn.time_ms;

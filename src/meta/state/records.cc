@@ -10,6 +10,8 @@
 namespace predastore::meta {
 namespace {
 
+constexpr std::uint32_t kEncryptionFormat = 1;
+
 using Pairs = google::protobuf::RepeatedPtrField<pb::Pair>;
 
 // A std::map is sorted, so the encoding of one record is always the same.
@@ -53,6 +55,7 @@ pb::Checksum to_message(const ObjectChecksum& checksum) {
   message.set_algorithm(static_cast<std::uint32_t>(checksum.algorithm));
   message.set_type(static_cast<std::uint32_t>(checksum.type));
   message.set_value(checksum.value);
+  if (checksum.is_sealed()) message.set_sealed_value(checksum.sealed_value);
   return message;
 }
 Result<ObjectChecksum> from_message(const pb::Checksum& message) {
@@ -60,7 +63,33 @@ Result<ObjectChecksum> from_message(const pb::Checksum& message) {
       message.type() > static_cast<std::uint32_t>(ChecksumType::composite))
     return broken("an unknown checksum");
   return ObjectChecksum{static_cast<ChecksumAlgorithm>(message.algorithm()),
-                        static_cast<ChecksumType>(message.type()), message.value()};
+                        static_cast<ChecksumType>(message.type()), message.value(),
+                        message.sealed_value()};
+}
+
+pb::Encryption to_message(const ObjectEncryption& encryption) {
+  pb::Encryption message;
+  message.set_format(kEncryptionFormat);
+  message.set_mode(static_cast<std::uint32_t>(encryption.mode));
+  message.set_wrapped_key(encryption.wrapped_key);
+  message.set_bucket_key_id(encryption.bucket_key_id);
+  message.set_customer_key_salt(encryption.customer_key_salt);
+  message.set_kms_key_id(encryption.kms_key_id);
+  message.set_kms_context(encryption.kms_context);
+  message.set_is_bucket_key_enabled(encryption.is_bucket_key_enabled);
+  return message;
+}
+Result<ObjectEncryption> from_message(const pb::Encryption& message) {
+  if (message.format() != kEncryptionFormat || message.mode() == 0 ||
+      message.mode() > static_cast<std::uint32_t>(EncryptionMode::sse_c))
+    return broken("unknown encryption format or mode");
+  return ObjectEncryption{.mode = static_cast<EncryptionMode>(message.mode()),
+                          .wrapped_key = message.wrapped_key(),
+                          .bucket_key_id = message.bucket_key_id(),
+                          .customer_key_salt = message.customer_key_salt(),
+                          .kms_key_id = message.kms_key_id(),
+                          .kms_context = message.kms_context(),
+                          .is_bucket_key_enabled = message.is_bucket_key_enabled()};
 }
 
 pb::Part to_message(const ObjectPart& part) {
@@ -71,6 +100,7 @@ pb::Part to_message(const ObjectPart& part) {
   message.set_chunk_size_bytes(part.chunk_size_bytes);
   message.set_etag_md5(part.etag_md5);
   *message.mutable_checksum() = to_message(part.checksum);
+  if (part.is_encrypted()) message.set_salt(part.salt);
   return message;
 }
 Result<ObjectPart> from_message(const pb::Part& message) {
@@ -83,6 +113,10 @@ Result<ObjectPart> from_message(const pb::Part& message) {
   part.chunk_size_bytes = message.chunk_size_bytes();
   part.etag_md5 = message.etag_md5();
   PREDA_TRY(part.checksum, from_message(message.checksum()));
+  part.salt = message.salt();
+  if (part.is_encrypted() &&
+      (part.salt.size() != kEncryptionSaltBytes || part.chunk_size_bytes % kPackageBytes != 0))
+    return broken("invalid salt or chunk size of an encrypted part");
   return part;
 }
 
@@ -135,6 +169,8 @@ pb::Object to_message(const ObjectRecord& record) {
   *message.mutable_checksum() = to_message(record.checksum);
   set_version_fields(record, message);
   if (record.lock != ObjectLock{}) *message.mutable_lock() = to_message(record.lock);
+  if (record.encryption.is_encrypted())
+    *message.mutable_encryption() = to_message(record.encryption);
   return message;
 }
 Result<ObjectRecord> from_message(const pb::Object& message) {
@@ -158,6 +194,9 @@ Result<ObjectRecord> from_message(const pb::Object& message) {
       message.version_id().empty() ? position::to_id(record.position) : message.version_id();
   record.is_delete_marker = message.is_delete_marker();
   PREDA_TRY(record.lock, from_message(message.lock()));
+  if (message.has_encryption()) {
+    PREDA_TRY(record.encryption, from_message(message.encryption()));
+  }
   return record;
 }
 
@@ -223,6 +262,8 @@ pb::Upload to_message(const UploadRecord& record) {
   message.set_checksum_algorithm(static_cast<std::uint32_t>(record.checksum_algorithm));
   message.set_checksum_type(static_cast<std::uint32_t>(record.checksum_type));
   if (record.lock != ObjectLock{}) *message.mutable_lock() = to_message(record.lock);
+  if (record.encryption.is_encrypted())
+    *message.mutable_encryption() = to_message(record.encryption);
   return message;
 }
 Result<UploadRecord> from_message(const pb::Upload& message) {
@@ -241,6 +282,9 @@ Result<UploadRecord> from_message(const pb::Upload& message) {
   record.checksum_algorithm = kind.algorithm;
   record.checksum_type = kind.type;
   PREDA_TRY(record.lock, from_message(message.lock()));
+  if (message.has_encryption()) {
+    PREDA_TRY(record.encryption, from_message(message.encryption()));
+  }
   return record;
 }
 

@@ -14,6 +14,7 @@ namespace predastore::meta {
 inline constexpr std::uint32_t kRecordVersion = 1;
 
 pb::Checksum to_message(const ObjectChecksum& checksum);
+pb::Encryption to_message(const ObjectEncryption& encryption);
 pb::Part to_message(const ObjectPart& part);
 pb::Object to_message(const ObjectRecord& record);
 pb::ObjectLock to_message(const ObjectLock& lock);
@@ -37,6 +38,7 @@ void set_version_fields(const ObjectRecord& record, pb::Object& message);
 Result<ObjectId> object_id_from(std::string_view bytes);
 Result<Compression> compression_from(std::uint32_t number);
 Result<ObjectChecksum> from_message(const pb::Checksum& message);
+Result<ObjectEncryption> from_message(const pb::Encryption& message);
 Result<ObjectPart> from_message(const pb::Part& message);
 Result<ObjectRecord> from_message(const pb::Object& message);
 Result<ObjectLock> from_message(const pb::ObjectLock& message);

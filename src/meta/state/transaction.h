@@ -81,6 +81,14 @@ void uncount_parts(Transaction& txn, const UploadRecord& upload,
 Result<void> check_quota(Transaction& txn, const BucketRecord& bucket, std::uint64_t added_bytes,
                          std::uint64_t replaced_bytes);
 
+// ---- apply_objects.cc
+// Rejects encryption below its feature level, and parts that are not encrypted like their owner.
+Result<void> check_encryption(const Transaction& txn, const ObjectEncryption& encryption,
+                              const std::vector<ObjectPart>& parts);
+// Adds `record` as the current version, with the data and the precondition of `command`.
+Result<pb::Object> add_object(Transaction& txn, const BucketRecord& bucket, pb::PutObject& command,
+                              ObjectRecord record);
+
 // ---- apply_uploads.cc
 void keep_completed(Transaction& txn, std::string key, pb::CompletedUpload completed);
 void expire_completed_uploads(Transaction& txn, std::size_t count_max);

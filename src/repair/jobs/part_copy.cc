@@ -9,6 +9,7 @@ namespace predastore::repair {
 
 Task<Result<std::vector<ChunkLayout>>> PartCopy::run(ObjectPart part,
                                                      std::vector<ChunkLayout> layouts) {
+  if (part.is_encrypted()) target_.context.compression = Compression::none;
   for (ChunkLayout& layout : layouts) {
     PREDA_CO_TRY(CopiedChunk copied, co_await copy_chunk(std::move(layout)));
     keep(std::move(copied));
@@ -17,6 +18,7 @@ Task<Result<std::vector<ChunkLayout>>> PartCopy::run(ObjectPart part,
 }
 
 Task<Result<std::vector<ChunkLayout>>> PartCopy::run_inline(ObjectPart part, Buffer bytes) {
+  if (part.is_encrypted()) target_.context.compression = Compression::none;
   const ChunkIndex index{static_cast<std::uint32_t>(part.part_number.value()) << 16};
   PREDA_CO_TRY(CopyOrder order, order_for(part.object_id, index));
   ChunkCopy copy{env_, chunks_, &control_, std::move(order)};
@@ -54,7 +56,7 @@ void PartCopy::keep(CopiedChunk copied) {
 }
 
 Result<std::vector<ChunkLayout>> PartCopy::verified_layouts(const ObjectPart& part) {
-  if (part.etag_md5.size() == 16 && md5_.finish() != part.etag_md5)
+  if (!part.is_encrypted() && part.etag_md5.size() == 16 && md5_.finish() != part.etag_md5)
     return make_error(ErrorCode::Corruption, "part MD5 mismatch");
   return std::move(copied_);
 }

@@ -28,7 +28,8 @@ struct PartTarget {
 
 // One part of an object, rewritten chunk by chunk with the scheme of the target's context. Each
 // chunk is verified by its checksum, and the part by its MD5, whose state passes from one chunk's
-// worker to the next. Used once.
+// worker to the next. An encrypted part is copied as ciphertext, which has no stored MD5 and does
+// not compress. Used once.
 class PartCopy {
  public:
   // All outlive this.

@@ -14,9 +14,8 @@ Task<Result<std::vector<ChunkLayout>>> fetch_part_layouts(meta::MetaService* met
                                                           const std::vector<ChunkLayout>* known,
                                                           Instant deadline) {
   std::vector<ChunkLayout> layouts;
-  if (part.is_inline()) co_return layouts;
   ChunkIndex index{std::uint32_t{part.part_number.value()} << 16};
-  for (std::uint64_t offset = 0; offset < part.size_bytes; offset += part.chunk_size_bytes) {
+  for (std::uint64_t number = 0; number < part.chunk_count(); ++number) {
     const auto found = std::ranges::lower_bound(*known, index, {}, &ChunkLayout::chunk_index);
     if (found != known->end() && found->chunk_index == index &&
         found->object_id == part.object_id) {
@@ -59,8 +58,9 @@ Task<Result<void>> PartMover::move_version(meta::ObjectAndLayouts version) {
 Task<Result<void>> PartMover::move_part(ObjectPart part, const std::vector<ChunkLayout>* known) {
   PREDA_CO_TRY(std::vector<ChunkLayout> layouts,
                co_await fetch_part_layouts(&meta_, part, known, call_deadline()));
-  const auto is_outdated = [this](const ChunkLayout& layout) {
-    return recompresses_ || layout.rs != context_.bucket.rs;
+  const bool recompresses = recompresses_ && !part.is_encrypted();
+  const auto is_outdated = [this, recompresses](const ChunkLayout& layout) {
+    return recompresses || layout.rs != context_.bucket.rs;
   };
   if (std::ranges::none_of(layouts, is_outdated)) co_return Result<void>{};
   PartTarget target = new_target();
@@ -76,8 +76,8 @@ Task<Result<void>> PartMover::move_part(ObjectPart part, const std::vector<Chunk
 // Inline data moves into a chunk only if it exceeds the limit of its class, which is 0 if the
 // scheme tolerates more failures than the voters do.
 Task<Result<void>> PartMover::move_inline(ObjectPart part, Buffer bytes) {
-  if (part.size_bytes <= context_.inline_max_bytes) co_return Result<void>{};
-  if (bytes.size() != part.size_bytes)
+  if (part.stored_size_bytes() <= context_.inline_max_bytes) co_return Result<void>{};
+  if (bytes.size() != part.stored_size_bytes())
     co_return make_error(ErrorCode::Conflict, "the object has changed");
   PartTarget target = new_target();
   const meta::MoveParts::Move move{part.object_id, target.object_id,

@@ -135,7 +135,7 @@ Task<Result<void>> Relinker::relink_part(meta::MoveParts owner, ObjectPart part)
   std::vector<ChunkLayout> layouts;
   bool is_intact = true;
   ChunkIndex index{std::uint32_t{part.part_number.value()} << 16};
-  for (std::uint64_t offset = 0; offset < part.size_bytes; offset += part.chunk_size_bytes) {
+  for (std::uint64_t number = 0; number < part.chunk_count(); ++number) {
     PREDA_CO_TRY(ChunkLayout layout,
                  co_await meta_.get_layout(part.object_id, index, call_deadline()));
     if (is_intact) is_intact = co_await is_readable(layout);

@@ -11,7 +11,9 @@ namespace {
 bool has_same_content(const ObjectRecord& left, const ObjectRecord& right) {
   return !left.is_delete_marker && left.etag == right.etag && left.size_bytes == right.size_bytes &&
          left.checksum == right.checksum && left.headers == right.headers &&
-         left.user_metadata == right.user_metadata;
+         left.user_metadata == right.user_metadata &&
+         left.encryption.mode == right.encryption.mode &&
+         left.encryption.kms_key_id == right.encryption.kms_key_id;
 }
 
 void finish_key(const KeyPlanner& planner, RestorePage& page) {
