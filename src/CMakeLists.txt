@@ -179,7 +179,7 @@ set_source_files_properties(shard/store/shard_golden_test.cc shard/drives/drive_
 predastore_folder(shard USES kv rpc segment model env telemetry digest)
 # pipeline and use cases
 predastore_folder(chunk USES shard ring erasure segment model env telemetry digest)
-predastore_folder(object USES chunk meta model env telemetry digest)
+predastore_folder(object USES chunk meta model env telemetry digest crypto)
 predastore_folder(access USES meta model env telemetry digest crypto LINKS Boost::json TEST_USES kv)
 predastore_folder(repair USES chunk meta shard ring segment model env telemetry digest)
 predastore_folder(lifecycle USES repair chunk meta model env LINKS Boost::json)

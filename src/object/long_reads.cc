@@ -10,11 +10,12 @@ namespace {
 
 constexpr Duration kCallTimeout = 5s;
 
+// Equal plaintext is stored as equal ciphertext only with the same salt.
 bool has_same_bytes(const ObjectPart& a, const ObjectPart& b) {
   if (a.object_id == b.object_id) return true;
   return a.part_number == b.part_number && a.size_bytes == b.size_bytes &&
          a.chunk_size_bytes == b.chunk_size_bytes && !a.etag_md5.empty() &&
-         a.etag_md5 == b.etag_md5;
+         a.etag_md5 == b.etag_md5 && a.salt == b.salt;
 }
 
 }  // namespace

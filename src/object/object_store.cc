@@ -11,6 +11,11 @@ std::uint64_t ObjectReader::begin_of(PartNumber number) const {
   return begin;
 }
 
+Result<void> ObjectReader::unlock(crypto::Secret /*data_key*/) {
+  if (!record().encryption.is_encrypted()) return {};
+  return make_error(ErrorCode::Unsupported, "this reader cannot decrypt objects");
+}
+
 Task<Result<void>> BodySink::write_all(std::vector<Buffer> pieces) {
   for (Buffer& piece : pieces) {
     PREDA_CO_CHECK(co_await write(std::move(piece)));

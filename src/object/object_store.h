@@ -15,6 +15,7 @@
 #include "env/task.h"
 #include "meta/object_service.h"
 #include "model/layout.h"
+#include "object/data_key.h"
 
 namespace predastore::object {
 
@@ -50,6 +51,7 @@ struct PutRequest {
   // Runs before each attempt to commit. It may change the headers; an error rejects the upload.
   std::function<Task<Result<void>>(ObjectRecord& record)> approve{};
   ObjectLock lock{};  // without a retention, the bucket's default applies
+  NewEncryption encryption{};
 };
 struct PutPartRequest {
   std::string bucket;
@@ -58,6 +60,7 @@ struct PutPartRequest {
   PartNumber part_number;
   BodySource* body = nullptr;
   std::function<bool()> is_wanted{};
+  crypto::Secret data_key{};  // of the upload; required if it is encrypted
 };
 struct ByteRange {
   std::uint64_t first = 0;
@@ -81,6 +84,9 @@ class ObjectReader {
   virtual const ObjectRecord& record() const = 0;
   // The first byte of a part that the record names.
   virtual std::uint64_t begin_of(PartNumber number) const;
+  // Provides the data key of an encrypted object. Until then send() fails with kDataKeyRequired,
+  // and sealed checksums of record() have no value.
+  virtual Result<void> unlock(crypto::Secret data_key);
   // Sends the range in order. An error after bytes were written must end in a broken connection.
   virtual Task<Result<void>> send(ByteRange range, BodySink& sink) = 0;
 };
@@ -93,6 +99,7 @@ class ObjectStore {
  public:
   virtual ~ObjectStore() = default;
 
+  // The records that put() and put_part() return have open checksums. All others are as stored.
   virtual Task<Result<ObjectRecord>> put(PutRequest request) = 0;
   virtual Task<Result<std::unique_ptr<ObjectReader>>> open(ObjectName name, ReadScope scope) = 0;
   virtual Task<Result<ObjectRecord>> find(ObjectName name, PartList parts) = 0;

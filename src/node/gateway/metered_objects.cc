@@ -93,6 +93,9 @@ class MeteredReader final : public object::ObjectReader {
       : reader_(std::move(reader)), meter_(meter) {}
   const ObjectRecord& record() const override { return reader_->record(); }
   std::uint64_t begin_of(PartNumber number) const override { return reader_->begin_of(number); }
+  Result<void> unlock(crypto::Secret data_key) override {
+    return reader_->unlock(std::move(data_key));
+  }
   Task<Result<void>> send(object::ByteRange range, object::BodySink& sink) override {
     const ClientMeter::Request request{meter_};
     MeteredSink metered{sink, meter_};
