@@ -23,6 +23,8 @@ inline constexpr Setting<std::int64_t> kEndedSessionMs{"console/ended_session/"}
 inline constexpr Setting<int> kFirstAccessKey{"first_access_key/"};                // by key id
 inline constexpr Setting<std::uint64_t> kHealRate{"heal.bytes_per_second"};
 inline constexpr Setting<std::uint64_t> kJobRate{"jobs.bytes_per_second"};
+// Set in a cluster that was created with feature::kEncryption. It needs no `kms init`.
+inline constexpr Setting<int> kCreatesFirstKey{"kms/creates_first_key"};
 inline constexpr Setting<std::uint64_t> kDriveSpeed{"repair/drive_bytes_per_second"};
 inline constexpr Setting<int> kMaintenance{"repair/maintenance/"};  // by node
 inline constexpr Setting<std::uint32_t> kRebuildAfter{"repair/rebuild_after_seconds"};
@@ -37,6 +39,8 @@ inline constexpr Setting<std::string> kDeclaredRootKey{"startup/root_key_id"};
 inline constexpr std::string_view kBackupResultName = "backup/last";
 inline constexpr std::string_view kBackupScheduleName = "backup/schedule";
 inline constexpr std::string_view kJobStartersName = "jobs.started_by";
+inline constexpr std::string_view kBucketKeyName = "kms/bucket_key/";  // by slot
+inline constexpr std::string_view kMasterKeyName = "kms/master_key/";  // by name
 inline constexpr std::string_view kOutagesName = "repair/outages";
 inline constexpr std::string_view kPendingIdentityName = "node.identity.";  // by node
 inline constexpr std::string_view kJoinRecordName = "node.join.";           // by node

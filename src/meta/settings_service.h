@@ -23,6 +23,8 @@ struct SettingChange {
   std::string name;
   std::optional<std::string> expected;  // what it is now; none: it is not there
   std::optional<std::string> value;     // none: it is taken away
+  // Name and value of another setting that must be unchanged. Requires feature::kEncryption.
+  std::optional<std::pair<std::string, std::string>> guard{};
 };
 struct SettingPage {
   std::vector<std::pair<std::string, std::string>> settings;  // name and value, in order of names

@@ -19,9 +19,10 @@ enum class FeatureLevel : std::uint32_t {
   seventh = 7,
   eighth = 8,
   ninth = 9,
+  tenth = 10,
 };
 
-inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::ninth;  // the highest known
+inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::tenth;  // the highest known
 
 // The level that each feature requires. Code compares with these names, not with numbers.
 namespace feature {
@@ -62,6 +63,7 @@ inline constexpr FeatureLevel kDistributedMigration = FeatureLevel::ninth;
 inline constexpr FeatureLevel kConsole = FeatureLevel::ninth;
 inline constexpr FeatureLevel kLiveActivity = FeatureLevel::ninth;
 inline constexpr FeatureLevel kTcpLane = FeatureLevel::ninth;
+inline constexpr FeatureLevel kEncryption = FeatureLevel::tenth;
 }  // namespace feature
 
 }  // namespace predastore

@@ -47,6 +47,10 @@ Task<Result<void>> SettingsService::change_setting(SettingChange change, Instant
   if (change.expected) request.set_expected(*change.expected);
   request.set_has_value(change.value.has_value());
   if (change.value) request.set_value(*change.value);
+  if (change.guard) {
+    request.mutable_guard()->set_key(change.guard->first);
+    request.mutable_guard()->set_value(change.guard->second);
+  }
   return submit(std::move(request), deadline);
 }
 

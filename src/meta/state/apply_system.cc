@@ -91,6 +91,8 @@ Result<void> apply_initialise(Transaction& txn, pb::Initialise& command) {
              command.is_administered_by_nodes() ? kByNodes : kByOperators);
   }
   if (txn.has_reached(feature::kBucketUsage)) txn.system.set_is_use_counted(true);
+  if (txn.has_reached(feature::kEncryption))
+    view.put(kTopology, keys::setting(settings::kCreatesFirstKey.name), "1");
   begin_access_control(txn, command.account_id());
   return {};
 }
@@ -178,6 +180,9 @@ Result<void> apply_change_setting(Transaction& txn, pb::ChangeSetting& command) 
   const bool is_expected =
       command.has_expected() ? current && *current == command.expected() : !current.has_value();
   if (!is_expected) return make_error(ErrorCode::Conflict, "the setting is not what was expected");
+  if (command.has_guard() && txn.state.view().get(kTopology, keys::setting(command.guard().key())) !=
+                                 command.guard().value())
+    return make_error(ErrorCode::Conflict, "the guarding setting has changed");
   if (command.has_value())
     txn.state.view().put(kTopology, keys::setting(command.name()), command.value());
   else

@@ -1,0 +1,118 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "env/environment.h"
+#include "env/periodic_task.h"
+#include "env/sync.h"
+#include "kms/key_catalog.h"
+#include "kms/key_provider.h"
+#include "kms/key_report.h"
+#include "kms/key_service.h"
+#include "meta/meta_service.h"
+#include "rpc/rpc.h"
+
+namespace predastore::kms {
+
+class KeyringProvider;
+
+inline constexpr rpc::MessageType kKeyringStatus{54};  // from feature::kEncryption on
+
+struct NewKeyVersion {
+  std::string name;
+  // Empty: that of the current version; for a new key, the node's external provider if it has one.
+  std::string provider{};
+  std::string external_name{};  // see KeyProvider::create_version
+};
+
+struct KeyringExport {
+  crypto::Secret text;
+  std::vector<std::string> key_ids;  // for mark_exported()
+};
+
+struct KeyringImport {
+  std::uint32_t added = 0;    // keys that this node did not have
+  std::uint32_t present = 0;  // keys that it had
+  std::uint32_t retired = 0;  // keys that were skipped
+};
+
+struct OpenBucketKey {
+  crypto::Secret key;
+  CachePolicy cache;
+};
+
+// Master keys and bucket keys of the cluster, for the admin API and for CachedKeyService. As a
+// task, it creates the default key of a new cluster. Used on the home loop. Errors are those of
+// KeyService and of the metadata, unless a member lists more.
+class KeyManager final : public PeriodicTask {
+ public:
+  // All outlive this.
+  struct Parts {
+    NodeId self;
+    meta::MetaService& meta;
+    rpc::Client& client;
+    KeyringProvider& keyring;
+    std::function<bool()> is_leader;
+  };
+  KeyManager(Environment env, Parts parts);
+  // Before run().
+  void set_external_provider(std::unique_ptr<KeyProvider> provider);
+
+  // `kms init` creates the key kDefaultKeyName. AlreadyExists. Unavailable if too few nodes could
+  // store the key.
+  Task<Result<MasterKey>> create_key(NewKeyVersion request, Instant deadline);
+  // The new version becomes current. Bucket keys keep their version until rewrap().
+  Task<Result<MasterKey>> add_version(NewKeyVersion request, Instant deadline);
+  // All nodes then erase the version from their keyrings. Conflict while it is current or wraps a
+  // bucket key. Can be repeated.
+  Task<Result<void>> retire(VersionName version, Instant deadline);
+
+  // Lists master keys and bucket keys.
+  KeyCatalog& catalog() { return catalog_; }
+  // Wraps the bucket key with the current version of its master key. False if it already was.
+  Task<Result<bool>> rewrap(BucketKey key, Instant deadline);
+
+  // Unavailable unless it contains every keyring version that is not retired.
+  Task<Result<KeyringExport>> export_keyring(Instant deadline);
+  Task<Result<void>> mark_exported(std::vector<std::string> key_ids, Instant deadline);
+  // Adds the keys to the keyrings of all nodes that are up. InvalidArgument if the text is damaged
+  // or belongs to another cluster.
+  Task<Result<KeyringImport>> import_keyring(crypto::Secret text, Instant deadline);
+
+  // Which node holds which key. Waits at most a second for nodes that are down.
+  Task<Result<KeyReport>> fetch_report(Instant deadline);
+  Task<void> answer(rpc::Call call);  // kKeyringStatus
+
+  // For CachedKeyService.
+  Task<Result<MasterKey>> require_key(std::string name, Instant deadline);
+  Task<Result<BucketKey>> ensure_bucket_key(KeyScope scope, Instant deadline);
+  Task<Result<OpenBucketKey>> open_bucket_key(std::string id, Instant deadline);
+
+  bool is_enabled() const override { return !is_initialized_; }
+
+ private:
+  Task<Result<void>> run_once() override;
+  Task<Result<void>> create_first_key(Instant deadline);
+  Task<Result<MasterKey>> append_version(MasterKey key, NewKeyVersion request, Instant deadline);
+  Result<KeyProvider*> provider_named(std::string_view name) const;
+  Task<Result<OpenBucketKey>> unwrap_with(MasterKey master, BucketKey key, Instant deadline);
+  Task<Result<void>> store_wrapped(MasterKey master, BucketKey key, crypto::Secret plaintext,
+                                   std::optional<BucketKey> replaced, Instant deadline);
+  KeyringStatus local_status() const;
+  Task<void> fetch_status(NodeKeys* node, Instant deadline);
+
+  Environment env_;
+  Parts parts_;
+  KeyCatalog catalog_;
+  std::unique_ptr<KeyProvider> external_;
+  Semaphore first_key_lock_;
+  bool is_initialized_ = false;  // the task has nothing left to do
+  std::string first_key_error_;
+};
+
+}  // namespace predastore::kms

@@ -1,0 +1,41 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "crypto/secret.h"
+#include "env/clock.h"
+#include "env/task.h"
+#include "kms/key_records.h"
+
+namespace predastore::kms {
+
+// How long a node may use a bucket key that the provider has unwrapped. Zero means no limit.
+struct CachePolicy {
+  Duration refresh_after{};  // then the provider is called again
+  Duration expire_after{};   // until then, the cached key is used if that call fails
+};
+
+// Holds master keys, and wraps bucket keys with them. Used on the home loop, which it never blocks.
+// Errors: Unavailable if the key or the provider cannot be reached, Corruption if a wrapped key is
+// not authentic.
+class KeyProvider {
+ public:
+  virtual ~KeyProvider() = default;
+
+  virtual std::string_view name() const = 0;  // stored as KeyVersion::provider
+  virtual CachePolicy cache_policy() const { return {}; }
+  virtual std::string last_error() const { return {}; }  // for `status`; empty if it works
+
+  // Makes the next version of `key` durable and returns its reference. `key` has no versions if it
+  // is new. `external_name` is the operator's name for the key in the provider, and may be empty.
+  virtual Task<Result<std::string>> create_version(MasterKey key, std::string external_name,
+                                                   Instant deadline) = 0;
+  // The result has at most 4 KiB, and unwraps only with the same `context`.
+  virtual Task<Result<std::string>> wrap(KeyVersion version, crypto::Secret bucket_key,
+                                         std::string context, Instant deadline) = 0;
+  virtual Task<Result<crypto::Secret>> unwrap(KeyVersion version, std::string wrapped,
+                                              std::string context, Instant deadline) = 0;
+};
+
+}  // namespace predastore::kms

@@ -1,0 +1,49 @@
+#pragma once
+
+#include <boost/describe/class.hpp>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "kms/key_records.h"
+#include "model/ids.h"
+
+namespace predastore::kms {
+
+// What one node reports about its keys. Sent between nodes as JSON.
+struct KeyringStatus {
+  std::string path{};
+  bool is_read_only = false;
+  bool is_on_drive = false;                 // a copy shares a file system with a drive
+  std::vector<std::string> problems{};      // of the keyring file and its copies, as sentences
+  std::string provider_error{};             // of an external provider
+  std::vector<std::string> usable_ids{};    // keys in memory
+  std::vector<std::string> durable_ids{};   // keys that the node has stored
+};
+BOOST_DESCRIBE_STRUCT(KeyringStatus, (),
+                      (path, is_read_only, is_on_drive, problems, provider_error, usable_ids,
+                       durable_ids))
+
+struct VersionName {
+  std::string key;
+  std::uint32_t version = 0;
+  friend auto operator<=>(const VersionName&, const VersionName&) = default;
+};
+
+struct NodeKeys {
+  NodeId node;
+  std::string name;
+  bool is_voter = false;
+  bool is_up = false;  // false: the remaining members are empty
+  KeyringStatus keyring{};
+  // Keyring versions that are not retired, and that the node...
+  std::vector<VersionName> missing{};     // does not have: requests that need them get 503
+  std::vector<VersionName> not_stored{};  // has only in memory
+};
+
+struct KeyReport {
+  std::vector<MasterKey> keys;  // by name
+  std::vector<NodeKeys> nodes;
+};
+
+}  // namespace predastore::kms
