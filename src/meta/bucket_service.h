@@ -101,6 +101,9 @@ class BucketService : public virtual Client {
   // Enables Object Lock permanently. Conflict kBucketState unless versioning is enabled.
   Task<Result<BucketRecord>> set_bucket_lock(std::string bucket, DefaultRetention retention,
                                              WriteDeadline deadline);
+  // Applies on every node when it returns.
+  Task<Result<void>> set_bucket_encryption(std::string bucket, BucketEncryption encryption,
+                                           WriteDeadline deadline);
 };
 
 }  // namespace predastore::meta

@@ -30,6 +30,8 @@
   ROW(SetBucketOptions, set_bucket_options, apply_set_bucket_options, pb::Bucket, kBase, client)   \
   ROW(SetBucketDocument, set_bucket_document, apply_set_bucket_document, void, kBucketDocuments,   \
       client)                                                                                      \
+  ROW(SetBucketEncryption, set_bucket_encryption, apply_set_bucket_encryption, pb::Bucket,         \
+      kEncryption, client)                                                                         \
   ROW(CountUse, count_use, apply_count_use, void, kBucketUsage, leader)                            \
   /* Objects */                                                                                    \
   ROW(PutObject, put_object, apply_put_object, pb::Object, kBase, client)                          \

@@ -148,6 +148,7 @@ TEST_F(MetaLocks, no_kind_of_command_destroys_a_locked_version) {
        [&] {
          (void)run(meta_.set_object_lock({"b", "k", "null", Retention{}, {}, true}, kNever));
        }},
+      {"SetBucketEncryption", [&] { run(meta_.set_bucket_encryption("b", {}, kNever)).value(); }},
       {"SetBucketLock", [&] { (void)run(meta_.set_bucket_lock("b", {}, kNever)); }},
       {"SetVersioning", [&] { (void)set_versioning(Versioning::suspended), (void)put("k"); }},
   };

@@ -164,6 +164,7 @@ struct WriteContext {
   std::uint32_t inline_max_bytes = 0;
   FeatureLevel feature_level = FeatureLevel::first;  // of the cluster
   std::vector<Class> classes{};                      // the storage classes that have settings
+  bool encrypts_by_default = false;                  // the cluster's setting
 };
 // The context with the scheme, compression and inline limit of a storage class. Apply it only once.
 WriteContext in_storage_class(WriteContext context, std::string_view name);

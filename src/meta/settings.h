@@ -19,6 +19,8 @@ inline constexpr Setting<std::string> kAccessKey{"access_key/"};
 inline constexpr Setting<std::string> kAdministeredBy{"admin.by"};
 inline constexpr Setting<std::string> kRevokedBy{"admin.revoked."};  // by certificate serial
 inline constexpr Setting<std::string> kBulkTransport{"cluster/bulk_transport"};
+// Change it with SettingsService::set_default_encryption().
+inline constexpr Setting<int> kEncryptsByDefault{"cluster/encryption"};
 inline constexpr Setting<std::int64_t> kEndedSessionMs{"console/ended_session/"};  // by session id
 inline constexpr Setting<int> kFirstAccessKey{"first_access_key/"};                // by key id
 inline constexpr Setting<std::uint64_t> kHealRate{"heal.bytes_per_second"};

@@ -36,6 +36,8 @@ struct SettingPage {
 class SettingsService : public virtual Client {
  public:
   Task<Result<void>> set_cluster_options(ClusterOptions options, Instant deadline);
+  // Whether new objects get SSE-S3 if neither their request nor their bucket specifies encryption.
+  Task<Result<void>> set_default_encryption(bool is_on, Instant deadline);
 
   Task<Result<void>> put_setting(std::string name, std::string value, Instant deadline);
   Task<Result<std::optional<std::string>>> get_setting(std::string name, Instant deadline);

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "model/bucket_encryption.h"
 #include "model/encryption.h"
 #include "model/ids.h"
 #include "model/version.h"
@@ -153,6 +154,7 @@ struct BucketRecord {
   bool has_object_lock = false;
   DefaultRetention default_retention{};
   LifecycleSummary lifecycle{};
+  BucketEncryption encryption{};
 
   bool was_versioned() const { return versioning != Versioning::never_enabled; }
   friend bool operator==(const BucketRecord&, const BucketRecord&) = default;

@@ -72,6 +72,7 @@ Task<Result<WriteContext>> ObjectService::fetch_write_context(std::string bucket
   PREDA_CO_TRY(context.compression, compression_from(found.compression()));
   context.inline_max_bytes = found.inline_max_bytes();
   context.feature_level = feature_level_from(found.feature_level());
+  context.encrypts_by_default = found.encrypts_by_default();
   for (const pb::ClassContext& each : found.classes()) {
     PREDA_CO_TRY(const StorageClass settings, from_message(each.settings()));
     context.classes.push_back({settings.name, settings.rs.value_or(context.bucket.rs),
@@ -170,7 +171,9 @@ Task<Result<UploadRecord>> ObjectService::create_upload(UploadRecord upload,
   upload.upload_id = to_hex(as_bytes(id.str()));
   pb::CreateUpload request;
   *request.mutable_upload() = to_message(upload);
-  co_return co_await decoded(submit(std::move(request), std::move(deadline)));
+  auto answer = co_await submit(std::move(request), std::move(deadline));
+  if (!answer) co_return contexts_->after_refusal(upload.bucket, std::move(answer).error());
+  co_return from_message(*answer);
 }
 
 Task<Result<PartRecord>> ObjectService::put_part(PutPart put, WriteDeadline deadline) {

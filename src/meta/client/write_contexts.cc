@@ -39,6 +39,10 @@ void WriteContexts::forget_all() {
 Error WriteContexts::after_refusal(const std::string& bucket, Error error) {
   if (error.code == ErrorCode::InvalidArgument && error.detail == kBelowWriteQuorum)
     error = make_error(ErrorCode::StaleEpoch, "nodes were drained during the upload");
+  if (error.code == ErrorCode::Conflict && error.detail == kEncryptionRequired) {
+    forget(bucket);
+    return make_error(ErrorCode::Unavailable, "default encryption was enabled during the request");
+  }
   if (error.code == ErrorCode::StaleEpoch || error.code == ErrorCode::NotFound) forget(bucket);
   return error;
 }

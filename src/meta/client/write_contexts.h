@@ -16,6 +16,7 @@ class WriteContexts {
  public:
   explicit WriteContexts(Duration keep_for) : keep_for_(keep_for) {}
 
+  Duration lifetime() const { return keep_for_; }
   std::optional<WriteContext> find(const std::string& bucket, Instant now) const;
   void put(const std::string& bucket, WriteContext context, Instant asked_at);
   void forget(const std::string& bucket);

@@ -92,6 +92,7 @@ Result<void> answer_write_context(State& state, const pb::GetWriteContext& query
     *context.mutable_settings() = to_message(each);
   }
   out.set_feature_level(system.feature_level());
+  out.set_encrypts_by_default(encrypts_by_default(state));
   return {};
 }
 

@@ -154,6 +154,7 @@ Result<pb::Object> apply_put_object(Transaction& txn, pb::PutObject& command) {
   PREDA_TRY(ObjectRecord record, from_message(command.object()));
   PREDA_TRY(const BucketRecord bucket,
             find_bucket(txn.state, command.bucket(), record.incarnation));
+  PREDA_CHECK(check_default_encryption(txn, bucket, record.encryption));
   return add_object(txn, bucket, command, std::move(record));
 }
 

@@ -74,6 +74,9 @@ Result<pb::Upload> apply_create_upload(Transaction& txn, pb::CreateUpload& comma
   if (upload.key.empty() || upload.upload_id.empty() || upload.upload_id.size() > kUploadIdMaxBytes)
     return make_error(ErrorCode::InvalidArgument, "key or id of an upload");
   PREDA_CHECK(check_new_lock(bucket, upload.lock));
+  if (!command.stages_restore()) {
+    PREDA_CHECK(check_default_encryption(txn, bucket, upload.encryption));
+  }
   PREDA_CHECK(check_encryption(txn, upload.encryption, {}));
   upload.incarnation = bucket.incarnation;
   upload.initiated_ms = txn.time_ms;

@@ -206,6 +206,23 @@ Result<Compression> compression_from(std::uint32_t number) {
   return static_cast<Compression>(number);
 }
 
+pb::BucketEncryption to_message(const BucketEncryption& encryption) {
+  pb::BucketEncryption message;
+  message.set_mode(static_cast<std::uint32_t>(encryption.mode));
+  message.set_kms_key_id(encryption.kms_key_id);
+  message.set_is_bucket_key_enabled(encryption.is_bucket_key_enabled);
+  message.set_blocked(static_cast<std::uint32_t>(encryption.blocked));
+  return message;
+}
+Result<BucketEncryption> from_message(const pb::BucketEncryption& message) {
+  if (message.mode() > static_cast<std::uint32_t>(EncryptionMode::sse_kms) ||
+      message.blocked() > static_cast<std::uint32_t>(BlockedEncryption::sse_c))
+    return broken("unknown encryption setting of a bucket");
+  return BucketEncryption{static_cast<EncryptionMode>(message.mode()), message.kms_key_id(),
+                          message.is_bucket_key_enabled(),
+                          static_cast<BlockedEncryption>(message.blocked())};
+}
+
 pb::Bucket to_message(const BucketRecord& record) {
   pb::Bucket message;
   message.set_version(kRecordVersion);
@@ -226,6 +243,8 @@ pb::Bucket to_message(const BucketRecord& record) {
     *message.mutable_default_retention() = to_message(record.default_retention);
   message.set_lifecycle_generation(record.lifecycle.generation);
   message.set_lifecycle_first_action_days(record.lifecycle.first_action_days);
+  if (record.encryption != BucketEncryption{})
+    *message.mutable_encryption() = to_message(record.encryption);
   return message;
 }
 Result<BucketRecord> from_message(const pb::Bucket& message) {
@@ -246,6 +265,7 @@ Result<BucketRecord> from_message(const pb::Bucket& message) {
   record.has_object_lock = message.has_object_lock();
   PREDA_TRY(record.default_retention, from_message(message.default_retention()));
   record.lifecycle = {message.lifecycle_generation(), message.lifecycle_first_action_days()};
+  PREDA_TRY(record.encryption, from_message(message.encryption()));
   return record;
 }
 

@@ -90,6 +90,7 @@ inline constexpr const char* kPartOrder = "part order";
 inline constexpr const char* kNoNode = "node";
 // Of new layouts: nodes that they name were closed while they were written.
 inline constexpr const char* kBelowWriteQuorum = "fewer durable shards than the write quorum";
+inline constexpr const char* kEncryptionRequired = "encryption required";
 inline constexpr const char* kNoJob = "job";
 inline constexpr const char* kPartTooSmall = "part too small";
 
@@ -99,6 +100,9 @@ inline constexpr std::size_t kGarbageStep = 4096;  // layouts of one garbage ent
 // NotFound "bucket". A bucket that was created again under the same name has another incarnation.
 Result<BucketRecord> find_bucket(State& state, const std::string& name,
                                  std::optional<Incarnation> incarnation = {});
+
+// The value of settings::kEncryptsByDefault.
+bool encrypts_by_default(State& state);
 
 // Layouts as they are stored: what the ring says is left out.
 pb::StoredLayout compact(const ChunkLayout& layout, const ring::Ring& ring);

@@ -61,6 +61,11 @@ void erase_documents(Transaction& txn, Incarnation incarnation);
 // LastModified for an object that replaces one with the time `replaced_ms`.
 std::int64_t overwrite_time_ms(const Transaction& txn, std::int64_t replaced_ms);
 
+// ---- apply_default_encryption.cc
+// Rejects a plaintext object or upload if its bucket or the cluster encrypts by default.
+Result<void> check_default_encryption(Transaction& txn, const BucketRecord& bucket,
+                                      const ObjectEncryption& encryption);
+
 // ---- apply_lifecycle.cc
 // After a change to a key, if its bucket has rules. A new object or upload passes its time; any
 // other change may make an action due immediately.

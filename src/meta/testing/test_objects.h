@@ -35,7 +35,7 @@ class TestObjects {
   // Every chunk on nodes 1, 2, 3 under RS(2,1).
   std::vector<ChunkLayout> layouts(const ObjectPart& part, const WriteContext& context) {
     std::vector<ChunkLayout> made;
-    std::uint64_t left = part.size_bytes;
+    std::uint64_t left = part.stored_size_bytes();
     for (std::uint32_t i = 0; left > 0; ++i) {
       ChunkLayout layout;
       layout.object_id = part.object_id;
