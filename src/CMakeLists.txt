@@ -191,7 +191,7 @@ set_source_files_properties(cluster/members/golden_replica_test.cc cluster/messa
 predastore_folder(cluster USES lifecycle repair object chunk meta shard raft rpc net kv ring crypto model env telemetry)
 predastore_folder(backup USES cluster repair meta raft kv segment s3client model env telemetry LINKS Boost::json)
 # faces
-predastore_folder(s3 READS_TIMES USES lifecycle object access http model env telemetry digest LINKS Boost::json ${PUGIXML_LIBRARY}
+predastore_folder(s3 READS_TIMES USES lifecycle kms object access http model env telemetry digest LINKS Boost::json ${PUGIXML_LIBRARY}
                   TEST_USES meta kv)
 predastore_folder(iam USES s3 s3client access model env telemetry LINKS Boost::json OpenSSL::Crypto PkgConfig::CJOSE)
 predastore_folder(admin USES activity backup cluster lifecycle object repair access meta shard http crypto model env telemetry LINKS Boost::json

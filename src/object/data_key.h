@@ -19,6 +19,8 @@ inline constexpr const char* kWrongCustomerKey = "the customer key does not matc
 struct NewEncryption {
   ObjectEncryption record{};
   crypto::Secret data_key{};  // kDataKeyBytes raw bytes
+  // The bucket whose key wrapped the data key, for `PutRequest::approve`. 0 for SSE-C.
+  Incarnation incarnation{};
 };
 
 // SSE-C: generates a data key and wraps it with the customer's key of 32 raw bytes.

@@ -19,6 +19,9 @@
 #include "s3/query.h"
 #include "s3/router.h"
 
+namespace predastore::kms {
+class KeyService;
+}
 namespace predastore::lifecycle {
 class RulesCache;
 }
@@ -33,6 +36,7 @@ struct Services {
   Environment env;
   object::ObjectStore& objects;
   meta::BucketService& buckets;
+  kms::KeyService* keys = nullptr;  // null: only SSE-C is available
 };
 
 // What an operation answers. A body that was streamed is sent already.

@@ -212,8 +212,8 @@ TEST(ObjectHeaders, refuse_what_is_not_built) {
     const auto result = refuse_unbuilt({{std::move(name), std::move(value)}});
     return result ? std::string("taken") : std::string(result.error().name());
   };
-  EXPECT_EQ(code("x-amz-server-side-encryption", "AES256"), "NotImplemented");
-  EXPECT_EQ(code("x-amz-server-side-encryption-customer-algorithm", "AES256"), "NotImplemented");
+  EXPECT_EQ(code("x-amz-server-side-encryption", "AES256"), "taken");
+  EXPECT_EQ(code("x-amz-server-side-encryption-unknown", "AES256"), "NotImplemented");
   EXPECT_EQ(code("x-amz-object-lock-event-hold", "ON"), "NotImplemented");
   for (const char* taken : {"STANDARD", "REDUCED_REDUNDANCY", "STANDARD_IA", "ONEZONE_IA",
                             "INTELLIGENT_TIERING", "GLACIER_IR"})

@@ -9,6 +9,7 @@
 #include "model/storage_class.h"
 #include "s3/dates.h"
 #include "s3/encoded_words.h"
+#include "s3/encryption/headers.h"
 #include "s3/header_syntax.h"
 #include "s3/object_lock.h"
 #include "s3/tagging.h"
@@ -132,9 +133,8 @@ S3Result<void> refuse_unbuilt(const http::Headers& headers) {
     const bool is_unknown_lock = name.starts_with("x-amz-object-lock-") &&
                                  name != kLockModeHeader && name != kRetainUntilHeader &&
                                  name != kLegalHoldHeader;
-    if (name.starts_with("x-amz-server-side-encryption") || is_unknown_lock ||
-        name == "x-amz-write-offset-bytes" ||
-        name.starts_with("x-amz-copy-source-server-side-encryption-")) {
+    if (is_unknown_encryption_header(name) || is_unknown_lock ||
+        name == "x-amz-write-offset-bytes") {
       return S3Error{S3Code::NotImplemented}.with("Header", name);
     }
     if (name == kStorageClassHeader && !is_storage_class(header.value)) {

@@ -25,7 +25,7 @@ struct ObjectHeaders {
 // not UTF-8 or hold control characters.
 S3Result<ObjectHeaders> object_headers(const http::Headers& headers);
 
-// Headers that ask for what is not built, on a write (encryption, event holds, other storage
+// Headers that ask for what is not built, on a write (event holds, other storage
 // classes): refused, never left out of account.
 S3Result<void> refuse_unbuilt(const http::Headers& headers);
 

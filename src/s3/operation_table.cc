@@ -18,6 +18,7 @@ Handler get_bucket_versioning, get_object_legal_hold, get_object_lock_configurat
     get_object_retention, put_bucket_versioning, put_object_legal_hold,
     put_object_lock_configuration, put_object_retention;
 Handler delete_bucket_lifecycle, get_bucket_lifecycle, put_bucket_lifecycle;
+Handler delete_bucket_encryption, get_bucket_encryption, put_bucket_encryption;
 
 namespace {
 
@@ -74,11 +75,14 @@ constexpr auto kTable = std::to_array<OperationInfo>({
     {"GetBucketCors", get_setting, "s3:GetBucketCORS", "GET", bucket, "cors"},
     {"PutBucketCors", put_setting, "s3:PutBucketCORS", "PUT", bucket, "cors"},
     {"DeleteBucketCors", delete_setting, "s3:PutBucketCORS", "DELETE", bucket, "cors"},
-    {"GetBucketEncryption", get_unset_setting, "s3:GetEncryptionConfiguration", "GET", bucket,
+    {"GetBucketEncryption", get_bucket_encryption, "s3:GetEncryptionConfiguration", "GET", bucket,
      "encryption"},
-    {"PutBucketEncryption", nullptr, "s3:PutEncryptionConfiguration", "PUT", bucket, "encryption"},
-    {"DeleteBucketEncryption", nullptr, "s3:PutEncryptionConfiguration", "DELETE", bucket,
-     "encryption"},
+    OperationInfo{"PutBucketEncryption", put_bucket_encryption, "s3:PutEncryptionConfiguration",
+                  "PUT", bucket, "encryption"}
+        .since(feature::kEncryption),
+    OperationInfo{"DeleteBucketEncryption", delete_bucket_encryption,
+                  "s3:PutEncryptionConfiguration", "DELETE", bucket, "encryption"}
+        .since(feature::kEncryption),
     {"ListBucketIntelligentTieringConfigurations", get_unset_setting,
      "s3:GetIntelligentTieringConfiguration", "GET", bucket, "intelligent-tiering"},
     {"GetBucketIntelligentTieringConfiguration", get_unset_setting,

@@ -12,10 +12,6 @@
 namespace predastore::s3 {
 namespace {
 
-bool wants_checksums(const http::Headers& headers) {
-  return http::equal_ignoring_case(headers.get("x-amz-checksum-mode"), "ENABLED");
-}
-
 bool is_multipart(const ObjectRecord& record) { return record.etag.find('-') != std::string::npos; }
 
 // The record may lack parts that are not needed.
@@ -128,6 +124,10 @@ S3Result<void> plan_range(const ObjectRecord& record, const http::Headers& heade
 
 }  // namespace
 
+bool wants_checksums(const http::Headers& headers) {
+  return http::equal_ignoring_case(headers.get("x-amz-checksum-mode"), "ENABLED");
+}
+
 std::optional<PartNumber> part_wanted(const Query& query) {
   const std::string* text = query.find("partNumber");
   if (text == nullptr) return std::nullopt;
@@ -142,10 +142,6 @@ std::uint64_t parts_begin_of(const object::ObjectReader& reader) {
 
 S3Result<ReadPlan> plan_read(const ObjectRecord& record, const Query& query,
                              const http::Headers& headers, std::uint64_t parts_begin) {
-  if (headers.find("x-amz-server-side-encryption-customer-algorithm") != nullptr) {
-    return S3Error{S3Code::InvalidRequest,
-                   "The encryption parameters are not applicable to this object."};
-  }
   ReadPlan plan;
   PREDA_TRY(plan.headers, answer_headers(record, query));
   const S3Result<void> held =

@@ -28,6 +28,7 @@ S3Result<ReadPlan> plan_read(const ObjectRecord& record, const Query& query,
 // The `parts_begin` of a reader's record.
 std::uint64_t parts_begin_of(const object::ObjectReader& reader);
 
+bool wants_checksums(const http::Headers& headers);
 // The part that a request asks for, if it does and the number makes sense.
 std::optional<PartNumber> part_wanted(const Query& query);
 

@@ -54,8 +54,9 @@ struct RequestFacts {
   ObjectFact object{};
   ObjectFact source{};
   ObjectFact upload{};
-  ObjectLock upload_lock{};  // loaded with `upload`
-  Fact<Buffer> document{};   // the request's XML body
+  ObjectLock upload_lock{};              // loaded with `upload`
+  ObjectEncryption upload_encryption{};  // likewise
+  Fact<Buffer> document{};               // the request's XML body
 
   bool is_pending() const {
     return object.is_pending() || source.is_pending() || upload.is_pending() ||

@@ -96,6 +96,7 @@ Task<S3Result<void>> Authorizer::evaluate_with_facts(Permit& permit, Instant dea
       if (upload) {
         facts.upload.value = std::move(upload->headers);
         facts.upload_lock = upload->lock;
+        facts.upload_encryption = std::move(upload->encryption);
       }
     }
     if (facts.document.is_pending()) {

@@ -6,6 +6,7 @@
 #include "s3/auth/sigv4.h"
 #include "s3/authorization/acl_syntax.h"
 #include "s3/dates.h"
+#include "s3/encryption/headers.h"
 #include "s3/object_lock.h"
 
 namespace predastore::s3 {
@@ -146,12 +147,26 @@ KeyValues ConditionKeys::header_key(std::string_view name) const {
     return {hash == nullptr || is_form ? "UNSIGNED-PAYLOAD" : *hash};
   }
   if (request_.is_rename()) return {};
+  if (name.find("server-side-encryption") != std::string_view::npos) return encryption_key(name);
   if (!request_.continues_upload()) return if_present(request_.headers().find(name));
   // Clients send the object's settings only with CreateMultipartUpload.
   const std::string stored =
       std::string{is_acl_header(name) ? access::kUploadAclPrefix : ""}.append(name);
   const std::string_view value = stored_header(facts_.upload, stored);
   return unless_empty(value.empty() && name == "x-amz-storage-class" ? "STANDARD" : value);
+}
+
+// A customer's key is no condition key. A master key has one value, however a request spells it.
+KeyValues ConditionKeys::encryption_key(std::string_view name) const {
+  if (name.find("customer-key") != std::string_view::npos) return {};
+  http::Headers of_upload;
+  if (request_.continues_upload()) {
+    facts_.upload.use();
+    of_upload = new_encryption_headers(facts_.upload_encryption, {});
+  }
+  const bool is_of_upload = request_.continues_upload() && name != kSourceKeyHeaders.algorithm;
+  const std::string_view value = (is_of_upload ? of_upload : request_.headers()).get(name);
+  return unless_empty(name == kKmsKeyIdHeader ? master_key_name(value) : value);
 }
 
 KeyValues ConditionKeys::lock_key(std::string_view name) const {

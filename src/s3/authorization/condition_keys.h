@@ -45,6 +45,7 @@ class ConditionKeys final : public access::policy::Context {
   Values s3_key(std::string_view name) const;
   Values signature_key(std::string_view name) const;
   Values header_key(std::string_view name) const;
+  Values encryption_key(std::string_view name) const;
   Values lock_key(std::string_view name) const;
   ObjectLock requested_lock() const;
   Tags requested_object_tags() const;

@@ -20,6 +20,7 @@ class Permit {
   const access::BucketAccess& bucket() const { return *bucket_; }
   const std::string& bucket_account() const { return bucket_->account(*state_); }
   Owners owners() const;
+  Client client() const { return client_of(request_.exchange, endpoint_.trusted_proxies); }
 
   // An operation passes every record that it serves. NoSuchBucket if the record belongs to another
   // incarnation. If its tags, owner or ACL matter, the request is decided again.

@@ -8,6 +8,7 @@
 
 #include "model/limits.h"
 #include "object/buffer_body.h"
+#include "s3/encryption/data_keys.h"
 #include "s3/utf8.h"
 #include "telemetry/log.h"
 
@@ -188,6 +189,12 @@ Task<Result<void>> AccessLog::deliver(const std::string& bucket, const Batch& ba
   put.headers["content-type"] = "text/plain";
   object::BufferBody body{Buffer::copy_of(as_bytes(batch.text))};
   put.body = &body;
+  PREDA_CO_TRY(const object::NewEncryption encryption,
+               co_await default_encryption(services_, target.name, deadline));
+  put.encryption = encryption;
+  put.approve = [&](ObjectRecord& record) {
+    return follow_bucket(services_, target.name, encryption, record, deadline);
+  };
   PREDA_CO_CHECK(co_await services_.objects.put(std::move(put)));
   co_return Result<void>{};
 }

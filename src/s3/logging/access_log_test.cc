@@ -251,6 +251,10 @@ TEST_F(AccessLogTest, no_log_contains_a_signature_or_token) {
   EXPECT_EQ(count(lines, "XXXX"), 14u);
   EXPECT_EQ(count(lines, "SECRET"), 0u);
   EXPECT_EQ(redact_credentials("/k?a=%31&Signature=s&b=2"), "/k?a=%31&Signature=XXXX&b=2");
+  EXPECT_EQ(redact_credentials("/k?x-amz-server-side-encryption-Customer-Key=a%3D&"
+                               "x-amz-server-side-encryption-customer-key-MD5=b=="),
+            "/k?x-amz-server-side-encryption-Customer-Key=XXXX&"
+            "x-amz-server-side-encryption-customer-key-MD5=XXXX");
 }
 
 TEST_F(AccessLogTest, keys_are_valid_whatever_the_prefix) {

@@ -22,7 +22,8 @@ char take_decoded(std::string_view url, std::size_t& at) {
 
 bool ends_with_credential_name(std::string_view text) {
   return text.ends_with("signature") || text.ends_with("security-token") ||
-         text.ends_with("session-token");
+         text.ends_with("session-token") || text.ends_with("customer-key") ||
+         text.ends_with("customer-key-md5");
 }
 
 }  // namespace

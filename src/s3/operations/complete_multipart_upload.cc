@@ -2,6 +2,8 @@
 
 #include "s3/checksums.h"
 #include "s3/complete_plan.h"
+#include "s3/encryption/data_keys.h"
+#include "s3/encryption/headers.h"
 #include "s3/lifecycle/expiry_headers.h"
 #include "s3/object_headers.h"
 #include "s3/operations/operations.h"
@@ -29,12 +31,32 @@ Task<S3Result<Parts>> stored_parts(Call& call, std::string upload_id) {
   co_return parts;
 }
 
+// Without the customer's key, the parts' checksums cannot be read. Their ETags still identify them,
+// and the object gets no checksum.
+S3Result<void> drop_checksums(const Call& call, const meta::UploadRecord& upload,
+                              std::vector<CompleteEntry>& entries) {
+  PREDA_TRY(const ClaimedChecksum claimed, claimed_checksum(call.headers()));
+  if (upload.checksum_algorithm != ChecksumAlgorithm::none ||
+      claimed.algorithm != ChecksumAlgorithm::none)
+    return missing_upload_key();
+  for (CompleteEntry& entry : entries) entry.checksum.reset();
+  return {};
+}
+
 Task<S3Result<CompletePlan>> plan_open_upload(Call& call, meta::CompleteUpload& command,
-                                              const std::vector<CompleteEntry>& entries) {
+                                              std::vector<CompleteEntry> entries) {
   PREDA_CO_TRY(const meta::UploadRecord upload, co_await find_upload(call));
   command.incarnation = upload.incarnation;
   PREDA_CO_TRY(Parts stored, co_await stored_parts(call, command.upload_id));
-  co_return plan_complete(upload, stored, entries, call.headers());
+  PREDA_CO_TRY(const crypto::Secret key, co_await upload_checksum_key(call, upload.encryption));
+  PREDA_CO_CHECK(open_part_checksums(key, stored));
+  if (upload.encryption.hides_digests() && key.empty()) {
+    PREDA_CO_CHECK(drop_checksums(call, upload, entries));
+  }
+  PREDA_CO_TRY(CompletePlan made, plan_complete(upload, stored, entries, call.headers()));
+  PREDA_CO_TRY(made.checksum,
+               as_s3(object::seal_checksum(upload.encryption, key, std::move(made.checksum))));
+  co_return made;
 }
 
 // Another attempt of the same request can complete the upload before or between the reads. The
@@ -69,6 +91,17 @@ std::string result_xml(const Call& call, const ObjectRecord& record, std::size_t
   return std::move(xml).take();
 }
 
+// The key comes from the record, because a repeated completion finds no upload.
+Task<S3Result<Reply>> completion_reply(Call& call, ObjectRecord record, std::size_t part_count) {
+  PREDA_CO_TRY(const crypto::Secret key, co_await upload_checksum_key(call, record.encryption));
+  PREDA_CO_CHECK(open_or_omit_checksum(key, record.checksum));
+  Reply reply = xml_reply(result_xml(call, record, part_count));
+  reply.headers.add(encryption_headers(record.encryption, call.headers()));
+  report_new_version(call, record, reply);
+  if (has_lifecycle(call)) co_await add_expiration_header(call, record, reply.headers);
+  co_return reply;
+}
+
 }  // namespace
 
 Task<S3Result<Reply>> complete_multipart_upload(Call& call) {
@@ -88,9 +121,7 @@ Task<S3Result<Reply>> complete_multipart_upload(Call& call) {
       call.objects().complete_upload(std::move(command), call.write_deadline()));
   S3Result<Reply> outcome = S3Code::InternalError;
   if (record) {
-    outcome = xml_reply(result_xml(call, *record, entries.size()));
-    report_new_version(call, *record, *outcome);
-    if (has_lifecycle(call)) co_await add_expiration_header(call, *record, outcome->headers);
+    outcome = co_await completion_reply(call, *std::move(record), entries.size());
   } else {
     outcome = condition.explain(to_s3_error(record.error(), ErrorContext::complete));
   }

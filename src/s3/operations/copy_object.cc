@@ -7,6 +7,8 @@
 #include "s3/copy_body.h"
 #include "s3/copy_source.h"
 #include "s3/dates.h"
+#include "s3/encryption/data_keys.h"
+#include "s3/encryption/headers.h"
 #include "s3/lifecycle/expiry_headers.h"
 #include "s3/object_headers.h"
 #include "s3/operations/operations.h"
@@ -17,6 +19,14 @@
 
 namespace predastore::s3 {
 namespace {
+
+// A default that the source does not have yet counts too. Only a customer's key can be removed.
+bool changes_encryption(const Call& call, const ObjectEncryption& from,
+                        const ObjectEncryption& to) {
+  if (call.headers().find(kEncryptionHeader) != nullptr) return true;
+  if (from.mode == EncryptionMode::sse_c || to.mode == EncryptionMode::sse_c) return true;
+  return to.is_encrypted() && (from.mode != to.mode || from.kms_key_id != to.kms_key_id);
+}
 
 // A copy of a thing onto itself has to change something, unless it restores a version.
 S3Result<void> check_self_copy(const Call& call, const CopySource& source, bool is_replaced) {
@@ -68,13 +78,16 @@ Task<S3Result<Reply>> copy_object(Call& call) {
   const CopySource& source = *call.targets.source;
   PREDA_CO_TRY(bool is_replaced, replaces(call.headers(), "x-amz-metadata-directive"));
   PREDA_CO_TRY(bool has_new_tags, replaces(call.headers(), "x-amz-tagging-directive"));
-  PREDA_CO_CHECK(check_self_copy(call, source, is_replaced));
   PREDA_CO_TRY(const WriteCondition condition, co_await WriteCondition::resolve(call));
   PREDA_CO_TRY(ChecksumAlgorithm asked_algorithm, copy_algorithm(call.headers()));
   PREDA_CO_TRY(const ObjectLock lock, co_await lock_of_new_object(call));
+  PREDA_CO_TRY(object::NewEncryption encryption, co_await new_encryption(call));
 
   PREDA_CO_TRY(const auto reader, co_await open_source(call));
   const ObjectRecord& record = reader->record();
+  if (!changes_encryption(call, record.encryption, encryption.record)) {
+    PREDA_CO_CHECK(check_self_copy(call, source, is_replaced));
+  }
   if (record.size_bytes > kPutSizeMaxBytes) {
     co_return S3Error{S3Code::InvalidRequest,
                       "The specified copy source is larger than the maximum allowable size for a "
@@ -83,7 +96,9 @@ Task<S3Result<Reply>> copy_object(Call& call) {
   }
   PREDA_CO_TRY(ObjectHeaders headers, headers_of_copy(call, record, is_replaced, has_new_tags));
 
-  object::PutRequest put = put_request(call);
+  http::Headers known = copy_source_headers(record);
+  known.add(new_encryption_headers(encryption.record, call.headers()));
+  object::PutRequest put = put_request(call, std::move(encryption));
   put.headers = std::move(headers.headers);
   put.user_metadata = std::move(headers.user_metadata);
   put.precondition = condition.precondition();
@@ -95,7 +110,7 @@ Task<S3Result<Reply>> copy_object(Call& call) {
                 checksum_of_copy(record.checksum, asked_algorithm)};
   put.body = &body;
   body.start();
-  SlowAnswer answer{call, copy_source_headers(record)};
+  SlowAnswer answer{call, std::move(known)};
   Result<ObjectRecord> stored = co_await answer.wait_for(call.objects().put(std::move(put)));
   co_await body.stop();
   S3Result<Reply> outcome = S3Code::InternalError;

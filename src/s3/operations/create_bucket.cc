@@ -2,6 +2,7 @@
 
 #include "s3/authorization/acl_syntax.h"
 #include "s3/authorization/authorizer.h"
+#include "s3/encryption/headers.h"
 #include "s3/names.h"
 #include "s3/object_headers.h"
 #include "s3/object_lock.h"
@@ -82,6 +83,10 @@ Incarnation random_incarnation(Random& random) {
 Task<S3Result<Reply>> create_bucket(Call& call) {
   PREDA_CO_CHECK(check_bucket_name(call.bucket()));
   PREDA_CO_CHECK(refuse_unbuilt(call.headers()));
+  // These would not set a default, which the client might expect.
+  if (call.headers().find(kEncryptionHeader) != nullptr ||
+      kCustomerKeyHeaders.are_in(call.headers()))
+    co_return S3Error{S3Code::NotImplemented}.with("Header", kEncryptionHeader);
   PREDA_CO_TRY(const bool has_object_lock, parse_bucket_lock_header(call.headers()));
   if (has_object_lock && call.permit.state().feature_level() < feature::kObjectLock)
     co_return needs_upgrade(kBucketLockHeader);

@@ -1,4 +1,6 @@
 #include "s3/checksums.h"
+#include "s3/encryption/data_keys.h"
+#include "s3/encryption/headers.h"
 #include "s3/lifecycle/expiry_headers.h"
 #include "s3/object_headers.h"
 #include "s3/operations/operations.h"
@@ -22,6 +24,10 @@ Task<S3Result<Reply>> create_multipart_upload(Call& call) {
   PREDA_CO_TRY(upload.lock, co_await lock_of_new_object(call));
   upload.checksum_algorithm = checksum.algorithm;
   upload.checksum_type = checksum.type;
+  PREDA_CO_TRY(const object::NewEncryption encryption, co_await new_encryption(call));
+  upload.encryption = encryption.record;
+  // The upload must not start in another bucket than the one whose key wrapped its data key.
+  if (encryption.incarnation != Incarnation{}) upload.incarnation = encryption.incarnation;
   PREDA_CO_TRY(
       upload, as_s3(co_await call.objects().create_upload(std::move(upload), call.write_deadline()),
                     ErrorContext::write));
@@ -33,6 +39,7 @@ Task<S3Result<Reply>> create_multipart_upload(Call& call) {
       .element("UploadId", upload.upload_id)
       .close();
   Reply reply = xml_reply(std::move(xml).take());
+  reply.headers.add(new_encryption_headers(upload.encryption, call.headers()));
   if (checksum.algorithm != ChecksumAlgorithm::none) {
     reply.headers.add("x-amz-checksum-algorithm", std::string(algorithm_name(checksum.algorithm)));
     reply.headers.add("x-amz-checksum-type", std::string(checksum_type_name(checksum.type)));

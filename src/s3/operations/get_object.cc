@@ -1,5 +1,6 @@
 #include <utility>
 
+#include "s3/encryption/data_keys.h"
 #include "s3/lifecycle/expiry_headers.h"
 #include "s3/operations/operations.h"
 #include "s3/range.h"
@@ -69,6 +70,8 @@ Task<Result<std::unique_ptr<object::ObjectReader>>> open(Call& call) {
 
 Task<S3Result<Reply>> get_object(Call& call) {
   PREDA_CO_TRY(std::unique_ptr<object::ObjectReader> reader, as_s3(co_await open(call)));
+  PREDA_CO_CHECK(call.permit.confirm(reader->record()));
+  PREDA_CO_CHECK(co_await unlock_reader(call, *reader, kCustomerKeyHeaders));
   PREDA_CO_TRY(ReadPlan plan, plan_permitted_read(call, reader->record(), parts_begin_of(*reader)));
   if (has_lifecycle(call) && call.targets.version_id.empty())
     co_await add_expiration_header(call, reader->record(), plan.headers);

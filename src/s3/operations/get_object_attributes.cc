@@ -5,6 +5,7 @@
 #include "model/storage_class.h"
 #include "s3/checksums.h"
 #include "s3/dates.h"
+#include "s3/encryption/data_keys.h"
 #include "s3/operations/operations.h"
 #include "s3/range.h"
 #include "s3/read_plan.h"
@@ -129,6 +130,8 @@ Task<S3Result<Reply>> get_object_attributes(Call& call) {
   PREDA_CO_TRY(ObjectRecord record,
                as_s3(co_await call.objects().find(std::move(name), object::PartList::complete)));
   PREDA_CO_CHECK(call.permit.confirm(record));
+  const bool needs_checksums = asked.checksum || asked.object_parts;
+  PREDA_CO_CHECK(co_await unlock_record(call, record, needs_checksums));
   Reply reply = xml_reply(attributes_xml(record, asked));
   reply.headers.add("Last-Modified", http_date(record.last_modified_ms));
   add_version_header(reply.headers, record);

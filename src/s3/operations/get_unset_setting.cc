@@ -23,7 +23,6 @@ constexpr std::string_view kPublicAccess =
     "<BlockPublicPolicy>true</BlockPublicPolicy><RestrictPublicBuckets>true</"
     "RestrictPublicBuckets>";
 
-// Encryption: AWS encrypts everything and says so; what is not encrypted here must not claim it.
 constexpr auto kUnset = std::to_array<Unset>({
     {"GetBucketAbac", S3Code::InternalError, "AbacStatus", "<Status>Disabled</Status>"},
     {"GetBucketAccelerateConfiguration", S3Code::InternalError, "AccelerateConfiguration"},

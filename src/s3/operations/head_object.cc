@@ -1,5 +1,6 @@
 #include <utility>
 
+#include "s3/encryption/data_keys.h"
 #include "s3/lifecycle/expiry_headers.h"
 #include "s3/operations/operations.h"
 #include "s3/read_plan.h"
@@ -34,7 +35,9 @@ Task<Result<Found>> find(Call& call) {
 }  // namespace
 
 Task<S3Result<Reply>> head_object(Call& call) {
-  PREDA_CO_TRY(const Found found, as_s3(co_await find(call)));
+  PREDA_CO_TRY(Found found, as_s3(co_await find(call)));
+  PREDA_CO_CHECK(call.permit.confirm(found.record));
+  PREDA_CO_CHECK(co_await unlock_record(call, found.record, wants_checksums(call.headers())));
   PREDA_CO_TRY(ReadPlan plan, plan_permitted_read(call, found.record, found.parts_begin));
   if (has_lifecycle(call) && call.targets.version_id.empty())
     co_await add_expiration_header(call, found.record, plan.headers);

@@ -1,3 +1,4 @@
+#include "s3/encryption/data_keys.h"
 #include "s3/lifecycle/expiry_headers.h"
 #include "s3/operations/operations.h"
 #include "s3/upload_listing.h"
@@ -15,6 +16,9 @@ Task<S3Result<Reply>> list_parts(Call& call) {
                            call.bucket(), call.key(), upload_id, listing.after_part,
                            listing.max_parts, call.deadline())));
   }
+  PREDA_CO_TRY(const crypto::Secret key,
+               co_await upload_checksum_key(call, page.upload.encryption));
+  PREDA_CO_CHECK(open_part_checksums(key, page.parts));
   Reply reply = xml_reply(part_listing_xml(listing, page, call.permit.owners()));
   if (has_lifecycle(call))
     co_await add_abort_headers(call, page.upload.initiated_ms, reply.headers);

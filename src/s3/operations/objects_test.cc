@@ -193,7 +193,7 @@ TEST_F(ObjectsTest, of_a_presigned_put_have_the_metadata_of_its_query) {
 }
 
 TEST_F(ObjectsTest, ask_for_nothing_that_is_not_built) {
-  EXPECT_EQ(code("PUT", "/bucket/key", {{"x-amz-server-side-encryption", "AES256"}}, "x"),
+  EXPECT_EQ(code("PUT", "/bucket/key", {{"x-amz-server-side-encryption", "aws:kms:dsse"}}, "x"),
             "501 NotImplemented");
   EXPECT_EQ(code("PUT", "/bucket/key", {{"x-amz-storage-class", "GLACIER"}}, "x"),
             "400 InvalidStorageClass");

@@ -2,12 +2,24 @@
 
 #include "s3/authorization/authorizer.h"
 #include "s3/dates.h"
+#include "s3/encryption/data_keys.h"
+#include "s3/encryption/headers.h"
 #include "s3/object_lock.h"
 #include "s3/read_plan.h"
 #include "s3/versioning.h"
 #include "s3/website/page_read.h"
 
 namespace predastore::s3 {
+namespace {
+
+Task<Result<void>> approve_encrypted(Call& call, const object::NewEncryption& encryption,
+                                     ObjectRecord& record) {
+  PREDA_CO_CHECK(co_await call.authorizer.approve_commit(call.permit, record, call.deadline()));
+  co_return co_await follow_bucket(call.services, call.bucket(), encryption, record,
+                                   call.deadline());
+}
+
+}  // namespace
 
 Task<S3Result<BucketRecord>> find_bucket(Call& call) {
   PREDA_CO_TRY(BucketRecord bucket,
@@ -39,13 +51,13 @@ Task<S3Result<std::unique_ptr<object::ObjectReader>>> open_source(Call& call) {
   auto opened = as_s3(co_await call.objects().open(std::move(name), everything));
   if (!opened) co_return about_source(opened.error(), source);
   PREDA_CO_CHECK(call.permit.confirm_source((*opened)->record()));
+  PREDA_CO_CHECK(co_await unlock_reader(call, **opened, kSourceKeyHeaders));
   PREDA_CO_CHECK(check_copy_conditions(call.headers(), (*opened)->record()));
   co_return std::move(opened);
 }
 
 S3Result<ReadPlan> plan_permitted_read(Call& call, const ObjectRecord& record,
                                        std::uint64_t parts_begin) {
-  PREDA_CHECK(call.permit.confirm(record));
   call.object_bytes = record.size_bytes;
   if (call.page != nullptr) return call.page->plan(record, call.headers());
   // Otherwise anyone could have a public object served as a web page.
@@ -58,6 +70,7 @@ S3Result<ReadPlan> plan_permitted_read(Call& call, const ObjectRecord& record,
   }
   PREDA_TRY(ReadPlan plan, plan_read(record, call.query, call.headers(), parts_begin));
   add_version_header(plan.headers, record);
+  if (plan.status != 304) plan.headers.add(encryption_headers(record.encryption, call.headers()));
   Permit& permit = call.permit;
   if (record.headers.contains(meta::kTaggingHeader) && !permit.may_read("s3:GetObjectTagging"))
     plan.headers.remove("x-amz-tagging-count");
@@ -69,14 +82,21 @@ S3Result<ReadPlan> plan_permitted_read(Call& call, const ObjectRecord& record,
   return plan;
 }
 
-object::PutRequest put_request(Call& call) {
+object::PutRequest put_request(Call& call, object::NewEncryption encryption) {
   object::PutRequest put;
   put.bucket = call.bucket();
   put.key = call.key();
   put.is_wanted = call.still_wanted();
-  put.approve = [&call](ObjectRecord& record) {
-    return call.authorizer.approve_commit(call.permit, record, call.deadline());
-  };
+  if (encryption.incarnation == Incarnation{}) {
+    put.approve = [&call](ObjectRecord& record) {
+      return call.authorizer.approve_commit(call.permit, record, call.deadline());
+    };
+  } else {
+    put.approve = [&call, encryption](ObjectRecord& record) {
+      return approve_encrypted(call, encryption, record);
+    };
+  }
+  put.encryption = std::move(encryption);
   return put;
 }
 

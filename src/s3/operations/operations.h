@@ -11,12 +11,13 @@ namespace predastore::s3 {
 Task<S3Result<BucketRecord>> find_bucket(Call& call);
 Task<S3Result<ObjectRecord>> find_object(Call& call);  // without parts
 Task<S3Result<meta::UploadRecord>> find_upload(Call& call);
-Task<S3Result<std::unique_ptr<object::ObjectReader>>> open_source(Call& call);  // of a copy
-// plan_read(), limited to what the caller may see.
+// The source of a copy, ready to be read.
+Task<S3Result<std::unique_ptr<object::ObjectReader>>> open_source(Call& call);
+// plan_read() for a record that the permit has confirmed, limited to what the caller may see.
 S3Result<ReadPlan> plan_permitted_read(Call& call, const ObjectRecord& record,
                                        std::uint64_t parts_begin);
 // A write of the request's object, whose access is decided again before it commits.
-object::PutRequest put_request(Call& call);
+object::PutRequest put_request(Call& call, object::NewEncryption encryption);
 // The validated lock headers of a request that starts an object.
 Task<S3Result<ObjectLock>> lock_of_new_object(Call& call);
 // InvalidArgument for a retention that has already ended.

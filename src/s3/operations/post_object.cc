@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "s3/checksums.h"
+#include "s3/encryption/headers.h"
 #include "s3/lifecycle/expiry_headers.h"
 #include "s3/object_headers.h"
 #include "s3/operations/operations.h"
@@ -50,6 +51,7 @@ Task<S3Result<Reply>> post_object(Call& call) {
   Reply reply;
   reply.headers.add("ETag", quoted_etag(stored.etag));
   add_checksum_headers(reply.headers, stored.checksum, 1);
+  reply.headers.add(new_encryption_headers(stored.encryption, call.headers()));
   report_new_version(call, stored, reply);
   if (has_lifecycle(call)) co_await add_expiration_header(call, stored, reply.headers);
   if (std::optional<std::string> redirect = redirect_of(call, stored.etag)) {

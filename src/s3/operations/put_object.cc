@@ -1,5 +1,7 @@
 #include "model/limits.h"
 #include "s3/checksums.h"
+#include "s3/encryption/data_keys.h"
+#include "s3/encryption/headers.h"
 #include "s3/lifecycle/expiry_headers.h"
 #include "s3/object_headers.h"
 #include "s3/operations/operations.h"
@@ -21,7 +23,8 @@ Task<S3Result<ObjectRecord>> store_body(Call& call) {
         .with("ProposedSize", std::to_string(*body.size_bytes()))
         .with("MaxSizeAllowed", std::to_string(kPutSizeMaxBytes));
   }
-  object::PutRequest put = put_request(call);
+  PREDA_CO_TRY(object::NewEncryption encryption, co_await new_encryption(call));
+  object::PutRequest put = put_request(call, std::move(encryption));
   put.headers = std::move(headers.headers);
   put.user_metadata = std::move(headers.user_metadata);
   put.precondition = condition.precondition();
@@ -38,6 +41,7 @@ Task<S3Result<Reply>> put_object(Call& call) {
   Reply reply;
   reply.headers.add("ETag", quoted_etag(stored.etag));
   add_checksum_headers(reply.headers, stored.checksum, 1);
+  reply.headers.add(new_encryption_headers(stored.encryption, call.headers()));
   report_new_version(call, stored, reply);
   if (has_lifecycle(call)) co_await add_expiration_header(call, stored, reply.headers);
   co_return reply;

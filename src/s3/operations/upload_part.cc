@@ -2,6 +2,8 @@
 #include "model/limits.h"
 #include "s3/auth/checksum.h"
 #include "s3/checksums.h"
+#include "s3/encryption/data_keys.h"
+#include "s3/encryption/headers.h"
 #include "s3/object_headers.h"
 #include "s3/operations/operations.h"
 #include "s3/range.h"
@@ -75,6 +77,7 @@ Task<S3Result<Reply>> upload_part(Call& call) {
   put.key = call.key();
   put.upload_id = upload_id;
   put.part_number = part_number;
+  PREDA_CO_TRY(put.data_key, co_await upload_data_key(call, upload.encryption));
   put.body = is_lacking ? static_cast<object::BodySource*>(&summed) : &body;
   put.is_wanted = call.still_wanted();
   Result<meta::PartRecord> stored = co_await call.objects().put_part(std::move(put));
@@ -82,6 +85,7 @@ Task<S3Result<Reply>> upload_part(Call& call) {
 
   call.object_bytes = stored->part.size_bytes;
   Reply reply;
+  reply.headers = encryption_headers(upload.encryption, call.headers());
   reply.headers.add("ETag", quoted_etag(to_hex(as_bytes(stored->part.etag_md5))));
   if (stored->part.checksum.algorithm != ChecksumAlgorithm::none) {
     reply.headers.add(checksum_header(stored->part.checksum.algorithm),

@@ -6,6 +6,8 @@
 #include "s3/copy_body.h"
 #include "s3/copy_source.h"
 #include "s3/dates.h"
+#include "s3/encryption/data_keys.h"
+#include "s3/encryption/headers.h"
 #include "s3/object_headers.h"
 #include "s3/operations/operations.h"
 #include "s3/range.h"
@@ -51,6 +53,7 @@ Task<S3Result<Reply>> upload_part_copy(Call& call) {
   const CopySource& source = *call.targets.source;
   const std::string upload_id = call.query.get("uploadId");
   PREDA_CO_TRY(meta::UploadRecord upload, co_await find_upload(call));
+  PREDA_CO_TRY(crypto::Secret data_key, co_await upload_data_key(call, upload.encryption));
 
   PREDA_CO_TRY(const auto reader, co_await open_source(call));
   const ObjectRecord& record = reader->record();
@@ -63,6 +66,7 @@ Task<S3Result<Reply>> upload_part_copy(Call& call) {
   put.key = call.key();
   put.upload_id = upload_id;
   put.part_number = part_number;
+  put.data_key = std::move(data_key);
   call.object_bytes = size_bytes;
   call.also_done.push_back(
       {"REST.COPY.PART_GET", source.bucket, source.key, record.size_bytes, record.version_id});
@@ -71,7 +75,9 @@ Task<S3Result<Reply>> upload_part_copy(Call& call) {
   put.body = &body;
   put.is_wanted = call.still_wanted();
   body.start();
-  SlowAnswer answer{call, copy_source_headers(record)};
+  http::Headers known = copy_source_headers(record);
+  known.add(encryption_headers(upload.encryption, call.headers()));
+  SlowAnswer answer{call, std::move(known)};
   Result<meta::PartRecord> stored =
       co_await answer.wait_for(call.objects().put_part(std::move(put)));
   co_await body.stop();

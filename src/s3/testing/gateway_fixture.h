@@ -15,6 +15,7 @@
 #include "env/sync.h"
 #include "http/client.h"
 #include "http/server.h"
+#include "kms/testing/fake_key_service.h"
 #include "meta/testing/test_meta.h"
 #include "s3/gateway.h"
 #include "s3/testing/memory_objects.h"
@@ -87,7 +88,7 @@ class GatewayTest : public ::testing::Test {
       ++reported_count_;
       reports_.push_back(report);
     };
-    Services services{host_.environment(), *objects_, meta_->service()};
+    Services services{host_.environment(), *objects_, meta_->service(), &key_service_};
     gateway_ = std::make_unique<Gateway>(services, access_->cache(), std::move(options));
     auto server = http::Server::listen(host_.environment(), {}, gateway_->handler());
     ASSERT_TRUE(server) << server.error().to_string();
@@ -167,6 +168,7 @@ class GatewayTest : public ::testing::Test {
   meta::TestMetaOptions meta_options_;
   std::unique_ptr<meta::TestMeta> meta_;
   std::unique_ptr<MemoryObjects> objects_;
+  kms::FakeKeyService key_service_;
   std::unique_ptr<access::TestAccess> access_;
   std::unique_ptr<Gateway> gateway_;
   std::unique_ptr<http::Server> server_;

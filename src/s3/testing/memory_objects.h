@@ -21,15 +21,24 @@ class MemoryObjects;
 
 class MemoryReader final : public object::ObjectReader {
  public:
-  MemoryReader(MemoryObjects& store, ObjectRecord record, std::string bytes)
-      : store_(store), record_(std::move(record)), bytes_(std::move(bytes)) {}
+  MemoryReader(MemoryObjects& store, ObjectRecord record, std::string bytes, crypto::Secret key)
+      : store_(store),
+        record_(std::move(record)),
+        bytes_(std::move(bytes)),
+        missing_key_(std::move(key)) {}
   const ObjectRecord& record() const override { return record_; }
+  Result<void> unlock(crypto::Secret data_key) override {
+    if (data_key != missing_key_) return make_error(ErrorCode::Corruption, "wrong data key");
+    missing_key_ = {};
+    return object::open_checksums(data_key, record_);
+  }
   Task<Result<void>> send(object::ByteRange range, object::BodySink& sink) override;
 
  private:
   MemoryObjects& store_;
   ObjectRecord record_;
   std::string bytes_;
+  crypto::Secret missing_key_;  // bytes are kept in plaintext, but need the key of their upload
 };
 
 class MemoryObjects final : public object::ObjectStore {
@@ -41,8 +50,10 @@ class MemoryObjects final : public object::ObjectStore {
   Task<Result<ObjectRecord>> put(object::PutRequest request) override {
     PREDA_CO_TRY(meta::WriteContext context,
                  co_await meta_.write_context(request.bucket, deadline()));
-    PREDA_CO_TRY(ObjectPart part, co_await store(*request.body, 0));
+    const crypto::Secret& key = request.encryption.data_key;
+    PREDA_CO_TRY(ObjectPart part, co_await store(*request.body, 0, request.encryption.record, key));
     meta::PutObject command;
+    command.record.encryption = request.encryption.record;
     command.record.etag = to_hex(as_bytes(part.etag_md5));
     command.record.size_bytes = part.size_bytes;
     command.record.incarnation = context.bucket.incarnation;
@@ -60,7 +71,9 @@ class MemoryObjects final : public object::ObjectStore {
     if (request.approve) {
       PREDA_CO_CHECK(co_await request.approve(command.record));
     }
-    co_return co_await meta_.put_object(std::move(command), deadline());
+    PREDA_CO_TRY(ObjectRecord stored, co_await meta_.put_object(std::move(command), deadline()));
+    PREDA_CO_CHECK(object::open_checksums(key, stored));
+    co_return stored;
   }
 
   Task<Result<meta::PartRecord>> put_part(object::PutPartRequest request) override {
@@ -70,14 +83,17 @@ class MemoryObjects final : public object::ObjectStore {
     PREDA_CO_TRY(meta::WriteContext context,
                  co_await meta_.write_context(request.bucket, deadline()));
     meta::PutPart command;
-    PREDA_CO_TRY(command.part, co_await store(*request.body, request.part_number.value()));
+    PREDA_CO_TRY(command.part, co_await store(*request.body, request.part_number.value(),
+                                              upload.encryption, request.data_key));
     command.bucket = std::move(request.bucket);
     command.key = std::move(request.key);
     command.upload_id = std::move(request.upload_id);
     command.incarnation = upload.incarnation;
     command.layouts = ids_.layouts(command.part, context);
     command.write_epoch = context.write_epoch;
-    co_return co_await meta_.put_part(std::move(command), deadline());
+    PREDA_CO_TRY(meta::PartRecord stored, co_await meta_.put_part(std::move(command), deadline()));
+    PREDA_CO_CHECK(object::open_checksum(request.data_key, stored.part.checksum));
+    co_return stored;
   }
 
   Task<Result<std::unique_ptr<object::ObjectReader>>> open(object::ObjectName name,
@@ -86,8 +102,10 @@ class MemoryObjects final : public object::ObjectStore {
     std::string bytes;
     for (const ObjectPart& part : record.parts) bytes += bytes_.at(part.object_id);
     PREDA_ASSERT(bytes.size() == record.size_bytes);
+    crypto::Secret key;
+    if (record.encryption.is_encrypted()) key = data_keys_.at(record.parts.front().object_id);
     std::unique_ptr<object::ObjectReader> reader =
-        std::make_unique<MemoryReader>(*this, std::move(record), std::move(bytes));
+        std::make_unique<MemoryReader>(*this, std::move(record), std::move(bytes), std::move(key));
     co_return std::move(reader);
   }
 
@@ -116,7 +134,9 @@ class MemoryObjects final : public object::ObjectStore {
  private:
   Instant deadline() const { return env_.clock.now() + 30s; }
 
-  Task<Result<ObjectPart>> store(object::BodySource& body, std::uint16_t number) {
+  Task<Result<ObjectPart>> store(object::BodySource& body, std::uint16_t number,
+                                 const ObjectEncryption& encryption, const crypto::Secret& key) {
+    PREDA_CO_CHECK(object::check_data_key(encryption, key));
     if (refuse_writes) co_return *refuse_writes;
     std::string bytes;
     while (true) {
@@ -125,13 +145,18 @@ class MemoryObjects final : public object::ObjectStore {
       bytes += piece.text();
     }
     ObjectPart part = ids_.part(bytes.size(), number);
-    part.etag_md5 = digest::md5(bytes);
+    part.etag_md5 = object::etag_of_part(encryption, key, digest::md5(bytes));
     part.checksum = body.checksum();
     if (part.checksum.algorithm == ChecksumAlgorithm::none) {
       Encoder value;
       value.be(digest::crc64nvme(as_bytes(bytes)));
       part.checksum = {ChecksumAlgorithm::crc64nvme, ChecksumType::full_object,
                        std::move(value).take()};
+    }
+    if (encryption.is_encrypted()) {
+      part.salt.assign(kEncryptionSaltBytes, 's');
+      PREDA_CO_TRY(part.checksum, object::seal_checksum(encryption, key, part.checksum));
+      data_keys_[part.object_id] = key;
     }
     bytes_[part.object_id] = std::move(bytes);
     co_return part;
@@ -141,9 +166,12 @@ class MemoryObjects final : public object::ObjectStore {
   Environment env_;
   meta::TestObjects ids_{1 << 20};
   std::map<ObjectId, std::string> bytes_;
+  std::map<ObjectId, crypto::Secret> data_keys_;
 };
 
 inline Task<Result<void>> MemoryReader::send(object::ByteRange range, object::BodySink& sink) {
+  if (!missing_key_.empty())
+    co_return make_error(ErrorCode::InvalidArgument, object::kDataKeyRequired);
   std::uint64_t at = range.first;
   while (at <= range.last) {
     if (at >= store_.unreadable_from) co_return make_error(ErrorCode::Corruption, "unreadable");
