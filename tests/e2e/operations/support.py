@@ -29,6 +29,7 @@ TOGETHER = {"test_bucket_settings": re.compile("(Get|Put|Delete)Bucket(Accelerat
             "test_bucket_versioning": re.compile(".*BucketVersioning"),
             "test_lock_settings": re.compile(".*Object(LockConfiguration|Retention|LegalHold)"),
             "test_bucket_lifecycle": re.compile(".*BucketLifecycle"),
+            "test_bucket_encryption": re.compile(".*BucketEncryption"),
             "test_preflight": re.compile("Preflight")}
 
 

@@ -32,7 +32,7 @@ class CreateMultipartUpload(OperationTest):
 
     def test_what_is_refused(self):
         self.refused("NoSuchBucket", self.s3.create_multipart_upload, Bucket=self.name + "x", Key="k")
-        for words, code in (({"ServerSideEncryption": "aws:kms"}, "NotImplemented"), ({"StorageClass": "GLACIER"}, "InvalidStorageClass"),
+        for words, code in (({"ServerSideEncryption": "aws:kms:dsse"}, "NotImplemented"), ({"StorageClass": "GLACIER"}, "InvalidStorageClass"),
                             ({"ACL": "public-read"}, "AccessControlListNotSupported"), ({"Metadata": {"a": "v" * 2048}}, "MetadataTooLarge")):
             self.refused(code, self.begin, **words)
         self.assertNotIn("Uploads", self.s3.list_multipart_uploads(Bucket=self.name))

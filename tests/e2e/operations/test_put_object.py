@@ -90,7 +90,7 @@ class PutObject(OperationTest):
         self.refused("BadRequest", self.put, Tagging="&".join(f"t{i}=" for i in range(11)))
 
     def test_what_is_not_built_or_not_there_is_refused(self):
-        for words, code in (({"ServerSideEncryption": "AES256"}, "NotImplemented"), ({"ObjectLockMode": "GOVERNANCE"}, "InvalidArgument"),
+        for words, code in (({"ServerSideEncryption": "aws:kms:dsse"}, "NotImplemented"), ({"ObjectLockMode": "GOVERNANCE"}, "InvalidArgument"),
                             ({"ACL": "public-read"}, "AccessControlListNotSupported")):
             self.refused(code, self.put, **words)
         self.absent()

@@ -2,7 +2,7 @@
 """Questions about settings that cannot be made yet get AWS's answer for a bucket where nobody made them: programs ask before they store."""
 from support import OperationTest, main, table
 
-CODES = {"GetBucketCors": "NoSuchCORSConfiguration", "GetBucketEncryption": "ServerSideEncryptionConfigurationNotFoundError",
+CODES = {"GetBucketCors": "NoSuchCORSConfiguration",
          "GetBucketLifecycleConfiguration": "NoSuchLifecycleConfiguration", "GetBucketPolicy": "NoSuchBucketPolicy",
          "GetBucketPolicyStatus": "NoSuchBucketPolicy", "GetBucketReplication": "ReplicationConfigurationNotFoundError",
          "GetBucketTagging": "NoSuchTagSet", "GetBucketWebsite": "NoSuchWebsiteConfiguration",
