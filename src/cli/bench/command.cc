@@ -178,6 +178,8 @@ void add_load(CLI::App& app, Words& words) {
                  "Select whether signatures include the SHA-256 of the body")
       ->check(CLI::IsMember({"unsigned", "signed"}))
       ->capture_default_str();
+  app.add_option("--sse", options.sse, "Request this server-side encryption for new objects")
+      ->check(CLI::IsMember({"AES256", "aws:kms"}));
   app.add_flag("--verify", options.verify, "Verify all downloaded data");
   app.add_flag("--sequential", options.is_sequential,
                "Read objects, and the ranges of each, in order instead of at random");

@@ -59,6 +59,8 @@ http::RequestHead Connection::sign(const Call& call) const {
             ? pattern_.sha256_hex(call.key, call.pattern_offset_bytes, call.body_bytes)
             : hex_sha256(call.text);
   }
+  if (call.creates_object && !options_.sse.empty())
+    input.headers["x-amz-server-side-encryption"] = options_.sse;
   http::RequestHead head;
   head.method = call.method;
   head.target = call.query.empty() ? call.path : call.path + "?" + call.query;

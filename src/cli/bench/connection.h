@@ -35,6 +35,7 @@ struct Call {
   std::string text;         // a body of text instead (XML)
   std::string content_md5;  // of the text; empty: none is sent
   bool wants_text = false;  // the answer's body is text to be kept
+  bool creates_object = false;
 };
 
 struct Answer {

@@ -65,6 +65,7 @@ Task<Result<Done>> Operations::put(std::string key, std::uint64_t size_bytes) {
   call.path = path_of(key);
   call.key = key;
   call.body_bytes = size_bytes;
+  call.creates_object = true;
   PREDA_CO_TRY(const Answer answer, co_await connection_.send(std::move(call)));
   co_return Done{size_bytes, 0, answer.first_byte};
 }
@@ -141,6 +142,7 @@ Task<Result<Done>> Operations::put_multipart(std::string key, std::uint64_t size
   begin.path = path_of(key);
   begin.query = "uploads=";
   begin.wants_text = true;
+  begin.creates_object = true;
   PREDA_CO_TRY(const Answer begun, co_await connection_.send(std::move(begin)));
   const std::string upload_id = escaped(element_of(begun.text, "UploadId"));
   std::string manifest = "<CompleteMultipartUpload>";

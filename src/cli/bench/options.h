@@ -59,6 +59,7 @@ struct Options {
   Duration timeout{};              // of a request; its client closes the connection. 0: none
   std::uint64_t range_bytes = 64 << 10;
   std::uint64_t part_bytes = 16 << 20;
+  std::string sse;             // x-amz-server-side-encryption of new objects; empty: none is sent
   bool sign_payload = false;   // SHA-256 of every body, instead of UNSIGNED-PAYLOAD
   bool verify = false;         // compare every byte that is read
   bool is_sequential = false;  // objects and ranges in order, not at random
