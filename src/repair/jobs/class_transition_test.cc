@@ -62,6 +62,23 @@ TEST_F(ClassTransitionTest, inline_data_moves_into_a_class_with_more_parity_than
   expect_bytes("k", "small");
 }
 
+TEST_F(ClassTransitionTest, encrypted_data_moves_without_a_key_and_is_not_recompressed) {
+  is_encrypted_ = true;
+  // Only its tags make the first part longer than a chunk.
+  const ObjectRecord version = put("k", {kChunkBytes + 17, 500}, 1);
+  ASSERT_TRUE(set_class("GLACIER_IR", std::nullopt, Compression::zstd));
+  EXPECT_EQ(move(version, "GLACIER_IR").value(), 0U);
+  ASSERT_TRUE(set_class("STANDARD_IA", RsConfig{3, 3}));
+  EXPECT_EQ(move(version, "STANDARD_IA").value(), version.size_bytes);
+  expect_scheme("k", {3, 3});
+  expect_bytes("k", bytes_of(kChunkBytes + 17, 2) + bytes_of(500, 3));
+  EXPECT_EQ(find("k").record.encryption, version.encryption);
+  EXPECT_EQ(find("k").record.parts[0].salt, version.parts[0].salt);
+
+  EXPECT_EQ(move(put_inline("k", bytes_of(20, 4)), "STANDARD_IA").value(), 4U);
+  expect_bytes("k", bytes_of(20, 4));
+}
+
 TEST_F(ClassTransitionTest, a_replaced_object_changed_rules_and_archive_classes_are_rejected) {
   const ObjectRecord replaced = put("k", {100}, 1);
   const ObjectRecord current = put("k", {100}, 2);

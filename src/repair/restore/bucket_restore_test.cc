@@ -66,6 +66,23 @@ class BucketRestoreTest : public JobTest {
   }
 };
 
+TEST_F(BucketRestoreTest, encrypted_versions_are_copied_without_a_key) {
+  is_encrypted_ = true;
+  const ObjectRecord single = put("single", {kChunkBytes + 17}, 1);
+  put("parts", {5000, 0, 300}, 2);
+  put_inline("small", bytes_of(20, 3));
+  const RestoreSpec spec = mark();
+  is_encrypted_ = false;
+  for (const char* key : {"single", "parts", "small"}) put(key, {10}, 5);
+
+  ASSERT_TRUE(restore(spec));
+  for (const char* key : {"single", "parts", "small"})
+    EXPECT_EQ(find(key).record.encryption, single.encryption) << key;
+  expect_bytes("single", bytes_of(kChunkBytes + 17, 1));
+  expect_bytes("parts", bytes_of(5000, 3) + bytes_of(300, 5));
+  EXPECT_EQ(find("small").record.parts[0].stored_size_bytes(), 20U);
+}
+
 TEST_F(BucketRestoreTest, undoes_overwrites_deletes_and_new_keys_within_the_prefix) {
   headers_["content-type"] = "image/png";
   const ObjectRecord overwritten = put("a/overwritten", {kChunkBytes + 9}, 1);

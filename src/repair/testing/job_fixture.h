@@ -38,6 +38,20 @@ class JobTest : public ::testing::Test {
 
   std::optional<ObjectId> next_id_;             // for put_part(); random if empty
   std::map<std::string, std::string> headers_;  // for put()
+  bool is_encrypted_ = false;                   // new objects treat their bytes as packages
+
+  // Jobs have no key, so any bytes serve as ciphertext.
+  void mark_encrypted(ObjectRecord& record) const {
+    if (!is_encrypted_) return;
+    record.encryption = {.mode = EncryptionMode::sse_c, .wrapped_key = "wrapped"};
+    for (ObjectPart& part : record.parts) {
+      const std::uint64_t packages = (part.size_bytes + kPackageBytes - 1) / kPackageBytes;
+      part.size_bytes -= packages * kPackageTagBytes;
+      record.size_bytes -= packages * kPackageTagBytes;
+      part.etag_md5 = digest::md5("the plaintext");
+      part.salt.assign(kEncryptionSaltBytes, 's');
+    }
+  }
 
   ObjectPart put_part(const meta::WriteContext& context, const std::string& key,
                       std::uint16_t number, const std::string& bytes,
@@ -82,6 +96,7 @@ class JobTest : public ::testing::Test {
       command.record.size_bytes += size;
       ++number;
     }
+    mark_encrypted(command.record);
     command.write_epoch = context.write_epoch;
     const auto stored = run(meta().put_object(std::move(command), soon()));
     EXPECT_TRUE(stored) << stored.error().to_string();
@@ -131,6 +146,7 @@ class JobTest : public ::testing::Test {
     command.record.size_bytes = bytes.size();
     command.record.incarnation = context.bucket.incarnation;
     command.record.parts = {part};
+    mark_encrypted(command.record);
     command.inline_bytes = bytes;
     command.write_epoch = context.write_epoch;
     return run(meta().put_object(std::move(command), soon())).value();
