@@ -179,6 +179,7 @@ set_source_files_properties(shard/store/shard_golden_test.cc shard/drives/drive_
 predastore_folder(shard USES kv rpc segment model env telemetry digest)
 # pipeline and use cases
 predastore_folder(chunk USES shard ring erasure segment model env telemetry digest)
+set_source_files_properties(object/encryption_vectors_test.cc PROPERTIES COMPILE_DEFINITIONS PREDASTORE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 predastore_folder(object USES chunk meta model env telemetry digest crypto)
 predastore_folder(access USES meta model env telemetry digest crypto LINKS Boost::json TEST_USES kv)
 predastore_folder(kms USES meta rpc model env telemetry digest crypto LINKS Boost::json TEST_USES kv)

@@ -93,8 +93,10 @@ Task<void> ChunkedObjectStore::stop() {
 
 Task<Result<Uploaded>> ChunkedObjectStore::upload(std::string bucket, std::string key,
                                                   PartNumber part_number,
-                                                  meta::WriteContext context, BodySource& body) {
-  Upload upload{*this, std::move(bucket), std::move(key), part_number, std::move(context), body};
+                                                  meta::WriteContext context, BodySource& body,
+                                                  const NewEncryption& encryption) {
+  Upload upload{*this, std::move(bucket), std::move(key), part_number, std::move(context),
+                body,  encryption};
   co_return co_await upload.run();
 }
 
@@ -119,9 +121,11 @@ void ChunkedObjectStore::discard_refused(const Result<T>& stored,
 }
 
 bool ChunkedObjectStore::needs_shards(const meta::WriteContext& context,
-                                      const BodySource& body) const {
-  const auto size = body.size_bytes();
-  return !size || *size > context.inline_max_bytes || *size >= options_.inline_hash_bytes;
+                                      const PutRequest& request) const {
+  const auto size = request.body->size_bytes();
+  if (!size || *size >= options_.inline_hash_bytes) return true;
+  const bool is_encrypted = request.encryption.record.is_encrypted();
+  return (is_encrypted ? encrypted_size(*size) : *size) > context.inline_max_bytes;
 }
 
 // A body that exceeds the quota on its own may still replace an object that is at least as large.
@@ -147,7 +151,7 @@ Task<Result<ObjectRecord>> ChunkedObjectStore::put(PutRequest request) {
   const std::string storage_class = storage_class_of(request.headers);
   context = meta::in_storage_class(std::move(context), storage_class);
   const bool needs_current =
-      needs_shards(context, *request.body) || !check_quota(context.bucket, *request.body);
+      needs_shards(context, request) || !check_quota(context.bucket, *request.body);
   if (needs_current) {
     PREDA_CO_TRY(context, co_await meta_.fetch_write_context(request.bucket, meta_deadline()));
     context = meta::in_storage_class(std::move(context), storage_class);
@@ -159,8 +163,9 @@ Task<Result<ObjectRecord>> ChunkedObjectStore::put(PutRequest request) {
   const Incarnation incarnation = context.bucket.incarnation;
   const WriteEpoch write_epoch = context.write_epoch;
   const Instant started = env_.clock.now();
-  PREDA_CO_TRY(const Uploaded uploaded, co_await upload(request.bucket, request.key, PartNumber{0},
-                                                        std::move(context), *request.body));
+  PREDA_CO_TRY(const Uploaded uploaded,
+               co_await upload(request.bucket, request.key, PartNumber{0}, std::move(context),
+                               *request.body, request.encryption));
   const bool is_repeatable = !needs_current && uploaded.layouts.empty() &&
                              env_.clock.now() - started <= kRepeatableBodyTime;
   auto stored = co_await commit(request, uploaded, incarnation, write_epoch);
@@ -173,9 +178,9 @@ Task<Result<ObjectRecord>> ChunkedObjectStore::put_again(const PutRequest& reque
   PREDA_CO_TRY(meta::WriteContext context,
                co_await meta_.fetch_write_context(request.bucket, meta_deadline()));
   context = meta::in_storage_class(std::move(context), storage_class_of(request.headers));
-  BufferBody body{first.inline_bytes, first.part.checksum};
-  PREDA_CO_TRY(const Uploaded uploaded,
-               co_await upload(request.bucket, request.key, PartNumber{0}, context, body));
+  BufferBody body{first.inline_plaintext, first.open_checksum};
+  PREDA_CO_TRY(const Uploaded uploaded, co_await upload(request.bucket, request.key, PartNumber{0},
+                                                        context, body, request.encryption));
   co_return co_await commit(request, uploaded, context.bucket.incarnation, context.write_epoch);
 }
 
@@ -192,6 +197,7 @@ Task<Result<ObjectRecord>> ChunkedObjectStore::commit(const PutRequest& request,
   command.record.headers = request.headers;
   command.record.user_metadata = request.user_metadata;
   command.record.lock = request.lock;
+  command.record.encryption = request.encryption.record;
   command.record.checksum = uploaded.part.checksum;
   command.record.parts.push_back(uploaded.part);
   command.layouts = uploaded.layouts;
@@ -206,6 +212,10 @@ Task<Result<ObjectRecord>> ChunkedObjectStore::commit(const PutRequest& request,
   meta::WriteDeadline deadline{meta_deadline(), request.is_wanted};
   auto stored = co_await meta_.put_object(std::move(command), std::move(deadline));
   discard_refused(stored, uploaded.layouts);
+  if (stored && stored->checksum.is_sealed()) {
+    stored->checksum = uploaded.open_checksum;
+    for (ObjectPart& part : stored->parts) part.checksum = uploaded.open_checksum;
+  }
   co_return stored;
 }
 
@@ -222,8 +232,9 @@ Task<Result<meta::PartRecord>> ChunkedObjectStore::put_part(PutPartRequest reque
   context = meta::in_storage_class(std::move(context), storage_class_of(record.headers));
   PREDA_CO_CHECK(check_quota(context.bucket, *request.body));
   const WriteEpoch write_epoch = context.write_epoch;
+  const NewEncryption encryption{record.encryption, std::move(request.data_key)};
   PREDA_CO_TRY(Uploaded uploaded, co_await upload(request.bucket, request.key, request.part_number,
-                                                  std::move(context), *request.body));
+                                                  std::move(context), *request.body, encryption));
   meta::PutPart command;
   command.bucket = std::move(request.bucket);
   command.key = std::move(request.key);
@@ -235,6 +246,7 @@ Task<Result<meta::PartRecord>> ChunkedObjectStore::put_part(PutPartRequest reque
   meta::WriteDeadline deadline{meta_deadline(), std::move(request.is_wanted)};
   auto stored = co_await meta_.put_part(std::move(command), std::move(deadline));
   discard_refused(stored, uploaded.layouts);
+  if (stored) stored->part.checksum = std::move(uploaded.open_checksum);
   co_return stored;
 }
 

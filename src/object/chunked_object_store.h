@@ -82,7 +82,7 @@ class ChunkedObjectStore final : public ObjectStore {
   Instant meta_deadline() const { return env_.clock.now() + options_.meta_timeout; }
   Task<Result<void>> check_condition(std::string bucket, std::string key,
                                      meta::Precondition condition);
-  bool needs_shards(const meta::WriteContext& context, const BodySource& body) const;
+  bool needs_shards(const meta::WriteContext& context, const PutRequest& request) const;
   Task<Result<void>> check_shrinks(const PutRequest& request, Versioning versioning);
   Task<Result<meta::ObjectAndLayouts>> fetch_first_layouts(const ObjectName& name, ReadScope scope);
   // Copies `request`'s fields, so that the caller can repeat it.
@@ -92,7 +92,8 @@ class ChunkedObjectStore final : public ObjectStore {
   template <class T>
   void discard_refused(const Result<T>& stored, const std::vector<ChunkLayout>& layouts);
   Task<Result<Uploaded>> upload(std::string bucket, std::string key, PartNumber part_number,
-                                meta::WriteContext context, BodySource& body);
+                                meta::WriteContext context, BodySource& body,
+                                const NewEncryption& encryption);
 
   meta::ObjectService& meta_;
   Environment env_;

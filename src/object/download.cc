@@ -4,6 +4,7 @@
 
 #include "digest/crc.h"
 #include "env/blocking.h"
+#include "object/decrypting_sink.h"
 
 namespace predastore::object {
 namespace {
@@ -18,6 +19,13 @@ constexpr Duration kPaceTime = 1s;
 Error unreadable(Error error) {
   if (error.code != ErrorCode::NotFound) return error;
   return make_error(ErrorCode::Corruption, std::move(error.detail));
+}
+
+// The last part that does not begin after the byte; empty ones do not hold it.
+Result<std::size_t> part_at(const std::vector<std::uint64_t>& begins, std::uint64_t byte) {
+  const auto after = std::upper_bound(begins.begin(), begins.end(), byte);
+  if (after == begins.begin()) return make_error(ErrorCode::Internal, "the object has no parts");
+  return static_cast<std::size_t>(after - begins.begin()) - 1;
 }
 
 }  // namespace
@@ -38,7 +46,20 @@ ChunkedObjectReader::ChunkedObjectReader(ChunkedObjectStore& store, std::string 
   // Of some parts the last one is that of the object, wherever the others end.
   if (found.has_some_parts && !part_begins_.empty())
     part_begins_.back() = record().size_bytes - record().parts.back().size_bytes;
+  stored_begins_ = part_begins_;
+  std::uint64_t tag_bytes = 0;
+  for (std::size_t i = 0; i < stored_begins_.size(); ++i) {
+    stored_begins_[i] += tag_bytes;
+    tag_bytes += record().parts[i].stored_size_bytes() - record().parts[i].size_bytes;
+  }
   keep(std::move(found.layouts));
+}
+
+Result<void> ChunkedObjectReader::unlock(crypto::Secret data_key) {
+  PREDA_CHECK(check_data_key(record().encryption, data_key));
+  PREDA_CHECK(open_checksums(data_key, subject_->record));
+  data_key_ = std::move(data_key);
+  return {};
 }
 
 std::uint64_t ChunkedObjectReader::begin_of(PartNumber number) const {
@@ -63,23 +84,20 @@ ChunkedObjectReader::Key ChunkedObjectReader::key_of(const Piece& piece) const {
 
 Result<ChunkedObjectReader::Piece> ChunkedObjectReader::piece_at(std::uint64_t first_byte,
                                                                  std::uint64_t end_bytes) const {
-  // The last part that does not begin after the byte; empty ones do not hold it.
-  const auto after = std::upper_bound(part_begins_.begin(), part_begins_.end(), first_byte);
-  if (after == part_begins_.begin())
-    return make_error(ErrorCode::Internal, "the object has no parts");
   Piece piece;
-  piece.part = static_cast<std::size_t>(after - part_begins_.begin()) - 1;
+  PREDA_TRY(piece.part, part_at(stored_begins_, first_byte));
   const ObjectPart& part = record().parts[piece.part];
-  const std::uint64_t in_part = first_byte - part_begins_[piece.part];
-  if (in_part >= part.size_bytes || part.chunk_size_bytes == 0)
+  const std::uint64_t in_part = first_byte - stored_begins_[piece.part];
+  const std::uint64_t stored_bytes = part.stored_size_bytes();
+  if (in_part >= stored_bytes || part.chunk_size_bytes == 0)
     return make_error(ErrorCode::Internal, "the object is shorter than its recorded size");
   piece.chunk_number = in_part / part.chunk_size_bytes;
   if (piece.chunk_number >= 1U << 16)
     return make_error(ErrorCode::Internal, "the part has too many chunks");
   const std::uint64_t chunk_begin = piece.chunk_number * part.chunk_size_bytes;
-  piece.chunk_begin_bytes = part_begins_[piece.part] + chunk_begin;
+  piece.chunk_begin_bytes = stored_begins_[piece.part] + chunk_begin;
   piece.chunk_size_bytes =
-      std::min<std::uint64_t>(part.chunk_size_bytes, part.size_bytes - chunk_begin);
+      std::min<std::uint64_t>(part.chunk_size_bytes, stored_bytes - chunk_begin);
   piece.offset_bytes = in_part - chunk_begin;
   piece.size_bytes = std::min(piece.chunk_size_bytes - piece.offset_bytes, end_bytes - first_byte);
   return piece;
@@ -91,17 +109,10 @@ Result<ChunkLayout> ChunkedObjectReader::checked(const Piece& piece, ChunkLayout
   return layout;
 }
 
-std::uint64_t ChunkedObjectReader::page_end(const Piece& piece) const {
-  const std::uint64_t chunk_size = record().parts[piece.part].chunk_size_bytes;
-  const std::uint64_t end =
-      piece.chunk_begin_bytes + chunk_size * store_.options_.layout_page_chunks;
-  return std::min(end, record().size_bytes);
-}
-
 Task<Result<ChunkLayout>> ChunkedObjectReader::layout_of(Piece piece) {
   auto found = layouts_.find(key_of(piece));
   if (found == layouts_.end()) {
-    PREDA_CO_CHECK(co_await find_layouts(piece, page_end(piece)));
+    PREDA_CO_CHECK(co_await find_layouts(piece, store_.options_.layout_page_chunks));
     found = layouts_.find(key_of(piece));
   }
   if (found == layouts_.end())
@@ -111,33 +122,34 @@ Task<Result<ChunkLayout>> ChunkedObjectReader::layout_of(Piece piece) {
 
 Task<Result<ChunkLayout>> ChunkedObjectReader::fresh_layout_of(Piece piece, ChunkLayout old) {
   layouts_.erase(key_of(piece));
-  PREDA_CO_CHECK(co_await find_layouts(piece, piece.chunk_begin_bytes + piece.chunk_size_bytes));
+  PREDA_CO_CHECK(co_await find_layouts(piece, 1));
   PREDA_CO_TRY(ChunkLayout fresh, co_await layout_of(piece));
   if (fresh == old) co_return make_error(ErrorCode::Conflict, "the chunk layout is unchanged");
   co_return fresh;
 }
 
-// Of the chunks from this one on that begin before `end_bytes`.
-Task<Result<void>> ChunkedObjectReader::find_layouts(Piece piece, std::uint64_t end_bytes) {
-  auto page = co_await store_.meta_.get_object(subject_->bucket, subject_->key,
-                                               piece.chunk_begin_bytes, end_bytes - 1,
+// Of this chunk and the following ones, for the bytes of `chunk_count` full chunks.
+Task<Result<void>> ChunkedObjectReader::find_layouts(Piece piece, std::uint64_t chunk_count) {
+  const std::uint64_t chunk_bytes = record().parts[piece.part].plain_bytes_per_chunk();
+  const std::uint64_t begin = part_begins_[piece.part] + piece.chunk_number * chunk_bytes;
+  const std::uint64_t end = std::min(begin + chunk_count * chunk_bytes, record().size_bytes);
+  auto page = co_await store_.meta_.get_object(subject_->bucket, subject_->key, begin, end - 1,
                                                store_.meta_deadline(), record().version_selector());
   if (!page && page.error().code != ErrorCode::NotFound) co_return page.error();
-  if (!page || !subject_->follow(page->record)) co_return co_await find_released(piece, end_bytes);
+  if (!page || !subject_->follow(page->record))
+    co_return co_await find_released(piece, chunk_count);
   keep(std::move(page->layouts));
   co_return Result<void>{};
 }
 
 // Replaced or deleted meanwhile, or under another name: its chunks are kept for readers.
-Task<Result<void>> ChunkedObjectReader::find_released(Piece piece, std::uint64_t end_bytes) {
+Task<Result<void>> ChunkedObjectReader::find_released(Piece piece, std::uint64_t chunk_count) {
   std::vector<std::string> keys;
-  const ObjectPart& part = record().parts[piece.part];
-  const std::uint64_t part_end = part_begins_[piece.part] + part.size_bytes;
-  for (std::uint64_t at = piece.chunk_begin_bytes; at < std::min(end_bytes, part_end);
-       at += part.chunk_size_bytes) {
+  const std::uint64_t end =
+      std::min(piece.chunk_number + chunk_count, record().parts[piece.part].chunk_count());
+  for (; piece.chunk_number < end; ++piece.chunk_number) {
     const auto [object_id, chunk_index] = key_of(piece);
     keys.push_back(chunk_key(object_id, chunk_index));
-    ++piece.chunk_number;
   }
   PREDA_CO_TRY(meta::NamedLayouts found,
                co_await store_.meta_.layouts_of(std::move(keys), store_.meta_deadline()));
@@ -148,10 +160,41 @@ Task<Result<void>> ChunkedObjectReader::find_released(Piece piece, std::uint64_t
 Task<Result<void>> ChunkedObjectReader::send(ByteRange range, BodySink& sink) {
   if (range.first > range.last || range.last >= record().size_bytes)
     co_return make_error(ErrorCode::InvalidArgument, "the byte range is outside the object");
+  if (record().encryption.is_encrypted() || record().parts.front().is_encrypted())
+    co_return co_await send_decrypted(range, sink);
   if (record().parts.front().is_inline()) co_return co_await send_inline(range, sink);
+  co_return co_await send_chunks(range, sink);
+}
+
+Task<Result<void>> ChunkedObjectReader::send_chunks(ByteRange stored, BodySink& sink) {
   const LongReads::Read counted{store_.long_reads_, subject_};
-  Download download{store_, *this, range, sink};
+  Download download{store_, *this, stored, sink};
   co_return co_await download.run();
+}
+
+// Reads only the packages that the range touches.
+Task<Result<void>> ChunkedObjectReader::send_decrypted(ByteRange range, BodySink& sink) {
+  if (data_key_.empty()) co_return make_error(ErrorCode::InvalidArgument, kDataKeyRequired);
+  const std::span<const ObjectPart> parts{record().parts};
+  PREDA_CO_TRY(const std::size_t first, part_at(part_begins_, range.first));
+  PREDA_CO_TRY(const std::size_t last, part_at(part_begins_, range.last));
+  const std::uint64_t first_offset = range.first - part_begins_[first];
+  const std::uint64_t last_offset = range.last - part_begins_[last];
+  if (first_offset >= parts[first].size_bytes || last_offset >= parts[last].size_bytes)
+    co_return make_error(ErrorCode::Internal, "the object is shorter than its recorded size");
+  const std::uint64_t begin = stored_begins_[first] + package_begin(first_offset);
+  const std::uint64_t end = stored_begins_[last] + package_end(parts[last], last_offset);
+  PackageDecoder decoder{data_key_, parts.subspan(first), first_offset,
+                         range.last - range.first + 1};
+  DecryptingSink decrypting{decoder, store_.chunks_, sink};
+  if (!parts.front().is_inline()) {
+    const ByteRange stored{begin, end - 1};
+    PREDA_CO_CHECK(co_await send_chunks(stored, decrypting));
+  } else if (end <= inline_bytes_.size()) {
+    PREDA_CO_CHECK(co_await decrypting.write(inline_bytes_.slice(begin, end - begin)));
+  }
+  if (decoder.is_complete()) co_return Result<void>{};
+  co_return make_error(ErrorCode::Corruption, "the encrypted data is truncated");
 }
 
 // They came with the record. They are held against the object's checksum, whatever range of them
@@ -181,7 +224,8 @@ Download::Download(ChunkedObjectStore& store, ChunkedObjectReader& reader, ByteR
       end_byte_(range.last + 1),
       read_ahead_(store.options_.read_windows_max) {
   const ObjectRecord& record = reader_.record();
-  is_whole_ = end_byte_ - next_byte_ == record.size_bytes;
+  is_plaintext_ = !record.encryption.is_encrypted();
+  is_whole_ = is_plaintext_ && end_byte_ - next_byte_ == record.size_bytes;
   if (!is_whole_ || !ObjectVerifier::is_of_use(record.checksum)) return;
   verifier_.emplace(record.checksum);
   verified_end_ = record.size_bytes;
@@ -369,7 +413,7 @@ Result<void> Download::verify_composite() const {
 void Download::begin_part(const Window& window) {
   if (verifier_) return;
   const ObjectPart& part = reader_.record().parts[window.piece.part];
-  const std::uint64_t begin = reader_.part_begin(window.piece.part);
+  const std::uint64_t begin = reader_.stored_begin(window.piece.part);
   const bool is_begun = window.piece.chunk_begin_bytes + window.piece.offset_bytes == begin;
   if (!is_begun || part.size_bytes > end_byte_ - begin ||
       !ObjectVerifier::is_of_use(part.checksum)) {
@@ -413,9 +457,11 @@ Task<Result<void>> Download::write_slices(Window& window) {
   window.piece.size_bytes = 0;
   while (!unsent_.empty()) {
     Segments slice = take_slice(window);
-    begin_part(window);
-    PREDA_CO_CHECK(verify_chunk(window, slice));
-    PREDA_CO_CHECK(co_await verify_bytes(window, slice));
+    if (is_plaintext_) {
+      begin_part(window);
+      PREDA_CO_CHECK(verify_chunk(window, slice));
+      PREDA_CO_CHECK(co_await verify_bytes(window, slice));
+    }
     timer_ = store_.env_.clock.call_at(store_.env_.clock.now() + kSlowAfter,
                                        [this, &window] { look_at_client(&window); });
     std::vector<Buffer> buffers = chunk::buffers_of(std::move(slice));

@@ -17,6 +17,9 @@ namespace predastore::object {
 // A reader of one object as it was when get() read it. Layouts come by the page. It goes on when
 // the object is replaced, deleted or brought elsewhere, for as long as there is something left to
 // read.
+//
+// Ranges count plaintext. Pieces and Download count stored bytes, which are more if the object is
+// encrypted.
 class ChunkedObjectReader final : public ObjectReader {
  public:
   // `store` outlives this.
@@ -24,7 +27,8 @@ class ChunkedObjectReader final : public ObjectReader {
                       meta::ObjectAndLayouts found);
   const ObjectRecord& record() const override { return subject_->record; }
   std::uint64_t begin_of(PartNumber number) const override;
-  std::uint64_t part_begin(std::size_t part) const { return part_begins_[part]; }
+  std::uint64_t stored_begin(std::size_t part) const { return stored_begins_[part]; }
+  Result<void> unlock(crypto::Secret data_key) override;
   Task<Result<void>> send(ByteRange range, BodySink& sink) override;
 
   // A stretch of the object that lies in one chunk.
@@ -51,15 +55,19 @@ class ChunkedObjectReader final : public ObjectReader {
   Result<ChunkLayout> checked(const Piece& piece, ChunkLayout layout) const;
   void keep(std::vector<ChunkLayout> layouts);
   Task<Result<void>> send_inline(ByteRange range, BodySink& sink);
-  std::uint64_t page_end(const Piece& piece) const;
-  Task<Result<void>> find_layouts(Piece piece, std::uint64_t end_bytes);
-  Task<Result<void>> find_released(Piece piece, std::uint64_t end_bytes);
+  Task<Result<void>> send_decrypted(ByteRange range, BodySink& sink);
+  Task<Result<void>> send_chunks(ByteRange stored, BodySink& sink);
+  Task<Result<void>> find_layouts(Piece piece, std::uint64_t chunk_count);
+  Task<Result<void>> find_released(Piece piece, std::uint64_t chunk_count);
 
   ChunkedObjectStore& store_;
   std::shared_ptr<ReadSubject> subject_;
   std::vector<std::uint64_t> part_begins_;  // in the object
-  std::map<Key, ChunkLayout> layouts_;      // of one page or two
-  Buffer inline_bytes_;                     // all of an inline object
+  // The same plus the tags of the preceding parts of record(), which may lack some parts.
+  std::vector<std::uint64_t> stored_begins_;
+  crypto::Secret data_key_;
+  std::map<Key, ChunkLayout> layouts_;  // of one page or two
+  Buffer inline_bytes_;                 // all of an inline object
 };
 
 // One send(): pieces are fetched side by side within the budgets and written in order. The next one
@@ -135,7 +143,8 @@ class Download {
   // Of the chunk that is being written, as long as it was written from its first byte.
   bool is_verifying_ = false;
   std::uint64_t crc64nvme_ = 0;
-  bool is_whole_ = false;  // all of the object is read
+  bool is_plaintext_ = true;  // else the sink authenticates the bytes, and no checksum is needed
+  bool is_whole_ = false;     // all of the object is read
   // Of the object when all of it is read and its checksum is of its bytes; else of the part that is
   // being written, if it is read from its first to its last byte.
   std::optional<ObjectVerifier> verifier_;

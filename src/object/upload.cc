@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <utility>
 
 #include "base/codec.h"
 #include "base/overload.h"
@@ -17,13 +18,16 @@ ChunkIndex chunk_index_of(PartNumber part_number, std::uint64_t number_in_part) 
 }
 
 Upload::Upload(ChunkedObjectStore& store, std::string bucket, std::string key,
-               PartNumber part_number, meta::WriteContext context, BodySource& body)
+               PartNumber part_number, meta::WriteContext context, BodySource& body,
+               const NewEncryption& encryption)
     : store_(store),
       bucket_(std::move(bucket)),
       key_(std::move(key)),
       part_number_(part_number),
       context_(std::move(context)),
       body_(body),
+      encryption_(encryption),
+      chunk_size_bytes_(store.options_.chunk_size_bytes),
       object_id_(chunk::new_object_id(store.env_, context_.feature_level, context_.bucket, key_)),
       rs_(context_.bucket.rs),
       hash_(std::make_shared<HashLane>(store.env_.clock, store.hashes_,
@@ -31,6 +35,9 @@ Upload::Upload(ChunkedObjectStore& store, std::string bucket, std::string key,
       finishing_(std::make_shared<Finishing>(store.env_.clock)) {}
 
 Task<Result<Uploaded>> Upload::run() {
+  if (encryption_.record.is_encrypted()) {
+    PREDA_CO_CHECK(begin_encryption());
+  }
   // Before the client is told to send its body.
   if (needs_budget() && store_.put_budget_.is_crowded())
     co_return make_overload_error("too many requests are waiting for memory");
@@ -44,6 +51,8 @@ Task<Result<Uploaded>> Upload::run() {
     }
   }
   hash_->end();
+  if (written && encoder_ && !encoder_->is_complete())
+    written = make_error(ErrorCode::InvalidArgument, "the body is shorter than its declared size");
   if (written && writer_ != nullptr) written = co_await end_chunk();
   if (!written) {
     give_up();
@@ -62,6 +71,33 @@ void Upload::give_up() {
   for (const ChunkLayout& layout : finishing_->layouts) store_.chunks_.discard(layout);
 }
 
+// ---- encryption
+
+// Every attempt draws a new salt. Otherwise a part that is sent twice would reuse its nonces.
+Result<void> Upload::begin_encryption() {
+  PREDA_CHECK(check_data_key(encryption_.record, encryption_.data_key));
+  salt_.resize(kEncryptionSaltBytes);
+  store_.env_.random.fill(std::as_writable_bytes(std::span{salt_}));
+  PREDA_TRY(encoder_, PackageEncoder::make(encryption_.data_key, part_number_, salt_));
+  chunk_size_bytes_ = (chunk_size_bytes_ + kPackageBytes - 1) / kPackageBytes * kPackageBytes;
+  context_.compression = Compression::none;  // ciphertext does not compress
+  return {};
+}
+
+// The last package is marked, so the end of the body must be known before it is encrypted.
+bool Upload::needs_lookahead(std::size_t stripe_bytes) const {
+  return encoder_ && !is_at_end_ && size_bytes_ + stripe_bytes >= body_.size_bytes().value_or(0);
+}
+
+Result<Buffer> Upload::encrypt(const Buffer& plaintext) {
+  plaintext_crc64nvme_ = digest::crc64nvme(plaintext, plaintext_crc64nvme_);
+  if (!is_at_end_ && plaintext.size() % kPackagePlainBytes != 0)
+    return make_error(ErrorCode::InvalidArgument, "the body is longer than its declared size");
+  MutableBuffer packages = store_.chunks_.stripe_memory(encrypted_size(plaintext.size()));
+  PREDA_CHECK(encoder_->encrypt(plaintext, is_at_end_, packages.bytes()));
+  return std::move(packages).freeze();
+}
+
 // ---- reading the body
 
 // An inline object holds no stripe, so it does not wait behind large uploads.
@@ -72,8 +108,9 @@ bool Upload::needs_budget() const {
 
 Task<Result<chunk::Hold>> Upload::acquire(std::size_t data_bytes) {
   if (size_bytes_ == 0 && !needs_budget()) co_return chunk::Hold{};
-  const std::uint64_t bytes =
-      (std::uint64_t{data_bytes} * rs_.width() + rs_.data_shards - 1) / rs_.data_shards;
+  const std::uint64_t stored = encoder_ ? encrypted_size(data_bytes) : data_bytes;
+  std::uint64_t bytes = (stored * rs_.width() + rs_.data_shards - 1) / rs_.data_shards;
+  if (encoder_) bytes += data_bytes;  // the plaintext stays until it is hashed
   using Caller = MemoryBudget::Caller;
   const Caller caller = size_bytes_ == 0 ? Caller::newcomer : Caller::under_way;
   if (store_.put_budget_.available_bytes() < bytes) store_.hashes_.hurry();
@@ -86,8 +123,9 @@ Task<Result<chunk::Hold>> Upload::acquire(std::size_t data_bytes) {
 // clients that send slowly take none of the others'. A piece that is a whole stripe is used as it
 // is.
 Task<Result<Upload::Stripe>> Upload::read_stripe() {
-  std::uint64_t room = std::min<std::uint64_t>(chunk::stripe_size_bytes(rs_),
-                                               store_.options_.chunk_size_bytes - in_chunk_bytes_);
+  std::uint64_t room =
+      std::min<std::uint64_t>(chunk::stripe_size_bytes(rs_), chunk_size_bytes_ - in_chunk_bytes_);
+  if (encoder_) room = plain_capacity(room);
   Stripe stripe;
   MutableBuffer memory;
   std::size_t filled = 0;
@@ -95,24 +133,30 @@ Task<Result<Upload::Stripe>> Upload::read_stripe() {
   if (announced && *announced > size_bytes_) room = std::min(room, *announced - size_bytes_);
   const auto capacity = static_cast<std::size_t>(room);
   while (filled < capacity) {
-    PREDA_CO_TRY(Buffer piece, co_await body_.read(capacity - filled));
+    Buffer piece = std::exchange(lookahead_, {});
+    if (piece.empty()) {
+      PREDA_CO_TRY(piece, co_await body_.read(capacity - filled));
+    }
     if (piece.empty()) {
       is_at_end_ = true;
       break;
     }
     PREDA_ASSERT(piece.size() <= capacity - filled);
     if (piece.size() == capacity) {
-      PREDA_CO_TRY(stripe.hold, co_await acquire(capacity));
       stripe.bytes = std::move(piece);
-      co_return stripe;
+      break;
     }
     if (filled == 0) memory = store_.chunks_.stripe_memory(capacity);
     std::memcpy(memory.data() + filled, piece.data(), piece.size());
     filled += piece.size();
   }
-  if (filled == 0) co_return stripe;
+  if (filled > 0) stripe.bytes = std::move(memory).freeze(filled);
+  if (stripe.bytes.empty()) co_return stripe;
+  if (needs_lookahead(stripe.bytes.size())) {
+    PREDA_CO_TRY(lookahead_, co_await body_.read(1));
+    is_at_end_ = lookahead_.empty();
+  }
   PREDA_CO_TRY(stripe.hold, co_await acquire(capacity));
-  stripe.bytes = std::move(memory).freeze(filled);
   co_return stripe;
 }
 
@@ -127,24 +171,29 @@ Task<Result<void>> Upload::write_stripe(Stripe stripe) {
   const auto announced = body_.size_bytes();
   const bool is_small = size_bytes_ == 0 && size < store_.options_.inline_hash_bytes &&
                         (is_at_end_ || (announced && *announced == size));
+  Buffer stored = stripe.bytes;
+  if (encoder_) {
+    PREDA_CO_TRY(stored, encrypt(stripe.bytes));
+  }
   if (is_small) {
     hash_->add_inline(stripe.bytes);
     if (goes_inline(size)) {
       size_bytes_ = size;
-      inline_bytes_ = std::move(stripe.bytes);
+      inline_bytes_ = std::move(stored);
+      inline_plaintext_ = std::move(stripe.bytes);
       co_return Result<void>{};
     }
   } else {
-    co_await hash_->add(stripe.bytes, stripe.hold);
+    co_await hash_->add(std::move(stripe.bytes), stripe.hold);
   }
   if (finishing_->error) co_return *finishing_->error;
   if (writer_ == nullptr) {
     PREDA_CO_CHECK(begin_chunk());
   }
   size_bytes_ += size;
-  in_chunk_bytes_ += size;
-  const bool is_full = in_chunk_bytes_ >= store_.options_.chunk_size_bytes;
-  PREDA_CO_CHECK(co_await writer_->write(std::move(stripe.bytes), std::move(stripe.hold)));
+  in_chunk_bytes_ += stored.size();
+  const bool is_full = in_chunk_bytes_ >= chunk_size_bytes_;
+  PREDA_CO_CHECK(co_await writer_->write(std::move(stored), std::move(stripe.hold)));
   if (!is_full) co_return Result<void>{};
   co_return co_await end_chunk();
 }
@@ -152,7 +201,8 @@ Task<Result<void>> Upload::write_stripe(Stripe stripe) {
 // A small object goes into the command that makes it visible: no shards, and one sync instead of
 // two. Parts of uploads do not: they are mostly large, and Complete must move no data.
 bool Upload::goes_inline(std::size_t size) const {
-  return part_number_ == PartNumber{0} && size <= context_.inline_max_bytes;
+  const std::uint64_t stored = encoder_ ? encrypted_size(size) : size;
+  return part_number_ == PartNumber{0} && stored <= context_.inline_max_bytes;
 }
 
 Result<void> Upload::begin_chunk() {
@@ -214,10 +264,17 @@ Task<Result<Uploaded>> Upload::finish() {
   uploaded.part.part_number = part_number_;
   uploaded.part.size_bytes = size_bytes_;
   if (inline_bytes_.empty())
-    uploaded.part.chunk_size_bytes = static_cast<std::uint32_t>(store_.options_.chunk_size_bytes);
+    uploaded.part.chunk_size_bytes = static_cast<std::uint32_t>(chunk_size_bytes_);
   uploaded.inline_bytes = inline_bytes_;
-  uploaded.part.etag_md5 = co_await hash_->finish();
+  uploaded.inline_plaintext = inline_plaintext_;
+  uploaded.part.salt = salt_;
+  std::string md5 = co_await hash_->finish();
+  uploaded.part.etag_md5 = etag_of_part(encryption_.record, encryption_.data_key, std::move(md5));
   auto sum = checksum(uploaded.layouts);
+  if (sum) {
+    uploaded.open_checksum = *sum;
+    sum = seal_checksum(encryption_.record, encryption_.data_key, std::move(*sum));
+  }
   if (!sum) {
     finishing_->layouts = std::move(uploaded.layouts);  // to be given up
     co_return sum.error();
@@ -226,11 +283,15 @@ Task<Result<Uploaded>> Upload::finish() {
   co_return uploaded;
 }
 
-// The client's own checksum, which the body verified, or CRC64NVME, which the chunks have anyway.
+// The client's own checksum, which the body verified, or CRC64NVME, which chunks of plaintext have
+// anyway.
 Result<ObjectChecksum> Upload::checksum(const std::vector<ChunkLayout>& layouts) const {
-  std::uint64_t crc = digest::crc64nvme(inline_bytes_, 0);
-  for (const ChunkLayout& layout : layouts)
-    crc = digest::crc64nvme_combine(crc, layout.crc64nvme, layout.size_bytes);
+  std::uint64_t crc = plaintext_crc64nvme_;
+  if (!encoder_) {
+    crc = digest::crc64nvme(inline_bytes_, 0);
+    for (const ChunkLayout& layout : layouts)
+      crc = digest::crc64nvme_combine(crc, layout.crc64nvme, layout.size_bytes);
+  }
   Encoder value;
   value.be(crc);
   ObjectChecksum own{ChecksumAlgorithm::crc64nvme, ChecksumType::full_object,

@@ -1,11 +1,13 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "object/chunked_object_store.h"
 #include "object/hash_lane.h"
+#include "object/packages.h"
 
 namespace predastore::object {
 
@@ -14,16 +16,19 @@ struct Uploaded {
   ObjectPart part;
   std::vector<ChunkLayout> layouts;
   Buffer inline_bytes;                // of a small object, which has no layouts
+  Buffer inline_plaintext;            // the same before encryption
+  ObjectChecksum open_checksum;       // of the part, before it was sealed
   UploadTracker::Handle in_flight{};  // must be held until the commit has returned
 };
 
 // One body on its way into chunks: stripes are filled, given to the hash and to the current chunk,
-// and a full chunk is made durable beside the next ones.
+// and a full chunk is made durable beside the next ones. With encryption, the hash gets the
+// plaintext and the chunk its packages.
 class Upload {
  public:
-  // `store` and `body` outlive this.
+  // `store`, `body` and `encryption` outlive this.
   Upload(ChunkedObjectStore& store, std::string bucket, std::string key, PartNumber part_number,
-         meta::WriteContext context, BodySource& body);
+         meta::WriteContext context, BodySource& body, const NewEncryption& encryption);
   Task<Result<Uploaded>> run();
 
  private:
@@ -41,7 +46,10 @@ class Upload {
     chunk::Hold hold;
   };
 
+  Result<void> begin_encryption();
   Task<Result<Stripe>> read_stripe();
+  bool needs_lookahead(std::size_t stripe_bytes) const;
+  Result<Buffer> encrypt(const Buffer& plaintext);
   Task<Result<chunk::Hold>> acquire(std::size_t data_bytes);
   Task<Result<void>> write_stripe(Stripe stripe);
   Result<void> begin_chunk();
@@ -61,6 +69,8 @@ class Upload {
   PartNumber part_number_;
   meta::WriteContext context_;
   BodySource& body_;
+  const NewEncryption& encryption_;
+  std::uint64_t chunk_size_bytes_;
   ObjectId object_id_;
   RsConfig rs_;
   std::shared_ptr<HashLane> hash_;
@@ -68,9 +78,15 @@ class Upload {
   std::unique_ptr<chunk::ChunkWriter> writer_;
   UploadTracker::Handle in_flight_;
   Buffer inline_bytes_;
-  std::uint64_t in_chunk_bytes_ = 0;
-  std::uint64_t size_bytes_ = 0;
+  Buffer inline_plaintext_;
+  std::uint64_t in_chunk_bytes_ = 0;  // as stored
+  std::uint64_t size_bytes_ = 0;      // of the plaintext
   bool is_at_end_ = false;
+  // Only with encryption.
+  std::string salt_;
+  std::optional<PackageEncoder> encoder_;
+  Buffer lookahead_;  // the first byte of the next stripe
+  std::uint64_t plaintext_crc64nvme_ = 0;
 };
 
 }  // namespace predastore::object

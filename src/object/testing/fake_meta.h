@@ -83,6 +83,7 @@ class FakeMeta final : public meta::ObjectService {
         record.parts.push_back(meta::from_message(part).value());
         record.size_bytes += part.size_bytes();
       }
+      record.encryption = meta::from_message(uploads_[complete.upload_id()].record)->encryption;
       uploads_.erase(complete.upload_id());
       *answer.mutable_object() = meta::to_message(record);
     } else {
@@ -135,9 +136,9 @@ class FakeMeta final : public meta::ObjectService {
         if (first <= last) out.set_inline_bytes(inline_bytes.at(request.key()));
         continue;
       }
-      for (std::uint64_t at = 0, i = 0; at < part.size_bytes; at += part.chunk_size_bytes, ++i) {
-        const std::uint64_t end =
-            std::min<std::uint64_t>(at + part.chunk_size_bytes, part.size_bytes);
+      const std::uint64_t step = part.plain_bytes_per_chunk();
+      for (std::uint64_t at = 0, i = 0; at < part.size_bytes; at += step, ++i) {
+        const std::uint64_t end = std::min(at + step, part.size_bytes);
         if (begin + at > last || begin + end <= first) continue;
         const ChunkIndex index{
             static_cast<std::uint32_t>(std::uint64_t{part.part_number.value()} << 16 | i)};
