@@ -97,6 +97,7 @@ class KeyManager final : public PeriodicTask {
 
  private:
   Task<Result<void>> run_once() override;
+  Instant next_run(Instant now) override;
   Task<Result<void>> create_first_key(Instant deadline);
   Task<Result<MasterKey>> append_version(MasterKey key, NewKeyVersion request, Instant deadline);
   Result<KeyProvider*> provider_named(std::string_view name) const;
@@ -113,6 +114,7 @@ class KeyManager final : public PeriodicTask {
   Semaphore first_key_lock_;
   bool is_initialized_ = false;  // the task has nothing left to do
   std::string first_key_error_;
+  Instant first_key_retry_at_{};
 };
 
 }  // namespace predastore::kms

@@ -14,6 +14,7 @@
 namespace predastore::kms {
 
 inline constexpr std::size_t kKeyringMaxBytes = 1 << 20;
+inline constexpr std::size_t kKeyringKeysMax = 2048;
 
 struct KeyringEntry {
   std::string name;  // of the master key

@@ -120,6 +120,8 @@ void Node::start_tasks() {
   parts.tasks.start(*parts.registry);
   parts.tasks.start(*parts.upgrades);
   parts.tasks.start(*parts.backups);
+  parts.tasks.start(*parts.keyring, !options_.keyring_path.empty());
+  parts.tasks.start(*parts.key_manager, !options_.keyring_path.empty());
   parts.duties.spawn(store_root_key());
   parts.duties.spawn(watch_room());
   if (options_.copies) parts.duties.spawn(follow_drives(metadata_env_, this, options_.copies));
@@ -233,6 +235,7 @@ Task<Result<void>> Node::open_metadata() {
   parts_->keys = std::make_unique<access::AccessKeys>(*parts_->identities, *parts_->meta);
   if (options_.root_key) parts_->identities->expect_first_key(options_.root_key->id);
   open_control_plane();
+  open_keys();
   co_return Result<void>{};
 }
 

@@ -48,6 +48,12 @@ class ShardLocator;
 class Upgrades;
 }  // namespace predastore::cluster
 
+namespace predastore::kms {
+class KeyManager;
+class KeyService;
+struct KeyringLocation;
+}  // namespace predastore::kms
+
 namespace predastore::node {
 
 class DriveRouter;
@@ -77,6 +83,8 @@ struct NodeOptions {
   std::shared_ptr<raft::Copies> copies;
   // Stored as the first access key when the cluster has none of that id. Empty: not done.
   std::optional<access::AccessKey> root_key;
+  std::string keyring_path;  // empty: the node stores no master keys
+  bool is_keyring_read_only = false;
   bool direct_io = true;
   bool run_repair = true;
   // Told who is not to be let in any more; may be empty.
@@ -143,7 +151,9 @@ class Node {
   backup::ScheduledBackups& backups();
   object::ObjectStore& objects();
   access::AccessKeys& keys();
-  access::AccessCache& access();  // of the home loop
+  access::AccessCache& access();   // of the home loop
+  kms::KeyService& key_service();  // any loop
+  kms::KeyManager& key_manager();
   shard::ShardService& shards();
   shard::DriveSet& drives();
   repair::DriveCare& care();
@@ -189,6 +199,8 @@ class Node {
   meta::Bootstrap bootstrap() const;
   bool is_leader() const;
   void open_control_plane();
+  void open_keys();
+  std::vector<kms::KeyringLocation> keyring_locations() const;
   void open_view();
   void start_tasks();
   Task<Result<void>> open_services();

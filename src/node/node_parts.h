@@ -28,6 +28,8 @@
 #include "cluster/upgrades/upgrades.h"
 #include "env/buffer_pool.h"
 #include "env/sync.h"
+#include "kms/cached_key_service.h"
+#include "kms/keyring_provider.h"
 #include "meta/service/replicated_meta_service.h"
 #include "meta/state/state_machine.h"
 #include "node/drives/drive_manager.h"
@@ -109,6 +111,9 @@ struct Node::Parts {
   std::unique_ptr<access::AccessStore> identities;
   std::unique_ptr<access::AccessCache> access_cache;
   std::unique_ptr<access::AccessKeys> keys;
+  std::unique_ptr<kms::KeyringProvider> keyring;
+  std::unique_ptr<kms::KeyManager> key_manager;
+  std::unique_ptr<kms::CachedKeyService> key_service;
   std::unique_ptr<cluster::Growing> growing;
   std::unique_ptr<cluster::Promotions> promotions;
   std::unique_ptr<cluster::Votes> votes;

@@ -1,11 +1,13 @@
 #include "node/process_setup.h"
 
 #include <fmt/format.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <cstring>
+#include <filesystem>
 #include <fstream>
 #include <utility>
 
@@ -13,6 +15,7 @@
 #include "env/memory_limit.h"
 #include "model/limits.h"
 #include "node/config/surroundings.h"
+#include "node/drives/saved_files.h"
 #include "segment/record.h"
 #include "telemetry/log.h"
 
@@ -63,6 +66,19 @@ Result<std::optional<access::AccessKey>> root_key_of(const Config& config) {
         config.root_key_file + ": access_key_id must have 3 to 128 letters, digits and _ . @ + -");
   first = access::AccessKey{key->access_key_id, crypto::Secret{key->secret_access_key}, true};
   return first;
+}
+
+// The operator maintains a keyring that the server could not replace, or that lacks the owner's
+// write permission. A link to such a file is followed at each read, because its target may change.
+void set_keyring(NodeOptions& options, const std::string& path) {
+  struct stat status{};
+  const std::string target = resolved_path(path);
+  const std::string directory = std::filesystem::path{target}.parent_path().string();
+  options.is_keyring_read_only =
+      ::stat(path.c_str(), &status) == 0 &&
+      ((status.st_mode & S_IWUSR) == 0 || ::access(target.c_str(), W_OK) != 0 ||
+       ::access(directory.c_str(), W_OK) != 0);
+  options.keyring_path = options.is_keyring_read_only ? absolute_path(path) : target;
 }
 
 // Says what held up the event loop, and with it all other requests.
@@ -163,6 +179,7 @@ Result<NodeOptions> production_options(Environment env, const Config& config) {
   options.limits.inline_max_bytes = kInlineDefaultBytes;
   options.care.sweep.interval = std::chrono::seconds{config.repair.sweep_seconds};
   options.care.reconcile.interval = std::chrono::seconds{config.repair.reconcile_seconds};
+  set_keyring(options, keyring_path_of(config));
   PREDA_TRY(options.root_key, root_key_of(config));
   return options;
 }

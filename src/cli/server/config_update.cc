@@ -100,6 +100,8 @@ Result<std::string> with_settings(std::string text, const node::Config& config,
   if (!settings.domains.empty() && settings.domains != config.s3_domains)
     set_key(text, {"[s3]"}, "domains",
             fmt::format("[\"{}\"]", fmt::join(settings.domains, "\", \"")));
+  if (!settings.keyring.empty() && settings.keyring != config.keyring_file)
+    set_key(text, {"[kms]"}, "keyring", fmt::format("\"{}\"", settings.keyring));
   const node::ConfigCheck check = node::check_config(text, config.path);
   if (check.config) return text;
   return make_error(

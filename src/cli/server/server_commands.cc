@@ -63,6 +63,9 @@ void add_server_flags(CLI::App* app, ServerFlags* flags) {
   app->add_option("--console", flags->console,
                   "Serve the console on HOST:PORT or :PORT, or turn it `off`. With DIR, the "
                   "setting is saved (initially port 7979)");
+  app->add_option("--keyring", flags->keyring,
+                  "With DIR: keep the master keys in this file instead of in every DIR. The "
+                  "setting is saved");
   // MinIO's flags are hidden. Those for its log format have no effect.
   app->add_option("--console-address", flags->console_address)->group("");
   app->add_flag("--quiet,--json,--anonymous")->group("");
@@ -80,6 +83,7 @@ void add_server_command(CLI::App& root, std::function<int()>* command) {
       "    PREDASTORE_BUCKETS                                       buckets: NAME[:public],...\n"
       "    PREDASTORE_REGION, PREDASTORE_DOMAINS                    s3.region, s3.domains\n"
       "    PREDASTORE_DIR, PREDASTORE_LISTEN, PREDASTORE_HOST       DIR, --listen, --host\n"
+      "    PREDASTORE_KEYRING                                       --keyring\n"
       "    PREDASTORE_PEERS, PREDASTORE_CLUSTER_SECRET              form a cluster\n"
       "    PREDASTORE_CONSOLE_LISTEN, PREDASTORE_CONSOLE_URL        listen.console, console.url\n"
       "    PREDASTORE_METRICS_LISTEN                                serve /metrics over HTTP\n\n"

@@ -16,6 +16,7 @@
 #include "cli/server/ranges.h"
 #include "model/bucket_name.h"
 #include "node/audit/audit_sink.h"
+#include "node/drives/saved_files.h"
 #include "shard/drives/drive_identity.h"
 
 namespace predastore::cli {
@@ -239,6 +240,24 @@ Result<void> load_peers(Variables& variables, const std::string& hostname,
   return {};
 }
 
+// With --config, only kms.keyring selects the file: a start without the variable would not find
+// the keys.
+Result<void> load_keyring_path(const ServerFlags& flags, Variables& variables,
+                               ServerSettings& settings) {
+  PREDA_TRY(NamedValue path, variables.load({"PREDASTORE_KEYRING"}));
+  if (!flags.keyring.empty()) path = {"--keyring", flags.keyring};
+  if (path.text.empty()) return {};
+  if (settings.directories.empty())
+    return path.invalid("requires DIR. With --config, set kms.keyring in the file");
+  if (!is_single_line(path.text) || path.text.find_first_of("\"\\") != std::string::npos)
+    return path.invalid("the path must not contain quotes, backslashes or control characters");
+  std::error_code error;
+  if (path.text.ends_with('/') || std::filesystem::is_directory(path.text, error))
+    return path.invalid(fmt::format("{} is a directory. Specify a file", path.text));
+  settings.keyring = node::absolute_path(path.text);
+  return {};
+}
+
 Result<void> check_config_flags(const ServerFlags& flags) {
   if (!flags.directories.empty())
     return make_error(
@@ -267,6 +286,7 @@ Result<ServerSettings> load_server_settings(const ServerFlags& flags, Variables&
   }
   PREDA_TRY(settings.startup, load_startup_options(flags, variables));
   if (!flags.console.empty()) settings.console = settings.startup.console.address;
+  PREDA_CHECK(load_keyring_path(flags, variables, settings));
   PREDA_CHECK(load_peers(variables, hostname, settings));
   return settings;
 }

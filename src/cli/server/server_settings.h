@@ -24,6 +24,7 @@ struct ServerFlags {
   std::string log_file{};
   std::string apply_file{};
   std::string console{};
+  std::string keyring{};
   std::string console_address{};  // MinIO's flag, which is not saved
 };
 
@@ -36,6 +37,7 @@ struct ServerSettings {
   std::uint16_t s3_port = 0;  // equals the port of `listen`, if that is set
   std::string console;        // HOST:PORT, or "off"
   std::string region;
+  std::string keyring;  // an absolute path
   std::vector<std::string> domains;
   std::vector<std::string> peers;  // sorted hosts, including `host`
   crypto::Secret cluster_secret;   // set together with `peers`

@@ -180,8 +180,9 @@ Result<void> apply_change_setting(Transaction& txn, pb::ChangeSetting& command) 
   const bool is_expected =
       command.has_expected() ? current && *current == command.expected() : !current.has_value();
   if (!is_expected) return make_error(ErrorCode::Conflict, "the setting is not what was expected");
-  if (command.has_guard() && txn.state.view().get(kTopology, keys::setting(command.guard().key())) !=
-                                 command.guard().value())
+  if (command.has_guard() &&
+      txn.state.view().get(kTopology, keys::setting(command.guard().key())) !=
+          command.guard().value())
     return make_error(ErrorCode::Conflict, "the guarding setting has changed");
   if (command.has_value())
     txn.state.view().put(kTopology, keys::setting(command.name()), command.value());

@@ -37,9 +37,9 @@ class Checker : private ConfigReader {
       return finish();
     }
     known_keys(root, "",
-               {"cluster",  "node",   "server", "listen",     "storage", "drive",  "io",
-                "log",      "upkeep", "rs",     "s3",         "limits",  "epochs", "repair",
-                "metadata", "ring",   "nodes",  "access_log", "audit",   "console"});
+               {"cluster", "node",     "server", "listen", "storage",    "drive",  "io",
+                "kms",     "log",      "upkeep", "rs",     "s3",         "limits", "epochs",
+                "repair",  "metadata", "ring",   "nodes",  "access_log", "audit",  "console"});
     read_identity(root);
     read_server(root);
     read_listen(root);
@@ -52,6 +52,7 @@ class Checker : private ConfigReader {
     read_limits(root);
     read_repair(root);
     read_metadata(root);
+    path(section(root, "kms", {"keyring"}), "kms", "keyring", config_.keyring_file, false);
     read_ring(root);
     read_nodes(root);
     check_together(root);

@@ -147,6 +147,7 @@ struct Config {
   bool is_rs_automatic = false;  // nobody chose it: it follows the nodes, see automatic_growth.h
   std::string region;
   std::string root_key_file;  // empty: the cluster has its keys already
+  std::string keyring_file;   // see keyring_path_of()
   // Empty: S3 over plain HTTP. The files are read again when they change.
   std::string s3_tls_certificate_file;
   std::string s3_tls_key_file;
@@ -194,6 +195,10 @@ struct ConfigCheck {
 std::uint32_t copies_for(RsConfig rs, std::size_t drive_count);
 // The drives of the node, wherever the configuration names them.
 std::vector<DriveEntry> drives_of(const Config& config);
+inline constexpr const char* kKeyringFile = "keyring";
+// Next to the configuration: `keyring`, or CONFIG.keyring if that is not named predastore.toml.
+std::string default_keyring_path(const std::string& config_path);
+std::string keyring_path_of(const Config& config);
 // The file of the drives that the node knows.
 std::string drive_list_of(const Config& config);
 

@@ -97,12 +97,22 @@ std::vector<std::string> check_surroundings(const Config& config) {
   return problems;
 }
 
+std::string default_keyring_path(const std::string& config_path) {
+  std::filesystem::path path{config_path};
+  if (path.filename() != "predastore.toml") return config_path + "." + kKeyringFile;
+  return path.replace_filename(kKeyringFile).string();
+}
+
+std::string keyring_path_of(const Config& config) {
+  return config.keyring_file.empty() ? default_keyring_path(config.path) : config.keyring_file;
+}
+
 std::vector<std::string> exposed_secrets(const Config& config) {
   using std::filesystem::perms;
   constexpr perms kOfEverybody = perms::others_read | perms::others_write;
   std::vector<std::string> exposed;
   for (const std::string& file : {config.key_file, config.s3_tls_key_file, config.root_key_file,
-                                  config.audit.webhook_token_file}) {
+                                  config.audit.webhook_token_file, keyring_path_of(config)}) {
     std::error_code error;
     const auto status = std::filesystem::status(file, error);
     if (error || !exists(status) || (status.permissions() & kOfEverybody) == perms::none) continue;

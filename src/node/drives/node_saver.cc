@@ -80,6 +80,7 @@ Task<Result<void>> NodeSaver::run_once() {
 }
 
 Task<void> NodeSaver::save_now() {
+  if (on_drive_change) on_drive_change();
   if (!config_.is_saved_on_drives) co_return;
   const std::uint64_t request = ++requested_;
   wake();
@@ -140,7 +141,9 @@ Task<void> NodeSaver::save() {
   for (const Target& target : all) {
     const bool gets_keys = files && drives.size() > 1 && target.id != DriveId{} &&
                            !is_beneath(target.directory, files->home);
-    if (gets_keys) key_holders_.push_back(target);
+    // Without `files`, the drive may still hold a copy of the keyring.
+    const bool has_keyring_only = !files && !is_saved_config(config_.path) && drives.size() > 1;
+    if (gets_keys || has_keyring_only) key_holders_.push_back(target);
     // Secrets are deleted only at the start. Later, a missing file may be part of a home directory
     // that is being erased.
     auto store = [id = target.id, directory = target.directory, map, files, gets_keys,

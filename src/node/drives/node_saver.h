@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -27,6 +28,8 @@ class NodeSaver final : public PeriodicTask {
   bool is_enabled() const override { return config_.is_saved_on_drives; }
   // Returns when the drives are current, or after a few seconds if a drive is slow.
   Task<void> save_now();
+
+  std::function<void()> on_drive_change;  // called by save_now(); may be empty
 
  private:
   struct Target {

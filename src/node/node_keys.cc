@@ -1,0 +1,64 @@
+// Connects a node to the key hierarchy in kms/.
+#include <filesystem>
+
+#include "kms/cached_key_service.h"
+#include "kms/keyring_provider.h"
+#include "node/drives/mount_points.h"
+#include "node/node.h"
+#include "node/node_parts.h"
+
+namespace predastore::node {
+
+void Node::open_keys() {
+  Parts& parts = *parts_;
+  const kms::KeyringOptions options{config().cluster_id, config().node_id,
+                                    [this] { return keyring_locations(); }};
+  parts.keyring = std::make_unique<kms::KeyringProvider>(env_, options, meta(), parts.client);
+  const kms::KeyManager::Parts manager{config().node_id, meta(), parts.client, *parts.keyring,
+                                       [this] { return is_leader(); }};
+  parts.key_manager = std::make_unique<kms::KeyManager>(env_, manager);
+  parts.key_service = std::make_unique<kms::CachedKeyService>(env_, *parts.key_manager);
+  parts.saver->on_drive_change = [this] { parts_->keyring->wake(); };
+  for (const rpc::MessageType type : {kms::kFetchKeys, kms::kStoreKeys})
+    parts.server.handle(type, std::bind_front(&kms::KeyringProvider::answer, parts.keyring.get()));
+  parts.server.handle(kms::kKeyringStatus,
+                      std::bind_front(&kms::KeyManager::answer, parts.key_manager.get()));
+}
+
+// A node with several drives starts without any one of them, so each gets a copy of the default
+// keyring. A keyring that the operator has placed or maintains is not copied, but earlier files
+// are still read.
+std::vector<kms::KeyringLocation> Node::keyring_locations() const {
+  using Role = kms::KeyringLocation::Role;
+  if (options_.keyring_path.empty()) return {};
+  const std::string default_path = absolute_path(default_keyring_path(config().path));
+  const std::string home = std::filesystem::path{default_path}.parent_path().string();
+  const bool is_default = config().keyring_file.empty();
+  std::vector<kms::KeyringLocation> locations;
+  locations.push_back({options_.keyring_path,
+                       options_.is_keyring_read_only ? Role::read_only : Role::writable,
+                       &env_.files, is_default ? config().path : std::string{}});
+  if (absolute_path(keyring_path_of(config())) != default_path)
+    locations.push_back({default_path, Role::former, &env_.files});
+
+  const std::vector<shard::DriveInfo> drives = parts_->drives->drives();
+  const bool has_copies = is_default && !options_.is_keyring_read_only && drives.size() > 1;
+  for (const shard::DriveInfo& drive : drives) {
+    if (drive.state == shard::DriveState::failed) continue;
+    kms::KeyringLocation copy;
+    copy.drive = absolute_path(drive.directory);
+    copy.path = copy.drive + kSavedDirectory + "/" + kKeyringFile;
+    if (copy.path == default_path) continue;  // the node runs from this drive's saved files
+    copy.role = has_copies && !is_beneath(copy.drive, home) ? Role::writable : Role::former;
+    copy.anchor = copy.drive + "/drive.id";
+    copy.access = parts_->drives->access_of(drive.id);
+    copy.files = copy.access ? &copy.access->files() : &env_.files;
+    locations.push_back(std::move(copy));
+  }
+  return locations;
+}
+
+kms::KeyService& Node::key_service() { return *parts_->key_service; }
+kms::KeyManager& Node::key_manager() { return *parts_->key_manager; }
+
+}  // namespace predastore::node
