@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/json/json.h"
+#include "base/json/codec.h"
 #include "base/text.h"
 #include "crypto/key_wrap.h"
 #include "kms/keyring_provider.h"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/json/json.h"
+#include "base/json/codec.h"
 
 namespace predastore::kms {
 
