@@ -7,6 +7,7 @@
 #include "cluster/members/registry.h"
 #include "env/call_on.h"
 #include "iam/service.h"
+#include "kms/key_service.h"
 #include "node/config/console_config.h"
 #include "node/gateway/activity_hooks.h"
 #include "node/gateway/loop_store.h"
@@ -52,6 +53,7 @@ Health::Sources S3Service::health_sources() {
 // For one of the loops.
 S3Loop::Parts S3Service::parts(const Options& options, s3::Services services,
                                access::AccessCache& identities) {
+  services.keys = &node_.key_service();
   const ActivityHooks activity{env_.clock, config(), node_.collector()};
   const auto count = [this, activity](const s3::RequestReport& report) {
     metrics_.count(report);
