@@ -182,20 +182,20 @@ predastore_folder(chunk USES shard ring erasure segment model env telemetry dige
 set_source_files_properties(object/encryption_vectors_test.cc PROPERTIES COMPILE_DEFINITIONS PREDASTORE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 predastore_folder(object USES chunk meta model env telemetry digest crypto)
 predastore_folder(access USES meta model env telemetry digest crypto LINKS Boost::json TEST_USES kv)
-predastore_folder(kms USES meta rpc model env telemetry digest crypto LINKS Boost::json TEST_USES kv)
+predastore_folder(kms USES meta rpc http model env telemetry digest crypto LINKS Boost::json TEST_USES kv)
 predastore_folder(repair USES chunk meta shard ring segment model env telemetry digest)
 predastore_folder(lifecycle USES repair chunk meta model env LINKS Boost::json)
 predastore_folder(activity USES rpc model env)
 # control plane
 set_source_files_properties(cluster/members/golden_replica_test.cc cluster/message_golden_test.cc PROPERTIES COMPILE_DEFINITIONS
                             PREDASTORE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
-predastore_folder(cluster USES lifecycle repair object chunk meta shard raft rpc net kv ring crypto model env telemetry)
-predastore_folder(backup USES cluster repair meta raft kv segment s3client model env telemetry LINKS Boost::json)
+predastore_folder(cluster USES kms lifecycle repair object chunk meta shard raft rpc net kv ring crypto model env telemetry)
+predastore_folder(backup USES cluster kms repair meta raft kv segment s3client model env telemetry LINKS Boost::json)
 # faces
 predastore_folder(s3 READS_TIMES USES lifecycle kms object access http model env telemetry digest LINKS Boost::json ${PUGIXML_LIBRARY}
                   TEST_USES meta kv)
 predastore_folder(iam USES s3 s3client access model env telemetry LINKS Boost::json OpenSSL::Crypto PkgConfig::CJOSE)
-predastore_folder(admin USES activity backup cluster lifecycle object repair access meta shard http crypto model env telemetry LINKS Boost::json
+predastore_folder(admin USES activity backup cluster kms lifecycle object repair access meta shard http crypto model env telemetry LINKS Boost::json
                   ${PROMETHEUS_LIBRARY})
 include(${CMAKE_SOURCE_DIR}/console/embed.cmake)
 predastore_folder(console USES admin iam s3 s3client access meta http crypto model env telemetry LINKS predastore_console_files

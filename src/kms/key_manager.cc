@@ -426,7 +426,9 @@ Task<void> KeyManager::answer(rpc::Call call) {
 KeyringStatus KeyManager::local_status() const {
   KeyringStatus status = parts_.keyring.local().status();
   if (!first_key_error_.empty()) status.problems.push_back(first_key_error_);
-  if (external_) status.provider_error = external_->last_error();
+  if (!external_) return status;
+  status.provider = external_->name();
+  status.provider_error = external_->last_error();
   return status;
 }
 

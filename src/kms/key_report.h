@@ -16,13 +16,14 @@ struct KeyringStatus {
   bool is_read_only = false;
   bool is_on_drive = false;                // a copy shares a file system with a drive
   std::vector<std::string> problems{};     // of the keyring file and its copies, as sentences
+  std::string provider{};                  // the name of the external provider, if the node has one
   std::string provider_error{};            // of an external provider
   std::vector<std::string> usable_ids{};   // keys in memory
   std::vector<std::string> durable_ids{};  // keys that the node has stored
 };
 BOOST_DESCRIBE_STRUCT(KeyringStatus, (),
-                      (path, is_read_only, is_on_drive, problems, provider_error, usable_ids,
-                       durable_ids))
+                      (path, is_read_only, is_on_drive, problems, provider, provider_error,
+                       usable_ids, durable_ids))
 
 struct VersionName {
   std::string key;

@@ -3,6 +3,7 @@
 
 #include "kms/cached_key_service.h"
 #include "kms/keyring_provider.h"
+#include "kms/vault_provider.h"
 #include "node/drives/mount_points.h"
 #include "node/node.h"
 #include "node/node_parts.h"
@@ -17,6 +18,11 @@ void Node::open_keys() {
   const kms::KeyManager::Parts manager{config().node_id, meta(), parts.client, *parts.keyring,
                                        [this] { return is_leader(); }};
   parts.key_manager = std::make_unique<kms::KeyManager>(env_, manager);
+  if (const kms::VaultOptions& vault = vault_options_of(config()); !vault.address.empty()) {
+    auto provider = std::make_unique<kms::VaultProvider>(env_, vault);
+    parts.vault_check = provider.get();
+    parts.key_manager->set_external_provider(std::move(provider));
+  }
   parts.key_service = std::make_unique<kms::CachedKeyService>(env_, *parts.key_manager);
   parts.saver->on_drive_change = [this] { parts_->keyring->wake(); };
   for (const rpc::MessageType type : {kms::kFetchKeys, kms::kStoreKeys})

@@ -113,6 +113,7 @@ struct Node::Parts {
   std::unique_ptr<access::AccessKeys> keys;
   std::unique_ptr<kms::KeyringProvider> keyring;
   std::unique_ptr<kms::KeyManager> key_manager;
+  PeriodicTask* vault_check = nullptr;  // owned by key_manager; null without Vault
   std::unique_ptr<kms::CachedKeyService> key_service;
   std::unique_ptr<cluster::Growing> growing;
   std::unique_ptr<cluster::Promotions> promotions;

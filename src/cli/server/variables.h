@@ -30,6 +30,8 @@ class Variables {
 
   // The first of `names` that is set, without surrounding white space.
   Result<NamedValue> load(std::initializer_list<const char*> names);
+  // The variable itself, for a path that has no _FILE form.
+  std::string get(const std::string& name);
   // Removes the variables with this prefix, and returns the names of those that were never loaded.
   std::vector<std::string> discard(std::string_view prefix);
   // Maps each PREDASTORE_ variable that was never loaded to a loaded name that it resembles. Other
@@ -37,8 +39,6 @@ class Variables {
   std::map<std::string, std::string> misspellings() const;
 
  private:
-  std::string get(const std::string& name);
-
   std::map<std::string, std::string> values_;
   std::set<std::string> loaded_;
 };

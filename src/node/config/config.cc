@@ -36,10 +36,10 @@ class Checker : private ConfigReader {
       problem({}, "the file is not valid TOML");
       return finish();
     }
-    known_keys(root, "",
-               {"cluster", "node",     "server", "listen", "storage",    "drive",  "io",
-                "kms",     "log",      "upkeep", "rs",     "s3",         "limits", "epochs",
-                "repair",  "metadata", "ring",   "nodes",  "access_log", "audit",  "console"});
+    known_keys(root, "", {"cluster",    "node",   "server",  "listen",   "storage", "drive",
+                          "io",         "kms",    "log",     "upkeep",   "rs",      "s3",
+                          "limits",     "epochs", "repair",  "metadata", "ring",    "nodes",
+                          "access_log", "audit",  "console", "vault"});
     read_identity(root);
     read_server(root);
     read_listen(root);
@@ -49,6 +49,7 @@ class Checker : private ConfigReader {
     read_s3(root);
     read_audit(root);
     read_console(root);
+    read_vault(root);
     read_limits(root);
     read_repair(root);
     read_metadata(root);
@@ -338,6 +339,37 @@ class Checker : private ConfigReader {
     path(console, "console", "oidc_client_secret_file", out.oidc_client_secret_file, false);
     out.oidc_name = text(console, "console", "oidc_name", false).value_or("");
     out.oidc_scopes = text(console, "console", "oidc_scopes", false).value_or("");
+  }
+
+  std::string vault_path(const toml::table& vault, const std::string& key, std::string fallback) {
+    const auto value = text(vault, "vault", key, false);
+    if (value && !kms::is_vault_path(*value))
+      problem(vault.get(key)->source(), fmt::format("vault.{} {}", key, kms::kVaultPathRule));
+    return value.value_or(std::move(fallback));
+  }
+
+  void read_vault(const toml::table& root) {
+    const toml::table& vault = section(root, "vault",
+                                       {"address", "token_file", "ca_file", "mount", "key",
+                                        "namespace", "timeout_seconds", "cache_seconds"});
+    kms::VaultOptions& out = config_.vault;
+    out.address = text(vault, "vault", "address", false).value_or("");
+    const auto endpoint = kms::parse_vault_address(out.address);
+    if (!out.address.empty() && !endpoint)
+      problem(vault.get("address")->source(), "vault.address " + endpoint.error().detail);
+    path(vault, "vault", "token_file", out.token_file, false);
+    if (!vault.empty() && (!vault.contains("address") || !vault.contains("token_file")))
+      problem(vault.source(), "[vault] requires address and token_file");
+    path(vault, "vault", "ca_file", out.ca_file, false);
+    out.mount = vault_path(vault, "mount", out.mount);
+    out.key = text(vault, "vault", "key", false).value_or(out.key);
+    if (!kms::is_vault_name(out.key))
+      problem(vault.get("key")->source(), fmt::format("vault.key {}", kms::kVaultNameRule));
+    out.vault_namespace = vault_path(vault, "namespace", {});
+    out.timeout_seconds = static_cast<std::uint32_t>(
+        number(vault, "vault", "timeout_seconds", out.timeout_seconds, 1, 60));
+    out.cache_seconds = static_cast<std::uint32_t>(
+        number(vault, "vault", "cache_seconds", out.cache_seconds, 1, kms::kVaultCacheSecondsMax));
   }
 
   void read_limits(const toml::table& root) {

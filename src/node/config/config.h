@@ -12,6 +12,7 @@
 #include "base/result.h"
 #include "cluster/members/node_entry.h"
 #include "env/text_file.h"
+#include "kms/vault_options.h"
 #include "model/ids.h"
 #include "model/layout.h"
 #include "model/limits.h"
@@ -115,6 +116,8 @@ struct StartupOptions {
   std::string audit_webhook{};
   std::string audit_webhook_token{};
   ConsoleOptions console{};  // the address "off" disables the console
+  std::optional<bool> encrypts_by_default{};
+  kms::VaultOptions vault{};  // with an address, it replaces the section of the file
 };
 
 inline constexpr std::uint32_t kLoopsMax = 16;
@@ -157,7 +160,8 @@ struct Config {
   std::string s3_account_id;               // 12 digits
   std::uint32_t access_log_seconds = 300;  // between the objects of a bucket's access log
   AuditOptions audit;
-  ConsoleOptions console;  // see console_options_of()
+  ConsoleOptions console;   // see console_options_of()
+  kms::VaultOptions vault;  // see vault_options_of()
   Limits limits;
   Tunables tunables;
   RepairTimes repair;
@@ -174,6 +178,10 @@ struct Config {
 inline const std::string& website_address_of(const Config& config) {
   const std::string& declared = config.startup.website_address;
   return declared.empty() ? config.website_address : declared;
+}
+
+inline const kms::VaultOptions& vault_options_of(const Config& config) {
+  return config.startup.vault.address.empty() ? config.vault : config.startup.vault;
 }
 
 struct ConfigProblem {

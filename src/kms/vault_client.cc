@@ -1,0 +1,212 @@
+#include "kms/vault_client.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "base/json/codec.h"
+#include "base/text.h"
+#include "http/client.h"
+#include "http/stream.h"
+
+namespace predastore::kms {
+
+BOOST_DESCRIBE_STRUCT(TransitKey, (), (type, derived, latest_version))
+
+namespace {
+
+// The description of a key lists all its versions, at about 20 bytes each.
+constexpr std::size_t kVaultResponseMaxBytes = 1 << 20;
+constexpr std::size_t kVaultFileMaxBytes = 1 << 20;
+constexpr std::size_t kVaultErrorMaxBytes = 200;
+constexpr std::uint64_t kVaultConnectionsMax = 16;
+
+struct TransitData {
+  std::optional<std::string> plaintext{};
+  std::optional<std::string> ciphertext{};
+  std::optional<std::string> associated_data{};
+  std::optional<std::uint32_t> key_version{};
+};
+BOOST_DESCRIBE_STRUCT(TransitData, (), (plaintext, ciphertext, associated_data, key_version))
+
+struct TransitResponse {
+  TransitData data{};
+  std::vector<std::string> errors{};
+};
+BOOST_DESCRIBE_STRUCT(TransitResponse, (), (data, errors))
+
+struct TransitKeyResponse {
+  TransitKey data{};
+};
+BOOST_DESCRIBE_STRUCT(TransitKeyResponse, (), (data))
+
+struct TokenLifetime {
+  bool renewable = false;
+  std::int64_t ttl = 0;
+  std::int64_t creation_ttl = 0;
+};
+BOOST_DESCRIBE_STRUCT(TokenLifetime, (), (renewable, ttl, creation_ttl))
+
+struct TokenResponse {
+  TokenLifetime data{};
+};
+BOOST_DESCRIBE_STRUCT(TokenResponse, (), (data))
+
+Error malformed_response(const VaultOptions& options) {
+  return make_error(ErrorCode::Unavailable,
+                    fmt::format("{} did not return a valid Vault response", options.address));
+}
+
+// Vault's messages have several lines, and appear in `status` and in logs.
+Error error_of_response(unsigned status, std::string_view body) {
+  TransitResponse response;
+  (void)decode_json(body, response);
+  std::string message;
+  for (const char c : fmt::format("{}", fmt::join(response.errors, "; "))) {
+    const bool is_visible = c > ' ' && c <= '~';
+    if (is_visible || !message.ends_with(' ')) message += is_visible ? c : ' ';
+  }
+  message = trim_blanks(message.substr(0, kVaultErrorMaxBytes));
+  const ErrorCode code = status == 400   ? ErrorCode::InvalidArgument
+                         : status == 403 ? ErrorCode::Unauthorized
+                         : status == 404 ? ErrorCode::NotFound
+                                         : ErrorCode::Unavailable;
+  return make_error(
+      code, fmt::format("HTTP status {}{}{}", status, message.empty() ? "" : ": ", message));
+}
+
+}  // namespace
+
+VaultClient::VaultClient(Environment env, VaultOptions options)
+    : env_(env), options_(std::move(options)), connections_(env.clock, kVaultConnectionsMax) {}
+
+Task<Result<TransitKey>> VaultClient::fetch_key(std::string name, Instant deadline) {
+  auto request = call(transit_path("keys", name), {}, deadline);
+  PREDA_CO_TRY(const crypto::Secret body, co_await std::move(request));
+  TransitKeyResponse response;
+  if (!decode_json(body.reveal(), response) || response.data.latest_version == 0)
+    co_return malformed_response(options_);
+  co_return std::move(response.data);
+}
+
+Task<Result<void>> VaultClient::rotate_key(std::string name, Instant deadline) {
+  auto request = call(transit_path("keys", name) + "/rotate", crypto::Secret{"{}"}, deadline);
+  PREDA_CO_CHECK(co_await std::move(request));
+  co_return Result<void>{};
+}
+
+Task<Result<std::string>> VaultClient::encrypt(std::string name, std::uint32_t version,
+                                               crypto::Secret plaintext,
+                                               std::string associated_data, Instant deadline) {
+  const TransitData data{.plaintext = to_base64(as_bytes(plaintext.reveal())),
+                         .associated_data = to_base64(as_bytes(associated_data)),
+                         .key_version = version};
+  auto request = call(transit_path("encrypt", name), crypto::Secret{encode_json(data)}, deadline);
+  PREDA_CO_TRY(const crypto::Secret body, co_await std::move(request));
+  TransitResponse response;
+  if (!decode_json(body.reveal(), response) || !response.data.ciphertext)
+    co_return malformed_response(options_);
+  co_return *std::move(response.data.ciphertext);
+}
+
+Task<Result<crypto::Secret>> VaultClient::decrypt(std::string name, std::string ciphertext,
+                                                  std::string associated_data, Instant deadline) {
+  const TransitData data{.ciphertext = std::move(ciphertext),
+                         .associated_data = to_base64(as_bytes(associated_data))};
+  auto request = call(transit_path("decrypt", name), crypto::Secret{encode_json(data)}, deadline);
+  PREDA_CO_TRY(const crypto::Secret body, co_await std::move(request));
+  TransitResponse response;
+  if (!decode_json(body.reveal(), response) || !response.data.plaintext)
+    co_return malformed_response(options_);
+  const crypto::Secret encoded{*std::move(response.data.plaintext)};
+  auto plaintext = from_base64(encoded.reveal());
+  if (!plaintext) co_return malformed_response(options_);
+  co_return crypto::Secret{*std::move(plaintext)};
+}
+
+Task<Result<void>> VaultClient::keep_token_alive(Instant deadline) {
+  auto lookup = call("auth/token/lookup-self", {}, deadline);
+  PREDA_CO_TRY(const crypto::Secret body, co_await std::move(lookup));
+  TokenResponse token;
+  if (!decode_json(body.reveal(), token)) co_return malformed_response(options_);
+  if (!token.data.renewable || token.data.ttl > token.data.creation_ttl / 2)
+    co_return Result<void>{};
+  auto request = call("auth/token/renew-self", crypto::Secret{"{}"}, deadline);
+  PREDA_CO_CHECK(co_await std::move(request));
+  co_return Result<void>{};
+}
+
+Task<Result<crypto::Secret>> VaultClient::call(std::string path, crypto::Secret body,
+                                               Instant deadline) {
+  auto response = co_await exchange(path, std::move(body), deadline);
+  if (!response)
+    response.error().detail.insert(
+        0, fmt::format("Vault request {}/v1/{} failed: ", options_.address, path));
+  co_return response;
+}
+
+// Requests are rare, because bucket keys are cached. Each one therefore has its own connection.
+Task<Result<crypto::Secret>> VaultClient::exchange(std::string path, crypto::Secret body,
+                                                   Instant deadline) {
+  deadline = std::min(deadline, env_.clock.now() + std::chrono::seconds{options_.timeout_seconds});
+  const Error timed_out = make_error(ErrorCode::Unavailable, "timed out");
+  PREDA_CO_TRY(const VaultEndpoint endpoint, parse_vault_address(options_.address));
+  const Result<void> admitted = co_await connections_.acquire(1, deadline);
+  if (!admitted) co_return timed_out;
+  const SemaphoreHold connection{connections_, 1};
+
+  PREDA_CO_TRY(const crypto::Secret token_text, co_await load_file(options_.token_file, "token"));
+  std::string_view token = token_text.reveal();
+  token = trim_blanks(token.substr(0, token.find_first_of("\r\n")));
+  if (token.empty() || !std::ranges::all_of(token, [](char c) { return c > ' ' && c <= '~'; }))
+    co_return make_error(ErrorCode::Unauthorized,
+                         fmt::format("{} does not contain a token", options_.token_file));
+  http::RequestHead head;
+  head.method = body.empty() ? "GET" : "POST";
+  head.target = "/v1/" + path;
+  head.headers.add("X-Vault-Token", std::string{token});
+  head.headers.add("X-Vault-Request", "true");
+  if (!options_.vault_namespace.empty())
+    head.headers.add("X-Vault-Namespace", options_.vault_namespace);
+
+  http::ClientOptions client_options;
+  if (endpoint.uses_tls) client_options.tls.emplace();
+  if (endpoint.uses_tls && !options_.ca_file.empty()) {
+    PREDA_CO_TRY(const crypto::Secret ca, co_await load_file(options_.ca_file, "CA"));
+    client_options.tls->ca_pem = ca.reveal();
+  }
+  client_options.connect_timeout = client_options.idle_timeout = deadline - env_.clock.now();
+  const auto client = co_await http::Client::connect(env_, endpoint.server.host,
+                                                     endpoint.server.port, client_options);
+  if (!client) co_return make_error(ErrorCode::Unavailable, client.error().detail);
+  // The idle timeout alone would let a slow response take any time.
+  http::Watchdog watchdog{env_.clock, [&client] { (*client)->close(); }};
+  watchdog.set(deadline);
+  Buffer content = Buffer::copy_of(body.reveal());
+  const auto response =
+      co_await (*client)->fetch(std::move(head), std::move(content), kVaultResponseMaxBytes);
+  if (!response && env_.clock.now() >= deadline) co_return timed_out;
+  if (!response) co_return make_error(ErrorCode::Unavailable, response.error().detail);
+  crypto::Secret text{std::string{response->body.text()}};
+  const unsigned status = response->head.status;
+  if (status != 200 && status != 204) co_return error_of_response(status, text.reveal());
+  co_return text;
+}
+
+Task<Result<crypto::Secret>> VaultClient::load_file(std::string path, const char* what) {
+  const auto bytes = co_await read_file(env_.files, path, kVaultFileMaxBytes);
+  if (!bytes)
+    co_return make_error(ErrorCode::Unavailable, fmt::format("cannot read the {} file {}: {}", what,
+                                                             path, bytes.error().to_string()));
+  co_return crypto::Secret{std::string{bytes->text()}};
+}
+
+std::string VaultClient::transit_path(std::string_view operation, std::string_view name) const {
+  return fmt::format("{}/{}/{}", options_.mount, operation, name);
+}
+
+}  // namespace predastore::kms
