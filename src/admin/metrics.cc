@@ -113,6 +113,15 @@ void add_cluster(Page& page, const cluster::ClusterReport& report,
              static_cast<double>(std::max<std::int64_t>(age_ms, 0)) / 1000);
 }
 
+void add_master_keys(Page& page, const cluster::KeyHealth& keys) {
+  page.gauge("predastore_kms_unexported_versions",
+             "Master key versions in use that have not been exported.", keys.unexported_versions);
+  page.gauge("predastore_kms_nodes_missing_keys", "Running nodes that lack a master key in use.",
+             keys.nodes_missing_keys);
+  page.gauge("predastore_kms_nodes_without_vault", "Running nodes that cannot use Vault.",
+             keys.nodes_without_provider);
+}
+
 void add_lifecycle(Page& page, const meta::LifecycleStatus& status) {
   page.gauge("predastore_lifecycle_paused",
              "1 if lifecycle is paused or off after a recovery, otherwise 0.",
@@ -298,10 +307,11 @@ void add_process(Page& page, const LocalNumbers& local) {
 }  // namespace
 
 std::string metrics_text(const cluster::ClusterReport& report, const cluster::Verdict& verdict,
-                         const LocalNumbers& local) {
+                         const LocalNumbers& local, const std::optional<cluster::KeyHealth>& keys) {
   Page page;
   add_cluster(page, report, verdict);
   if (report.lifecycle) add_lifecycle(page, *report.lifecycle);
+  if (keys) add_master_keys(page, *keys);
   add_buckets(page, report.largest_buckets);
   add_drives(page, local.drives);
   add_drive(page, local.drive);

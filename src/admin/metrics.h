@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cluster/health/verdict.h"
+#include "cluster/keys/key_health.h"
 #include "http/server.h"
 #include "shard/store/shard_store.h"
 
@@ -40,6 +41,7 @@ struct LocalNumbers {
 // The answer of GET /metrics, in Prometheus' text format. The names are those of
 // docs/reference/command_line.md; what needs a look at other nodes is as they answered just now.
 std::string metrics_text(const cluster::ClusterReport& report, const cluster::Verdict& verdict,
-                         const LocalNumbers& local);
+                         const LocalNumbers& local,
+                         const std::optional<cluster::KeyHealth>& keys = {});
 
 }  // namespace predastore::admin

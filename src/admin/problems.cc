@@ -79,6 +79,17 @@ constexpr auto kAdvice = std::to_array<Advice>({
      "Wait for the check to finish before you stop a node."},
     {ProblemKind::lifecycle, "lifecycle", "Review the state of the lifecycle rules.",
      "lifecycle status"},
+    {ProblemKind::keyring_export, "keyring_export",
+     "Export the keyring, and store the file away from the nodes.", "kms export FILE"},
+    {ProblemKind::keyring_on_drive, "keyring_on_drive",
+     "Set kms.keyring to a path on another device, or keep the master keys in Vault.",
+     "kms status"},
+    {ProblemKind::key_missing, "key_missing",
+     "Check the node's keyring file. If no node has the key, import an exported keyring.",
+     "kms status"},
+    {ProblemKind::key_provider, "key_provider",
+     "Start or unseal Vault, and check the node's token, before the cached keys expire.",
+     "kms status"},
 });
 
 std::string shell_word(std::string_view text) {

@@ -164,5 +164,6 @@ std::span<const Route> restore_routes();
 std::span<const Route> activity_routes();
 std::span<const Route> placement_routes();
 std::span<const Route> permission_routes();
+std::span<const Route> kms_routes();
 
 }  // namespace predastore::admin

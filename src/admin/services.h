@@ -22,6 +22,10 @@ namespace predastore::cluster {
 class ShardLocator;
 }  // namespace predastore::cluster
 
+namespace predastore::kms {
+class KeyManager;
+}  // namespace predastore::kms
+
 namespace predastore::admin {
 
 // The parts of a node that handlers use. They outlive the dispatcher and run on its loop.
@@ -43,6 +47,7 @@ struct Services {
   std::function<Task<Result<api::DriveList>>(std::string node, DriveCall call)> drives{};
   activity::Collector* collector = nullptr;
   cluster::ShardLocator* locator = nullptr;
+  kms::KeyManager* key_manager = nullptr;
 };
 
 }  // namespace predastore::admin

@@ -78,6 +78,21 @@ Result<void> count_objects(const BackupDecoder::Block& block, BackupCheck& check
   return {};
 }
 
+void collect_keys(const BackupDecoder::Block& block, BackupCheck& check) {
+  if (block.family != meta::family_names()[meta::kTopology]) return;
+  const std::string master_prefix = meta::keys::setting(meta::settings::kMasterKeyName);
+  const std::string bucket_prefix = meta::keys::setting(meta::settings::kBucketKeyName);
+  for (const auto& [key, value] : block.records) {
+    if (key.starts_with(master_prefix)) {
+      if (auto master = kms::MasterKey::decode(value))
+        check.master_keys.push_back(*std::move(master));
+    } else if (key.starts_with(bucket_prefix)) {
+      if (const auto wrapped = kms::BucketKey::decode(value))
+        check.wrapping_versions.insert({wrapped->master_key, wrapped->master_version});
+    }
+  }
+}
+
 // The nodes that voted, this one apart, and that make replicas by themselves when they have none.
 std::vector<NodeRecord> returning_voters(const cluster::LocalNode& local,
                                          const std::vector<NodeRecord>& nodes) {
@@ -232,6 +247,7 @@ Task<Result<BackupCheck>> check_backup(FileSystem* files, std::string path) {
     PREDA_CO_TRY(const auto block, co_await reader->next());
     if (!block) break;
     PREDA_CO_CHECK(count_objects(*block, check));
+    collect_keys(*block, check);
   }
   check.record_count = reader->record_count();
   check.size_bytes = reader->size_bytes();

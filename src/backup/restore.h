@@ -1,10 +1,13 @@
 #pragma once
 
+#include <set>
 #include <string>
+#include <vector>
 
 #include "backup/backup_file.h"
 #include "cluster/local_node.h"
 #include "env/environment.h"
+#include "kms/key_report.h"
 
 namespace predastore::backup {
 
@@ -15,6 +18,8 @@ struct BackupCheck {
   std::uint64_t noncurrent_versions = 0;
   std::uint64_t delete_markers = 0;
   std::uint64_t size_bytes = 0;
+  std::vector<kms::MasterKey> master_keys;
+  std::set<kms::VersionName> wrapping_versions;  // the versions that its bucket keys need
 };
 // Reads all of it. Corruption: it is damaged or not whole. Unsupported: a later build made it.
 Task<Result<BackupCheck>> check_backup(FileSystem* files, std::string path);

@@ -33,6 +33,7 @@
 #include "cli/installed.h"
 #include "cli/joining/first_node.h"
 #include "cli/joining/node_add.h"
+#include "cli/kms/kms_commands.h"
 #include "cli/server/server_commands.h"
 #include "cli/terminal.h"
 
@@ -264,6 +265,11 @@ void add_cluster(CLI::App& root, Parsed& parsed) {
   set->add_option("--compression", parsed.options.compression,
                   "Set the default compression of buckets")
       ->check(CLI::IsMember({"none", "lz4", "snappy", "zstd"}));
+  set->add_option(
+         "--encryption", parsed.options.encryption,
+         "Encrypt new objects in all buckets with SSE-S3, unless the request or the bucket "
+         "selects another mode. Existing objects do not change")
+      ->check(CLI::IsMember({"on", "off"}));
   set->add_option("--inline-max", parsed.options.inline_max_bytes,
                   "Store new objects up to this many bytes in the metadata; 0 disables this. `rs "
                   "migrate` converts existing objects")
@@ -307,6 +313,7 @@ void add_cluster(CLI::App& root, Parsed& parsed) {
       "    predastore cluster reconcile\n"
       "    predastore cluster show\n"
       "    predastore cluster set --compression lz4\n"
+      "    predastore cluster set --encryption on\n"
       "    predastore cluster set --upgrade now\n"
       "    predastore cluster set --admin operators\n"
       "    predastore cluster set --sweep off");
@@ -469,6 +476,7 @@ void add_commands(CLI::App& root, Parsed& parsed) {
   add_growth_commands(root, &parsed.command);
   add_heal_commands(root, &parsed.command);
   add_lifecycle_commands(root, &parsed.command);
+  add_kms_commands(root, &parsed.command);
   add_topology_commands(root, &parsed.command);
   add_meta_commands(root, &parsed.command);
   add_drive_commands(root, &parsed.command);

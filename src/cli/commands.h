@@ -70,6 +70,7 @@ struct OptionsCommand {
   std::string rebuild_after;   // a duration, or "never"; empty: unchanged
   std::string drive_speed;     // a size; empty: unchanged
   std::string bulk_transport;  // "quic", "tcp"; empty: unchanged
+  std::string encryption;      // "on", "off"; empty: unchanged
   bool is_public = false;
   bool is_private = false;
   std::string config_file;  // one of the two

@@ -70,6 +70,10 @@ void print_bucket(const api::Bucket& bucket) {
   print_buckets({.buckets = {bucket}});
   if (was_versioned(bucket)) print_versioning(bucket);
   if (bucket.is_public == true) fmt::print("\nThe bucket is public.\n");
+  if (!bucket.encryption) return;
+  fmt::print("\nNew objects are encrypted with {}{}{}.\n", *bucket.encryption,
+             bucket.kms_key ? " and master key " + *bucket.kms_key : "",
+             bucket.compression == "none" ? "" : ", and are therefore not compressed");
 }
 
 // Prints exactly the settings that the server has, whichever release it runs.
@@ -122,6 +126,7 @@ int cluster_options(const OptionsCommand& command) {
   if (!command.admin.empty()) request.admin = command.admin;
   if (!command.new_buckets.empty()) request.new_buckets = command.new_buckets;
   if (!command.minio_clients.empty()) request.minio_clients = command.minio_clients == "on";
+  if (!command.encryption.empty()) request.encryption = command.encryption == "on";
   if (!command.bulk_transport.empty()) request.bulk_transport = command.bulk_transport;
   if (!command.drive_speed.empty()) {
     request.drive_bytes_per_second = parse_size(command.drive_speed);
@@ -145,6 +150,9 @@ int cluster_options(const OptionsCommand& command) {
                "note: the feature level stays at {} until every node supports a higher one. "
                "`predastore status` shows which nodes need an upgrade\n",
                reply.body.feature_level);
+  if (reply.body.encryption && reply.body.compression != "none" &&
+      (request.encryption.has_value() || request.compression))
+    fmt::print(stderr, "note: encrypted objects are not compressed\n");
   return print_settings(cluster, reply);
 }
 

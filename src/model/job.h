@@ -14,6 +14,7 @@ enum class JobKind : std::uint8_t {
   rebalance = 2,
   lifecycle = 3,
   bucket_restore = 4,
+  key_rotation = 5,
 };
 enum class JobState : std::uint8_t { running = 1, paused = 2, done = 3, failed = 4, cancelled = 5 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/build_name.h"
+#include "cluster/keys/key_rotation.h"
 #include "cluster/members/founders.h"
 #include "meta/queries/own_nodes.h"
 #include "model/node_digest.h"
@@ -121,6 +122,7 @@ void Node::start_tasks() {
   parts.tasks.start(*parts.upgrades);
   parts.tasks.start(*parts.backups);
   parts.tasks.start(*parts.keyring, !options_.keyring_path.empty());
+  if (parts.vault_check != nullptr) parts.tasks.start(*parts.vault_check);
   parts.tasks.start(*parts.key_manager, !options_.keyring_path.empty());
   parts.duties.spawn(store_root_key());
   parts.duties.spawn(watch_room());
@@ -296,6 +298,9 @@ Task<Result<void>> Node::open_services() {
                                       [this] { return parts_->heal_peers->load(); },
                                       config().is_rs_automatic};
   parts_->growing = std::make_unique<cluster::Growing>(env_, parts_->peers, services);
+  parts_->growing->job_runner().handle(
+      JobKind::key_rotation,
+      std::bind_front(&cluster::run_key_rotation, &key_manager(), &env_.clock));
   open_drive_tasks();
   repair::AdoptOptions adopt;
   adopt.self = config().node_id;

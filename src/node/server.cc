@@ -351,6 +351,7 @@ class Process {
     };
     services.collector = &node_->collector();
     services.locator = &node_->locator();
+    services.key_manager = &node_->key_manager();
     services.drives = std::bind_front(&DriveRouter::execute, &node_->drive_router());
     admin_api_ =
         std::make_unique<admin::AdminApi>(std::move(services), admission_, audit_.admin_hook());

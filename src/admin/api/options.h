@@ -29,11 +29,16 @@ struct Bucket {
   std::optional<std::uint64_t> noncurrent_versions{};  // Without delete markers.
   std::optional<std::uint64_t> noncurrent_bytes{};
   std::optional<std::uint64_t> delete_markers{};
+  // One of: SSE-S3, SSE-KMS. For new objects, from the bucket's default or else the cluster's.
+  // Absent if there is neither, and in lists.
+  std::optional<std::string> encryption{};
+  std::optional<std::string> kms_key{};  // Absent for the default master key.
 };
 BOOST_DESCRIBE_STRUCT(Bucket, (),
                       (name, created_ms, region, rs, compression, quota_bytes, objects,
                        object_bytes, part_bytes, is_public, versioning, object_lock,
-                       default_retention, noncurrent_versions, noncurrent_bytes, delete_markers))
+                       default_retention, noncurrent_versions, noncurrent_bytes, delete_markers,
+                       encryption, kms_key))
 
 struct BucketList {
   std::vector<Bucket> buckets{};  // Sorted by name.
@@ -67,11 +72,12 @@ struct Cluster {
   std::uint32_t rebuild_after_seconds = 0;
   std::uint64_t drive_bytes_per_second = 0;  // The speed that repair and rebalance assume.
   std::string bulk_transport{};              // One of: quic, tcp. For shard data between nodes.
+  bool encryption = false;                   // Whether new objects are encrypted in all buckets.
 };
 BOOST_DESCRIBE_STRUCT(Cluster, (),
                       (admin, compression, sweep, inline_max_bytes, write_epoch, commit_epochs,
                        garbage_epochs, feature_level, new_buckets, minio_clients,
-                       rebuild_after_seconds, drive_bytes_per_second, bulk_transport))
+                       rebuild_after_seconds, drive_bytes_per_second, bulk_transport, encryption))
 
 // At least one field must be present.
 struct SetCluster {
@@ -89,11 +95,12 @@ struct SetCluster {
   std::optional<std::uint32_t> rebuild_after_seconds{};   // 0 is never. From feature level 8.
   std::optional<std::uint64_t> drive_bytes_per_second{};  // At least 1 MiB. From feature level 8.
   std::optional<std::string> bulk_transport{};  // One of: quic, tcp. From feature level 9.
+  std::optional<bool> encryption{};             // Requires a master key. From feature level 10.
 };
 BOOST_DESCRIBE_STRUCT(SetCluster, (),
                       (compression, reconcile, inline_max_bytes, sweep, upgrade, admin, new_buckets,
-                       minio_clients, rebuild_after_seconds, drive_bytes_per_second,
-                       bulk_transport))
+                       minio_clients, rebuild_after_seconds, drive_bytes_per_second, bulk_transport,
+                       encryption))
 
 bool has_no_fields(const auto& request) { return encode_json(request) == "{}"; }
 

@@ -51,6 +51,7 @@ const char* job_kind_name(JobKind kind) {
     case JobKind::rebalance: return "rebalance";
     case JobKind::lifecycle: return "lifecycle";
     case JobKind::bucket_restore: return "bucket-restore";
+    case JobKind::key_rotation: return "key-rotation";
   }
   return "unknown";
 }

@@ -9,6 +9,7 @@
 #include "admin/handlers/options.h"
 #include "base/text.h"
 #include "cluster/health/lane_status.h"
+#include "kms/key_manager.h"
 #include "meta/administration.h"
 #include "meta/service/upgrade.h"
 #include "meta/settings.h"
@@ -24,6 +25,7 @@ namespace {
 
 using meta::settings::kAdministeredBy;
 using meta::settings::kBulkTransport;
+using meta::settings::kEncryptsByDefault;
 
 Error invalid_option(std::string why) {
   return make_error(ErrorCode::InvalidArgument, std::move(why));
@@ -67,6 +69,11 @@ api::Bucket bucket_body(const BucketRecord& bucket, std::span<const meta::Bucket
 Task<Result<api::Bucket>> bucket_details(const Call& call, BucketRecord bucket) {
   const auto uses = co_await call.meta.bucket_uses(0, call.deadline());
   api::Bucket body = uses ? bucket_body(bucket, *uses) : bucket_body(bucket, {});
+  const auto encrypts = co_await kEncryptsByDefault.get(call.meta, call.deadline());
+  const EncryptionMode mode = bucket.encryption.mode;
+  if (mode == EncryptionMode::sse_s3 || (encrypts && *encrypts == 1)) body.encryption = "SSE-S3";
+  if (mode == EncryptionMode::sse_kms) body.encryption = "SSE-KMS";
+  if (!bucket.encryption.kms_key_id.empty()) body.kms_key = bucket.encryption.kms_key_id;
   const auto state = co_await call.identities.state(call.deadline());
   if (!state || !(*state)->is_enabled()) co_return body;
   const auto settings =
@@ -161,6 +168,8 @@ Task<Result<api::Cluster>> show_cluster(const Call& call) {
     body.rebuild_after_seconds = repairs.rebuild_after_seconds;
   PREDA_CO_TRY(const auto transport, co_await kBulkTransport.get(call.meta, call.deadline()));
   body.bulk_transport = transport.value_or(std::string{cluster::kBulkOverQuic});
+  PREDA_CO_TRY(const auto encrypts, co_await kEncryptsByDefault.get(call.meta, call.deadline()));
+  body.encryption = encrypts == 1;
   co_return body;
 }
 
@@ -224,6 +233,25 @@ Task<Result<void>> set_bulk_transport(const Call& call, std::string transport) {
   co_return co_await kBulkTransport.put(call.meta, transport, call.deadline());
 }
 
+// Without a master key, every write would fail.
+Task<Result<void>> set_encryption(const Call& call, bool is_on) {
+  PREDA_CO_TRY(const bool is_supported,
+               co_await call.meta.has_reached(feature::kEncryption, call.deadline()));
+  if (!is_supported && !is_on) co_return Result<void>{};
+  if (!is_supported)
+    co_return make_error(ErrorCode::Conflict,
+                         "encryption requires feature level 10; see `predastore cluster set "
+                         "--upgrade`");
+  if (is_on) {
+    const std::string name = kms::kDefaultKeyName;
+    const auto key = co_await call.key_manager->require_key(name, call.deadline());
+    if (!key && key.error().code == ErrorCode::Unsupported)
+      co_return make_error(ErrorCode::Conflict, key.error().detail);
+    if (!key) co_return key.error();
+  }
+  co_return co_await call.meta.set_default_encryption(is_on, call.deadline());
+}
+
 Task<Result<api::Cluster>> change_cluster(const Call& call, api::SetCluster request) {
   if (api::has_no_fields(request))
     co_return invalid_option("the request specifies no setting to change");
@@ -248,6 +276,9 @@ Task<Result<api::Cluster>> change_cluster(const Call& call, api::SetCluster requ
   if (transport && transport != cluster::kBulkOverQuic && transport != cluster::kBulkOverTcp)
     co_return invalid_option("\"bulk_transport\" must be quic or tcp");
 
+  if (request.encryption.has_value()) {
+    PREDA_CO_CHECK(co_await set_encryption(call, *request.encryption));
+  }
   if (transport) {
     PREDA_CO_CHECK(co_await set_bulk_transport(call, *transport));
   }

@@ -4,14 +4,54 @@
 
 #include "admin/route.h"
 #include "admin/status.h"
+#include "cluster/keys/key_health.h"
 #include "cluster/members/registry.h"
+#include "kms/key_manager.h"
 
 namespace predastore::admin {
 namespace {
 
+struct ClusterHealth {
+  cluster::ClusterReport report;
+  std::optional<cluster::KeyHealth> keys;  // none: unknown
+  cluster::Verdict verdict;
+};
+
+// A cluster that encrypts nothing does not query its nodes for keys.
+Task<void> poll_keys(const Call* call, std::optional<cluster::KeyHealth>* health) {
+  const Instant deadline = call->deadline(1500ms);
+  const auto keys = co_await call->key_manager->catalog().list_keys(deadline);
+  if (!keys) co_return;
+  const auto is_unused = [](const kms::MasterKey& key) {
+    return !key.is_used && key.current().provider == kms::kKeyringProvider;
+  };
+  if (std::ranges::all_of(*keys, is_unused)) {
+    *health = cluster::KeyHealth{};
+    co_return;
+  }
+  const auto report = co_await call->key_manager->fetch_report(deadline);
+  if (report) *health = cluster::judge_keys(*report);
+}
+
+Task<ClusterHealth> poll_health(const Call& call) {
+  ClusterHealth health;
+  TaskGroup polls{call.env.executor, call.env.clock};
+  polls.spawn(poll_keys(&call, &health.keys));
+  health.report = co_await call.poll_nodes();
+  (void)co_await polls.join();
+  // The first attempt fails immediately during an election.
+  if (!health.keys && health.report.state) co_await poll_keys(&call, &health.keys);
+  if (!health.keys && health.report.state)
+    health.report.unverified.emplace_back("failed to check the master keys");
+  health.verdict =
+      cluster::judge_with_keys(health.report, health.keys.value_or(cluster::KeyHealth{}));
+  co_return health;
+}
+
 Task<Result<api::Status>> get_status(const Call& call) {
-  const cluster::ClusterReport report = co_await call.poll_nodes();
-  api::Status body = status_body(report, cluster::judge(report));
+  const ClusterHealth health = co_await poll_health(call);
+  const cluster::ClusterReport& report = health.report;
+  api::Status body = status_body(report, health.verdict);
   body.node = call.node_name;
   const std::set<NodeId>& draining = call.view.sources().registry.draining();
   for (std::size_t i = 0; i < report.nodes.size(); ++i) {
@@ -24,8 +64,9 @@ Task<Result<api::Status>> get_status(const Call& call) {
 }
 
 Task<Result<Response>> get_metrics(const Call& call) {
-  const cluster::ClusterReport report = co_await call.poll_nodes();
-  Response response{.body = metrics_text(report, cluster::judge(report), call.local_numbers())};
+  const ClusterHealth health = co_await poll_health(call);
+  Response response{
+      .body = metrics_text(health.report, health.verdict, call.local_numbers(), health.keys)};
   co_return response;
 }
 

@@ -17,6 +17,7 @@
 #include "cli/cluster/cluster_options.h"
 #include "cli/commands.h"
 #include "cli/exit_codes.h"
+#include "cli/kms/backup_keys.h"
 #include "env/host.h"
 #include "env/run_task.h"
 #include "kv/kv.h"
@@ -83,8 +84,8 @@ int backup(const Parsed& parsed) {
   FileSystem* files = &host.files;
   const auto checked = run_until_done(host.loop, backup::check_backup(files, parsed.file));
   if (!checked) return fail(kExitFailed, parsed.file + ": " + checked.error().detail);
-  fmt::print("{}: {}\nThe backup contains S3 secret keys. Store it securely.\n", parsed.file,
-             summary_of(*checked));
+  fmt::print("{}: {}\n{}The backup contains S3 secret keys. Store it securely.\n", parsed.file,
+             summary_of(*checked), needed_keys_text(*checked));
   return kExitOk;
 }
 
@@ -110,12 +111,14 @@ int restore(const Parsed& parsed) {
     fmt::print(stderr, "{}\n", check.report(parsed.cluster.config_file));
     return kExitConfig;
   }
+  const std::string keyring = node::keyring_path_of(*check.config);
   ProductionHost host{2};
   if (!parsed.is_sure) {
     FileSystem* files = &host.files;
     const auto checked = run_until_done(host.loop, backup::check_backup(files, parsed.file));
     if (!checked) return fail(exit_code_of(checked.error()), checked.error().detail);
-    fmt::print("{}: {}\n", parsed.file, summary_of(*checked));
+    fmt::print("{}: {}\n{}", parsed.file, summary_of(*checked),
+               needed_keys_text(*checked, keyring));
     return fail(
         kExitUsage,
         "a restore resets the cluster's metadata to this backup, and objects written since then "
@@ -134,8 +137,8 @@ int restore(const Parsed& parsed) {
       "ls`.\n"
       "Users and policies are those of the backup, and all temporary credentials are invalid.\n"
       "The sweep is off: orphaned shards are kept until `predastore cluster set --sweep on`.\n"
-      "Lifecycle rules, if any, are paused until `predastore lifecycle enable`.\n",
-      summary_of(restored->backup));
+      "Lifecycle rules, if any, are paused until `predastore lifecycle enable`.\n{}",
+      summary_of(restored->backup), needed_keys_text(restored->backup, keyring));
   return kExitOk;
 }
 

@@ -77,6 +77,7 @@ class Growing {
   Growing(Environment env, const Peers& peers, Services services);
 
   void start(TaskList& tasks);
+  repair::JobRunner& job_runner() { return runner_; }
 
  private:
   RingCleanup ring_cleanup_;

@@ -33,6 +33,10 @@ enum class ProblemKind : std::uint8_t {
   no_redundancy,
   redundancy_unverified,
   lifecycle,
+  keyring_export,
+  keyring_on_drive,
+  key_missing,
+  key_provider,
 };
 
 // What a reason or warning of the verdict is about.

@@ -51,8 +51,9 @@ Result<pb::Job> add_job(Transaction& txn, JobKind kind, const std::string& argum
 }  // namespace
 
 Result<pb::Job> apply_start_job(Transaction& txn, pb::StartJob& command) {
-  const JobKind last_kind =
-      txn.has_reached(feature::kBucketRestore) ? JobKind::bucket_restore : JobKind::rebalance;
+  JobKind last_kind = JobKind::rebalance;
+  if (txn.has_reached(feature::kBucketRestore)) last_kind = JobKind::bucket_restore;
+  if (txn.has_reached(feature::kEncryption)) last_kind = JobKind::key_rotation;
   if (command.kind() == 0 || command.kind() > static_cast<std::uint32_t>(last_kind) ||
       command.argument().size() > kArgumentMaxBytes)
     return refused("a job that this build does not know");

@@ -8,6 +8,7 @@
 #include "admin/access/apply.h"
 #include "cluster/growth/automatic_growth_plan.h"
 #include "cluster/members/founders.h"
+#include "kms/key_manager.h"
 #include "meta/settings.h"
 #include "node/gateway/health.h"
 #include "node/node.h"
@@ -32,6 +33,9 @@ class Provisioner {
   Task<Result<void>> apply() {
     if (wanted_.root_key) {
       PREDA_CO_CHECK(co_await store_root_key(&*wanted_.root_key));
+    }
+    if (wanted_.encrypts_by_default.has_value()) {
+      PREDA_CO_CHECK(co_await set_encryption(*wanted_.encrypts_by_default));
     }
     if (wanted_.manifest == nullptr) co_return Result<void>{};
     co_return co_await apply_manifest();
@@ -78,6 +82,34 @@ class Provisioner {
     if (cluster::holder_count(topology.ring) < nodes || node_.rs().parity_shards == 0 ||
         cluster::count_voters(node_.replica().group()) < voters)
       co_return make_error(ErrorCode::Unavailable, "the peers are still joining the new cluster");
+    co_return Result<void>{};
+  }
+
+  // Waiting for the feature level would block the rolling upgrade that raises it.
+  Task<Result<void>> set_encryption(bool is_on) {
+    PREDA_CO_TRY(const auto stored,
+                 co_await meta::settings::kEncryptsByDefault.get(node_.meta(), deadline()));
+    if ((stored == 1) == is_on) co_return Result<void>{};
+    PREDA_CO_TRY(const meta::ClusterState state, co_await node_.meta().cluster_state(deadline()));
+    if (state.feature_level < feature::kEncryption) {
+      telemetry::log_error(
+          "failed to enable encryption, which requires feature level 10; new objects are not "
+          "encrypted. Restart a node after the upgrade is complete");
+      co_return Result<void>{};
+    }
+    if (is_on) {
+      PREDA_CO_CHECK(co_await ensure_master_key());
+    }
+    co_return co_await node_.meta().set_default_encryption(is_on, deadline());
+  }
+
+  // An upgraded cluster has no master key until one is requested.
+  Task<Result<void>> ensure_master_key() {
+    const kms::NewKeyVersion first{kms::kDefaultKeyName};
+    auto key = co_await node_.key_manager().require_key(first.name, deadline());
+    if (!key && key.error().code == ErrorCode::Unsupported)
+      key = co_await node_.key_manager().create_key(first, deadline());
+    if (!key) co_return make_error(ErrorCode::Unavailable, key.error().detail);
     co_return Result<void>{};
   }
 

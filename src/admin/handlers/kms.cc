@@ -1,0 +1,294 @@
+#include "admin/api/kms.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+#include "admin/handlers/jobs.h"
+#include "admin/route.h"
+#include "base/text.h"
+#include "cluster/keys/key_health.h"
+#include "cluster/keys/key_rotation.h"
+#include "kms/key_manager.h"
+#include "kms/keyring_file.h"
+#include "kms/vault_provider.h"
+#include "meta/settings.h"
+#include "telemetry/log.h"
+
+namespace predastore::admin {
+namespace {
+
+// Long enough for a provider's timeout, and for the nodes to store a new key.
+constexpr Duration kKmsTimeout = 20s;
+
+using BucketKeyCounts = std::map<kms::VersionName, std::uint64_t>;
+
+Error kms_conflict(std::string why) { return make_error(ErrorCode::Conflict, std::move(why)); }
+
+api::MasterKey master_key_body(const kms::MasterKey& key, const BucketKeyCounts& counts) {
+  api::MasterKey body{.name = key.name};
+  for (const kms::KeyVersion& version : key.versions) {
+    api::MasterKeyVersion row{.version = version.number,
+                              .state = version.is_retired ? "retired" : "previous",
+                              .provider = version.provider,
+                              .reference = version.reference,
+                              .created_ms = version.created_ms};
+    if (version.number == key.current().number) row.state = "current";
+    if (version.provider == kms::kKeyringProvider) row.exported = version.is_exported;
+    if (const auto count = counts.find({key.name, version.number}); count != counts.end())
+      row.bucket_keys = count->second;
+    body.versions.push_back(std::move(row));
+  }
+  return body;
+}
+
+api::KmsNode kms_node_body(const kms::NodeKeys& node) {
+  const kms::KeyringStatus& keyring = node.keyring;
+  api::KmsNode body{node.name, node.is_up, keyring.path, keyring.is_read_only};
+  for (const kms::VersionName& name : node.missing)
+    body.missing.push_back(cluster::version_list_text({name}));
+  for (const kms::VersionName& name : node.not_stored)
+    body.not_stored.push_back(cluster::version_list_text({name}));
+  if (!keyring.provider.empty())
+    body.vault = keyring.provider_error.empty() ? "ok" : keyring.provider_error;
+  return body;
+}
+
+Task<Result<kms::MasterKey>> fetch_master_key(const Call& call, std::string name) {
+  PREDA_CO_CHECK(kms::check_key_name(name));
+  PREDA_CO_TRY(auto key, co_await call.key_manager->catalog().find_key(name, call.deadline()));
+  if (key) co_return *std::move(key);
+  co_return make_error(ErrorCode::NotFound,
+                       fmt::format("master key {} does not exist; {}", name,
+                                   name == kms::kDefaultKeyName ? "run `predastore kms init`"
+                                                                : "see `predastore kms key ls`"));
+}
+
+Task<Result<api::MasterKeyList>> list_master_keys(const Call& call) {
+  kms::KeyCatalog& catalog = call.key_manager->catalog();
+  PREDA_CO_TRY(const auto keys, co_await catalog.list_keys(call.deadline()));
+  PREDA_CO_TRY(const auto counts, co_await catalog.count_bucket_keys(call.deadline()));
+  api::MasterKeyList list;
+  for (const kms::MasterKey& key : keys) list.keys.push_back(master_key_body(key, counts));
+  co_return list;
+}
+
+Task<Result<api::KmsStatus>> show_kms_status(const Call& call) {
+  PREDA_CO_TRY(const auto report, co_await call.key_manager->fetch_report(call.deadline()));
+  PREDA_CO_TRY(api::MasterKeyList list, co_await list_master_keys(call));
+  PREDA_CO_TRY(const auto jobs, co_await call.meta.jobs(call.deadline()));
+  PREDA_CO_TRY(const auto is_on,
+               co_await meta::settings::kEncryptsByDefault.get(call.meta, call.deadline()));
+  api::KmsStatus status{.encryption = is_on == 1, .keys = std::move(list.keys)};
+  for (const kms::NodeKeys& node : report.nodes) status.nodes.push_back(kms_node_body(node));
+  std::ranges::sort(status.nodes, {}, &api::KmsNode::name);
+  for (const JobRecord& job : jobs) {
+    if (job.kind == JobKind::key_rotation &&
+        (is_active(job.state) || job.state == JobState::failed))
+      status.rotations.push_back(job_body(job));
+  }
+  for (cluster::KeyFinding& finding : cluster::judge_keys(report).findings)
+    status.warnings.push_back(std::move(finding.text));
+  co_return status;
+}
+
+// A node without access to Vault would return 503 for every object under the new version.
+Task<Result<void>> check_vault_on_all_nodes(const Call& call) {
+  PREDA_CO_TRY(const auto report, co_await call.key_manager->fetch_report(call.deadline()));
+  for (const kms::NodeKeys& node : report.nodes) {
+    if (!node.is_up) continue;
+    if (node.keyring.provider != kms::kVaultProvider)
+      co_return kms_conflict(
+          fmt::format("Vault is not configured on node {}. Add the [vault] section to the "
+                      "configuration of every node, and restart them one at a time",
+                      node.name));
+  }
+  co_return Result<void>{};
+}
+
+Task<Result<kms::NewKeyVersion>> new_key_version(const Call& call, std::string name,
+                                                 std::optional<std::string> provider,
+                                                 std::optional<std::string> vault_key) {
+  PREDA_CO_CHECK(kms::check_key_name(name));
+  if (vault_key && !provider) provider = kms::kVaultProvider;
+  if (provider && provider != kms::kKeyringProvider && provider != kms::kVaultProvider)
+    co_return make_error(ErrorCode::InvalidArgument, "\"provider\" must be keyring or vault");
+  if (vault_key && provider != kms::kVaultProvider)
+    co_return make_error(ErrorCode::InvalidArgument, "a transit key requires the provider vault");
+  if (provider == kms::kVaultProvider) {
+    PREDA_CO_CHECK(co_await check_vault_on_all_nodes(call));
+  }
+  co_return kms::NewKeyVersion{std::move(name), provider.value_or(""), vault_key.value_or("")};
+}
+
+Task<Result<api::MasterKey>> create_master_key(const Call& call, api::CreateMasterKey request) {
+  PREDA_CO_TRY(const kms::NewKeyVersion wanted,
+               co_await new_key_version(call, request.name, request.provider, request.vault_key));
+  const auto key = co_await call.key_manager->create_key(wanted, call.deadline(kKmsTimeout));
+  if (!key && key.error().code == ErrorCode::AlreadyExists)
+    co_return make_error(ErrorCode::AlreadyExists,
+                         fmt::format("master key {0} already exists. To replace it or change its "
+                                     "provider, run `predastore kms rotate {0}`",
+                                     request.name));
+  if (!key) co_return key.error();
+  co_return master_key_body(*key, {});
+}
+
+Task<Result<api::Job>> rotate_master_key(const Call& call, api::RotateMasterKey request) {
+  if (request.resume && (request.provider || request.vault_key))
+    co_return make_error(ErrorCode::InvalidArgument, "\"resume\" cannot change the provider");
+  PREDA_CO_TRY(kms::MasterKey key, co_await fetch_master_key(call, request.name));
+  if (!request.resume) {
+    PREDA_CO_TRY(const kms::NewKeyVersion wanted,
+                 co_await new_key_version(call, key.name, request.provider, request.vault_key));
+    PREDA_CO_TRY(key, co_await call.key_manager->add_version(wanted, call.deadline(kKmsTimeout)));
+  }
+  const std::string argument = cluster::rotation_argument({key.name, key.current().number});
+  const auto job = co_await call.meta.start_job(JobKind::key_rotation, argument, call.deadline());
+  if (!job && job.error().code == ErrorCode::AlreadyExists)
+    co_return kms_conflict(
+        fmt::format("{} is already rewrapping these bucket keys; see "
+                    "`predastore job ls`",
+                    job.error().detail));
+  // Not Unavailable, which would make the client repeat the request on another node.
+  if (!job)
+    co_return kms_conflict(
+        fmt::format("master key {} is current, but its job failed to start ({}). Run `predastore "
+                    "kms rotate {} --resume`",
+                    argument, job.error().detail, key.name));
+  co_await record_job_starter(call, job->id);
+  co_return job_body(*job);
+}
+
+// A backup needs `version` if it predates the end of the first complete rotation away from it.
+// Without a record of that job, the creation of the next version is a lower bound.
+std::int64_t last_needed_ms(const kms::MasterKey& key, std::uint32_t version,
+                            const std::vector<JobRecord>& jobs) {
+  const kms::KeyVersion* const successor = key.find(version + 1);
+  const std::int64_t replaced_ms = successor != nullptr ? successor->created_ms : 0;
+  for (const JobRecord& job : jobs) {
+    if (job.kind == JobKind::key_rotation && job.state == JobState::done &&
+        job.argument.starts_with(key.name + ":") && job.updated_ms >= replaced_ms)
+      return job.updated_ms;
+  }
+  return replaced_ms;
+}
+
+Task<Result<void>> check_backups_survive(const Call& call, kms::MasterKey key,
+                                         kms::KeyVersion version) {
+  if (!key.is_used || version.provider != kms::kKeyringProvider) co_return Result<void>{};
+  const std::string name = cluster::version_list_text({{key.name, version.number}});
+  if (!version.is_exported)
+    co_return kms_conflict(
+        fmt::format("master key {} was never exported, and older metadata backups need it. Run "
+                    "`predastore kms export FILE` first, or pass --force to destroy the key",
+                    name));
+  PREDA_CO_TRY(const backup::BackupState backups, co_await call.backups.state(call.deadline()));
+  PREDA_CO_TRY(const auto jobs, co_await call.meta.jobs(call.deadline()));
+  if (backups.schedule && backups.last.made_ms != 0 &&
+      std::cmp_less(backups.last.made_ms, last_needed_ms(key, version.number, jobs)))
+    co_return kms_conflict(
+        fmt::format("the last scheduled metadata backup needs master key {}. Wait for the next "
+                    "backup, or pass --force if you have the exported keyring",
+                    name));
+  co_return Result<void>{};
+}
+
+Task<Result<api::MasterKey>> retire_master_key(const Call& call, api::RetireMasterKey request) {
+  PREDA_CO_TRY(kms::MasterKey key, co_await fetch_master_key(call, request.name));
+  const kms::VersionName name{key.name, request.version};
+  const std::string text = cluster::version_list_text({name});
+  const kms::KeyVersion* const version = key.find(request.version);
+  if (version == nullptr)
+    co_return make_error(
+        ErrorCode::NotFound,
+        fmt::format("master key {} does not exist; see `predastore kms key ls`", text));
+  if (version == &key.current())
+    co_return kms_conflict(
+        fmt::format("master key {} is the current version. Run `predastore kms rotate {}` first",
+                    text, key.name));
+  PREDA_CO_TRY(const auto counts,
+               co_await call.key_manager->catalog().count_bucket_keys(call.deadline()));
+  if (const auto count = counts.find(name); count != counts.end() && count->second > 0)
+    co_return kms_conflict(
+        fmt::format("master key {} still wraps {} bucket keys. Wait for the rotation job, or "
+                    "restart it with `predastore kms rotate {} --resume`",
+                    text, count->second, key.name));
+  if (!request.force && !version->is_retired) {
+    PREDA_CO_CHECK(co_await check_backups_survive(call, key, *version));
+  }
+  if (request.dry_run) co_return master_key_body(key, counts);
+  PREDA_CO_CHECK(co_await call.key_manager->retire(name, call.deadline(kKmsTimeout)));
+  PREDA_CO_TRY(key, co_await fetch_master_key(call, request.name));
+  co_return master_key_body(key, counts);
+}
+
+Task<Result<api::KeyringExport>> export_keyring(const Call& call) {
+  PREDA_CO_TRY(kms::KeyringExport exported,
+               co_await call.key_manager->export_keyring(call.deadline(kKmsTimeout)));
+  if (exported.key_ids.empty())
+    co_return kms_conflict(
+        "the keyring holds no master key; see `predastore kms status`. Keys in Vault cannot be "
+        "exported: back up Vault instead");
+  telemetry::log_info("exported the keyring", {{"by", call.caller.name()}});
+  co_return api::KeyringExport{to_base64(as_bytes(exported.text.reveal())),
+                               std::move(exported.key_ids)};
+}
+
+Task<Result<void>> confirm_export(const Call& call, api::ConfirmExport request) {
+  co_return co_await call.key_manager->mark_exported(std::move(request.key_ids), call.deadline());
+}
+
+Task<Result<api::KeyringImport>> import_keyring(const Call& call, api::ImportKeyring request) {
+  const crypto::Secret encoded{std::move(request.keyring)};
+  const crypto::Secret text{from_base64(encoded.reveal()).value_or("")};
+  if (text.empty())
+    co_return make_error(ErrorCode::InvalidArgument, "\"keyring\" must be a file in Base64");
+  PREDA_CO_TRY(const kms::KeyringImport imported,
+               co_await call.key_manager->import_keyring(text, call.deadline(kKmsTimeout)));
+  // The operator has a copy of these keys, which restored metadata may not know.
+  PREDA_CO_TRY(const kms::Keyring keyring, kms::decode_keyring(text.reveal()));
+  std::vector<std::string> ids;
+  for (const kms::KeyringEntry& entry : keyring.entries) ids.push_back(entry.id);
+  PREDA_CO_CHECK(co_await call.key_manager->mark_exported(std::move(ids), call.deadline()));
+  co_return api::KeyringImport{imported.added, imported.present, imported.retired};
+}
+
+}  // namespace
+
+std::span<const Route> kms_routes() {
+  static constexpr RouteOptions kGated{.feature = feature::kEncryption};
+  // These reveal or destroy keys, so no IAM policy can grant them.
+  static constexpr RouteOptions kCertificateOnly{.feature = feature::kEncryption,
+                                                 .body_bytes_max = 2 * kms::kKeyringMaxBytes,
+                                                 .sessions = Sessions::never};
+  static constexpr std::array kRoutes{
+      route<show_kms_status>(api::kGetKmsStatus, Audience::operators, "predastore:GetKmsStatus",
+                             "Show the master keys, and which nodes can use them.",
+                             {.feature = feature::kEncryption, .is_shared = true}),
+      route<list_master_keys>(api::kListMasterKeys, Audience::operators,
+                              "predastore:ListMasterKeys",
+                              "List the master keys and their versions.", kGated),
+      route<create_master_key>(api::kCreateMasterKey, Audience::operators,
+                               "predastore:CreateMasterKey", "Create a master key.", kGated),
+      route<rotate_master_key>(api::kRotateMasterKey, Audience::operators,
+                               "predastore:RotateMasterKey",
+                               "Add a version to a master key, and start the job that rewraps its "
+                               "bucket keys.",
+                               kGated),
+      route<retire_master_key>(
+          api::kRetireMasterKey, Audience::operators, "predastore:RetireMasterKey",
+          "Erase an unused version of a master key from all keyrings.", kCertificateOnly),
+      route<export_keyring>(api::kExportKeyring, Audience::operators, "predastore:ExportKeyring",
+                            "Download the keyring. It contains the master keys in plaintext.",
+                            kCertificateOnly),
+      route<confirm_export>(api::kConfirmExport, Audience::operators, "predastore:ConfirmExport",
+                            "Record that an exported keyring has been stored.", kCertificateOnly),
+      route<import_keyring>(api::kImportKeyring, Audience::operators, "predastore:ImportKeyring",
+                            "Add the keys of an exported keyring to all nodes.", kCertificateOnly),
+  };
+  return kRoutes;
+}
+
+}  // namespace predastore::admin

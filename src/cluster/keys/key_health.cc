@@ -1,0 +1,133 @@
+#include "cluster/keys/key_health.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+namespace predastore::cluster {
+namespace {
+
+struct KeysInUse {
+  std::set<kms::VersionName> in_keyring;
+  std::vector<kms::VersionName> unexported;
+  std::string external_provider;  // empty if no current version is in one
+};
+
+KeysInUse keys_in_use(const std::vector<kms::MasterKey>& keys) {
+  KeysInUse used;
+  for (const kms::MasterKey& key : keys) {
+    if (key.current().provider != kms::kKeyringProvider)
+      used.external_provider = key.current().provider;
+    for (const kms::KeyVersion& version : key.versions) {
+      if (!key.is_used || version.is_retired || version.provider != kms::kKeyringProvider) continue;
+      used.in_keyring.insert({key.name, version.number});
+      if (!version.is_exported) used.unexported.push_back({key.name, version.number});
+    }
+  }
+  return used;
+}
+
+std::vector<kms::VersionName> only_used(std::vector<kms::VersionName> versions,
+                                        const KeysInUse& used) {
+  std::erase_if(versions, [&used](const auto& each) { return !used.in_keyring.contains(each); });
+  return versions;
+}
+
+void judge_keyring(const kms::NodeKeys& node, const KeysInUse& used, KeyHealth& health) {
+  const ProblemCause cause{ProblemKind::key_missing, node.name};
+  if (const auto missing = only_used(node.missing, used); !missing.empty()) {
+    health.nodes_missing_keys += 1;
+    health.findings.push_back({cause,
+                               fmt::format("node {} lacks master key {}; requests that need it get "
+                                           "503. See `predastore kms status`",
+                                           node.name, version_list_text(missing)),
+                               false});
+  }
+  if (const auto in_memory = only_used(node.not_stored, used); !in_memory.empty()) {
+    health.findings.push_back({cause,
+                               fmt::format("node {} has not stored master key {} in {}", node.name,
+                                           version_list_text(in_memory), node.keyring.path),
+                               false});
+  }
+  for (const std::string& problem : node.keyring.problems)
+    health.findings.push_back({cause, fmt::format("node {}: {}", node.name, problem)});
+}
+
+void judge_provider(const kms::NodeKeys& node, const KeysInUse& used, KeyHealth& health) {
+  std::string problem = node.keyring.provider_error;
+  if (!used.external_provider.empty() && node.keyring.provider != used.external_provider)
+    problem = fmt::format("its configuration has no [{}] section", used.external_provider);
+  if (problem.empty()) return;
+  health.nodes_without_provider += 1;
+  health.findings.push_back({{ProblemKind::key_provider, node.name},
+                             fmt::format("node {} cannot use Vault: {}", node.name, problem),
+                             used.external_provider.empty()});
+}
+
+std::uint32_t count_copies(const std::vector<kms::NodeKeys>& nodes, const kms::VersionName& name) {
+  const auto stores = [&name](const kms::NodeKeys& node) {
+    return node.is_up && std::ranges::count(node.missing, name) == 0 &&
+           std::ranges::count(node.not_stored, name) == 0;
+  };
+  return static_cast<std::uint32_t>(std::ranges::count_if(nodes, stores));
+}
+
+}  // namespace
+
+KeyHealth judge_keys(const kms::KeyReport& report) {
+  const KeysInUse used = keys_in_use(report.keys);
+  KeyHealth health{.unexported_versions = static_cast<std::uint32_t>(used.unexported.size())};
+  if (!used.unexported.empty()) {
+    health.findings.push_back(
+        {{ProblemKind::keyring_export},
+         fmt::format("master key {} has not been exported, and objects cannot be read without it. "
+                     "Run `predastore kms export FILE`",
+                     version_list_text(used.unexported))});
+  }
+  std::vector<std::string> sharing;
+  for (const kms::NodeKeys& node : report.nodes) {
+    if (!node.is_up) continue;
+    judge_provider(node, used, health);
+    judge_keyring(node, used, health);
+    if (node.keyring.is_on_drive && !used.in_keyring.empty()) sharing.push_back(node.name);
+  }
+  if (!sharing.empty()) {
+    std::ranges::sort(sharing);
+    health.findings.push_back(
+        {{ProblemKind::keyring_on_drive},
+         fmt::format("the keyring of {} shares a file system with the data, so a stolen drive can "
+                     "be decrypted",
+                     fmt::join(sharing, ", "))});
+  }
+  for (const kms::VersionName& name : used.in_keyring) {
+    const std::uint32_t copies = count_copies(report.nodes, name);
+    health.fewest_copies = std::min(copies, health.fewest_copies.value_or(copies));
+  }
+  return health;
+}
+
+Verdict judge_with_keys(ClusterReport report, const KeyHealth& keys) {
+  for (const KeyFinding& finding : keys.findings)
+    (finding.is_warning ? report.notes : report.alerts).push_back(finding.text);
+  Verdict verdict = judge(report);
+  if (keys.fewest_copies && *keys.fewest_copies <= verdict.failures_left) {
+    report.unverified.push_back(
+        fmt::format("a master key is stored on {} of the running nodes", *keys.fewest_copies));
+    verdict = judge(report);
+  }
+  if (keys.fewest_copies == 0U) verdict.is_readable = false;
+  for (const KeyFinding& finding : keys.findings) verdict.causes[finding.text] = finding.cause;
+  return verdict;
+}
+
+std::string version_list_text(const std::vector<kms::VersionName>& versions) {
+  std::string text;
+  for (const kms::VersionName& name : versions)
+    text += fmt::format("{}{}:{}", text.empty() ? "" : ", ", name.key, name.version);
+  return text;
+}
+
+}  // namespace predastore::cluster

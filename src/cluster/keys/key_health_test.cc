@@ -1,0 +1,60 @@
+#include "cluster/keys/key_health.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace predastore::cluster {
+namespace {
+
+kms::KeyReport three_nodes_with_one_key(bool is_used) {
+  kms::KeyReport report;
+  const kms::KeyVersion version{.number = 1, .provider = "keyring", .reference = "id"};
+  report.keys.push_back({"default", {version}, is_used});
+  for (const char* name : {"n1", "n2", "n3"})
+    report.nodes.push_back({NodeId{report.nodes.size() + 1}, name, true, true});
+  return report;
+}
+
+TEST(KeyHealth, a_key_that_protects_nothing_causes_no_finding) {
+  kms::KeyReport report = three_nodes_with_one_key(false);
+  report.nodes[0].keyring.is_on_drive = true;
+  report.nodes[1].missing = {{"default", 1}};
+  const KeyHealth health = judge_keys(report);
+  EXPECT_TRUE(health.findings.empty());
+  EXPECT_FALSE(health.fewest_copies.has_value());
+}
+
+TEST(KeyHealth, a_used_key_causes_a_warning_until_it_is_exported) {
+  kms::KeyReport report = three_nodes_with_one_key(true);
+  const KeyHealth health = judge_keys(report);
+  ASSERT_EQ(health.findings.size(), 1U);
+  EXPECT_TRUE(health.findings[0].is_warning);
+  EXPECT_EQ(health.findings[0].cause.kind, ProblemKind::keyring_export);
+  report.keys[0].versions[0].is_exported = true;
+  EXPECT_TRUE(judge_keys(report).findings.empty());
+}
+
+TEST(KeyHealth, only_stored_keys_of_running_nodes_count_as_copies) {
+  kms::KeyReport report = three_nodes_with_one_key(true);
+  EXPECT_EQ(judge_keys(report).fewest_copies, 3U);
+  report.nodes[0].is_up = false;
+  report.nodes[1].not_stored = {{"default", 1}};
+  EXPECT_EQ(judge_keys(report).fewest_copies, 1U);
+  report.nodes[2].missing = {{"default", 1}};
+  const KeyHealth health = judge_keys(report);
+  EXPECT_EQ(health.fewest_copies, 0U);
+  EXPECT_EQ(health.nodes_missing_keys, 1U);
+}
+
+TEST(KeyHealth, a_node_without_vault_degrades_a_cluster_whose_key_is_in_vault) {
+  kms::KeyReport report = three_nodes_with_one_key(true);
+  report.keys[0].versions[0].provider = "vault";
+  report.nodes[0].keyring.provider = report.nodes[1].keyring.provider = "vault";
+  const KeyHealth health = judge_keys(report);
+  ASSERT_EQ(health.findings.size(), 1U);
+  EXPECT_FALSE(health.findings[0].is_warning);
+  EXPECT_THAT(health.findings[0].text, ::testing::HasSubstr("node n3 cannot use Vault"));
+}
+
+}  // namespace
+}  // namespace predastore::cluster
