@@ -16,6 +16,7 @@ export default ts.config({ ignores: ["dist", "src/api/schema.d.ts"] }, js.config
     "@typescript-eslint/switch-exhaustiveness-check": ["error", { considerDefaultExhaustiveForUnions: true }],
     eqeqeq: "error",
     "max-lines": ["error", 600],
+    "max-lines-per-function": ["error", 70],
     "no-eval": "error",
     "no-restricted-syntax": [
       "error",

@@ -1,8 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { signIn, startSingleSignOn, type RoleChoice, type Session } from "../api/session";
-import { Button, ErrorNotice, Name, Notice, TextField } from "../components";
-import { capitalize } from "../lib/format";
+import { Button, CodeBlock, Command, ErrorNotice, Message, Name, Notice, TextField } from "../components";
 import { useAction } from "../lib/hooks";
 import logo from "../logo.svg";
 import "./sign-in.css";
@@ -33,9 +32,13 @@ export function SignIn({ session, expired, choice, error }: Props) {
   if (session.refusal !== undefined) {
     return (
       <EntryFrame title="Sign in to Predastore">
-        <Notice tone="warning" title="Sign-in is unavailable">
-          {capitalize(session.refusal)}
-        </Notice>
+        {session.refusal.includes("allow_http") ? (
+          <PlainHttpHelp />
+        ) : (
+          <Notice tone="warning" title="Sign-in is unavailable">
+            <Message text={session.refusal} />
+          </Notice>
+        )}
         <Button icon="refresh" onClick={() => location.reload()}>
           Try again
         </Button>
@@ -70,6 +73,34 @@ export function SignIn({ session, expired, choice, error }: Props) {
       {session.providers.length > 0 && <p class="divider hint">or use an access key</p>}
       <AccessKeyForm />
     </EntryFrame>
+  );
+}
+
+function PlainHttpHelp() {
+  const { hostname, pathname } = location;
+  const port = location.port || "80";
+  const localPort = Number(port) < 1024 ? "7979" : port;
+  return (
+    <>
+      <Notice tone="warning" title="Sign-in needs HTTPS or a tunnel">
+        Plain HTTP would expose your secret key to the network. Use one of these ways.
+      </Notice>
+      <p>
+        Start an SSH tunnel, then open <code class="nowrap">http://localhost:{localPort + pathname}</code>.
+      </p>
+      <Command
+        title="On your computer"
+        words={["ssh", "-L", `${localPort}:${hostname}:${port}`, hostname.replace(/[[\]]/g, "")]}
+      />
+      <p>
+        Or enable HTTPS with <code>s3.tls_certificate</code> and <code>s3.tls_key</code>, or with a proxy.
+      </p>
+      <p>
+        On a trusted network, you can allow plain HTTP and restart the node. A container takes{" "}
+        <code class="name">PREDASTORE_CONSOLE_ALLOW_HTTP=true</code>.
+      </p>
+      <CodeBlock title="In predastore.toml" text={"[console]\nallow_http = true"} />
+    </>
   );
 }
 

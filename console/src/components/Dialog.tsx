@@ -52,6 +52,8 @@ export function Dialog(
 
 interface FormDialogProps extends DialogProps {
   submitLabel: string;
+  /** For a dialog whose action is itself called "Cancel". */
+  closeLabel?: string;
   danger?: boolean;
   disabled?: boolean;
   /** The dialog closes if this succeeds, and shows the error if it fails. */
@@ -59,11 +61,12 @@ interface FormDialogProps extends DialogProps {
 }
 
 /** A form or a confirmation. */
-export function FormDialog({ submitLabel, danger, disabled, onSubmit, children, ...dialog }: FormDialogProps) {
+export function FormDialog(props: FormDialogProps) {
+  const { submitLabel, closeLabel = "Cancel", danger, disabled, onSubmit, children, ...dialog } = props;
   const action = useAction(() => onSubmit().then(dialog.onClose));
   const footer = (
     <>
-      <Button onClick={dialog.onClose}>Cancel</Button>
+      <Button onClick={dialog.onClose}>{closeLabel}</Button>
       <Button type="submit" variant={danger ? "danger" : "primary"} busy={action.busy} disabled={disabled}>
         {submitLabel}
       </Button>

@@ -71,6 +71,19 @@ export function TextField(props: FieldProps<string> & InputProps) {
   );
 }
 
+/** A whole number, as text, so that it can be empty while the user types. */
+export function NumberField(props: FieldProps<string> & Omit<InputProps, "type">) {
+  return <TextField type="number" min={0} {...props} />;
+}
+
+/** Connects fields to the members of an object: `<TextField {...bind("name")} />`. */
+export function bindFields<Values>(values: Values, onChange: (values: Values) => void) {
+  return <Name extends keyof Values>(name: Name) => ({
+    value: values[name],
+    onChange: (value: Values[Name]) => onChange({ ...values, [name]: value }),
+  });
+}
+
 export function TextArea(props: FieldProps<string> & { rows?: number; placeholder?: string }) {
   const { value, disabled, placeholder, rows = 6 } = props;
   return (

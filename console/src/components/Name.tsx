@@ -1,10 +1,16 @@
 import { INVISIBLE } from "../lib/shell";
 
+const INVISIBLE_PARTS = new RegExp(`(${INVISIBLE.source})`, "u");
 const MARKED = new RegExp(`(${INVISIBLE.source}|^ +| +$)`, "u");
 
 function mark(text: string): string {
   if (text.startsWith(" ")) return "␣".repeat(text.length);
   return `⟨U+${(text.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, "0")}⟩`;
+}
+
+/** Replaces the matches of `pattern` with visible marks. */
+export function markInvisible(text: string, pattern = INVISIBLE_PARTS) {
+  return text.split(pattern).map((part, index) => (index % 2 ? <span class="name-mark">{mark(part)}</span> : part));
 }
 
 /** The text that `Name` shows, for labels, titles and options, which cannot contain elements. */
@@ -20,9 +26,13 @@ export function visibleName(value: string): string {
  * another, and its writing direction does not affect the text around it.
  */
 export function Name({ value }: { value: string }) {
+  return <bdi class="name">{markInvisible(value, MARKED)}</bdi>;
+}
+
+export function NameLink({ value, href }: { value: string; href: string }) {
   return (
-    <bdi class="name">
-      {value.split(MARKED).map((part, index) => (index % 2 ? <span class="name-mark">{mark(part)}</span> : part))}
-    </bdi>
+    <a href={href}>
+      <Name value={value} />
+    </a>
   );
 }

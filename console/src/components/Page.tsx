@@ -1,7 +1,7 @@
 import { Fragment, type ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
 import { Icon } from "./Icon";
-import { Name, visibleName } from "./Name";
+import { Name, NameLink, visibleName } from "./Name";
 
 interface PageProps {
   /** The heading, and the title of the browser tab. */
@@ -27,9 +27,7 @@ export function Page({ title, description, parents, badges, actions, children }:
             <nav class="breadcrumbs" aria-label="Breadcrumbs">
               {parents.map(({ label, href }) => (
                 <Fragment key={href}>
-                  <a href={href}>
-                    <Name value={label} />
-                  </a>
+                  <NameLink value={label} href={href} />
                   <Icon name="chevronRight" size={14} />
                 </Fragment>
               ))}

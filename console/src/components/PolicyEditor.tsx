@@ -1,10 +1,9 @@
 import { useId, useRef } from "preact/hooks";
 import { api, type Schema } from "../api/client";
-import { capitalize } from "../lib/format";
 import { useDebounced, useLoad } from "../lib/hooks";
 import { Button } from "./Button";
 import { Icon } from "./Icon";
-import { Name } from "./Name";
+import { Message } from "./Message";
 import "./policy-editor.css";
 
 type Finding = Schema<"PolicyFinding">;
@@ -30,7 +29,7 @@ export function PolicyEditor({ label = "Policy document", value, onChange, marke
 
   const lineClass = (line: number): string | undefined => {
     const finding = findings.find((each) => each.line === line);
-    if (finding) return finding.severity === "error" ? "tone-danger" : "tone-warning";
+    if (finding) return toneOf(finding);
     return line === markedLine ? "tone-info" : undefined;
   };
   const reveal = (finding: Finding): void => {
@@ -73,24 +72,42 @@ export function PolicyEditor({ label = "Policy document", value, onChange, marke
           </p>
         )}
         {findings.map((finding, index) => (
-          <p key={index} class={`finding tone-${finding.severity === "error" ? "danger" : "warning"}`}>
-            <Icon name={finding.severity} />
-            <span class="grow">
-              <button type="button" class="finding-position" onClick={() => reveal(finding)}>
-                Line {finding.line}, column {finding.column}
-              </button>{" "}
-              <Name value={capitalize(finding.message)} />
-            </span>
-            {finding.suggestion !== undefined && (
-              <Button small disabled={policy !== value} onClick={() => fix(finding)}>
-                Use {finding.suggestion}
-              </Button>
-            )}
-          </p>
+          <FindingRow key={index} finding={finding} isStale={policy !== value} onReveal={reveal} onFix={fix} />
         ))}
       </div>
     </div>
   );
+}
+
+interface FindingProps {
+  finding: Finding;
+  /** The text has changed since it was validated, so the position may be wrong. */
+  isStale: boolean;
+  onReveal: (finding: Finding) => void;
+  onFix: (finding: Finding) => void;
+}
+
+function FindingRow({ finding, isStale, onReveal, onFix }: FindingProps) {
+  return (
+    <p class={`finding ${toneOf(finding)}`}>
+      <Icon name={finding.severity} />
+      <span class="grow">
+        <button type="button" class="finding-position" onClick={() => onReveal(finding)}>
+          Line {finding.line}, column {finding.column}
+        </button>{" "}
+        <Message text={finding.message} />
+      </span>
+      {finding.suggestion !== undefined && (
+        <Button small disabled={isStale} onClick={() => onFix(finding)}>
+          Use {finding.suggestion}
+        </Button>
+      )}
+    </p>
+  );
+}
+
+function toneOf({ severity }: Finding): string {
+  return severity === "error" ? "tone-danger" : "tone-warning";
 }
 
 /** Indents a stored document. Text that is not JSON is returned unchanged. */

@@ -3,7 +3,7 @@ import type { Resource } from "../lib/hooks";
 import { TONE_ICONS, type Tone } from "./Badge";
 import { Button } from "./Button";
 import { Icon, type IconName } from "./Icon";
-import { Name } from "./Name";
+import { Message } from "./Message";
 
 interface EmptyProps {
   icon: IconName;
@@ -51,27 +51,30 @@ export function ErrorState({ error, onRetry }: { error: Error; onRetry?: () => v
           )
         }
       >
-        <Name value={error.message} />
+        <Message text={error.message} />
       </Empty>
     </div>
   );
 }
 
+interface LoadedProps<T> {
+  resource: Pick<Resource<T>, "data" | "error" | "reload">;
+  children: (data: T) => ComponentChildren;
+}
+
 /** Shows the loading state, the error state, or the content of a resource. */
-export function Loaded<T>({ resource, children }: { resource: Resource<T>; children: (data: T) => ComponentChildren }) {
+export function Loaded<T>({ resource, children }: LoadedProps<T>) {
   if (resource.data !== undefined) return <>{children(resource.data)}</>;
   return resource.error ? <ErrorState error={resource.error} onRetry={resource.reload} /> : <Loading />;
 }
 
-export function Notice({
-  tone = "info",
-  title,
-  children,
-}: {
+interface NoticeProps {
   tone?: Tone;
   title?: string;
   children?: ComponentChildren;
-}) {
+}
+
+export function Notice({ tone = "info", title, children }: NoticeProps) {
   return (
     <div class={`notice tone-${tone}`} role={tone === "danger" ? "alert" : undefined}>
       <Icon name={TONE_ICONS[tone]} size={18} />
@@ -87,7 +90,7 @@ export function Notice({
 export function ErrorNotice({ error }: { error: Error | undefined }) {
   return error ? (
     <Notice tone="danger">
-      <Name value={error.message} />
+      <Message text={error.message} />
     </Notice>
   ) : null;
 }

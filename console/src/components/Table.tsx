@@ -1,4 +1,6 @@
 import type { ComponentChildren } from "preact";
+import type { Resource } from "../lib/hooks";
+import { Loaded } from "./States";
 
 export interface Column<Row> {
   header: string;
@@ -42,4 +44,16 @@ export function Table<Row>({ label, columns, rows, rowKey, dense }: Props<Row>) 
       </tbody>
     </table>
   );
+}
+
+interface LoadedTableProps<Row> extends Omit<Props<Row>, "rows"> {
+  resource: Pick<Resource<readonly Row[]>, "data" | "error" | "reload">;
+  /** Shown instead of a table without rows. A string becomes a one-line note. */
+  empty: ComponentChildren;
+}
+
+/** A table with its loading, error and empty states. */
+export function LoadedTable<Row>({ resource, empty, ...table }: LoadedTableProps<Row>) {
+  const noRows = typeof empty === "string" ? <p class="table-note">{empty}</p> : empty;
+  return <Loaded resource={resource}>{(rows) => (rows.length > 0 ? <Table {...table} rows={rows} /> : noRows)}</Loaded>;
 }

@@ -3,6 +3,7 @@ import { toError } from "../lib/hooks";
 import { Store, useStore } from "../lib/store";
 import { Button } from "./Button";
 import { Icon } from "./Icon";
+import { Message } from "./Message";
 
 interface Toast {
   id: number;
@@ -32,7 +33,7 @@ export function toast(message: ComponentChildren): void {
 
 /** Reports a failure that has no form to appear in. It stays until it is dismissed. */
 export function toastError(error: unknown): void {
-  show(toError(error).message, true);
+  show(<Message text={toError(error).message} />, true);
 }
 
 export function Toasts() {

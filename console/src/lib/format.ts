@@ -1,7 +1,7 @@
 // Figures use the units and notation of the command line, whatever the browser's locale is.
 
 const integers = new Intl.NumberFormat("en-US", { maximumFractionDigits: 0 });
-const BYTE_UNITS = ["B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];
+export const BYTE_UNITS = ["B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];
 
 export function formatCount(count: number): string {
   return integers.format(count);
@@ -66,8 +66,20 @@ export function capitalize(text: string): string {
   return words.charAt(0).toUpperCase() + words.slice(1);
 }
 
+/** The server prefixes a cause with the name of its error code: "node n1 is down: Unavailable: connection refused". */
+const ERROR_CODE =
+  /(^|: )(Unavailable|TimedOut|NotLeader|NotFound|InvalidArgument|Conflict|NoSpace|Io|Internal)(: |$)/g;
+
+/** Drops a code that precedes a description, and spells out a code that stands alone. */
+function withoutErrorCodes(message: string): string {
+  return message.replace(ERROR_CODE, (_, before: string, code: string, after: string) =>
+    after && code !== "TimedOut" ? before : before + code.replace(/\B[A-Z]/g, " $&").toLowerCase() + after,
+  );
+}
+
 /** Server messages start in lower case and have no full stop. A leading name, such as n1, keeps its case. */
-export function sentence(text: string): string {
+export function sentence(message: string): string {
+  const text = withoutErrorCodes(message);
   const start = /^[a-z]+[ :,]/.test(text) ? capitalize(text) : text;
   return /[.?!]$/.test(start) ? start : `${start}.`;
 }

@@ -1,13 +1,27 @@
 import { useState } from "preact/hooks";
 import { can, currentUser } from "../../api/session";
-import { Button, Card, Command, FormDialog, Loaded, Name, Notice, Page, Select, Table, toast } from "../../components";
+import {
+  Button,
+  Card,
+  Command,
+  FormDialog,
+  type Column,
+  Loaded,
+  LoadedTable,
+  Name,
+  NameLink,
+  Notice,
+  Page,
+  Select,
+  toast,
+} from "../../components";
 import { useLoad } from "../../lib/hooks";
-import { href, navigate } from "../../lib/router";
+import { navigate } from "../../lib/router";
 import { accountOption, deleteEntity, getEntity, listEntities, listMemberships, membership, type Kind } from "./iam";
 import { Keys } from "./Keys";
 import { Permissions } from "./Permissions";
 import { PolicyTester, useDecision } from "./PolicyTester";
-import { entityHref, IamDialog, policyHref } from "./shared";
+import { entityHref, entityListHref, IamDialog, policyHref } from "./shared";
 
 interface Props {
   kind: Kind;
@@ -20,18 +34,12 @@ export function EntityPage({ kind, name }: Props) {
   const [isDeleting, setIsDeleting] = useState(false);
   const decision = useDecision({ user: name });
   const noun = kind.toLowerCase();
-  const list = href(["users", noun]);
-  const remove = async (): Promise<void> => {
-    await deleteEntity(kind, name);
-    toast(`Deleted the ${noun} ${name}`);
-    navigate(list);
-  };
   // Deleting the session's key would end the session before the user is deleted.
   const mayDelete = entity.data && entity.data.arn !== currentUser().arn && can(`iam:Delete${kind}`);
   return (
     <Page
       title={name}
-      parents={[{ label: `${kind}s`, href: list }]}
+      parents={[{ label: `${kind}s`, href: entityListHref(kind) }]}
       description={
         entity.data && (
           <code>
@@ -68,23 +76,33 @@ export function EntityPage({ kind, name }: Props) {
           </div>
         )}
       </Loaded>
-      {isDeleting && (
-        <FormDialog
-          title={`Delete ${noun} ${name}`}
-          submitLabel={`Delete ${noun}`}
-          danger
-          onSubmit={remove}
-          onClose={() => setIsDeleting(false)}
-        >
-          <p>
-            {kind === "User"
-              ? "The user's access keys stop working immediately, and its inline policies are deleted. Buckets and objects are kept."
-              : "The members lose the group's permissions, and its inline policies are deleted."}
-          </p>
-          {kind === "User" && <Command words={["predastore", "user", "rm", name, accountOption()]} />}
-        </FormDialog>
-      )}
+      {isDeleting && <DeleteEntityDialog kind={kind} name={name} onClose={() => setIsDeleting(false)} />}
     </Page>
+  );
+}
+
+function DeleteEntityDialog({ kind, name, onClose }: Props & { onClose: () => void }) {
+  const noun = kind.toLowerCase();
+  const remove = async (): Promise<void> => {
+    await deleteEntity(kind, name);
+    toast(`Deleted the ${noun} ${name}`);
+    navigate(entityListHref(kind));
+  };
+  return (
+    <FormDialog
+      title={`Delete ${noun} ${name}`}
+      submitLabel={`Delete ${noun}`}
+      danger
+      onSubmit={remove}
+      onClose={onClose}
+    >
+      <p>
+        {kind === "User"
+          ? "The user's access keys stop working immediately, and its inline policies are deleted. Buckets and objects are kept."
+          : "The members lose the group's permissions, and its inline policies are deleted."}
+      </p>
+      {kind === "User" && <Command words={["predastore", "user", "rm", name, accountOption()]} />}
+    </FormDialog>
   );
 }
 
@@ -107,6 +125,10 @@ function Memberships({ kind, name, onChange }: Props & { onChange: () => void })
         Remove
       </Button>
     );
+  const columns: Column<string>[] = [
+    { header: "Name", cell: (other) => <NameLink value={other} href={entityHref(otherKind, other)} /> },
+    { header: "Actions", kind: "actions", cell: removeButton },
+  ];
   const removal = removing === undefined ? undefined : membership(kind, name, removing);
   return (
     <Card
@@ -120,30 +142,13 @@ function Memberships({ kind, name, onChange }: Props & { onChange: () => void })
         )
       }
     >
-      <Loaded resource={names}>
-        {(rows) =>
-          rows.length === 0 ? (
-            <p class="table-note">{kind === "User" ? "The user is in no group." : "The group has no members."}</p>
-          ) : (
-            <Table
-              label={title}
-              rows={rows}
-              rowKey={(other) => other}
-              columns={[
-                {
-                  header: "Name",
-                  cell: (other) => (
-                    <a href={entityHref(otherKind, other)}>
-                      <Name value={other} />
-                    </a>
-                  ),
-                },
-                { header: "Actions", kind: "actions", cell: removeButton },
-              ]}
-            />
-          )
-        }
-      </Loaded>
+      <LoadedTable
+        label={title}
+        resource={names}
+        columns={columns}
+        rowKey={(other) => other}
+        empty={kind === "User" ? "The user is in no group." : "The group has no members."}
+      />
       {isAdding && (
         <AddMembershipDialog {...{ kind, name }} title={addLabel} existing={names.data ?? []} onClose={close} />
       )}
@@ -165,13 +170,13 @@ function Memberships({ kind, name, onChange }: Props & { onChange: () => void })
   );
 }
 
-function AddMembershipDialog({
-  kind,
-  name,
-  title,
-  existing,
-  onClose,
-}: Props & { title: string; existing: string[]; onClose: () => void }) {
+interface AddProps extends Props {
+  title: string;
+  existing: string[];
+  onClose: () => void;
+}
+
+function AddMembershipDialog({ kind, name, title, existing, onClose }: AddProps) {
   const otherKind = kind === "User" ? "Group" : "User";
   const all = useLoad((signal) => listEntities(otherKind, signal), [otherKind]);
   const options = all.data?.map((each) => each.name).filter((each) => !existing.includes(each)) ?? [];

@@ -6,11 +6,10 @@ import {
   Card,
   CodeBlock,
   Dialog,
-  Loaded,
+  LoadedTable,
   Notice,
   Page,
   StateBadge,
-  Table,
   toast,
   toastError,
   type Column,
@@ -79,31 +78,33 @@ export function Keys({ user }: { user: string | undefined }) {
         )
       }
     >
-      <Loaded resource={keys}>
-        {(rows) =>
-          rows.length === 0 ? (
-            <p class="table-note">The user has no access key.</p>
-          ) : (
-            <Table label="Access keys" columns={columns} rows={rows} rowKey={({ id }) => id} />
-          )
-        }
-      </Loaded>
+      <LoadedTable
+        label="Access keys"
+        resource={keys}
+        columns={columns}
+        rowKey={({ id }) => id}
+        empty="The user has no access key."
+      />
       {created && <NewKeyDialog accessKey={created} onClose={() => setCreated(undefined)} />}
-      {deleting !== undefined && (
-        <IamDialog
-          title="Delete access key"
-          danger
-          action="DeleteAccessKey"
-          parameters={{ UserName: user, AccessKeyId: deleting }}
-          done={`Deleted ${deleting}`}
-          onClose={closeDeletion}
-        >
-          <p>
-            Clients, sessions and share links that use <code>{deleting}</code> stop working. This cannot be undone.
-          </p>
-        </IamDialog>
-      )}
+      {deleting !== undefined && <DeleteKeyDialog user={user} id={deleting} onClose={closeDeletion} />}
     </Card>
+  );
+}
+
+function DeleteKeyDialog({ user, id, onClose }: { user: string | undefined; id: string; onClose: () => void }) {
+  return (
+    <IamDialog
+      title="Delete access key"
+      danger
+      action="DeleteAccessKey"
+      parameters={{ UserName: user, AccessKeyId: id }}
+      done={`Deleted ${id}`}
+      onClose={onClose}
+    >
+      <p>
+        Clients, sessions and share links that use <code>{id}</code> stop working. This cannot be undone.
+      </p>
+    </IamDialog>
   );
 }
 

@@ -8,10 +8,11 @@ import {
   formatPolicy,
   FormDialog,
   Loaded,
+  LoadedTable,
   Name,
+  NameLink,
   PolicyEditor,
   Select,
-  Table,
   TextField,
   toast,
   type Column,
@@ -33,22 +34,13 @@ interface Permission {
 
 type Open = { dialog: "attach" } | { dialog: "inline"; policy?: string } | { dialog: "remove"; permission: Permission };
 
-export function Permissions({ kind, name, onChange }: Owner & { onChange: () => void }) {
-  const permissions = useLoad((signal) => listPermissions(kind, name, signal), [kind, name]);
-  const [open, setOpen] = useState<Open>();
-  const onClose = (): void => {
-    setOpen(undefined);
-    permissions.reload();
-    onChange();
-  };
-  const columns: Column<Permission>[] = [
+function columnsFor(kind: Kind, setOpen: (open: Open) => void): Column<Permission>[] {
+  return [
     {
       header: "Policy",
       cell: ({ name, arn }) =>
         arn ? (
-          <a href={policyHref(arn)}>
-            <Name value={name} />
-          </a>
+          <NameLink value={name} href={policyHref(arn)} />
         ) : (
           <button class="link-button" onClick={() => setOpen({ dialog: "inline", policy: name })}>
             <Name value={name} />
@@ -75,6 +67,16 @@ export function Permissions({ kind, name, onChange }: Owner & { onChange: () => 
       },
     },
   ];
+}
+
+export function Permissions({ kind, name, onChange }: Owner & { onChange: () => void }) {
+  const permissions = useLoad((signal) => listPermissions(kind, name, signal), [kind, name]);
+  const [open, setOpen] = useState<Open>();
+  const onClose = (): void => {
+    setOpen(undefined);
+    permissions.reload();
+    onChange();
+  };
   const actions = (
     <>
       {can(`iam:Put${kind}Policy`) && (
@@ -93,15 +95,13 @@ export function Permissions({ kind, name, onChange }: Owner & { onChange: () => 
   const existing: Permission[] = permissions.data ?? [];
   return (
     <Card title="Permissions" flush actions={actions}>
-      <Loaded resource={permissions}>
-        {() =>
-          existing.length === 0 ? (
-            <p class="table-note">No policy is attached.</p>
-          ) : (
-            <Table label="Permissions" columns={columns} rows={existing} rowKey={(row) => row.arn ?? row.name} />
-          )
-        }
-      </Loaded>
+      <LoadedTable
+        label="Permissions"
+        resource={permissions}
+        columns={columnsFor(kind, setOpen)}
+        rowKey={(row) => row.arn ?? row.name}
+        empty="No policy is attached."
+      />
       {open?.dialog === "attach" && <AttachDialog {...common} existing={existing} />}
       {open?.dialog === "inline" && <InlinePolicyDialog {...common} existing={existing} policy={open.policy} />}
       {open?.dialog === "remove" && <RemoveDialog {...common} permission={open.permission} />}
@@ -160,13 +160,8 @@ function RemoveDialog({ kind, name, permission, onClose }: DialogProps & { permi
   );
 }
 
-function InlinePolicyDialog({
-  kind,
-  name,
-  policy,
-  existing,
-  onClose,
-}: DialogProps & { policy?: string; existing: Permission[] }) {
+function InlinePolicyDialog(props: DialogProps & { policy?: string; existing: Permission[] }) {
+  const { kind, name, policy, existing, onClose } = props;
   const stored = useLoad(
     async (signal) =>
       policy === undefined ? TEMPLATES[0].document : formatPolicy(await getInlinePolicy(kind, name, policy, signal)),

@@ -10,11 +10,13 @@ import {
   formatPolicy,
   FormDialog,
   Loaded,
+  LoadedTable,
   Name,
+  NameLink,
   Page,
   PolicyEditor,
   Select,
-  Table,
+  type Column,
   TextField,
   toast,
 } from "../../components";
@@ -38,6 +40,13 @@ import { TEMPLATES } from "./templates";
 
 const PARENTS = [{ label: "Policies", href: href(["policies"]) }];
 
+const COLUMNS: Column<Policy>[] = [
+  { header: "Name", cell: ({ name, arn }) => <NameLink value={name} href={policyHref(arn)} /> },
+  { header: "Type", cell: (policy) => <TypeBadge policy={policy} /> },
+  { header: "Attachments", kind: "number", cell: ({ attachments }) => formatCount(attachments) },
+  { header: "Created", kind: "number", cell: ({ created, isBuiltIn }) => (isBuiltIn ? "–" : formatTime(created)) },
+];
+
 export function PoliciesPage() {
   const { path, query } = useRoute();
   const arn = query.get("arn");
@@ -60,29 +69,7 @@ function PolicyList() {
       }
     >
       <Loaded resource={policies}>
-        {(rows) => (
-          <SearchableTable
-            label="Policies"
-            rows={rows}
-            columns={[
-              {
-                header: "Name",
-                cell: ({ name, arn }) => (
-                  <a href={policyHref(arn)}>
-                    <Name value={name} />
-                  </a>
-                ),
-              },
-              { header: "Type", cell: (policy) => <TypeBadge policy={policy} /> },
-              { header: "Attachments", kind: "number", cell: ({ attachments }) => formatCount(attachments) },
-              {
-                header: "Created",
-                kind: "number",
-                cell: ({ created, isBuiltIn }) => (isBuiltIn ? "–" : formatTime(created)),
-              },
-            ]}
-          />
-        )}
+        {(rows) => <SearchableTable label="Policies" rows={rows} columns={COLUMNS} />}
       </Loaded>
     </Page>
   );
@@ -262,33 +249,20 @@ function Holders({ arn }: { arn: string }) {
   const holders = useLoad((signal) => listPolicyHolders(arn, signal), [arn]);
   return (
     <Card title="Used by" flush>
-      <Loaded resource={holders}>
-        {(rows) =>
-          rows.length === 0 ? (
-            <p class="table-note">The policy is not attached. Attach it on the page of a user or group.</p>
-          ) : (
-            <Table
-              label="Used by"
-              rows={rows}
-              rowKey={({ kind, name }) => kind + name}
-              columns={[
-                {
-                  header: "Name",
-                  cell: ({ kind, name }) =>
-                    kind === "Role" ? (
-                      <Name value={name} />
-                    ) : (
-                      <a href={entityHref(kind, name)}>
-                        <Name value={name} />
-                      </a>
-                    ),
-                },
-                { header: "Type", cell: ({ kind }) => kind },
-              ]}
-            />
-          )
-        }
-      </Loaded>
+      <LoadedTable
+        label="Used by"
+        resource={holders}
+        rowKey={({ kind, name }) => kind + name}
+        columns={[
+          {
+            header: "Name",
+            cell: ({ kind, name }) =>
+              kind === "Role" ? <Name value={name} /> : <NameLink value={name} href={entityHref(kind, name)} />,
+          },
+          { header: "Type", cell: ({ kind }) => kind },
+        ]}
+        empty="The policy is not attached. Attach it on the page of a user or group."
+      />
     </Card>
   );
 }

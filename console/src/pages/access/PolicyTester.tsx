@@ -1,8 +1,7 @@
 import { useState } from "preact/hooks";
 import { api, type Schema } from "../../api/client";
 import { can, currentUser } from "../../api/session";
-import { Card, Name, Notice, TextField } from "../../components";
-import { sentence } from "../../lib/format";
+import { bindFields, Card, Message, Notice, TextField } from "../../components";
 import { useDebounced, useLoad } from "../../lib/hooks";
 
 type Subject = Pick<Schema<"Explain">, "user" | "draft_policy" | "draft_replaces">;
@@ -35,16 +34,10 @@ export function useDecision(subject: Subject) {
   return { form, setForm, result, isDraft: subject.user === undefined };
 }
 
-export function PolicyTester({
-  decision: { form, setForm, result, isDraft },
-}: {
-  decision: ReturnType<typeof useDecision>;
-}) {
+export function PolicyTester({ decision }: { decision: ReturnType<typeof useDecision> }) {
+  const { form, setForm, result, isDraft } = decision;
   if (!can("predastore:Explain")) return null;
-  const field = (name: keyof typeof form) => ({
-    value: form[name],
-    onChange: (value: string) => setForm({ ...form, [name]: value }),
-  });
+  const bind = bindFields(form, setForm);
   const { data, error } = result;
   return (
     <Card
@@ -53,20 +46,20 @@ export function PolicyTester({
         isDraft ? "Uses the document in the editor, saved or not." : "Uses all policies that apply to this user."
       }
     >
-      <TextField label="Action" suggestions={ACTIONS.map((action) => `s3:${action}`)} {...field("action")} />
-      <TextField label="Resource" placeholder="bucket/key" {...field("resource")} />
-      {isDraft && <TextField label="As user" placeholder="A user with only this policy" {...field("user")} />}
-      <TextField label="Condition keys" placeholder="aws:SourceIp=10.0.0.7" {...field("context")} />
+      <TextField label="Action" suggestions={ACTIONS.map((action) => `s3:${action}`)} {...bind("action")} />
+      <TextField label="Resource" placeholder="bucket/key" {...bind("resource")} />
+      {isDraft && <TextField label="As user" placeholder="A user with only this policy" {...bind("user")} />}
+      <TextField label="Condition keys" placeholder="aws:SourceIp=10.0.0.7" {...bind("context")} />
       <div role="status" aria-label="Decision">
         {data ? (
           <Notice tone={data.allowed ? "success" : "danger"} title={data.allowed ? "Allowed" : "Denied"}>
-            <Name value={sentence(data.reason)} />
+            <Message text={data.reason} />
             {data.missing_keys.length > 0 && <p>Condition keys without a value: {data.missing_keys.join(", ")}.</p>}
           </Notice>
         ) : (
           <Notice tone="neutral">
             {error ? (
-              <Name value={sentence(error.message)} />
+              <Message text={error.message} />
             ) : form.resource ? (
               "Deciding…"
             ) : (

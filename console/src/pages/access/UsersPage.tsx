@@ -9,19 +9,21 @@ import {
   FormDialog,
   Loaded,
   Name,
+  NameLink,
   Page,
   Select,
   Tabs,
   TextField,
   toast,
+  type Column,
 } from "../../components";
 import { formatTime } from "../../lib/format";
 import { useLoad } from "../../lib/hooks";
-import { href, navigate, useRoute } from "../../lib/router";
+import { navigate, useRoute } from "../../lib/router";
 import { EntityPage } from "./EntityPage";
-import { createKey, iam, iamCommand, listEntities, listPolicies, type Kind, type NewKey } from "./iam";
+import { createKey, iam, iamCommand, listEntities, listPolicies, type Entity, type Kind, type NewKey } from "./iam";
 import { NewKeyDialog } from "./Keys";
-import { entityHref, NAME_HINT, SearchableTable, type Request } from "./shared";
+import { entityHref, entityListHref, NAME_HINT, SearchableTable, type Request } from "./shared";
 
 const TABS = [
   { id: "User", label: "Users" },
@@ -59,50 +61,8 @@ function EntityList({ kind }: { kind: Kind }) {
       description="Identities for people and applications, with their keys and permissions."
       actions={create}
     >
-      <Tabs
-        label="Kind"
-        tabs={TABS}
-        value={kind}
-        onChange={(id) => navigate(href(["users", id.toLowerCase()]), { replace: true })}
-      >
-        <Loaded resource={entities}>
-          {(rows) =>
-            rows.length === 0 ? (
-              <Card flush>
-                <Empty icon="users" title={`No ${noun}s yet`}>
-                  {kind === "User"
-                    ? "Create a user for each person or application, instead of sharing the root key."
-                    : "A group gives the same policies to all its members."}
-                </Empty>
-              </Card>
-            ) : (
-              <SearchableTable
-                key={kind}
-                label={`${kind}s`}
-                rows={rows}
-                columns={[
-                  {
-                    header: "Name",
-                    cell: ({ name }) => (
-                      <a href={entityHref(kind, name)}>
-                        <Name value={name} />
-                      </a>
-                    ),
-                  },
-                  {
-                    header: "ARN",
-                    cell: ({ arn }) => (
-                      <code class="muted">
-                        <Name value={arn} />
-                      </code>
-                    ),
-                  },
-                  { header: "Created", kind: "number", cell: ({ created }) => formatTime(created) },
-                ]}
-              />
-            )
-          }
-        </Loaded>
+      <Tabs label="Kind" tabs={TABS} value={kind} onChange={(id) => navigate(entityListHref(id), { replace: true })}>
+        <Loaded resource={entities}>{(rows) => <EntityTable key={kind} kind={kind} rows={rows} />}</Loaded>
       </Tabs>
       {isCreating && <CreateDialog kind={kind} onCreate={onCreate} onClose={close} />}
       {secret && !isCreating && (
@@ -110,6 +70,33 @@ function EntityList({ kind }: { kind: Kind }) {
       )}
     </Page>
   );
+}
+
+function EntityTable({ kind, rows }: { kind: Kind; rows: Entity[] }) {
+  if (rows.length === 0) {
+    return (
+      <Card flush>
+        <Empty icon="users" title={`No ${kind.toLowerCase()}s yet`}>
+          {kind === "User"
+            ? "Create a user for each person or application, instead of sharing the root key."
+            : "A group gives the same policies to all its members."}
+        </Empty>
+      </Card>
+    );
+  }
+  const columns: Column<Entity>[] = [
+    { header: "Name", cell: ({ name }) => <NameLink value={name} href={entityHref(kind, name)} /> },
+    {
+      header: "ARN",
+      cell: ({ arn }) => (
+        <code class="muted">
+          <Name value={arn} />
+        </code>
+      ),
+    },
+    { header: "Created", kind: "number", cell: ({ created }) => formatTime(created) },
+  ];
+  return <SearchableTable label={`${kind}s`} rows={rows} columns={columns} />;
 }
 
 interface CreateProps {

@@ -1,11 +1,11 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import { Card, Command, Empty, FormDialog, Table, TextField, toast, type Column } from "../../components";
+import { Card, Command, Empty, FormDialog, Table, toast, Toolbar, type Column } from "../../components";
 import { formatCount } from "../../lib/format";
 import { href } from "../../lib/router";
 import { iam, iamCommand, type Entity, type Kind } from "./iam";
-import "./access.css";
 
+export const entityListHref = (kind: Kind): string => href(["users", kind.toLowerCase()]);
 export const entityHref = (kind: Kind, name: string): string => href(["users", kind.toLowerCase(), name]);
 export const policyHref = (arn: string): string => href(["policies", "edit"], { arn });
 
@@ -42,15 +42,13 @@ const ROWS_MAX = 200;
 export function SearchableTable<Row extends Entity>(props: { label: string; rows: Row[]; columns: Column<Row>[] }) {
   const [search, setSearch] = useState("");
   const matches = props.rows.filter(({ name }) => name.toLowerCase().includes(search.trim().toLowerCase()));
-  const label = `Search ${props.label.toLowerCase()}`;
   return (
     <Card flush>
-      <div class="table-search">
-        <TextField type="search" hideLabel label={label} placeholder={label} value={search} onChange={setSearch} />
-        <p class="hint nowrap">
+      <Toolbar label={`Search ${props.label.toLowerCase()}`} search={search} onSearch={setSearch}>
+        <span class="hint nowrap">
           {formatCount(Math.min(matches.length, ROWS_MAX))} of {formatCount(props.rows.length)}
-        </p>
-      </div>
+        </span>
+      </Toolbar>
       {matches.length > 0 ? (
         <Table {...props} rows={matches.slice(0, ROWS_MAX)} rowKey={(row) => row.arn} />
       ) : (

@@ -5,7 +5,7 @@ import { Button, Checkbox, Notice, PolicyEditor, formatPolicy } from "../../comp
 import { useLoad } from "../../lib/hooks";
 import { type PublicAccessBlock, deleteSetting, getPolicy, getSetting, putPolicy, putSetting } from "../../s3/settings";
 import { policyCommand, s3api } from "./commands";
-import { hasOtherPublicStatements, publicAccessOf, withPublicAccess } from "./publicPolicy";
+import { type PublicGrants, hasOtherPublicStatements, publicAccessOf, withPublicAccess } from "./publicPolicy";
 import { type FormProps, SettingCard, SettingForm, type SettingProps, rejectIfChanged } from "./SettingForm";
 
 interface Stored {
@@ -42,42 +42,47 @@ export function PublicAccess({ bucket, can }: SettingProps) {
   );
 }
 
-function PublicAccessForm({ bucket, can, stored, onSaved }: FormProps<Stored>) {
-  const wasBlocked = stored.block.RestrictPublicBuckets ?? false;
-  const granted = publicAccessOf(stored.policy);
-  const before = {
-    isBlocked: wasBlocked,
-    canRead: granted.canRead && !wasBlocked,
-    canList: granted.canList && !wasBlocked,
-  };
-  const [choice, setChoice] = useState(before);
-  const hasOthers = hasOtherPublicStatements(stored.policy);
+interface Choice extends PublicGrants {
+  isBlocked: boolean;
+}
 
-  const changesPolicy = choice.canRead !== granted.canRead || choice.canList !== granted.canList;
-  const policy = changesPolicy ? withPublicAccess(stored.policy, bucket, choice) : stored.policy;
+function choiceOf({ policy, block }: Stored): Choice {
+  const isBlocked = block.RestrictPublicBuckets ?? false;
+  return isBlocked ? { isBlocked, canRead: false, canList: false } : { isBlocked, ...publicAccessOf(policy) };
+}
+
+/** The requests that put a choice into effect, with their commands. */
+function stepsFor(choice: Choice, bucket: string, stored: Stored) {
   const block = choice.isBlocked
     ? BLOCK_ALL
     : { ...stored.block, BlockPublicPolicy: false, RestrictPublicBuckets: false };
-  const steps = [
-    {
-      command: s3api("put-public-access-block", bucket, "--public-access-block-configuration", JSON.stringify(block)),
-      run: () => putSetting(bucket, "publicAccessBlock", block),
-    },
-  ];
+  const setBlock = {
+    command: s3api("put-public-access-block", bucket, "--public-access-block-configuration", JSON.stringify(block)),
+    run: () => putSetting(bucket, "publicAccessBlock", block),
+  };
+  const granted = publicAccessOf(stored.policy);
+  if (choice.canRead === granted.canRead && choice.canList === granted.canList) return [setBlock];
+  const policy = withPublicAccess(stored.policy, bucket, choice);
+  const setPolicy = { command: policyCommand(bucket, policy), run: () => storePolicy(bucket, policy) };
   // The block rejects public policies, so it is lifted before the policy changes, and set afterwards.
-  if (changesPolicy)
-    steps[choice.isBlocked ? "unshift" : "push"]({
-      command: policyCommand(bucket, policy),
-      run: () => storePolicy(bucket, policy),
-    });
+  return choice.isBlocked ? [setPolicy, setBlock] : [setBlock, setPolicy];
+}
 
+function PublicAccessForm({ bucket, can, stored, onSaved }: FormProps<Stored>) {
+  const before = choiceOf(stored);
+  const [choice, setChoice] = useState(before);
+  const steps = stepsFor(choice, bucket, stored);
+  const grant = (changed: Partial<PublicGrants>): void => {
+    const next = { ...choice, ...changed };
+    setChoice({ ...next, isBlocked: before.isBlocked && !next.canRead && !next.canList });
+  };
   const save = async (): Promise<void> => {
     await rejectIfChanged(() => loadAccess(bucket), stored);
     try {
       for (const step of steps) await step.run();
     } catch (error) {
       // A failed change must not leave the bucket less protected than it was.
-      if (wasBlocked) await putSetting(bucket, "publicAccessBlock", stored.block);
+      if (before.isBlocked) await putSetting(bucket, "publicAccessBlock", stored.block);
       throw error;
     }
   };
@@ -100,19 +105,15 @@ function PublicAccessForm({ bucket, can, stored, onSaved }: FormProps<Stored>) {
         label="Anyone can download objects"
         hint="Clients need to know an object's key. They cannot list, upload or delete objects."
         value={choice.canRead}
-        onChange={(canRead) =>
-          setChoice({ ...choice, isBlocked: before.isBlocked && !canRead && !choice.canList, canRead })
-        }
+        onChange={(canRead) => grant({ canRead })}
       />
       <Checkbox
         label="Anyone can list objects"
         hint="The keys and sizes of all objects become public."
         value={choice.canList}
-        onChange={(canList) =>
-          setChoice({ ...choice, isBlocked: before.isBlocked && !canList && !choice.canRead, canList })
-        }
+        onChange={(canList) => grant({ canList })}
       />
-      {hasOthers && !choice.isBlocked && (
+      {hasOtherPublicStatements(stored.policy) && !choice.isBlocked && (
         <Notice tone="warning">
           Other statements of the bucket policy also grant access to everyone. Review them on the Policy tab.
         </Notice>

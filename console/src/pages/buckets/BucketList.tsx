@@ -8,11 +8,11 @@ import {
   Empty,
   Icon,
   Loaded,
-  Name,
+  NameLink,
   Page,
   StateBadge,
   Table,
-  TextField,
+  Toolbar,
 } from "../../components";
 import { formatBytes, formatCount, formatTime, plural } from "../../lib/format";
 import { useLoad } from "../../lib/hooks";
@@ -28,9 +28,11 @@ const COLUMNS: Column<Bucket>[] = [
       <div class="bucket-name">
         <Icon name="bucket" size={18} />
         {["", ...prefixes].map((prefix) => (
-          <a key={prefix} href={listingHref({ bucket: name, prefix, showsDeleted: false })}>
-            <Name value={prefix || name} />
-          </a>
+          <NameLink
+            key={prefix}
+            value={prefix || name}
+            href={listingHref({ bucket: name, prefix, showsDeleted: false })}
+          />
         ))}
       </div>
     ),
@@ -91,23 +93,10 @@ function FilteredBuckets({ buckets, onReload }: { buckets: Bucket[]; onReload: (
   const rows = buckets.filter(({ name }) => name.includes(filter.trim().toLowerCase()));
   return (
     <>
-      <div class="object-toolbar">
-        <div class="search">
-          <Icon name="search" />
-          <TextField
-            type="search"
-            label="Filter by name"
-            hideLabel
-            placeholder="Filter by name"
-            value={filter}
-            onChange={setFilter}
-          />
-        </div>
-        <div class="row">
-          <span class="hint">{plural(rows.length, "bucket")}</span>
-          <Button icon="refresh" label="Refresh" onClick={onReload} />
-        </div>
-      </div>
+      <Toolbar label="Filter by name" search={filter} onSearch={setFilter}>
+        <span class="hint">{plural(rows.length, "bucket")}</span>
+        <Button icon="refresh" label="Refresh" onClick={onReload} />
+      </Toolbar>
       {rows.length > 0 ? (
         <Table label="Buckets" columns={COLUMNS} rows={rows} rowKey={({ name }) => name} />
       ) : (

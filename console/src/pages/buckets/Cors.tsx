@@ -1,7 +1,7 @@
-import { Checkbox, TextArea, TextField } from "../../components";
-import { type CorsRule, deleteSetting, getSetting, putSetting } from "../../s3/settings";
+import { bindFields, Checkbox, NumberField, TextArea, TextField } from "../../components";
+import { type CorsRule, getSetting, putSetting } from "../../s3/settings";
 import { s3api } from "./commands";
-import { Lines, type RuleKind, RuleList } from "./RuleList";
+import { Lines, type RuleFormProps, type RuleKind, RuleList } from "./RuleList";
 import type { SettingProps } from "./SettingForm";
 
 const METHODS = ["GET", "HEAD", "PUT", "POST", "DELETE"];
@@ -19,6 +19,7 @@ function itemsOf(text: string): string[] | undefined {
 }
 
 const CORS: RuleKind<CorsRule, Fields, { rules: CorsRule[] }> = {
+  setting: "cors",
   name: "CORS",
   title: "CORS rules",
   description: "Let web pages of other origins send requests to this bucket. The first matching rule applies.",
@@ -51,21 +52,19 @@ const CORS: RuleKind<CorsRule, Fields, { rules: CorsRule[] }> = {
       : undefined,
   Form: RuleForm,
   load: async (bucket) => ({ rules: (await getSetting(bucket, "cors")).CORSRules ?? [] }),
-  store: (bucket, { rules }) =>
-    rules.length > 0 ? putSetting(bucket, "cors", { CORSRules: rules }) : deleteSetting(bucket, "cors"),
+  store: (bucket, { rules }) => putSetting(bucket, "cors", { CORSRules: rules }),
   command: (bucket, { rules }) =>
-    rules.length > 0
-      ? s3api("put-bucket-cors", bucket, "--cors-configuration", JSON.stringify({ CORSRules: rules }))
-      : s3api("delete-bucket-cors", bucket),
+    s3api("put-bucket-cors", bucket, "--cors-configuration", JSON.stringify({ CORSRules: rules })),
 };
 
 export function Cors({ bucket, can }: SettingProps) {
   return <RuleList kind={CORS} bucket={bucket} canEdit={can("s3:PutBucketCORS")} />;
 }
 
-function RuleForm({ fields, onChange }: { fields: Fields; onChange: (changed: Partial<Fields>) => void }) {
+function RuleForm({ fields, onChange }: RuleFormProps<CorsRule, Fields>) {
+  const bind = bindFields(fields, onChange);
   const setMethod = (method: string, isAllowed: boolean) =>
-    onChange({ methods: METHODS.filter((each) => (each === method ? isAllowed : fields.methods.includes(each))) });
+    bind("methods").onChange(METHODS.filter((each) => (each === method ? isAllowed : fields.methods.includes(each))));
   return (
     <>
       <TextArea
@@ -73,8 +72,7 @@ function RuleForm({ fields, onChange }: { fields: Fields; onChange: (changed: Pa
         hint="One per line. An origin may contain one * as a wildcard."
         rows={3}
         placeholder="https://app.example.com"
-        value={fields.origins}
-        onChange={(origins) => onChange({ origins })}
+        {...bind("origins")}
       />
       <fieldset>
         <legend>Allowed methods</legend>
@@ -90,25 +88,9 @@ function RuleForm({ fields, onChange }: { fields: Fields; onChange: (changed: Pa
         </div>
       </fieldset>
       <div class="columns">
-        <TextField
-          label="Allowed headers"
-          hint="Comma-separated, or *"
-          value={fields.allowedHeaders}
-          onChange={(allowedHeaders) => onChange({ allowedHeaders })}
-        />
-        <TextField
-          label="Exposed headers"
-          hint="Comma-separated, such as ETag"
-          value={fields.exposedHeaders}
-          onChange={(exposedHeaders) => onChange({ exposedHeaders })}
-        />
-        <TextField
-          type="number"
-          label="Preflight cache (seconds)"
-          min={0}
-          value={fields.maxAge}
-          onChange={(maxAge) => onChange({ maxAge })}
-        />
+        <TextField label="Allowed headers" hint="Comma-separated, or *" {...bind("allowedHeaders")} />
+        <TextField label="Exposed headers" hint="Comma-separated, such as ETag" {...bind("exposedHeaders")} />
+        <NumberField label="Preflight cache (seconds)" {...bind("maxAge")} />
       </div>
     </>
   );

@@ -1,5 +1,5 @@
-import { Checkbox, Name, Notice, Select, StateBadge, TextField } from "../../components";
-import { type LifecycleRule, MINIMUM_SIZE_HEADER, deleteSetting, getLifecycle, putSetting } from "../../s3/settings";
+import { bindFields, Checkbox, Name, Notice, NumberField, Select, StateBadge, TextField } from "../../components";
+import { type LifecycleRule, MINIMUM_SIZE_HEADER, getLifecycle, putSetting } from "../../s3/settings";
 import { s3api } from "./commands";
 import {
   NEW_RULE,
@@ -10,7 +10,7 @@ import {
   describeConditions,
   fieldsOf,
 } from "./lifecycleRule";
-import { Lines, type RuleKind, RuleList } from "./RuleList";
+import { Lines, type RuleFormProps, type RuleKind, RuleList } from "./RuleList";
 import type { SettingProps } from "./SettingForm";
 
 const DEFAULT_MINIMUM_SIZE = "all_storage_classes_128K";
@@ -22,6 +22,7 @@ function describeScope(rule: LifecycleRule): string[] {
 }
 
 const LIFECYCLE: RuleKind<LifecycleRule, RuleFields, Awaited<ReturnType<typeof getLifecycle>>> = {
+  setting: "lifecycle",
   name: "lifecycle",
   title: "Lifecycle rules",
   description: "Expire old objects, versions and incomplete uploads, or change their storage class.",
@@ -40,61 +41,36 @@ const LIFECYCLE: RuleKind<LifecycleRule, RuleFields, Awaited<ReturnType<typeof g
   Form: RuleForm,
   load: getLifecycle,
   store: (bucket, { rules, minimumSize = DEFAULT_MINIMUM_SIZE }) =>
-    rules.length > 0
-      ? putSetting(bucket, "lifecycle", { Rules: rules }, { [MINIMUM_SIZE_HEADER]: minimumSize })
-      : deleteSetting(bucket, "lifecycle"),
+    putSetting(bucket, "lifecycle", { Rules: rules }, { [MINIMUM_SIZE_HEADER]: minimumSize }),
   command: (bucket, { rules, minimumSize = DEFAULT_MINIMUM_SIZE }) =>
-    rules.length > 0
-      ? s3api(
-          "put-bucket-lifecycle-configuration",
-          bucket,
-          minimumSize !== DEFAULT_MINIMUM_SIZE && ["--transition-default-minimum-object-size", minimumSize],
-          ["--lifecycle-configuration", JSON.stringify({ Rules: rules })],
-        )
-      : s3api("delete-bucket-lifecycle", bucket),
+    s3api(
+      "put-bucket-lifecycle-configuration",
+      bucket,
+      minimumSize !== DEFAULT_MINIMUM_SIZE && ["--transition-default-minimum-object-size", minimumSize],
+      ["--lifecycle-configuration", JSON.stringify({ Rules: rules })],
+    ),
 };
 
 export function Lifecycle({ bucket, can }: SettingProps) {
   return <RuleList kind={LIFECYCLE} bucket={bucket} canEdit={can("s3:PutLifecycleConfiguration")} />;
 }
 
-function RuleForm({
-  rule,
-  fields,
-  onChange,
-}: {
-  rule: LifecycleRule;
-  fields: RuleFields;
-  onChange: (changed: Partial<RuleFields>) => void;
-}) {
-  const days = (name: "expireDays" | "noncurrentDays" | "abortDays" | "transitionDays", label: string, min = 1) => (
-    <TextField
-      type="number"
+function RuleForm({ rule, fields, onChange }: RuleFormProps<LifecycleRule, RuleFields>) {
+  const bind = bindFields(fields, onChange);
+  const days = (name: keyof RuleFields & `${string}Days`, label: string, min = 1) => (
+    <NumberField
       label={label}
       placeholder={name === "expireDays" && rule.Expiration?.Date ? `On ${rule.Expiration.Date.slice(0, 10)}` : "Never"}
       min={min}
-      value={fields[name]}
-      onChange={(value) => onChange({ [name]: value })}
+      {...bind(name)}
     />
   );
   const actions = describeActions(rule);
   return (
     <>
       <div class="columns">
-        <TextField
-          label="Rule name"
-          required
-          autofocus
-          maxLength={255}
-          value={fields.id}
-          onChange={(id) => onChange({ id })}
-        />
-        <TextField
-          label="Prefix"
-          placeholder="All objects"
-          value={fields.prefix}
-          onChange={(prefix) => onChange({ prefix })}
-        />
+        <TextField label="Rule name" required autofocus maxLength={255} {...bind("id")} />
+        <TextField label="Prefix" placeholder="All objects" {...bind("prefix")} />
       </div>
       <div class="columns rule-fields">
         {days("expireDays", "Expire objects after (days)")}
@@ -104,16 +80,14 @@ function RuleForm({
           label="New storage class"
           options={TRANSITION_CLASSES}
           disabled={!fields.transitionDays}
-          value={fields.transitionClass}
-          onChange={(transitionClass) => onChange({ transitionClass })}
+          {...bind("transitionClass")}
         />
         {days("abortDays", "Abort incomplete uploads after (days)")}
       </div>
       <Checkbox
         label="Enabled"
         hint="An enabled rule acts on existing objects within seconds."
-        value={fields.isEnabled}
-        onChange={(isEnabled) => onChange({ isEnabled })}
+        {...bind("isEnabled")}
       />
       {actions.length > 0 && (
         <Notice>

@@ -1,6 +1,6 @@
 // Versioning and Object Lock. Each constrains the other, so they are loaded together.
 import { useState } from "preact/hooks";
-import { Card, Checkbox, Loaded, Notice, Select, TextField } from "../../components";
+import { Card, Checkbox, Loaded, Notice, NumberField, Select } from "../../components";
 import { useLoad } from "../../lib/hooks";
 import { type ObjectLock, type Versioning, getSetting, putSetting } from "../../s3/settings";
 import { s3api, versioningCommand } from "./commands";
@@ -107,7 +107,7 @@ function LockForm({ bucket, can, stored, onSaved }: FormProps<Stored>) {
       {isEnabled && (
         <div class="columns">
           <Select label="Default retention" options={MODES} value={mode} onChange={setMode} />
-          {mode && <TextField type="number" label="Period" required min={1} value={period} onChange={setPeriod} />}
+          {mode && <NumberField label="Period" required min={1} value={period} onChange={setPeriod} />}
           {mode && <Select label="Unit" options={["Days", "Years"] as const} value={unit} onChange={setUnit} />}
         </div>
       )}

@@ -10,17 +10,27 @@ import {
   Facts,
   FormDialog,
   type IconName,
-  Loaded,
+  LoadedTable,
   Name,
-  Table,
   toast,
 } from "../../components";
 import { useLoad } from "../../lib/hooks";
 import type { Words } from "../../lib/shell";
+import { deleteSetting } from "../../s3/settings";
+import { s3api } from "./commands";
 import { rejectIfChanged } from "./SettingForm";
+
+export interface RuleFormProps<Rule, Fields> {
+  /** The rule that the fields would produce. */
+  rule: Rule;
+  fields: Fields;
+  onChange: (fields: Fields) => void;
+}
 
 /** How one kind of rule is stored, listed and edited. `Stored` is the setting, and `Fields` the state of the form. */
 export interface RuleKind<Rule, Fields, Stored extends { rules: Rule[] }> {
+  /** The S3 sub-resource. */
+  setting: "lifecycle" | "cors";
   /** In the middle of a sentence: "lifecycle". */
   name: string;
   title: string;
@@ -32,8 +42,9 @@ export interface RuleKind<Rule, Fields, Stored extends { rules: Rule[] }> {
   applyFields: (original: Rule, fields: Fields) => Rule;
   /** Explains an incomplete rule, which S3 would only call malformed. */
   problemOf: (rule: Rule) => string | undefined;
-  Form: FunctionComponent<{ rule: Rule; fields: Fields; onChange: (changed: Partial<Fields>) => void }>;
+  Form: FunctionComponent<RuleFormProps<Rule, Fields>>;
   load: (bucket: string) => Promise<Stored>;
+  /** `store` and `command` get at least one rule. A setting without rules is deleted. */
   store: (bucket: string, setting: Stored) => Promise<void>;
   command: (bucket: string, setting: Stored) => Words;
 }
@@ -44,61 +55,47 @@ interface Props<Rule, Fields, Stored extends { rules: Rule[] }> {
   canEdit: boolean;
 }
 
-export function RuleList<Rule, Fields, Stored extends { rules: Rule[] }>({
-  kind,
-  bucket,
-  canEdit,
-}: Props<Rule, Fields, Stored>) {
+export function RuleList<Rule, Fields, Stored extends { rules: Rule[] }>(props: Props<Rule, Fields, Stored>) {
+  const { kind, bucket, canEdit } = props;
   const setting = useLoad(() => kind.load(bucket), [bucket]);
   // The dialog keeps the setting that its index refers to.
-  const [dialog, setDialog] = useState<{ stored: Stored; index: number; isDeleting?: boolean }>();
+  const [dialog, setDialog] = useState<{ stored: Stored; index: number; isDeleting: boolean }>();
   const stored = setting.data;
+  const rules = stored?.rules ?? [];
+  const open = (index: number, isDeleting = false) => setDialog(stored && { stored, index, isDeleting });
   const add = canEdit && stored && (
-    <Button icon="plus" onClick={() => setDialog({ stored, index: stored.rules.length })}>
+    <Button icon="plus" onClick={() => open(rules.length)}>
       Add rule
     </Button>
   );
-  const actions = (loaded: Stored): Column<Rule> => ({
+  const actions: Column<Rule> = {
     header: "Actions",
     kind: "actions",
     cell: (rule) => {
-      const index = loaded.rules.indexOf(rule);
+      const index = rules.indexOf(rule);
       return (
         <>
-          <Button
-            variant="ghost"
-            small
-            icon="edit"
-            label={`Edit rule ${index + 1}`}
-            onClick={() => setDialog({ stored: loaded, index })}
-          />
+          <Button variant="ghost" small icon="edit" label={`Edit rule ${index + 1}`} onClick={() => open(index)} />
           <Button
             variant="ghost"
             small
             icon="trash"
             label={`Delete rule ${index + 1}`}
-            onClick={() => setDialog({ stored: loaded, index, isDeleting: true })}
+            onClick={() => open(index, true)}
           />
         </>
       );
     },
-  });
+  };
   return (
     <Card flush title={kind.title} description={kind.description} actions={add}>
-      <Loaded resource={setting}>
-        {(loaded) =>
-          loaded.rules.length === 0 ? (
-            <Empty icon={kind.icon} title={`No ${kind.name} rules`} />
-          ) : (
-            <Table
-              label={kind.title}
-              columns={canEdit ? [...kind.columns, actions(loaded)] : kind.columns}
-              rows={loaded.rules}
-              rowKey={(rule) => loaded.rules.indexOf(rule)}
-            />
-          )
-        }
-      </Loaded>
+      <LoadedTable
+        label={kind.title}
+        resource={{ ...setting, data: stored?.rules }}
+        columns={canEdit ? [...kind.columns, actions] : kind.columns}
+        rowKey={(rule) => rules.indexOf(rule)}
+        empty={<Empty icon={kind.icon} title={`No ${kind.name} rules`} />}
+      />
       {dialog && (
         <RuleDialog {...{ kind, bucket }} {...dialog} onSaved={setting.reload} onClose={() => setDialog(undefined)} />
       )}
@@ -110,7 +107,7 @@ interface DialogProps<Stored> {
   stored: Stored;
   /** An index past the end adds a rule. */
   index: number;
-  isDeleting?: boolean;
+  isDeleting: boolean;
   onSaved: () => void;
   onClose: () => void;
 }
@@ -126,11 +123,12 @@ function RuleDialog<Rule, Fields, Stored extends { rules: Rule[] }>(
     ...stored,
     rules: [...stored.rules.slice(0, index), ...(isDeleting ? [] : [rule]), ...stored.rules.slice(index + 1)],
   };
+  const hasRules = changed.rules.length > 0;
   const save = async (): Promise<void> => {
     const problem = !isDeleting && kind.problemOf(rule);
     if (problem) throw new Error(problem);
     await rejectIfChanged(() => kind.load(bucket), stored);
-    await kind.store(bucket, changed);
+    await (hasRules ? kind.store(bucket, changed) : deleteSetting(bucket, kind.setting));
     toast(isDeleting ? "Rule deleted" : "Rule saved");
     props.onSaved();
   };
@@ -149,9 +147,9 @@ function RuleDialog<Rule, Fields, Stored extends { rules: Rule[] }>(
       {isDeleting ? (
         <Facts items={kind.columns.map(({ header, cell }) => [header, cell(original)])} />
       ) : (
-        <kind.Form rule={rule} fields={fields} onChange={(part) => setFields({ ...fields, ...part })} />
+        <kind.Form rule={rule} fields={fields} onChange={setFields} />
       )}
-      <Command words={kind.command(bucket, changed)} />
+      <Command words={hasRules ? kind.command(bucket, changed) : s3api(`delete-bucket-${kind.setting}`, bucket)} />
     </FormDialog>
   );
 }

@@ -1,18 +1,14 @@
 // Usage, quota and coding scheme, which the admin API provides.
 import { useState } from "preact/hooks";
 import { type Schema, api } from "../../api/client";
-import { Card, Checkbox, Facts, Loaded, Progress, Select, TextField } from "../../components";
-import { formatBytes, formatCount, formatNumber, formatTime, plural } from "../../lib/format";
+import { bindFields, Card, Checkbox, Facts, Loaded, NumberField, Progress, Select } from "../../components";
+import { BYTE_UNITS, formatBytes, formatCount, formatNumber, formatTime, plural } from "../../lib/format";
 import { useLoad } from "../../lib/hooks";
 import { type FormProps, SettingForm, type SettingProps } from "./SettingForm";
 
 type Bucket = Schema<"Bucket">;
 
-const UNITS = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
-
-function setBucket(name: string, body: Schema<"SetBucket">): Promise<Bucket> {
-  return api.post("/v1/buckets/{name}", { path: { name }, body });
-}
+const UNITS = BYTE_UNITS.filter((unit) => unit !== "EiB");
 
 export function Storage({ bucket, can }: SettingProps) {
   const details = useLoad((signal) => api.get("/v1/buckets/{name}", { path: { name: bucket }, signal }), [bucket]);
@@ -80,81 +76,62 @@ function Usage({ bucket }: { bucket: Bucket }) {
   );
 }
 
-/** The largest unit in which the quota is a whole number. */
-function splitQuota(bytes: number): [amount: string, unit: string] {
-  if (bytes === 0) return ["100", "GiB"];
-  const power = UNITS.findLastIndex((_, index) => bytes % 1024 ** index === 0);
-  return [String(bytes / 1024 ** power), UNITS[power] ?? "B"];
+/** The props of a form that changes one option of the bucket. */
+function optionForm({ bucket, can, onSaved }: FormProps<Bucket>, option: "quota" | "rs", value: string) {
+  return {
+    canSave: can("predastore:SetBucket"),
+    commands: [["predastore", "bucket", "set", bucket, `--${option}`, value]],
+    onSave: () => api.post("/v1/buckets/{name}", { path: { name: bucket }, body: { [option]: value } }),
+    onSaved,
+  };
 }
 
-function QuotaForm({ bucket, can, stored, onSaved }: FormProps<Bucket>) {
-  const [isLimited, setLimited] = useState(stored.quota_bytes > 0);
-  const [[amount, unit], setSize] = useState(splitQuota(stored.quota_bytes));
-  const quota = isLimited ? `${amount}${unit}` : "none";
+/** Uses the largest unit in which the quota is a whole number. */
+function quotaFields(bytes: number) {
+  if (bytes === 0) return { isLimited: false, amount: "100", unit: "GiB" };
+  const power = UNITS.findLastIndex((_, index) => bytes % 1024 ** index === 0);
+  return { isLimited: true, amount: String(bytes / 1024 ** power), unit: UNITS[power] ?? "B" };
+}
+
+function QuotaForm(props: FormProps<Bucket>) {
+  const [fields, setFields] = useState(quotaFields(props.stored.quota_bytes));
+  const bind = bindFields(fields, setFields);
+  const { isLimited, amount, unit } = fields;
   const bytes = isLimited ? Number(amount) * 1024 ** UNITS.indexOf(unit) : 0;
   return (
     <SettingForm
       name="Quota"
-      canSave={can("predastore:SetBucket")}
-      isChanged={bytes !== stored.quota_bytes}
-      commands={[["predastore", "bucket", "set", bucket, "--quota", quota]]}
-      onSave={() => setBucket(bucket, { quota })}
-      onSaved={onSaved}
+      isChanged={bytes !== props.stored.quota_bytes}
+      {...optionForm(props, "quota", isLimited ? amount + unit : "none")}
     >
-      <Checkbox label="Limit the size of this bucket" value={isLimited} onChange={setLimited} />
+      <Checkbox label="Limit the size of this bucket" {...bind("isLimited")} />
       {isLimited && (
         <div class="columns">
-          <TextField
-            type="number"
-            label="Limit"
-            required
-            min={1}
-            value={amount}
-            onChange={(value) => setSize([value, unit])}
-          />
-          <Select label="Unit" options={UNITS} value={unit} onChange={(value) => setSize([amount, value])} />
+          <NumberField label="Limit" required min={1} {...bind("amount")} />
+          <Select label="Unit" options={UNITS} {...bind("unit")} />
         </div>
       )}
     </SettingForm>
   );
 }
 
-function SchemeForm({ bucket, can, stored, onSaved }: FormProps<Bucket>) {
-  const [[data = "", parity = ""], setShards] = useState(stored.rs.split("+"));
-  const rs = `${data}+${parity}`;
-  const total = Number(data) + Number(parity);
+function SchemeForm(props: FormProps<Bucket>) {
+  const [storedData = "", storedParity = ""] = props.stored.rs.split("+");
+  const [fields, setFields] = useState({ data: storedData, parity: storedParity });
+  const bind = bindFields(fields, setFields);
+  const rs = `${fields.data}+${fields.parity}`;
+  const [data, parity] = [Number(fields.data), Number(fields.parity)];
   return (
-    <SettingForm
-      name="Coding scheme"
-      canSave={can("predastore:SetBucket")}
-      isChanged={rs !== stored.rs}
-      commands={[["predastore", "bucket", "set", bucket, "--rs", rs]]}
-      onSave={() => setBucket(bucket, { rs })}
-      onSaved={onSaved}
-    >
+    <SettingForm name="Coding scheme" isChanged={rs !== props.stored.rs} {...optionForm(props, "rs", rs)}>
       <div class="columns">
-        <TextField
-          type="number"
-          label="Data shards"
-          required
-          min={1}
-          value={data}
-          onChange={(value) => setShards([value, parity])}
-        />
-        <TextField
-          type="number"
-          label="Parity shards"
-          required
-          min={0}
-          value={parity}
-          onChange={(value) => setShards([data, value])}
-        />
+        <NumberField label="Data shards" required min={1} {...bind("data")} />
+        <NumberField label="Parity shards" required {...bind("parity")} />
       </div>
-      {Number(data) > 0 && Number(parity) >= 0 && (
+      {data > 0 && parity >= 0 && (
         <p class="hint">
-          {rs} needs {plural(total, "node or drive", "nodes or drives")},{" "}
-          {Number(parity) > 0 ? `tolerates the loss of ${parity}` : "tolerates no loss"}, and uses{" "}
-          {formatNumber((100 * total) / Number(data))}% of an object's size.
+          {rs} needs {plural(data + parity, "node or drive", "nodes or drives")},{" "}
+          {parity > 0 ? `tolerates the loss of ${parity}` : "tolerates no loss"}, and uses{" "}
+          {formatNumber((100 * (data + parity)) / data)}% of an object's size.
         </p>
       )}
     </SettingForm>

@@ -1,4 +1,5 @@
 // Maps a lifecycle rule to the fields of its form and back.
+import { plural } from "../../lib/format";
 import type { LifecycleConditions, LifecycleRule, Transition } from "../../s3/settings";
 
 /** A number of days is a string, and "" means that the rule has no such action. */
@@ -80,12 +81,8 @@ export function applyFields(original: LifecycleRule, fields: RuleFields): Lifecy
   return rule;
 }
 
-function days(count: number): string {
-  return `${count.toLocaleString("en-US")} ${count === 1 ? "day" : "days"}`;
-}
-
 function due(step: { Days?: number; NoncurrentDays?: number; Date?: string }): string {
-  return step.Date ? `on ${step.Date.slice(0, 10)}` : `after ${days(step.Days ?? step.NoncurrentDays ?? 0)}`;
+  return step.Date ? `on ${step.Date.slice(0, 10)}` : `after ${plural(step.Days ?? step.NoncurrentDays ?? 0, "day")}`;
 }
 
 export function describeActions(rule: LifecycleRule): string[] {
@@ -103,7 +100,7 @@ export function describeActions(rule: LifecycleRule): string[] {
       (step) => `Move noncurrent versions to ${step.StorageClass} ${due(step)}`,
     ),
     noncurrent && `Delete noncurrent versions ${due(noncurrent)}${kept ? `, except the newest ${kept}` : ""}`,
-    abort && `Abort incomplete uploads after ${days(abort.DaysAfterInitiation)}`,
+    abort && `Abort incomplete uploads after ${plural(abort.DaysAfterInitiation, "day")}`,
   ].filter((action) => typeof action === "string");
 }
 
@@ -112,7 +109,7 @@ export function describeConditions(rule: LifecycleRule): string[] {
   const { Tag: tag, Tags: tags = [], ObjectSizeGreaterThan: above, ObjectSizeLessThan: below } = conditionsOf(rule);
   return [
     ...(tag ? [tag] : tags).map(({ Key, Value }) => `Tagged ${Key}=${Value}`),
-    above !== undefined && `Larger than ${above.toLocaleString("en-US")} bytes`,
-    below !== undefined && `Smaller than ${below.toLocaleString("en-US")} bytes`,
+    above !== undefined && `Larger than ${plural(above, "byte")}`,
+    below !== undefined && `Smaller than ${plural(below, "byte")}`,
   ].filter((condition) => typeof condition === "string");
 }

@@ -1,6 +1,6 @@
 // Adds and removes the statements that make a bucket public. All other statements are kept.
 
-export interface PublicAccess {
+export interface PublicGrants {
   canRead: boolean;
   canList: boolean;
 }
@@ -38,7 +38,7 @@ function isManaged({ Sid }: Statement): boolean {
   return Sid === READ_SID || Sid === LIST_SID;
 }
 
-export function publicAccessOf(text: string): PublicAccess {
+export function publicAccessOf(text: string): PublicGrants {
   const sids = statementsOf(parse(text)).map(({ Sid }) => Sid);
   return { canRead: sids.includes(READ_SID), canList: sids.includes(LIST_SID) };
 }
@@ -54,7 +54,7 @@ export function hasOtherPublicStatements(text: string): boolean {
 }
 
 /** The changed policy, or "" if no statement remains. */
-export function withPublicAccess(text: string, bucket: string, access: PublicAccess): string {
+export function withPublicAccess(text: string, bucket: string, access: PublicGrants): string {
   const policy = parse(text);
   const statements = statementsOf(policy).filter((statement) => !isManaged(statement));
   const everyone = { Effect: "Allow", Principal: "*" };

@@ -7,12 +7,13 @@ import {
   Facts,
   FormDialog,
   Loading,
+  Message,
   Notice,
   Select,
   Table,
   toast,
 } from "../../components";
-import { formatBytes, formatCount, formatDuration, plural, sentence } from "../../lib/format";
+import { formatBytes, formatCount, formatDuration, plural } from "../../lib/format";
 import { useLoad } from "../../lib/hooks";
 import { href, navigate } from "../../lib/router";
 import type { Node } from "./status";
@@ -40,6 +41,9 @@ const VERBS = {
   },
 };
 
+/** The cluster changes while the dialog is open, and a dry run fails during a leader election. */
+const PLAN_POLL_MS = 10_000;
+
 export type Verb = keyof typeof VERBS;
 
 interface Props {
@@ -66,7 +70,9 @@ export function ChangeNodeDialog({ verb, node, nodes, onClose }: Props) {
       body: { dry_run, dead, with: spare },
       signal,
     });
-  const plan = useLoad(lacksSpare ? null : (signal) => change(true, signal), [verb, dead, spare]);
+  const plan = useLoad(lacksSpare ? null : (signal) => change(true, signal), [verb, dead, spare], {
+    pollMs: PLAN_POLL_MS,
+  });
   const submit = async (): Promise<void> => {
     const { job } = await change(false);
     const progress = job !== undefined && <a href={href(["jobs"])}>Show progress</a>;
@@ -77,6 +83,7 @@ export function ChangeNodeDialog({ verb, node, nodes, onClose }: Props) {
     );
     if (verb === "remove" || dead) navigate(href(["cluster"]));
   };
+  const options = [verb === "replace" && ["--with", spare ?? "NODE"], dead && "--dead"];
 
   return (
     <FormDialog
@@ -107,27 +114,13 @@ export function ChangeNodeDialog({ verb, node, nodes, onClose }: Props) {
       ) : (
         !lacksSpare && <Loading label="Planning" />
       )}
-      <Command
-        words={[
-          "predastore",
-          "node",
-          verb,
-          node.name,
-          verb === "replace" && ["--with", spare ?? "NODE"],
-          dead && "--dead",
-        ]}
-      />
+      <Command words={["predastore", "node", verb, node.name, options]} />
     </FormDialog>
   );
 }
 
-function Plan({
-  plan: { moves, failures_during, failures_after, objections = [], notes = [] },
-  nodes,
-}: {
-  plan: Schema<"TopologyChange">;
-  nodes: Node[];
-}) {
+function Plan({ plan, nodes }: { plan: Schema<"TopologyChange">; nodes: Node[] }) {
+  const { moves, failures_during, failures_after, objections = [], notes = [] } = plan;
   const targets = Object.entries(moves?.into ?? {});
   const isDown = (name: string) => nodes.some((node) => node.name === name && node.state === "down");
   const downTargets = targets.map(([name]) => name).filter(isDown);
@@ -173,12 +166,14 @@ function Plan({
       ))}
       {objections.map(({ reason, consent }) => (
         <Notice key={reason} tone="danger">
-          {sentence(reason)} To proceed anyway, run the command with{" "}
+          <Message text={reason} /> To proceed anyway, run the command with{" "}
           <code class="nowrap">--{consent.replace("_", "-")}</code>.
         </Notice>
       ))}
       {notes.map((note) => (
-        <Notice key={note}>{sentence(note)}</Notice>
+        <Notice key={note}>
+          <Message text={note} />
+        </Notice>
       ))}
     </section>
   );

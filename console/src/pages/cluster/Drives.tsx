@@ -8,6 +8,7 @@ import {
   Empty,
   Facts,
   FormDialog,
+  Message,
   Name,
   Progress,
   StateBadge,
@@ -34,7 +35,7 @@ const COLUMNS: Column<Drive>[] = [
         <Name value={place} />
         {problem && (
           <p class="field-error">
-            <Name value={problem} />
+            <Message text={problem} />
           </p>
         )}
       </>

@@ -6,6 +6,7 @@ import {
   Dialog,
   Icon,
   Loaded,
+  Message,
   Name,
   Page,
   Progress,
@@ -123,7 +124,7 @@ function NodeTile({ node, isAlone }: { node: Node; isAlone: boolean }) {
         </>
       ) : (
         <p class="hint">
-          <Name value={capitalize(node.problem ?? "the node does not respond")} />
+          <Message text={node.problem ?? "the node does not respond"} />
         </p>
       )}
     </li>

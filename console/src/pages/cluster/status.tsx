@@ -1,5 +1,5 @@
 import { api, type Schema } from "../../api/client";
-import { CodeBlock, Icon, Name, Notice, TONE_ICONS, type Tone } from "../../components";
+import { CodeBlock, Icon, Message, Notice, TONE_ICONS, type Tone } from "../../components";
 import { formatClock, plural, sentence } from "../../lib/format";
 import { POLL_MS, useLoad, type Resource } from "../../lib/hooks";
 import { href } from "../../lib/router";
@@ -70,10 +70,10 @@ function ProblemList({ problems, linkNodes }: ProblemsProps) {
             <Icon name={TONE_ICONS[tone]} size={18} />
             <div class="grow">
               <p class="strong">
-                <Name value={sentence(text)} />
+                <Message text={text} />
               </p>
               <p class="muted">
-                <Name value={next_step} /> {linkNodes && node && <a href={href(["cluster", node])}>Open node {node}</a>}
+                {next_step} {linkNodes && node && <a href={href(["cluster", node])}>Open node {node}</a>}
               </p>
             </div>
             {command && <CodeBlock text={command} />}

@@ -10,6 +10,7 @@ import {
   Facts,
   FormDialog,
   Loaded,
+  Message,
   Name,
   Page,
   Progress,
@@ -17,15 +18,7 @@ import {
   Table,
   type Column,
 } from "../../components";
-import {
-  formatBytes,
-  formatCount,
-  formatDuration,
-  formatPercent,
-  formatRate,
-  formatTime,
-  sentence,
-} from "../../lib/format";
+import { formatBytes, formatCount, formatDuration, formatPercent, formatRate, formatTime } from "../../lib/format";
 import { POLL_MS, useAction, useLoad } from "../../lib/hooks";
 import { RepairCard } from "./RepairCard";
 
@@ -113,7 +106,7 @@ function ActiveJob({ job, onChange }: { job: Job; onChange: () => void }) {
       />
       {job.detail && (
         <p class="hint">
-          <Name value={sentence(job.detail)} />
+          <Message text={job.detail} />
         </p>
       )}
       <ErrorNotice error={toggle.error} />
@@ -121,6 +114,7 @@ function ActiveJob({ job, onChange }: { job: Job; onChange: () => void }) {
         <FormDialog
           title={`Cancel ${titleOf(job)}`}
           submitLabel="Cancel job"
+          closeLabel="Keep job"
           danger
           onSubmit={() => changeJob(job, "cancel").then(onChange)}
           onClose={() => setIsCancelling(false)}
@@ -146,7 +140,7 @@ function FinishedJobs({ jobs, onChange }: { jobs: Job[]; onChange: () => void })
           </span>
           {job.state === "failed" && (
             <p class="field-error">
-              <Name value={job.detail} />
+              <Message text={job.detail} />
             </p>
           )}
         </>

@@ -30,16 +30,13 @@ function titleOf(entries: Props["entries"]): string {
   return `Delete ${[folders && plural(folders, "folder"), objects && plural(objects, "object")].filter(Boolean).join(" and ")}?`;
 }
 
-export function DeleteDialog({ bucket, entries, isVersioned, canDeleteVersions, onChange, onDone, onClose }: Props) {
-  const hasOnlyMarkers = entries.every(({ kind }) => kind === "marker");
-  const hasFolders = entries.some(({ kind }) => kind === "folder");
-  const [allVersions, setAllVersions] = useState(hasOnlyMarkers);
+/** Runs the deletion and counts its results. Unmounting stops it. */
+function useDeletion({ bucket, entries, onChange, onDone, onClose }: Props, allVersions: boolean) {
   const [tally, setTally] = useState<Tally>();
   const controller = useRef<AbortController>();
   useEffect(() => () => controller.current?.abort(), []);
   const unit = allVersions ? "version" : "object";
-
-  const deletion = useAction(async () => {
+  const action = useAction(async () => {
     const { signal } = (controller.current = new AbortController());
     let total: Tally = { deleted: 0, failed: 0, firstFailures: [] };
     setTally(total);
@@ -60,10 +57,19 @@ export function DeleteDialog({ bucket, entries, isVersioned, canDeleteVersions, 
     onClose();
     if (!signal.aborted) onDone?.();
   });
+  return { ...action, tally, unit, stop: () => controller.current?.abort() };
+}
 
+export function DeleteDialog(props: Props) {
+  const { entries, isVersioned, canDeleteVersions, onClose } = props;
+  const hasOnlyMarkers = entries.every(({ kind }) => kind === "marker");
+  const hasFolders = entries.some(({ kind }) => kind === "folder");
+  const [allVersions, setAllVersions] = useState(hasOnlyMarkers);
+  const deletion = useDeletion(props, allVersions);
+  const { tally, unit } = deletion;
   const footer = (
     <>
-      <Button onClick={deletion.busy ? () => controller.current?.abort() : onClose}>
+      <Button onClick={deletion.busy ? deletion.stop : onClose}>
         {deletion.busy ? "Stop" : tally ? "Close" : "Cancel"}
       </Button>
       <Button type="submit" variant="danger" busy={deletion.busy}>

@@ -11,16 +11,18 @@ import {
   FormDialog,
   Icon,
   Loading,
+  Message,
   Name,
   Page,
   TextField,
+  Toolbar,
 } from "../../components";
 import { formatBytes, formatCount, plural } from "../../lib/format";
 import { href, navigate } from "../../lib/router";
 import type { Entry } from "../../s3/listing";
 import { createFolder } from "../../s3/object";
 import { hasSettings } from "../buckets/SettingsPage";
-import { usePermissions } from "../buckets/usePermissions";
+import { type Can, CANNOT, usePermissions } from "../buckets/usePermissions";
 import { DeleteDialog } from "./DeleteDialog";
 import { downloadEntries, downloadPrefix } from "./download";
 import { type Location, baseName, folderOf, listingHref, parentsOf } from "./location";
@@ -36,40 +38,85 @@ interface Props {
 }
 
 export function FolderPage({ location, listing, position, isVersioned }: Props) {
-  const { bucket, prefix } = location;
-  const folder = folderOf(prefix);
+  const { bucket } = location;
+  const folder = folderOf(location.prefix);
   const permissions = usePermissions(bucket, folder);
-  const can = permissions.data ?? (() => false);
-  const [selectedKeys, setSelectedKeys] = useState<ReadonlySet<string>>(new Set());
-  const [deleting, setDeleting] = useState<Entry[]>();
-  const [isCreatingFolder, setCreatingFolder] = useState(false);
-  const canUpload = can("s3:PutObject");
-  const isDragging = useFileDrop(bucket, canUpload ? folder : undefined);
-  useEffect(() => setSelectedKeys(new Set()), [folder]);
-
-  // Only listed entries count as selected, so that an action never applies to a row that is no longer shown.
+  const can = permissions.data ?? CANNOT;
   const { entries, loadMore, error } = listing;
-  const selected = useMemo(() => entries?.filter(({ key }) => selectedKeys.has(key)) ?? [], [entries, selectedKeys]);
-  const selection = useMemo(() => new Set(selected.map(({ key }) => key)), [selected]);
-  const downloadable = selected.filter(({ kind }) => kind !== "marker");
-  const canDeleteVersions = isVersioned && can("s3:DeleteObjectVersion") && can("s3:ListBucketVersions");
-  const canDelete = can("s3:DeleteObject") && (downloadable.length > 0 || (selected.length > 0 && canDeleteVersions));
-  const onDelete = canDelete ? () => setDeleting(selected) : undefined;
+  const { selected, selection, select } = useSelection(entries, folder);
+  const [deleting, setDeleting] = useState<Entry[]>();
   // A page of versions can consist of noncurrent ones only.
   useEffect(() => {
     if (entries?.length === 0 && !error) loadMore();
   }, [entries, error, loadMore]);
 
-  const actions = (
+  const canUpload = can("s3:PutObject");
+  const canListVersions = isVersioned && can("s3:ListBucketVersions");
+  const canDeleteVersions = canListVersions && can("s3:DeleteObjectVersion");
+  const canDelete = can("s3:DeleteObject") && selected.some(({ kind }) => kind !== "marker" || canDeleteVersions);
+  const onDelete = canDelete ? () => setDeleting(selected) : undefined;
+  const onDeleted = (): void => {
+    select(new Set());
+    listing.reload();
+  };
+  return (
+    <Page
+      title={baseName(folder) || bucket}
+      parents={parentsOf(location, folder)}
+      actions={<FolderActions location={location} can={can} />}
+    >
+      {!error && <ErrorNotice error={permissions.error} />}
+      <DropArea bucket={bucket} folder={folder} isEnabled={canUpload}>
+        <Card flush>
+          <FolderToolbar {...{ location, listing, selected, can, canListVersions, onDelete }} />
+          {entries?.length && (permissions.data ?? permissions.error) ? (
+            <>
+              <ObjectGrid
+                {...{ location, listing, entries, position, selection, onDelete }}
+                onSelect={can("s3:GetObject") || can("s3:DeleteObject") ? select : undefined}
+              />
+              <Footer listing={listing} entries={entries} />
+            </>
+          ) : (
+            <NoEntries {...{ location, listing, canUpload }} />
+          )}
+        </Card>
+      </DropArea>
+      {deleting && (
+        <DeleteDialog
+          {...{ bucket, isVersioned, canDeleteVersions }}
+          entries={deleting}
+          onChange={onDeleted}
+          onClose={() => setDeleting(undefined)}
+        />
+      )}
+    </Page>
+  );
+}
+
+/** Only listed entries count as selected, so that an action never applies to a row that is no longer shown. */
+function useSelection(entries: Entry[] | undefined, folder: string) {
+  const [keys, select] = useState<ReadonlySet<string>>(new Set());
+  useEffect(() => select(new Set()), [folder]);
+  const selected = useMemo(() => entries?.filter(({ key }) => keys.has(key)) ?? [], [entries, keys]);
+  const selection = useMemo(() => new Set(selected.map(({ key }) => key)), [selected]);
+  return { selected, selection, select };
+}
+
+function FolderActions({ location, can }: { location: Location; can: Can }) {
+  const { bucket } = location;
+  const folder = folderOf(location.prefix);
+  const [isCreating, setCreating] = useState(false);
+  return (
     <>
       {hasSettings(can) && (
         <Button icon="settings" href={href(["buckets", bucket, "settings"])}>
           Settings
         </Button>
       )}
-      {canUpload && (
+      {can("s3:PutObject") && (
         <>
-          <Button icon="plus" onClick={() => setCreatingFolder(true)}>
+          <Button icon="plus" onClick={() => setCreating(true)}>
             New folder
           </Button>
           <Button icon="folder" onClick={() => chooseFiles(bucket, folder, true)}>
@@ -80,117 +127,72 @@ export function FolderPage({ location, listing, position, isVersioned }: Props) 
           </Button>
         </>
       )}
+      {isCreating && <NewFolderDialog location={location} onClose={() => setCreating(false)} />}
     </>
-  );
-  return (
-    <Page title={baseName(folder) || bucket} parents={parentsOf(location, folder)} actions={actions}>
-      {!error && <ErrorNotice error={permissions.error} />}
-      <div class="drop-area">
-        <Card flush>
-          <Toolbar
-            location={location}
-            canShowDeleted={isVersioned && can("s3:ListBucketVersions")}
-            onReload={listing.reload}
-          >
-            {selected.length > 0 && <span class="hint nowrap">{formatCount(selected.length)} selected</span>}
-            {can("s3:GetObject") && downloadable.length > 0 && (
-              <Button
-                icon="download"
-                onClick={() =>
-                  downloadEntries(
-                    bucket,
-                    prefix,
-                    downloadable,
-                    listing.isComplete && selected.length === entries?.length,
-                  )
-                }
-              >
-                Download
-              </Button>
-            )}
-            {can("s3:GetObject") && can("s3:ListBucket") && selected.length === 0 && Boolean(entries?.length) && (
-              <Button icon="download" onClick={() => downloadPrefix(bucket, prefix)}>
-                Download all
-              </Button>
-            )}
-            {onDelete && (
-              <Button icon="trash" onClick={onDelete}>
-                Delete
-              </Button>
-            )}
-          </Toolbar>
-          {entries?.length && (permissions.data ?? permissions.error) ? (
-            <>
-              <ObjectGrid
-                {...{ location, listing, entries, position, selection, onDelete }}
-                onSelect={can("s3:GetObject") || can("s3:DeleteObject") ? setSelectedKeys : undefined}
-              />
-              <Footer listing={listing} entries={entries} />
-            </>
-          ) : (
-            <NoEntries {...{ location, listing, canUpload }} />
-          )}
-        </Card>
-        {isDragging && (
-          <div class="drop-overlay">
-            <Icon name="upload" size={28} />
-            <p>
-              Drop to upload to <Name value={`${bucket}/${folder}`} />
-            </p>
-          </div>
-        )}
-      </div>
-      {deleting && (
-        <DeleteDialog
-          {...{ bucket, isVersioned, canDeleteVersions }}
-          entries={deleting}
-          onClose={() => setDeleting(undefined)}
-          onChange={() => {
-            setSelectedKeys(new Set());
-            listing.reload();
-          }}
-        />
-      )}
-      {isCreatingFolder && <NewFolderDialog location={location} onClose={() => setCreatingFolder(false)} />}
-    </Page>
   );
 }
 
-function Toolbar(props: {
+function DropArea(props: { bucket: string; folder: string; isEnabled: boolean; children: ComponentChildren }) {
+  const { bucket, folder } = props;
+  const isDragging = useFileDrop(bucket, props.isEnabled ? folder : undefined);
+  return (
+    <div class="drop-area">
+      {props.children}
+      {isDragging && (
+        <div class="drop-overlay">
+          <Icon name="upload" size={28} />
+          <p>
+            Drop to upload to <Name value={`${bucket}/${folder}`} />
+          </p>
+        </div>
+      )}
+    </div>
+  );
+}
+
+interface ToolbarProps {
   location: Location;
-  canShowDeleted: boolean;
-  onReload: () => void;
-  children: ComponentChildren;
-}) {
-  const { location } = props;
-  const folder = folderOf(location.prefix);
+  listing: Listing;
+  selected: Entry[];
+  can: Can;
+  canListVersions: boolean;
+  onDelete?: () => void;
+}
+
+function FolderToolbar({ location, listing, selected, can, canListVersions, onDelete }: ToolbarProps) {
+  const { bucket, prefix } = location;
+  const folder = folderOf(prefix);
   const search = (text: string): void =>
     navigate(listingHref({ ...location, prefix: folder + text }), { replace: !text.includes("/") });
+  const filters = (canListVersions || location.showsDeleted) && (
+    <Checkbox
+      label="Show deleted"
+      value={location.showsDeleted}
+      onChange={(showsDeleted) => navigate(listingHref({ ...location, showsDeleted }), { replace: true })}
+    />
+  );
+  const downloadable = selected.filter(({ kind }) => kind !== "marker");
+  const isEverything = listing.isComplete && selected.length === listing.entries?.length;
   return (
-    <div class="object-toolbar">
-      <div class="search">
-        <Icon name="search" />
-        <TextField
-          type="search"
-          label="Search by prefix"
-          hideLabel
-          placeholder="Search by prefix"
-          value={location.prefix.slice(folder.length)}
-          onChange={search}
-        />
-      </div>
-      {(props.canShowDeleted || location.showsDeleted) && (
-        <Checkbox
-          label="Show deleted"
-          value={location.showsDeleted}
-          onChange={(showsDeleted) => navigate(listingHref({ ...location, showsDeleted }), { replace: true })}
-        />
+    <Toolbar label="Search by prefix" search={prefix.slice(folder.length)} onSearch={search} filters={filters}>
+      {selected.length > 0 && <span class="hint nowrap">{formatCount(selected.length)} selected</span>}
+      {can("s3:GetObject") && downloadable.length > 0 && (
+        <Button icon="download" onClick={() => downloadEntries(bucket, prefix, downloadable, isEverything)}>
+          Download
+        </Button>
       )}
-      <div class="row">
-        {props.children}
-        <Button icon="refresh" label="Refresh" onClick={props.onReload} />
-      </div>
-    </div>
+      {can("s3:GetObject") && can("s3:ListBucket") && selected.length === 0 && Boolean(listing.entries?.length) && (
+        <Button icon="download" onClick={() => downloadPrefix(bucket, prefix)}>
+          Download all
+        </Button>
+      )}
+      {onDelete && (
+        <Button icon="trash" onClick={onDelete}>
+          Delete
+        </Button>
+      )}
+      <Button icon="refresh" label="Refresh" onClick={listing.reload} />
+    </Toolbar>
   );
 }
 
@@ -214,7 +216,7 @@ function Footer({ listing, entries }: { listing: Listing; entries: Entry[] }) {
       {listing.error && (
         <div class="row">
           <p class="field-error" role="alert">
-            <Name value={listing.error.message} />
+            <Message text={listing.error.message} />
           </p>
           <Button small onClick={listing.reload}>
             Try again

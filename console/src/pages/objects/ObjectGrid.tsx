@@ -16,6 +16,8 @@ interface Order {
   isDescending: boolean;
 }
 
+const BY_NAME: Order = { column: "key", isDescending: false };
+
 /** The state that is restored when the user returns from an object. */
 export interface Position {
   scrollTop: number;
@@ -49,19 +51,64 @@ function entryHref(location: Location, entry: Entry): string {
   return entry.kind === "folder" ? listingHref({ ...location, prefix: entry.key }) : objectHref(location, entry.key);
 }
 
-export function ObjectGrid({ location, listing, entries, position, selection, onSelect, onDelete }: Props) {
-  const id = useId();
+/** Rows must not move when a page is appended, so a long listing keeps S3's order until the user sorts it. */
+function orderOf({ isComplete, pages }: Listing, chosen: Order | undefined): Order | undefined {
+  if (!isComplete) return undefined;
+  return chosen ?? (pages === 1 ? BY_NAME : undefined);
+}
+
+/** Gives the rows from `anchor` to `index` the opposite of the state that the row at `index` has. */
+function toggled(selection: ReadonlySet<string>, rows: Entry[], anchor: number, index: number): Set<string> {
+  const isSelected = selection.has(rows[index]?.key ?? "");
+  const changed = new Set(selection);
+  for (const { key } of rows.slice(Math.min(anchor, index), Math.max(anchor, index) + 1)) {
+    if (isSelected) changed.delete(key);
+    else changed.add(key);
+  }
+  return changed;
+}
+
+interface Commands {
+  moveBy: (rows: number) => void;
+  open: () => void;
+  toggle: () => void;
+  selectAll: (all: boolean) => void;
+  remove?: () => void;
+}
+
+function handleKey(
+  event: KeyboardEvent,
+  pageRows: number,
+  { moveBy, open, toggle, selectAll, remove }: Commands,
+): void {
+  const bindings: Record<string, (() => void) | false | undefined> = {
+    ArrowUp: () => moveBy(-1),
+    ArrowDown: () => moveBy(1),
+    PageUp: () => moveBy(2 - pageRows),
+    PageDown: () => moveBy(pageRows - 2),
+    Home: () => moveBy(-Infinity),
+    End: () => moveBy(Infinity),
+    Enter: open,
+    " ": toggle,
+    a: (event.ctrlKey || event.metaKey) && (() => selectAll(true)),
+    Escape: () => selectAll(false),
+    Delete: remove,
+  };
+  const command = event.target === event.currentTarget && bindings[event.key];
+  if (!command) return;
+  event.preventDefault();
+  command();
+}
+
+/** The sorted rows, the visible ones, and the active one. Loads the next page before the user reaches the end. */
+function useGridRows({ listing, entries, position }: Props) {
   const [chosenOrder, setOrder] = useState(position.order);
   const [active, setActive] = useState(position.active);
-  // Rows must not move when a page is appended, so a long listing keeps S3's order until the user sorts it.
-  const { isComplete, pages, error, loadMore } = listing;
-  const order = useMemo<Order | undefined>(
-    () =>
-      isComplete ? (chosenOrder ?? (pages === 1 ? { column: "key", isDescending: false } : undefined)) : undefined,
-    [chosenOrder, isComplete, pages],
-  );
+  const order = orderOf(listing, chosenOrder);
   const rows = useMemo(() => (order ? sorted(entries, order) : entries), [entries, order]);
-  const { viewport, first, end, rowHeight, pageRows } = useVirtualRows(rows.length);
+  const visible = useVirtualRows(rows.length);
+  const { viewport, end, rowHeight } = visible;
+  const { error, loadMore } = listing;
   Object.assign(position, { active, order: chosenOrder });
 
   useLayoutEffect(() => viewport.current?.scrollTo(0, position.scrollTop), [viewport, position, rowHeight]);
@@ -69,18 +116,8 @@ export function ObjectGrid({ location, listing, entries, position, selection, on
     if (rows.length - end < PREFETCH_ROWS && !error) loadMore();
   }, [rows, end, error, loadMore]);
 
-  const toggle = (index: number, isRange: boolean): void => {
-    const isSelected = selection.has(rows[index]?.key ?? "");
-    const changed = new Set(selection);
-    const from = isRange ? active : index;
-    for (const { key } of rows.slice(Math.min(from, index), Math.max(from, index) + 1))
-      changed[isSelected ? "delete" : "add"](key);
-    setActive(index);
-    onSelect?.(changed);
-  };
-  const selectAll = (all: boolean): void => onSelect?.(new Set(all ? rows.map(({ key }) => key) : []));
-  const moveTo = (wanted: number): void => {
-    const index = Math.max(0, Math.min(rows.length - 1, wanted));
+  const moveBy = (count: number): void => {
+    const index = Math.max(0, Math.min(rows.length - 1, active + count));
     setActive(index);
     const element = viewport.current;
     if (!element) return;
@@ -88,27 +125,22 @@ export function ObjectGrid({ location, listing, entries, position, selection, on
     const lowest = (index + 2) * rowHeight - element.clientHeight;
     element.scrollTop = Math.min(index * rowHeight, Math.max(element.scrollTop, lowest));
   };
-  const onKeyDown = (event: KeyboardEvent): void => {
-    const entry = rows[active];
-    const commands: Record<string, (() => void) | false | undefined> = {
-      ArrowUp: () => moveTo(active - 1),
-      ArrowDown: () => moveTo(active + 1),
-      PageUp: () => moveTo(active - pageRows + 2),
-      PageDown: () => moveTo(active + pageRows - 2),
-      Home: () => moveTo(0),
-      End: () => moveTo(rows.length),
-      Enter: entry && (() => navigate(entryHref(location, entry))),
-      " ": () => toggle(active, false),
-      a: (event.ctrlKey || event.metaKey) && (() => selectAll(true)),
-      Escape: () => selectAll(false),
-      Delete: onDelete,
-    };
-    const command = event.target === event.currentTarget && commands[event.key];
-    if (!command) return;
-    event.preventDefault();
-    command();
-  };
+  return { ...visible, rows, order, setOrder, active, setActive, moveBy };
+}
 
+export function ObjectGrid(props: Props) {
+  const { location, position, selection, onSelect, onDelete } = props;
+  const { isComplete } = props.listing;
+  const id = useId();
+  const { viewport, first, end, rowHeight, pageRows, rows, order, setOrder, active, setActive, moveBy } =
+    useGridRows(props);
+  const toggle = (index: number, isRange = false): void => {
+    setActive(index);
+    onSelect?.(toggled(selection, rows, isRange ? active : index, index));
+  };
+  const selectAll = (all: boolean): void => onSelect?.(new Set(all ? rows.map(({ key }) => key) : []));
+  const open = (): void => rows[active] && navigate(entryHref(location, rows[active]));
+  const commands = { moveBy, open, selectAll, toggle: () => toggle(active), remove: onDelete };
   return (
     <div
       ref={viewport}
@@ -119,7 +151,7 @@ export function ObjectGrid({ location, listing, entries, position, selection, on
       aria-rowcount={isComplete ? rows.length + 1 : -1}
       aria-multiselectable={Boolean(onSelect)}
       aria-activedescendant={active >= first && active < end ? `${id}-${active}` : undefined}
-      onKeyDown={onKeyDown}
+      onKeyDown={(event) => handleKey(event, pageRows, commands)}
       onScroll={(event) => (position.scrollTop = event.currentTarget.scrollTop)}
     >
       <Header

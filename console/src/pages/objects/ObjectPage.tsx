@@ -6,20 +6,19 @@ import {
   CopyButton,
   Empty,
   ErrorNotice,
-  ErrorState,
   Facts,
-  Loading,
+  Loaded,
   Name,
   Notice,
   Page,
   Tabs,
 } from "../../components";
 import { capitalize, formatBytes, formatCount, formatTime } from "../../lib/format";
-import { useLoad } from "../../lib/hooks";
+import { type Resource, useLoad } from "../../lib/hooks";
 import { navigate } from "../../lib/router";
 import { type ObjectId, type ObjectInfo, headObject } from "../../s3/object";
 import { DELETE_MARKER, hasStatus } from "../../s3/request";
-import { usePermissions } from "../buckets/usePermissions";
+import { type Can, CANNOT, usePermissions } from "../buckets/usePermissions";
 import { DeleteDialog } from "./DeleteDialog";
 import { downloadObject } from "./download";
 import { type Location, baseName, listingHref, objectHref, parentsOf } from "./location";
@@ -38,43 +37,68 @@ interface Props {
   onChange: () => void;
 }
 
-export function ObjectPage({ id, location, isVersioned, tab, onChange }: Props) {
+export function ObjectPage(props: Props) {
+  const { id, location, isVersioned, tab } = props;
   const { bucket, key, versionId } = id;
   const permissions = usePermissions(bucket, key);
-  const can = permissions.data ?? (() => false);
-  // Selecting a version selects the version's action too: s3:GetObjectVersionTagging.
-  const canOnThis = (action: string) => can(versionId ? action.replace("Object", "ObjectVersion") : action);
-  const canRead = canOnThis("s3:GetObject");
+  const can = permissions.data ?? CANNOT;
   const [changes, setChanges] = useState(0);
-  const head = useLoad(canRead ? (signal) => headObject(id, signal) : null, [id, changes]);
-  const info = head.data;
-  const isMissing = hasStatus(head.error, 404, 405);
-  const [dialog, setDialog] = useState<"share" | "delete">();
-  const hasVersions = isVersioned && can("s3:ListBucketVersions");
-
-  const tabs = [
-    canRead && !isMissing && { id: "preview", label: "Preview" },
-    hasVersions && { id: "versions", label: "Versions" },
-    canOnThis("s3:GetObjectTagging") && !isMissing && { id: "tags", label: "Tags" },
-    can("predastore:GetObjectPlacement") && !isMissing && { id: "placement", label: "Placement" },
-  ].filter((each) => each !== false);
-  const current = (tabs.find((each) => each.id === tab) ?? tabs[0])?.id;
-  const show = (version: string | undefined, shown: string | undefined) =>
-    navigate(objectHref(location, key, { version, tab: shown }), { replace: true });
+  const head = useLoad(canOnObject(can, id, "s3:GetObject") ? (signal) => headObject(id, signal) : null, [id, changes]);
   const onVersionsChange = (): void => {
-    show(undefined, "versions");
+    navigate(objectHref(location, key, { tab: "versions" }), { replace: true });
     setChanges(changes + 1);
-    onChange();
+    props.onChange();
   };
+  // The last breadcrumb leads back to the search that the user came from.
+  const parents = parentsOf(location, key).map((parent, index, all) =>
+    index === all.length - 1 ? { ...parent, href: listingHref(location) } : parent,
+  );
+  return (
+    <Page
+      title={baseName(key)}
+      parents={parents}
+      actions={!isMissing(head) && <ObjectActions {...props} can={can} />}
+      badges={hasStatus(head.error, 404) && head.error.code === DELETE_MARKER && <Badge>Deleted</Badge>}
+    >
+      {versionId && (
+        <Notice>
+          <p>
+            Showing version{" "}
+            <code>
+              <Name value={versionId} />
+            </code>
+            . <a href={objectHref(location, key, { tab: tab ?? undefined })}>Show the current version</a>
+          </p>
+        </Notice>
+      )}
+      <Loaded resource={permissions}>
+        {() => <ObjectTabs {...{ id, location, isVersioned, tab, can, head }} onChange={onVersionsChange} />}
+      </Loaded>
+    </Page>
+  );
+}
 
-  const actions = !isMissing && (
+/** Selecting a version selects the version's action too: s3:GetObjectVersionTagging. */
+function canOnObject(can: Can, { versionId }: ObjectId, action: string): boolean {
+  return can(versionId ? action.replace("Object", "ObjectVersion") : action);
+}
+
+/** S3 returns 405 for a version that is a delete marker. */
+function isMissing(head: Resource<ObjectInfo>): boolean {
+  return hasStatus(head.error, 404, 405);
+}
+
+function ObjectActions({ id, location, isVersioned, can, onChange }: Props & { can: Can }) {
+  const [dialog, setDialog] = useState<"share" | "delete">();
+  const close = (): void => setDialog(undefined);
+  return (
     <>
-      {!versionId && can("s3:DeleteObject") && (
+      {!id.versionId && can("s3:DeleteObject") && (
         <Button icon="trash" onClick={() => setDialog("delete")}>
           Delete
         </Button>
       )}
-      {canRead && (
+      {canOnObject(can, id, "s3:GetObject") && (
         <>
           <Button icon="link" onClick={() => setDialog("share")}>
             Share
@@ -84,72 +108,62 @@ export function ObjectPage({ id, location, isVersioned, tab, onChange }: Props) 
           </Button>
         </>
       )}
-    </>
-  );
-  // The last breadcrumb leads back to the search that the user came from.
-  const parents = parentsOf(location, key).map((parent, index, all) =>
-    index === all.length - 1 ? { ...parent, href: listingHref(location) } : parent,
-  );
-  return (
-    <Page
-      title={baseName(key)}
-      parents={parents}
-      actions={actions}
-      badges={hasStatus(head.error, 404) && head.error.code === DELETE_MARKER && <Badge>Deleted</Badge>}
-    >
-      {versionId && (
-        <Notice>
-          <p>
-            Showing version <code>{versionId}</code>.{" "}
-            <a href={objectHref(location, key, { tab: current })}>Show the current version</a>
-          </p>
-        </Notice>
-      )}
-      {!permissions.data ? (
-        <Card>
-          {permissions.error ? <ErrorState error={permissions.error} onRetry={permissions.reload} /> : <Loading />}
-        </Card>
-      ) : current === undefined ? (
-        <Card>
-          <Empty icon={isMissing ? "search" : "lock"} title={isMissing ? "Object not found" : "Access denied"}>
-            {isMissing ? "The bucket has no object with the key " : "Your policies do not allow reading "}
-            <Name value={key} />.
-          </Empty>
-        </Card>
-      ) : (
-        <div class={canRead && !isMissing ? "object-layout" : undefined}>
-          <Tabs label="Object" tabs={tabs} value={current} onChange={(shown) => show(versionId, shown)}>
-            {current === "preview" && (
-              <Card flush>
-                {info ? (
-                  <Preview id={id} info={info} />
-                ) : head.error ? (
-                  <ErrorState error={head.error} onRetry={head.reload} />
-                ) : (
-                  <Loading />
-                )}
-              </Card>
-            )}
-            {current === "versions" && <Versions {...{ id, location, can }} onChange={onVersionsChange} />}
-            {current === "tags" && <Tags key={versionId} id={id} canEdit={canOnThis("s3:PutObjectTagging")} />}
-            {current === "placement" && <Placement key={versionId} id={id} />}
-          </Tabs>
-          {info && <Details id={id} info={info} />}
-          {!isMissing && current !== "preview" && <ErrorNotice error={head.error} />}
-        </div>
-      )}
-      {dialog === "share" && <ShareDialog id={id} onClose={() => setDialog(undefined)} />}
+      {dialog === "share" && <ShareDialog id={id} onClose={close} />}
       {dialog === "delete" && (
         <DeleteDialog
-          {...{ bucket, isVersioned }}
-          entries={[{ kind: "object", key }]}
-          canDeleteVersions={hasVersions && can("s3:DeleteObjectVersion")}
+          bucket={id.bucket}
+          entries={[{ kind: "object", key: id.key }]}
+          isVersioned={isVersioned}
+          canDeleteVersions={isVersioned && can("s3:ListBucketVersions") && can("s3:DeleteObjectVersion")}
           onChange={onChange}
           onDone={() => navigate(listingHref(location), { replace: true })}
-          onClose={() => setDialog(undefined)}
+          onClose={close}
         />
       )}
-    </Page>
+    </>
+  );
+}
+
+function ObjectTabs(props: Props & { can: Can; head: Resource<ObjectInfo> }) {
+  const { id, location, can, head, onChange } = props;
+  const exists = !isMissing(head);
+  const canRead = exists && canOnObject(can, id, "s3:GetObject");
+  const tabs = [
+    canRead && { id: "preview", label: "Preview" },
+    props.isVersioned && can("s3:ListBucketVersions") && { id: "versions", label: "Versions" },
+    exists && canOnObject(can, id, "s3:GetObjectTagging") && { id: "tags", label: "Tags" },
+    exists && can("predastore:GetObjectPlacement") && { id: "placement", label: "Placement" },
+  ].filter((each) => each !== false);
+  const current = (tabs.find((each) => each.id === props.tab) ?? tabs[0])?.id;
+  if (current === undefined) {
+    return (
+      <Card>
+        <Empty icon={exists ? "lock" : "search"} title={exists ? "Access denied" : "Object not found"}>
+          {exists ? "Your policies do not allow reading " : "The bucket has no object with the key "}
+          <Name value={id.key} />.
+        </Empty>
+      </Card>
+    );
+  }
+  const show = (tab: string) =>
+    navigate(objectHref(location, id.key, { version: id.versionId, tab }), { replace: true });
+  return (
+    <div class={canRead ? "object-layout" : undefined}>
+      <Tabs label="Object" tabs={tabs} value={current} onChange={show}>
+        {current === "preview" && (
+          <Card flush>
+            <Loaded resource={head}>{(info) => <Preview id={id} info={info} />}</Loaded>
+          </Card>
+        )}
+        {current === "versions" && <Versions {...{ id, location, can, onChange }} />}
+        {current === "tags" && (
+          <Tags key={id.versionId} id={id} canEdit={canOnObject(can, id, "s3:PutObjectTagging")} />
+        )}
+        {current === "placement" && <Placement key={id.versionId} id={id} />}
+      </Tabs>
+      {head.data && <Details id={id} info={head.data} />}
+      {exists && current !== "preview" && <ErrorNotice error={head.error} />}
+    </div>
   );
 }
 

@@ -1,10 +1,26 @@
 import { useState } from "preact/hooks";
-import { Button, Card, Command, Empty, FormDialog, Loaded, Name, Table, TextField, toast } from "../../components";
+import {
+  Button,
+  Card,
+  Command,
+  Empty,
+  FormDialog,
+  type Column,
+  LoadedTable,
+  Name,
+  TextField,
+  toast,
+} from "../../components";
 import { useLoad } from "../../lib/hooks";
 import { type ObjectId, getTags, putTags } from "../../s3/object";
 import type { Tag } from "../../s3/settings";
 
 const TAGS_MAX = 10;
+
+const COLUMNS: Column<Tag>[] = [
+  { header: "Key", cell: (tag) => <Name value={tag.Key} /> },
+  { header: "Value", cell: (tag) => <Name value={tag.Value} /> },
+];
 
 export function Tags({ id, canEdit }: { id: ObjectId; canEdit: boolean }) {
   const tags = useLoad(() => getTags(id), [id]);
@@ -21,23 +37,13 @@ export function Tags({ id, canEdit }: { id: ObjectId; canEdit: boolean }) {
       description="Policies and lifecycle rules can select objects by their tags."
       actions={edit}
     >
-      <Loaded resource={tags}>
-        {(rows) =>
-          rows.length === 0 ? (
-            <Empty icon="tag" title="No tags" />
-          ) : (
-            <Table
-              label="Tags"
-              rows={rows}
-              rowKey={(tag) => tag.Key}
-              columns={[
-                { header: "Key", cell: (tag) => <Name value={tag.Key} /> },
-                { header: "Value", cell: (tag) => <Name value={tag.Value} /> },
-              ]}
-            />
-          )
-        }
-      </Loaded>
+      <LoadedTable
+        label="Tags"
+        resource={tags}
+        columns={COLUMNS}
+        rowKey={(tag) => tag.Key}
+        empty={<Empty icon="tag" title="No tags" />}
+      />
       {isEditing && tags.data && (
         <TagsDialog id={id} stored={tags.data} onSaved={tags.reload} onClose={() => setEditing(false)} />
       )}
@@ -45,17 +51,14 @@ export function Tags({ id, canEdit }: { id: ObjectId; canEdit: boolean }) {
   );
 }
 
-function TagsDialog({
-  id,
-  stored,
-  onSaved,
-  onClose,
-}: {
+interface DialogProps {
   id: ObjectId;
   stored: Tag[];
   onSaved: () => void;
   onClose: () => void;
-}) {
+}
+
+function TagsDialog({ id, stored, onSaved, onClose }: DialogProps) {
   const blank = { Key: "", Value: "" };
   const [rows, setRows] = useState(stored.length > 0 ? stored : [blank]);
   const tags = rows.filter((tag) => tag.Key || tag.Value);

@@ -1,6 +1,6 @@
 // The progress of uploads, shown on every page.
 import { useEffect, useState } from "preact/hooks";
-import { Button, Icon, Name, Notice, Progress, visibleName } from "../../components";
+import { Button, Icon, Name, Notice, Progress, type Tone, TONE_ICONS, visibleName } from "../../components";
 import { formatBytes, formatCount, plural } from "../../lib/format";
 import { useStore } from "../../lib/store";
 import { type UploadItem, type UploadState, uploadQueue } from "./uploadQueue";
@@ -15,6 +15,13 @@ const LABELS: Record<UploadState, string> = {
   waiting: "Waiting",
   cancelled: "Cancelled",
   done: "Uploaded",
+};
+
+const TONES: Partial<Record<UploadState, Tone>> = {
+  failed: "danger",
+  unreadable: "danger",
+  exists: "warning",
+  done: "success",
 };
 
 function totalBytes(items: UploadItem[], bytesOf: (item: UploadItem) => number): number {
@@ -129,18 +136,10 @@ function UploadList({ items }: { items: UploadItem[] }) {
 function UploadRow({ item }: { item: UploadItem }) {
   const { upload, state, error } = item;
   const name = visibleName(upload.key);
-  const tone =
-    error && state !== "cancelled"
-      ? "danger"
-      : state === "exists"
-        ? "warning"
-        : state === "done"
-          ? "success"
-          : "neutral";
-  const icon = ({ danger: "error", warning: "warning", success: "success", neutral: "file" } as const)[tone];
+  const tone = TONES[state] ?? "neutral";
   return (
     <li class={`tone-${tone}`}>
-      <Icon name={icon} size={18} />
+      <Icon name={tone === "neutral" ? "file" : TONE_ICONS[tone]} size={18} />
       <div class="grow">
         <p title={`${upload.bucket}/${name}`}>
           <Name value={upload.key} />

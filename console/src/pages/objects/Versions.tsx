@@ -1,17 +1,5 @@
 import { useCallback, useState } from "preact/hooks";
-import {
-  Badge,
-  Button,
-  Card,
-  type Column,
-  Empty,
-  ErrorNotice,
-  ErrorState,
-  FormDialog,
-  Loading,
-  Table,
-  toast,
-} from "../../components";
+import { Badge, Button, Card, type Column, Empty, ErrorNotice, FormDialog, LoadedTable, toast } from "../../components";
 import { formatBytes, formatTime } from "../../lib/format";
 import { deleteObject } from "../../s3/delete";
 import { type Cursor, type Version, listVersionsOf } from "../../s3/listing";
@@ -28,6 +16,15 @@ interface Props {
   onChange: () => void;
 }
 
+interface Change {
+  action: "restore" | "delete";
+  version: Version;
+}
+
+/** An object that was stored before versioning was enabled has the version "null". */
+const versionIdOf = (version: Version): string => version.versionId ?? "null";
+const canRead = (can: Can, version: Version): boolean => version.kind === "object" && can("s3:GetObjectVersion");
+
 export function Versions({ id: { bucket, key }, location, can, onChange }: Props) {
   const listing = useListing(
     useCallback(
@@ -36,83 +33,36 @@ export function Versions({ id: { bucket, key }, location, can, onChange }: Props
     ),
   );
   const versions = listing.entries?.filter((entry) => entry.kind !== "folder");
-  const [dialog, setDialog] = useState<{ action: "restore" | "delete"; version: Version }>();
-  const idOf = (version: Version) => ({ bucket, key, versionId: version.versionId ?? "null" });
-  const canRead = (version: Version) => version.kind === "object" && can("s3:GetObjectVersion");
-
+  const [change, setChange] = useState<Change>();
+  const idOf = (version: Version) => ({ bucket, key, versionId: versionIdOf(version) });
   const columns: Column<Version>[] = [
-    {
-      header: "Version",
-      cell: (version) => {
-        const { versionId } = idOf(version);
-        const short = <code title={versionId}>{versionId.length > 12 ? `…${versionId.slice(-10)}` : versionId}</code>;
-        return (
-          <div class="row">
-            {canRead(version) ? <a href={objectHref(location, key, { version: versionId })}>{short}</a> : short}
-            {version.kind === "marker" && <Badge>Delete marker</Badge>}
-            {version.isLatest && <Badge tone="info">Current</Badge>}
-          </div>
-        );
-      },
-    },
-    { header: "Modified", cell: (version) => <span class="nowrap">{formatTime(version.modifiedMs)}</span> },
-    {
-      header: "Size",
-      kind: "number",
-      cell: (version) => (version.kind === "object" ? formatBytes(version.size) : "–"),
-    },
+    { header: "Version", cell: (version) => <VersionName {...{ version, location, can }} /> },
+    { header: "Modified", cell: ({ modifiedMs }) => <span class="nowrap">{formatTime(modifiedMs)}</span> },
+    { header: "Size", kind: "number", cell: ({ kind, size }) => (kind === "object" ? formatBytes(size) : "–") },
     {
       header: "Actions",
       kind: "actions",
-      cell: (version) => (
-        <>
-          {canRead(version) && !version.isLatest && can("s3:PutObject") && (
-            <Button small icon="history" onClick={() => setDialog({ action: "restore", version })}>
-              Restore
-            </Button>
-          )}
-          {canRead(version) && (
-            <Button
-              variant="ghost"
-              small
-              icon="download"
-              label="Download this version"
-              onClick={() => downloadObject(idOf(version))}
-            />
-          )}
-          {can("s3:DeleteObjectVersion") && (
-            <Button
-              variant="ghost"
-              small
-              icon="trash"
-              label="Delete this version"
-              onClick={() => setDialog({ action: "delete", version })}
-            />
-          )}
-        </>
-      ),
+      cell: (version) => <VersionActions id={idOf(version)} version={version} can={can} onSelect={setChange} />,
     },
   ];
   const onDone = (): void => {
     listing.reload();
     onChange();
   };
-  const Confirmation = dialog?.action === "restore" ? RestoreDialog : DeleteVersionDialog;
+  const Confirmation = change?.action === "restore" ? RestoreDialog : DeleteVersionDialog;
   return (
     <Card flush>
-      {!versions ? (
-        listing.error ? (
-          <ErrorState error={listing.error} onRetry={listing.reload} />
-        ) : (
-          <Loading />
-        )
-      ) : versions.length === 0 ? (
-        <Empty icon="history" title="No versions">
-          The bucket has no object with this key.
-        </Empty>
-      ) : (
-        <Table label="Versions" columns={columns} rows={versions} rowKey={(version) => idOf(version).versionId} />
-      )}
+      <LoadedTable
+        label="Versions"
+        resource={{ data: versions, error: listing.error, reload: listing.reload }}
+        columns={columns}
+        rowKey={versionIdOf}
+        empty={
+          <Empty icon="history" title="No versions">
+            The bucket has no object with this key.
+          </Empty>
+        }
+      />
       {versions && (!listing.isComplete || listing.error) && (
         <div class="object-footer">
           <ErrorNotice error={listing.error} />
@@ -121,15 +71,58 @@ export function Versions({ id: { bucket, key }, location, can, onChange }: Props
           </Button>
         </div>
       )}
-      {dialog && (
+      {change && (
         <Confirmation
-          id={idOf(dialog.version)}
-          version={dialog.version}
+          id={idOf(change.version)}
+          version={change.version}
           onDone={onDone}
-          onClose={() => setDialog(undefined)}
+          onClose={() => setChange(undefined)}
         />
       )}
     </Card>
+  );
+}
+
+function VersionName({ version, location, can }: { version: Version; location: Location; can: Can }) {
+  const id = versionIdOf(version);
+  const short = <code title={id}>{id.length > 12 ? `…${id.slice(-10)}` : id}</code>;
+  return (
+    <div class="row">
+      {canRead(can, version) ? <a href={objectHref(location, version.key, { version: id })}>{short}</a> : short}
+      {version.kind === "marker" && <Badge>Delete marker</Badge>}
+      {version.isLatest && <Badge tone="info">Current</Badge>}
+    </div>
+  );
+}
+
+function VersionActions(props: { id: ObjectId; version: Version; can: Can; onSelect: (change: Change) => void }) {
+  const { id, version, can, onSelect } = props;
+  return (
+    <>
+      {canRead(can, version) && !version.isLatest && can("s3:PutObject") && (
+        <Button small icon="history" onClick={() => onSelect({ action: "restore", version })}>
+          Restore
+        </Button>
+      )}
+      {canRead(can, version) && (
+        <Button
+          variant="ghost"
+          small
+          icon="download"
+          label="Download this version"
+          onClick={() => downloadObject(id)}
+        />
+      )}
+      {can("s3:DeleteObjectVersion") && (
+        <Button
+          variant="ghost"
+          small
+          icon="trash"
+          label="Delete this version"
+          onClick={() => onSelect({ action: "delete", version })}
+        />
+      )}
+    </>
   );
 }
 

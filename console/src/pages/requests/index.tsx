@@ -10,8 +10,10 @@ import {
   ErrorNotice,
   Facts,
   Loading,
+  Message,
   Name,
   Notice,
+  NumberField,
   Page,
   Table,
   TextField,
@@ -91,7 +93,7 @@ export function RequestsPage() {
       <ErrorNotice error={trace.error} />
       {trace.gaps.map(({ node, reason }) => (
         <Notice key={node} tone="warning">
-          Requests on {node} are missing: {reason}
+          Requests on {node} are missing. <Message text={reason} />
         </Notice>
       ))}
       {trace.dropped > 0 && (
@@ -136,13 +138,7 @@ function Filters({ query }: { query: URLSearchParams }) {
           onChange={set(name)}
         />
       ))}
-      <TextField
-        label="Slower than (ms)"
-        type="number"
-        min={0}
-        value={query.get("slower") ?? ""}
-        onChange={set("slower")}
-      />
+      <NumberField label="Slower than (ms)" value={query.get("slower") ?? ""} onChange={set("slower")} />
       <Checkbox label="Errors only" value={query.has("errors")} onChange={(isSet) => set("errors")(isSet ? "1" : "")} />
     </div>
   );

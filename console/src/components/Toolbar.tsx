@@ -1,0 +1,28 @@
+import type { ComponentChildren } from "preact";
+import { TextField } from "./Fields";
+import { Icon } from "./Icon";
+
+interface Props {
+  /** The label and placeholder of the search field. */
+  label: string;
+  search: string;
+  onSearch: (text: string) => void;
+  /** Further filters, next to the search field. */
+  filters?: ComponentChildren;
+  /** Counts and buttons, at the end. */
+  children: ComponentChildren;
+}
+
+/** The first row of a flush card that contains a list. */
+export function Toolbar({ label, search, onSearch, filters, children }: Props) {
+  return (
+    <div class="toolbar">
+      <div class="search">
+        <Icon name="search" />
+        <TextField type="search" hideLabel label={label} placeholder={label} value={search} onChange={onSearch} />
+      </div>
+      {filters}
+      <div class="row">{children}</div>
+    </div>
+  );
+}
