@@ -190,8 +190,10 @@ std::map<RsConfig, std::string> write_schemes(const ShapeFacts& facts) {
 Result<void> check_width(const ShapeFacts& facts, std::size_t count) {
   for (const RsConfig rs : facts.topology.schemes) {
     if (rs.width() > count)
-      return conflict(fmt::format("existing chunks use {}, but the ring would have {} nodes",
-                                  text_of(rs), count));
+      return conflict(
+          fmt::format("existing chunks use {}, but the ring would have {} nodes. Migrated and "
+                      "deleted chunks count until garbage collection, normally 2 to 3 minutes",
+                      text_of(rs), count));
   }
   for (const auto& [rs, user] : write_schemes(facts)) {
     if (rs.width() > count)
@@ -225,27 +227,33 @@ void weigh_writes(const ShapeFacts& facts, const RingRecord& ring, ShapePlan& pl
   }
 }
 
-void count_failures(const ShapeFacts& facts, ShapePlan& plan) {
+// The number of voters that may fail without the loss of the quorum.
+std::int64_t spare_voters(const ShapeFacts& facts, const std::set<NodeId>& voters) {
+  const std::int64_t up =
+      std::ranges::count_if(voters, [&facts](NodeId node) { return is_up(facts, node); });
+  return up - std::ssize(voters) / 2 - 1;
+}
+
+void count_failures(const ShapeFacts& facts, const ShapeWish& wish, ShapePlan& plan) {
   std::uint8_t parity = facts.topology.parity_min.value_or(kParityShardsMax);
   for (const auto& [rs, user] : write_schemes(facts)) parity = std::min(parity, rs.parity_shards);
   std::set<NodeId> holders = nodes_of(facts.topology.ring);
   for (const NodeId node : facts.topology.draining) holders.insert(node);
-  const std::set<NodeId> later =
-      plan.change.ring ? nodes_of(*plan.change.ring) : nodes_of(facts.topology.ring);
-  std::int64_t voters = 0;
-  std::int64_t voters_up = 0;
+  std::set<NodeId> voters;
   for (const ShapeNode& node : facts.nodes) {
-    voters += node.is_voter ? 1 : 0;
-    voters_up += node.is_voter && node.is_up ? 1 : 0;
+    if (node.is_voter) voters.insert(node.id);
   }
   const auto left = [&](const std::set<NodeId>& nodes) {
     const auto down =
         std::ranges::count_if(nodes, [&facts](NodeId node) { return !is_up(facts, node); });
-    const std::int64_t spare = std::min<std::int64_t>(parity - down, voters_up - voters / 2 - 1);
+    const std::int64_t spare = std::min<std::int64_t>(parity - down, spare_voters(facts, voters));
     return static_cast<std::uint32_t>(std::max<std::int64_t>(0, spare));
   };
   plan.failures_during = left(holders);
-  plan.failures_after = left(later);
+  // A replacement takes over the vote, and a removed node loses it.
+  if (wish.verb == ShapeVerb::replace && voters.erase(wish.node) > 0) voters.insert(wish.with);
+  if (wish.verb == ShapeVerb::remove) voters.erase(wish.node);
+  plan.failures_after = left(nodes_of(plan.change.ring ? *plan.change.ring : facts.topology.ring));
 }
 
 }  // namespace
@@ -269,7 +277,7 @@ Result<ShapePlan> plan_shape(const ShapeFacts& facts, const ShapeWish& wish) {
     PREDA_CHECK(check_width(facts, ring.place_count()));
     weigh_writes(facts, *plan.change.ring, plan);
   }
-  count_failures(facts, plan);
+  count_failures(facts, wish, plan);
   return plan;
 }
 
@@ -277,6 +285,10 @@ void weigh_moves(const ShapeFacts& facts, const ShapeMoves& moves, ShapePlan* pl
   if (!plan->change.ring) return;
   for (const auto& [id, bytes] : moves.bytes_into) {
     const ShapeNode* node = find(facts, id);
+    if (node != nullptr && !node->is_up && bytes > 0)
+      plan->notes.push_back(fmt::format(
+          "node {} is down and would receive data; the job cannot finish until it is up",
+          node->name));
     if (node == nullptr || !node->is_up || bytes <= node->room_bytes) continue;
     std::string why = fmt::format("node {} would receive {:.1f} MiB but has space for {:.1f} MiB",
                                   node->name, static_cast<double>(bytes) / kMiB,

@@ -202,6 +202,28 @@ TEST_F(ShapePlanTest, moves_that_leave_no_room_need_force) {
   EXPECT_NE(drain.objections.front().why.find("n2"), std::string::npos);
 }
 
+TEST_F(ShapePlanTest, a_destination_that_is_down_is_named) {
+  start(5, {2, 1});
+  kill(5);
+  ShapePlan drain = plan(ShapeVerb::drain, 4).value();
+  ShapeMoves moves;
+  moves.bytes_into = {{NodeId{1}, kMiB}, {NodeId{5}, kMiB}};
+  weigh_moves(facts_, moves, &drain);
+  ASSERT_EQ(drain.notes.size(), 1U);
+  EXPECT_TRUE(drain.notes.front().starts_with("node n5 is down")) << drain.notes.front();
+}
+
+TEST_F(ShapePlanTest, the_failure_tolerance_after_a_change_counts_the_new_voters) {
+  start(4, {2, 1});
+  add_node(5);
+  EXPECT_EQ(plan(ShapeVerb::drain, 3)->failures_after, 1U);
+  kill(3);
+  const ShapePlan replaced = plan(ShapeVerb::replace, 3, 5, true).value();
+  EXPECT_EQ(replaced.failures_during, 0U);
+  EXPECT_EQ(replaced.failures_after, 1U);
+  EXPECT_EQ(plan(ShapeVerb::remove, 3, 0, true)->failures_after, 0U);  // two voters remain
+}
+
 TEST_F(ShapePlanTest, data_that_would_be_lost_needs_its_own_word) {
   start(5, {2, 1});
   kill(5);
