@@ -35,7 +35,9 @@ Error bind_error(const SocketAddress& where, int number) {
   std::string text = "failed to bind the cluster's UDP address " + where.to_string() + ": " +
                      std::system_category().message(number);
   text += number == EADDRINUSE ? ". Stop the process that uses it, or change" : ". Check";
-  return make_error(ErrorCode::Io, text + " the cluster address in the node's configuration");
+  text += " the cluster address in the node's configuration";
+  if (number == EADDRINUSE) text += " (with `predastore server DIR`, pass another --s3-port)";
+  return make_error(ErrorCode::Io, std::move(text));
 }
 
 bool set_option(int fd, int level, int name, int value) {

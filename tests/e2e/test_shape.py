@@ -126,6 +126,8 @@ class Drained(harness.ClusterTest):
         uploads = {key: SlowUpload(self.s3, key, pattern) for key, pattern in patterns.items()}
         self.drain("n4")
         self.drain("n5")
+        harness.wait_for("status names the drained nodes",
+                         lambda: "no new data goes to n4, n5" in self.command("status", check=False).stdout, 60)
         for key, upload in uploads.items():
             status, body = upload.end()
             self.assertEqual(status, 200, (key, body))

@@ -97,6 +97,16 @@ std::string transport_line(const api::Status& all) {
                      reporting - count("tcp"), reporting);
 }
 
+std::string drain_line(const api::Status& all) {
+  std::vector<std::string> names;
+  for (const api::NodeStatus& node : all.nodes) {
+    if (node.membership == "draining") names.push_back(node.name);
+  }
+  if (names.empty()) return {};
+  return fmt::format("drain    no new data goes to {}; see `predastore job ls`\n",
+                     fmt::join(names, ", "));
+}
+
 int exit_code_of(const std::string& state) {
   if (state == "healthy") return kExitOk;
   return state == "degraded" ? kExitDegraded : kExitUnavailable;
@@ -149,6 +159,7 @@ std::string status_text(const std::string& text) {
     out += fmt::format("rebuild  about {} for a failed drive, under client load\n",
                        duration_text(static_cast<double>(*all.drive_rebuild_seconds)));
   out += transport_line(all);
+  out += drain_line(all);
   out += upgrade_line(all);
   std::size_t name_width = 6;
   for (const api::NodeStatus& node : all.nodes) name_width = std::max(name_width, node.name.size());

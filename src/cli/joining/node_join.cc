@@ -393,10 +393,11 @@ int finish_join(const JoinToken& token, const std::string& directory, bool is_st
         "the cluster assigns data to the running node automatically. Check `predastore status`\n");
   } else {
     fmt::print(
-        "      when the node is up, run with an operator certificate (PREDASTORE_OPERATOR):\n"
-        "      predastore ring assign {1} --config {0}\n"
-        "      predastore ring apply --sum SUM --config {0}\n",
-        config, token.node.name);
+        "      when the node is up, run on the node where `cluster init` ran, or elsewhere with\n"
+        "      an operator certificate (PREDASTORE_OPERATOR):\n"
+        "      predastore ring assign {}\n"
+        "      predastore ring apply --sum SUM\n",
+        token.node.name);
   }
   return kExitOk;
 }

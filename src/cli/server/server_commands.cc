@@ -52,7 +52,8 @@ void add_server_flags(CLI::App* app, ServerFlags* flags) {
                   "(initially 127.0.0.1)");
   app->add_option("--s3-port", flags->s3_port,
                   "With DIR: set the S3 port (initially 9000). The cluster, admin and console "
-                  "ports are 1300, 1200 and 1021 lower");
+                  "ports are 1300, 1200 and 1021 lower")
+      ->check(CLI::Range(0, 65535).description(""));
   app->add_option(
       "--log-file", flags->log_file,
       "Write the log to this file, and rotate it to FILE.1 at 64 MiB (default: standard error)");
