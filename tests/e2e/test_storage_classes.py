@@ -56,27 +56,6 @@ class StorageClasses(JoinedClusterTest):
             self.assertEqual(found["StorageClass"], "STANDARD_IA")
             self.assertTrue(found["Body"].read() == body, key)
 
-    def test_progress_and_remaining_time_of_a_migration_are_shown(self):
-        bucket, ledger = self.bucket(), harness.Ledger()
-        self.set_class("STANDARD_IA", "--rs", "2+1")
-        for i in range(24):
-            ledger.put(self.s3, bucket, f"k{i}", Pattern(i, 70_000), StorageClass="STANDARD_IA")
-        self.cluster.query("class", "set", "STANDARD_IA", "--rs", "1+1")
-        self.cluster.query("job", "rate", 40_000)
-        self.cluster.query("rs", "migrate", bucket)
-
-        def job():
-            return self.cluster.query("job", "ls")["jobs"][-1]
-
-        running = wait_for("the job has made progress",
-                           lambda: (found := job())["items_done"] > 0 and found, 120)
-        self.assertTrue(0 < running["percent"] < 100, running)
-        self.assertGreater(running["seconds_left"], 0)
-        self.cluster.query("job", "rate", 0)
-        wait_for("the job is done", lambda: job()["state"] == "done", 120)
-        self.assertEqual(job()["items_done"], 24)
-        ledger.verify(self.s3)
-
     def test_invalid_settings_change_nothing(self):
         before = self.cluster.query("class", "ls")
         for words, message in (
@@ -97,6 +76,34 @@ class StorageClasses(JoinedClusterTest):
         self.assertRegex(self.command("class", "ls").stdout, r"ONEZONE_IA +1\+1 +lz4")
         self.assertEqual(self.cluster.query("class", "set", "ONEZONE_IA", "--rs", "default"),
                          {"name": "ONEZONE_IA", "rs": "default", "compression": "lz4"})
+
+
+class MigrationProgress(JoinedClusterTest):
+    """Needs its own cluster: the 1+1 chunks of a removed class start an automatic migration of all
+    buckets, which would take over some of the objects."""
+
+    cluster_options = StorageClasses.cluster_options
+
+    def test_progress_and_remaining_time_of_a_migration_are_shown(self):
+        bucket, ledger = self.bucket(), harness.Ledger()
+        self.cluster.query("class", "set", "STANDARD_IA", "--rs", "2+1")
+        for i in range(24):
+            ledger.put(self.s3, bucket, f"k{i}", Pattern(i, 70_000), StorageClass="STANDARD_IA")
+        self.cluster.query("class", "set", "STANDARD_IA", "--rs", "1+1")
+        self.cluster.query("job", "rate", 40_000)
+        self.cluster.query("rs", "migrate", bucket)
+
+        def job():
+            return self.cluster.query("job", "ls")["jobs"][-1]
+
+        running = wait_for("the job has made progress",
+                           lambda: (found := job())["items_done"] > 0 and found, 120)
+        self.assertTrue(0 < running["percent"] < 100, running)
+        self.assertGreater(running["seconds_left"], 0)
+        self.cluster.query("job", "rate", 0)
+        wait_for("the job is done", lambda: job()["state"] == "done", 120)
+        self.assertEqual(job()["items_done"], 24)
+        ledger.verify(self.s3)
 
 
 class DriveRemoval(JoinedClusterTest):
