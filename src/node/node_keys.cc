@@ -1,4 +1,5 @@
 // Connects a node to the key hierarchy in kms/.
+#include <algorithm>
 #include <filesystem>
 
 #include "kms/cached_key_service.h"
@@ -49,13 +50,19 @@ std::vector<kms::KeyringLocation> Node::keyring_locations() const {
 
   const std::vector<shard::DriveInfo> drives = parts_->drives->drives();
   const bool has_copies = is_default && !options_.is_keyring_read_only && drives.size() > 1;
+  // The keyring file itself counts as the copy of this drive. Further drives beneath the home
+  // directory may be separate mounts.
+  const auto home_drive = std::ranges::find_if(drives, [&home](const shard::DriveInfo& drive) {
+    return is_beneath(absolute_path(drive.directory), home);
+  });
   for (const shard::DriveInfo& drive : drives) {
     if (drive.state == shard::DriveState::failed) continue;
+    const bool is_home_drive = home_drive != drives.end() && &drive == &*home_drive;
     kms::KeyringLocation copy;
     copy.drive = absolute_path(drive.directory);
     copy.path = copy.drive + kSavedDirectory + "/" + kKeyringFile;
     if (copy.path == default_path) continue;  // the node runs from this drive's saved files
-    copy.role = has_copies && !is_beneath(copy.drive, home) ? Role::writable : Role::former;
+    copy.role = has_copies && !is_home_drive ? Role::writable : Role::former;
     copy.anchor = copy.drive + "/drive.id";
     copy.access = parts_->drives->access_of(drive.id);
     copy.files = copy.access ? &copy.access->files() : &env_.files;

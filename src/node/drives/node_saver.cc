@@ -141,9 +141,8 @@ Task<void> NodeSaver::save() {
   for (const Target& target : all) {
     const bool gets_keys = files && drives.size() > 1 && target.id != DriveId{} &&
                            !is_beneath(target.directory, files->home);
-    // Without `files`, the drive may still hold a copy of the keyring.
-    const bool has_keyring_only = !files && !is_saved_config(config_.path) && drives.size() > 1;
-    if (gets_keys || has_keyring_only) key_holders_.push_back(target);
+    // A drive that gets no keys here may still hold a copy of the keyring.
+    if (drives.size() > 1 && !is_saved_config(config_.path)) key_holders_.push_back(target);
     // Secrets are deleted only at the start. Later, a missing file may be part of a home directory
     // that is being erased.
     auto store = [id = target.id, directory = target.directory, map, files, gets_keys,

@@ -65,7 +65,8 @@ class Installation:
         return [machine for machine in self.machines if machine.is_started]
 
     def connect(self, directory):
-        """Keeps a copy of the new cluster's keys from `directory`, and stores the first objects."""
+        """Keeps a copy of the new cluster's keys from `directory`, and stores the first objects.
+        All later objects are encrypted."""
         self._keys.mkdir()
         for file in [*directory.glob("*.pem"), *directory.glob("*.key")]:
             shutil.copy(file, self._keys)
@@ -78,6 +79,14 @@ class Installation:
         self.wait_until(is_healthy)
         self._workload.create_bucket(self.machines[0])
         self.write()
+        self.administer(self.machines[0], "cluster", "set", "--encryption", "on")
+        self._workload.expects_encryption = True
+
+    def rotate_master_key(self):
+        """Later failures then need a key that the cluster has only just created."""
+        self.wait_until(is_healthy)
+        self.note("kms rotate")
+        self.administer(self.machines[0], "kms", "rotate")
 
     def write(self):
         self._workload.write(self._gateway())

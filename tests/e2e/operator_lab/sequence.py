@@ -32,12 +32,14 @@ def run(seed):
 def _apply_steps(site):
     builders.ALL[site.seed % len(builders.ALL)](site)
     target = None
-    for _ in range(ROUNDS):
+    for index in range(ROUNDS):
         if site.random.random() < MAINTENANCE_PROBABILITY:
             site.wait_until(is_healthy)
             machine = _choose_target(site).machine
             site.random.choice(maintenance.possible(site, machine))(site, machine)
         site.write()
+        if index == site.seed % ROUNDS:
+            site.rotate_master_key()
         target = _choose_target(site, previous=target)
         site.random.choice(failures.possible(site, target.machine))(site, *target)
     # One more failure shows whether the last repair was complete.

@@ -18,6 +18,7 @@ class Workload:
         self._random = random.Random(seed)
         self._signer = sigv4.Signer(credentials)
         self._objects = {}  # Contents by path; None for a deleted object.
+        self.expects_encryption = False
 
     def create_bucket(self, machine):
         self._change(machine, "PUT", BUCKET)
@@ -64,6 +65,9 @@ class Workload:
             with contextlib.closing(http.client.HTTPConnection(host, timeout=60)) as connection:
                 connection.request(method, path, body, dict(headers))
                 response = connection.getresponse()
+                is_stored = method == "PUT" and response.status == 200
+                if is_stored and self.expects_encryption:
+                    assert response.getheader("x-amz-server-side-encryption") == "AES256", path
                 return response.status, response.read()
         except (OSError, http.client.HTTPException) as error:
             return None, error
