@@ -221,6 +221,8 @@ Task<Result<void>> KeyManager::run_once() {
   const auto key = co_await catalog_.find_key(kDefaultKeyName, deadline);
   is_initialized_ = (is_automatic && !*is_automatic) || (key && *key);
   if (is_initialized_) first_key_error_.clear();
+  // A node that started while the key was being distributed has not received it.
+  if (key && *key) parts_.keyring.wake();
   co_return Result<void>{};
 }
 

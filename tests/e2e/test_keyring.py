@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Master keys survive the loss of drives and nodes, and are never replaced when they are missing."""
+"""Master keys survive the loss of drives and nodes, and a missing key is never replaced."""
 import base64
 import contextlib
 import json
