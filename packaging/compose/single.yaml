@@ -9,6 +9,7 @@ services:
       PREDASTORE_ROOT_ACCESS_KEY: test
       PREDASTORE_ROOT_SECRET_KEY: test-secret
       PREDASTORE_BUCKETS: uploads
+      PREDASTORE_ENCRYPTION: ${PREDASTORE_ENCRYPTION:-}  # "on" encrypts new objects
     ports: ["127.0.0.1:9000:9000", "127.0.0.1:7979:7979"]
     volumes: ["data:/data"]
     read_only: true

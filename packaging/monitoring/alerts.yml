@@ -117,6 +117,24 @@ groups:
           summary: "The last verified metadata backup of {{ $labels.job }} is too old."
           runbook: guides/runbooks.md#back-up-the-metadata
 
+      - alert: PredastoreKeyringNotExported
+        expr: max by (job) (predastore_kms_unexported_versions) > 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.job }} uses a master key that has not been exported."
+          runbook: guides/encryption.md#back-up-the-keyring
+
+      - alert: PredastoreMasterKeyUnavailable
+        expr: max by (job) (predastore_kms_nodes_missing_keys + predastore_kms_nodes_without_vault) > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Nodes of {{ $labels.job }} lack a master key or cannot use Vault."
+          runbook: guides/encryption.md#failures
+
       - alert: PredastoreNodeCertificateExpiring
         expr: predastore_certificate_end_timestamp_seconds - time() < 30 * 86400
         for: 5m

@@ -209,6 +209,38 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: predastore_kms_unexported_versions{job="predastore",instance="n1"}
+        values: 1+0x90
+      - series: predastore_kms_unexported_versions{job="predastore-ok",instance="n1"}
+        values: 0+0x90
+    alert_rule_test:
+      - {alertname: PredastoreKeyringNotExported, eval_time: 59m, exp_alerts: []}
+      - alertname: PredastoreKeyringNotExported
+        eval_time: 62m
+        exp_alerts:
+          - exp_labels: {job: predastore, severity: warning}
+            exp_annotations:
+              summary: predastore uses a master key that has not been exported.
+              runbook: guides/encryption.md#back-up-the-keyring
+
+  - interval: 1m
+    input_series:
+      - series: predastore_kms_nodes_missing_keys{job="predastore",instance="n1"}
+        values: 0+0x60
+      - series: predastore_kms_nodes_without_vault{job="predastore",instance="n1"}
+        values: 3+0x60
+    alert_rule_test:
+      - {alertname: PredastoreMasterKeyUnavailable, eval_time: 4m, exp_alerts: []}
+      - alertname: PredastoreMasterKeyUnavailable
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {job: predastore, severity: critical}
+            exp_annotations:
+              summary: Nodes of predastore lack a master key or cannot use Vault.
+              runbook: guides/encryption.md#failures
+
+  - interval: 1m
+    input_series:
       - series: predastore_backup_age_seconds{job="predastore",instance="n1"}
         values: 176400+0x60
       - series: predastore_backup_age_seconds{job="predastore-ok",instance="n1"}

@@ -31,6 +31,19 @@ def pod_of(objects):
     return objects["StatefulSet"]["spec"]["template"]
 
 
+def variables(objects):
+    return {each["name"]: each.get("value")
+            for each in pod_of(objects)["spec"]["containers"][0]["env"]}
+
+
+def secret_files(objects):
+    """Returns the Secret and key of each file that is mounted from a selected key."""
+    secrets = [each["secret"] for each in pod_of(objects)["spec"]["volumes"][0]["projected"]["sources"]
+               if "secret" in each]
+    return {f"/run/predastore/{item['path']}": (secret["name"], item["key"])
+            for secret in secrets for item in secret.get("items", [])}
+
+
 @unittest.skipUnless(shutil.which("micromamba"), "needs micromamba")
 class Chart(unittest.TestCase):
     def test_lint_passes(self):
@@ -77,16 +90,32 @@ class Chart(unittest.TestCase):
                          {"UDP", "TCP"})
 
     def test_the_console_is_on_unless_it_is_disabled(self):
-        def variables(objects):
-            return {each["name"]: each.get("value")
-                    for each in pod_of(objects)["spec"]["containers"][0]["env"]}
-
         enabled = variables(render(console={"s3Url": "https://s3.example.com"}))
         self.assertEqual(enabled["PREDASTORE_CONSOLE_LISTEN"], ":7979")
         self.assertEqual(enabled["PREDASTORE_S3_URL"], "https://s3.example.com")
         disabled = render(console={"enabled": False})
         self.assertEqual(variables(disabled)["PREDASTORE_CONSOLE_LISTEN"], "off")
         self.assertNotIn("Service-console", disabled)
+
+    def test_encryption_uses_the_volumes_or_a_keyring_secret(self):
+        self.assertNotIn("PREDASTORE_ENCRYPTION", variables(render()))
+        on_volumes = variables(render(encryption={"enabled": True}))
+        self.assertEqual(on_volumes["PREDASTORE_ENCRYPTION"], "on")
+        self.assertNotIn("PREDASTORE_KEYRING", on_volumes)
+        objects = render(encryption={"enabled": True, "keyringSecret": "keys"})
+        self.assertEqual(secret_files(objects),
+                         {variables(objects)["PREDASTORE_KEYRING"]: ("keys", "keyring")})
+
+    def test_vault_gets_its_token_and_ca_from_secrets(self):
+        objects = render(encryption={"vault": {
+            "address": "https://vault:8200", "tokenSecret": "token", "caSecret": "tls",
+            "cacheSeconds": 2592000}})
+        found = variables(objects)
+        self.assertEqual(found["PREDASTORE_VAULT_ADDRESS"], "https://vault:8200")
+        self.assertEqual(found["PREDASTORE_VAULT_CACHE_SECONDS"], "2592000")
+        self.assertEqual(secret_files(objects),
+                         {found["PREDASTORE_VAULT_TOKEN_FILE"]: ("token", "token"),
+                          found["PREDASTORE_VAULT_CA_FILE"]: ("tls", "ca.crt")})
 
     def test_invalid_values_are_rejected(self):
         for values, message in [
@@ -97,6 +126,7 @@ class Chart(unittest.TestCase):
             ({"existingSecret": "", "auth": {**AUTH, "clusterSecret": "short"}}, "/clusterSecret"),
             ({"auth": AUTH}, "not both"),
             ({"ingress": {"enabled": True}}, "ingress.hosts"),
+            ({"encryption": {"vault": {"address": "https://vault"}}}, "tokenSecret"),
         ]:
             with self.subTest(values), self.assertRaisesRegex(AssertionError, message):
                 render(**values)

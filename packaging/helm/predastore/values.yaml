@@ -26,6 +26,22 @@ domains: []  # BUCKET.DOMAIN addresses a bucket
 # The text of a TOML file that each node applies when it starts (PREDASTORE_APPLY).
 apply: ""
 
+# See docs/guides/encryption.md.
+encryption:
+  # true encrypts new objects in all buckets. false leaves the cluster's setting as it is.
+  enabled: false
+  # A Secret with the key `keyring`, from `predastore kms init --file`. Without it and without
+  # Vault, the master keys are stored on the data volumes.
+  keyringSecret: ""
+  vault:
+    address: ""      # https://HOST:PORT; empty: Vault is not used
+    tokenSecret: ""  # a Secret with the key `token`
+    caSecret: ""     # a Secret with the key `ca.crt`; default: the CAs of the image
+    mount: transit
+    key: predastore
+    namespace: ""
+    cacheSeconds: 3600
+
 # Kubernetes does not allow changes to these values after the installation.
 persistence:
   size: 20Gi

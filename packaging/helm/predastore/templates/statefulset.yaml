@@ -1,7 +1,9 @@
 {{- $name := include "predastore.name" . }}
 {{- $hasMetrics := or .Values.metrics.enabled .Values.serviceMonitor.enabled }}
-{{- /* `helm upgrade --reuse-values` from an earlier chart has no such section. */}}
+{{- /* `helm upgrade --reuse-values` from an earlier chart lacks these sections. */}}
 {{- $console := .Values.console | default dict }}
+{{- $encryption := .Values.encryption | default dict }}
+{{- $vault := $encryption.vault | default dict }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -83,6 +85,23 @@ spec:
             {{- with $console.s3Url }}
             - {name: PREDASTORE_S3_URL, value: {{ quote . }}}
             {{- end }}
+            {{- if $encryption.enabled }}
+            - {name: PREDASTORE_ENCRYPTION, value: "on"}
+            {{- end }}
+            {{- if $encryption.keyringSecret }}
+            - {name: PREDASTORE_KEYRING, value: /run/predastore/keyring}
+            {{- end }}
+            {{- if $vault.address }}
+            - {name: PREDASTORE_VAULT_ADDRESS, value: {{ quote $vault.address }}}
+            - {name: PREDASTORE_VAULT_TOKEN_FILE, value: /run/predastore/vault-token}
+            {{- if $vault.caSecret }}
+            - {name: PREDASTORE_VAULT_CA_FILE, value: /run/predastore/vault-ca.pem}
+            {{- end }}
+            - {name: PREDASTORE_VAULT_MOUNT, value: {{ $vault.mount | default "" | quote }}}
+            - {name: PREDASTORE_VAULT_KEY, value: {{ $vault.key | default "" | quote }}}
+            - {name: PREDASTORE_VAULT_NAMESPACE, value: {{ $vault.namespace | default "" | quote }}}
+            - {name: PREDASTORE_VAULT_CACHE_SECONDS, value: {{ $vault.cacheSeconds | default 3600 | int | quote }}}
+            {{- end }}
             {{- with .Values.extraEnv }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -134,6 +153,16 @@ spec:
               - secret: {name: {{ include "predastore.secretName" . | quote }}}
               {{- if .Values.apply }}
               - secret: {name: {{ $name }}-apply}
+              {{- end }}
+              {{- with $encryption.keyringSecret }}
+              - secret: {name: {{ quote . }}, items: [{key: keyring, path: keyring}]}
+              {{- end }}
+              {{- if $vault.address }}
+              {{- $token := required "encryption.vault.address requires encryption.vault.tokenSecret" $vault.tokenSecret }}
+              - secret: {name: {{ quote $token }}, items: [{key: token, path: vault-token}]}
+              {{- with $vault.caSecret }}
+              - secret: {name: {{ quote . }}, items: [{key: ca.crt, path: vault-ca.pem}]}
+              {{- end }}
               {{- end }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}
