@@ -38,8 +38,8 @@ def variables(objects):
 
 def secret_files(objects):
     """Returns the Secret and key of each file that is mounted from a selected key."""
-    secrets = [each["secret"] for each in pod_of(objects)["spec"]["volumes"][0]["projected"]["sources"]
-               if "secret" in each]
+    sources = pod_of(objects)["spec"]["volumes"][0]["projected"]["sources"]
+    secrets = [each["secret"] for each in sources if "secret" in each]
     return {f"/run/predastore/{item['path']}": (secret["name"], item["key"])
             for secret in secrets for item in secret.get("items", [])}
 
