@@ -89,7 +89,7 @@ api::PolicyValidation lint_statement(const std::string& fields) {
 
 TEST(PolicyLint, a_misspelled_action_is_a_warning_with_its_position_and_a_suggestion) {
   const auto result =
-      lint_statement(R"("Action": ["s3:GetObjct", "predastore:GetStats", "s3:Get*", "ec2:Run"],)"
+      lint_statement(R"("Action": ["s3:GetObjct", "predastore:GetStats", "s3:Get*", "iam:Get*"],)"
                      R"( "Effect": "Allow", "Resource": "*")");
   EXPECT_TRUE(result.valid);
   ASSERT_EQ(result.findings.size(), 2U);
@@ -97,6 +97,15 @@ TEST(PolicyLint, a_misspelled_action_is_a_warning_with_its_position_and_a_sugges
   EXPECT_EQ(result.findings[0].column, 12U);
   EXPECT_EQ(result.findings[0].suggestion, "s3:GetObject");
   EXPECT_EQ(result.findings[1].suggestion, "predastore:GetStatus");
+}
+
+TEST(PolicyLint, an_action_of_an_unknown_service_is_a_warning) {
+  const auto result = lint_statement(R"("Action": ["admin:ServerInfo", "EC2:*", "STS:*", "*"],)"
+                                     R"( "Effect": "Allow", "Resource": "*")");
+  EXPECT_TRUE(result.valid);
+  ASSERT_EQ(result.findings.size(), 2U);
+  EXPECT_THAT(result.findings[0].message, HasSubstr(R"("admin:ServerInfo" matches no request)"));
+  EXPECT_THAT(result.findings[1].message, HasSubstr("EC2:*"));
 }
 
 TEST(PolicyLint, errors_suggest_fields_effects_resources_and_operators) {

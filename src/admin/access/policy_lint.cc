@@ -128,6 +128,13 @@ std::span<const JsonNode> items_of(const JsonNode& node) {
   return {&node, 1};
 }
 
+// A valid policy can name any service, such as MinIO's "admin", but no request has its actions.
+bool has_unknown_service(const Pattern& action) {
+  const std::string_view name = action.literal_prefix();
+  return name.find(':') != std::string_view::npos &&
+         !starts_with_any(name, {"s3:", "iam:", "sts:", "predastore:"});
+}
+
 // Only the actions of S3 and of the admin API are known.
 bool is_unknown_action(const Pattern& action, const Words& actions) {
   if (!starts_with_any(action.literal_prefix(), {"s3:", "predastore:"})) return false;
@@ -154,6 +161,11 @@ std::vector<api::PolicyFinding> find_warnings(const JsonNode& root,
       if (is_unknown_action(action, actions)) {
         finding.message = fmt::format("unknown action {:?} matches no request", texts[j].text);
         finding.suggestion = closest_word(texts[j].text, actions);
+      } else if (has_unknown_service(action)) {
+        finding.message = fmt::format(
+            "action {:?} matches no request: the services are s3, iam, sts and, for cluster "
+            "administration, predastore",
+            texts[j].text);
       } else if (const auto warning = action_warning(statement, action)) {
         // The warning starts with the action in lower case.
         const std::size_t name_size = action.literal_prefix().size();
