@@ -71,6 +71,7 @@ class Machines:
 
     def begin(self):
         said = self.on(1, "cluster", "init", "--host", self.network.addresses[1], "--dir", self.directory(1)).stdout
+        self.check_console_hint(1, said)
         self.env = dict(word.split("=", 1) for word in re.search("export (.*)", said)[1].split())
         # What is deleted counts for some minutes of these epochs; here for some seconds.
         with open(self.directory(1) / "predastore.toml", "a", encoding="utf-8") as config:
@@ -85,8 +86,15 @@ class Machines:
         token = self.on(1, "node", "token", f"n{i}", "--host", self.network.addresses[i], "--config", self.directory(1) / "predastore.toml")
         (self.base / "token").write_text(token.stdout)
         said = self.on(i, "node", "join", "--token", self.base / "token", "--data", self.directory(i)).stdout
+        self.check_console_hint(i, said)
         self.start(i)
         return said
+
+    def check_console_hint(self, i, output):
+        """The printed URL is plain HTTP on a private address, where sign-in is rejected."""
+        host = self.network.addresses[i]
+        for text in f"console: http://{host}:7979\n", f"ssh -L 7979:{host}:7979 {host}", "allow_http":
+            assert text in output, output
 
     def wait_until(self, what, is_so, seconds=300):
         """`is_so` gets the status as JSON."""

@@ -12,6 +12,7 @@
 #include "cli/demo/demo_layout.h"
 #include "cli/exit_codes.h"
 #include "cli/installed.h"
+#include "cli/joining/console_notice.h"
 #include "cli/joining/host_check.h"
 #include "cli/joining/new_cluster.h"
 #include "env/host.h"
@@ -149,10 +150,10 @@ int cluster_init(const ClusterInitOptions& options) {
   fmt::print(
       "created a new cluster: node {0}, S3 at http://{1}, configuration in {2}\n"
       "credentials for S3 clients (also saved in {2}/root_key.toml):\n"
-      "  {3}\n"
-      "console: {4}\n",
+      "  {3}\n",
       wanted.name, check.config->s3_address, wanted.directory,
-      client_environment(*check.config, *key), node::console_url_of(*check.config));
+      client_environment(*check.config, *key));
+  print_console_url(node::console_url_of(*check.config));
   const auto started = start_node(config_file, options.is_started);
   if (!started) return fail(kExitFailed, started.error().detail);
   if (*started && !wait_until_it_leads(*check.config))

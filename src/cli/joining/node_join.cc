@@ -17,6 +17,7 @@
 #include "cli/commands.h"
 #include "cli/demo/demo_layout.h"
 #include "cli/exit_codes.h"
+#include "cli/joining/console_notice.h"
 #include "cli/joining/host_check.h"
 #include "cli/joining/join_token.h"
 #include "cli/joining/node_add.h"
@@ -382,7 +383,7 @@ int finish_join(const JoinToken& token, const std::string& directory, bool is_st
   const std::string config = directory + "/predastore.toml";
   fmt::print("node {} (id {:016x}) has joined; its configuration is in {}\n", token.node.name,
              token.node.id.value(), directory);
-  fmt::print("console: http://{}\n", node::default_console_address(token.node.s3_address));
+  print_console_url("http://" + node::default_console_address(token.node.s3_address));
   if (token.has_https)
     fmt::print("the other nodes serve S3 over HTTPS: set s3.tls_certificate and s3.tls_key in {}\n",
                config);
