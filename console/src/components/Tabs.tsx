@@ -13,11 +13,16 @@ interface Props<Id extends string> {
 
 export function Tabs<Id extends string>({ label, tabs, value, onChange, children }: Props<Id>) {
   const prefix = useId();
-  // At phone width, the tab list scrolls sideways.
+  // At phone width, the tab list scrolls sideways. The observer also runs once at the start.
   useLayoutEffect(() => {
     const tab = document.getElementById(`${prefix}-${value}`);
     const list = tab?.parentElement;
-    if (list) list.scrollLeft = tab.offsetLeft - list.offsetLeft - (list.clientWidth - tab.offsetWidth) / 2;
+    if (!list) return;
+    const observer = new ResizeObserver(() => {
+      list.scrollLeft = tab.offsetLeft - list.offsetLeft - (list.clientWidth - tab.offsetWidth) / 2;
+    });
+    observer.observe(list);
+    return () => observer.disconnect();
   }, [prefix, value]);
   const onKeyDown = (event: KeyboardEvent): void => {
     const current = tabs.findIndex((tab) => tab.id === value);

@@ -69,7 +69,6 @@ export function JobsPage() {
 }
 
 function ActiveJob({ job, onChange }: { job: Job; onChange: () => void }) {
-  const [isCancelling, setIsCancelling] = useState(false);
   const isPaused = job.state === "paused";
   const toggle = useAction(() => changeJob(job, isPaused ? "resume" : "pause").then(onChange));
   const actions = can("predastore:ChangeJob") && (
@@ -77,9 +76,7 @@ function ActiveJob({ job, onChange }: { job: Job; onChange: () => void }) {
       <Button small icon={isPaused ? "play" : "pause"} busy={toggle.busy} onClick={toggle.run}>
         {isPaused ? "Resume" : "Pause"}
       </Button>
-      <Button small onClick={() => setIsCancelling(true)}>
-        Cancel job
-      </Button>
+      <CancelButton job={job} onChange={onChange} />
     </>
   );
   return (
@@ -110,20 +107,31 @@ function ActiveJob({ job, onChange }: { job: Job; onChange: () => void }) {
         </p>
       )}
       <ErrorNotice error={toggle.error} />
-      {isCancelling && (
+    </Card>
+  );
+}
+
+function CancelButton({ job, onChange }: { job: Job; onChange: () => void }) {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <>
+      <Button small onClick={() => setOpen(true)}>
+        Cancel job
+      </Button>
+      {isOpen && (
         <FormDialog
           title={`Cancel ${titleOf(job)}`}
           submitLabel="Cancel job"
           closeLabel="Keep job"
           danger
           onSubmit={() => changeJob(job, "cancel").then(onChange)}
-          onClose={() => setIsCancelling(false)}
+          onClose={() => setOpen(false)}
         >
-          <p>The job stops. The changes that it has already made are kept.</p>
+          <p>The job stops and is not retried. The changes that it has already made are kept.</p>
           <Command words={["predastore", "job", "cancel", String(job.id)]} />
         </FormDialog>
       )}
-    </Card>
+    </>
   );
 }
 
@@ -152,12 +160,16 @@ function FinishedJobs({ jobs, onChange }: { jobs: Job[]; onChange: () => void })
     { header: "Items changed", kind: "number", cell: (job) => formatCount(job.items_done) },
     { header: "Data", kind: "number", cell: (job) => formatBytes(job.bytes_done) },
   ];
+  // The cluster retries a failed job until it is cancelled.
   if (can("predastore:ChangeJob") && jobs.some((job) => job.state === "failed")) {
     const cell = (job: Job) =>
       job.state === "failed" && (
-        <Button small onClick={() => retry.run(job)}>
-          Retry
-        </Button>
+        <>
+          <Button small onClick={() => retry.run(job)}>
+            Retry
+          </Button>
+          <CancelButton job={job} onChange={onChange} />
+        </>
       );
     columns.push({ header: "Actions", kind: "actions", cell });
   }
