@@ -119,6 +119,7 @@ export function NewKeyDialog({ accessKey: { id, secret }, onClose }: { accessKey
   const exports = Object.entries(variables).map(([name, value]) => `export ${name}=${shellQuote(value)}`);
   return (
     <Dialog
+      wide
       title="Access key created"
       onClose={onClose}
       footer={

@@ -44,7 +44,7 @@ const COLUMNS: Column<Policy>[] = [
   { header: "Name", cell: ({ name, arn }) => <NameLink value={name} href={policyHref(arn)} /> },
   { header: "Type", cell: (policy) => <TypeBadge policy={policy} /> },
   { header: "Attachments", kind: "number", cell: ({ attachments }) => formatCount(attachments) },
-  { header: "Created", kind: "number", cell: ({ created, isBuiltIn }) => (isBuiltIn ? "–" : formatTime(created)) },
+  { header: "Created", cell: ({ created, isBuiltIn }) => (isBuiltIn ? "–" : formatTime(created)) },
 ];
 
 export function PoliciesPage() {

@@ -94,7 +94,7 @@ function EntityTable({ kind, rows }: { kind: Kind; rows: Entity[] }) {
         </code>
       ),
     },
-    { header: "Created", kind: "number", cell: ({ created }) => formatTime(created) },
+    { header: "Created", cell: ({ created }) => formatTime(created) },
   ];
   return <SearchableTable label={`${kind}s`} rows={rows} columns={columns} />;
 }

@@ -8,7 +8,6 @@ import {
   Empty,
   Facts,
   FormDialog,
-  Message,
   Name,
   Progress,
   StateBadge,
@@ -35,7 +34,7 @@ const COLUMNS: Column<Drive>[] = [
         <Name value={place} />
         {problem && (
           <p class="field-error">
-            <Message text={problem} />
+            <Name value={problem} />
           </p>
         )}
       </>

@@ -34,6 +34,8 @@ const KINDS = new Map([
 
 const titleOf = (job: Job): string => `${KINDS.get(job.kind) ?? job.kind} #${job.id}`;
 const isActive = (job: Job): boolean => job.state === "running" || job.state === "paused";
+/** Only identities of the first account can start jobs. */
+const withoutAccount = (arn: string): string => arn.replace(/^arn:aws:\w+::\d+:/, "");
 const changeJob = (job: Job, verb: Verb) => api.post("/v1/jobs/{id}/{verb}", { path: { id: String(job.id), verb } });
 
 export function JobsPage() {
@@ -97,7 +99,7 @@ function ActiveJob({ job, onChange }: { job: Job; onChange: () => void }) {
           ["Rate", isPaused ? "–" : formatRate(job.bytes_per_second)],
           ["Time remaining", isPaused || job.seconds_left === undefined ? "–" : formatDuration(job.seconds_left)],
           ["Started", formatTime(job.started_ms)],
-          job.started_by !== undefined && ["Started by", <Name value={job.started_by} />],
+          job.started_by !== undefined && ["Started by", <Name value={withoutAccount(job.started_by)} />],
           job.errors > 0 && ["Errors", formatCount(job.errors)],
         ]}
       />
@@ -155,7 +157,7 @@ function FinishedJobs({ jobs, onChange }: { jobs: Job[]; onChange: () => void })
       ),
     },
     { header: "State", cell: (job) => <StateBadge state={job.state} /> },
-    { header: "Finished", cell: (job) => formatTime(job.updated_ms) },
+    { header: "Finished", cell: (job) => <span class="nowrap">{formatTime(job.updated_ms)}</span> },
     { header: "Duration", kind: "number", cell: (job) => formatDuration((job.updated_ms - job.started_ms) / 1000) },
     { header: "Items changed", kind: "number", cell: (job) => formatCount(job.items_done) },
     { header: "Data", kind: "number", cell: (job) => formatBytes(job.bytes_done) },
