@@ -5,6 +5,7 @@ to another host, or has an accessibility finding when the test calls `audit` or 
 """
 import atexit
 import functools
+import json
 import os
 import re
 import sys
@@ -13,6 +14,7 @@ import tomllib
 import urllib.parse
 
 import harness
+import iam_clients
 import outcomes
 
 # Appended, so that Debian's boto3 keeps precedence over the one in the virtual environment.
@@ -20,18 +22,24 @@ sys.path.append(sysconfig.get_path("purelib", "venv", {"base": harness.ROOT / "b
 with outcomes.setup("import Playwright (scripts/install_dependencies --test)"):
     from playwright.sync_api import expect, sync_playwright
 
+SOAK = bool(os.environ.get("PREDASTORE_SOAK"))
+SCREENSHOTS = os.environ.get("PREDASTORE_SCREENSHOTS")
 TIMEOUT_MS = 90_000
 DESKTOP, PHONE = {"width": 1280, "height": 800}, {"width": 390, "height": 844}
+LOOKS = ("light", "light", DESKTOP), ("dark", "dark", DESKTOP), ("phone", "light", PHONE)
 # Resolves to loopback in the browser, which does not treat it as a secure context.
 INSECURE_HOST = "console.test"
 # Chromium without its user interface, which costs more CPU than the pages do.
 HEADLESS_SHELL = "/usr/bin/chromium-headless-shell"
-DIST =  harness.ROOT / "console" / "dist"
-AXE =  harness.ROOT / "console" / "node_modules" / "axe-core" / "axe.min.js"
+DIST = harness.ROOT / "console" / "dist"
+AXE = harness.ROOT / "console" / "node_modules" / "axe-core" / "axe.min.js"
 
 REPORT_VIOLATIONS = """addEventListener("securitypolicyviolation", (event) =>
   console.error(`CSP violation: ${event.violatedDirective} ${event.blockedURI} ${event.sample}`))"""
 RUN_AXE = """async () => {
+  const state = innerWidth + document.documentElement.outerHTML;
+  if (state === window.auditedState) return [];
+  window.auditedState = state;
   const options = {preload: false, resultTypes: ["violations"]};
   const {violations} = await axe.run(document, options);
   const findings = violations.flatMap(({id, nodes}) =>
@@ -71,7 +79,7 @@ def origin(url):
 
 
 def audit(page):
-    """Fails on an axe finding, and if the page scrolls sideways."""
+    """Fails on an axe finding, and if the page scrolls sideways. Skips an unchanged page."""
     if not page.evaluate("'axe' in window"):
         page.evaluate(AXE.read_text() + ";0")
     if findings := page.evaluate(RUN_AXE):
@@ -105,17 +113,37 @@ def confirm(page, name):
     expect(page.get_by_role("dialog")).to_have_count(0)
 
 
+def fact(scope, label):
+    return scope.locator(f"dt:text-is('{label}') + dd")
+
+
+def job_card(page, title):
+    """An active job. The cluster may start others at any time."""
+    return page.locator(".card", has=page.get_by_role("heading", name=title))
+
+
 def review(page, name):
-    """Audits the page once it has loaded, and saves its screenshot."""
+    """Audits the page once it has loaded. A soak run, or one that saves screenshots, repeats that
+    in both themes and at phone width."""
     expect(page.locator(".loading")).to_have_count(0)
-    screenshot(page, name)
-    audit(page)
+    if not (SOAK or SCREENSHOTS):
+        audit(page)
+        return
+    original = page.locator("html").get_attribute("data-theme"), page.viewport_size
+    for look, scheme, viewport in LOOKS:
+        set_look(page, scheme, viewport)
+        if SCREENSHOTS:
+            page.screenshot(path=f"{SCREENSHOTS}/{name}-{look}.png", full_page=True)
+        audit(page)
+    set_look(page, *original)
 
 
-def screenshot(page, name):
-    """Saves the page for review, if PREDASTORE_SCREENSHOTS names a directory."""
-    if directory := os.environ.get("PREDASTORE_SCREENSHOTS"):
-        page.screenshot(path=f"{directory}/{name}.png", full_page=True)
+def set_look(page, scheme, viewport):
+    page.emulate_media(color_scheme=scheme)
+    page.set_viewport_size(viewport)
+    expect(page.locator("html")).to_have_attribute("data-theme", scheme)
+    # Charts and long lists adapt to the new size in the next frame.
+    page.evaluate("new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))")
 
 
 def serve_local_build(route):
@@ -143,6 +171,12 @@ def sign_in(page, url, credentials):
     response = page.request.post(f"{url}session", headers={"Origin": origin(url)}, data={
         "access_key_id": credentials[0], "secret_access_key": credentials[1]})
     assert response.ok, f"sign-in returned {response.status}: {response.text()}"
+
+
+def run_command(cluster, *words):
+    """The JSON output of a `predastore` command."""
+    done = cluster.run(*words, "--output", "json", "--dir", cluster.dir, timeout=180)
+    return json.loads(done.stdout)
 
 
 class BrowserMixin:
@@ -176,7 +210,6 @@ class BrowserMixin:
     def _finish(self, page, problems):
         try:
             if not page.is_closed():
-                screenshot(page, f"end-{self._testMethodName}")
                 audit(page)
         finally:
             page.context.close()
@@ -193,3 +226,20 @@ class ConsoleTest(BrowserMixin, harness.ClusterTest):
 
     def root_key(self):
         return self.cluster.env["AWS_ACCESS_KEY_ID"], self.cluster.env["AWS_SECRET_ACCESS_KEY"]
+
+    def user(self, name, *statements):
+        """Creates a user with these statements, which allow by default, and returns its key."""
+        iam = iam_clients.client(self.cluster, "iam")
+        iam.create_user(UserName=name)
+        policy = {"Version": "2012-10-17",
+                  "Statement": [{"Effect": "Allow", **statement} for statement in statements]}
+        iam.put_user_policy(UserName=name, PolicyName="test", PolicyDocument=json.dumps(policy))
+        key = iam.create_access_key(UserName=name)["AccessKey"]
+        return key["AccessKeyId"], key["SecretAccessKey"]
+
+    def command(self, *words):
+        return run_command(self.cluster, *words)
+
+    def job_state(self, number):
+        jobs = self.command("job", "ls")["jobs"]
+        return next(job["state"] for job in jobs if job["id"] == number)

@@ -52,10 +52,13 @@ class Machine:
             return False
         return fetch(console_url(self.config()).split("/")[2], "/session")[0] == 200
 
-    def restart(self, settings, **variables):
-        """Appends `settings` to the configuration file."""
+    def stop(self):
         self.process.terminate()
         self.process.wait(120)
+
+    def restart(self, settings, **variables):
+        """Appends `settings` to the configuration file."""
+        self.stop()
         self.config().write_text(f"{self.config().read_text()}\n{settings}\n")
         self.start(**variables)
 

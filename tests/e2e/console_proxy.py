@@ -34,9 +34,12 @@ class Proxy:
         location = re.search(r"^```nginx\n(.*?)^```", GUIDE.read_text(), re.M | re.S)[1]
         location, count = re.subn(r"http://10\.0\.0\.1:\d+/", upstream, location)
         test.assertEqual(count, 1)
+        paths = "".join(f"{kind}_temp_path {base};"
+                        for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
         (base / "nginx.conf").write_text(
             f"daemon off; master_process off; pid {base}/nginx.pid; events {{}}\n"
-            f"http {{ access_log off; server {{ listen 127.0.0.1:{port};\n{location} }} }}\n")
+            f"http {{ access_log off; {paths}\n"
+            f"server {{ listen 127.0.0.1:{port};\n{location} }} }}\n")
         with outcomes.setup("start nginx (scripts/install_dependencies --test)"):
             nginx = shutil.which("nginx", path="/usr/sbin:/usr/bin") or "nginx"
             process = subprocess.Popen([nginx, "-c", base / "nginx.conf", "-e", "stderr"])

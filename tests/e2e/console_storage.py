@@ -1,16 +1,10 @@
 """What the browser tests of buckets and objects share."""
 import concurrent.futures
-import json
-import os
 import urllib.error
 import urllib.parse
 import urllib.request
 
-import console_browser
-import iam_clients
-from console_browser import DESKTOP, PHONE, ConsoleTest, expect
-
-SOAK = bool(os.environ.get("PREDASTORE_SOAK"))
+from console_browser import ConsoleTest
 
 
 def route(bucket, **query):
@@ -31,19 +25,6 @@ def download(page, control):
 
 def downloaded(page, control):
     return download(page, control).path().read_bytes()
-
-
-def review(page, name):
-    """Audits the current state. A soak run repeats that in the dark theme and at phone width."""
-    console_browser.review(page, name)
-    if not SOAK:
-        return
-    for suffix, scheme, viewport in ("dark", "dark", DESKTOP), ("phone", "light", PHONE):
-        page.emulate_media(color_scheme=scheme)
-        page.set_viewport_size(viewport)
-        expect(page.locator("html")).to_have_attribute("data-theme", scheme)
-        console_browser.review(page, f"{name}-{suffix}")
-    page.set_viewport_size(DESKTOP)
 
 
 def unsigned(url, method="GET", headers=None):
@@ -76,18 +57,3 @@ class StorageTest(ConsoleTest):
         self.s3.create_bucket(Bucket=name)
         self.s3.put_bucket_versioning(Bucket=name, VersioningConfiguration={"Status": "Enabled"})
         return name
-
-    def user(self, name, *statements):
-        """Creates a user with these statements, which allow by default, and returns its key."""
-        iam = iam_clients.client(self.cluster, "iam")
-        iam.create_user(UserName=name)
-        policy = {"Version": "2012-10-17",
-                  "Statement": [{"Effect": "Allow", **statement} for statement in statements]}
-        iam.put_user_policy(UserName=name, PolicyName="test", PolicyDocument=json.dumps(policy))
-        key = iam.create_access_key(UserName=name)["AccessKey"]
-        return key["AccessKeyId"], key["SecretAccessKey"]
-
-    def shown_bucket(self, name):
-        """The output of `predastore bucket show`."""
-        done = self.cluster.run("bucket", "show", name, "--output=json", "--dir", self.cluster.dir)
-        return json.loads(done.stdout)

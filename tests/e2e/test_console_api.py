@@ -504,7 +504,7 @@ class ConsoleApi(JoinedClusterTest):
         self.cluster.kill(3)
         harness.wait_for(
             "the cluster is unavailable",
-            lambda: self.root.request("GET", "v1/status").json()["state"] == "unavailable",
+            lambda: self.root.request("GET", "v1/status").json().get("state") == "unavailable",
             90,
         )
         harness.wait_for(

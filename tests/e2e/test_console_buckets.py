@@ -8,8 +8,8 @@ import shlex
 import subprocess
 
 import harness
-from console_browser import PHONE, button, expect, field, go
-from console_storage import SOAK, StorageTest, names, review, unsigned
+from console_browser import PHONE, SOAK, button, expect, field, go, review
+from console_storage import StorageTest, names, unsigned
 from iam_clients import outcome
 
 # Text that a shell would interpret if the command did not quote it.
@@ -95,7 +95,7 @@ class Buckets(StorageTest):
         self.submit(scheme)
         review(page, "settings-storage")
         for name in bucket, "storage-cli":
-            shown = self.shown_bucket(name)
+            shown = self.command("bucket", "show", name)
             self.assertEqual((shown["quota_bytes"], shown["rs"]), (3 * harness.MIB, "1+2"))
 
         page.get_by_role("tab", name="Versioning and lock").click()
@@ -268,7 +268,7 @@ class Buckets(StorageTest):
         created = [self.bucket(f"many-{number:03}") for number in range(120)]
         count = 2500 if SOAK else 25
         self.put(created[-1], {str(number): bytes(1024) for number in range(count)})
-        shown = self.shown_bucket(created[-1])
+        shown = self.command("bucket", "show", created[-1])
         self.assertEqual((shown["objects"], shown["object_bytes"]), (count, count * 1024))
         page = self.open("buckets")
         expect(page.locator("tbody a", has_text="many-")).to_have_text(created)

@@ -3,6 +3,7 @@
 import json
 import re
 import subprocess
+import time
 
 import harness
 from console_browser import (
@@ -11,24 +12,24 @@ from console_browser import (
     button,
     confirm,
     expect,
+    fact,
     field,
     go,
     heading,
+    job_card,
     link,
     review,
+    run_command,
 )
+from console_client import fetch
 from harness import MIB, Pattern, wait_for
-from iam_clients import allow, client, outcome
+from iam_clients import outcome
 
 HOSTILE_PREFIX = "<img src=x onerror=alert(1)> '$(id)' \u202e"
 
 
 def tile(page, name):
     return page.get_by_role("listitem").filter(has=link(page, name))
-
-
-def fact(scope, label):
-    return scope.locator(f"dt:text-is('{label}') + dd")
 
 
 class Operations(ConsoleTest):
@@ -40,8 +41,9 @@ class Operations(ConsoleTest):
     def setUpClass(cls):
         super().setUpClass()
         for number in range(1, 5):
-            cls.command("ring", "assign", f"n{number}", "--zone", f"rack-{min(number, 3)}")
-        cls.command("ring", "apply", "--sum", cls.command("ring", "show")["staged"]["sum"])
+            ring = run_command(cls.cluster, "ring", "assign", f"n{number}",
+                               "--zone", f"rack-{min(number, 3)}")
+        run_command(cls.cluster, "ring", "apply", "--sum", ring["staged"]["sum"])
         cls.cluster.demo("add", "--spare", timeout=180)
         cls.cluster.nodes = 5
         cls.s3.create_bucket(Bucket="data")
@@ -49,11 +51,8 @@ class Operations(ConsoleTest):
         for number in range(16):
             cls.ledger.put(cls.s3, "data", f"file-{number}", Pattern(number, MIB // 2))
         cls.cluster.wait_healthy()
-
-    @classmethod
-    def command(cls, *words):
-        done = cls.cluster.run(*words, "--output", "json", "--dir", cls.cluster.dir, timeout=180)
-        return json.loads(done.stdout)
+        wait_for("the change of zones is complete", lambda: all(
+            job["state"] == "done" for job in run_command(cls.cluster, "job", "ls")["jobs"]), 180)
 
     def states(self):
         return {node["name"]: node["state"] for node in self.command("node", "ls")["nodes"]}
@@ -66,7 +65,7 @@ class Operations(ConsoleTest):
         expect(page.get_by_role("progressbar", name="Used capacity")).to_be_visible()
         expect(page.locator(".plot canvas")).to_have_count(4)
         review(page, "overview")
-        page.get_by_text("4 warnings").click()
+        page.locator(".problem-groups summary").click()
         expect(page.get_by_text("of node n2 share one file system")).to_be_visible()
 
         button(page, "Tables").click()
@@ -110,7 +109,7 @@ class Operations(ConsoleTest):
         button(rows.first, "GetObject").click()
         expect(fact(page, "Access key")).to_have_text(self.root_key()[0])
 
-    def test_3_a_drain_is_previewed_and_its_job_can_be_paused(self):
+    def test_3_a_drain_is_previewed_and_paused_and_the_node_is_then_removed(self):
         self.command("job", "rate", "1024")
         page = self.open("cluster")
         expect(page.get_by_role("region", name="Zone rack-3")).to_contain_text("2 of 2 nodes up")
@@ -128,35 +127,52 @@ class Operations(ConsoleTest):
         confirm(page, "Drain node")
         self.assertEqual(self.states()["n4"], "draining")
 
+        number = self.command("job", "ls")["jobs"][-1]["id"]
         link(page, "Jobs").click()
-        button(page, "Pause").click()
-        expect(button(page, "Resume")).to_be_visible()
-        self.assertEqual(self.command("job", "ls")["jobs"][-1]["state"], "paused")
+        job = job_card(page, f"Rebalance #{number}")
+        button(job, "Pause").click()
+        expect(button(job, "Resume")).to_be_visible()
+        self.assertEqual(self.job_state(number), "paused")
         for label in ("Progress", "Rate", "Time remaining"):
-            expect(fact(page, label)).to_be_visible()
+            expect(fact(job, label)).to_be_visible()
         review(page, "jobs")
         self.command("job", "rate", "0")
-        button(page, "Resume").click()
-        expect(page.get_by_text("No active jobs")).to_be_visible()
-        self.assertEqual(self.command("job", "ls")["jobs"][-1]["state"], "done")
+        button(job, "Resume").click()
+        expect(job).to_have_count(0)
+        self.assertEqual(self.job_state(number), "done")
         button(page, "Pause repair").click()
         expect(button(page, "Resume repair")).to_be_visible()
         self.assertEqual(self.command("heal", "status")["state"], "paused")
         button(page, "Resume repair").click()
         expect(button(page, "Pause repair")).to_be_visible()
 
-    def test_4_a_monitor_sees_the_cluster_and_is_offered_no_change(self):
-        iam = client(self.cluster, "iam")
-        iam.create_user(UserName="monitor")
-        iam.put_user_policy(UserName="monitor", PolicyName="monitor", PolicyDocument=allow(
-            ["predastore:GetStatus", "predastore:ListJobs", "predastore:GetHeal"]))
-        key = iam.create_access_key(UserName="monitor")["AccessKey"]
-        page = self.open("cluster/n1", (key["AccessKeyId"], key["SecretAccessKey"]), dark=True)
+        go(page, "cluster/n4")
+        button(page, "Remove").click()
+        confirm(page, "Remove node")
+        expect(tile(page, "n1")).to_be_visible()
+        expect(tile(page, "n4")).to_have_count(0)
+        self.assertEqual(self.states()["n4"], "departed")
+
+    def test_4_c13_a_monitor_is_offered_no_change_and_signs_out_of_every_node(self):
+        actions = ["predastore:GetStatus", "predastore:ListJobs", "predastore:GetHeal"]
+        key = self.user("monitor", {"Action": actions, "Resource": "*"})
+        page = self.open("cluster/n1", key, dark=True)
         expect(page.get_by_role("table", name="Drives")).to_be_visible()
         expect(page.get_by_role("main").locator("button:not(.code-block *)")).to_have_count(0)
         link(page, "Jobs").click()
         expect(page.get_by_role("table", name="Finished jobs")).to_contain_text("Rebalance")
         expect(page.get_by_role("main").get_by_role("button")).to_have_count(0)
+
+        cookie = {"Cookie": "{name}={value}".format(**page.context.cookies()[0])}
+
+        def statuses():
+            return {fetch(f"{self.url(node)}v1/jobs", headers=cookie).status
+                    for node in (1, 2, 3, 5)}
+        wait_for("every node accepts the session", lambda: statuses() == {200}, 90)
+        button(page, "Sign out").click()
+        expect(heading(page, "Sign in to Predastore")).to_be_visible()
+        time.sleep(1)  # the documented bound
+        self.assertEqual(statuses(), {401})
 
     def test_5_a_killed_node_is_explained_and_replaced(self):
         page = self.open()
@@ -171,6 +187,8 @@ class Operations(ConsoleTest):
         problems = page.get_by_role("list", name="Problems").first
         expect(problems).to_contain_text("Start the node")
         expect(problems).to_contain_text("predastore node replace n3")
+        expect(problems).to_contain_text("Node n3 is down: ")
+        expect(problems).not_to_contain_text(re.compile("`|Unavailable:|TimedOut"))
         review(page, "overview-degraded")
         go(page, "cluster")
         expect(tile(page, "n3")).to_contain_text("Down")
@@ -192,7 +210,7 @@ class Operations(ConsoleTest):
     def test_6_an_open_session_reports_the_loss_of_the_quorum(self):
         page = self.open()
         expect(page.locator(".health")).to_be_visible()
-        for number in (2, 4, 5):
+        for number in (2, 5):
             self.cluster.kill(number)
         expect(heading(page, "Unavailable")).to_be_visible()
         expect(page.get_by_role("list", name="Problems").first).to_contain_text("Start the voters")

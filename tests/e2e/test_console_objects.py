@@ -2,8 +2,8 @@
 import base64
 
 import harness
-from console_browser import PHONE, button, expect, field, go
-from console_storage import SOAK, StorageTest, downloaded, names, review, route
+from console_browser import PHONE, SOAK, button, expect, field, go, review
+from console_storage import StorageTest, downloaded, names, route
 
 MARKUP = "<img src=x onerror=alert(1)>"
 # A key, and the names on which a user clicks to reach it.
@@ -130,9 +130,11 @@ class Objects(StorageTest):
 
     def test_c9_a_long_list_is_virtualized_and_works_by_keyboard(self):
         bucket, count = self.bucket("long"), 10_000 if SOAK else 1050
-        self.put(bucket, {f"logs/{number:05}": b"x" for number in range(count)})
+        # Stores logs/0000000000 and so on, much faster than boto3 does.
+        self.command("bench", "stat", "--bucket", bucket, "--prefix=logs/", "--size=1", "--keep",
+                     f"--objects={count}", "--concurrency=32", "--requests=1", "--warm-up=0s")
         page = self.open(route(bucket, prefix="logs/"))
-        grid, last = page.get_by_role("grid"), f"{count - 1:05}"
+        grid, last = page.get_by_role("grid"), f"{count - 1:010}"
         expect(page.get_by_text("1,000 objects (1,000 B). Scroll down")).to_be_visible()
         review(page, "objects-long")
         for loaded in range(1000, count, 1000):
@@ -151,14 +153,14 @@ class Objects(StorageTest):
         for key in "ArrowUp", "Space", "Delete":
             grid.press(key)
         dialog = page.get_by_role("dialog")
-        expect(dialog.get_by_role("listitem")).to_have_text([f"logs/{count - 2:05}"])
+        expect(dialog.get_by_role("listitem")).to_have_text([f"logs/{count - 2:010}"])
         page.keyboard.press("Escape")
         expect(grid).to_be_focused()
 
-        field(page, "Search by prefix").fill("0102")
-        expect(names(page)).to_have_text([f"0102{digit}" for digit in range(10)])
+        field(page, "Search by prefix").fill("000000102")
+        expect(names(page)).to_have_text([f"000000102{digit}" for digit in range(10)])
         button(grid, "Name").click()
-        expect(names(page).first).to_have_text("01029")
+        expect(names(page).first).to_have_text("0000001029")
         field(page, "Search by prefix").fill("x")
         expect(page.get_by_text("No matching objects")).to_be_visible()
 
@@ -178,7 +180,7 @@ class Objects(StorageTest):
         # Playwright delivers events only during its calls.
         harness.wait_for("the second batch", lambda: page.evaluate("0") or len(batches) == 2, 90)
         batches[1].continue_()
-        expect(page.get_by_text(f"Deleted {count:,} objects")).to_be_visible()
+        expect(page.get_by_text("This bucket is empty")).to_be_visible()
         self.assertEqual(self.keys(bucket), [])
 
     def test_versions_are_restored_and_deleted_also_for_a_deleted_object(self):

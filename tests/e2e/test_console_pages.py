@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
-"""The console on one machine: identities, Connect, drives, and every page on a phone and behind
-nginx."""
+"""The console on one machine: identities, Connect, drives, jobs, and every page on a phone and
+behind nginx."""
 import json
 import re
+import shutil
 import subprocess
 import sys
+import time
 
 import harness
 from console_browser import (
@@ -16,16 +18,19 @@ from console_browser import (
     field,
     go,
     heading,
+    job_card,
     link,
     review,
 )
 from console_machine import Machine
 from console_proxy import Proxy
+from harness import MIB
 from iam_clients import allow, client, outcome
 
 # The menu entry of each page, and text that appears only after its data has loaded.
 PAGES = {
     "Overview": "Single machine",
+    "Buckets": "reports",
     "Cluster": "1 of 1 node up",
     "Jobs": "No active jobs",
     "Live requests": "Waiting for requests",
@@ -64,7 +69,7 @@ class Pages(ConsoleTest):
             button(page, "Menu").click()
             link(page.get_by_role("navigation", name="Main"), name).click()
             expect(page.get_by_role("main")).to_contain_text(text)
-            review(page, f"phone-{name}")
+            review(page, f"page-{name}")
         self.assertEqual([url for url in urls if not url.startswith(proxy.url)], [])
         expect(page.locator("html")).to_have_attribute("data-theme", "dark")
         button(page, "Menu").click()
@@ -78,7 +83,7 @@ class Pages(ConsoleTest):
         menu = page.get_by_role("navigation", name="Main").get_by_role("link")
         expect(menu).to_have_text(["Buckets", "Connect"])
         expect(heading(page, "Buckets")).to_be_visible()
-        for name in PAGES.keys() - {"Connect"}:
+        for name in PAGES.keys() - {"Buckets", "Connect"}:
             go(page, name.split()[-1].lower())
             expect(heading(page, name)).to_be_visible()
             expect(page.get_by_text("Access denied")).to_be_visible()
@@ -95,6 +100,8 @@ class Pages(ConsoleTest):
         editor.fill('{"Version": "2012-10-17",\n"Statement": [}')
         expect(page.get_by_role("button", name="Line 2")).to_be_visible()
         expect(editor).to_have_attribute("aria-invalid", "true")
+        editor.fill(allow("admin:ServerInfo"))
+        expect(page.get_by_text('"admin:ServerInfo" matches no request')).to_be_visible()
         document = allow("s3:GetObjct", Resource="arn:aws:s3:::reports/*")
         editor.fill(json.dumps(json.loads(document), indent=2))
         field(page, "Resource").fill("reports/a.csv")
@@ -219,6 +226,77 @@ class Pages(ConsoleTest):
         expect(page.get_by_role("dialog")).to_contain_text("Data to move")
         confirm(page, "Remove drive")
         expect(row).to_have_count(0)
+
+    def test_a_failed_drive_is_explained_and_replaced(self):
+        drive = self.cluster.drives[2]
+        self.cluster.stop()
+        shutil.rmtree(drive)
+        drive.write_text("not a directory")
+        self.cluster.start()
+        page = self.open()
+        expect(page.get_by_role("list", name="Problems").first).to_contain_text("drive replace")
+        page.get_by_role("link", name="Open node").first.click()
+        row = page.get_by_role("row").filter(has_text=str(drive))
+        expect(row.locator(".badge")).to_have_text("Failed")
+        review(page, "drive-failed")
+        button(row, "Replace drive").click()
+        drive.unlink()
+        drive.mkdir()
+        confirm(page, "Replace drive")
+        expect(row.locator(".badge")).to_have_text("OK")
+        link(page, "Overview").click()
+        expect(heading(page, "Healthy")).to_be_visible()
+        stored = self.s3.get_object(Bucket="reports", Key="a.csv")
+        self.assertEqual(stored["Body"].read(), b"1,2\n")
+
+    def set_versioning(self, bucket, status):
+        self.s3.put_bucket_versioning(Bucket=bucket, VersioningConfiguration={"Status": status})
+
+    def start_a_restore_that_fails(self, bucket):
+        """The quota keeps the job from finishing before versioning is suspended."""
+        self.set_versioning(self.bucket(bucket), "Enabled")
+        for key in "abcd":
+            self.s3.put_object(Bucket=bucket, Key=key, Body=harness.Pattern(key, MIB // 4).bytes())
+        at = self.s3.list_objects_v2(Bucket=bucket)["Contents"][-1]["LastModified"]
+        harness.wait_for("the clock advances", lambda: time.time() > at.timestamp() + 0.01, 30)
+        for key in "abcd":
+            self.s3.put_object(Bucket=bucket, Key=key, Body=b"mistake")
+        self.command("bucket", "set", bucket, "--quota", "1MiB")
+        job = self.command("bucket", "restore", bucket, "--at", at.isoformat())["id"]
+        self.set_versioning(bucket, "Suspended")
+        return job
+
+    def test_a_failed_job_is_retried_and_cancelled(self):
+        job = self.start_a_restore_that_fails("restored")
+        page, title = self.open("jobs"), f"Bucket restore #{job}"
+        row = page.get_by_role("row").filter(has_text=title)
+        expect(row.locator(".badge")).to_have_text("Failed")
+        expect(row.get_by_role("button")).to_have_text(["Retry", "Cancel job"])
+        review(page, "job-failed")
+        # At this rate, the retried job runs for 17 minutes.
+        self.command("job", "rate", "1024")
+        self.addCleanup(self.command, "job", "rate", "0")
+        self.command("bucket", "set", "restored", "--quota", "none")
+        self.set_versioning("restored", "Enabled")
+        button(row, "Retry").click()
+        button(job_card(page, title), "Cancel job").click()
+        self.assertEqual(self.job_state(job), "running")
+        confirm(page, "Cancel job")
+        expect(row.locator(".badge")).to_have_text("Cancelled")
+        self.assertEqual(self.job_state(job), "cancelled")
+
+    def test_a_page_shows_that_it_is_loading_and_recovers_from_an_error(self):
+        page, held = self.open("keys"), []
+        page.route("**/v1/browse", lambda request: held.append(request), times=1)
+        link(page, "Buckets").click()
+        expect(page.get_by_role("status").filter(has_text="Loading…")).to_be_visible()
+        # Playwright delivers events only during its calls.
+        harness.wait_for("the request", lambda: page.evaluate("0") or held, 90)
+        held[0].abort()
+        expect(page.get_by_role("alert")).to_contain_text("The server did not respond")
+        review(page, "load-error")
+        button(page, "Try again").click()
+        expect(link(page, "reports")).to_be_visible()
 
     def test_a_hidden_tab_does_not_poll(self):
         page = self.open("connect")

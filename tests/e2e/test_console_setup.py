@@ -4,7 +4,6 @@
 import os
 import pathlib
 import re
-import shutil
 import socket
 import ssl
 import subprocess
@@ -17,10 +16,9 @@ import harness
 import outcomes
 import test_single_sign_on as sso
 from console_client import Browser, Response, fetch
+from console_proxy import Proxy, is_listening
 from declared_server import ACCESS_KEY, ROOT_KEY, SECRET_KEY, DeclaredServerTest, kill, s3_client
 from iam_clients import allow, client
-
-NGINX = shutil.which("nginx") or "/usr/sbin/nginx"
 
 
 class ConsolePort(DeclaredServerTest):
@@ -32,10 +30,6 @@ class ConsolePort(DeclaredServerTest):
         )
         self.wait_for(f"{name} serves", lambda: '"event":"serve"' in self.log(name))
         return process
-
-    def is_open(self, port: int) -> bool:
-        with socket.socket() as probe:
-            return probe.connect_ex(("127.0.0.1", port)) == 0
 
     def test_new_servers_on_one_host_print_separate_consoles(self) -> None:
         for name, s3_port, port in (("first", "9000", 7979), ("second", "9100", 8079)):
@@ -54,11 +48,11 @@ class ConsolePort(DeclaredServerTest):
             ((), {"MINIO_CONSOLE_ADDRESS": ":7979", "MINIO_BROWSER": "off"}, False),
         ]:
             server = self.serve(*words, variables=variables)
-            self.assertEqual((self.is_open(7979), config.read_text()), (is_on, earlier))
+            self.assertEqual((is_listening(7979), config.read_text()), (is_on, earlier))
             kill(server)
         self.serve("--console", "127.0.0.1:8000")
         self.assertEqual(tomllib.loads(config.read_text())["listen"]["console"], "127.0.0.1:8000")
-        self.assertTrue(self.is_open(8000))
+        self.assertTrue(is_listening(8000))
 
     def test_a_port_in_use_is_reported_and_s3_still_starts(self) -> None:
         with socket.create_server(("127.0.0.1", 7979)):
@@ -83,19 +77,7 @@ class ConsolePort(DeclaredServerTest):
                 "PREDASTORE_BUCKETS": "files",
             }
         )
-        guide = (harness.ROOT / "docs/guides/console.md").read_text()
-        location = re.findall(r"(?s)```nginx\n(.*?)```", guide)[0].replace("10.0.0.1", "127.0.0.1")
-        paths = "".join(
-            f"{kind}_temp_path {self.base};"
-            for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi")
-        )
-        (self.base / "nginx.conf").write_text(
-            f"daemon off; master_process off; pid {self.base}/nginx.pid; events {{}} http {{"
-            f"access_log off; {paths} server {{ listen 127.0.0.1:8080; {location} }} }}"
-        )
-        self.spawn([NGINX, "-e", "stderr", "-c", self.base / "nginx.conf"], {}, "nginx")
-        self.wait_for("nginx listens", lambda: self.is_open(8080))
-        browser = Browser("http://127.0.0.1:8080/console/").sign_in(ACCESS_KEY, SECRET_KEY)
+        browser = Browser(Proxy(self, "http://127.0.0.1:7979/").url).sign_in(ACCESS_KEY, SECRET_KEY)
         self.assertEqual(browser.request("GET", "").status, 200)
         data = harness.Pattern(1, 2 * harness.MIB).bytes()
         self.assertEqual(browser.s3("PUT", data, bucket="files", key="a//b").status, 200)

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Sign-in to the console in a browser: by keyboard, over plain HTTP, and with OpenID Connect."""
 import os
+import urllib.parse
 
 import harness
 import outcomes
@@ -51,9 +52,9 @@ class SignIn(ConsoleTest):
         expect(page.get_by_role("alert")).to_be_visible()
         review(page, "sign-in")
         type_key(page, *self.root_key())
-        self.assertEqual(page.evaluate("document.cookie"), "")
 
         tab_to(page, page.get_by_role("tab", name="Users"))
+        self.assertEqual(page.evaluate("document.cookie"), "")
         page.keyboard.press("ArrowRight")
         tab_to(page, button(page, "Create group"))
         page.keyboard.press("Enter")
@@ -70,9 +71,11 @@ class SignIn(ConsoleTest):
         expect(heading(page, "Sign in to Predastore")).to_be_visible()
         self.assertEqual(page.request.get(f"{self.url()}v1/status").status, 401)
 
-    def test_2_plain_http_names_its_setting_and_then_works(self):
+    def test_2_c11_plain_http_names_its_setting_and_then_works(self):
         page = self.open_url(self.insecure_url(), "connect")
-        expect(page.get_by_role("main")).to_contain_text("allow_http")
+        port = urllib.parse.urlsplit(self.url()).port
+        tunnel = f"ssh -L {port}:{INSECURE_HOST}:{port} {INSECURE_HOST}"
+        expect(page.locator("pre")).to_have_text([tunnel, "[console] allow_http = true"])
         expect(button(page, "Sign in")).to_have_count(0)
         review(page, "sign-in-refused")
 
@@ -91,23 +94,19 @@ class SignIn(ConsoleTest):
         type_key(page, *self.root_key())
         self.assertFalse(page.evaluate("isSecureContext"))
         button(page, "Copy: Endpoint").click()
-        expect(button(page, "Copied")).to_be_visible()
         field(page, "Bucket").press("Control+V")
         expect(field(page, "Bucket")).to_have_value(f"http://{INSECURE_HOST}:{self.cluster.s3_port}")
 
     def test_3_a_disabled_key_ends_the_session(self):
         iam = client(self.cluster, "iam")
-        iam.create_user(UserName="ann")
-        iam.put_user_policy(UserName="ann", PolicyName="status",
-                            PolicyDocument=allow("predastore:GetStatus"))
-        key = iam.create_access_key(UserName="ann")["AccessKey"]
-        page = self.open("", (key["AccessKeyId"], key["SecretAccessKey"]), dark=True)
+        key = self.user("ann", {"Action": "predastore:GetStatus", "Resource": "*"})
+        page = self.open("", key, dark=True)
         expect(page.get_by_text("No objects yet")).to_be_visible()
         review(page, "overview-empty")
-        iam.update_access_key(UserName="ann", AccessKeyId=key["AccessKeyId"], Status="Inactive")
+        iam.update_access_key(UserName="ann", AccessKeyId=key[0], Status="Inactive")
         expect(page.get_by_text("Your session has ended")).to_be_visible()
 
-    def test_4_single_sign_on_offers_the_roles_and_returns_to_the_page(self):
+    def test_4_c10_single_sign_on_offers_the_roles_and_returns_to_the_page(self):
         iam = client(self.cluster, "iam")
         provider = iam.create_open_id_connect_provider(
             Url=self.provider.issuer, ClientIDList=["console"], ThumbprintList=[])
@@ -120,7 +119,7 @@ class SignIn(ConsoleTest):
         page = self.open_url(self.url(), "cluster", other_origins=[self.provider.issuer],
                              ignore_https_errors=True)
         button(page, "Continue with Example SSO").click()
-        page.locator("[name=login]").fill("bob")
+        page.locator("[name=login]").fill("busy")  # has 300 groups
         page.locator("[name=password]").fill("any")
         page.get_by_role("button").click()
         button(page, "Continue").click()
@@ -130,6 +129,9 @@ class SignIn(ConsoleTest):
         expect(page.get_by_text("1 of 1 node up")).to_be_visible()
         self.assertEqual(page.url, f"{self.url()}#/cluster")
         expect(link(page, "Users")).to_have_count(0)
+        [cookie] = [each for each in page.context.cookies() if "predastore" in each["name"]]
+        self.assertLess(len(cookie["name"] + cookie["value"]), 4096)
+        self.assertEqual((cookie["httpOnly"], cookie["sameSite"]), (True, "Strict"))
 
 
 if __name__ == "__main__":

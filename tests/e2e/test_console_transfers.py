@@ -8,9 +8,9 @@ import zipfile
 from boto3.s3.transfer import TransferConfig
 
 import harness
-from console_browser import button, expect, field, go
+from console_browser import SOAK, button, expect, field, go, review
 from console_proxy import Proxy
-from console_storage import SOAK, StorageTest, download, downloaded, names, review, route, unsigned
+from console_storage import StorageTest, download, downloaded, names, route, unsigned
 from harness import GIB, KIB, MIB, Pattern
 
 # No request goes to this host: tests send its name in the Host header.
@@ -97,8 +97,8 @@ class Transfers(StorageTest):
     def test_a_multipart_upload_is_cancelled_retried_and_never_overwrites_unasked(self):
         bucket, content = self.bucket("parts"), Pattern("upload", 32 * MIB + 5).bytes()
         paths = self.write({"film.mov": content})
-        page, parts = self.open(route(bucket)), []
-        page.on("request", lambda sent: parts.append(sent) if "partNumber" in sent.url else None)
+        page, parts = self.open(route(bucket)), set()  # a retried part has the same URL
+        page.on("request", lambda sent: parts.add(sent.url) if "partNumber" in sent.url else None)
         network = page.context.new_cdp_session(page)
         network.send("Network.enable")
         limits = {"offline": False, "latency": 0, "downloadThroughput": -1}

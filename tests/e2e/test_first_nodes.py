@@ -93,7 +93,8 @@ class Machines:
     def check_console_hint(self, i, output):
         """The printed URL is plain HTTP on a private address, where sign-in is rejected."""
         host = self.network.addresses[i]
-        for text in f"console: http://{host}:7979\n", f"ssh -L 7979:{host}:7979 {host}", "allow_http":
+        tunnel = f"ssh -L 7979:{host}:7979 {host}"
+        for text in f"console: http://{host}:7979\n", tunnel, "allow_http":
             assert text in output, output
 
     def wait_until(self, what, is_so, seconds=300):
