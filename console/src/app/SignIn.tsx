@@ -83,7 +83,7 @@ function PlainHttpHelp() {
   return (
     <>
       <Notice tone="warning" title="Sign-in needs HTTPS or a tunnel">
-        Plain HTTP would expose your secret key to the network. Use one of these ways.
+        Plain HTTP would expose your secret key to the network.
       </Notice>
       <p>
         Start an SSH tunnel, then open <code class="nowrap">http://localhost:{localPort + pathname}</code>.
