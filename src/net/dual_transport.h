@@ -17,7 +17,7 @@ struct TcpOptions {
   std::size_t dialled_max = 512;
   std::size_t accepted_per_peer_max = 320;
   std::size_t dialled_per_peer_max = 64;
-  Duration connect_wait = 250ms;   // how long open() waits for a connection before it uses QUIC
+  Duration connect_wait = 250ms;   // for the first connection to a peer; then open() uses QUIC
   Duration recycle_timeout = 10s;  // for the rest of a stream that its user has released
   Duration idle_timeout = 60s;     // of all but one connection to a peer
   Duration check_interval = 500ms;

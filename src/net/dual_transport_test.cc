@@ -107,6 +107,17 @@ TEST_F(TcpLaneTest, streams_beyond_the_pool_use_quic_and_idle_connections_expire
   EXPECT_TRUE(eventually([&] { return status(kCleo).dialled_count == 1; }));
 }
 
+TEST_F(TcpLaneTest, streams_wait_for_new_connections_while_tcp_reaches_the_peer) {
+  replace(kCleo, [](QuicOptions&, TcpOptions& tcp) { tcp.connect_wait = 0ms; });
+  case_.serve_echo(kBert);
+  ASSERT_TRUE(reaches_tcp(kCleo));
+  const std::uint64_t before = status(kCleo).stream_count;
+  std::vector<std::unique_ptr<Stream>> streams;
+  for (int i = 0; i < 10; ++i)
+    streams.push_back(run(cluster().at(kCleo).open(kBert, Lane::data, case_.soon())).value());
+  EXPECT_EQ(status(kCleo).stream_count, before + streams.size());
+}
+
 TEST_F(TcpLaneTest, a_peer_without_the_lane_is_reached_over_quic_until_it_listens) {
   cluster().dual(kBert).set_tcp_enabled(false);
   case_.serve_echo(kBert);
@@ -136,7 +147,7 @@ TEST_F(TcpLaneTest, a_port_in_use_is_reported_and_opened_when_it_is_free) {
 TEST_F(TcpLaneTest, disabling_lets_streams_finish_and_closes_all_connections) {
   auto pair = run(ContractCase::connect(case_)).value();
   for (const NodeId node : {kAnna, kBert}) cluster().dual(node).set_tcp_enabled(false);
-  run(sleep_for(case_.clock(), 30ms));
+  ASSERT_TRUE(eventually([&] { return status(kBert).accepted_count == 1; }));
   ASSERT_TRUE(run(ContractCase::write(*pair.opened, "late", case_.soon())));
   ASSERT_TRUE(run(pair.opened->finish()));
   EXPECT_EQ(run(ContractCase::read_all(*pair.accepted, case_.soon())).value().size(), 4U);

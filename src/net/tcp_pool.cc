@@ -34,8 +34,12 @@ Task<std::unique_ptr<Stream>> TcpPool::open(NodeId node, Instant deadline) {
   if (found == peers_.end()) co_return nullptr;
   Peer& peer = found->second;
   const Instant now = lane_->env.clock.now();
-  // QUIC must have time left.
-  const Instant until = now + std::min(lane_->options.connect_wait, (deadline - now) / 2);
+  // While TCP reaches the peer, a slow handshake means load or a lost packet. QUIC would be slower
+  // for the whole stream, so the caller waits. QUIC must still have time left.
+  const bool is_reachable = peer.connections.size() > peer.dialling_count;
+  const Duration wait =
+      is_reachable ? lane_->common.handshake_timeout : lane_->options.connect_wait;
+  const Instant until = now + std::min(wait, (deadline - now) / 2);
   for (bool is_in_time = true; is_enabled_ && lane_->quic->connected_address(node);) {
     note_broken_streams(node, peer);
     if (auto stream = take_idle(peer)) co_return std::move(stream);

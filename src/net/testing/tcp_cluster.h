@@ -3,6 +3,7 @@
 // Nodes on loopback whose data streams use the TCP lane.
 #include <gtest/gtest.h>
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -51,7 +52,8 @@ class TcpCluster final : public TransportWorld {
   }
   ~TcpCluster() override {
     nodes_.clear();
-    run(sleep_for(host_.loop.clock(), 20ms));
+    EXPECT_TRUE(eventually([this] { return lane_token_.use_count() == 1; }))
+        << "a task of the TCP lane outlived its transport";
   }
 
   Environment env() override { return host_.environment(); }
@@ -62,7 +64,11 @@ class TcpCluster final : public TransportWorld {
   void gone(NodeId node) override {
     nodes_.at(node).reset();
     // A TCP read fails without a turn of the loop, which QUIC needs to notice the same failure.
-    run(sleep_for(host_.loop.clock(), 5ms));
+    for (const auto& entry : nodes_) {
+      if (!entry.second) continue;
+      const QuicTransport& quic = entry.second->inner().quic();
+      EXPECT_TRUE(eventually([&] { return !quic.connected_address(node); }));
+    }
   }
   void back(NodeId node) override { place(node, options_of(node), tcp_options()); }
   // The kernel's buffers on both sides, and the batch that is not sent yet.
@@ -94,7 +100,8 @@ class TcpCluster final : public TransportWorld {
     return options;
   }
   // Opens or replaces a node, with TCP enabled.
-  void place(NodeId node, const QuicOptions& options, const TcpOptions& tcp) {
+  void place(NodeId node, QuicOptions options, const TcpOptions& tcp) {
+    options.name_of = [token = lane_token_](NodeId) { return *token; };
     // A free UDP port can be taken on TCP.
     do {
       nodes_[node].reset();
@@ -113,6 +120,12 @@ class TcpCluster final : public TransportWorld {
   std::uint16_t port_of(NodeId node) { return ports_[node]; }
 
  private:
+  bool eventually(const std::function<bool()>& condition) {
+    Clock& clock = host_.loop.clock();
+    const Instant deadline = clock.now() + 60s;
+    while (!condition() && clock.now() < deadline) run(sleep_for(clock, 1ms));
+    return condition();
+  }
   // The TCP lane dials only peers that QUIC is connected to.
   void connect_quic(NodeId from, NodeId to) {
     auto stream = run_until_done(loop(), dual(from).open(to, Lane::data, env().clock.now() + 60s));
@@ -124,6 +137,8 @@ class TcpCluster final : public TransportWorld {
   crypto::CertificateAuthority authority_ = make_authority();
   std::map<NodeId, crypto::CertificatePair> identities_;
   std::map<NodeId, std::uint16_t> ports_;
+  // Every copy of a node's options holds it, so it shows whether any part of a lane still exists.
+  std::shared_ptr<std::string> lane_token_ = std::make_shared<std::string>();
   std::map<NodeId, std::unique_ptr<BulkTransport>> nodes_;
 };
 
