@@ -216,7 +216,9 @@ Task<Result<void>> Download::wait_for(Window& window) {
   read_ahead_.note_late();
   PREDA_CO_CHECK(co_await fill());
   // Bounded by the read's own time-out.
+  const Instant begun = store_.env_.clock.now();
   while (!window.is_done) co_await window.changed.wait();
+  read_ahead_.note_wait(store_.env_.clock.now() - begun);
   co_return Result<void>{};
 }
 
@@ -281,11 +283,13 @@ Task<Result<void>> Download::fill() {
     if (is_slow_)
       piece.size_bytes = std::min<std::uint64_t>(
           piece.size_bytes, kSegmentSizeBytes - piece.offset_bytes % kSegmentSizeBytes);
+    const std::uint64_t full = stripes * layout.rs.width() * kSegmentSizeBytes;
+    const std::uint64_t ahead = store_.options_.get_ahead_bytes - store_.get_ahead_.available();
+    if (!read_ahead_.allows(windows_.size(), ahead / full)) break;
     std::uint64_t memory = memory_of(piece, layout.rs);
     auto window = std::make_shared<Window>(store_.env_.clock);
     if (windows_.empty() && memory > reserve_bytes_) {
       const bool is_last = next_byte_ + piece.size_bytes >= end_byte_;
-      const std::uint64_t full = stripes * layout.rs.width() * kSegmentSizeBytes;
       const std::uint64_t wanted = is_last ? memory : std::max(memory, full);
       if (is_slow_ || !try_acquire_reserve(wanted, layout.rs)) {
         // Many are served at the same time: a stripe each is better than to be sent away.

@@ -22,6 +22,17 @@ TEST(ReadAhead, one_late_window_raises_it_and_only_a_long_punctual_series_lowers
   EXPECT_EQ(ReadAhead{1}.windows(), 1U);
 }
 
+TEST(ReadAhead, downloads_share_the_maximum_unless_their_path_is_slow) {
+  ReadAhead read_ahead{8};
+  EXPECT_TRUE(read_ahead.allows(7, 6));
+  EXPECT_TRUE(read_ahead.allows(1, 20));
+  read_ahead.note_wait(10ms);
+  EXPECT_FALSE(read_ahead.allows(2, 7));
+  read_ahead.note_wait(ReadAhead::kSlowPathAfter);
+  read_ahead.note_wait(1ms);
+  EXPECT_TRUE(read_ahead.allows(2, 20));
+}
+
 struct ReadAheadStore : testing::TestStore {
   static constexpr std::size_t kWindowBytes = 128 * 1024;
 
