@@ -105,6 +105,15 @@ PREDA_HALF __m256i load_half(const std::byte* at) {
   return _mm256_loadu_si256(reinterpret_cast<const __m256i*>(at));
 }
 
+// The hardware prefetcher stops at every page, and a checksum is often the first reader of bytes
+// that have left the CPU cache.
+PREDA_HALF void prefetch_ahead(const std::byte* at, const std::byte* end) {
+  constexpr std::ptrdiff_t kDistanceBytes = 2048;
+  if (end - at <= kDistanceBytes) return;
+  __builtin_prefetch(at + kDistanceBytes);
+  __builtin_prefetch(at + kDistanceBytes + 64);
+}
+
 // The same for processors without AVX-512: what comes out is two lanes of 16 bytes, the second half
 // of the 64 that fold_wide gives; what stands before them is 0.
 template <std::uint64_t kPolynomial>
@@ -118,6 +127,7 @@ __attribute__((target("avx2,vpclmulqdq,pclmul"))) std::array<std::byte, 64> fold
   __m256i lane2 = load_half(at + 64);
   __m256i lane3 = load_half(at + 96);
   for (at += 128; at != end; at += 128) {
+    prefetch_ahead(at, end);
     lane0 = folded_half<kPolynomial, 1024>(lane0, load_half(at));
     lane1 = folded_half<kPolynomial, 1024>(lane1, load_half(at + 32));
     lane2 = folded_half<kPolynomial, 1024>(lane2, load_half(at + 64));
