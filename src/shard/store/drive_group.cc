@@ -1,10 +1,10 @@
 // The part of DriveWriter that makes one group durable, and the files it goes to.
 #include <algorithm>
 #include <bit>
-#include <cstdlib>
 #include <cstring>
 
 #include "env/blocking.h"
+#include "env/huge_pages.h"
 #include "shard/store/drive_writer.h"
 
 namespace predastore::shard {
@@ -119,12 +119,8 @@ void DriveWriter::decide(Placed& placed, std::map<ShardKey, std::optional<HeldTr
 MutableByteSpan DriveWriter::group_memory(std::size_t size_bytes) {
   if (memory_ == nullptr || memory_.use_count() > 1 || memory_bytes_ < size_bytes) {
     // Twice as much each time, so that a drive soon has what its largest group needs and keeps it.
-    // Touched now: a group is not to fault its pages in one by one.
     memory_bytes_ = std::bit_ceil(std::max(size_bytes, kGroupMemoryMinBytes));
-    void* memory = std::aligned_alloc(kDiskBlockBytes, memory_bytes_);
-    PREDA_ASSERT(memory != nullptr);
-    std::memset(memory, 0, memory_bytes_);
-    memory_ = std::shared_ptr<void>{memory, std::free};
+    memory_ = allocate_resident(memory_bytes_);
   }
   return {static_cast<std::byte*>(memory_.get()), size_bytes};
 }
