@@ -21,9 +21,9 @@ std::vector<std::string> exposed_secrets(const Config& config);
 // that are not there yet are left out.
 std::vector<std::string> shared_file_systems(const Config& config);
 
-// The event loops of a node that may use so many processors, where nobody chose. On fewer than
-// four, one loop stores faster than several.
-std::uint32_t loops_for(std::size_t processors);
+// The number of event loops for `server.threads = "auto"`. Below four processors, only a single
+// node with several drives gets more than one.
+std::uint32_t loops_for(std::size_t processors, const Config& config);
 
 // The first access key. The file is needed until the node was started once: from then on the
 // metadata have the key, and without the file there is none here. None as well when the
