@@ -34,6 +34,8 @@ const KINDS = new Map([
 
 const titleOf = (job: Job): string => `${KINDS.get(job.kind) ?? job.kind} #${job.id}`;
 const isActive = (job: Job): boolean => job.state === "running" || job.state === "paused";
+/** Only identities of the first account can start jobs. */
+const withoutAccount = (arn: string): string => arn.replace(/^arn:aws:\w+::\d+:/, "");
 const changeJob = (job: Job, verb: Verb) => api.post("/v1/jobs/{id}/{verb}", { path: { id: String(job.id), verb } });
 
 export function JobsPage() {
@@ -69,7 +71,6 @@ export function JobsPage() {
 }
 
 function ActiveJob({ job, onChange }: { job: Job; onChange: () => void }) {
-  const [isCancelling, setIsCancelling] = useState(false);
   const isPaused = job.state === "paused";
   const toggle = useAction(() => changeJob(job, isPaused ? "resume" : "pause").then(onChange));
   const actions = can("predastore:ChangeJob") && (
@@ -77,9 +78,7 @@ function ActiveJob({ job, onChange }: { job: Job; onChange: () => void }) {
       <Button small icon={isPaused ? "play" : "pause"} busy={toggle.busy} onClick={toggle.run}>
         {isPaused ? "Resume" : "Pause"}
       </Button>
-      <Button small onClick={() => setIsCancelling(true)}>
-        Cancel job
-      </Button>
+      <CancelButton job={job} onChange={onChange} />
     </>
   );
   return (
@@ -100,7 +99,7 @@ function ActiveJob({ job, onChange }: { job: Job; onChange: () => void }) {
           ["Rate", isPaused ? "–" : formatRate(job.bytes_per_second)],
           ["Time remaining", isPaused || job.seconds_left === undefined ? "–" : formatDuration(job.seconds_left)],
           ["Started", formatTime(job.started_ms)],
-          job.started_by !== undefined && ["Started by", <Name value={job.started_by} />],
+          job.started_by !== undefined && ["Started by", <Name value={withoutAccount(job.started_by)} />],
           job.errors > 0 && ["Errors", formatCount(job.errors)],
         ]}
       />
@@ -110,20 +109,31 @@ function ActiveJob({ job, onChange }: { job: Job; onChange: () => void }) {
         </p>
       )}
       <ErrorNotice error={toggle.error} />
-      {isCancelling && (
+    </Card>
+  );
+}
+
+function CancelButton({ job, onChange }: { job: Job; onChange: () => void }) {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <>
+      <Button small onClick={() => setOpen(true)}>
+        Cancel job
+      </Button>
+      {isOpen && (
         <FormDialog
           title={`Cancel ${titleOf(job)}`}
           submitLabel="Cancel job"
           closeLabel="Keep job"
           danger
           onSubmit={() => changeJob(job, "cancel").then(onChange)}
-          onClose={() => setIsCancelling(false)}
+          onClose={() => setOpen(false)}
         >
-          <p>The job stops. The changes that it has already made are kept.</p>
+          <p>The job stops and is not retried. The changes that it has already made are kept.</p>
           <Command words={["predastore", "job", "cancel", String(job.id)]} />
         </FormDialog>
       )}
-    </Card>
+    </>
   );
 }
 
@@ -147,17 +157,21 @@ function FinishedJobs({ jobs, onChange }: { jobs: Job[]; onChange: () => void })
       ),
     },
     { header: "State", cell: (job) => <StateBadge state={job.state} /> },
-    { header: "Finished", cell: (job) => formatTime(job.updated_ms) },
+    { header: "Finished", cell: (job) => <span class="nowrap">{formatTime(job.updated_ms)}</span> },
     { header: "Duration", kind: "number", cell: (job) => formatDuration((job.updated_ms - job.started_ms) / 1000) },
     { header: "Items changed", kind: "number", cell: (job) => formatCount(job.items_done) },
     { header: "Data", kind: "number", cell: (job) => formatBytes(job.bytes_done) },
   ];
+  // The cluster retries a failed job until it is cancelled.
   if (can("predastore:ChangeJob") && jobs.some((job) => job.state === "failed")) {
     const cell = (job: Job) =>
       job.state === "failed" && (
-        <Button small onClick={() => retry.run(job)}>
-          Retry
-        </Button>
+        <>
+          <Button small onClick={() => retry.run(job)}>
+            Retry
+          </Button>
+          <CancelButton job={job} onChange={onChange} />
+        </>
       );
     columns.push({ header: "Actions", kind: "actions", cell });
   }
