@@ -82,9 +82,31 @@ class Commands(KmsTest):
         self.assertEqual((imported["added"], imported["retired"]), (0, 1))
         ledger.verify(self.cluster.boto3(3))
 
+    def test_retire_waits_for_the_next_scheduled_backup(self) -> None:
+        def schedule_and_wait(prefix: str) -> None:
+            target = ["--endpoint", self.cluster.endpoint(), "--bucket", bucket, "--prefix", prefix]
+            self.cli(
+                "meta", "schedule", *target, "--key-file", self.cluster.ca_dir / "root_key.toml"
+            )
+            harness.wait_for(
+                "the backup is stored",
+                lambda: self.cluster.query("meta", "schedule")["last"]["key"].startswith(prefix),
+                120,
+            )
+
+        self.put_with_new_key("scheduled")
+        bucket = self.bucket("backups")
+        self.addCleanup(self.cli, "meta", "schedule", "--off")
+        schedule_and_wait("before/")
+        self.cli("kms", "rotate", "scheduled", "--watch")
+        self.cli("kms", "export", self.cluster.base / "scheduled")
+        self.assert_rejected("last scheduled", "kms", "retire", "scheduled", 1, "--yes")
+        schedule_and_wait("after/")
+        self.cli("kms", "retire", "scheduled", 1, "--yes")
+
     def test_invalid_input_is_rejected(self) -> None:
         self.assert_rejected("does not exist.*kms key ls", "kms", "rotate", "unknown")
-        self.assert_rejected("letters", "kms", "key", "create", "no spaces")
+        self.assert_rejected("1 to 64 characters", "kms", "key", "create", "no spaces")
         self.assert_rejected("not configured on node", "kms", "rotate", "--provider", "vault")
         self.assert_rejected("cannot import", "kms", "import", self.cluster.config(1))
         self.assert_rejected("No such file", "kms", "import", self.cluster.base / "none")

@@ -284,7 +284,11 @@ std::span<const Route> kms_routes() {
                             "Download the keyring. It contains the master keys in plaintext.",
                             kCertificateOnly),
       route<confirm_export>(api::kConfirmExport, Audience::operators, "predastore:ConfirmExport",
-                            "Record that an exported keyring has been stored.", kCertificateOnly),
+                            "Record that an exported keyring has been stored.",
+                            {.feature = feature::kEncryption,
+                             .status = 204,
+                             .body_bytes_max = kms::kKeyringMaxBytes,
+                             .sessions = Sessions::never}),
       route<import_keyring>(api::kImportKeyring, Audience::operators, "predastore:ImportKeyring",
                             "Add the keys of an exported keyring to all nodes.", kCertificateOnly),
   };

@@ -84,6 +84,7 @@ void add_server_command(CLI::App& root, std::function<int()>* command) {
       "    PREDASTORE_BUCKETS                                       buckets: NAME[:public],...\n"
       "    PREDASTORE_REGION, PREDASTORE_DOMAINS                    s3.region, s3.domains\n"
       "    PREDASTORE_DIR, PREDASTORE_LISTEN, PREDASTORE_HOST       DIR, --listen, --host\n"
+      "    PREDASTORE_ENCRYPTION                                    on or off, for all buckets\n"
       "    PREDASTORE_KEYRING                                       --keyring\n"
       "    PREDASTORE_PEERS, PREDASTORE_CLUSTER_SECRET              form a cluster\n"
       "    PREDASTORE_CONSOLE_LISTEN, PREDASTORE_CONSOLE_URL        listen.console, console.url\n"

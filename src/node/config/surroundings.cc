@@ -111,8 +111,9 @@ std::vector<std::string> exposed_secrets(const Config& config) {
   using std::filesystem::perms;
   constexpr perms kOfEverybody = perms::others_read | perms::others_write;
   std::vector<std::string> exposed;
-  for (const std::string& file : {config.key_file, config.s3_tls_key_file, config.root_key_file,
-                                  config.audit.webhook_token_file, keyring_path_of(config)}) {
+  for (const std::string& file :
+       {config.key_file, config.s3_tls_key_file, config.root_key_file,
+        config.audit.webhook_token_file, config.vault.token_file, keyring_path_of(config)}) {
     std::error_code error;
     const auto status = std::filesystem::status(file, error);
     if (error || !exists(status) || (status.permissions() & kOfEverybody) == perms::none) continue;
