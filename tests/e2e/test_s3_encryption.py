@@ -37,7 +37,9 @@ def encoded(data: bytes) -> str:
 
 
 def customer(key: bytes = KEY, prefix: str = "") -> Arguments:
-    return {f"{prefix}SSECustomerAlgorithm": "AES256", f"{prefix}SSECustomerKey": key}
+    """Encoded here, because old versions of boto3 encode the key only for some operations."""
+    names = (f"{prefix}SSECustomer{name}" for name in ("Algorithm", "Key", "KeyMD5"))
+    return dict(zip(names, customer_headers(key).values(), strict=True))
 
 
 def customer_headers(key: bytes = KEY) -> dict[str, str]:
