@@ -121,7 +121,7 @@ class EncryptedUpkeep(harness.ClusterTest):
 
         def as_rename(request: Any, **_: object) -> None:
             request.url += "?renameObject"
-            request.headers["x-amz-rename-source"] = f"secrets/{source}"
+            request.headers["x-amz-rename-source"] = source
 
         client = self.cluster.boto3(2)
         client.meta.events.register("before-sign.s3.PutObject", as_rename)
@@ -137,7 +137,6 @@ class EncryptedUpkeep(harness.ClusterTest):
 
     def transition(self) -> None:
         self.query("class", "set", "GLACIER_IR", "--rs", "1+2", "--compression", "zstd")
-        self.query("lifecycle", "test-day", 1)
         rule = {
             "ID": "cold",
             "Status": "Enabled",
@@ -185,6 +184,7 @@ class EncryptedUpkeep(harness.ClusterTest):
             *encodings(CUSTOMER_KEY),
             *encodings(hashlib.md5(CUSTOMER_KEY).digest()),
         ]
+        self.query("lifecycle", "test-day", 1)
         self.bucket("secrets")
         self.bucket("control")
         for key, sizes in SIZES.items():
