@@ -1,12 +1,11 @@
 import { useRef } from "preact/hooks";
 import { api, type Schema } from "../../api/client";
-import { useLoad } from "../../lib/hooks";
+import { POLL_MS, useLoad } from "../../lib/hooks";
 
 export type Filter = Omit<Schema<"TraceQuery">, "cursor">;
 export type Request = Schema<"TracedRequest">;
 
 export const ROWS_MAX = 200;
-const TRACE_POLL_MS = 1000;
 const PAGES_PER_POLL_MAX = 4;
 
 interface Trace {
@@ -42,6 +41,6 @@ export function useTrace(filter: Filter, isPaused: boolean, generation: number):
       if (!page.has_more) return;
     }
   };
-  const { error } = useLoad(isPaused ? null : poll, [key], { pollMs: TRACE_POLL_MS });
+  const { error } = useLoad(isPaused ? null : poll, [key], { pollMs: POLL_MS });
   return { ...current.trace, error };
 }
