@@ -96,8 +96,7 @@ class OneMachine(DeclaredServerTest):
         keys = keys_in(self.base / "a/keyring")
         self.assertEqual(len(keys), 1)
         for drive in "abc":
-            self.wait_for("a drive may fail", lambda: json.loads(
-                self.cli("status", "--output", "json").stdout).get("may_fail") == "any 1 drive")
+            self.wait_for("a drive may fail", lambda: "any 1 drive;" in self.cli("status").stdout)
             self.stop()
             shutil.rmtree(self.base / drive)
             (self.base / drive).mkdir()
@@ -176,7 +175,7 @@ class OneMachine(DeclaredServerTest):
         status, message = outcome(self.s3.put_object, **request)
         self.assertEqual(status, 503)
         self.assertIn("failed to create the first master key", message)
-        self.assertIn("failed to write the keyring", self.cli("status").stdout)
+        self.assertIn("failed to write the keyring", self.cli("kms", "status").stdout)
         self.wait_for("the failure is logged", lambda: "failed to write the keyring" in self.log())
 
         (self.base / "keys").mkdir()
