@@ -36,6 +36,19 @@ class StoredMachine(unittest.TestCase):
         self.machine.exchange(point, Disk(self.machine.root)).discard()
         self.start_and_verify(f"after the loss of {point.name}")
 
+    def enable_encryption(self):
+        """An upgraded cluster has no master key until `kms init`."""
+        def put():
+            self.ledger.put(s3, golden.BUCKET, "encrypted", harness.Pattern(1, 100 * harness.KIB),
+                            ServerSideEncryption="AES256")
+
+        s3 = self.machine.boto3()
+        with self.assertRaisesRegex(s3.exceptions.ClientError, "NotImplemented.*kms init"):
+            put()
+        self.assertEqual(list(self.machine.root.rglob("keyring")), [])
+        self.machine.run("kms", "init", "--config", self.machine.config)
+        put()
+
     def test_a_machine_created_with_three_drives_survives_the_loss_of_each(self):
         self.unpack("machine_fc19f5f.tar.xz")
         machine = self.machine
@@ -43,6 +56,7 @@ class StoredMachine(unittest.TestCase):
         machine.run("cluster", "set", "--upgrade", "now", "--config", machine.config)
         harness.wait_for("the feature level rises",
                          lambda: machine.wait_healthy()["feature_level"] > STORED_LEVEL, 60)
+        self.enable_encryption()
         for point in machine.points:
             machine.wait_healthy(may_fail=ANY_DRIVE)
             self.replace_disk(point)

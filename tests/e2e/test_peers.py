@@ -77,8 +77,9 @@ class Peers(DeclaredServerTest):
 
     def write_objects(self):
         client = s3_client(self.address(1))
-        for number in range(12):
-            self.ledger.put(client, "files", f"k{number}", Pattern(number, 200 * KIB))
+        for number in range(12):  # Rebuilt and added nodes must also get the master key.
+            encryption = {"ServerSideEncryption": "AES256"} if number % 2 else {}
+            self.ledger.put(client, "files", f"k{number}", Pattern(number, 200 * KIB), **encryption)
 
     def wait_holds_data(self, i):
         def is_balanced():

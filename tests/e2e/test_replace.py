@@ -35,6 +35,7 @@ class Replace(JoinedClusterTest):
         for i in range(60):
             ledger.put(self.s3, bucket, f"object/{i:03}", Pattern(i, [70 * KIB, 150 * KIB, 400 * KIB + i][i % 3]))
         ledger.put(self.s3, bucket, "large", Pattern(900, 33 * MIB + 1))
+        ledger.put(self.s3, bucket, "encrypted", Pattern(901, 70 * KIB), ServerSideEncryption="AES256")
         load = Load(self.cluster, bucket, [1, 2])
         try:
             self.cluster.kill(3)
