@@ -518,7 +518,7 @@ Result<void> run_server(Config config) {
   set_log_level(config);
   telemetry::write_log_by_thread();
   PREDA_TRY(const FileShares files, share_open_files(config));
-  if (config.threads == 0) config.threads = loops_for(usable_processors(), config);
+  config.threads = loops_for(usable_processors(), config);
   PREDA_CHECK(check_threads(threads_needed(config)));
   ProductionHost host;
   PREDA_CHECK(prepare_host(host, config));

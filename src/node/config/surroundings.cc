@@ -140,10 +140,8 @@ std::vector<std::string> shared_file_systems(const Config& config) {
 }
 
 std::uint32_t loops_for(std::size_t processors, const Config& config) {
-  // In a cluster, each loop has connections to every peer, which few cores do not repay. A machine
-  // with several drives has no peers, and one loop would limit its reads.
-  const bool is_machine = config.nodes.size() == 1 && drives_of(config).size() > 1;
-  if (processors < (is_machine ? 2U : 4U)) return 1;
+  if (config.threads != 0) return config.threads;
+  if (processors < 4) return 1;
   return static_cast<std::uint32_t>(std::min<std::size_t>(processors, kLoopsMax));
 }
 

@@ -24,22 +24,14 @@ Config two_nodes() {
 }
 
 TEST(Surroundings, large_machines_get_a_loop_for_each_processor) {
-  const Config config = two_nodes();
+  Config config = two_nodes();
+  config.threads = 0;
   EXPECT_EQ(loops_for(1, config), 1U);
   EXPECT_EQ(loops_for(3, config), 1U);
   EXPECT_EQ(loops_for(4, config), 4U);
   EXPECT_EQ(loops_for(64, config), kLoopsMax);
-}
-
-TEST(Surroundings, only_a_single_node_with_several_drives_gets_two_loops_on_two_processors) {
-  Config config = two_nodes();
-  config.drive_count = 3;
-  EXPECT_EQ(loops_for(2, config), 1U);
-  config.nodes.pop_back();
-  EXPECT_EQ(loops_for(1, config), 1U);
-  EXPECT_EQ(loops_for(2, config), 2U);
-  config.drive_count = 1;
-  EXPECT_EQ(loops_for(2, config), 1U);
+  config.threads = 2;
+  EXPECT_EQ(loops_for(64, config), 2U);
 }
 
 TEST(Surroundings, addresses_of_nodes_are_reachable_and_their_own) {
