@@ -2,6 +2,7 @@
 
 #include <openssl/err.h>
 #include <openssl/evp.h>
+#include <openssl/modes.h>
 #include <openssl/rand.h>
 
 #include <memory>
@@ -17,22 +18,34 @@ const unsigned char* wrap_input(std::string_view bytes) {
   return reinterpret_cast<const unsigned char*>(bytes.data());
 }
 
+struct WrapBlockCipher {
+  EVP_CIPHER_CTX* context;
+  mutable bool has_failed = false;
+};
+
+void run_wrap_block(const unsigned char* in, unsigned char* out, const void* state) {
+  const auto* cipher = static_cast<const WrapBlockCipher*>(state);
+  if (EVP_Cipher(cipher->context, out, in, 16) <= 0) cipher->has_failed = true;
+}
+
 // Writes `output_bytes` to `output`, which must also have room for as many bytes as `input`.
+// The AES-256-WRAP cipher of OpenSSL 3.0 does not use the AES instructions of the CPU, so its key
+// wrap routines run over AES-256-ECB, which does.
 bool run_key_wrap(WrapDirection direction, const Secret& wrapping_key, std::string_view input,
                   std::string& output, std::size_t output_bytes) {
   // Fetched once: an implicit fetch takes a lock and costs more than the wrap.
-  static const EVP_CIPHER* const cipher = EVP_CIPHER_fetch(nullptr, "AES-256-WRAP", nullptr);
+  static const EVP_CIPHER* const cipher = EVP_CIPHER_fetch(nullptr, "AES-256-ECB", nullptr);
   const std::unique_ptr<EVP_CIPHER_CTX, Deleter<EVP_CIPHER_CTX_free>> context{EVP_CIPHER_CTX_new()};
-  int size = 0;
-  const bool is_done =
-      cipher != nullptr && context &&
+  if (cipher == nullptr || !context ||
       EVP_CipherInit_ex2(context.get(), cipher, wrap_input(wrapping_key.reveal()), nullptr,
-                         static_cast<int>(direction), nullptr) == 1 &&
-      EVP_CipherUpdate(context.get(), reinterpret_cast<unsigned char*>(output.data()), &size,
-                       wrap_input(input), static_cast<int>(input.size())) == 1 &&
-      size == static_cast<int>(output_bytes);
+                         static_cast<int>(direction), nullptr) != 1)
+    return false;
+  WrapBlockCipher blocks{context.get()};
+  const auto run = direction == WrapDirection::wrap ? CRYPTO_128_wrap : CRYPTO_128_unwrap;
+  const std::size_t size = run(&blocks, nullptr, reinterpret_cast<unsigned char*>(output.data()),
+                               wrap_input(input), input.size(), run_wrap_block);
   output.resize(output_bytes);
-  return is_done;
+  return size == output_bytes && !blocks.has_failed;
 }
 
 Result<void> check_wrap_size(const Secret& key) {
