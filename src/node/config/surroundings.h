@@ -21,8 +21,8 @@ std::vector<std::string> exposed_secrets(const Config& config);
 // that are not there yet are left out.
 std::vector<std::string> shared_file_systems(const Config& config);
 
-// The number of event loops for `server.threads = "auto"`. Below four processors, only a single
-// node with several drives gets more than one.
+// The number of event loops: `server.threads`, or for "auto" one per processor. Below four
+// processors, one loop needs less CPU time per request than several.
 std::uint32_t loops_for(std::size_t processors, const Config& config);
 
 // The first access key. The file is needed until the node was started once: from then on the
