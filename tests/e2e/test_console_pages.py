@@ -34,6 +34,7 @@ PAGES = {
     "Cluster": "1 of 1 node up",
     "Jobs": "No active jobs",
     "Live requests": "Waiting for requests",
+    "Encryption": "Master key default",
     "Users": "user/reader",
     "Policies": "AmazonS3FullAccess",
     "My access keys": "Used by this session",

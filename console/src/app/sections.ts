@@ -7,6 +7,7 @@ import { UsersPage } from "../pages/access/UsersPage";
 import { BucketsPage } from "../pages/buckets";
 import { ClusterPage } from "../pages/cluster";
 import { ConnectPage } from "../pages/connect";
+import { EncryptionPage } from "../pages/encryption";
 import { JobsPage } from "../pages/jobs";
 import { OverviewPage } from "../pages/overview";
 import { RequestsPage } from "../pages/requests";
@@ -35,6 +36,13 @@ export const SECTIONS: Section[] = [
     icon: "activity",
     Page: RequestsPage,
     isOffered: needs("predastore:TraceRequests"),
+  },
+  {
+    id: "encryption",
+    label: "Encryption",
+    icon: "lock",
+    Page: EncryptionPage,
+    isOffered: needs("predastore:GetKmsStatus"),
   },
   { id: "users", label: "Users", icon: "users", Page: UsersPage, isOffered: needs("iam:ListUsers") },
   { id: "policies", label: "Policies", icon: "policy", Page: PoliciesPage, isOffered: needs("iam:ListPolicies") },

@@ -16,6 +16,9 @@ export interface ObjectInfo {
   storageClass: string;
   contentType: string;
   contentEncoding?: string;
+  /** The value of the S3 header: `AES256` or `aws:kms`. */
+  encryption?: string;
+  masterKey?: string;
   versionId?: string;
   retention?: { mode: string; untilMs: number };
   hasLegalHold: boolean;
@@ -27,6 +30,7 @@ export interface ObjectInfo {
 const COPY_BYTES_MAX = 5 * 2 ** 30;
 const COPY_PART_BYTES = 2 ** 30;
 const METADATA_PREFIX = "x-amz-meta-";
+const ENCRYPTION_HEADER = "x-amz-server-side-encryption";
 // The console moves headers that a browser would act on to this prefix.
 const MOVED_PREFIX = "x-predastore-";
 
@@ -68,6 +72,8 @@ export async function headObject(id: ObjectId, signal?: AbortSignal): Promise<Ob
     storageClass: get("x-amz-storage-class") ?? "STANDARD",
     contentType: get(`${MOVED_PREFIX}content-type`) ?? "",
     contentEncoding: get(`${MOVED_PREFIX}content-encoding`),
+    encryption: get(ENCRYPTION_HEADER),
+    masterKey: get(`${ENCRYPTION_HEADER}-aws-kms-key-id`)?.replace(/^arn:.*?:key\//, ""),
     versionId: get("x-amz-version-id"),
     retention: mode ? { mode, untilMs: Date.parse(get("x-amz-object-lock-retain-until-date") ?? "") } : undefined,
     hasLegalHold: get("x-amz-object-lock-legal-hold") === "ON",
@@ -102,15 +108,19 @@ export async function putTags(id: ObjectId, tags: Tag[]): Promise<void> {
   await request({ ...target(id, { tagging: "" }), method: "PUT", body: toXml("Tagging", { TagSet: { Tag: tags } }) });
 }
 
-/** Copies a version over its key, with its metadata, tags and storage class. */
+/** Copies a version over its key, with its metadata, tags, storage class and encryption. */
 export async function restoreVersion(id: Required<ObjectId>, size: number, storageClass: string): Promise<void> {
   const source = { "x-amz-copy-source": `${id.bucket}/${encodeURIComponent(id.key)}?versionId=${id.versionId}` };
   const destination = { bucket: id.bucket, key: id.key };
+  const { headers: stored } = await request({ ...target(id), method: "HEAD" });
+  // No copy inherits the encryption of its source.
+  const encryption = Object.fromEntries([...stored].filter(([name]) => name.startsWith(ENCRYPTION_HEADER)));
   if (size <= COPY_BYTES_MAX) {
-    await requestXml({ ...destination, method: "PUT", headers: { ...source, "x-amz-storage-class": storageClass } });
+    const headers = { ...source, ...encryption, "x-amz-storage-class": storageClass };
+    await requestXml({ ...destination, method: "PUT", headers });
     return;
   }
-  const headers = await headersForCopy(id);
+  const headers = { ...(await headersForCopy(id, stored)), ...encryption };
   const uploadId = textOf(
     await requestXml({ ...destination, method: "POST", query: { uploads: "" }, headers }),
     "UploadId",
@@ -138,8 +148,7 @@ export async function restoreVersion(id: Required<ObjectId>, size: number, stora
 }
 
 // A multipart copy inherits nothing from its source.
-async function headersForCopy(id: ObjectId): Promise<Record<string, string>> {
-  const { headers } = await request({ ...target(id), method: "HEAD" });
+async function headersForCopy(id: ObjectId, headers: Headers): Promise<Record<string, string>> {
   const kept =
     /^(x-predastore-c|x-amz-meta-|(content-language|expires|x-amz-storage-class|x-amz-website-redirect-location)$)/;
   const copied = [...headers]

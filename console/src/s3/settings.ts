@@ -60,12 +60,23 @@ export interface PublicAccessBlock {
   RestrictPublicBuckets?: boolean;
 }
 
+export interface EncryptionRule {
+  ApplyServerSideEncryptionByDefault?: { SSEAlgorithm: string; KMSMasterKeyID?: string };
+  BucketKeyEnabled?: boolean;
+  BlockedEncryptionTypes?: { EncryptionType: string[] };
+}
+
+export interface BucketEncryption {
+  Rules?: EncryptionRule[];
+}
+
 interface Settings {
   versioning: Versioning;
   "object-lock": ObjectLock;
   lifecycle: { Rules?: LifecycleRule[] };
   cors: { CORSRules?: CorsRule[] };
   publicAccessBlock: PublicAccessBlock;
+  encryption: BucketEncryption;
 }
 
 const ROOTS: Record<keyof Settings, string> = {
@@ -74,6 +85,7 @@ const ROOTS: Record<keyof Settings, string> = {
   lifecycle: "LifecycleConfiguration",
   cors: "CORSConfiguration",
   publicAccessBlock: "PublicAccessBlockConfiguration",
+  encryption: "ServerSideEncryptionConfiguration",
 };
 
 /** Part of a lifecycle configuration, although it is a header. */
@@ -112,7 +124,10 @@ export async function putSetting<Name extends keyof Settings>(
   await request({ method: "PUT", bucket, query: { [name]: "" }, headers, body: toXml(ROOTS[name], value) });
 }
 
-export async function deleteSetting(bucket: string, name: "lifecycle" | "cors" | "policy"): Promise<void> {
+export async function deleteSetting(
+  bucket: string,
+  name: "lifecycle" | "cors" | "policy" | "encryption",
+): Promise<void> {
   await request({ method: "DELETE", bucket, query: { [name]: "" } });
 }
 

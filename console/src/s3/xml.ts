@@ -51,14 +51,16 @@ const PLURALS = new Map([
   ["AllowedOrigin", "AllowedOrigins"],
   ["And/Tag", "Tags"],
   ["CORSRule", "CORSRules"],
+  ["EncryptionType", "EncryptionType"],
   ["ExposeHeader", "ExposeHeaders"],
   ["LifecycleConfiguration/Rule", "Rules"],
   ["NoncurrentVersionTransition", "NoncurrentVersionTransitions"],
+  ["ServerSideEncryptionConfiguration/Rule", "Rules"],
   ["Transition", "Transitions"],
 ]);
 const SINGULARS = new Map([...PLURALS].map(([path, plural]) => [plural, path.replace(/.*\//, "")]));
 const NUMBER = /^(\w*Days\w*|Years|MaxAgeSeconds|NewerNoncurrentVersions|ObjectSize\w+)$/;
-const BOOLEAN = /^(ExpiredObjectDeleteMarker|\w+Public(Acls|Policy|Buckets))$/;
+const BOOLEAN = /^(BucketKeyEnabled|ExpiredObjectDeleteMarker|\w+Public(Acls|Policy|Buckets))$/;
 const STRUCTURE = /^(Filter|Expiration|\w+Configuration)$/;
 
 /** Converts a document to the JSON of the AWS CLI. */

@@ -5,6 +5,7 @@ import { deleteBucket } from "../../s3/settings";
 import { BucketPolicy, PublicAccess } from "./Access";
 import { s3api } from "./commands";
 import { Cors } from "./Cors";
+import { Encryption } from "./Encryption";
 import { Lifecycle } from "./Lifecycle";
 import { Protection } from "./Protection";
 import type { SettingProps } from "./SettingForm";
@@ -15,6 +16,7 @@ import { type Can, usePermissions } from "./usePermissions";
 const TABS = [
   { id: "storage", label: "Storage", actions: ["predastore:GetBucket"], Content: Storage },
   { id: "versioning", label: "Versioning and lock", actions: ["s3:GetBucketVersioning"], Content: Protection },
+  { id: "encryption", label: "Encryption", actions: ["s3:GetEncryptionConfiguration"], Content: Encryption },
   { id: "lifecycle", label: "Lifecycle", actions: ["s3:GetLifecycleConfiguration"], Content: Lifecycle },
   {
     id: "public",

@@ -30,6 +30,7 @@ const KINDS = new Map([
   ["rs-migrate", "Coding scheme migration"],
   ["lifecycle", "Lifecycle rules"],
   ["bucket-restore", "Bucket restore"],
+  ["key-rotation", "Key rotation"],
 ]);
 
 const titleOf = (job: Job): string => `${KINDS.get(job.kind) ?? job.kind} #${job.id}`;

@@ -189,6 +189,8 @@ function Details({ id, info }: { id: ObjectId; info: ObjectInfo }) {
             ["Content type", <Name value={info.contentType} />],
             info.contentEncoding !== undefined && ["Content encoding", <Name value={info.contentEncoding} />],
             ["Storage class", info.storageClass],
+            ["Encryption", info.encryption === "aws:kms" ? "SSE-KMS" : info.encryption ? "SSE-S3" : "None"],
+            info.masterKey !== undefined && ["Master key", <Name value={info.masterKey} />],
             ["ETag", <code>{info.etag.replaceAll('"', "")}</code>],
             info.versionId !== undefined && ["Version", <code>{info.versionId}</code>],
             retention !== undefined && [
