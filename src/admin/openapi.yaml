@@ -944,6 +944,115 @@ paths:
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/KeyWithSecret" } } }
         default: { $ref: "#/components/responses/Error" }
+  /v1/kms:
+    get:
+      operationId: getKmsStatus
+      summary: "Show the master keys, and which nodes can use them"
+      x-audience: operators
+      x-action: predastore:GetKmsStatus
+      x-feature-level: 10
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/KmsStatus" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/kms/export:
+    post:
+      operationId: exportKeyring
+      summary: "Download the keyring"
+      description: "It contains the master keys in plaintext."
+      x-audience: operators
+      x-action: predastore:ExportKeyring
+      x-sessions: never
+      x-feature-level: 10
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/KeyringExport" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/kms/export/confirm:
+    post:
+      operationId: confirmExport
+      summary: "Record that an exported keyring has been stored"
+      x-audience: operators
+      x-action: predastore:ConfirmExport
+      x-sessions: never
+      x-feature-level: 10
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/ConfirmExport" } } }
+      responses:
+        "204":
+          description: Success
+        default: { $ref: "#/components/responses/Error" }
+  /v1/kms/import:
+    post:
+      operationId: importKeyring
+      summary: "Add the keys of an exported keyring to all nodes"
+      x-audience: operators
+      x-action: predastore:ImportKeyring
+      x-sessions: never
+      x-feature-level: 10
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/ImportKeyring" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/KeyringImport" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/kms/keys:
+    get:
+      operationId: listMasterKeys
+      summary: "List the master keys and their versions"
+      x-audience: operators
+      x-action: predastore:ListMasterKeys
+      x-feature-level: 10
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/MasterKeyList" } } }
+        default: { $ref: "#/components/responses/Error" }
+    post:
+      operationId: createMasterKey
+      summary: "Create a master key"
+      x-audience: operators
+      x-action: predastore:CreateMasterKey
+      x-feature-level: 10
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/CreateMasterKey" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/MasterKey" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/kms/retire:
+    post:
+      operationId: retireMasterKey
+      summary: "Erase an unused version of a master key from all keyrings"
+      x-audience: operators
+      x-action: predastore:RetireMasterKey
+      x-sessions: never
+      x-feature-level: 10
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/RetireMasterKey" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/MasterKey" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/kms/rotate:
+    post:
+      operationId: rotateMasterKey
+      summary: "Add a version to a master key, and start the job that rewraps its bucket keys"
+      x-audience: operators
+      x-action: predastore:RotateMasterKey
+      x-feature-level: 10
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/RotateMasterKey" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/Job" } } }
+        default: { $ref: "#/components/responses/Error" }
   /v1/lifecycle:
     get:
       operationId: getLifecycle
@@ -1394,6 +1503,8 @@ components:
         noncurrent_versions: { type: integer, minimum: 0, description: "Without delete markers." }
         noncurrent_bytes: { type: integer, minimum: 0 }
         delete_markers: { type: integer, minimum: 0 }
+        encryption: { type: string, enum: ["SSE-S3", "SSE-KMS"], description: "For new objects, from the bucket's default or else the cluster's. Absent if there is neither, and in lists." }
+        kms_key: { type: string, description: "Absent for the default master key." }
     BucketList:
       type: object
       required: [buckets]
@@ -1436,7 +1547,7 @@ components:
         shards: { type: array, items: { $ref: "#/components/schemas/ShardPlacement" } }
     Cluster:
       type: object
-      required: [admin, compression, sweep, inline_max_bytes, write_epoch, commit_epochs, garbage_epochs, feature_level, new_buckets, minio_clients, rebuild_after_seconds, drive_bytes_per_second, bulk_transport]
+      required: [admin, compression, sweep, inline_max_bytes, write_epoch, commit_epochs, garbage_epochs, feature_level, new_buckets, minio_clients, rebuild_after_seconds, drive_bytes_per_second, bulk_transport, encryption]
       properties:
         admin: { type: string, enum: ["operators", "nodes"], description: "Whose certificates may administer; `nodes` includes operators." }
         compression: { type: string, enum: ["none", "lz4", "snappy", "zstd"], description: "The default for buckets." }
@@ -1451,6 +1562,13 @@ components:
         rebuild_after_seconds: { type: integer, minimum: 0, description: "How long a node is down before its shards are rebuilt on other nodes; 0 is never." }
         drive_bytes_per_second: { type: integer, minimum: 0, description: "The speed that repair and rebalance assume." }
         bulk_transport: { type: string, enum: ["quic", "tcp"], description: "For shard data between nodes." }
+        encryption: { type: boolean, description: "Whether new objects are encrypted in all buckets." }
+    ConfirmExport:
+      type: object
+      additionalProperties: false
+      required: [key_ids]
+      properties:
+        key_ids: { type: array, items: { type: string }, description: "From the export." }
     CreateAccount:
       type: object
       additionalProperties: false
@@ -1469,6 +1587,14 @@ components:
         root: { type: boolean }
         policy: { type: string, description: "A document that limits the owner's permissions." }
         expires_ms: { type: integer, description: "Since 1970; 0 is never." }
+    CreateMasterKey:
+      type: object
+      additionalProperties: false
+      required: [name]
+      properties:
+        name: { type: string, description: "SSE-S3 uses the key `default`." }
+        provider: { type: string, enum: ["keyring", "vault"], description: "By default, Vault is used if it is configured." }
+        vault_key: { type: string, description: "An existing transit key." }
     CreateShareLink:
       type: object
       additionalProperties: false
@@ -1679,6 +1805,12 @@ components:
         expires_ms: { type: integer, description: "Since 1970; 0 is never." }
         secret_access_key: { type: string, description: "8 to 256 bytes." }
         enabled: { type: boolean }
+    ImportKeyring:
+      type: object
+      additionalProperties: false
+      required: [keyring]
+      properties:
+        keyring: { type: string, description: "An exported file, in Base64." }
     IncomingBytes:
       type: object
       required: [bytes, room_bytes]
@@ -1770,6 +1902,39 @@ components:
         expires_ms: { type: integer }
         has_policy: { type: boolean, description: "Whether a key policy limits the owner's permissions." }
         secret_access_key: { type: string, description: "No other response contains the secret." }
+    KeyringExport:
+      type: object
+      required: [keyring, key_ids]
+      properties:
+        keyring: { type: string, description: "The file, in Base64. It contains the master keys in plaintext." }
+        key_ids: { type: array, items: { type: string } }
+    KeyringImport:
+      type: object
+      required: [added, present, retired]
+      properties:
+        added: { type: integer, minimum: 0 }
+        present: { type: integer, minimum: 0, description: "Keys that the node already had." }
+        retired: { type: integer, minimum: 0, description: "Keys that were skipped." }
+    KmsNode:
+      type: object
+      required: [name, up, keyring, read_only, missing, not_stored]
+      properties:
+        name: { type: string }
+        up: { type: boolean, description: "If false, the other fields are empty." }
+        keyring: { type: string, description: "The path of the file." }
+        read_only: { type: boolean }
+        missing: { type: array, items: { type: string }, description: "Versions that the node lacks, as NAME:VERSION." }
+        not_stored: { type: array, items: { type: string }, description: "Versions that it has in memory only." }
+        vault: { type: string, description: "`ok`, or the last error. Absent if not configured." }
+    KmsStatus:
+      type: object
+      required: [encryption, keys, nodes, rotations, warnings]
+      properties:
+        encryption: { type: boolean, description: "Whether new objects are encrypted in all buckets." }
+        keys: { type: array, items: { $ref: "#/components/schemas/MasterKey" } }
+        nodes: { type: array, items: { $ref: "#/components/schemas/KmsNode" } }
+        rotations: { type: array, items: { $ref: "#/components/schemas/Job" }, description: "Those that are running, paused or failed." }
+        warnings: { type: array, items: { type: string } }
     LastBackup:
       type: object
       description: "Zero or empty before the first backup."
@@ -1874,6 +2039,28 @@ components:
         keys: { type: object, additionalProperties: { $ref: "#/components/schemas/ImportKey" } }
         buckets: { type: object, additionalProperties: { $ref: "#/components/schemas/BucketSettings" } }
         dry_run: { type: boolean, description: "Validates and reports the changes without applying them." }
+    MasterKey:
+      type: object
+      required: [name, versions]
+      properties:
+        name: { type: string }
+        versions: { type: array, items: { $ref: "#/components/schemas/MasterKeyVersion" }, description: "Oldest first." }
+    MasterKeyList:
+      type: object
+      required: [keys]
+      properties:
+        keys: { type: array, items: { $ref: "#/components/schemas/MasterKey" }, description: "Sorted by name. Empty before `kms init`." }
+    MasterKeyVersion:
+      type: object
+      required: [version, state, provider, reference, created_ms, bucket_keys]
+      properties:
+        version: { type: integer, minimum: 0 }
+        state: { type: string, enum: ["current", "previous", "retired"] }
+        provider: { type: string, enum: ["keyring", "vault"] }
+        reference: { type: string, description: "The key id in the keyring, or Vault's transit key and its version." }
+        created_ms: { type: integer }
+        bucket_keys: { type: integer, minimum: 0, description: "That this version wraps, including those of deleted buckets." }
+        exported: { type: boolean, description: "Absent for Vault." }
     Member:
       type: object
       required: [node, name, replica, votes, leads, heard, needs_snapshot, stored_index]
@@ -2106,6 +2293,15 @@ components:
         keys: { type: integer, minimum: 0, description: "Keys scanned, including those that need no change." }
         copied_bytes: { type: integer, minimum: 0, description: "Of these changes, without parity." }
         next_token: { type: string, description: "Absent on the last page." }
+    RetireMasterKey:
+      type: object
+      additionalProperties: false
+      required: [name, version]
+      properties:
+        name: { type: string }
+        version: { type: integer, minimum: 0 }
+        dry_run: { type: boolean }
+        force: { type: boolean, description: "Retire a version that was never exported, or that the last scheduled backup needs." }
     RevokedCertificate:
       type: object
       required: [serial, revoked_by]
@@ -2144,6 +2340,15 @@ components:
         epochs: { type: array, items: { $ref: "#/components/schemas/EpochUse" } }
         staged: { $ref: "#/components/schemas/StagedRing" }
         preview: { $ref: "#/components/schemas/RingPreview" }
+    RotateMasterKey:
+      type: object
+      additionalProperties: false
+      required: [name]
+      properties:
+        name: { type: string }
+        provider: { type: string, enum: ["keyring", "vault"], description: "By default, the provider does not change." }
+        vault_key: { type: string, description: "An existing transit key." }
+        resume: { type: boolean, description: "Only rewrap the bucket keys, without a new version." }
     Session:
       type: object
       required: [providers, roles]
@@ -2209,6 +2414,7 @@ components:
         rebuild_after_seconds: { type: integer, minimum: 0, description: "0 is never. From feature level 8." }
         drive_bytes_per_second: { type: integer, minimum: 0, description: "At least 1 MiB. From feature level 8." }
         bulk_transport: { type: string, enum: ["quic", "tcp"], description: "From feature level 9." }
+        encryption: { type: boolean, description: "Requires a master key. From feature level 10." }
     SetStorageClass:
       type: object
       description: "At least one field must be present."
