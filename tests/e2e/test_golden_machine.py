@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """This build opens one machine with three drives as release 0.2.0 stored it, and then tolerates the
 loss of any drive without manual steps."""
+import subprocess
 import unittest
 
 import golden
@@ -49,9 +50,17 @@ class StoredMachine(unittest.TestCase):
         self.machine.run("kms", "init", "--config", self.machine.config)
         put()
 
+    def check_that_encryption_needs_the_upgrade(self):
+        command = [harness.BINARY, "server", *self.machine.points]
+        done = subprocess.run(command, env={"PREDASTORE_ENCRYPTION": "on"}, capture_output=True,
+                              text=True, timeout=120, check=False)
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn("PREDASTORE_ENCRYPTION=on requires feature level 10", done.stderr)
+
     def test_a_machine_created_with_three_drives_survives_the_loss_of_each(self):
         self.unpack("machine_fc19f5f.tar.xz")
         machine = self.machine
+        self.check_that_encryption_needs_the_upgrade()
         self.assertEqual(self.start_and_verify("after the upgrade")["feature_level"], STORED_LEVEL)
         machine.run("cluster", "set", "--upgrade", "now", "--config", machine.config)
         harness.wait_for("the feature level rises",

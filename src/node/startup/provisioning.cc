@@ -22,6 +22,9 @@ namespace {
 constexpr Duration kAnswerProbesAfter = 2s;
 constexpr Duration kProvisionTimeout = 3s;
 constexpr Duration kProvisionLogInterval = 10s;
+constexpr const char* kEncryptionNeedsUpgrade =
+    "PREDASTORE_ENCRYPTION=on requires feature level 10. Upgrade all nodes without this variable, "
+    "run `predastore cluster set --upgrade now`, and then set it";
 
 // Every step is idempotent, because all nodes run it at every start. A step writes only if
 // something is missing, so that a node with a full disk still starts.
@@ -85,18 +88,14 @@ class Provisioner {
     co_return Result<void>{};
   }
 
-  // Waiting for the feature level would block the rolling upgrade that raises it.
+  // Without the feature level the node stops, because it would store plaintext.
   Task<Result<void>> set_encryption(bool is_on) {
     PREDA_CO_TRY(const auto stored,
                  co_await meta::settings::kEncryptsByDefault.get(node_.meta(), deadline()));
     if ((stored == 1) == is_on) co_return Result<void>{};
     PREDA_CO_TRY(const meta::ClusterState state, co_await node_.meta().cluster_state(deadline()));
-    if (state.feature_level < feature::kEncryption) {
-      telemetry::log_error(
-          "failed to enable encryption, which requires feature level 10; new objects are not "
-          "encrypted. Restart a node after the upgrade is complete");
-      co_return Result<void>{};
-    }
+    if (state.feature_level < feature::kEncryption)
+      co_return make_error(ErrorCode::InvalidArgument, kEncryptionNeedsUpgrade);
     if (is_on) {
       PREDA_CO_CHECK(co_await ensure_master_key());
     }
@@ -168,7 +167,8 @@ Task<Result<void>> provision(Environment env, Node* node,
     co_await sleep_for(env.clock, pause);
   }
   co_await probes.stop();
-  if (!applied) applied.error().detail.insert(0, "cannot apply the declared buckets and users: ");
+  if (!applied && applied.error().detail != kEncryptionNeedsUpgrade)
+    applied.error().detail.insert(0, "cannot apply the declared buckets and users: ");
   co_return applied;
 }
 
