@@ -18,7 +18,7 @@ Task<S3Result<object::NewEncryption>> new_encryption(Call& call);
 Task<Result<object::NewEncryption>> default_encryption(Services services, std::string bucket,
                                                        Instant deadline);
 // Before a commit: wraps the data key again if the bucket was deleted and created again, because a
-// bucket's keys are deleted with it. The references outlive the task.
+// bucket key belongs to one incarnation. The references outlive the task.
 Task<Result<void>> follow_bucket(Services services, const std::string& bucket,
                                  const object::NewEncryption& encryption, ObjectRecord& record,
                                  Instant deadline);
