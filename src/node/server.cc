@@ -181,7 +181,7 @@ class Process {
       admission_.set_departed(std::move(departed));
     };
     options.refuse = refuse_to_run;
-    options.lane_status = [this] { return lane_status(transport_->tcp_status()); };
+    options.lane_status = [this] { return member_lane_status(); };
     options.is_administered_by_nodes = cluster::needs_node_administration(config_.ca_file, ca_pem_);
     auto opening = Node::open(env_, *transport_, std::move(options));
     PREDA_CO_TRY(node_, co_await with_startup_progress(env_.clock, std::move(opening)));
@@ -325,6 +325,16 @@ class Process {
   }
 
   // As `status` calls it.
+  // A removed node that still runs is rejected over TCP, which is not a fallback.
+  cluster::LaneStatus member_lane_status() const {
+    net::TcpStatus tcp = transport_->tcp_status();
+    std::erase_if(tcp.fallbacks, [this](const auto& fallback) {
+      return !node_ ||
+             std::ranges::count(node_->registry().nodes(), fallback.first, &NodeRecord::node) == 0;
+    });
+    return lane_status(tcp);
+  }
+
   std::string name_of(NodeId node) const {
     if (node_) {
       for (const NodeRecord& record : node_->registry().nodes()) {

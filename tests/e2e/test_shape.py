@@ -122,6 +122,7 @@ class Drained(harness.ClusterTest):
 
     def test_uploads_outlast_two_drains_and_a_removed_node_sends_clients_away(self):
         self.s3.create_bucket(Bucket="shape")
+        self.command("cluster", "set", "--bulk-transport", "tcp")
         patterns = {f"slow/{i}": Pattern(i, 2000 * KIB + i) for i in range(8)}
         uploads = {key: SlowUpload(self.s3, key, pattern) for key, pattern in patterns.items()}
         self.drain("n4")
@@ -152,6 +153,8 @@ class Drained(harness.ClusterTest):
         self.assertEqual({status() for _ in range(20)}, {503})
         with timing():
             self.assertLess(time.monotonic() - began, 100, "each request was held for seconds")
+        harness.wait_for("the removed nodes do not count as fallbacks to QUIC",
+                         lambda: "transferred over TCP\n" in self.command("status", check=False).stdout, 90)
 
 
 if __name__ == "__main__":
