@@ -82,7 +82,8 @@ constexpr auto kAdvice = std::to_array<Advice>({
     {ProblemKind::keyring_export, "keyring_export",
      "Export the keyring, and store the file away from the nodes.", "kms export FILE"},
     {ProblemKind::keyring_on_drive, "keyring_on_drive",
-     "Set kms.keyring to a path on another device, or keep the master keys in Vault.",
+     "Set kms.keyring to a path on another device, or use Vault. Then rotate the keys, and retire "
+     "the old versions.",
      "kms status"},
     {ProblemKind::key_missing, "key_missing",
      "Check the node's keyring file. If no node has the key, import an exported keyring.",

@@ -57,6 +57,15 @@ Result<void> make_room_for_version(MasterKey& key) {
   return {};
 }
 
+bool has_version_of(const std::vector<MasterKey>& keys, const Keyring& keyring) {
+  for (const MasterKey& key : keys) {
+    for (const KeyVersion& version : key.versions) {
+      if (keyring.find(version.reference) != nullptr) return true;
+    }
+  }
+  return false;
+}
+
 void list_absent_versions(const std::vector<MasterKey>& keys, NodeKeys& node) {
   for (const MasterKey& key : keys) {
     for (const KeyVersion& version : key.versions) {
@@ -372,6 +381,12 @@ Task<Result<KeyringImport>> KeyManager::import_keyring(crypto::Secret text, Inst
     co_return make_error(ErrorCode::InvalidArgument,
                          fmt::format("the keyring belongs to another cluster ({})",
                                      to_hex(decoded->cluster->span())));
+  // A keyring from `kms init --file` names no cluster, so only its keys can identify it.
+  PREDA_CO_TRY(const std::vector<MasterKey> known, co_await catalog_.list_keys(deadline));
+  if (!decoded->cluster && !known.empty() && !has_version_of(known, *decoded))
+    co_return make_error(ErrorCode::InvalidArgument,
+                         "the keyring contains no master key of this cluster. Import a file that "
+                         "`predastore kms export` has written");
   // After a restore, nodes must forget which keys were retired before.
   co_await parts_.keyring.notify_nodes(deadline);
   KeyringImport counts;

@@ -109,6 +109,10 @@ class Commands(KmsTest):
         self.assert_rejected("1 to 64 characters", "kms", "key", "create", "no spaces")
         self.assert_rejected("not configured on node", "kms", "rotate", "--provider", "vault")
         self.assert_rejected("cannot import", "kms", "import", self.cluster.config(1))
+        harness.wait_for("the default key exists", self.versions, 60)
+        unrelated = self.cluster.base / "unrelated"
+        self.cluster.run("kms", "init", "--file", unrelated)
+        self.assert_rejected("no master key of this cluster", "kms", "import", unrelated)
         self.assert_rejected("No such file", "kms", "import", self.cluster.base / "none")
         self.assert_rejected("at most 1 MiB", "kms", "import", harness.BINARY)
 

@@ -114,9 +114,13 @@ Verdict judge_with_keys(ClusterReport report, const KeyHealth& keys) {
     (finding.is_warning ? report.notes : report.alerts).push_back(finding.text);
   Verdict verdict = judge(report);
   if (keys.fewest_copies && *keys.fewest_copies <= verdict.failures_left) {
-    report.unverified.push_back(
-        fmt::format("a master key is stored on {} of the running nodes", *keys.fewest_copies));
+    const std::string shortage =
+        fmt::format("a master key is stored on {} of the running nodes", *keys.fewest_copies);
+    report.unverified.push_back(shortage);
     verdict = judge(report);
+    for (auto& [text, cause] : verdict.causes) {
+      if (text.ends_with(shortage)) cause.kind = ProblemKind::key_missing;
+    }
   }
   if (keys.fewest_copies == 0U) verdict.is_readable = false;
   for (const KeyFinding& finding : keys.findings) verdict.causes[finding.text] = finding.cause;
