@@ -322,7 +322,7 @@ Task<Result<OpenBucketKey>> KeyManager::unwrap_with(MasterKey master, BucketKey 
 Task<Result<void>> KeyManager::store_wrapped(MasterKey master, BucketKey key,
                                              crypto::Secret plaintext,
                                              std::optional<BucketKey> replaced, Instant deadline) {
-  const KeyVersion version = master.current();
+  const KeyVersion& version = master.current();
   const Result<KeyProvider*> provider = provider_named(version.provider);
   if (!provider) co_return provider_failure(master.name, version, provider.error());
   const auto wrapped =

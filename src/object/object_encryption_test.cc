@@ -194,7 +194,7 @@ TEST_F(ObjectEncryptionTest, a_range_fetches_only_its_packages) {
 }
 
 TEST_F(ObjectEncryptionTest, nothing_is_sent_without_the_key_or_with_another) {
-  for (const std::size_t size : {100, 200'000}) {
+  for (const std::size_t size : {100U, 200'000U}) {
     ASSERT_TRUE(put(bytes_of(size, 1), EncryptionMode::sse_s3));
     const auto reader = cluster_.run(store_.get("bucket", "key")).value();
     TextSink sink;
