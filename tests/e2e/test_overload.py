@@ -11,6 +11,7 @@ import threading
 import botocore.exceptions
 
 import harness
+import outcomes
 
 IS_SOAK = os.environ.get("PREDASTORE_SOAK") == "1"
 SECONDS = 60 if IS_SOAK else 2
@@ -49,6 +50,8 @@ class Overload(harness.ClusterTest):
         """The answers of each second: (done, refused, failed)."""
         done = self.cluster.run("bench", "put", "--dir", self.cluster.dir, "--size", "4KiB", "--warm-up", "0s", "--duration", f"{seconds}s",
                                 "--keep", "--each-second", "--output", "json", *words, timeout=seconds + 120, check=False)
+        if not done.stdout:  # Creating its bucket has the short timeout too.
+            raise outcomes.TimingFailure(f"the benchmark did not start: {done.stderr}")
         return [(one["done"], one["refused"], one["failed"]) for one in json.loads(done.stdout)["seconds"]]
 
     def storm(self, rate, seconds):
