@@ -195,7 +195,9 @@ predastore_folder(backup USES cluster kms repair meta raft kv segment s3client m
 predastore_folder(s3 READS_TIMES USES lifecycle kms object access http model env telemetry digest LINKS Boost::json ${PUGIXML_LIBRARY}
                   TEST_USES meta kv)
 predastore_folder(iam USES s3 s3client access model env telemetry LINKS Boost::json OpenSSL::Crypto PkgConfig::CJOSE)
-predastore_folder(admin USES activity backup cluster kms lifecycle object repair access meta shard http crypto model env telemetry LINKS Boost::json
+predastore_folder(importer USES s3 s3client lifecycle kms repair object access meta rpc http crypto model env telemetry digest
+                  LINKS Boost::json ${PUGIXML_LIBRARY} TEST_USES kv)
+predastore_folder(admin USES importer activity backup cluster kms lifecycle object repair access meta shard http crypto model env telemetry LINKS Boost::json
                   ${PROMETHEUS_LIBRARY})
 include(${CMAKE_SOURCE_DIR}/console/embed.cmake)
 predastore_folder(console USES admin iam s3 s3client access meta http crypto model env telemetry LINKS predastore_console_files
@@ -207,7 +209,7 @@ if(PREDASTORE_SANITIZE)
   endforeach()
 endif()
 # assembly and tools
-predastore_folder(node USES console admin iam s3 kms backup cluster repair object access chunk meta shard raft rpc net http kv crypto model env telemetry)
+predastore_folder(node USES console admin importer iam s3 kms backup cluster repair object access chunk meta shard raft rpc net http kv crypto model env telemetry)
 predastore_folder(sim USES node)
 predastore_folder(cli READS_TIMES USES node http shard LINKS Boost::json)
 

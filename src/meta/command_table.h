@@ -53,6 +53,11 @@
   ROW(PutPart, put_part, apply_put_part, pb::StoredPart, kBase, client)                            \
   ROW(CompleteUpload, complete_upload, apply_complete_upload, pb::Object, kBase, client)           \
   ROW(AbortUpload, abort_upload, apply_abort_upload, void, kBase, internal)                        \
+  /* Import */                                                                                     \
+  ROW(BeginImport, begin_import, apply_begin_import, void, kImport, internal)                      \
+  ROW(UpdateImport, update_import, apply_update_import, pb::Bucket, kImport, internal)             \
+  ROW(EndImport, end_import, apply_end_import, void, kImport, internal)                            \
+  ROW(ImportVersion, import_version, apply_import_version, pb::Object, kImport, internal)          \
   /* Lifecycle */                                                                                  \
   ROW(SetLifecycleRules, set_lifecycle_rules, apply_set_lifecycle_rules, void, kLifecycle, client) \
   ROW(SetLifecycleOptions, set_lifecycle_options, apply_set_lifecycle_options, void, kLifecycle,   \

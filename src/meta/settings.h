@@ -24,6 +24,13 @@ inline constexpr Setting<int> kEncryptsByDefault{"cluster/encryption"};
 inline constexpr Setting<std::int64_t> kEndedSessionMs{"console/ended_session/"};  // by session id
 inline constexpr Setting<int> kFirstAccessKey{"first_access_key/"};                // by key id
 inline constexpr Setting<std::uint64_t> kHealRate{"heal.bytes_per_second"};
+// The documents of meta/imports.h, by bucket. Differences are by "BUCKET/PAGE".
+inline constexpr Setting<std::string> kImportSpec{"import/spec/"};
+inline constexpr Setting<std::string> kImportProgress{"import/progress/"};
+inline constexpr Setting<std::string> kImportDifferences{"import/differences/"};
+// Of all imports together. Absent or 0: no limit.
+inline constexpr Setting<std::uint64_t> kImportRate{"import/bytes_per_second"};
+inline constexpr Setting<std::uint32_t> kImportRequests{"import/requests_per_node"};
 inline constexpr Setting<std::uint64_t> kJobRate{"jobs.bytes_per_second"};
 // Set in a cluster that was created with feature::kEncryption. It needs no `kms init`.
 inline constexpr Setting<int> kCreatesFirstKey{"kms/creates_first_key"};

@@ -19,6 +19,8 @@ struct WriteDeadline {
   std::function<bool()> is_wanted;
   // The bucket for which the write was authorized; a later one of that name is NotFound. 0: any.
   Incarnation incarnation{};
+  // Set only by the import of that bucket; see meta/imports.h.
+  ImportEpoch import_epoch{};
 };
 
 }  // namespace predastore::meta

@@ -20,9 +20,10 @@ enum class FeatureLevel : std::uint32_t {
   eighth = 8,
   ninth = 9,
   tenth = 10,
+  eleventh = 11,
 };
 
-inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::tenth;  // the highest known
+inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::eleventh;  // the highest known
 
 // The level that each feature requires. Code compares with these names, not with numbers.
 namespace feature {
@@ -64,6 +65,7 @@ inline constexpr FeatureLevel kConsole = FeatureLevel::ninth;
 inline constexpr FeatureLevel kLiveActivity = FeatureLevel::ninth;
 inline constexpr FeatureLevel kTcpLane = FeatureLevel::ninth;
 inline constexpr FeatureLevel kEncryption = FeatureLevel::tenth;
+inline constexpr FeatureLevel kImport = FeatureLevel::eleventh;
 }  // namespace feature
 
 }  // namespace predastore

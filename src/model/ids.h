@@ -22,6 +22,7 @@ using WriteEpoch = Strong<std::uint64_t, struct WriteEpochTag>;    // the cluste
 using WriteId = Strong<std::uint64_t, struct WriteIdTag>;          // one try at writing one shard
 using Generation = Strong<std::uint32_t, struct GenerationTag>;    // how often a layout has changed
 using Incarnation = Strong<std::uint64_t, struct IncarnationTag>;  // one life of a bucket name
+using ImportEpoch = Strong<std::uint64_t, struct ImportEpochTag>;  // see meta/imports.h
 using Sequence = Strong<std::uint64_t, struct SequenceTag>;        // order of records on one drive
 using ChunkIndex = Strong<std::uint32_t, struct ChunkIndexTag>;  // part_number * 2^16 + i; a plain
                                                                  // object is part 0

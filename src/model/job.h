@@ -15,6 +15,7 @@ enum class JobKind : std::uint8_t {
   lifecycle = 3,
   bucket_restore = 4,
   key_rotation = 5,
+  bucket_import = 6,
 };
 enum class JobState : std::uint8_t { running = 1, paused = 2, done = 3, failed = 4, cancelled = 5 };
 

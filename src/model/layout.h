@@ -155,7 +155,9 @@ struct BucketRecord {
   DefaultRetention default_retention{};
   LifecycleSummary lifecycle{};
   BucketEncryption encryption{};
+  ImportEpoch import_epoch{};  // not 0: only the import may write, and only with this epoch
 
+  bool is_importing() const { return import_epoch != ImportEpoch{}; }
   bool was_versioned() const { return versioning != Versioning::never_enabled; }
   friend bool operator==(const BucketRecord&, const BucketRecord&) = default;
 };

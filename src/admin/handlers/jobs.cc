@@ -52,6 +52,7 @@ const char* job_kind_name(JobKind kind) {
     case JobKind::lifecycle: return "lifecycle";
     case JobKind::bucket_restore: return "bucket-restore";
     case JobKind::key_rotation: return "key-rotation";
+    case JobKind::bucket_import: return "import";
   }
   return "unknown";
 }

@@ -18,6 +18,7 @@ Task<Result<Response>> run_command(Client* client, pb::Command command, WriteDea
                  co_await client->has_reached(feature::kAccessControl, deadline.at));
     if (is_known) command.set_bucket_incarnation(deadline.incarnation.value());
   }
+  command.set_import_epoch(deadline.import_epoch.value());
   Result<pb::Answer> answer = co_await client->execute(std::move(command), std::move(deadline));
   if (!answer) co_return std::move(answer).error();
   if constexpr (std::is_void_v<Response>) {

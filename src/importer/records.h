@@ -1,0 +1,126 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/json/codec.h"
+
+// The stored state of a bucket's import, as JSON. See docs/internals/formats/import.md.
+namespace predastore::importer {
+
+struct SourceSpec {
+  std::string endpoint{};  // http(s)://HOST[:PORT]
+  std::string region{};
+  std::string access_key_id{};
+  std::string secret_access_key{};
+  std::string session_token{};
+  std::string ca_pem{};  // empty: the system's CAs
+  friend bool operator==(const SourceSpec&, const SourceSpec&) = default;
+};
+BOOST_DESCRIBE_STRUCT(SourceSpec, (),
+                      (endpoint, region, access_key_id, secret_access_key, session_token, ca_pem))
+
+struct FinishRequest {
+  std::uint64_t id = 0;  // above ImportProgress::finish_id while the request is pending
+  bool verifies_bytes = false;
+  bool accepts_differences = false;
+  friend bool operator==(const FinishRequest&, const FinishRequest&) = default;
+};
+BOOST_DESCRIBE_STRUCT(FinishRequest, (), (id, verifies_bytes, accepts_differences))
+
+// What the operator requested. It holds the credentials, and is deleted when the import ends.
+struct ImportSpec {
+  SourceSpec source{};
+  std::string source_bucket{};
+  bool checks_etags = true;
+  std::vector<std::string> unlisted_keys{};  // readable at the source, but not in its listings
+  FinishRequest finish{};
+  friend bool operator==(const ImportSpec&, const ImportSpec&) = default;
+};
+BOOST_DESCRIBE_STRUCT(ImportSpec, (), (source, source_bucket, checks_etags, unlisted_keys, finish))
+
+// Values of Difference::kind.
+inline constexpr const char* kSkipped = "skipped";  // cannot be imported
+inline constexpr const char* kFailed = "failed";    // could not be copied, removed or compared
+inline constexpr const char* kChanged = "changed";  // was written or deleted during the comparison
+inline constexpr const char* kContent = "content";  // the bytes or the metadata differ
+inline constexpr const char* kSetting = "setting";  // of the bucket; `key` is the setting's name
+
+struct Difference {
+  std::string kind{};
+  std::string key{};
+  std::string version_id{};
+  std::string detail{};
+};
+BOOST_DESCRIBE_STRUCT(Difference, (), (kind, key, version_id, detail))
+
+// The differences of the last comparison are stored in pages, numbered from 0.
+struct DifferencePage {
+  std::vector<Difference> differences{};
+};
+BOOST_DESCRIBE_STRUCT(DifferencePage, (), (differences))
+
+// Values of ImportProgress::phase.
+inline constexpr const char* kCopying = "copying";  // the first pass
+inline constexpr const char* kCatchingUp = "catching-up";
+inline constexpr const char* kLastPass = "last-pass";  // the first step of `import finish`
+inline constexpr const char* kComparing = "comparing";
+inline constexpr const char* kFinished = "finished";
+inline constexpr const char* kCancelled = "cancelled";
+
+// Counts of one pass over the source's listing. Versions include delete markers.
+struct PassCounts {
+  std::uint64_t versions = 0;
+  std::uint64_t bytes = 0;
+  std::uint64_t changes = 0;  // versions copied or removed
+  std::uint64_t skipped = 0;
+  std::uint64_t failed = 0;
+};
+BOOST_DESCRIBE_STRUCT(PassCounts, (), (versions, bytes, changes, skipped, failed))
+
+// By setting, a digest of the value that the import last wrote. Any other local value is the
+// operator's, and is not overwritten.
+using AppliedSettings = JsonMap<std::string>;
+
+// Written by the job. It outlives the import, until the bucket is deleted or imported again.
+struct ImportProgress {
+  std::string endpoint{};
+  std::string source_bucket{};
+  std::string phase = kCopying;
+  std::int64_t started_ms = 0;
+  std::int64_t updated_ms = 0;
+
+  std::string cursor{};  // the current pass is complete through this key, in hexadecimal
+  std::int64_t pass_started_ms = 0;
+  PassCounts pass{};
+  std::optional<PassCounts> last_pass{};  // the last complete one
+  // When the last complete pass without failures started. Older writes are imported, or skipped.
+  std::int64_t caught_up_ms = 0;
+  std::optional<std::uint64_t> source_versions{};  // absent until they are counted
+  std::optional<std::uint64_t> source_bytes{};
+
+  std::uint64_t versions_copied = 0;
+  std::uint64_t versions_removed = 0;
+  std::uint64_t bytes_copied = 0;
+  std::uint64_t bytes_per_second = 0;  // read from the source in the last seconds
+  std::vector<Difference> problems{};  // the first skipped or failed versions of a pass
+  std::string error{};                 // why the pass cannot continue; it is retried
+
+  std::uint64_t running_finish_id = 0;  // of the FinishRequest that the phase belongs to
+  std::uint64_t finish_id = 0;          // of the last FinishRequest that has ended
+  std::string finish_error{};           // why it could not compare; empty if it did
+  std::uint64_t difference_count = 0;
+  std::uint32_t difference_pages = 0;
+
+  AppliedSettings applied_settings{};
+};
+BOOST_DESCRIBE_STRUCT(ImportProgress, (),
+                      (endpoint, source_bucket, phase, started_ms, updated_ms, cursor,
+                       pass_started_ms, pass, last_pass, caught_up_ms, source_versions,
+                       source_bytes, versions_copied, versions_removed, bytes_copied,
+                       bytes_per_second, problems, error, running_finish_id, finish_id,
+                       finish_error, difference_count, difference_pages, applied_settings))
+
+}  // namespace predastore::importer

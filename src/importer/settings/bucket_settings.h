@@ -1,0 +1,54 @@
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "importer/records.h"
+#include "importer/source/source.h"
+#include "kms/key_service.h"
+#include "meta/meta_service.h"
+
+// Copies the settings of a bucket. References and pointers outlive the tasks.
+namespace predastore::importer {
+
+// A setting that is not imported as it is.
+struct SettingNote {
+  std::string setting;  // such as "policy"
+  std::string detail;
+  bool is_lost = false;  // false: it is translated or deferred, and keeps its meaning
+};
+
+// The settings of a source bucket, translated for this cluster.
+struct SourceSettings {
+  SourceBucket bucket;
+  Versioning versioning = Versioning::never_enabled;
+  DefaultRetention default_retention{};
+  BucketEncryption encryption{};
+  std::map<std::string, std::string> documents{};  // by name, in their stored form
+  std::vector<SettingNote> notes{};
+};
+
+struct SettingsTarget {
+  Environment env;
+  meta::MetaService& meta;
+  kms::KeyService* keys = nullptr;
+};
+
+// Changes nothing. `bucket` is the local name, which need not exist. Errors as of Source, also if
+// versioning or Object Lock cannot be read.
+Task<Result<SourceSettings>> fetch_settings(Source* source, std::string source_bucket,
+                                            SettingsTarget target, std::string bucket);
+
+enum class SettingsStage : std::uint8_t {
+  during_import,  // without lifecycle rules and the default retention
+  at_end,
+};
+// Brings `bucket`, which is being imported, up to date, and updates `applied`. Writes nothing if
+// nothing has changed. Returns the settings that remain different, including the lost ones.
+Task<Result<std::vector<SettingNote>>> apply_settings(SettingsTarget target, BucketRecord bucket,
+                                                      const SourceSettings* settings,
+                                                      SettingsStage stage,
+                                                      AppliedSettings* applied);
+
+}  // namespace predastore::importer
