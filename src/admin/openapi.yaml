@@ -1469,7 +1469,7 @@ components:
         last: { $ref: "#/components/schemas/LastBackup" }
     BrowsableBucket:
       type: object
-      required: [name, created_ms, can_list, prefixes, versioning]
+      required: [name, created_ms, can_list, prefixes, versioning, is_importing]
       properties:
         name: { type: string }
         created_ms: { type: integer }
@@ -1478,6 +1478,7 @@ components:
         versioning: { type: string, enum: ["off", "enabled", "suspended"] }
         objects: { type: integer, minimum: 0, description: "Usage is absent without `can_list`." }
         object_bytes: { type: integer, minimum: 0 }
+        is_importing: { type: boolean, description: "The bucket is read-only until its import ends." }
     BrowsableBuckets:
       type: object
       required: [buckets]

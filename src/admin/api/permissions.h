@@ -12,9 +12,11 @@ struct BrowsableBucket {
   std::string versioning{};                // One of: off, enabled, suspended.
   std::optional<std::uint64_t> objects{};  // Usage is absent without `can_list`.
   std::optional<std::uint64_t> object_bytes{};
+  bool is_importing = false;  // The bucket is read-only until its import ends.
 };
 BOOST_DESCRIBE_STRUCT(BrowsableBucket, (),
-                      (name, created_ms, can_list, prefixes, versioning, objects, object_bytes))
+                      (name, created_ms, can_list, prefixes, versioning, objects, object_bytes,
+                       is_importing))
 
 struct BrowsableBuckets {
   // Those that ListBuckets returns to the caller, and those that it may list. Sorted by name.

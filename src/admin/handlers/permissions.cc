@@ -65,7 +65,8 @@ Task<Result<api::BrowsableBuckets>> browse(const Call& call) {
       api::BrowsableBucket bucket{.name = batch[i]->name,
                                   .created_ms = buckets[first + i].created_ms,
                                   .prefixes = probe.listable_prefixes(*batch[i]),
-                                  .versioning = versioning_state_name(batch[i]->versioning)};
+                                  .versioning = versioning_state_name(batch[i]->versioning),
+                                  .is_importing = buckets[first + i].is_importing()};
       const bool is_own = batch[i]->account(*state) == caller.identity->account.id;
       if (bucket.prefixes.empty() && !(is_own && sees_own_buckets)) continue;
       bucket.can_list = std::erase(bucket.prefixes, std::string{}) > 0;
