@@ -30,6 +30,7 @@
 #include "cli/drives/drive_commands.h"
 #include "cli/examples.h"
 #include "cli/exit_codes.h"
+#include "cli/import/import_commands.h"
 #include "cli/installed.h"
 #include "cli/joining/first_node.h"
 #include "cli/joining/node_add.h"
@@ -477,6 +478,7 @@ void add_commands(CLI::App& root, Parsed& parsed) {
   add_heal_commands(root, &parsed.command);
   add_lifecycle_commands(root, &parsed.command);
   add_kms_commands(root, &parsed.command);
+  add_import_commands(root, &parsed.command);
   add_topology_commands(root, &parsed.command);
   add_meta_commands(root, &parsed.command);
   add_drive_commands(root, &parsed.command);

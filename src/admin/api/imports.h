@@ -1,0 +1,196 @@
+#pragma once
+
+#include "admin/api/endpoint.h"
+
+namespace predastore::admin::api {
+
+// Something that is not imported as it is at the source.
+struct ImportDifference {
+  std::string bucket{};
+  // One of: skipped, failed, changed, content, setting, loss.
+  std::string kind{};
+  std::string key{};  // The object key, or the name of the bucket setting.
+  std::string version_id{};
+  std::string detail{};
+};
+BOOST_DESCRIBE_STRUCT(ImportDifference, (), (bucket, kind, key, version_id, detail))
+
+// One pass over the source's listing.
+struct ImportPass {
+  std::uint64_t versions = 0;  // Listed, including delete markers.
+  std::uint64_t bytes = 0;
+  std::uint64_t changes = 0;  // Versions copied or removed.
+  std::uint64_t skipped = 0;  // Cannot be imported.
+  std::uint64_t failed = 0;   // The next pass retries them.
+};
+BOOST_DESCRIBE_STRUCT(ImportPass, (), (versions, bytes, changes, skipped, failed))
+
+struct BucketImport {
+  std::string bucket{};
+  std::string endpoint{};
+  std::string source_bucket{};
+  // One of: copying, catching-up, last-pass, comparing, finished, cancelled.
+  std::string phase{};
+  bool active = false;  // The import has not ended, and the bucket rejects clients' writes.
+  std::int64_t started_ms = 0;
+  std::int64_t updated_ms = 0;
+  std::optional<double> percent{};  // Of the current pass. Absent until the source is counted.
+  std::int64_t pass_started_ms = 0;
+  ImportPass pass{};
+  std::optional<ImportPass> last_pass{};  // The last complete pass.
+  std::int64_t caught_up_ms = 0;          // Older writes are imported or skipped. 0 if none are.
+  std::optional<std::uint64_t> source_versions{};
+  std::optional<std::uint64_t> source_bytes{};
+  std::uint64_t versions_copied = 0;
+  std::uint64_t versions_removed = 0;
+  std::uint64_t bytes_copied = 0;
+  std::uint64_t bytes_per_second = 0;        // Read from the source in the last seconds.
+  std::vector<ImportDifference> problems{};  // The first skipped or failed versions of a pass.
+  std::string error{};                       // Why the pass cannot continue. It is retried.
+  std::uint64_t pending_finish_id = 0;       // Of a finish request that has not ended; else 0.
+  std::uint64_t finish_id = 0;               // Of the last finish request that has ended.
+  std::string finish_error{};                // Why that request could not compare both sides.
+  std::uint64_t difference_count = 0;        // Of the last comparison.
+  std::uint32_t difference_pages = 0;
+};
+BOOST_DESCRIBE_STRUCT(BucketImport, (),
+                      (bucket, endpoint, source_bucket, phase, active, started_ms, updated_ms,
+                       percent, pass_started_ms, pass, last_pass, caught_up_ms, source_versions,
+                       source_bytes, versions_copied, versions_removed, bytes_copied,
+                       bytes_per_second, problems, error, pending_finish_id, finish_id,
+                       finish_error, difference_count, difference_pages))
+
+// Of all imports together. A request changes only the fields that it contains.
+struct ImportLimits {
+  std::optional<std::uint64_t> bytes_per_second{};   // 0 is unlimited.
+  std::optional<std::uint32_t> requests_per_node{};  // Concurrent requests, from 1 to 256.
+};
+BOOST_DESCRIBE_STRUCT(ImportLimits, (), (bytes_per_second, requests_per_node))
+
+struct ImportList {
+  // Of the job, which is `stopped` if it was cancelled or has failed while imports are active.
+  // One of: idle, running, paused, stopped.
+  std::string state{};
+  std::int64_t time_ms = 0;  // The clock of the responding node.
+  ImportLimits limits{};
+  std::vector<BucketImport> imports{};  // By bucket, including those that have ended.
+};
+BOOST_DESCRIBE_STRUCT(ImportList, (), (state, time_ms, limits, imports))
+
+struct ImportDifferences {
+  std::vector<ImportDifference> differences{};
+};
+BOOST_DESCRIBE_STRUCT(ImportDifferences, (), (differences))
+
+// An S3 service and its credentials. No response contains the credentials.
+struct ImportSource {
+  std::string endpoint{};           // Required. http(s)://HOST[:PORT]
+  std::string region{};             // Empty to detect it.
+  std::string access_key_id{};      // Required.
+  std::string secret_access_key{};  // Required.
+  std::string session_token{};
+  std::string ca_pem{};  // Empty for the CAs of the nodes' operating system.
+};
+BOOST_DESCRIBE_STRUCT(ImportSource, (),
+                      (endpoint, region, access_key_id, secret_access_key, session_token, ca_pem))
+
+struct SourceBucketList {
+  std::vector<std::string> buckets{};
+};
+BOOST_DESCRIBE_STRUCT(SourceBucketList, (), (buckets))
+
+struct ImportRequest {
+  ImportSource source{};        // Required.
+  std::string source_bucket{};  // Required.
+  std::string bucket{};         // Required. The local name.
+  bool check_etags = true;      // Verify the MD5 of the data against ETags that are one.
+  std::vector<std::string> unlisted_keys{};  // Readable at the source, but not in its listings.
+};
+BOOST_DESCRIBE_STRUCT(ImportRequest, (),
+                      (source, source_bucket, bucket, check_etags, unlisted_keys))
+
+// A bucket setting that is translated, deferred or lost.
+struct ImportSettingNote {
+  std::string setting{};
+  std::string detail{};
+  bool lost = false;
+};
+BOOST_DESCRIBE_STRUCT(ImportSettingNote, (), (setting, detail, lost))
+
+struct ImportCheck {
+  std::string endpoint{};  // In its stored form.
+  std::string region{};    // Of the source bucket.
+  bool minio = false;      // The source identifies itself as MinIO.
+  // One of: new, empty, importing, imported, unusable.
+  std::string destination{};
+  std::vector<std::string> errors{};  // Why the import cannot start. Empty if it can.
+  std::vector<ImportSettingNote> settings{};
+  std::optional<std::uint64_t> quota_bytes{};  // Of the local bucket.
+  std::uint64_t imported_bytes = 0;            // Already in the local bucket.
+};
+BOOST_DESCRIBE_STRUCT(ImportCheck, (),
+                      (endpoint, region, minio, destination, errors, settings, quota_bytes,
+                       imported_bytes))
+
+struct ImportScanRequest {
+  ImportSource source{};        // Required.
+  std::string source_bucket{};  // Required.
+  std::string bucket{};         // Required. The local name.
+  bool quick = false;           // Read only the listing, and not the headers of each version.
+  std::string token{};          // The `next_token` of the previous page.
+};
+BOOST_DESCRIBE_STRUCT(ImportScanRequest, (), (source, source_bucket, bucket, quick, token))
+
+struct ImportCounts {
+  std::uint64_t objects = 0;   // Keys whose current version is not a delete marker.
+  std::uint64_t versions = 0;  // Current and noncurrent, without delete markers.
+  std::uint64_t delete_markers = 0;
+  std::uint64_t bytes = 0;
+  std::uint64_t stored_bytes = 0;  // An estimate with parity and metadata, without compression.
+  std::uint64_t skipped = 0;       // Versions that cannot be imported.
+  std::uint64_t failed = 0;        // Versions that could not be read.
+  std::uint64_t losses = 0;        // Versions that are imported without some attribute.
+};
+BOOST_DESCRIBE_STRUCT(ImportCounts, (),
+                      (objects, versions, delete_markers, bytes, stored_bytes, skipped, failed,
+                       losses))
+
+struct ImportScanPage {
+  ImportCounts counts{};  // Of this page.
+  std::vector<ImportDifference> findings{};
+  std::optional<std::string> next_token{};  // Absent on the last page.
+};
+BOOST_DESCRIBE_STRUCT(ImportScanPage, (), (counts, findings, next_token))
+
+struct ImportSpace {
+  std::uint64_t free_bytes = 0;  // On all drives, below the level at which they reject writes.
+  std::vector<std::string> nodes_down{};  // Their drives are not counted.
+};
+BOOST_DESCRIBE_STRUCT(ImportSpace, (), (free_bytes, nodes_down))
+
+struct FinishImport {
+  bool verify_bytes = false;  // Read and compare the data of both sides.
+  bool force = false;         // Open the bucket even if there are differences.
+};
+BOOST_DESCRIBE_STRUCT(FinishImport, (), (verify_bytes, force))
+
+inline constexpr Endpoint<Empty, ImportList> kListImports{"GET", "/v1/imports"};
+inline constexpr Endpoint<ImportRequest, BucketImport> kStartImport{"POST", "/v1/imports"};
+inline constexpr Endpoint<ImportLimits, ImportList> kSetImportLimits{"PUT", "/v1/imports/limits"};
+inline constexpr Endpoint<Empty, ImportList> kChangeImports{"POST", "/v1/imports/{verb}",
+                                                            "pause/resume"};
+inline constexpr Endpoint<Empty, BucketImport> kGetImport{"GET", "/v1/buckets/{bucket}/import"};
+inline constexpr Endpoint<Empty, ImportDifferences> kGetImportDifferences{
+    "GET", "/v1/buckets/{bucket}/import/differences/{page}"};
+inline constexpr Endpoint<FinishImport, BucketImport> kFinishImport{
+    "POST", "/v1/buckets/{bucket}/import/finish"};
+inline constexpr Endpoint<Empty, BucketImport> kCancelImport{"POST",
+                                                             "/v1/buckets/{bucket}/import/cancel"};
+inline constexpr Endpoint<ImportSource, SourceBucketList> kListSourceBuckets{
+    "POST", "/v1/import-plan/buckets"};
+inline constexpr Endpoint<ImportRequest, ImportCheck> kCheckImport{"POST", "/v1/import-plan/check"};
+inline constexpr Endpoint<ImportScanRequest, ImportScanPage> kScanImport{"POST",
+                                                                         "/v1/import-plan/scan"};
+inline constexpr Endpoint<Empty, ImportSpace> kGetImportSpace{"GET", "/v1/import-plan/space"};
+
+}  // namespace predastore::admin::api
