@@ -513,6 +513,35 @@ paths:
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/BucketList" } } }
         default: { $ref: "#/components/responses/Error" }
+  /v1/buckets/{bucket}/import:
+    get:
+      operationId: getImport
+      summary: "Show the import of a bucket"
+      x-audience: operators
+      x-action: predastore:GetImport
+      x-feature-level: 11
+      parameters:
+        - { name: bucket, in: path, required: true, schema: { type: string } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/BucketImport" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/buckets/{bucket}/import/differences/{page}:
+    get:
+      operationId: getImport2
+      summary: "List one page of the differences of the last comparison"
+      x-audience: operators
+      x-action: predastore:GetImport
+      x-feature-level: 11
+      parameters:
+        - { name: bucket, in: path, required: true, schema: { type: string } }
+        - { name: page, in: path, required: true, schema: { type: string } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/ImportDifferences" } } }
+        default: { $ref: "#/components/responses/Error" }
   /v1/buckets/{name}:
     get:
       operationId: getBucket
@@ -794,6 +823,46 @@ paths:
         "200":
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/Heal" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/imports:
+    get:
+      operationId: listImports
+      summary: "List the imports and their progress"
+      x-audience: operators
+      x-action: predastore:ListImports
+      x-feature-level: 11
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/ImportList" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/imports/limits:
+    put:
+      operationId: setImportLimits
+      summary: "Limit the rate and the concurrency of all imports"
+      x-audience: operators
+      x-action: predastore:SetImportLimits
+      x-feature-level: 11
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/ImportLimits" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/ImportList" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/imports/{verb}:
+    post:
+      operationId: changeImports
+      summary: "Pause or resume all imports"
+      x-audience: operators
+      x-action: predastore:ChangeImports
+      x-feature-level: 11
+      parameters:
+        - { name: verb, in: path, required: true, schema: { type: string, enum: [pause, resume] } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/ImportList" } } }
         default: { $ref: "#/components/responses/Error" }
   /v1/jobs:
     get:
@@ -1506,6 +1575,35 @@ components:
         delete_markers: { type: integer, minimum: 0 }
         encryption: { type: string, enum: ["SSE-S3", "SSE-KMS"], description: "For new objects, from the bucket's default or else the cluster's. Absent if there is neither, and in lists." }
         kms_key: { type: string, description: "Absent for the default master key." }
+    BucketImport:
+      type: object
+      required: [bucket, endpoint, source_bucket, phase, active, started_ms, updated_ms, pass_started_ms, pass, caught_up_ms, versions_copied, versions_removed, bytes_copied, bytes_per_second, problems, error, pending_finish_id, finish_id, finish_error, difference_count, difference_pages]
+      properties:
+        bucket: { type: string }
+        endpoint: { type: string }
+        source_bucket: { type: string }
+        phase: { type: string, enum: ["copying", "catching-up", "last-pass", "comparing", "finished", "cancelled"] }
+        active: { type: boolean, description: "The import has not ended, and the bucket rejects clients' writes." }
+        started_ms: { type: integer }
+        updated_ms: { type: integer }
+        percent: { type: number, description: "Of the current pass. Absent until the source is counted." }
+        pass_started_ms: { type: integer }
+        pass: { $ref: "#/components/schemas/ImportPass" }
+        last_pass: { $ref: "#/components/schemas/ImportPass", description: "The last complete pass." }
+        caught_up_ms: { type: integer, description: "Older writes are imported or skipped. 0 if none are." }
+        source_versions: { type: integer, minimum: 0 }
+        source_bytes: { type: integer, minimum: 0 }
+        versions_copied: { type: integer, minimum: 0 }
+        versions_removed: { type: integer, minimum: 0 }
+        bytes_copied: { type: integer, minimum: 0 }
+        bytes_per_second: { type: integer, minimum: 0, description: "Read from the source in the last seconds." }
+        problems: { type: array, items: { $ref: "#/components/schemas/ImportDifference" }, description: "The first skipped or failed versions of a pass." }
+        error: { type: string, description: "Why the pass cannot continue. It is retried." }
+        pending_finish_id: { type: integer, minimum: 0, description: "Of a finish request that has not ended; else 0." }
+        finish_id: { type: integer, minimum: 0, description: "Of the last finish request that has ended." }
+        finish_error: { type: string, description: "Why that request could not compare both sides." }
+        difference_count: { type: integer, minimum: 0, description: "Of the last comparison." }
+        difference_pages: { type: integer, minimum: 0 }
     BucketList:
       type: object
       required: [buckets]
@@ -1793,6 +1891,21 @@ components:
       required: [serving]
       properties:
         serving: { type: boolean }
+    ImportDifference:
+      type: object
+      description: "Something that is not imported as it is at the source."
+      required: [bucket, kind, key, version_id, detail]
+      properties:
+        bucket: { type: string }
+        kind: { type: string, enum: ["skipped", "failed", "changed", "content", "setting", "loss"] }
+        key: { type: string, description: "The object key, or the name of the bucket setting." }
+        version_id: { type: string }
+        detail: { type: string }
+    ImportDifferences:
+      type: object
+      required: [differences]
+      properties:
+        differences: { type: array, items: { $ref: "#/components/schemas/ImportDifference" } }
     ImportKey:
       type: object
       additionalProperties: false
@@ -1812,6 +1925,30 @@ components:
       required: [keyring]
       properties:
         keyring: { type: string, description: "An exported file, in Base64." }
+    ImportLimits:
+      type: object
+      description: "Of all imports together. A request changes only the fields that it contains."
+      properties:
+        bytes_per_second: { type: integer, minimum: 0, description: "0 is unlimited." }
+        requests_per_node: { type: integer, minimum: 0, description: "Concurrent requests, from 1 to 256." }
+    ImportList:
+      type: object
+      required: [state, time_ms, limits, imports]
+      properties:
+        state: { type: string, description: "Of the job, which is `stopped` if it was cancelled or has failed while imports are active. One of: idle, running, paused, stopped." }
+        time_ms: { type: integer, description: "The clock of the responding node." }
+        limits: { $ref: "#/components/schemas/ImportLimits" }
+        imports: { type: array, items: { $ref: "#/components/schemas/BucketImport" }, description: "By bucket, including those that have ended." }
+    ImportPass:
+      type: object
+      description: "One pass over the source's listing."
+      required: [versions, bytes, changes, skipped, failed]
+      properties:
+        versions: { type: integer, minimum: 0, description: "Listed, including delete markers." }
+        bytes: { type: integer, minimum: 0 }
+        changes: { type: integer, minimum: 0, description: "Versions copied or removed." }
+        skipped: { type: integer, minimum: 0, description: "Cannot be imported." }
+        failed: { type: integer, minimum: 0, description: "The next pass retries them." }
     IncomingBytes:
       type: object
       required: [bytes, room_bytes]

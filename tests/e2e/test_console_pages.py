@@ -33,6 +33,7 @@ PAGES = {
     "Buckets": "reports",
     "Cluster": "1 of 1 node up",
     "Jobs": "No active jobs",
+    "Imports": "No imports",
     "Live requests": "Waiting for requests",
     "Encryption": "Master key default",
     "Users": "user/reader",

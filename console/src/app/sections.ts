@@ -8,6 +8,7 @@ import { BucketsPage } from "../pages/buckets";
 import { ClusterPage } from "../pages/cluster";
 import { ConnectPage } from "../pages/connect";
 import { EncryptionPage } from "../pages/encryption";
+import { ImportsPage } from "../pages/imports";
 import { JobsPage } from "../pages/jobs";
 import { OverviewPage } from "../pages/overview";
 import { RequestsPage } from "../pages/requests";
@@ -30,6 +31,7 @@ export const SECTIONS: Section[] = [
   { id: "buckets", label: "Buckets", icon: "bucket", Page: BucketsPage },
   { id: "cluster", label: "Cluster", icon: "server", Page: ClusterPage, isOffered: needs("predastore:GetStatus") },
   { id: "jobs", label: "Jobs", icon: "jobs", Page: JobsPage, isOffered: needs("predastore:ListJobs") },
+  { id: "imports", label: "Imports", icon: "download", Page: ImportsPage, isOffered: needs("predastore:ListImports") },
   {
     id: "requests",
     label: "Live requests",

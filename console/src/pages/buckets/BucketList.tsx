@@ -2,6 +2,7 @@ import { useState } from "preact/hooks";
 import { type Schema, api } from "../../api/client";
 import { can } from "../../api/session";
 import {
+  Badge,
   Button,
   Card,
   type Column,
@@ -24,7 +25,7 @@ type Bucket = Schema<"BrowsableBucket">;
 const COLUMNS: Column<Bucket>[] = [
   {
     header: "Name",
-    cell: ({ name, prefixes }) => (
+    cell: ({ name, prefixes, is_importing: isImporting }) => (
       <div class="bucket-name">
         <Icon name="bucket" size={18} />
         {["", ...prefixes].map((prefix) => (
@@ -34,6 +35,7 @@ const COLUMNS: Column<Bucket>[] = [
             href={listingHref({ bucket: name, prefix, showsDeleted: false })}
           />
         ))}
+        {isImporting && <Badge tone="info">Importing</Badge>}
       </div>
     ),
   },

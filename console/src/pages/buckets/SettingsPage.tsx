@@ -1,7 +1,10 @@
 import { useState } from "preact/hooks";
+import { api } from "../../api/client";
 import { Button, Card, Command, Empty, FormDialog, Loaded, Page, Tabs, TextField, toast } from "../../components";
+import { useLoad } from "../../lib/hooks";
 import { href, navigate, useRoute } from "../../lib/router";
 import { deleteBucket } from "../../s3/settings";
+import { ReadOnlyNotice, withoutBlockedActions } from "../imports/ReadOnlyNotice";
 import { BucketPolicy, PublicAccess } from "./Access";
 import { s3api } from "./commands";
 import { Cors } from "./Cors";
@@ -10,7 +13,7 @@ import { Lifecycle } from "./Lifecycle";
 import { Protection } from "./Protection";
 import type { SettingProps } from "./SettingForm";
 import { Storage } from "./Storage";
-import { type Can, usePermissions } from "./usePermissions";
+import { type Can, CANNOT, usePermissions } from "./usePermissions";
 
 /** A tab is offered to users who may read its setting. */
 const TABS = [
@@ -34,19 +37,23 @@ export function hasSettings(can: Can): boolean {
 
 export function SettingsPage({ bucket }: { bucket: string }) {
   const permissions = usePermissions(bucket);
+  const browse = useLoad((signal) => api.get("/v1/browse", { signal }), []);
+  const isImporting = browse.data?.buckets.find(({ name }) => name === bucket)?.is_importing ?? false;
+  const can = withoutBlockedActions(permissions.data ?? CANNOT, isImporting);
   const [isDeleting, setDeleting] = useState(false);
   const parents = [
     { label: "Buckets", href: href(["buckets"]) },
     { label: bucket, href: href(["buckets", bucket]) },
   ];
-  const actions = permissions.data?.("s3:DeleteBucket") && (
+  const actions = can("s3:DeleteBucket") && (
     <Button icon="trash" onClick={() => setDeleting(true)}>
       Delete bucket
     </Button>
   );
   return (
     <Page title="Bucket settings" parents={parents} actions={actions}>
-      <Loaded resource={permissions}>{(can) => <SettingTabs bucket={bucket} can={can} />}</Loaded>
+      {isImporting && <ReadOnlyNotice />}
+      <Loaded resource={permissions}>{() => <SettingTabs bucket={bucket} can={can} />}</Loaded>
       {isDeleting && <DeleteBucketDialog bucket={bucket} onClose={() => setDeleting(false)} />}
     </Page>
   );

@@ -20,6 +20,7 @@ import {
 } from "../../components";
 import { formatBytes, formatCount, formatDuration, formatPercent, formatRate, formatTime } from "../../lib/format";
 import { POLL_MS, useAction, useLoad } from "../../lib/hooks";
+import { href } from "../../lib/router";
 import { RepairCard } from "./RepairCard";
 
 type Job = Schema<"Job">;
@@ -31,6 +32,7 @@ const KINDS = new Map([
   ["lifecycle", "Lifecycle rules"],
   ["bucket-restore", "Bucket restore"],
   ["key-rotation", "Key rotation"],
+  ["import", "Import"],
 ]);
 
 const titleOf = (job: Job): string => `${KINDS.get(job.kind) ?? job.kind} #${job.id}`;
@@ -57,8 +59,8 @@ export function JobsPage() {
               {active.length === 0 && (
                 <Card flush>
                   <Empty icon="jobs" title="No active jobs">
-                    A job starts when you add or drain a node, migrate objects to another coding scheme or restore a
-                    bucket, and when lifecycle rules are due.
+                    A job starts when you add or drain a node, migrate objects to another coding scheme, or import or
+                    restore a bucket, and when lifecycle rules are due.
                   </Empty>
                 </Card>
               )}
@@ -109,6 +111,11 @@ function ActiveJob({ job, onChange }: { job: Job; onChange: () => void }) {
           <Message text={job.detail} />
         </p>
       )}
+      {job.kind === "import" && can("predastore:ListImports") && (
+        <p>
+          <a href={href(["imports"])}>Show the progress of each bucket</a>
+        </p>
+      )}
       <ErrorNotice error={toggle.error} />
     </Card>
   );
@@ -131,6 +138,9 @@ function CancelButton({ job, onChange }: { job: Job; onChange: () => void }) {
           onClose={() => setOpen(false)}
         >
           <p>The job stops and is not retried. The changes that it has already made are kept.</p>
+          {job.kind === "import" && (
+            <p>The buckets stay read-only until you resume and finish, or cancel, their imports.</p>
+          )}
           <Command words={["predastore", "job", "cancel", String(job.id)]} />
         </FormDialog>
       )}

@@ -23,6 +23,7 @@ import type { Entry } from "../../s3/listing";
 import { createFolder } from "../../s3/object";
 import { hasSettings } from "../buckets/SettingsPage";
 import { type Can, CANNOT, usePermissions } from "../buckets/usePermissions";
+import { ReadOnlyNotice, withoutBlockedActions } from "../imports/ReadOnlyNotice";
 import { DeleteDialog } from "./DeleteDialog";
 import { downloadEntries, downloadPrefix } from "./download";
 import { type Location, baseName, folderOf, listingHref, parentsOf } from "./location";
@@ -35,13 +36,14 @@ interface Props {
   listing: Listing;
   position: Position;
   isVersioned: boolean;
+  isImporting: boolean;
 }
 
-export function FolderPage({ location, listing, position, isVersioned }: Props) {
+export function FolderPage({ location, listing, position, isVersioned, isImporting }: Props) {
   const { bucket } = location;
   const folder = folderOf(location.prefix);
   const permissions = usePermissions(bucket, folder);
-  const can = permissions.data ?? CANNOT;
+  const can = withoutBlockedActions(permissions.data ?? CANNOT, isImporting);
   const { entries, loadMore, error } = listing;
   const { selected, selection, select } = useSelection(entries, folder);
   const [deleting, setDeleting] = useState<Entry[]>();
@@ -65,6 +67,7 @@ export function FolderPage({ location, listing, position, isVersioned }: Props) 
       parents={parentsOf(location, folder)}
       actions={<FolderActions location={location} can={can} />}
     >
+      {isImporting && <ReadOnlyNotice />}
       {!error && <ErrorNotice error={permissions.error} />}
       <DropArea bucket={bucket} folder={folder} isEnabled={canUpload}>
         <Card flush>

@@ -19,6 +19,7 @@ import { navigate } from "../../lib/router";
 import { type ObjectId, type ObjectInfo, headObject } from "../../s3/object";
 import { DELETE_MARKER, hasStatus } from "../../s3/request";
 import { type Can, CANNOT, usePermissions } from "../buckets/usePermissions";
+import { ReadOnlyNotice, withoutBlockedActions } from "../imports/ReadOnlyNotice";
 import { DeleteDialog } from "./DeleteDialog";
 import { downloadObject } from "./download";
 import { type Location, baseName, listingHref, objectHref, parentsOf } from "./location";
@@ -32,16 +33,17 @@ interface Props {
   id: ObjectId;
   location: Location;
   isVersioned: boolean;
+  isImporting: boolean;
   tab: string | null;
   /** Called after a change that the listing shows. */
   onChange: () => void;
 }
 
 export function ObjectPage(props: Props) {
-  const { id, location, isVersioned, tab } = props;
+  const { id, location, isImporting, tab } = props;
   const { bucket, key, versionId } = id;
   const permissions = usePermissions(bucket, key);
-  const can = permissions.data ?? CANNOT;
+  const can = withoutBlockedActions(permissions.data ?? CANNOT, isImporting);
   const [changes, setChanges] = useState(0);
   const head = useLoad(canOnObject(can, id, "s3:GetObject") ? (signal) => headObject(id, signal) : null, [id, changes]);
   const onVersionsChange = (): void => {
@@ -60,6 +62,7 @@ export function ObjectPage(props: Props) {
       actions={!isMissing(head) && <ObjectActions {...props} can={can} />}
       badges={hasStatus(head.error, 404) && head.error.code === DELETE_MARKER && <Badge>Deleted</Badge>}
     >
+      {isImporting && <ReadOnlyNotice />}
       {versionId && (
         <Notice>
           <p>
@@ -72,7 +75,7 @@ export function ObjectPage(props: Props) {
         </Notice>
       )}
       <Loaded resource={permissions}>
-        {() => <ObjectTabs {...{ id, location, isVersioned, tab, can, head }} onChange={onVersionsChange} />}
+        {() => <ObjectTabs {...props} {...{ can, head }} onChange={onVersionsChange} />}
       </Loaded>
     </Page>
   );

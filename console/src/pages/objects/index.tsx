@@ -81,7 +81,8 @@ export function Objects({ bucket }: { bucket: string }) {
 
   // A bucket of another account is not in the summary, and may be versioned.
   const isVersioned = summary?.versioning !== "off";
-  if (key === undefined) return <FolderPage {...{ location, listing, position, isVersioned }} />;
+  const common = { location, isVersioned, isImporting: summary?.is_importing ?? false };
+  if (key === undefined) return <FolderPage {...common} {...{ listing, position }} />;
   const id = { bucket, key, versionId: query.get("version") ?? undefined };
-  return <ObjectPage key={key} {...{ id, location, isVersioned }} tab={query.get("tab")} onChange={listing.reload} />;
+  return <ObjectPage key={key} {...common} id={id} tab={query.get("tab")} onChange={listing.reload} />;
 }

@@ -1,0 +1,167 @@
+import { useState } from "preact/hooks";
+import { api, type Schema } from "../../api/client";
+import {
+  Badge,
+  Button,
+  Card,
+  type Column,
+  Command,
+  Facts,
+  LoadedTable,
+  Message,
+  Name,
+  Notice,
+  Table,
+} from "../../components";
+import { capitalize, formatBytes, formatCount, formatTime, plural } from "../../lib/format";
+import { useLoad } from "../../lib/hooks";
+import { href } from "../../lib/router";
+import { JobNotice } from "./controls";
+import { type BucketImport, type ImportProps, lastPassAge, PassProgress, problemCounts, rateOf } from "./progress";
+
+type Difference = Schema<"ImportDifference">;
+
+const COLUMNS: Column<Difference>[] = [
+  {
+    header: "Kind",
+    cell: ({ kind }) => <Badge tone={kind === "failed" ? "danger" : "warning"}>{capitalize(kind)}</Badge>,
+  },
+  {
+    header: "Key or setting",
+    cell: ({ key, version_id: version }) => (
+      <>
+        <Name value={key} />
+        {version && version !== "null" && (
+          <p class="hint">
+            Version <Name value={version} />
+          </p>
+        )}
+      </>
+    ),
+  },
+  { header: "Reason", cell: ({ detail }) => <Message text={detail} /> },
+];
+
+const keyOf = ({ kind, key, version_id: version, detail }: Difference): string =>
+  JSON.stringify([kind, key, version, detail]);
+
+export function ImportDetails({ list, item }: ImportProps) {
+  return (
+    <>
+      {item.active && <JobNotice list={list} />}
+      {item.active && item.error && (
+        <Notice tone="danger" title="The import cannot continue, and is retried automatically">
+          <Message text={item.error} />
+        </Notice>
+      )}
+      {item.active && item.finish_error && (
+        <Notice tone="danger" title="The last attempt to finish could not compare both sides">
+          <Message text={item.finish_error} />
+        </Notice>
+      )}
+      <Summary list={list} item={item} />
+      <div class="import-differences stack">
+        {item.active && item.problems.length > 0 && <Problems item={item} />}
+        {item.difference_count > 0 && <Differences key={item.finish_id} item={item} />}
+      </div>
+    </>
+  );
+}
+
+function Summary({ list, item }: ImportProps) {
+  const { source_versions: versions, source_bytes: bytes = 0 } = item;
+  return (
+    <Card
+      title={item.active ? "Progress" : "Result"}
+      description={`The bucket ${item.active ? "is read-only until the import finishes" : "accepts writes"}.`}
+      actions={
+        <Button small icon="bucket" href={href(["buckets", item.bucket])}>
+          Open bucket
+        </Button>
+      }
+    >
+      {item.active && <PassProgress list={list} item={item} />}
+      <Facts
+        items={[
+          versions !== undefined && ["Versions at source", formatCount(versions)],
+          versions !== undefined && ["Data at source", formatBytes(bytes)],
+          ["Versions copied", formatCount(item.versions_copied)],
+          ["Data copied", formatBytes(item.bytes_copied)],
+          item.versions_removed > 0 && ["Versions removed", formatCount(item.versions_removed)],
+          item.active && ["Rate", rateOf({ list, item })],
+          item.active && ["Last complete pass", lastPassAge({ list, item })],
+          ["Started", formatTime(item.started_ms)],
+          !item.active && ["Ended", formatTime(item.updated_ms)],
+          item.phase === "finished" && ["Differences", formatCount(item.difference_count)],
+        ]}
+      />
+      {item.active && (
+        <Command
+          title="To finish, stop all writes to the source bucket and run"
+          words={["predastore", "import", "finish", item.bucket]}
+        />
+      )}
+    </Card>
+  );
+}
+
+function Problems({ item }: { item: BucketImport }) {
+  const { skipped, failed } = problemCounts(item);
+  const shown = item.problems.length;
+  const limit = skipped + failed > shown ? ` Showing ${shown} of ${formatCount(skipped + failed)}.` : "";
+  return (
+    <Card
+      title="Problems"
+      description={`Skipped versions cannot be imported. Failed versions are retried.${limit}`}
+      flush
+    >
+      <Table label="Problems" columns={COLUMNS} rows={item.problems} rowKey={keyOf} dense />
+    </Card>
+  );
+}
+
+function Differences({ item }: { item: BucketImport }) {
+  const { bucket, difference_pages: pages } = item;
+  const [wanted, setPage] = useState(0);
+  // A new comparison replaces the pages while it runs.
+  const page = Math.max(0, Math.min(wanted, pages - 1));
+  const differences = useLoad(
+    (signal) =>
+      api
+        .get("/v1/buckets/{bucket}/import/differences/{page}", { path: { bucket, page: String(page) }, signal })
+        .then((body) => body.differences),
+    [bucket, page, item.difference_count],
+  );
+  const pager = pages > 1 && (
+    <>
+      <Button small icon="chevronLeft" label="Previous page" disabled={page === 0} onClick={() => setPage(page - 1)} />
+      <span class="hint">
+        Page {formatCount(page + 1)} of {formatCount(pages)}
+      </span>
+      <Button
+        small
+        icon="chevronRight"
+        label="Next page"
+        disabled={page === pages - 1}
+        onClick={() => setPage(page + 1)}
+      />
+    </>
+  );
+  return (
+    <Card
+      title="Differences"
+      description={`The last comparison found ${plural(item.difference_count, "difference")}.`}
+      actions={pager}
+      flush
+    >
+      <LoadedTable
+        label="Differences"
+        columns={COLUMNS}
+        resource={differences}
+        rowKey={keyOf}
+        empty="The comparison is in progress."
+        dense
+      />
+    </Card>
+  );
+}

@@ -1,0 +1,41 @@
+import { useState } from "preact/hooks";
+import { api } from "../../api/client";
+import { can } from "../../api/session";
+import { Button, Notice, toastError } from "../../components";
+import { useAction } from "../../lib/hooks";
+import { LimitsDialog } from "./LimitsDialog";
+import type { ImportList } from "./progress";
+
+/** One job works on all buckets, so these buttons affect every import. */
+export function JobButtons({ list, onChange }: { list: ImportList; onChange: () => void }) {
+  const [isEditing, setEditing] = useState(false);
+  const isRunning = list.state === "running";
+  const toggle = useAction(() =>
+    api.post("/v1/imports/{verb}", { path: { verb: isRunning ? "pause" : "resume" } }).then(onChange, toastError),
+  );
+  return (
+    <>
+      {can("predastore:SetImportLimits") && (
+        <Button icon="settings" onClick={() => setEditing(true)}>
+          Limits
+        </Button>
+      )}
+      {can("predastore:ChangeImports") && list.state !== "idle" && (
+        <Button icon={isRunning ? "pause" : "play"} busy={toggle.busy} onClick={toggle.run}>
+          {isRunning ? "Pause imports" : "Resume imports"}
+        </Button>
+      )}
+      {isEditing && <LimitsDialog limits={list.limits} onChange={onChange} onClose={() => setEditing(false)} />}
+    </>
+  );
+}
+
+export function JobNotice({ list: { state } }: { list: ImportList }) {
+  if (state !== "paused" && state !== "stopped") return null;
+  return (
+    <Notice tone="warning" title={state === "paused" ? "Imports are paused" : "The import job has stopped"}>
+      {state === "stopped" && "It was cancelled or has failed. "}
+      Nothing is copied until you resume the imports, and their buckets stay read-only.
+    </Notice>
+  );
+}
