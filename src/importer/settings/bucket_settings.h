@@ -1,9 +1,13 @@
 #pragma once
 
+#include <cstdint>
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
+#include "access/identity/access_store.h"
 #include "importer/records.h"
 #include "importer/source/source.h"
 #include "kms/key_service.h"
@@ -27,12 +31,17 @@ struct SourceSettings {
   BucketEncryption encryption{};
   std::map<std::string, std::string> documents{};  // by name, in their stored form
   std::vector<SettingNote> notes{};
+  std::uint64_t quota_bytes = 0;  // 0: none
+  // The policy without its Allow statements, for a bucket that must not become public.
+  std::optional<std::string> policy_denials{};
+  std::set<std::string> unreadable{};  // the local values of these settings are left as they are
 };
 
 struct SettingsTarget {
   Environment env;
   meta::MetaService& meta;
   kms::KeyService* keys = nullptr;
+  access::AccessStore& identities;
 };
 
 // Changes nothing. `bucket` is the local name, which need not exist. Errors as of Source, also if
@@ -41,7 +50,7 @@ Task<Result<SourceSettings>> fetch_settings(Source* source, std::string source_b
                                             SettingsTarget target, std::string bucket);
 
 enum class SettingsStage : std::uint8_t {
-  during_import,  // without lifecycle rules and the default retention
+  during_import,  // without lifecycle rules, the default retention and the quota
   at_end,
 };
 // Brings `bucket`, which is being imported, up to date, and updates `applied`. Writes nothing if
