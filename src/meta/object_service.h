@@ -223,6 +223,10 @@ class ObjectService : public virtual LayoutReader {
   // Stores a version or delete marker of another store, keeping the record's id, time, ETag and
   // lock. Without a position, its time orders it. AlreadyExists if the id is taken.
   Task<Result<ObjectRecord>> insert_version(PutObject command, WriteDeadline deadline);
+  // The same for the import of the bucket (meta/imports.h), in any bucket, and in place of another
+  // version with that id. With `upload_id`, the parts and the encryption are those of that upload.
+  Task<Result<ObjectRecord>> import_version(PutObject command, WriteDeadline deadline,
+                                            std::string upload_id = {});
   Task<Result<void>> set_object_lock(ObjectLockChange change, WriteDeadline deadline);
 
   Task<Result<UploadRecord>> create_upload(

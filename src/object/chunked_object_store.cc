@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "meta/imports.h"
 #include "meta/precondition.h"
 #include "model/storage_class.h"
 #include "object/buffer_body.h"
@@ -24,7 +25,7 @@ bool is_refusal(const Error& error) {
   const ErrorCode code = error.code;
   return code == ErrorCode::Conflict || code == ErrorCode::NotFound ||
          code == ErrorCode::Unauthorized || code == ErrorCode::StaleEpoch ||
-         code == ErrorCode::Unavailable ||
+         code == ErrorCode::Unavailable || code == ErrorCode::AlreadyExists ||
          (code == ErrorCode::InvalidArgument && error.detail == meta::kNoObjectLock) ||
          (code == ErrorCode::NoSpace && error.detail == meta::kQuotaDetail);
 }
@@ -156,6 +157,9 @@ Task<Result<ObjectRecord>> ChunkedObjectStore::put(PutRequest request) {
     PREDA_CO_TRY(context, co_await meta_.fetch_write_context(request.bucket, meta_deadline()));
     context = meta::in_storage_class(std::move(context), storage_class);
   }
+  // Apply would reject it too, but only after the whole body was stored.
+  if (needs_current && context.bucket.is_importing() && request.import_epoch == ImportEpoch{})
+    co_return make_error(ErrorCode::Conflict, meta::kBucketImporting);
   if (!check_quota(context.bucket, *request.body)) {
     PREDA_CO_CHECK(co_await check_shrinks(request, context.bucket.versioning));
   }
@@ -206,11 +210,17 @@ Task<Result<ObjectRecord>> ChunkedObjectStore::commit(const PutRequest& request,
   command.precondition = request.precondition;
   if (request.approve) {
     const Result<void> approved = co_await request.approve(command.record);
-    discard_refused(approved, uploaded.layouts);
-    if (!approved) co_return approved.error();
+    if (!approved) {
+      for (const ChunkLayout& layout : uploaded.layouts) chunks_.discard(layout);
+      co_return approved.error();
+    }
   }
   meta::WriteDeadline deadline{meta_deadline(), request.is_wanted};
-  auto stored = co_await meta_.put_object(std::move(command), std::move(deadline));
+  deadline.import_epoch = request.import_epoch;
+  auto storing = request.import_epoch == ImportEpoch{}
+                     ? meta_.put_object(std::move(command), std::move(deadline))
+                     : meta_.import_version(std::move(command), std::move(deadline));
+  auto stored = co_await std::move(storing);
   discard_refused(stored, uploaded.layouts);
   if (stored && stored->checksum.is_sealed()) {
     stored->checksum = uploaded.open_checksum;
@@ -244,6 +254,7 @@ Task<Result<meta::PartRecord>> ChunkedObjectStore::put_part(PutPartRequest reque
   command.layouts = uploaded.layouts;
   command.write_epoch = write_epoch;
   meta::WriteDeadline deadline{meta_deadline(), std::move(request.is_wanted)};
+  deadline.import_epoch = request.import_epoch;
   auto stored = co_await meta_.put_part(std::move(command), std::move(deadline));
   discard_refused(stored, uploaded.layouts);
   if (stored) stored->part.checksum = std::move(uploaded.open_checksum);

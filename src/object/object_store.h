@@ -52,6 +52,8 @@ struct PutRequest {
   std::function<Task<Result<void>>(ObjectRecord& record)> approve{};
   ObjectLock lock{};  // without a retention, the bucket's default applies
   NewEncryption encryption{};
+  // Set by the bucket's import. Then `approve` also sets the version's id, position, time and ETag.
+  ImportEpoch import_epoch{};
 };
 struct PutPartRequest {
   std::string bucket;
@@ -61,6 +63,7 @@ struct PutPartRequest {
   BodySource* body = nullptr;
   std::function<bool()> is_wanted{};
   crypto::Secret data_key{};  // of the upload; required if it is encrypted
+  ImportEpoch import_epoch{};
 };
 struct ByteRange {
   std::uint64_t first = 0;

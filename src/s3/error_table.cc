@@ -4,6 +4,7 @@
 #include <array>
 
 #include "base/overload.h"
+#include "meta/imports.h"
 
 namespace predastore::s3 {
 namespace {
@@ -209,6 +210,11 @@ S3Error not_found(const Error& error, ErrorContext context) {
 }
 
 S3Error conflict(const Error& error, ErrorContext context) {
+  if (error.detail == meta::kBucketImporting) {
+    return S3Error{InvalidBucketState,
+                   "The bucket is being imported, and is read-only until `predastore import "
+                   "finish` has completed."};
+  }
   if (context == ErrorContext::delete_bucket) return BucketNotEmpty;
   if (error.detail == meta::kBucketState) return InvalidBucketState;
   S3Error failed{PreconditionFailed};

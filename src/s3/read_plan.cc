@@ -12,15 +12,6 @@
 namespace predastore::s3 {
 namespace {
 
-bool is_multipart(const ObjectRecord& record) { return record.etag.find('-') != std::string::npos; }
-
-// The record may lack parts that are not needed.
-std::size_t part_count(const ObjectRecord& record) {
-  if (!is_multipart(record)) return record.parts.size();
-  const std::string_view number = std::string_view{record.etag}.substr(record.etag.find('-') + 1);
-  return parse_decimal(number).value_or(record.parts.size());
-}
-
 std::string content_range(std::uint64_t first, std::uint64_t size_bytes, std::uint64_t of_bytes) {
   return "bytes " + std::to_string(first) + "-" + std::to_string(first + size_bytes - 1) + "/" +
          std::to_string(of_bytes);
@@ -123,6 +114,20 @@ S3Result<void> plan_range(const ObjectRecord& record, const http::Headers& heade
 }
 
 }  // namespace
+
+bool is_multipart(const ObjectRecord& record) {
+  if (record.parts.empty()) return record.etag.find('-') != std::string::npos;
+  return record.parts.front().part_number != PartNumber{0};
+}
+
+// The record may lack parts that are not needed, but then it has the last one.
+std::size_t part_count(const ObjectRecord& record) {
+  if (!is_multipart(record)) return record.parts.size();
+  const std::size_t dash = record.etag.rfind('-');
+  const std::size_t last = record.parts.empty() ? 0 : record.parts.back().part_number.value();
+  if (dash == std::string::npos) return last;
+  return parse_decimal(std::string_view{record.etag}.substr(dash + 1)).value_or(last);
+}
 
 bool wants_checksums(const http::Headers& headers) {
   return http::equal_ignoring_case(headers.get("x-amz-checksum-mode"), "ENABLED");

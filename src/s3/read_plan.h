@@ -28,6 +28,10 @@ S3Result<ReadPlan> plan_read(const ObjectRecord& record, const Query& query,
 // The `parts_begin` of a reader's record.
 std::uint64_t parts_begin_of(const object::ObjectReader& reader);
 
+// The ETag of an imported object does not always show its parts.
+bool is_multipart(const ObjectRecord& record);
+std::size_t part_count(const ObjectRecord& record);
+
 bool wants_checksums(const http::Headers& headers);
 // The part that a request asks for, if it does and the number makes sense.
 std::optional<PartNumber> part_wanted(const Query& query);

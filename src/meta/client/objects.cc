@@ -108,6 +108,17 @@ Task<Result<ObjectRecord>> ObjectService::insert_version(PutObject put, WriteDea
   co_return from_message(*answer);
 }
 
+Task<Result<ObjectRecord>> ObjectService::import_version(PutObject put, WriteDeadline deadline,
+                                                         std::string upload_id) {
+  const std::string bucket = put.bucket;
+  pb::ImportVersion request;
+  *request.mutable_put() = put_object_command(std::move(put));
+  request.set_upload_id(std::move(upload_id));
+  auto answer = co_await submit(std::move(request), std::move(deadline));
+  if (!answer) co_return contexts_->after_refusal(bucket, std::move(answer).error());
+  co_return from_message(*answer);
+}
+
 Task<Result<void>> ObjectService::delete_objects(std::string bucket, std::vector<std::string> keys,
                                                  Precondition precondition,
                                                  WriteDeadline deadline) {

@@ -137,6 +137,7 @@ pb::Answer Applier::apply_command(pb::Command& command) {
   system_before_ = txn_.system;
   txn_.incarnation.reset();
   if (command.bucket_incarnation() != 0) txn_.incarnation.emplace(command.bucket_incarnation());
+  txn_.import_epoch = ImportEpoch{command.import_epoch()};
   Result<pb::Answer> result = run_handler(txn_, command);
   if (result) return *std::move(result);
   view.roll_back();

@@ -10,6 +10,7 @@ bool encrypts_by_default(State& state) {
 
 Result<pb::Bucket> apply_set_bucket_encryption(Transaction& txn, pb::SetBucketEncryption& command) {
   PREDA_TRY(BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
+  PREDA_CHECK(check_import_epoch(txn, bucket));
   auto encryption = from_message(command.encryption());
   if (!encryption) return make_error(ErrorCode::InvalidArgument, encryption.error().detail);
   bucket.encryption = *std::move(encryption);

@@ -154,7 +154,7 @@ void end_lifecycle(Transaction& txn, const BucketRecord& bucket) {
 
 // Rows of earlier rules stay: they only cause an evaluation under the new ones.
 Result<void> apply_set_lifecycle_rules(Transaction& txn, pb::SetLifecycleRules& command) {
-  PREDA_TRY(BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
+  PREDA_TRY(BucketRecord bucket, find_writable_bucket(txn, command.bucket(), txn.incarnation));
   if (command.document().size() > kLifecycleDocumentMaxBytes ||
       command.prefixes_size() > static_cast<int>(kLifecyclePrefixesMax))
     return make_error(ErrorCode::InvalidArgument, "the lifecycle rules are too large");
@@ -200,8 +200,9 @@ Result<void> apply_set_lifecycle_options(Transaction& txn, pb::SetLifecycleOptio
 }
 
 Result<pb::LifecycleCounts> apply_lifecycle(Transaction& txn, pb::ApplyLifecycle& command) {
-  PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.basis().bucket(),
-                                                   Incarnation{command.basis().incarnation()}));
+  PREDA_TRY(const BucketRecord bucket,
+            find_writable_bucket(txn, command.basis().bucket(),
+                                 Incarnation{command.basis().incarnation()}));
   PREDA_CHECK(check_lifecycle_basis(txn, bucket, command));
   // The actions schedule their keys too, so the schedule is read only after them.
   LifecycleExecutor executor{txn, bucket};

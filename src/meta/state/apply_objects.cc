@@ -150,10 +150,25 @@ Result<pb::Object> add_object(Transaction& txn, const BucketRecord& bucket, pb::
                        });
 }
 
+Result<pb::Object> replace_object(Transaction& txn, const BucketRecord& bucket,
+                                  pb::PutObject& command, ObjectRecord record) {
+  return put_with_data(txn, bucket, command, std::move(record),
+                       [&](Versions& versions, ObjectRecord checked) {
+                         return versions.replace(command.key(), std::move(checked));
+                       });
+}
+
+void admit_foreign_id(Transaction& txn, BucketRecord& bucket, const pb::Object& version) {
+  const std::string& id = version.version_id();
+  if (bucket.has_foreign_version_ids || id.empty() || id == kNullVersionId) return;
+  bucket.has_foreign_version_ids = true;
+  txn.state.put_bucket(bucket);
+}
+
 Result<pb::Object> apply_put_object(Transaction& txn, pb::PutObject& command) {
   PREDA_TRY(ObjectRecord record, from_message(command.object()));
   PREDA_TRY(const BucketRecord bucket,
-            find_bucket(txn.state, command.bucket(), record.incarnation));
+            find_writable_bucket(txn, command.bucket(), record.incarnation));
   PREDA_CHECK(check_default_encryption(txn, bucket, record.encryption));
   return add_object(txn, bucket, command, std::move(record));
 }
@@ -161,12 +176,8 @@ Result<pb::Object> apply_put_object(Transaction& txn, pb::PutObject& command) {
 Result<pb::Object> apply_insert_version(Transaction& txn, pb::InsertVersion& command) {
   pb::PutObject& put = *command.mutable_put();
   PREDA_TRY(ObjectRecord record, from_message(put.object()));
-  PREDA_TRY(BucketRecord bucket, find_bucket(txn.state, put.bucket(), record.incarnation));
-  if (!bucket.has_foreign_version_ids && !put.object().version_id().empty() &&
-      !record.is_null_version()) {
-    bucket.has_foreign_version_ids = true;
-    txn.state.put_bucket(bucket);
-  }
+  PREDA_TRY(BucketRecord bucket, find_writable_bucket(txn, put.bucket(), record.incarnation));
+  admit_foreign_id(txn, bucket, put.object());
   return put_with_data(txn, bucket, put, std::move(record),
                        [&](Versions& versions, ObjectRecord checked) {
                          return versions.insert(put.key(), std::move(checked));
@@ -174,7 +185,8 @@ Result<pb::Object> apply_insert_version(Transaction& txn, pb::InsertVersion& com
 }
 
 Result<void> apply_delete_objects(Transaction& txn, pb::DeleteObjects& command) {
-  PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
+  PREDA_TRY(const BucketRecord bucket,
+            find_writable_bucket(txn, command.bucket(), txn.incarnation));
   const Precondition precondition = from_message(command.precondition());
   Versions versions{txn, bucket};
   for (const std::string& key : command.keys()) {
@@ -186,7 +198,8 @@ Result<void> apply_delete_objects(Transaction& txn, pb::DeleteObjects& command) 
 // The record moves with all that it owns: nothing is released but what had the name before. The
 // layouts stay as they are, for chunks are placed by a hash that is stored with them.
 Result<void> apply_rename_object(Transaction& txn, pb::RenameObject& command) {
-  PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
+  PREDA_TRY(const BucketRecord bucket,
+            find_writable_bucket(txn, command.bucket(), txn.incarnation));
   if (command.key().empty() || command.source().empty())
     return make_error(ErrorCode::InvalidArgument, "an empty key");
   if (bucket.was_versioned()) return make_error(ErrorCode::Conflict, kBucketState);
@@ -235,7 +248,8 @@ Result<void> apply_hold_garbage(Transaction& txn, pb::HoldGarbage& command) {
 // The record changes and nothing else of the object: its ids stay owned, its time and tag are those
 // of its bytes.
 Result<void> apply_set_tagging(Transaction& txn, pb::SetTagging& command) {
-  PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
+  PREDA_TRY(const BucketRecord bucket,
+            find_writable_bucket(txn, command.bucket(), txn.incarnation));
   Versions versions{txn, bucket};
   PREDA_TRY(StoredVersion version, versions.find_object(command.key(), command.version_id()));
   set_header(version.record, kTaggingHeader, command.tagging());
@@ -244,7 +258,8 @@ Result<void> apply_set_tagging(Transaction& txn, pb::SetTagging& command) {
 }
 
 Result<void> apply_set_object_acl(Transaction& txn, pb::SetObjectAcl& command) {
-  PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
+  PREDA_TRY(const BucketRecord bucket,
+            find_writable_bucket(txn, command.bucket(), txn.incarnation));
   Versions versions{txn, bucket};
   PREDA_TRY(StoredVersion version, versions.find_object(command.key(), command.version_id()));
   if (version.record.etag != command.expected_etag() ||

@@ -33,6 +33,7 @@ void forget_oldest_drives(Transaction& txn, NodeId node) {
 
 Result<pb::Bucket> apply_set_bucket_options(Transaction& txn, pb::SetBucketOptions& command) {
   PREDA_TRY(BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
+  PREDA_CHECK(check_import_epoch(txn, bucket));
   if (command.has_compression()) {
     if (!is_known_compression(command.compression()))
       return make_error(ErrorCode::InvalidArgument, "a compression that is not known");
@@ -59,6 +60,7 @@ Result<pb::Bucket> apply_set_bucket_options(Transaction& txn, pb::SetBucketOptio
 
 Result<void> apply_set_bucket_document(Transaction& txn, pb::SetBucketDocument& command) {
   PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
+  PREDA_CHECK(check_import_epoch(txn, bucket));
   if (command.has_expected() &&
       command.expected() != txn.state.document_changes(bucket.incarnation))
     return make_error(ErrorCode::Conflict, "the settings of the bucket have changed");

@@ -79,7 +79,7 @@ Result<void> add_staged_copy(Transaction& txn, Versions& versions, const pb::Res
 
 Result<void> apply_restore_key(Transaction& txn, pb::RestoreKey& command) {
   PREDA_TRY(const BucketRecord bucket,
-            find_bucket(txn.state, command.bucket(), Incarnation{command.incarnation()}));
+            find_writable_bucket(txn, command.bucket(), Incarnation{command.incarnation()}));
   // While versioning is suspended, a new version would destroy the null version.
   if (bucket.versioning != Versioning::enabled)
     return make_error(ErrorCode::Conflict, kBucketState);

@@ -155,7 +155,8 @@ Result<pb::Bucket> apply_create_bucket(Transaction& txn, pb::CreateBucket& comma
 }
 
 Result<void> apply_delete_bucket(Transaction& txn, pb::DeleteBucket& command) {
-  PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
+  PREDA_TRY(const BucketRecord bucket,
+            find_writable_bucket(txn, command.bucket(), txn.incarnation));
   if (!VersionRows{txn.state, bucket}.is_empty())
     return make_error(ErrorCode::Conflict, "the bucket holds objects");
   // As AWS has it, uploads under way do not keep a bucket. There may be many: ticks abort them.
@@ -163,6 +164,7 @@ Result<void> apply_delete_bucket(Transaction& txn, pb::DeleteBucket& command) {
     txn.state.view().put(kTopology, keys::deleted_bucket(bucket.incarnation), {});
   erase_documents(txn, bucket.incarnation);
   end_lifecycle(txn, bucket);
+  erase_import_results(txn, bucket.name);
   txn.state.view().erase(kTopology, keys::bucket_use(bucket.incarnation));
   txn.state.erase_bucket(bucket.name);
   return {};

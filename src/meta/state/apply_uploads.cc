@@ -68,7 +68,7 @@ Result<pb::Object> repeat_completed(Transaction& txn, const pb::CompleteUpload& 
 
 Result<pb::Upload> apply_create_upload(Transaction& txn, pb::CreateUpload& command) {
   PREDA_TRY(UploadRecord upload, from_message(command.upload()));
-  PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, upload.bucket, txn.incarnation));
+  PREDA_TRY(const BucketRecord bucket, find_writable_bucket(txn, upload.bucket, txn.incarnation));
   if (upload.incarnation.value() != 0 && upload.incarnation != bucket.incarnation)
     return make_error(ErrorCode::NotFound, kNoBucket);
   if (upload.key.empty() || upload.upload_id.empty() || upload.upload_id.size() > kUploadIdMaxBytes)
@@ -89,7 +89,7 @@ Result<pb::Upload> apply_create_upload(Transaction& txn, pb::CreateUpload& comma
 
 Result<pb::StoredPart> apply_put_part(Transaction& txn, pb::PutPart& command) {
   PREDA_TRY(const BucketRecord bucket,
-            find_bucket(txn.state, command.bucket(), Incarnation{command.incarnation()}));
+            find_writable_bucket(txn, command.bucket(), Incarnation{command.incarnation()}));
   const auto upload = txn.state.find_upload(bucket.incarnation, command.key(), command.upload_id());
   if (!upload) return make_error(ErrorCode::NotFound, kNoUpload);
   PREDA_CHECK(check_write_epoch(txn, command.write_epoch()));
@@ -126,7 +126,7 @@ Result<pb::StoredPart> apply_put_part(Transaction& txn, pb::PutPart& command) {
 
 Result<pb::Object> apply_complete_upload(Transaction& txn, pb::CompleteUpload& command) {
   PREDA_TRY(const BucketRecord bucket,
-            find_bucket(txn.state, command.bucket(), Incarnation{command.incarnation()}));
+            find_writable_bucket(txn, command.bucket(), Incarnation{command.incarnation()}));
   const auto upload = txn.state.find_upload(bucket.incarnation, command.key(), command.upload_id());
   if (!upload) return repeat_completed(txn, command, bucket);
   PREDA_TRY(ObjectRecord record, assemble(txn, command, *upload));
@@ -191,6 +191,7 @@ void expire_completed_uploads(Transaction& txn, std::size_t count_max) {
 
 Result<void> apply_abort_upload(Transaction& txn, pb::AbortUpload& command) {
   PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
+  PREDA_CHECK(check_import_epoch(txn, bucket));
   const auto upload = txn.state.find_upload(bucket.incarnation, command.key(), command.upload_id());
   if (!upload) return make_error(ErrorCode::NotFound, kNoUpload);
   erase_upload(txn, *upload);

@@ -32,7 +32,7 @@ Result<void> delete_entry(Versions& versions, const pb::VersionToDelete& entry,
 }  // namespace
 
 Result<pb::Bucket> apply_set_versioning(Transaction& txn, pb::SetVersioning& command) {
-  PREDA_TRY(BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
+  PREDA_TRY(BucketRecord bucket, find_writable_bucket(txn, command.bucket(), txn.incarnation));
   const auto wanted = static_cast<Versioning>(command.versioning());
   if (wanted != Versioning::enabled && wanted != Versioning::suspended)
     return make_error(ErrorCode::InvalidArgument, "versioning can only be enabled or suspended");
@@ -50,7 +50,8 @@ Result<pb::Bucket> apply_set_versioning(Transaction& txn, pb::SetVersioning& com
 }
 
 Result<pb::DeleteResults> apply_delete_versions(Transaction& txn, pb::DeleteVersions& command) {
-  PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
+  PREDA_TRY(const BucketRecord bucket,
+            find_writable_bucket(txn, command.bucket(), txn.incarnation));
   if (command.entries_size() > static_cast<int>(kDeleteEntriesMax))
     return make_error(ErrorCode::InvalidArgument, "too many versions in one delete request");
   Versions versions{txn, bucket};
@@ -65,7 +66,7 @@ Result<pb::DeleteResults> apply_delete_versions(Transaction& txn, pb::DeleteVers
 }
 
 Result<pb::Bucket> apply_set_bucket_lock(Transaction& txn, pb::SetBucketLock& command) {
-  PREDA_TRY(BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
+  PREDA_TRY(BucketRecord bucket, find_writable_bucket(txn, command.bucket(), txn.incarnation));
   if (bucket.versioning != Versioning::enabled)
     return make_error(ErrorCode::Conflict, kBucketState);
   PREDA_TRY(bucket.default_retention, from_message(command.default_retention()));
@@ -76,7 +77,8 @@ Result<pb::Bucket> apply_set_bucket_lock(Transaction& txn, pb::SetBucketLock& co
 }
 
 Result<void> apply_set_object_lock(Transaction& txn, pb::SetObjectLock& command) {
-  PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
+  PREDA_TRY(const BucketRecord bucket,
+            find_writable_bucket(txn, command.bucket(), txn.incarnation));
   if (!bucket.has_object_lock) return make_error(ErrorCode::InvalidArgument, kNoObjectLock);
   PREDA_TRY(const ObjectLock wanted, from_message(command.lock()));
   Versions versions{txn, bucket};

@@ -42,7 +42,7 @@ pb::Job to_message(const JobRecord& record) {
   return message;
 }
 Result<JobRecord> from_message(const pb::Job& message) {
-  const auto kind = static_cast<std::uint32_t>(JobKind::key_rotation);
+  const auto kind = static_cast<std::uint32_t>(JobKind::bucket_import);
   const auto state = static_cast<std::uint32_t>(JobState::cancelled);
   if (message.kind() == 0 || message.kind() > kind || message.state() == 0 ||
       message.state() > state)

@@ -54,6 +54,7 @@ Result<pb::Job> apply_start_job(Transaction& txn, pb::StartJob& command) {
   JobKind last_kind = JobKind::rebalance;
   if (txn.has_reached(feature::kBucketRestore)) last_kind = JobKind::bucket_restore;
   if (txn.has_reached(feature::kEncryption)) last_kind = JobKind::key_rotation;
+  if (txn.has_reached(feature::kImport)) last_kind = JobKind::bucket_import;
   if (command.kind() == 0 || command.kind() > static_cast<std::uint32_t>(last_kind) ||
       command.argument().size() > kArgumentMaxBytes)
     return refused("a job that this build does not know");

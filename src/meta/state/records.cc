@@ -245,6 +245,7 @@ pb::Bucket to_message(const BucketRecord& record) {
   message.set_lifecycle_first_action_days(record.lifecycle.first_action_days);
   if (record.encryption != BucketEncryption{})
     *message.mutable_encryption() = to_message(record.encryption);
+  message.set_import_epoch(record.import_epoch.value());
   return message;
 }
 Result<BucketRecord> from_message(const pb::Bucket& message) {
@@ -266,6 +267,7 @@ Result<BucketRecord> from_message(const pb::Bucket& message) {
   PREDA_TRY(record.default_retention, from_message(message.default_retention()));
   record.lifecycle = {message.lifecycle_generation(), message.lifecycle_first_action_days()};
   PREDA_TRY(record.encryption, from_message(message.encryption()));
+  record.import_epoch = ImportEpoch{message.import_epoch()};
   return record;
 }
 

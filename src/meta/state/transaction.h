@@ -29,6 +29,7 @@ struct Transaction {
   std::int64_t time_ms = 0;                // set by the leader that proposed the entry
   std::optional<Error> fatal_error;        // stops the replica
   std::optional<Incarnation> incarnation;  // of the bucket, if the current command requires one
+  ImportEpoch import_epoch{};              // of the current command
   std::uint64_t position_count = 0;        // version positions assigned in this entry
 };
 
@@ -93,6 +94,19 @@ Result<void> check_encryption(const Transaction& txn, const ObjectEncryption& en
 // Adds `record` as the current version, with the data and the precondition of `command`.
 Result<pb::Object> add_object(Transaction& txn, const BucketRecord& bucket, pb::PutObject& command,
                               ObjectRecord record);
+// The same for Versions::replace().
+Result<pb::Object> replace_object(Transaction& txn, const BucketRecord& bucket,
+                                  pb::PutObject& command, ObjectRecord record);
+// Marks the bucket if the id of `version` is not its position.
+void admit_foreign_id(Transaction& txn, BucketRecord& bucket, const pb::Object& version);
+
+// ---- apply_imports.cc
+// find_bucket() for a command that changes objects or the rules for them. See meta/imports.h.
+Result<BucketRecord> find_writable_bucket(Transaction& txn, const std::string& name,
+                                          std::optional<Incarnation> incarnation);
+// For settings that clients may change during an import: rejects only a fenced importer.
+Result<void> check_import_epoch(const Transaction& txn, const BucketRecord& bucket);
+void erase_import_results(Transaction& txn, const std::string& bucket);
 
 // ---- apply_uploads.cc
 void keep_completed(Transaction& txn, std::string key, pb::CompletedUpload completed);

@@ -29,6 +29,13 @@ Result<void> check_foreign_version(const ObjectRecord& record) {
   return {};
 }
 
+bool is_same_version(const ObjectRecord& left, const ObjectRecord& right) {
+  return left.position == right.position && left.etag == right.etag &&
+         left.size_bytes == right.size_bytes && left.last_modified_ms == right.last_modified_ms &&
+         left.is_delete_marker == right.is_delete_marker && left.headers == right.headers &&
+         left.user_metadata == right.user_metadata;
+}
+
 }  // namespace
 
 Result<std::optional<StoredVersion>> Versions::find(const std::string& key,
@@ -102,6 +109,29 @@ Result<ObjectRecord> Versions::insert(const std::string& key, ObjectRecord recor
   }
   if (current && is_newest) flip(key, *std::move(current));
   StoredVersion added{std::move(record), is_newest};
+  store(key, added);
+  finish(key);
+  schedule_lifecycle(txn_, bucket_, key);
+  return std::move(added.record);
+}
+
+Result<ObjectRecord> Versions::replace(const std::string& key, ObjectRecord record) {
+  if (!bucket_.was_versioned()) {
+    if (key.empty()) return make_error(ErrorCode::InvalidArgument, "an empty key");
+    if (!record.is_null_version() || record.is_delete_marker)
+      return make_error(ErrorCode::Conflict, kBucketState);
+    PREDA_CHECK(check_new_lock(bucket_, record.lock));
+    record.version_id.clear();
+    record.position.clear();
+  }
+  PREDA_TRY(const auto existing, find(key, record.version_selector()));
+  if (existing) {
+    if (is_same_version(existing->record, record))
+      return make_error(ErrorCode::AlreadyExists, kNoVersion);
+    PREDA_CHECK(remove(key, *existing, true));
+  }
+  if (bucket_.was_versioned()) return insert(key, std::move(record));
+  StoredVersion added{std::move(record), true};
   store(key, added);
   finish(key);
   schedule_lifecycle(txn_, bucket_, key);

@@ -30,6 +30,10 @@ class Versions {
                            const Precondition& precondition);
   // Stores a version of another store. It becomes current only if its position is the highest.
   Result<ObjectRecord> insert(const std::string& key, ObjectRecord record);
+  // The same in any bucket, in place of the version with that id unless it has a compliance
+  // retention or a legal hold. AlreadyExists if that version equals `record`. After another error,
+  // the caller must roll back.
+  Result<ObjectRecord> replace(const std::string& key, ObjectRecord record);
   // Adds a delete marker and returns its id. If the bucket was never versioned, removes the object.
   Result<std::string> delete_key(const std::string& key, const Precondition& precondition);
   // Destroys a version unless it is locked. The newest remaining version becomes current.

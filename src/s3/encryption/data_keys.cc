@@ -176,10 +176,11 @@ Task<S3Result<object::NewEncryption>> new_encryption(Call& call) {
 }
 
 Task<Result<object::NewEncryption>> default_encryption(Services services, std::string bucket,
-                                                       Instant deadline) {
+                                                       Instant deadline,
+                                                       RequestedEncryption requested) {
   PREDA_CO_TRY(const meta::WriteContext context,
                co_await services.objects.metadata().write_context(std::move(bucket), deadline));
-  ObjectEncryption chosen = choose_encryption({}, context);
+  ObjectEncryption chosen = choose_encryption(requested, context);
   co_return co_await generate_data_key(services, context.bucket, std::move(chosen), deadline);
 }
 

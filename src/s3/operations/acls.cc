@@ -1,6 +1,7 @@
 #include <optional>
 #include <utility>
 
+#include "meta/imports.h"
 #include "s3/authorization/acl_syntax.h"
 #include "s3/operations/operations.h"
 #include "s3/versioning.h"
@@ -75,7 +76,9 @@ Task<S3Result<Reply>> put_object_acl(Call& call) {
                              record.last_modified_ms, record.version_id};
   const Result<void> stored =
       co_await call.objects().metadata().set_acl(std::move(command), call.write_deadline());
-  if (!stored && stored.error().code == ErrorCode::Conflict) co_return S3Code::OperationAborted;
+  if (!stored && stored.error().code == ErrorCode::Conflict &&
+      stored.error().detail != meta::kBucketImporting)
+    co_return S3Code::OperationAborted;
   PREDA_CO_CHECK(as_s3(stored));
   co_return reply;
 }

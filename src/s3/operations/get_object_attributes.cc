@@ -103,7 +103,6 @@ void write_parts(XmlWriter& xml, const ObjectRecord& record, const Asked& asked)
 }
 
 std::string attributes_xml(const ObjectRecord& record, const Asked& asked) {
-  const bool is_multipart = record.etag.find('-') != std::string::npos;
   XmlWriter xml;
   xml.open_root("GetObjectAttributesResponse");
   if (asked.etag) xml.element("ETag", record.etag);
@@ -115,7 +114,7 @@ std::string attributes_xml(const ObjectRecord& record, const Asked& asked) {
         .element("ChecksumType", checksum_type_name(record.checksum.type))
         .close();
   }
-  if (asked.object_parts && is_multipart) write_parts(xml, record, asked);
+  if (asked.object_parts && is_multipart(record)) write_parts(xml, record, asked);
   if (asked.storage_class) xml.element("StorageClass", storage_class_of(record.headers));
   if (asked.object_size) xml.element("ObjectSize", record.size_bytes);
   xml.close();
