@@ -16,6 +16,9 @@ struct BucketImport {
   ImportProgress progress;
 };
 
+// The deadline of a write by the import that has read `bucket`.
+meta::WriteDeadline import_deadline(const BucketRecord& bucket, Instant deadline);
+
 // Reads and writes the state of imports. Errors as of MetaService. Used on one loop.
 class ImportStore {
  public:
@@ -37,9 +40,22 @@ class ImportStore {
                                   Instant deadline);
   // Deletes the spec, aborts staged uploads, and opens the bucket. `bucket` must be current:
   // Conflict with meta::kImportFenced if its import epoch has changed.
-  Task<Result<void>> end(BucketRecord bucket, ImportProgress progress, Instant deadline);
+  Task<Result<void>> end(BucketRecord bucket, ImportProgress progress, Instant deadline,
+                         std::vector<Difference> added = {});
+
+  // For the job. These fail like end() if the import epoch has changed.
+  Task<Result<BucketRecord>> advance_epoch(BucketRecord bucket, Instant deadline);
+  // Stores `added` after the first `progress.difference_pages` pages, and deletes later pages.
+  // Returns the new number of pages.
+  Task<Result<std::uint32_t>> save(BucketRecord bucket, ImportProgress progress,
+                                   std::vector<Difference> added, Instant deadline);
+  Task<Result<void>> abort_staged(BucketRecord bucket, Instant deadline);
 
  private:
+  // Counts the pages in `progress`, but does not store it.
+  Task<Result<void>> store_pages(const BucketRecord& bucket, ImportProgress& progress,
+                                 std::vector<Difference> added, Instant deadline);
+
   meta::MetaService& meta_;
 };
 

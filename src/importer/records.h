@@ -77,6 +77,14 @@ struct PassCounts {
   std::uint64_t changes = 0;  // versions copied or removed
   std::uint64_t skipped = 0;
   std::uint64_t failed = 0;
+
+  void operator+=(const PassCounts& other) {
+    versions += other.versions;
+    bytes += other.bytes;
+    changes += other.changes;
+    skipped += other.skipped;
+    failed += other.failed;
+  }
 };
 BOOST_DESCRIBE_STRUCT(PassCounts, (), (versions, bytes, changes, skipped, failed))
 
@@ -115,6 +123,8 @@ struct ImportProgress {
   std::uint32_t difference_pages = 0;
 
   AppliedSettings applied_settings{};
+
+  bool has_ended() const { return phase == kFinished || phase == kCancelled; }
 };
 BOOST_DESCRIBE_STRUCT(ImportProgress, (),
                       (endpoint, source_bucket, phase, started_ms, updated_ms, cursor,

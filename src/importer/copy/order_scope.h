@@ -1,0 +1,78 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+
+#include "env/sync.h"
+#include "importer/copy/order.h"
+#include "kms/key_service.h"
+#include "meta/meta_service.h"
+#include "object/object_store.h"
+#include "repair/throttle.h"
+
+namespace predastore::importer {
+
+// The parts of a node that a worker writes through. They outlive the worker.
+struct LocalStore {
+  Environment env;
+  object::ObjectStore& objects;
+  meta::MetaService& meta;
+  kms::KeyService* keys = nullptr;
+};
+
+// The limits that all orders of one worker share.
+struct WorkerLimits {
+  static constexpr std::uint64_t kShares = 1U << 16;
+
+  WorkerLimits(Environment env, StopSignal& stop)
+      : rate(env, stop, 0), shares(env.clock, kShares) {}
+
+  repair::Throttle rate;
+  Semaphore shares;  // a request takes kShares / requests_max of them
+  std::uint32_t requests_max = 1;
+};
+
+// What the tasks of one order share. Used on one loop.
+class OrderScope {
+ public:
+  OrderScope(LocalStore store, WorkerLimits& limits, std::shared_ptr<Source> source,
+             OrderContext context);
+
+  const LocalStore& local() const { return local_; }
+  Source& source() const { return *source_; }
+  const OrderContext& context() const { return context_; }
+  Instant deadline() const;
+  meta::WriteDeadline write_deadline() const;
+
+  // Waits until the worker may send another request to the source. Large transfers count as
+  // several, because they take the memory and bandwidth of clients' uploads.
+  Task<Result<SemaphoreHold>> admit(std::uint64_t size_bytes);
+  // Reads within the rate limit.
+  Task<Result<Buffer>> read(SourceBody& body, std::size_t max_bytes);
+  std::uint64_t bytes_read() const { return bytes_read_; }
+
+  void renew_lease();
+  void cancel() { lease_end_ = Instant{}; }
+  // Cancelled once the leader no longer waits for the order.
+  Result<void> check_wanted() const;
+
+ private:
+  LocalStore local_;
+  WorkerLimits& limits_;
+  std::shared_ptr<Source> source_;
+  OrderContext context_;
+  Instant lease_end_;
+  std::uint64_t bytes_read_ = 0;
+};
+
+// Errors of the source and of this cluster have the same codes, but call for different reactions.
+Error source_error(Error error);
+std::optional<Error> as_source_error(const Error& error);
+template <class T>
+Result<T> from_source(Result<T> result) {
+  if (result) return result;
+  return source_error(std::move(result).error());
+}
+
+}  // namespace predastore::importer
