@@ -112,6 +112,7 @@ void Node::start_tasks() {
     parts.tasks.add_nested(parts.care->reconciler());
     parts.growing->start(parts.tasks);
   }
+  parts.tasks.start(*parts.import_worker);
   parts.tasks.start(*parts.promotions);
   parts.tasks.start(*parts.votes);
   parts.tasks.start(*parts.automatic_growth);
@@ -301,6 +302,7 @@ Task<Result<void>> Node::open_services() {
   parts_->growing->job_runner().handle(
       JobKind::key_rotation,
       std::bind_front(&cluster::run_key_rotation, &key_manager(), &env_.clock));
+  open_import();
   open_drive_tasks();
   repair::AdoptOptions adopt;
   adopt.self = config().node_id;

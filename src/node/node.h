@@ -200,6 +200,7 @@ class Node {
   bool is_leader() const;
   void open_control_plane();
   void open_keys();
+  void open_import();
   std::vector<kms::KeyringLocation> keyring_locations() const;
   void open_view();
   void start_tasks();

@@ -28,6 +28,7 @@
 #include "cluster/upgrades/upgrades.h"
 #include "env/buffer_pool.h"
 #include "env/sync.h"
+#include "importer/job/import_job.h"
 #include "kms/cached_key_service.h"
 #include "kms/keyring_provider.h"
 #include "meta/service/replicated_meta_service.h"
@@ -66,6 +67,7 @@ struct Node::Parts {
             env, node.config().node_id, client, [&node] { return node.others(); },
             [this] { return registry && registry->was_read(); }),
         meter(env.clock),
+        import_meter(env.clock),
         stopping(env.clock),
         running(env.clock),
         serving(env.executor, env.clock),
@@ -89,6 +91,7 @@ struct Node::Parts {
   std::unique_ptr<cluster::MemberReplica> replica;
   std::unique_ptr<meta::ReplicatedMetaService> meta;
   ClientMeter meter;
+  ClientMeter import_meter;
   // What the object stores of all loops take from.
   std::shared_ptr<BufferPool> stripes;
   std::optional<object::ChunkedObjectStore::Shared> shared_objects;
@@ -115,6 +118,9 @@ struct Node::Parts {
   std::unique_ptr<kms::KeyManager> key_manager;
   PeriodicTask* vault_check = nullptr;  // owned by key_manager; null without Vault
   std::unique_ptr<kms::CachedKeyService> key_service;
+  std::unique_ptr<MeteredObjects> import_objects;
+  std::unique_ptr<importer::Worker> import_worker;
+  std::unique_ptr<importer::ImportJob> import_job;
   std::unique_ptr<cluster::Growing> growing;
   std::unique_ptr<cluster::Promotions> promotions;
   std::unique_ptr<cluster::Votes> votes;

@@ -1,0 +1,280 @@
+#include "importer/job/bucket_run.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/text.h"
+#include "meta/imports.h"
+#include "telemetry/log.h"
+
+namespace predastore::importer {
+namespace {
+
+constexpr Duration kRunCallTimeout = 30s;
+constexpr Duration kSaveInterval = 1s;
+constexpr int kCountAfterSaves = 5;       // a shorter first pass is not worth a second listing
+constexpr int kRecoveredAfterSaves = 10;  // a large version may not advance the cursor for hours
+constexpr std::size_t kProblemsMax = 10;
+constexpr std::size_t kProblemsMaxBytes = 24'000;  // the progress must fit into 64 KiB
+constexpr std::size_t kRunErrorMaxBytes = 1000;
+
+// The next turn continues; nothing is wrong with the source or the import.
+bool is_interruption(const Error& error) {
+  return error.code == ErrorCode::Cancelled || error.code == ErrorCode::NotLeader ||
+         error.detail == meta::kImportFenced;
+}
+
+void keep_first_problems(std::vector<Difference>& problems, const std::vector<Difference>& found) {
+  std::size_t bytes = 0;
+  for (const Difference& problem : problems) bytes += encode_json(problem).size();
+  for (const Difference& problem : found) {
+    if (problems.size() >= kProblemsMax) return;
+    if (problem.kind != kSkipped && problem.kind != kFailed) continue;
+    bytes += encode_json(problem).size();
+    if (bytes > kProblemsMaxBytes) return;
+    problems.push_back(problem);
+  }
+}
+
+}  // namespace
+
+BucketRun::BucketRun(SettingsTarget target, WorkerPool& pool, std::string bucket, ImportSpec spec)
+    : target_(target),
+      env_(target.env),
+      pool_(pool),
+      store_(target.meta),
+      spec_(std::move(spec)),
+      pass_ended_(env_.clock),
+      tasks_(env_.executor, env_.clock) {
+  bucket_.name = std::move(bucket);
+}
+
+Task<Result<void>> BucketRun::run() {
+  PREDA_CO_CHECK(co_await open());
+  const Result<void> worked = co_await work();
+  if (source_ != nullptr) source_->stop();
+  (void)co_await tasks_.join();
+  if (!worked) co_await record_failure(worked.error());
+  co_return worked;
+}
+
+void BucketRun::cancel() {
+  is_cancelled_ = true;
+  if (source_ != nullptr) source_->stop();
+  if (pass_ != nullptr) pass_->cancel();
+}
+
+// The new epoch comes first: after it, no earlier leader or worker can change what is read here.
+Task<Result<void>> BucketRun::open() {
+  PREDA_CO_TRY(const BucketRecord current,
+               co_await target_.meta.get_bucket(bucket_.name, deadline()));
+  PREDA_CO_TRY(bucket_, co_await store_.advance_epoch(current, deadline()));
+  PREDA_CO_TRY(auto stored, co_await store_.find(bucket_.name, deadline()));
+  if (is_cancelled_ || !stored || stored->spec != spec_) co_return make_error(ErrorCode::Cancelled);
+  progress_ = std::move(stored->progress);
+  if (is_finishing() && progress_.running_finish_id != spec_.finish.id) {
+    progress_.running_finish_id = spec_.finish.id;
+    progress_.finish_error.clear();
+    enter(kLastPass);
+  }
+  if (progress_.cursor.empty()) enter(progress_.phase);
+  has_repeated_pass_ = progress_.phase == kCatchingUp;
+  co_return Result<void>{};
+}
+
+Task<Result<void>> BucketRun::work() {
+  PREDA_CO_TRY(source_, make_source(env_, spec_.source));
+  PREDA_CO_CHECK(co_await make_pass());
+  if (progress_.phase == kLastPass) {
+    enter(kComparing);
+    PREDA_CO_CHECK(co_await save());
+    PREDA_CO_TRY(bucket_, co_await store_.advance_epoch(bucket_, deadline()));
+    PREDA_CO_CHECK(co_await make_pass());
+  }
+  if (progress_.phase == kComparing) co_return co_await conclude_comparison();
+  enter(kCatchingUp);
+  co_return co_await save();
+}
+
+Task<Result<void>> BucketRun::copy_settings(SettingsStage stage) {
+  if (stage == SettingsStage::during_import) {
+    PREDA_CO_TRY(settings_, co_await fetch_settings(source_.get(), spec_.source_bucket, target_,
+                                                    bucket_.name));
+  }
+  PREDA_CO_TRY(BucketRecord current, co_await target_.meta.get_bucket(bucket_.name, deadline()));
+  if (current.import_epoch != bucket_.import_epoch)
+    co_return make_error(ErrorCode::Conflict, meta::kImportFenced);
+  PREDA_CO_TRY(setting_differences_,
+               co_await apply_settings(target_, std::move(current), &settings_, stage,
+                                       &progress_.applied_settings));
+  co_return Result<void>{};
+}
+
+Task<Result<void>> BucketRun::make_pass() {
+  PREDA_CO_CHECK(co_await copy_settings(SettingsStage::during_import));
+  if (is_cancelled_) co_return make_error(ErrorCode::Cancelled);
+  PassOptions options;
+  options.compares = progress_.phase == kComparing;
+  options.context = {bucket_.name,
+                     bucket_.incarnation.value(),
+                     bucket_.import_epoch.value(),
+                     spec_.source,
+                     settings_.bucket,
+                     spec_.checks_etags,
+                     options.compares && spec_.finish.verifies_bytes};
+  options.after_key = from_hex(progress_.cursor).value_or(std::string{});
+  options.unlisted_keys.insert(spec_.unlisted_keys.begin(), spec_.unlisted_keys.end());
+  pass_ = std::make_unique<Pass>(env_, target_.meta, *source_, pool_, std::move(options));
+  std::optional<Result<void>> passed;
+  tasks_.spawn(run_pass(&passed));
+
+  Result<void> saved;
+  for (int saves = 1; !passed; ++saves) {
+    const Instant begin = env_.clock.now();
+    (void)co_await pass_ended_.wait_until(begin + kSaveInterval);
+    const std::uint64_t bytes = pass_->take_bytes_read();
+    if (progress_.phase != kComparing) progress_.bytes_copied += bytes;
+    progress_.bytes_per_second = saves == 1 ? bytes : (3 * progress_.bytes_per_second + bytes) / 4;
+    if (bytes > 0 && saves >= kRecoveredAfterSaves) progress_.error.clear();
+    if (saves == kCountAfterSaves && !progress_.source_versions) tasks_.spawn(count_source());
+    if (auto tally = pass_->take_complete()) collect(*std::move(tally));
+    if (passed || !saved) continue;
+    saved = co_await save();
+    if (!saved) cancel();
+  }
+  if (auto tally = pass_->take_complete()) collect(*std::move(tally));
+  progress_.bytes_per_second = 0;
+  pass_.reset();
+  PREDA_CO_CHECK(saved);
+  PREDA_CO_CHECK(*passed);
+  // Without failures, the uploads that remain belong to versions that the source has deleted.
+  if (progress_.pass.failed == 0) {
+    PREDA_CO_CHECK(co_await store_.abort_staged(bucket_, deadline()));
+  }
+  complete_pass();
+  co_return Result<void>{};
+}
+
+Task<void> BucketRun::run_pass(std::optional<Result<void>>* result) {
+  Result<void> passed = co_await pass_->run();
+  *result = std::move(passed);
+  pass_ended_.notify_all();
+}
+
+// For the progress bar of the first pass, whose own listing advances only as fast as it copies.
+Task<void> BucketRun::count_source() {
+  PassCounts counts;
+  for (std::optional<ListMarker> marker = ListMarker{}; marker;) {
+    auto page = co_await source_->list(settings_.bucket, *marker);
+    if (!page || progress_.source_versions) co_return;
+    counts.versions += page->versions.size();
+    for (const SourceVersion& version : page->versions) counts.bytes += version.size_bytes;
+    marker = std::move(page->next);
+  }
+  progress_.source_versions = counts.versions;
+  progress_.source_bytes = counts.bytes;
+}
+
+// The deferred settings can expire objects, so they apply only to a bucket that is about to open.
+Task<Result<void>> BucketRun::conclude_comparison() {
+  const auto may_open = [this] {
+    return spec_.finish.accepts_differences ||
+           (progress_.difference_count == 0 && setting_differences_.empty());
+  };
+  if (may_open()) {
+    PREDA_CO_CHECK(co_await copy_settings(SettingsStage::at_end));
+  }
+  const bool opens = may_open();
+  for (const SettingNote& note : setting_differences_)
+    unsaved_differences_.push_back({kSetting, note.setting, {}, note.detail.substr(0, 4096)});
+  progress_.difference_count += setting_differences_.size();
+  progress_.finish_id = spec_.finish.id;
+  enter(opens ? kFinished : kCatchingUp);
+  progress_.updated_ms = now_ms();
+  is_store_in_doubt_ = true;  // after a failure, the next turn resumes the stored comparison
+  if (!opens) co_return co_await save();
+  PREDA_CO_CHECK(
+      co_await store_.end(bucket_, progress_, deadline(), std::move(unsaved_differences_)));
+  telemetry::log_info("finished the import of a bucket",
+                      {{"bucket", bucket_.name},
+                       {"versions", progress_.source_versions.value_or(0)},
+                       {"differences", progress_.difference_count}});
+  co_return Result<void>{};
+}
+
+// A finish request survives a failure for as long as each turn gets further.
+Task<void> BucketRun::record_failure(Error error) {
+  if (is_store_in_doubt_) co_return;
+  if (!is_cancelled_ && !is_interruption(error)) {
+    error.detail.resize(std::min(error.detail.size(), kRunErrorMaxBytes));
+    if (progress_.error != error.detail)
+      telemetry::log_warn("failed to continue the import of a bucket; retrying",
+                          {{"bucket", bucket_.name}, {"error", error.to_string()}});
+    progress_.error = error.detail;
+    if (is_finishing() && !has_advanced_) {
+      progress_.finish_id = spec_.finish.id;
+      progress_.finish_error = error.detail;
+      enter(progress_.last_pass ? kCatchingUp : kCopying);
+    }
+  }
+  (void)co_await save();
+}
+
+// Starts a pass from the beginning.
+void BucketRun::enter(std::string phase) {
+  progress_.phase = std::move(phase);
+  progress_.cursor.clear();
+  progress_.pass = {};
+  progress_.pass_started_ms = now_ms();
+  if (progress_.phase != kComparing) return;
+  progress_.difference_count = 0;
+  progress_.difference_pages = 0;
+}
+
+void BucketRun::complete_pass() {
+  const PassCounts& counts = progress_.pass;
+  progress_.last_pass = counts;
+  progress_.source_versions = counts.versions;
+  progress_.source_bytes = counts.bytes;
+  if (counts.failed == 0) progress_.caught_up_ms = progress_.pass_started_ms;
+  if (counts.failed + counts.skipped == 0) progress_.problems.clear();
+  progress_.error.clear();
+}
+
+// The problems of the previous pass stay visible until this one has its own.
+void BucketRun::collect(Tally tally) {
+  const std::string cursor = to_hex(as_bytes(tally.through_key.value_or(std::string{})));
+  if (cursor != std::exchange(progress_.cursor, cursor)) {
+    has_advanced_ = true;
+    progress_.error.clear();
+  }
+  const auto has_problems = [](const PassCounts& counts) {
+    return counts.skipped + counts.failed > 0;
+  };
+  if (has_problems(tally.counts) && !has_problems(progress_.pass)) progress_.problems.clear();
+  keep_first_problems(progress_.problems, tally.differences);
+  progress_.pass += tally.counts;
+  progress_.versions_copied += tally.versions_copied;
+  progress_.versions_removed += tally.counts.changes - tally.versions_copied;
+  if (progress_.phase != kComparing) return;
+  progress_.difference_count += tally.differences.size();
+  std::ranges::move(tally.differences, std::back_inserter(unsaved_differences_));
+}
+
+Task<Result<void>> BucketRun::save() {
+  progress_.updated_ms = now_ms();
+  std::vector<Difference> added = std::exchange(unsaved_differences_, {});
+  const auto pages = co_await store_.save(bucket_, progress_, std::move(added), deadline());
+  if (!pages) {
+    is_store_in_doubt_ = true;
+    co_return pages.error();
+  }
+  progress_.difference_pages = *pages;
+  co_return Result<void>{};
+}
+
+Instant BucketRun::deadline() const { return env_.clock.now() + kRunCallTimeout; }
+
+std::int64_t BucketRun::now_ms() const { return env_.clock.wall_now().time_since_epoch().count(); }
+
+}  // namespace predastore::importer

@@ -1,0 +1,65 @@
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "importer/import_store.h"
+#include "importer/job/pass.h"
+#include "importer/settings/bucket_settings.h"
+
+namespace predastore::importer {
+
+// One turn of a bucket's import: the rest of a pass, or all that a finish request needs. It stores
+// its progress every second, so the next turn continues on any leader. Used on the leader's home
+// loop.
+class BucketRun {
+ public:
+  // `pool` and what `target` refers to outlive this.
+  BucketRun(SettingsTarget target, WorkerPool& pool, std::string bucket, ImportSpec spec);
+
+  Task<Result<void>> run();
+  void cancel();
+  const ImportSpec& spec() const { return spec_; }
+  bool has_repeated_pass() const { return has_repeated_pass_; }
+
+ private:
+  Task<Result<void>> open();
+  Task<Result<void>> work();
+  Task<Result<void>> copy_settings(SettingsStage stage);
+  Task<Result<void>> make_pass();
+  Task<void> run_pass(std::optional<Result<void>>* result);
+  Task<void> count_source();
+  Task<Result<void>> conclude_comparison();
+  Task<void> record_failure(Error error);
+
+  void enter(std::string phase);
+  void complete_pass();
+  void collect(Tally tally);
+  Task<Result<void>> save();
+  bool is_finishing() const { return spec_.finish.id > progress_.finish_id; }
+  Instant deadline() const;
+  std::int64_t now_ms() const;
+
+  SettingsTarget target_;
+  Environment env_;
+  WorkerPool& pool_;
+  ImportStore store_;
+  const ImportSpec spec_;
+  BucketRecord bucket_;
+  ImportProgress progress_;
+  std::vector<Difference> unsaved_differences_;
+  std::unique_ptr<Source> source_;
+  SourceSettings settings_;
+  std::vector<SettingNote> setting_differences_;
+  std::unique_ptr<Pass> pass_;
+  Signal pass_ended_;
+  bool has_advanced_ = false;       // the cursor, in this turn
+  bool has_repeated_pass_ = false;  // it was a catch-up pass
+  bool is_cancelled_ = false;
+  bool is_store_in_doubt_ = false;  // a save has failed, so `progress_` must not be stored
+  TaskGroup tasks_;
+};
+
+}  // namespace predastore::importer

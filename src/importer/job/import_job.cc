@@ -1,0 +1,129 @@
+#include "importer/job/import_job.h"
+
+#include <algorithm>
+#include <array>
+#include <set>
+#include <utility>
+
+namespace predastore::importer {
+namespace {
+
+constexpr Duration kSuperviseInterval = 1s;
+constexpr Duration kSuperviseTimeout = 10s;
+// Buckets that are finishing have as many again, so that a cutover never waits for a first pass.
+constexpr std::size_t kConcurrentTurns = 4;
+constexpr Duration kCatchUpPauseMin = 5s;
+constexpr Duration kCatchUpPauseMax = 5min;
+constexpr Duration kCatchUpPausePerBucket = 200ms;
+constexpr Duration kTurnBackoffMin = 2s;
+constexpr Duration kTurnBackoffMax = 30s;
+
+JobProgress job_progress_of(const std::vector<BucketImport>& imports) {
+  JobProgress total;
+  for (const auto& [bucket, spec, progress] : imports) {
+    const std::uint64_t versions = progress.source_versions.value_or(progress.pass.versions);
+    total.items_done += progress.versions_copied;
+    total.items_seen += progress.last_pass ? versions : progress.pass.versions;
+    total.items_total += versions;
+    total.bytes_done += progress.bytes_copied;
+    total.bytes_total += progress.source_bytes.value_or(0);
+    total.errors += progress.last_pass.value_or(progress.pass).failed;
+    if (total.detail.empty() && !progress.error.empty())
+      total.detail = "bucket " + bucket + ": " + progress.error;
+  }
+  return total;
+}
+
+}  // namespace
+
+ImportJob::ImportJob(SettingsTarget target, WorkerPool::Parts workers)
+    : target_(target), pool_(target.env, workers), turn_ended_(target.env.clock) {}
+
+Task<Result<void>> ImportJob::run(repair::JobControl* control) {
+  TaskGroup turns{target_.env.executor, target_.env.clock};
+  const Result<void> supervised = co_await supervise(control, &turns);
+  for (const auto& [bucket, slot] : slots_) {
+    if (slot.running != nullptr) slot.running->cancel();
+  }
+  (void)co_await turns.join();
+  slots_.clear();
+  co_return supervised;
+}
+
+Task<Result<void>> ImportJob::supervise(repair::JobControl* control, TaskGroup* turns) {
+  Clock& clock = target_.env.clock;
+  ImportStore store{target_.meta};
+  for (;;) {
+    PREDA_CO_TRY(std::vector<BucketImport> imports,
+                 co_await store.list(clock.now() + kSuperviseTimeout));
+    std::erase_if(imports, [](const BucketImport& each) { return !each.spec; });
+    if (imports.empty()) co_return Result<void>{};
+    control->progress() = job_progress_of(imports);
+    PREDA_CO_CHECK(co_await pool_.refresh());
+    follow_specs(imports);
+    const Instant next_look = clock.now() + kSuperviseInterval;
+    do {
+      PREDA_CO_CHECK(co_await control->step(0));
+      start_due_turns(*turns);
+      (void)co_await turn_ended_.wait_until(next_look);
+    } while (clock.now() < next_look);
+  }
+}
+
+// A changed spec interrupts the turn: a last pass must start after its finish request.
+void ImportJob::follow_specs(const std::vector<BucketImport>& imports) {
+  std::set<std::string_view> active;
+  for (const auto& [bucket, spec, progress] : imports) {
+    active.insert(bucket);
+    Slot& slot = slots_[bucket];
+    slot.is_finishing = spec->finish.id > progress.finish_id;
+    if (slot.spec == *spec) continue;
+    slot.spec = *spec;
+    slot.due = {};
+    slot.backoff = {};
+    if (slot.running != nullptr) slot.running->cancel();
+  }
+  std::erase_if(slots_, [&active](const auto& entry) {
+    const auto& [bucket, slot] = entry;
+    if (active.contains(bucket)) return false;
+    if (slot.running != nullptr) slot.running->cancel();
+    return slot.running == nullptr;
+  });
+}
+
+void ImportJob::start_due_turns(TaskGroup& turns) {
+  std::array<std::size_t, 2> running{};  // by is_finishing
+  std::multimap<Instant, std::pair<const std::string, Slot>*> due;
+  for (auto& entry : slots_) {
+    const Slot& slot = entry.second;
+    if (slot.running != nullptr)
+      ++running.at(slot.is_finishing ? 1 : 0);
+    else if (slot.due <= target_.env.clock.now())
+      due.emplace(slot.due, &entry);
+  }
+  for (const auto& [time, entry] : due) {
+    Slot& slot = entry->second;
+    if (running.at(slot.is_finishing ? 1 : 0)++ >= kConcurrentTurns) continue;
+    slot.running = std::make_unique<BucketRun>(target_, pool_, entry->first, slot.spec);
+    turns.spawn(run_turn(&slot));
+  }
+}
+
+// The source lists for at most half of the time, unless it is very large.
+Task<void> ImportJob::run_turn(Slot* slot) {
+  Clock& clock = target_.env.clock;
+  const Instant begin = clock.now();
+  const Result<void> ran = co_await slot->running->run();
+  const auto bucket_count = static_cast<Duration::rep>(slots_.size());
+  Duration pause = std::max(kCatchUpPauseMin, kCatchUpPausePerBucket * bucket_count);
+  if (slot->running->has_repeated_pass()) pause = std::max(pause, clock.now() - begin);
+  slot->backoff =
+      ran ? Duration{} : std::clamp(2 * slot->backoff, kTurnBackoffMin, kTurnBackoffMax);
+  if (!ran) pause = slot->backoff;
+  if (slot->running->spec() == slot->spec)
+    slot->due = clock.now() + std::min(pause, kCatchUpPauseMax);
+  slot->running.reset();
+  turn_ended_.notify_all();
+}
+
+}  // namespace predastore::importer

@@ -1,0 +1,43 @@
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "importer/job/bucket_run.h"
+#include "repair/jobs/job_runner.h"
+
+namespace predastore::importer {
+
+// The work of JobKind::bucket_import: gives turns to the buckets that are being imported, until
+// none is left. Used on the leader's home loop.
+class ImportJob {
+ public:
+  // What the arguments refer to outlives this.
+  ImportJob(SettingsTarget target, WorkerPool::Parts workers);
+
+  // `control` outlives the call.
+  Task<Result<void>> run(repair::JobControl* control);
+
+ private:
+  struct Slot {
+    ImportSpec spec;  // of the last turn
+    std::unique_ptr<BucketRun> running;
+    bool is_finishing = false;
+    Instant due{};
+    Duration backoff{};  // after the last turn, if it failed
+  };
+
+  Task<Result<void>> supervise(repair::JobControl* control, TaskGroup* turns);
+  void follow_specs(const std::vector<BucketImport>& imports);
+  void start_due_turns(TaskGroup& turns);
+  Task<void> run_turn(Slot* slot);
+
+  SettingsTarget target_;
+  WorkerPool pool_;
+  std::map<std::string, Slot> slots_;  // by bucket
+  Signal turn_ended_;
+};
+
+}  // namespace predastore::importer

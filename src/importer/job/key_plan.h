@@ -1,0 +1,21 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "importer/copy/order.h"
+
+namespace predastore::importer {
+
+struct LocalVersion {
+  SourceVersion version;
+  std::string position;  // raw
+};
+
+// The tasks that make the local versions of one key equal to the source's, in the same order. Both
+// lists are newest first, and have no id twice. The tasks are the removals, oldest first; the
+// copies, newest first; and with `checks`, one for each object that is already here.
+std::vector<VersionTask> plan_key(const std::vector<SourceVersion>& source,
+                                  const std::vector<LocalVersion>& local, bool checks);
+
+}  // namespace predastore::importer

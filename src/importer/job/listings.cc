@@ -1,0 +1,98 @@
+#include "importer/job/listings.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "meta/state/position.h"
+
+namespace predastore::importer {
+namespace {
+
+constexpr Duration kLocalListingTimeout = 30s;
+
+LocalVersion local_version_of(meta::ListedVersion listed) {
+  ObjectRecord& record = listed.record;
+  if (record.position.empty())
+    record.position = meta::position::make(record.last_modified_ms, "\x01");
+  return {{.key = std::move(listed.key),
+           .version_id = record.version_selector(),
+           .last_modified_ms = record.last_modified_ms,
+           .etag = std::move(record.etag),
+           .size_bytes = record.size_bytes,
+           .is_delete_marker = record.is_delete_marker},
+          std::move(record.position)};
+}
+
+}  // namespace
+
+SourceListing::SourceListing(Source& source, SourceBucket bucket, std::string after_key)
+    : source_(source), bucket_(std::move(bucket)), marker_(ListMarker{std::move(after_key)}) {}
+
+// A source repeats versions if the marker of a page is deleted before the next request.
+Task<Result<std::optional<SourceKey>>> SourceListing::next() {
+  std::optional<SourceKey> found;
+  std::set<std::string> ids;
+  for (;; page_.pop_front()) {
+    while (page_.empty() && marker_) {
+      PREDA_CO_CHECK(co_await fill());
+    }
+    if (page_.empty() || (found && page_.front().key != found->key)) break;
+    SourceVersion& version = page_.front();
+    if (!found) found.emplace().key = version.key;
+    const bool is_within_limit = found->version_count < kKeyVersionsMax;
+    if (is_within_limit && !ids.insert(version.version_id).second) continue;
+    found->version_count += 1;
+    found->size_bytes += version.size_bytes;
+    if (is_within_limit) found->versions.push_back(std::move(version));
+  }
+  if (found && found->version_count > kKeyVersionsMax) found->versions.clear();
+  co_return found;
+}
+
+// MinIO sorts a key that ends in a slash by an internal name.
+Task<Result<void>> SourceListing::fill() {
+  PREDA_CO_TRY(SourcePage page, co_await source_.list(bucket_, *marker_));
+  std::ranges::stable_sort(page.versions, {}, &SourceVersion::key);
+  std::ranges::move(page.versions, std::back_inserter(page_));
+  marker_ = std::move(page.next);
+  co_return Result<void>{};
+}
+
+LocalListing::LocalListing(meta::MetaService& meta, Clock& clock, meta::VersionQuery query)
+    : meta_(meta), clock_(clock), query_(std::move(query)) {}
+
+Task<Result<std::optional<std::string>>> LocalListing::peek_key() {
+  while (page_.empty() && query_) {
+    PREDA_CO_CHECK(co_await fill());
+  }
+  std::optional<std::string> key;
+  if (!page_.empty()) key = page_.front().version.key;
+  co_return key;
+}
+
+Task<Result<std::vector<LocalVersion>>> LocalListing::take_key() {
+  std::vector<LocalVersion> versions;
+  for (;; page_.pop_front()) {
+    while (page_.empty() && query_) {
+      PREDA_CO_CHECK(co_await fill());
+    }
+    if (page_.empty()) break;
+    if (!versions.empty() && page_.front().version.key != versions.front().version.key) break;
+    versions.push_back(std::move(page_.front()));
+  }
+  co_return versions;
+}
+
+Task<Result<void>> LocalListing::fill() {
+  PREDA_CO_TRY(meta::VersionPage page,
+               co_await meta_.list_versions(*query_, clock_.now() + kLocalListingTimeout));
+  for (meta::ListedVersion& listed : page.versions)
+    page_.push_back(local_version_of(std::move(listed)));
+  query_->key_marker = std::move(page.next_key_marker);
+  query_->version_id_marker = std::move(page.next_version_id_marker);
+  if (!page.is_truncated) query_.reset();
+  co_return Result<void>{};
+}
+
+}  // namespace predastore::importer

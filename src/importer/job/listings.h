@@ -1,0 +1,58 @@
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "importer/job/key_plan.h"
+#include "meta/meta_service.h"
+
+// Both sides of a pass, key by key, with one page and one key in memory. Used on one loop.
+namespace predastore::importer {
+
+struct SourceKey {
+  std::string key;
+  std::vector<SourceVersion> versions;  // newest first; empty if there are too many
+  std::uint64_t version_count = 0;
+  std::uint64_t size_bytes = 0;
+};
+
+class SourceListing {
+ public:
+  // `source` outlives this.
+  SourceListing(Source& source, SourceBucket bucket, std::string after_key);
+
+  // None at the end. A key is returned only when all its versions are listed.
+  Task<Result<std::optional<SourceKey>>> next();
+
+ private:
+  Task<Result<void>> fill();
+
+  Source& source_;
+  SourceBucket bucket_;
+  std::optional<ListMarker> marker_;  // of the next page
+  std::deque<SourceVersion> page_;
+};
+
+class LocalListing {
+ public:
+  // `meta` and `clock` outlive this.
+  LocalListing(meta::MetaService& meta, Clock& clock, meta::VersionQuery query);
+
+  // None at the end.
+  Task<Result<std::optional<std::string>>> peek_key();
+  // The versions of the key that peek_key() has returned, newest first.
+  Task<Result<std::vector<LocalVersion>>> take_key();
+
+ private:
+  Task<Result<void>> fill();
+
+  meta::MetaService& meta_;
+  Clock& clock_;
+  std::optional<meta::VersionQuery> query_;  // of the next page
+  std::deque<LocalVersion> page_;
+};
+
+}  // namespace predastore::importer

@@ -1,0 +1,223 @@
+#include "importer/job/pass.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace predastore::importer {
+namespace {
+
+constexpr std::size_t kBatchTasksMin = 32;
+constexpr std::uint64_t kBatchTransferBytes = std::uint64_t{32} << 20;
+constexpr std::uint64_t kBatchListedVersions = 1000;
+constexpr std::size_t kPendingDifferencesMax = 10'000;
+constexpr std::size_t kDifferenceFieldMaxBytes = 1100;
+
+// The source chooses these texts, and a page must hold the difference.
+Difference difference_of(const char* kind, const SourceVersion& version, std::string_view detail) {
+  return {kind, version.key.substr(0, kDifferenceFieldMaxBytes),
+          version.version_id.substr(0, kDifferenceFieldMaxBytes),
+          std::string{detail.substr(0, kDifferenceFieldMaxBytes)}};
+}
+
+meta::VersionQuery local_query(const PassOptions& options) {
+  return {.bucket = options.context.bucket, .key_marker = options.after_key};
+}
+
+}  // namespace
+
+Pass::Pass(Environment env, meta::MetaService& meta, Source& source, WorkerPool& pool,
+           PassOptions options)
+    : env_(env),
+      meta_(meta),
+      source_(source),
+      pool_(pool),
+      options_(std::move(options)),
+      local_(meta, env.clock, local_query(options_)),
+      last_key_(options_.after_key),
+      next_unlisted_(options_.unlisted_keys.upper_bound(options_.after_key)),
+      batches_(env.executor, env.clock) {}
+
+// Running orders continue after a failed listing, so that a flaky source still allows progress.
+Task<Result<void>> Pass::run() {
+  const Result<void> walked = co_await walk();
+  (void)co_await batches_.join();
+  if (error_) co_return *error_;
+  if (caller_.is_cancelled) co_return make_error(ErrorCode::Cancelled, "the pass was cancelled");
+  co_return walked;
+}
+
+Task<Result<void>> Pass::walk() {
+  SourceListing listing{source_, options_.context.source_bucket, options_.after_key};
+  for (;;) {
+    PREDA_CO_TRY(std::optional<SourceKey> found, co_await listing.next());
+    std::optional<std::string> key;
+    if (found) key = found->key;
+    PREDA_CO_CHECK(co_await visit_unlisted_before(key));
+    PREDA_CO_CHECK(co_await visit_local_before(key));
+    if (!found) break;
+    PREDA_CO_TRY(std::vector<LocalVersion> local, co_await local_versions(found->key));
+    PREDA_CO_CHECK(co_await add_key(*std::move(found), std::move(local)));
+  }
+  batch_.tally.through_key = last_key_;
+  co_return co_await dispatch();
+}
+
+// Without a key, visits all that remain.
+Task<Result<void>> Pass::visit_unlisted_before(std::optional<std::string> key) {
+  while (next_unlisted_ != options_.unlisted_keys.end() && (!key || *next_unlisted_ <= *key)) {
+    SourceKey found{*next_unlisted_++, {}, 0, 0};
+    if (found.key == key) break;
+    PREDA_CO_CHECK(co_await visit_local_before(found.key));
+    PREDA_CO_TRY(std::vector<LocalVersion> local, co_await local_versions(found.key));
+    PREDA_CO_TRY(auto current,
+                 co_await source_.find_current(options_.context.source_bucket, found.key));
+    if (current) {
+      // HEAD has whole seconds. A version that was copied while it was listed has milliseconds.
+      for (const LocalVersion& each : local) {
+        if (each.version.version_id == current->version_id &&
+            each.version.last_modified_ms / 1000 == current->last_modified_ms / 1000)
+          current->last_modified_ms = each.version.last_modified_ms;
+      }
+      found.version_count = 1;
+      found.size_bytes = current->size_bytes;
+      found.versions.push_back(*std::move(current));
+    }
+    PREDA_CO_CHECK(co_await add_key(std::move(found), std::move(local)));
+  }
+  co_return Result<void>{};
+}
+
+// Visits the keys that the source has not listed. Without a key, all that remain.
+Task<Result<void>> Pass::visit_local_before(std::optional<std::string> key) {
+  for (;;) {
+    PREDA_CO_TRY(const auto next, co_await local_.peek_key());
+    if (!next || (key && *next >= *key)) co_return Result<void>{};
+    PREDA_CO_TRY(std::vector<LocalVersion> local, co_await local_.take_key());
+    SourceKey absent{*next, {}, 0, 0};
+    PREDA_CO_CHECK(co_await add_key(std::move(absent), std::move(local)));
+  }
+}
+
+// The local listing has already passed a key that the source lists out of order.
+Task<Result<std::vector<LocalVersion>>> Pass::local_versions(std::string key) {
+  std::optional<LocalListing> single;
+  if (key <= last_key_) {
+    single.emplace(meta_, env_.clock,
+                   meta::VersionQuery{
+                       .bucket = options_.context.bucket, .prefix = key, .is_single_key = true});
+  }
+  LocalListing& listing = single ? *single : local_;
+  PREDA_CO_TRY(const auto next, co_await listing.peek_key());
+  if (next != key) co_return std::vector<LocalVersion>{};
+  co_return co_await listing.take_key();
+}
+
+Task<Result<void>> Pass::add_key(SourceKey found, std::vector<LocalVersion> local) {
+  if (caller_.is_cancelled) co_return make_error(ErrorCode::Cancelled);
+  std::vector<VersionTask> tasks;
+  Tally of_key{.counts = {.versions = found.version_count, .bytes = found.size_bytes}};
+  if (found.version_count > kKeyVersionsMax) {
+    of_key.counts.skipped = found.version_count;
+    of_key.differences.push_back(
+        difference_of(kSkipped, {found.key},
+                      fmt::format("the key has {} versions, and the limit is {}; delete some of "
+                                  "them at the source",
+                                  found.version_count, kKeyVersionsMax)));
+  } else {
+    tasks = plan_key(found.versions, local, options_.compares);
+  }
+  for (VersionTask& task : tasks) {
+    const bool is_copy = task.action == kCopyAction;
+    if (const auto importable = check_importable(task.version); is_copy && !importable) {
+      count(task, {kSkipped, importable.error().detail}, of_key);
+      continue;
+    }
+    if (is_batch_full()) {
+      PREDA_CO_CHECK(co_await dispatch());
+    }
+    if (is_copy || options_.context.verifies_bytes)
+      batch_.transfer_bytes += task.version.size_bytes;
+    batch_.order.tasks.push_back(std::move(task));
+    batch_.tally.through_key.reset();
+  }
+  last_key_ = std::max(last_key_, found.key);
+  of_key.through_key = last_key_;
+  batch_.tally.append(std::move(of_key));
+  if (is_batch_full()) co_return co_await dispatch();
+  co_return Result<void>{};
+}
+
+bool Pass::is_batch_full() const {
+  return batch_.order.tasks.size() >= std::max<std::size_t>(kBatchTasksMin, pool_.requests_max()) ||
+         batch_.transfer_bytes >= kBatchTransferBytes ||
+         batch_.tally.counts.versions >= kBatchListedVersions;
+}
+
+Task<Result<void>> Pass::dispatch() {
+  Batch batch = std::exchange(batch_, {});
+  const bool ends_key = batch.tally.through_key.has_value();
+  if (batch.order.tasks.empty()) {
+    ledger_.end(ledger_.begin(), std::move(batch.tally));
+  } else {
+    PREDA_CO_TRY(const NodeId node, co_await pool_.reserve(&caller_));
+    batch.order.context = options_.context;
+    batches_.spawn(run_batch(node, ledger_.begin(), std::move(batch)));
+  }
+  while (ends_key && ledger_.difference_count() > kPendingDifferencesMax && !caller_.is_cancelled)
+    co_await sleep_for(env_.clock, 100ms);
+  co_return Result<void>{};
+}
+
+// A batch that fails never ends in the ledger, so the cursor stays before it.
+Task<void> Pass::run_batch(NodeId node, PassLedger::Ticket ticket, Batch batch) {
+  const Result<OrderStatus> status = co_await pool_.run(&caller_, node, &batch.order);
+  if (!status) co_return;
+  if (!status->abort_reason.empty()) {
+    fail(make_error(ErrorCode::Unavailable, status->abort_reason));
+    co_return;
+  }
+  for (std::size_t i = 0; i < status->results.size(); ++i)
+    count(batch.order.tasks[i], status->results[i], batch.tally);
+  ledger_.end(ticket, std::move(batch.tally));
+}
+
+void Pass::count(const VersionTask& task, const TaskResult& result, Tally& tally) const {
+  const auto report = [&](const char* kind, std::string_view detail) {
+    tally.differences.push_back(difference_of(kind, task.version, detail));
+  };
+  const bool is_change = result.outcome == kDone && task.action != kCheckAction;
+  if (is_change) {
+    tally.counts.changes += 1;
+    if (task.action == kCopyAction) tally.versions_copied += 1;
+  }
+  if (result.outcome == kSkipped) {
+    tally.counts.skipped += 1;
+    report(kSkipped, result.detail);
+  } else if (result.outcome == kFailed) {
+    tally.counts.failed += 1;
+    report(kFailed, result.detail);
+  } else if (!options_.compares) {
+    return;
+  } else if (result.outcome == kContent) {
+    report(kContent, result.detail);
+  } else if (result.outcome == kGone) {
+    report(kChanged, "was replaced or deleted at the source during the comparison");
+  } else if (is_change) {
+    report(kChanged, task.action == kCopyAction
+                         ? "was missing after the last pass, and has been copied now"
+                         : "was deleted at the source after the last pass, and now here too");
+  } else if (result.outcome == kKept && !options_.unlisted_keys.contains(task.version.key)) {
+    report(kFailed,
+           "exists at the source, but is missing from its listing; if the source never lists it, "
+           "name it in `import start --keys`");
+  }
+}
+
+void Pass::fail(Error error) {
+  if (!error_) error_ = std::move(error);
+  cancel();
+}
+
+}  // namespace predastore::importer

@@ -1,0 +1,71 @@
+#pragma once
+
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "importer/job/listings.h"
+#include "importer/job/pass_ledger.h"
+#include "importer/job/worker_pool.h"
+
+namespace predastore::importer {
+
+struct PassOptions {
+  OrderContext context;
+  std::string after_key;
+  std::set<std::string> unlisted_keys;
+  // Also checks the versions that are already here, and reports every change as a difference.
+  bool compares = false;
+};
+
+// One walk over both listings of a bucket. It turns their differences into orders, and the results
+// into tallies. Used on the leader's home loop.
+class Pass {
+ public:
+  // The references outlive this.
+  Pass(Environment env, meta::MetaService& meta, Source& source, WorkerPool& pool,
+       PassOptions options);
+
+  // Returns when all its orders have ended.
+  Task<Result<void>> run();
+  void cancel() { caller_.is_cancelled = true; }
+
+  // What was completed since the last call. The pass pauses if nobody takes its differences.
+  std::optional<Tally> take_complete() { return ledger_.take_complete(); }
+  std::uint64_t take_bytes_read() { return std::exchange(caller_.bytes_read, 0); }
+
+ private:
+  struct Batch {
+    Order order;
+    Tally tally;
+    std::uint64_t transfer_bytes = 0;
+  };
+
+  Task<Result<void>> walk();
+  Task<Result<void>> visit_unlisted_before(std::optional<std::string> key);
+  Task<Result<void>> visit_local_before(std::optional<std::string> key);
+  Task<Result<std::vector<LocalVersion>>> local_versions(std::string key);
+  Task<Result<void>> add_key(SourceKey found, std::vector<LocalVersion> local);
+  bool is_batch_full() const;
+  Task<Result<void>> dispatch();
+  Task<void> run_batch(NodeId node, PassLedger::Ticket ticket, Batch batch);
+  void count(const VersionTask& task, const TaskResult& result, Tally& tally) const;
+  void fail(Error error);
+
+  Environment env_;
+  meta::MetaService& meta_;
+  Source& source_;
+  WorkerPool& pool_;
+  const PassOptions options_;
+  LocalListing local_;
+  std::string last_key_;  // the highest that was visited
+  std::set<std::string>::const_iterator next_unlisted_;
+  Batch batch_;
+  PassLedger ledger_;
+  WorkerPool::Caller caller_;
+  std::optional<Error> error_;
+  TaskGroup batches_;
+};
+
+}  // namespace predastore::importer

@@ -1,0 +1,63 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+
+#include "env/sync.h"
+#include "importer/copy/worker.h"
+#include "repair/healing/healer.h"
+
+namespace predastore::importer {
+
+inline constexpr std::uint32_t kDefaultRequestsPerNode = 16;
+
+// Distributes orders over the nodes that are up, and the rate limit over those that are busy. Used
+// on the leader's home loop.
+class WorkerPool {
+ public:
+  // All outlive this.
+  struct Parts {
+    NodeId self;
+    Worker& worker;
+    rpc::Client& client;
+    repair::HealNodes& nodes;
+    meta::MetaService& meta;
+  };
+  // The sender of an order. It outlives the calls.
+  struct Caller {
+    bool is_cancelled = false;
+    std::uint64_t bytes_read = 0;  // grows while orders run
+  };
+
+  WorkerPool(Environment env, Parts parts);
+
+  // Reads the limits, and the nodes that are up.
+  Task<Result<void>> refresh();
+  std::uint32_t requests_max() const { return requests_max_; }
+
+  // Waits until a node can take another order, and reserves it. The only error is Cancelled.
+  Task<Result<NodeId>> reserve(Caller* caller);
+  // Runs the order on the reserved node, and on others if that fails. The only error is Cancelled.
+  Task<Result<OrderStatus>> run(Caller* caller, NodeId node, const Order* order);
+
+ private:
+  std::optional<NodeId> least_busy() const;
+  Task<Result<OrderStatus>> follow(Caller* caller, NodeId node, const Order* order);
+  Task<Result<OrderStatus>> send(NodeId node, OrderRequest request);
+
+  Environment env_;
+  Parts parts_;
+  std::uint64_t bytes_per_second_ = 0;
+  std::uint32_t requests_max_ = kDefaultRequestsPerNode;
+  std::set<NodeId> up_;
+  std::map<NodeId, Instant> paused_until_;  // after a failure
+  std::map<NodeId, std::size_t> busy_;      // orders, by node; none is 0
+  NodeId last_reserved_;
+  Semaphore admission_;  // callers are served in order of arrival
+  Signal order_ended_;
+};
+
+}  // namespace predastore::importer

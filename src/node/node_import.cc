@@ -1,0 +1,26 @@
+// Connects a node to the import in importer/.
+#include <functional>
+
+#include "node/node.h"
+#include "node/node_parts.h"
+
+namespace predastore::node {
+
+// An import has its own meter: it must not count as client load, for which repair slows down.
+void Node::open_import() {
+  Parts& parts = *parts_;
+  parts.import_objects =
+      std::make_unique<MeteredObjects>(parts.import_meter, *parts.objects, options_.has_room);
+  const importer::LocalStore store{env_, *parts.import_objects, meta(), parts.key_service.get()};
+  parts.import_worker = std::make_unique<importer::Worker>(store);
+  const importer::WorkerPool::Parts workers{config().node_id, *parts.import_worker, parts.client,
+                                            *parts.heal_peers, meta()};
+  parts.import_job = std::make_unique<importer::ImportJob>(
+      importer::SettingsTarget{env_, meta(), parts.key_service.get(), *parts.identities}, workers);
+  parts.server.handle(importer::kImportOrder,
+                      std::bind_front(&importer::Worker::answer, parts.import_worker.get()));
+  parts.growing->job_runner().handle(
+      JobKind::bucket_import, std::bind_front(&importer::ImportJob::run, parts.import_job.get()));
+}
+
+}  // namespace predastore::node
