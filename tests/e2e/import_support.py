@@ -10,6 +10,8 @@ import harness
 import outcomes
 from s3_store import Store, Version
 
+TIMEOUT = 180
+
 # With the prefixes below, the headers of a version that an import must keep.
 KEPT_HEADERS = (
     "cache-control",
@@ -41,6 +43,8 @@ class Importer:
         env = dict(os.environ)
         if command in ("plan", "start"):
             arguments += [self.source.endpoint, "--region", self.source.region]
+            if self.source.ca_file:
+                arguments += ["--source-ca", self.source.ca_file]
             env["PREDASTORE_SOURCE_ACCESS_KEY"] = self.source.access_key
             env["PREDASTORE_SOURCE_SECRET_KEY"] = self.source.secret_key
         arguments += [*map(str, words), "--dir", self.cluster.dir]
@@ -52,6 +56,9 @@ class Importer:
 
     def query(self, command: str, *words: object, code: int | None = 0) -> Any:
         return json.loads(self.run(command, *words, "--json", code=code).stdout)
+
+    def status(self, bucket: str) -> dict[str, Any]:
+        return self.query("status", bucket, code=None)["imports"][0]
 
 
 def describe(store: Store, bucket: str, version: Version) -> dict[str, Any]:
@@ -69,6 +76,12 @@ def describe(store: Store, bucket: str, version: Version) -> dict[str, Any]:
         tags = store.call("GET", bucket, version.key, query=query | {"tagging": ""}).xml()
         found["tags"] = {tag.findtext("Key"): tag.findtext("Value") for tag in tags.iter("Tag")}
     return found
+
+
+def part_sizes(store: Store, bucket: str, key: str) -> dict[int, int]:
+    headers = {"x-amz-object-attributes": "ObjectParts"}
+    parts = store.call("GET", bucket, key, query={"attributes": ""}, headers=headers).xml()
+    return {int(p.findtext("PartNumber")): int(p.findtext("Size")) for p in parts.iter("Part")}
 
 
 def assert_same_listing(source: Store, copy: Store, bucket: str, local_name: str = "") -> None:
@@ -92,5 +105,7 @@ def assert_same_bucket(source: Store, copy: Store, bucket: str, local_name: str 
             continue
         expected = describe(source, bucket, version)
         found = describe(copy, local_name or bucket, version)
+        if not any(name.startswith("x-amz-checksum-") for name in expected):
+            found.pop("x-amz-checksum-crc64nvme", None)  # Predastore's default
         if expected != found:
             raise outcomes.DataLoss(f"{bucket}: {version} differs:\n{expected}\n{found}")

@@ -8,7 +8,7 @@ import unittest
 
 import harness
 import outcomes
-from containers import conda_prefix, http_get, output
+from containers import conda_prefix, output
 from s3_store import Store
 
 needs_minio = unittest.skipUnless(shutil.which("micromamba"), "needs micromamba")
@@ -29,9 +29,10 @@ def main() -> None:
 
 
 class MinioServer:
-    """One process with one drive. `store` has the root key, and mc knows the server as `minio`."""
+    """One process with one drive. `store` has the root key, and mc knows the server as `minio`.
+    It compresses objects whose keys end in .csv."""
 
-    def __init__(self) -> None:
+    def __init__(self, has_tls: bool = False) -> None:
         self._programs = install()
         harness.enter_ethernet()
         self.dir = pathlib.Path(tempfile.mkdtemp(prefix="predastore-minio-"))
@@ -39,6 +40,8 @@ class MinioServer:
         self.store = Store(f"http://{self._address}", "minio-root", "minio-root-secret")
         self._process: subprocess.Popen[bytes] | None = None
         try:
+            if has_tls:
+                self._create_certificate()
             self.start()
         except BaseException:
             self.close()
@@ -57,19 +60,26 @@ class MinioServer:
                     "MINIO_ROOT_USER": self.store.access_key,
                     "MINIO_ROOT_PASSWORD": self.store.secret_key,
                     "MINIO_KMS_SECRET_KEY": f"{KMS_KEY}:{'A' * 43}=",
+                    "MINIO_COMPRESSION_ENABLE": "on",
+                    "MINIO_COMPRESSION_EXTENSIONS": ".csv",
+                    "MINIO_COMPRESSION_MIME_TYPES": "text/csv",
                     "MINIO_BROWSER": "off",
                     "MINIO_UPDATE": "off",
                     "MINIO_CI_CD": "1",  # accepts a drive on the root file system
                 },
             )
-        health = f"{self.store.endpoint}/minio/health/cluster"
         with outcomes.setup("start MinIO"):
-            harness.wait_for("MinIO is ready", lambda: http_get(health) is not None, 120)
+            harness.wait_for("MinIO is ready", self._is_ready, 120)
 
     def mc(self, *words: object) -> str:
         """Runs a command in `dir`, such as mc("admin", "user", "ls", "minio"). It must succeed."""
-        url = f"http://{self.store.access_key}:{self.store.secret_key}@{self._address}"
-        env = {"HOME": str(self.dir), "PATH": "/usr/bin:/bin", "MC_HOST_minio": url}
+        credentials = f"{self.store.access_key}:{self.store.secret_key}"
+        env = {
+            "HOME": str(self.dir),
+            "PATH": "/usr/bin:/bin",
+            "MC_HOST_minio": self.store.endpoint.replace("//", f"//{credentials}@"),
+            "SSL_CERT_FILE": self.store.ca_file,
+        }
         return output(self._programs / "mc", "--quiet", *words, env=env, cwd=self.dir)
 
     def export_iam(self) -> pathlib.Path:
@@ -86,3 +96,22 @@ class MinioServer:
     def close(self) -> None:
         self.kill()
         shutil.rmtree(self.dir, ignore_errors=True)
+
+    def _is_ready(self) -> bool:
+        try:
+            return self.store.request("GET", "").status == 200
+        except OSError:
+            return False
+
+    def _create_certificate(self) -> None:
+        """Self-signed, in the directory where MinIO looks for one."""
+        directory = self.dir / ".minio" / "certs"
+        directory.mkdir(parents=True)
+        options = (
+            "req -x509 -days 2 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=minio"
+            " -addext subjectAltName=IP:127.0.0.1 -keyout private.key -out public.crt"
+        )
+        output("openssl", *options.split(), cwd=directory)
+        self.store = self.store.replace(
+            endpoint=f"https://{self._address}", ca_file=str(directory / "public.crt")
+        )

@@ -5,10 +5,12 @@ time for each request. Tests that compare whole buckets use this client instead.
 """
 
 import base64
+import contextlib
 import dataclasses
 import hashlib
 import http.client
 import re
+import ssl
 import threading
 import urllib.parse
 from collections.abc import Iterator, Mapping
@@ -60,6 +62,7 @@ class Store:
     access_key: str
     secret_key: str
     region: str = "us-east-1"
+    ca_file: str = ""  # for HTTPS
     _thread: threading.local = dataclasses.field(
         default_factory=threading.local, init=False, repr=False, compare=False
     )
@@ -91,6 +94,7 @@ class Store:
             aws_access_key_id=self.access_key,
             aws_secret_access_key=self.secret_key,
             region_name=self.region,
+            verify=self.ca_file or None,
             config=Config(
                 retries={"max_attempts": 1, "mode": "standard"},
                 read_timeout=120,
@@ -121,11 +125,14 @@ class Store:
         )
         target = f"{path}?{parameters}" if parameters else path
         if connection := getattr(self._thread, "connection", None):
-            try:
+            # The server may have closed the idle connection.
+            with contextlib.suppress(ConnectionError, ssl.SSLEOFError):
                 return _exchange(connection, method, target, dict(signed), body)
-            except ConnectionError:  # The server has restarted, or closed the idle connection.
-                connection.close()
-        self._thread.connection = http.client.HTTPConnection(host, timeout=120)
+        if self.ca_file:
+            tls = ssl.create_default_context(cafile=self.ca_file)
+            self._thread.connection = http.client.HTTPSConnection(host, timeout=120, context=tls)
+        else:
+            self._thread.connection = http.client.HTTPConnection(host, timeout=120)
         return _exchange(self._thread.connection, method, target, dict(signed), body)
 
     def call(self, method: str, bucket: str, key: str = "", **options: Any) -> Response:
@@ -161,17 +168,20 @@ class Store:
     def put_parts(
         self, bucket: str, key: str, parts: Mapping[int, bytes], headers: Fields | None = None
     ) -> str:
-        """Uploads `parts` under their numbers, and returns the version id."""
+        """Uploads `parts` under their numbers, and returns the version id. The only supported
+        x-amz-checksum-algorithm is SHA256."""
+        has_checksums = "x-amz-checksum-algorithm" in (headers or {})
         created = self.call("POST", bucket, key, query={"uploads": ""}, headers=headers)
         upload = {"uploadId": created.xml().findtext("UploadId", "")}
         document = ""
         for number, body in parts.items():
-            stored = self.call(
-                "PUT", bucket, key, query=upload | {"partNumber": str(number)}, body=body
-            )
+            checksum = sha256_header(body) if has_checksums else {}
+            query = upload | {"partNumber": str(number)}
+            stored = self.call("PUT", bucket, key, query=query, headers=checksum, body=body)
             document += (
-                f"<Part><PartNumber>{number}</PartNumber>"
-                f"<ETag>{stored.headers['etag']}</ETag></Part>"
+                f"<Part><PartNumber>{number}</PartNumber><ETag>{stored.headers['etag']}</ETag>"
+                + "".join(f"<ChecksumSHA256>{text}</ChecksumSHA256>" for text in checksum.values())
+                + "</Part>"
             )
         body = f"<CompleteMultipartUpload>{document}</CompleteMultipartUpload>".encode()
         return self.call("POST", bucket, key, query=upload, body=body).version_id
@@ -209,10 +219,18 @@ class Store:
             query["version-id-marker"] = page.findtext("NextVersionIdMarker", "")
 
 
+def sha256_header(body: bytes) -> dict[str, str]:
+    return {"x-amz-checksum-sha256": base64.b64encode(hashlib.sha256(body).digest()).decode()}
+
+
 def _exchange(
     connection: http.client.HTTPConnection, method: str, target: str, headers: Fields, body: bytes
 ) -> Response:
-    connection.request(method, target, body, headers)
-    response = connection.getresponse()
-    fields = {name.lower(): value for name, value in response.getheaders()}
-    return Response(response.status, fields, response.read())
+    try:
+        connection.request(method, target, body, headers)
+        response = connection.getresponse()
+        fields = {name.lower(): value for name, value in response.getheaders()}
+        return Response(response.status, fields, response.read())
+    except Exception:
+        connection.close()  # The next request reconnects.
+        raise
