@@ -85,7 +85,7 @@ S3Error too_large(std::size_t size, std::size_t max) {
 
 }  // namespace
 
-S3Result<ObjectHeaders> object_headers(const http::Headers& headers) {
+S3Result<ObjectHeaders> object_headers(const http::Headers& headers, ObjectHeaderLimits limits) {
   ObjectHeaders found;
   std::size_t metadata_size = 0;
   std::size_t content_size = 0;
@@ -121,9 +121,10 @@ S3Result<ObjectHeaders> object_headers(const http::Headers& headers) {
   const std::string_view storage_class = headers.get(kStorageClassHeader);
   if (!storage_class.empty() && storage_class != kStandardClass)
     found.headers.emplace(kStorageClassHeader, storage_class);
-  if (metadata_size > kUserMetadataMaxBytes) return too_large(metadata_size, kUserMetadataMaxBytes);
-  if (content_size > kContentHeadersMaxBytes)
-    return too_large(content_size, kContentHeadersMaxBytes);
+  if (metadata_size > limits.metadata_max_bytes)
+    return too_large(metadata_size, limits.metadata_max_bytes);
+  if (content_size > limits.content_max_bytes)
+    return too_large(content_size, limits.content_max_bytes);
   return found;
 }
 

@@ -20,10 +20,16 @@ struct ObjectHeaders {
   std::map<std::string, std::string> user_metadata;  // without x-amz-meta-, lower case
 };
 
+struct ObjectHeaderLimits {
+  std::size_t metadata_max_bytes = kUserMetadataMaxBytes;
+  std::size_t content_max_bytes = kContentHeadersMaxBytes;
+};
+
 // From the headers of PutObject, CreateMultipartUpload or CopyObject. `aws-chunked` is taken out of
 // Content-Encoding. MetadataTooLarge; InvalidRedirectLocation; InvalidArgument for values that are
 // not UTF-8 or hold control characters.
-S3Result<ObjectHeaders> object_headers(const http::Headers& headers);
+S3Result<ObjectHeaders> object_headers(const http::Headers& headers,
+                                       ObjectHeaderLimits limits = {});
 
 // Headers that ask for what is not built, on a write (event holds, other storage
 // classes): refused, never left out of account.

@@ -26,6 +26,8 @@ Result<std::string> required_field(std::string_view xml, const char* root, const
   return value;
 }
 
+}  // namespace
+
 std::string printable(std::string_view text) {
   std::string safe{text.substr(0, kErrorTextMaxBytes)};
   for (char& c : safe) {
@@ -33,8 +35,6 @@ std::string printable(std::string_view text) {
   }
   return safe;
 }
-
-}  // namespace
 
 Result<ListPage> parse_list_page(std::string_view xml) {
   pugi::xml_document document;
@@ -59,7 +59,8 @@ std::optional<ServiceError> parse_service_error(std::string_view xml) {
   pugi::xml_document document;
   const pugi::xml_node root = load_root(document, xml, "Error");
   if (root.empty()) return std::nullopt;
-  return ServiceError{printable(root.child_value("Code")), printable(root.child_value("Message"))};
+  return ServiceError{printable(root.child_value("Code")), printable(root.child_value("Message")),
+                      printable(root.child_value("Region"))};
 }
 
 Result<std::string> parse_upload_id(std::string_view xml) {

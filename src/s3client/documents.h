@@ -21,12 +21,16 @@ struct ListPage {
 };
 Result<ListPage> parse_list_page(std::string_view xml);
 
-// Both fields are printable ASCII of limited length, safe for logs and terminals.
+// All fields are printable ASCII of limited length, safe for logs and terminals.
 struct ServiceError {
   std::string code;
   std::string message;
+  std::string region{};  // that the request should have been signed for, if the server names it
 };
 std::optional<ServiceError> parse_service_error(std::string_view xml);
+
+// Shortens text from a server, and replaces all but printable ASCII.
+std::string printable(std::string_view text);
 
 Result<std::string> parse_upload_id(std::string_view xml);
 Result<std::string> parse_completed_etag(std::string_view xml);

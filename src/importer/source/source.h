@@ -23,10 +23,11 @@ struct SourceVersion {
   std::uint64_t size_bytes = 0;
   std::string storage_class{};
   bool is_delete_marker = false;
+  bool is_restored = false;  // readable even if its storage class is GLACIER or DEEP_ARCHIVE
 };
 BOOST_DESCRIBE_STRUCT(SourceVersion, (),
                       (key, version_id, last_modified_ms, etag, size_bytes, storage_class,
-                       is_delete_marker))
+                       is_delete_marker, is_restored))
 
 struct SourceBucket {
   std::string name{};
@@ -38,7 +39,7 @@ BOOST_DESCRIBE_STRUCT(SourceBucket, (), (name, was_versioned, has_object_lock))
 struct ListMarker {
   std::string key{};  // alone: continue after all versions of this key
   std::string version_id{};
-  std::string token{};  // of ListObjectsV2
+  std::string token{};  // the source's own form of this marker
   friend bool operator==(const ListMarker&, const ListMarker&) = default;
 };
 struct SourcePage {
@@ -53,7 +54,7 @@ struct VersionDetails {
   ObjectLock lock{};
   ObjectChecksum checksum{};  // of the whole version; none if the source has none
   EncryptionMode encryption = EncryptionMode::none;
-  std::string kms_key_id{};
+  std::string kms_key_id{};  // for s3::master_key_name
   // What will differ after the import, such as a storage class that does not exist here.
   std::vector<std::string> losses{};
 };
@@ -77,6 +78,9 @@ struct OpenedVersion {
   std::unique_ptr<SourceBody> body;
 };
 
+// For fetch_setting: MinIO's quota of the bucket, as JSON, from its admin API.
+inline constexpr const char* kMinioQuotaSetting = "minio-quota";
+
 // Reads an S3 service. It sends only GET and HEAD, and follows no redirect to another host. It
 // retries network errors and throttling for a bounded time, and lowers its concurrency while it is
 // throttled. Used on one loop, by any number of coroutines.
@@ -97,7 +101,8 @@ class Source {
   // bucket has no such setting, or does not implement it.
   virtual Task<Result<std::optional<std::string>>> fetch_setting(std::string bucket,
                                                                  std::string subresource) = 0;
-  // A page is returned only if its document is complete, and its marker advances.
+  // A page is returned only if its document is complete, and its marker advances. If the marker's
+  // version was deleted meanwhile, MinIO lists all versions of that key again.
   virtual Task<Result<SourcePage>> list(SourceBucket bucket, ListMarker after) = 0;
 
   // The current version of a key that listings omit. None if it has no current object.
