@@ -10,6 +10,7 @@
 namespace predastore::s3 {
 
 inline constexpr std::size_t kLifecycleXmlMaxBytes = std::size_t{2} << 20;
+inline constexpr const char* kDefaultMinimumSize = "all_storage_classes_128K";
 
 // Parses and validates a LifecycleConfiguration. A rule without an ID gets one that is derived from
 // the document, so that repeating a request changes nothing.

@@ -8,7 +8,6 @@ namespace predastore::s3 {
 namespace {
 
 constexpr const char* kMinimumSizeHeader = "x-amz-transition-default-minimum-object-size";
-constexpr const char* kDefaultMinimumSize = "all_storage_classes_128K";
 
 S3Result<std::string> minimum_size_mode(const http::Headers& headers) {
   const std::string* mode = headers.find(kMinimumSizeHeader);
