@@ -37,14 +37,14 @@ constexpr auto kSourceBoundKeys =
                                      "s3:dataaccesspoint",   "s3:buckettag/"});
 
 // A single value stands for a list of one.
-boost::json::array policy_list(const boost::json::value& value) {
+boost::json::array as_json_list(const boost::json::value& value) {
   if (value.is_array()) return value.get_array();
   boost::json::array list;
   list.push_back(value);
   return list;
 }
 
-std::string_view policy_string(const boost::json::value* value) {
+std::string_view json_string_or_empty(const boost::json::value* value) {
   if (value == nullptr || !value->is_string()) return {};
   return {value->get_string().data(), value->get_string().size()};
 }
@@ -60,7 +60,7 @@ Result<boost::json::object> parse_foreign_policy(std::string_view text) {
   if (error || !root.is_object() || !root.get_object().contains("Statement"))
     return make_error(ErrorCode::InvalidArgument, "the policy has no statements");
   boost::json::value& statements = root.get_object()["Statement"];
-  statements = policy_list(statements);
+  statements = as_json_list(statements);
   if (!std::ranges::all_of(statements.get_array(), &boost::json::value::is_object))
     return make_error(ErrorCode::InvalidArgument, "a statement of the policy is not an object");
   return std::move(root.get_object());
@@ -75,12 +75,12 @@ void sort_json_string_lists(boost::json::value& value) {
   for (boost::json::value& element : list) sort_json_string_lists(element);
   if (!std::ranges::all_of(list, &boost::json::value::is_string)) return;
   std::sort(list.begin(), list.end(), [](const auto& left, const auto& right) {
-    return policy_string(&left) < policy_string(&right);
+    return json_string_or_empty(&left) < json_string_or_empty(&right);
   });
 }
 
 bool is_allow_statement(const boost::json::object& statement) {
-  return policy_string(statement.if_contains("Effect")) == "Allow";
+  return json_string_or_empty(statement.if_contains("Effect")) == "Allow";
 }
 
 // The account and the rest of "ACCOUNT" or "arn:PARTITION:SERVICE::ACCOUNT:REST".
@@ -125,10 +125,10 @@ class ForeignPolicyTranslator {
   bool translate_actions(boost::json::object& statement) {
     const char* member = statement.contains("NotAction") ? "NotAction" : "Action";
     if (!statement.contains(member)) return true;
-    const boost::json::array actions = policy_list(statement[member]);
+    const boost::json::array actions = as_json_list(statement[member]);
     boost::json::array known;
     for (const boost::json::value& action : actions) {
-      const std::string_view name = policy_string(&action);
+      const std::string_view name = json_string_or_empty(&action);
       if (access::policy::matches_s3_action(access::policy::fold_case(name)))
         known.push_back(action);
       else
@@ -162,7 +162,7 @@ class ForeignPolicyTranslator {
     const boost::json::value* conditions = statement.if_contains("Condition");
     if (conditions == nullptr || !conditions->is_object()) return std::nullopt;
     const auto is_anonymous = [](const boost::json::value& value) {
-      return policy_string(&value) == "anonymous";
+      return json_string_or_empty(&value) == "anonymous";
     };
     for (const auto& block : conditions->get_object()) {
       if (!block.value().is_object()) continue;
@@ -172,7 +172,7 @@ class ForeignPolicyTranslator {
         if (key == "s3:x-amz-copy-source" && bucket_.source != bucket_.local) return name;
         const auto is_prefix = [&key](std::string_view each) { return key.starts_with(each); };
         if (std::ranges::any_of(kSourceBoundKeys, is_prefix) &&
-            !std::ranges::all_of(policy_list(condition.value()), is_anonymous))
+            !std::ranges::all_of(as_json_list(condition.value()), is_anonymous))
           return name;
       }
     }
@@ -184,11 +184,11 @@ class ForeignPolicyTranslator {
   void translate_resources(boost::json::object& statement) const {
     const char* member = statement.contains("NotResource") ? "NotResource" : "Resource";
     if (!statement.contains(member)) return;
-    const boost::json::array resources = policy_list(statement[member]);
+    const boost::json::array resources = as_json_list(statement[member]);
     boost::json::array renamed;
     for (const boost::json::value& resource : resources) {
       constexpr std::string_view kService = ":s3:::";
-      std::string arn{policy_string(&resource)};
+      std::string arn{json_string_or_empty(&resource)};
       if (const std::size_t at = arn.find(kService); at != std::string::npos) {
         const std::string path = arn.substr(at + kService.size());
         const std::string name = path.substr(0, path.find('/'));
@@ -212,10 +212,10 @@ class ForeignPolicyTranslator {
     boost::json::object kept;
     boost::json::array denied_names;
     for (const auto& group : principals->get_object()) {
-      const boost::json::array names = policy_list(group.value());
+      const boost::json::array names = as_json_list(group.value());
       boost::json::array local;
       for (const boost::json::value& each : names) {
-        const std::string_view name = policy_string(&each);
+        const std::string_view name = json_string_or_empty(&each);
         if (is_local_principal(std::string{group.key()}, name, denies_named))
           local.push_back(each);
         else if (denies_named)
