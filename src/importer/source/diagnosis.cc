@@ -1,0 +1,208 @@
+#include "importer/source/diagnosis.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+
+#include "base/text.h"
+
+namespace predastore::importer::s3source {
+namespace {
+
+constexpr std::string_view kNotS3Remedy =
+    "The endpoint is not an S3 service. Check the URL and the port";
+constexpr std::string_view kConsoleRemedy =
+    "The URL is that of MinIO's console. Use the port of the S3 API (9000 by default)";
+constexpr std::string_view kTokenRemedy =
+    "The session token is invalid or has expired. Repeat the command with new credentials";
+
+struct KnownFailure {
+  std::string_view s3_code;
+  ErrorCode code;
+  std::string_view remedy;
+};
+constexpr auto kKnownFailures = std::to_array<KnownFailure>({
+    {"InvalidAccessKeyId", ErrorCode::Unauthorized,
+     "The source does not know the access key. Check --access-key"},
+    {"SignatureDoesNotMatch", ErrorCode::Unauthorized,
+     "Check the secret key, and that no proxy changes the path or the Host header"},
+    {"RequestTimeTooSkewed", ErrorCode::Unauthorized,
+     "Synchronize the clocks of the source and of this cluster, for example with NTP"},
+    {"ExpiredToken", ErrorCode::Unauthorized, kTokenRemedy},
+    {"InvalidToken", ErrorCode::Unauthorized, kTokenRemedy},
+    {"InvalidTokenId", ErrorCode::Unauthorized, kTokenRemedy},
+    {"NoSuchBucket", ErrorCode::NotFound, "Check the name of the source bucket"},
+    {"InvalidBucketName", ErrorCode::NotFound, "Check the name of the source bucket"},
+    {"InvalidObjectState", ErrorCode::Unsupported,
+     "The version is archived. Restore it at the source"},
+});
+
+bool has_text(std::string_view text, std::string_view part) {
+  return text.find(part) != std::string_view::npos;
+}
+
+bool is_minio_console(const Response& response) {
+  return response.headers.get("server") == "MinIO Console" ||
+         has_text(response.error.message, "must be made to API port");
+}
+
+bool needs_customer_key(const Response& response) {
+  return response.status == 400 &&
+         has_text(response.error.message, "stored using a form of Server Side Encryption");
+}
+
+std::string reported_region(const Response& response) {
+  std::string region{response.headers.get("x-amz-bucket-region")};
+  if (region.empty()) region = response.error.region;
+  const bool is_valid =
+      region.size() <= 64 && s3client::encode_path(region) == region && !has_text(region, "/");
+  return is_valid ? region : std::string{};
+}
+
+std::string redirect_remedy(const Response& response) {
+  const std::string region = reported_region(response);
+  if (region.empty())
+    return fmt::format("Redirects are not followed. Use the URL of the S3 API itself ({})",
+                       s3client::printable(response.headers.get("location")));
+  return fmt::format(
+      "The bucket is in region {0}. Use that region's endpoint (on AWS, "
+      "https://s3.{0}.amazonaws.com) and --region {0}",
+      region);
+}
+
+Error remedy_for(const Request& request, const Response& response) {
+  const auto unavailable = [](std::string_view remedy) {
+    return make_error(ErrorCode::Unavailable, std::string{remedy});
+  };
+  const unsigned status = response.status;
+  for (const KnownFailure& known : kKnownFailures) {
+    if (known.s3_code == response.error.code)
+      return make_error(known.code, std::string{known.remedy});
+  }
+  if (is_absent(response) || is_delete_marker(response) || status == 412)
+    return make_error(ErrorCode::Conflict, "The version was deleted or replaced at the source");
+  if (needs_customer_key(response)) {
+    return make_error(
+        ErrorCode::Unsupported,
+        "The version is encrypted with SSE-C. Copy it with a client that has its key");
+  }
+  if (is_minio_console(response)) return unavailable(kConsoleRemedy);
+  if (const std::string region = demanded_region(response); !region.empty()) {
+    return make_error(ErrorCode::Unauthorized,
+                      fmt::format("The source is in region {0}. Use --region {0}", region));
+  }
+  if (status / 100 == 3) return unavailable(redirect_remedy(response));
+  if (status == 400 && !is_from_s3(response) && has_text(response.body.text(), "HTTPS"))
+    return unavailable("The source expects TLS. Use https:// in the URL");
+  if (status == 401 || status == 403) {
+    if (request.permission.empty() || !is_from_s3(response))
+      return make_error(ErrorCode::Unauthorized, "Check the URL and the access key's permissions");
+    return make_error(ErrorCode::Unauthorized,
+                      fmt::format("Grant {} to the access key at the source", request.permission));
+  }
+  if (is_throttled(response)) {
+    return unavailable(
+        "The source is throttling requests or is not ready. Check its health, or lower the "
+        "load with `predastore import limit`");
+  }
+  if (!is_retryable(response) && !is_from_s3(response)) return unavailable(kNotS3Remedy);
+  return unavailable("Check the source's log");
+}
+
+}  // namespace
+
+ServerKind server_kind_of(const Response& response) {
+  const std::string_view server = response.headers.get("server");
+  if (server == "Predastore") return ServerKind::predastore;
+  if (server == "MinIO" || server.starts_with("MinIO/")) return ServerKind::minio;
+  // A reverse proxy replaces the Server header. MinIO's host id is a SHA-256 in hexadecimal.
+  const std::string_view host_id = response.headers.get("x-amz-id-2");
+  const bool has_minio_ids = host_id.size() == 64 && from_hex(host_id).has_value() &&
+                             response.headers.get("x-amz-request-id").size() == 16;
+  return has_minio_ids ? ServerKind::minio : ServerKind::unknown;
+}
+
+bool is_from_s3(const Response& response) {
+  return !response.error.code.empty() || response.headers.find("x-amz-request-id") != nullptr;
+}
+
+bool is_throttled(const Response& response) {
+  return response.status == 503 || response.status == 429 || response.error.code == "SlowDown";
+}
+
+bool is_retryable(const Response& response) {
+  const unsigned status = response.status;
+  return is_throttled(response) || status == 408 || status == 500 || status == 502 ||
+         status == 504 || response.error.code == "RequestTimeout";
+}
+
+bool is_absent(const Response& response) {
+  return response.status == 404 &&
+         (response.error.code == "NoSuchKey" || response.error.code == "NoSuchVersion");
+}
+
+bool is_delete_marker(const Response& response) {
+  return (response.status == 404 || response.status == 405) &&
+         response.headers.get("x-amz-delete-marker") == "true";
+}
+
+bool is_unimplemented(const Response& response) {
+  return response.error.code.ends_with("NotImplemented") ||
+         (response.status == 501 && is_from_s3(response));
+}
+
+bool is_unreadable(const Response& response) {
+  return response.error.code == "InvalidObjectState" || needs_customer_key(response);
+}
+
+std::string demanded_region(const Response& response) {
+  const std::string& code = response.error.code;
+  const bool may_be_region = code.empty() || code == "AuthorizationHeaderMalformed" ||
+                             code == "InvalidRegion" ||
+                             code == "IllegalLocationConstraintException";
+  if (response.status != 400 || !may_be_region) return {};
+  std::string region = reported_region(response);
+  if (region == response.signed_region) region.clear();
+  return region;
+}
+
+Error error_of_response(const Request& request, const Response& response) {
+  std::string text = fmt::format("HTTP {}", response.status);
+  if (!response.error.code.empty()) text.append(" ").append(response.error.code);
+  if (!response.error.message.empty()) text.append(": ").append(response.error.message);
+  if (text.ends_with('.')) text.pop_back();
+  const Error remedy = remedy_for(request, response);
+  return make_error(remedy.code, text + ". " + remedy.detail);
+}
+
+Error unexpected_response(const Response& response, const std::string& problem) {
+  std::string_view remedy = "Check the source, and any proxy in front of it";
+  if (!is_from_s3(response)) remedy = kNotS3Remedy;
+  if (is_minio_console(response)) remedy = kConsoleRemedy;
+  return make_error(
+      ErrorCode::Unavailable,
+      fmt::format("{}. {}", response.is_oversized ? "the response is too large" : problem, remedy));
+}
+
+NetworkFailure diagnose_network_error(const Error& cause, bool uses_tls, bool was_reached) {
+  const auto failure = [&cause](ErrorCode code, std::string_view remedy, bool may_retry) {
+    return NetworkFailure{make_error(code, fmt::format("{}. {}", cause.detail, remedy)), may_retry};
+  };
+  if (cause.code == ErrorCode::Unauthorized && has_text(cause.detail, "certificate")) {
+    return failure(ErrorCode::Unauthorized,
+                   "Check that the source's certificate is valid for the host in the URL, and "
+                   "pass its CA with --source-ca",
+                   false);
+  }
+  if (was_reached || has_text(cause.detail, "connect to") || has_text(cause.detail, "connecting"))
+    return failure(ErrorCode::Unavailable, "Check that every node can reach the source", true);
+  if (cause.code == ErrorCode::InvalidArgument)
+    return failure(ErrorCode::Unavailable, kNotS3Remedy, false);
+  if (!uses_tls)
+    return failure(ErrorCode::Unavailable, "If the source uses TLS, use https:// in the URL", true);
+  return failure(ErrorCode::Unavailable, "If the source does not use TLS, use http:// in the URL",
+                 !has_text(cause.detail, "wrong version number"));
+}
+
+}  // namespace predastore::importer::s3source
