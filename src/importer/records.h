@@ -104,6 +104,7 @@ struct ImportProgress {
   std::int64_t pass_started_ms = 0;
   PassCounts pass{};
   std::optional<PassCounts> last_pass{};  // the last complete one
+  std::int64_t last_pass_started_ms = 0;
   // When the last complete pass without failures started. Older writes are imported, or skipped.
   std::int64_t caught_up_ms = 0;
   std::optional<std::uint64_t> source_versions{};  // absent until they are counted
@@ -119,6 +120,7 @@ struct ImportProgress {
   std::uint64_t running_finish_id = 0;  // of the FinishRequest that the phase belongs to
   std::uint64_t finish_id = 0;          // of the last FinishRequest that has ended
   std::string finish_error{};           // why it could not compare; empty if it did
+  bool is_relisting = false;            // the comparison is in its second pass
   std::uint64_t difference_count = 0;
   std::uint32_t difference_pages = 0;
 
@@ -128,9 +130,10 @@ struct ImportProgress {
 };
 BOOST_DESCRIBE_STRUCT(ImportProgress, (),
                       (endpoint, source_bucket, phase, started_ms, updated_ms, cursor,
-                       pass_started_ms, pass, last_pass, caught_up_ms, source_versions,
-                       source_bytes, versions_copied, versions_removed, bytes_copied,
-                       bytes_per_second, problems, error, running_finish_id, finish_id,
-                       finish_error, difference_count, difference_pages, applied_settings))
+                       pass_started_ms, pass, last_pass, last_pass_started_ms, caught_up_ms,
+                       source_versions, source_bytes, versions_copied, versions_removed,
+                       bytes_copied, bytes_per_second, problems, error, running_finish_id,
+                       finish_id, finish_error, is_relisting, difference_count, difference_pages,
+                       applied_settings))
 
 }  // namespace predastore::importer

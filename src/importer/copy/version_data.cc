@@ -12,9 +12,9 @@ namespace {
 
 constexpr std::size_t kEtagMd5Digits = 32;
 
-// MinIO reports "arn:aws:kms:NAME", and AWS "arn:aws:kms:REGION:ACCOUNT:key/ID".
+// Empty, for the default key, if no master key could have this name.
 std::string local_key_name(const std::string& key_id) {
-  std::string name = key_id.substr(key_id.find_last_of(":/") + 1);
+  std::string name{s3::master_key_name(key_id)};
   return s3::check_kms_key_id(name) ? name : std::string{};
 }
 
@@ -86,12 +86,10 @@ Task<Result<crypto::Secret>> unwrap_data_key(OrderScope& scope,
   co_return co_await scope.local().keys->unwrap(std::move(wrapped), scope.deadline());
 }
 
-// With SSE-KMS no ETag is an MD5. With SSE-S3, MinIO hashes the encrypted ETags of the parts.
 std::optional<std::string> md5_to_verify(const OrderContext& context, const SourceVersion& version,
                                          const VersionDetails& details) {
   const bool has_parts = part_count_of(version.etag) > 0;
-  const bool is_md5 = details.encryption == EncryptionMode::none ||
-                      (details.encryption == EncryptionMode::sse_s3 && !has_parts);
+  const bool is_md5 = details.encryption != EncryptionMode::sse_kms;
   const std::string digits = version.etag.substr(0, has_parts ? version.etag.rfind('-') : ~0UL);
   if (!context.checks_etags || !is_md5 || digits.size() != kEtagMd5Digits) return std::nullopt;
   return from_hex(digits);

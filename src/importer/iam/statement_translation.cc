@@ -107,9 +107,10 @@ class StatementTranslator {
     const bool lists_objects = covers("s3:ListBucket");
     if (lists_objects != covers("s3:ListBucketVersions")) {
       if (source_.is_deny)
-        note("denies listing versions, which MinIO denies only together with both s3:ListBucket "
-             "and s3:ListBucketVersions",
-             true);
+        note(
+            "denies listing versions, which MinIO denies only together with both s3:ListBucket "
+            "and s3:ListBucketVersions",
+            true);
       else if (scope_.identity.needs_both_list_actions)
         note("listing versions needs both s3:ListBucket and s3:ListBucketVersions", true);
       else if (!lists_objects)
@@ -150,8 +151,9 @@ class StatementTranslator {
     if (is_explicit && !added.empty())
       note(fmt::format("added {}, which MinIO implies", fmt::join(added, ", ")));
     else if (!source_.is_deny && !added.empty())
-      note("listed the actions that MinIO allows; changes of ACLs, object ownership and public "
-           "access blocks are not among them");
+      note(
+          "listed the actions that MinIO allows; changes of ACLs, object ownership and public "
+          "access blocks are not among them");
   }
 
   bool merge_conditions(const std::vector<MinioCondition>& added) {

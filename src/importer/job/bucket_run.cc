@@ -86,14 +86,46 @@ Task<Result<void>> BucketRun::work() {
   PREDA_CO_TRY(source_, make_source(env_, spec_.source));
   PREDA_CO_CHECK(co_await make_pass());
   if (progress_.phase == kLastPass) {
-    enter(kComparing);
-    PREDA_CO_CHECK(co_await save());
-    PREDA_CO_TRY(bucket_, co_await store_.advance_epoch(bucket_, deadline()));
-    PREDA_CO_CHECK(co_await make_pass());
+    progress_.difference_count = 0;
+    progress_.difference_pages = 0;
+    PREDA_CO_CHECK(co_await make_comparing_pass());
   }
-  if (progress_.phase == kComparing) co_return co_await conclude_comparison();
-  enter(kCatchingUp);
-  co_return co_await save();
+  if (progress_.phase != kComparing) {
+    enter(kCatchingUp);
+    co_return co_await save();
+  }
+  // A comparison can take hours, in which a forgotten client may write behind its cursor.
+  if (!progress_.is_relisting) {
+    progress_.is_relisting = true;
+    PREDA_CO_CHECK(co_await make_comparing_pass());
+  }
+  co_return co_await conclude_comparison();
+}
+
+// The new epoch stops the workers that the leader has lost, which could change what was compared.
+Task<Result<void>> BucketRun::make_comparing_pass() {
+  enter(kComparing);
+  PREDA_CO_CHECK(co_await save());
+  PREDA_CO_TRY(bucket_, co_await store_.advance_epoch(bucket_, deadline()));
+  co_return co_await make_pass();
+}
+
+PassOptions BucketRun::pass_options() const {
+  PassOptions options;
+  if (progress_.phase == kComparing) options.mode = PassMode::compare;
+  if (progress_.is_relisting)
+    options.mode = progress_.difference_count > 0 ? PassMode::report_changes : PassMode::report_all;
+  options.context = {
+      .bucket = bucket_.name,
+      .incarnation = bucket_.incarnation.value(),
+      .import_epoch = bucket_.import_epoch.value(),
+      .source = spec_.source,
+      .source_bucket = settings_.bucket,
+      .checks_etags = spec_.checks_etags,
+      .verifies_bytes = options.mode == PassMode::compare && spec_.finish.verifies_bytes};
+  options.after_key = from_hex(progress_.cursor).value_or(std::string{});
+  options.unlisted_keys.insert(spec_.unlisted_keys.begin(), spec_.unlisted_keys.end());
+  return options;
 }
 
 Task<Result<void>> BucketRun::copy_settings(SettingsStage stage) {
@@ -113,18 +145,7 @@ Task<Result<void>> BucketRun::copy_settings(SettingsStage stage) {
 Task<Result<void>> BucketRun::make_pass() {
   PREDA_CO_CHECK(co_await copy_settings(SettingsStage::during_import));
   if (is_cancelled_) co_return make_error(ErrorCode::Cancelled);
-  PassOptions options;
-  options.compares = progress_.phase == kComparing;
-  options.context = {bucket_.name,
-                     bucket_.incarnation.value(),
-                     bucket_.import_epoch.value(),
-                     spec_.source,
-                     settings_.bucket,
-                     spec_.checks_etags,
-                     options.compares && spec_.finish.verifies_bytes};
-  options.after_key = from_hex(progress_.cursor).value_or(std::string{});
-  options.unlisted_keys.insert(spec_.unlisted_keys.begin(), spec_.unlisted_keys.end());
-  pass_ = std::make_unique<Pass>(env_, target_.meta, *source_, pool_, std::move(options));
+  pass_ = std::make_unique<Pass>(env_, target_.meta, *source_, pool_, pass_options());
   std::optional<Result<void>> passed;
   tasks_.spawn(run_pass(&passed));
 
@@ -226,14 +247,13 @@ void BucketRun::enter(std::string phase) {
   progress_.cursor.clear();
   progress_.pass = {};
   progress_.pass_started_ms = now_ms();
-  if (progress_.phase != kComparing) return;
-  progress_.difference_count = 0;
-  progress_.difference_pages = 0;
+  if (progress_.phase != kComparing) progress_.is_relisting = false;
 }
 
 void BucketRun::complete_pass() {
   const PassCounts& counts = progress_.pass;
   progress_.last_pass = counts;
+  progress_.last_pass_started_ms = progress_.pass_started_ms;
   progress_.source_versions = counts.versions;
   progress_.source_bytes = counts.bytes;
   if (counts.failed == 0) progress_.caught_up_ms = progress_.pass_started_ms;
@@ -251,8 +271,10 @@ void BucketRun::collect(Tally tally) {
   const auto has_problems = [](const PassCounts& counts) {
     return counts.skipped + counts.failed > 0;
   };
-  if (has_problems(tally.counts) && !has_problems(progress_.pass)) progress_.problems.clear();
-  keep_first_problems(progress_.problems, tally.differences);
+  if (!progress_.is_relisting) {
+    if (has_problems(tally.counts) && !has_problems(progress_.pass)) progress_.problems.clear();
+    keep_first_problems(progress_.problems, tally.differences);
+  }
   progress_.pass += tally.counts;
   progress_.versions_copied += tally.versions_copied;
   progress_.versions_removed += tally.counts.changes - tally.versions_copied;

@@ -28,6 +28,8 @@ class BucketRun {
   Task<Result<void>> open();
   Task<Result<void>> work();
   Task<Result<void>> copy_settings(SettingsStage stage);
+  Task<Result<void>> make_comparing_pass();
+  PassOptions pass_options() const;
   Task<Result<void>> make_pass();
   Task<void> run_pass(std::optional<Result<void>>* result);
   Task<void> count_source();

@@ -24,27 +24,43 @@ LocalVersion local_version_of(meta::ListedVersion listed) {
           std::move(record.position)};
 }
 
+void forget_first(std::size_t count, SourceKey& found, std::set<std::string>& ids) {
+  const auto end = found.versions.begin() + static_cast<std::ptrdiff_t>(count);
+  for (auto version = found.versions.begin(); version != end; ++version) {
+    ids.erase(version->version_id);
+    found.size_bytes -= version->size_bytes;
+  }
+  found.version_count -= count;
+  found.versions.erase(found.versions.begin(), end);
+}
+
 }  // namespace
 
 SourceListing::SourceListing(Source& source, SourceBucket bucket, std::string after_key)
     : source_(source), bucket_(std::move(bucket)), marker_(ListMarker{std::move(after_key)}) {}
 
-// A source repeats versions if the marker of a page is deleted before the next request.
+// If the version in the marker of a page has been deleted, the source lists its key again.
 Task<Result<std::optional<SourceKey>>> SourceListing::next() {
   std::optional<SourceKey> found;
   std::set<std::string> ids;
+  std::size_t of_earlier_pages = 0;
   for (;; page_.pop_front()) {
     while (page_.empty() && marker_) {
       PREDA_CO_CHECK(co_await fill());
+      if (found) of_earlier_pages = found->versions.size();
     }
     if (page_.empty() || (found && page_.front().key != found->key)) break;
     SourceVersion& version = page_.front();
     if (!found) found.emplace().key = version.key;
-    const bool is_within_limit = found->version_count < kKeyVersionsMax;
-    if (is_within_limit && !ids.insert(version.version_id).second) continue;
+    if (ids.contains(version.version_id)) {
+      forget_first(std::exchange(of_earlier_pages, 0), *found, ids);
+      if (ids.contains(version.version_id)) continue;
+    }
     found->version_count += 1;
     found->size_bytes += version.size_bytes;
-    if (is_within_limit) found->versions.push_back(std::move(version));
+    if (found->version_count > kKeyVersionsMax) continue;
+    ids.insert(version.version_id);
+    found->versions.push_back(std::move(version));
   }
   if (found && found->version_count > kKeyVersionsMax) found->versions.clear();
   co_return found;

@@ -119,14 +119,13 @@ Task<Result<void>> Pass::add_key(SourceKey found, std::vector<LocalVersion> loca
   std::vector<VersionTask> tasks;
   Tally of_key{.counts = {.versions = found.version_count, .bytes = found.size_bytes}};
   if (found.version_count > kKeyVersionsMax) {
-    of_key.counts.skipped = found.version_count;
-    of_key.differences.push_back(
-        difference_of(kSkipped, {found.key},
-                      fmt::format("the key has {} versions, and the limit is {}; delete some of "
-                                  "them at the source",
-                                  found.version_count, kKeyVersionsMax)));
+    of_key.counts.skipped = found.version_count - 1;
+    std::string why = fmt::format(
+        "the key has {} versions, and the limit is {}; delete some of them at the source",
+        found.version_count, kKeyVersionsMax);
+    count({kCopyAction, {found.key}}, {kSkipped, std::move(why)}, of_key);
   } else {
-    tasks = plan_key(found.versions, local, options_.compares);
+    tasks = plan_key(found.versions, local, options_.mode == PassMode::compare);
   }
   for (VersionTask& task : tasks) {
     const bool is_copy = task.action == kCopyAction;
@@ -185,7 +184,8 @@ Task<void> Pass::run_batch(NodeId node, PassLedger::Ticket ticket, Batch batch) 
 
 void Pass::count(const VersionTask& task, const TaskResult& result, Tally& tally) const {
   const auto report = [&](const char* kind, std::string_view detail) {
-    tally.differences.push_back(difference_of(kind, task.version, detail));
+    if (options_.mode != PassMode::report_changes || std::string_view{kind} == kChanged)
+      tally.differences.push_back(difference_of(kind, task.version, detail));
   };
   const bool is_change = result.outcome == kDone && task.action != kCheckAction;
   if (is_change) {
@@ -198,7 +198,7 @@ void Pass::count(const VersionTask& task, const TaskResult& result, Tally& tally
   } else if (result.outcome == kFailed) {
     tally.counts.failed += 1;
     report(kFailed, result.detail);
-  } else if (!options_.compares) {
+  } else if (options_.mode == PassMode::copy) {
     return;
   } else if (result.outcome == kContent) {
     report(kContent, result.detail);
@@ -206,7 +206,7 @@ void Pass::count(const VersionTask& task, const TaskResult& result, Tally& tally
     report(kChanged, "was replaced or deleted at the source during the comparison");
   } else if (is_change) {
     report(kChanged, task.action == kCopyAction
-                         ? "was missing after the last pass, and has been copied now"
+                         ? "was written at the source after the last pass, and has been copied now"
                          : "was deleted at the source after the last pass, and now here too");
   } else if (result.outcome == kKept && !options_.unlisted_keys.contains(task.version.key)) {
     report(kFailed,

@@ -11,12 +11,19 @@
 
 namespace predastore::importer {
 
+enum class PassMode : std::uint8_t {
+  copy,
+  compare,  // also checks the versions that are here, and reports every change as a difference
+  // Finds the writes that a comparison has missed, without repeating its other findings.
+  report_changes,
+  report_all,  // the same after a comparison without findings
+};
+
 struct PassOptions {
   OrderContext context;
   std::string after_key;
   std::set<std::string> unlisted_keys;
-  // Also checks the versions that are already here, and reports every change as a difference.
-  bool compares = false;
+  PassMode mode = PassMode::copy;
 };
 
 // One walk over both listings of a bucket. It turns their differences into orders, and the results
