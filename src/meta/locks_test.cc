@@ -96,6 +96,14 @@ TEST_F(MetaLocks, no_kind_of_command_destroys_a_locked_version) {
     command.record.last_modified_ms = meta_.time_ms + kTestDayMs;
     (void)run(meta_.insert_version(command, kNever));
   };
+  const auto import_null = [&] {
+    pb::BeginImport begin;
+    begin.set_bucket("b");
+    EXPECT_FALSE(run(meta_.submit(begin, kNever)));
+    PutObject command = objects_.put("b", "k", 1, context());
+    command.record.version_id = "null";
+    (void)run(meta_.import_version(command, kNever));
+  };
   const auto move_parts = [&] {
     const WriteContext now = context();
     const ObjectPart part = objects_.part(100, 1);
@@ -134,6 +142,7 @@ TEST_F(MetaLocks, no_kind_of_command_destroys_a_locked_version) {
       {"PutObject", [&] { (void)put("k"); }},
       {"CompleteUpload", [&] { put_multipart("k", 2); }},
       {"InsertVersion", insert_null},
+      {"ImportVersion", import_null},
       {"MoveParts", move_parts},
       {"RestoreKey", restore_key},
       {"ApplyLifecycle", apply_lifecycle},
@@ -163,7 +172,8 @@ TEST_F(MetaLocks, no_kind_of_command_destroys_a_locked_version) {
       "SetVoters",         "NewRing",           "DropRing",          "SettleRing",
       "ChangeShape",       "StartJob",          "ClaimJob",          "ReportJob",
       "SetJobState",       "SetStorageClass",   "SetLifecycleRules", "SetLifecycleOptions",
-      "PurgeLifecycle",    "StartLifecycle"};
+      "PurgeLifecycle",    "StartLifecycle",    "BeginImport",       "UpdateImport",
+      "EndImport"};
 
   const auto& kinds = *pb::Command::descriptor()->FindOneofByName("body");
   for (int i = 0; i < kinds.field_count(); ++i) {
