@@ -1,0 +1,45 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "importer/control/context.h"
+#include "importer/import_store.h"
+
+// The operator's requests about imports that have started. Each of them can be repeated.
+namespace predastore::importer {
+
+enum class ImportJobState : std::uint8_t {
+  idle,  // no bucket is being imported
+  running,
+  paused,
+  stopped,  // the job was cancelled or has failed
+};
+
+struct ImportOverview {
+  ImportJobState state = ImportJobState::idle;
+  std::vector<BucketImport> imports{};
+};
+Task<Result<ImportOverview>> fetch_overview(ControlContext context);
+// NotFound, with advice, if the bucket has no running or ended import.
+Task<Result<BucketImport>> require_import(ControlContext context, std::string bucket);
+
+// Conflict if no bucket is being imported.
+Task<Result<void>> pause_imports(ControlContext context);
+Task<Result<void>> resume_imports(ControlContext context);
+// Resumes a paused job, and replaces one that has ended.
+Task<Result<void>> run_import_job(ControlContext context);
+
+// Stores a FinishRequest with the options of `request`, unless an equal one is pending or the
+// import has finished. Conflict if the job is not running, or the import was cancelled.
+Task<Result<BucketImport>> request_finish(ControlContext context, std::string bucket,
+                                          FinishRequest request);
+// 0 if no FinishRequest is pending.
+std::uint64_t pending_finish_id(const BucketImport& import);
+
+// Opens the bucket as it is. Conflict if the import has finished.
+Task<Result<BucketImport>> cancel_import(ControlContext context, std::string bucket);
+
+}  // namespace predastore::importer

@@ -1,0 +1,47 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "importer/control/context.h"
+#include "importer/import_store.h"
+#include "importer/settings/bucket_settings.h"
+
+// Checks and starts the import of one bucket. A failure of the source is Io; see SourceLease.
+namespace predastore::importer {
+
+enum class Destination : std::uint8_t {
+  missing,
+  empty,
+  importing,  // from the same bucket of the same endpoint
+  unusable,
+};
+
+struct StartCheck {
+  Destination destination = Destination::unusable;
+  std::vector<std::string> errors{};  // why the import cannot start
+  bool is_source_readable = false;
+  bool is_minio = false;
+  std::vector<SettingNote> notes{};
+  std::uint64_t quota_bytes = 0;     // of the local bucket; 0: none
+  std::uint64_t imported_bytes = 0;  // copied so far by the running import
+};
+
+// Changes nothing. Problems of this bucket are in the result. An unreachable source is an error.
+Task<Result<StartCheck>> check_start(ControlContext context, std::string bucket, ImportSpec spec);
+
+// Creates a missing bucket for the first account, and closes it. If the bucket is
+// already being imported from this source, replaces the credentials and options, and resumes the
+// job. Conflict if check_start() finds a problem.
+Task<Result<BucketImport>> start_import(ControlContext context, std::string bucket, ImportSpec spec,
+                                        std::string region);
+
+Task<Result<std::vector<std::string>>> list_source_buckets(ControlContext context, SourceSpec spec);
+
+// The node whose S3 address is `endpoint`. A load balancer is not recognized.
+std::optional<std::string> node_at_endpoint(const std::string& endpoint,
+                                            const std::vector<NodeRecord>& nodes);
+
+}  // namespace predastore::importer
