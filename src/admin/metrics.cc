@@ -6,6 +6,8 @@
 #include <map>
 #include <vector>
 
+#include "importer/control/import_health.h"
+
 namespace predastore::admin {
 
 namespace {
@@ -120,6 +122,21 @@ void add_master_keys(Page& page, const cluster::KeyHealth& keys) {
              keys.nodes_missing_keys);
   page.gauge("predastore_kms_nodes_without_vault", "Running nodes that cannot use Vault.",
              keys.nodes_without_provider);
+}
+
+void add_imports(Page& page, const importer::ImportHealth& imports) {
+  page.gauge("predastore_import_buckets", "Buckets that are being imported.", of(imports.buckets));
+  page.gauge("predastore_import_failing_buckets",
+             "Imports that cannot continue, or whose last pass had failed versions.",
+             of(imports.failing_buckets));
+  page.gauge("predastore_import_suspended",
+             "1 if the import job is paused or stopped while buckets are being imported.",
+             imports.is_suspended ? 1 : 0);
+  page.gauge("predastore_import_read_bytes_per_second", "Recent rate of reads from the sources.",
+             of(imports.bytes_per_second));
+  page.gauge("predastore_import_lag_seconds",
+             "Longest time since an import was last caught up, or since it started.",
+             static_cast<double>(imports.lag_ms) / 1000);
 }
 
 void add_lifecycle(Page& page, const meta::LifecycleStatus& status) {
@@ -307,11 +324,13 @@ void add_process(Page& page, const LocalNumbers& local) {
 }  // namespace
 
 std::string metrics_text(const cluster::ClusterReport& report, const cluster::Verdict& verdict,
-                         const LocalNumbers& local, const std::optional<cluster::KeyHealth>& keys) {
+                         const LocalNumbers& local, const std::optional<cluster::KeyHealth>& keys,
+                         const importer::ImportHealth* imports) {
   Page page;
   add_cluster(page, report, verdict);
   if (report.lifecycle) add_lifecycle(page, *report.lifecycle);
   if (keys) add_master_keys(page, *keys);
+  if (imports != nullptr) add_imports(page, *imports);
   add_buckets(page, report.largest_buckets);
   add_drives(page, local.drives);
   add_drive(page, local.drive);

@@ -11,6 +11,10 @@
 #include "http/server.h"
 #include "shard/store/shard_store.h"
 
+namespace predastore::importer {
+struct ImportHealth;
+}  // namespace predastore::importer
+
 namespace predastore::admin {
 
 // What only this process knows of itself.
@@ -42,6 +46,7 @@ struct LocalNumbers {
 // docs/reference/command_line.md; what needs a look at other nodes is as they answered just now.
 std::string metrics_text(const cluster::ClusterReport& report, const cluster::Verdict& verdict,
                          const LocalNumbers& local,
-                         const std::optional<cluster::KeyHealth>& keys = {});
+                         const std::optional<cluster::KeyHealth>& keys = {},
+                         const importer::ImportHealth* imports = nullptr);
 
 }  // namespace predastore::admin

@@ -91,6 +91,9 @@ constexpr auto kAdvice = std::to_array<Advice>({
     {ProblemKind::key_provider, "key_provider",
      "Start or unseal Vault, and check the node's token, before the cached keys expire.",
      "kms status"},
+    {ProblemKind::bucket_import, "import",
+     "Fix the reported error, or resume the import. Its buckets reject writes until it ends.",
+     "import status"},
 });
 
 std::string shell_word(std::string_view text) {

@@ -165,5 +165,7 @@ std::span<const Route> activity_routes();
 std::span<const Route> placement_routes();
 std::span<const Route> permission_routes();
 std::span<const Route> kms_routes();
+std::span<const Route> import_routes();
+std::span<const Route> import_source_routes();
 
 }  // namespace predastore::admin

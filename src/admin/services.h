@@ -22,8 +22,13 @@ namespace predastore::cluster {
 class ShardLocator;
 }  // namespace predastore::cluster
 
+namespace predastore::importer {
+class SourceLeases;
+}  // namespace predastore::importer
+
 namespace predastore::kms {
 class KeyManager;
+class KeyService;
 }  // namespace predastore::kms
 
 namespace predastore::admin {
@@ -48,6 +53,9 @@ struct Services {
   activity::Collector* collector = nullptr;
   cluster::ShardLocator* locator = nullptr;
   kms::KeyManager* key_manager = nullptr;
+  kms::KeyService* key_service = nullptr;
+  access::AccessStore* access_store = nullptr;
+  importer::SourceLeases* import_sources = nullptr;
 };
 
 }  // namespace predastore::admin

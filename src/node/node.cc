@@ -372,6 +372,7 @@ const cluster::Upgrades& Node::upgrades() const { return *parts_->upgrades; }
 object::ObjectStore& Node::objects() { return *parts_->metered; }
 access::AccessKeys& Node::keys() { return *parts_->keys; }
 access::AccessCache& Node::access() { return *parts_->access_cache; }
+access::AccessStore& Node::access_store() { return *parts_->identities; }
 shard::ShardService& Node::shards() { return *parts_->shards; }
 shard::DriveSet& Node::drives() { return *parts_->drives; }
 repair::DriveCare& Node::care() { return *parts_->care; }

@@ -151,7 +151,8 @@ class Node {
   backup::ScheduledBackups& backups();
   object::ObjectStore& objects();
   access::AccessKeys& keys();
-  access::AccessCache& access();   // of the home loop
+  access::AccessCache& access();  // of the home loop
+  access::AccessStore& access_store();
   kms::KeyService& key_service();  // any loop
   kms::KeyManager& key_manager();
   shard::ShardService& shards();

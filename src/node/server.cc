@@ -33,6 +33,7 @@
 #include "env/processors.h"
 #include "env/run_task.h"
 #include "http/server.h"
+#include "importer/control/source_lease.h"
 #include "net/dual_transport.h"
 #include "node/audit/audit_log.h"
 #include "node/bulk_transport.h"
@@ -362,6 +363,9 @@ class Process {
     services.collector = &node_->collector();
     services.locator = &node_->locator();
     services.key_manager = &node_->key_manager();
+    services.key_service = &node_->key_service();
+    services.access_store = &node_->access_store();
+    services.import_sources = &import_sources_;
     services.drives = std::bind_front(&DriveRouter::execute, &node_->drive_router());
     admin_api_ =
         std::make_unique<admin::AdminApi>(std::move(services), admission_, audit_.admin_hook());
@@ -415,6 +419,7 @@ class Process {
     if (bulk_transport_) bulk_transport_->stop();
     if (s3_certificate_) s3_certificate_->stop();
     admission_.stop();
+    import_sources_.stop();
     const Instant patience = env_.clock.now() + kRequestsMayFinish / 2;
     if (node_) (void)env_.clock.call_at(patience, [this] { node_->give_up(); });
     if (s3_) co_await s3_->stop(deadline);
@@ -491,6 +496,7 @@ class Process {
   std::unique_ptr<Node> node_;
   std::unique_ptr<cluster::AdmissionRules> admission_rules_;
   std::optional<BulkTransportSetting> bulk_transport_;
+  importer::SourceLeases import_sources_{env_};
   std::unique_ptr<admin::AdminApi> admin_api_;
   std::unique_ptr<cluster::CertificateFiles> s3_certificate_;
   std::unique_ptr<console::Backend> console_;

@@ -38,7 +38,8 @@ struct BucketImport {
   std::int64_t pass_started_ms = 0;
   ImportPass pass{};
   std::optional<ImportPass> last_pass{};  // The last complete pass.
-  std::int64_t caught_up_ms = 0;          // Older writes are imported or skipped. 0 if none are.
+  std::int64_t last_pass_started_ms = 0;
+  std::int64_t caught_up_ms = 0;  // Older writes are imported or skipped. 0 if none are.
   std::optional<std::uint64_t> source_versions{};
   std::optional<std::uint64_t> source_bytes{};
   std::uint64_t versions_copied = 0;
@@ -55,10 +56,11 @@ struct BucketImport {
 };
 BOOST_DESCRIBE_STRUCT(BucketImport, (),
                       (bucket, endpoint, source_bucket, phase, active, started_ms, updated_ms,
-                       percent, pass_started_ms, pass, last_pass, caught_up_ms, source_versions,
-                       source_bytes, versions_copied, versions_removed, bytes_copied,
-                       bytes_per_second, problems, error, pending_finish_id, finish_id,
-                       finish_error, difference_count, difference_pages))
+                       percent, pass_started_ms, pass, last_pass, last_pass_started_ms,
+                       caught_up_ms, source_versions, source_bytes, versions_copied,
+                       versions_removed, bytes_copied, bytes_per_second, problems, error,
+                       pending_finish_id, finish_id, finish_error, difference_count,
+                       difference_pages))
 
 // Of all imports together. A request changes only the fields that it contains.
 struct ImportLimits {
@@ -68,8 +70,7 @@ struct ImportLimits {
 BOOST_DESCRIBE_STRUCT(ImportLimits, (), (bytes_per_second, requests_per_node))
 
 struct ImportList {
-  // Of the job, which is `stopped` if it was cancelled or has failed while imports are active.
-  // One of: idle, running, paused, stopped.
+  // One of: idle, running, paused, stopped. The job is stopped if it was cancelled or has failed.
   std::string state{};
   std::int64_t time_ms = 0;  // The clock of the responding node.
   ImportLimits limits{};
@@ -100,10 +101,10 @@ struct SourceBucketList {
 BOOST_DESCRIBE_STRUCT(SourceBucketList, (), (buckets))
 
 struct ImportRequest {
-  ImportSource source{};        // Required.
-  std::string source_bucket{};  // Required.
-  std::string bucket{};         // Required. The local name.
-  bool check_etags = true;      // Verify the MD5 of the data against ETags that are one.
+  ImportSource source{};                     // Required.
+  std::string source_bucket{};               // Required.
+  std::string bucket{};                      // Required. The local name.
+  bool check_etags = true;                   // Verify the data against ETags that are MD5 digests.
   std::vector<std::string> unlisted_keys{};  // Readable at the source, but not in its listings.
 };
 BOOST_DESCRIBE_STRUCT(ImportRequest, (),
@@ -118,18 +119,16 @@ struct ImportSettingNote {
 BOOST_DESCRIBE_STRUCT(ImportSettingNote, (), (setting, detail, lost))
 
 struct ImportCheck {
-  std::string endpoint{};  // In its stored form.
-  std::string region{};    // Of the source bucket.
-  bool minio = false;      // The source identifies itself as MinIO.
-  // One of: new, empty, importing, imported, unusable.
-  std::string destination{};
+  std::string destination{};          // One of: new, empty, importing, unusable.
   std::vector<std::string> errors{};  // Why the import cannot start. Empty if it can.
+  bool source_readable = false;
+  bool minio = false;  // The source identifies itself as MinIO.
   std::vector<ImportSettingNote> settings{};
   std::optional<std::uint64_t> quota_bytes{};  // Of the local bucket.
-  std::uint64_t imported_bytes = 0;            // Already in the local bucket.
+  std::uint64_t imported_bytes = 0;            // Copied so far, if the import is running.
 };
 BOOST_DESCRIBE_STRUCT(ImportCheck, (),
-                      (endpoint, region, minio, destination, errors, settings, quota_bytes,
+                      (destination, errors, source_readable, minio, settings, quota_bytes,
                        imported_bytes))
 
 struct ImportScanRequest {
@@ -164,7 +163,7 @@ BOOST_DESCRIBE_STRUCT(ImportScanPage, (), (counts, findings, next_token))
 
 struct ImportSpace {
   std::uint64_t free_bytes = 0;  // On all drives, below the level at which they reject writes.
-  std::vector<std::string> nodes_down{};  // Their drives are not counted.
+  std::vector<std::string> nodes_down{};  // Each counts as much as the fullest running node.
 };
 BOOST_DESCRIBE_STRUCT(ImportSpace, (), (free_bytes, nodes_down))
 

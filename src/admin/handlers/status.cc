@@ -2,10 +2,12 @@
 
 #include <algorithm>
 
+#include "admin/handlers/imports.h"
 #include "admin/route.h"
 #include "admin/status.h"
 #include "cluster/keys/key_health.h"
 #include "cluster/members/registry.h"
+#include "importer/control/import_health.h"
 #include "kms/key_manager.h"
 
 namespace predastore::admin {
@@ -13,7 +15,8 @@ namespace {
 
 struct ClusterHealth {
   cluster::ClusterReport report;
-  std::optional<cluster::KeyHealth> keys;  // none: unknown
+  std::optional<cluster::KeyHealth> keys;         // none: unknown
+  std::optional<importer::ImportHealth> imports;  // none: unknown
   cluster::Verdict verdict;
 };
 
@@ -33,10 +36,17 @@ Task<void> poll_keys(const Call* call, std::optional<cluster::KeyHealth>* health
   if (report) *health = cluster::judge_keys(*report);
 }
 
+Task<void> poll_imports(const Call* call, std::optional<importer::ImportHealth>* health) {
+  auto imports =
+      co_await importer::fetch_import_health(import_context(*call), call->deadline(1500ms));
+  if (imports) *health = *std::move(imports);
+}
+
 Task<ClusterHealth> poll_health(const Call& call) {
   ClusterHealth health;
   TaskGroup polls{call.env.executor, call.env.clock};
   polls.spawn(poll_keys(&call, &health.keys));
+  polls.spawn(poll_imports(&call, &health.imports));
   health.report = co_await call.poll_nodes();
   (void)co_await polls.join();
   // The first attempt fails immediately during an election.
@@ -45,6 +55,9 @@ Task<ClusterHealth> poll_health(const Call& call) {
     health.report.unverified.emplace_back("failed to check the master keys");
   health.verdict =
       cluster::judge_with_keys(health.report, health.keys.value_or(cluster::KeyHealth{}));
+  if (!health.imports) co_return health;
+  for (const std::string& warning : health.imports->warnings)
+    health.verdict.add_warning({cluster::ProblemKind::bucket_import}, warning);
   co_return health;
 }
 
@@ -65,8 +78,8 @@ Task<Result<api::Status>> get_status(const Call& call) {
 
 Task<Result<Response>> get_metrics(const Call& call) {
   const ClusterHealth health = co_await poll_health(call);
-  Response response{
-      .body = metrics_text(health.report, health.verdict, call.local_numbers(), health.keys)};
+  Response response{.body = metrics_text(health.report, health.verdict, call.local_numbers(),
+                                         health.keys, health.imports ? &*health.imports : nullptr)};
   co_return response;
 }
 

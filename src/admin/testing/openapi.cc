@@ -42,6 +42,7 @@ constexpr std::string_view kComponents = R"(components:
       description: |
         400: invalid request. 403: access denied. 404: not found. 409: conflict with the
         cluster's state. 503: nothing was changed; retry. 500: the outcome is unknown.
+        502: the source of an import failed.
       content: { application/json: { schema: { $ref: "#/components/schemas/ErrorBody" } } }
   schemas:
 )";

@@ -37,6 +37,7 @@ enum class ProblemKind : std::uint8_t {
   keyring_on_drive,
   key_missing,
   key_provider,
+  bucket_import,
 };
 
 // What a reason or warning of the verdict is about.

@@ -1,0 +1,150 @@
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "admin/handlers/imports.h"
+#include "admin/http_messages.h"
+#include "importer/control/import_start.h"
+#include "importer/control/source_scan.h"
+#include "importer/control/space.h"
+
+// The routes that plan and start imports.
+namespace predastore::admin {
+namespace {
+
+// With 503, clients would retry on other nodes and blame the cluster for a failure of the source.
+Result<Response> import_failure(Error error) {
+  if (error.code == ErrorCode::Io) return error_response(502, std::move(error.detail));
+  return error;
+}
+
+template <class Body>
+Result<Response> import_response(Body body) {
+  return to_response(Result<Body>{std::move(body)});
+}
+
+importer::SourceSpec import_source_spec(const api::ImportSource& source) {
+  return {source.endpoint,          source.region,        source.access_key_id,
+          source.secret_access_key, source.session_token, source.ca_pem};
+}
+
+importer::ImportSpec import_spec(const api::ImportRequest& request) {
+  return {.source = import_source_spec(request.source),
+          .source_bucket = request.source_bucket,
+          .checks_etags = request.check_etags,
+          .unlisted_keys = request.unlisted_keys};
+}
+
+const char* import_destination_name(importer::Destination destination) {
+  switch (destination) {
+    case importer::Destination::missing: return "new";
+    case importer::Destination::empty: return "empty";
+    case importer::Destination::importing: return "importing";
+    case importer::Destination::unusable: break;
+  }
+  return "unusable";
+}
+
+Task<Result<Response>> list_importable_buckets(const Call& call, api::ImportSource source) {
+  importer::SourceSpec spec = import_source_spec(source);
+  auto buckets = co_await importer::list_source_buckets(import_context(call), std::move(spec));
+  if (!buckets) co_return import_failure(std::move(buckets).error());
+  co_return import_response(api::SourceBucketList{*std::move(buckets)});
+}
+
+Task<Result<Response>> check_bucket_import(const Call& call, api::ImportRequest request) {
+  importer::ImportSpec spec = import_spec(request);
+  auto check =
+      co_await importer::check_start(import_context(call), request.bucket, std::move(spec));
+  if (!check) co_return import_failure(std::move(check).error());
+  api::ImportCheck body{.destination = import_destination_name(check->destination),
+                        .errors = std::move(check->errors),
+                        .source_readable = check->is_source_readable,
+                        .minio = check->is_minio,
+                        .imported_bytes = check->imported_bytes};
+  if (check->quota_bytes != 0) body.quota_bytes = check->quota_bytes;
+  for (const importer::SettingNote& note : check->notes)
+    body.settings.push_back({note.setting, note.detail, note.is_lost});
+  co_return import_response(std::move(body));
+}
+
+Task<Result<Response>> scan_bucket_import(const Call& call, api::ImportScanRequest request) {
+  importer::ScanRequest scan{import_source_spec(request.source), request.source_bucket,
+                             request.bucket, request.quick, request.token};
+  auto page = co_await importer::scan_source(import_context(call), std::move(scan));
+  if (!page) co_return import_failure(std::move(page).error());
+  const importer::ScanCounts& counts = page->counts;
+  api::ImportScanPage body{.counts = {.objects = counts.objects,
+                                      .versions = counts.versions,
+                                      .delete_markers = counts.delete_markers,
+                                      .bytes = counts.bytes,
+                                      .stored_bytes = counts.stored_bytes,
+                                      .skipped = counts.skipped,
+                                      .failed = counts.failed,
+                                      .losses = counts.losses},
+                           .next_token = std::move(page->next_token)};
+  for (const importer::Difference& finding : page->findings)
+    body.findings.push_back(import_difference_body(request.bucket, finding));
+  co_return import_response(std::move(body));
+}
+
+Task<Result<api::ImportSpace>> get_import_space(const Call& call) {
+  const cluster::ClusterReport report = co_await call.poll_nodes();
+  api::ImportSpace body;
+  std::vector<std::uint64_t> free_by_node;
+  for (const cluster::NodeReport& node : report.nodes) {
+    if (!node.may_hold_data) continue;
+    const auto writable =
+        static_cast<std::uint64_t>(static_cast<double>(node.capacity_bytes) * report.full_share);
+    if (node.is_up)
+      free_by_node.push_back(writable - std::min(writable, node.used_bytes));
+    else
+      body.nodes_down.push_back(node.name);
+  }
+  if (free_by_node.empty())
+    co_return make_error(ErrorCode::Unavailable, "no storage node reported its free space");
+  free_by_node.insert(free_by_node.end(), body.nodes_down.size(), std::ranges::min(free_by_node));
+  const double node_share = static_cast<double>(report.shards_on_one_node) / report.rs.width();
+  body.free_bytes = importer::usable_free_bytes(std::move(free_by_node), node_share);
+  co_return body;
+}
+
+Task<Result<Response>> start_bucket_import(const Call& call, api::ImportRequest request) {
+  importer::ImportSpec spec = import_spec(request);
+  auto import = co_await importer::start_import(import_context(call), request.bucket,
+                                                std::move(spec), call.region);
+  if (!import) co_return import_failure(std::move(import).error());
+  co_return import_response(import_body(*import));
+}
+
+}  // namespace
+
+std::span<const Route> import_source_routes() {
+  // They make the nodes connect to any address, and an import copies the source's bucket policy.
+  constexpr RouteOptions kStart{.feature = feature::kImport,
+                                .body_bytes_max = std::size_t{4} << 20,
+                                .sessions = Sessions::never};
+  constexpr RouteOptions kPlan{.feature = kStart.feature,
+                               .body_bytes_max = kStart.body_bytes_max,
+                               .sessions = kStart.sessions,
+                               .is_read_only = true};
+  static constexpr std::array kRoutes{
+      route<list_importable_buckets>(api::kListSourceBuckets, Audience::operators,
+                                     "predastore:PlanImport", "List the buckets of a source.",
+                                     kPlan),
+      route<check_bucket_import>(api::kCheckImport, Audience::operators, "predastore:PlanImport",
+                                 "Check whether the import of a bucket can start.", kPlan),
+      route<scan_bucket_import>(api::kScanImport, Audience::operators, "predastore:PlanImport",
+                                "Examine one page of a source bucket's versions.", kPlan),
+      route<get_import_space>(api::kGetImportSpace, Audience::operators, "predastore:PlanImport",
+                              "Show the space that an import can use.", kPlan),
+      route<start_bucket_import>(
+          api::kStartImport, Audience::operators, "predastore:StartImport",
+          "Start the import of a bucket. Repeating the request replaces the credentials and "
+          "options.",
+          kStart),
+  };
+  return kRoutes;
+}
+
+}  // namespace predastore::admin

@@ -1,0 +1,204 @@
+#include "admin/handlers/imports.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+
+#include "importer/control/import_control.h"
+#include "meta/settings.h"
+
+namespace predastore::admin {
+namespace {
+
+constexpr std::uint32_t kImportRequestsDefault = 16;
+constexpr std::uint32_t kImportRequestsMax = 256;
+// Keeps a list of thousands of failing imports within the size that clients accept.
+constexpr std::size_t kListedImportProblemsMax = 200;
+
+const char* import_state_name(importer::ImportJobState state) {
+  switch (state) {
+    case importer::ImportJobState::running: return "running";
+    case importer::ImportJobState::paused: return "paused";
+    case importer::ImportJobState::stopped: return "stopped";
+    case importer::ImportJobState::idle: break;
+  }
+  return "idle";
+}
+
+api::ImportPass import_pass_body(const importer::PassCounts& pass) {
+  return {pass.versions, pass.bytes, pass.changes, pass.skipped, pass.failed};
+}
+
+// Small versions take their time per request, and large ones per byte, so both shares count.
+std::optional<double> import_percent(const importer::ImportProgress& progress) {
+  if (progress.phase == importer::kFinished) return 100;
+  if (!progress.source_versions || !progress.source_bytes) return std::nullopt;
+  const auto share = [](std::uint64_t done, std::uint64_t total) {
+    return done >= total ? 1.0 : static_cast<double>(done) / static_cast<double>(total);
+  };
+  const double versions = share(progress.pass.versions, *progress.source_versions);
+  if (*progress.source_bytes == 0) return 100 * versions;
+  return 50 * (versions + share(progress.pass.bytes, *progress.source_bytes));
+}
+
+Task<Result<api::ImportList>> list_imports(const Call& call) {
+  api::ImportList list{.time_ms = call.env.clock.wall_now().time_since_epoch().count()};
+  PREDA_CO_TRY(const auto overview, co_await importer::fetch_overview(import_context(call)));
+  PREDA_CO_TRY(const auto rate,
+               co_await meta::settings::kImportRate.get(call.meta, call.deadline()));
+  PREDA_CO_TRY(const auto requests,
+               co_await meta::settings::kImportRequests.get(call.meta, call.deadline()));
+  list.state = import_state_name(overview.state);
+  list.limits = {rate.value_or(0), requests.value_or(kImportRequestsDefault)};
+  std::size_t problems_left = kListedImportProblemsMax;
+  for (const importer::BucketImport& import : overview.imports) {
+    api::BucketImport& body = list.imports.emplace_back(import_body(import));
+    if (overview.state != importer::ImportJobState::running) body.bytes_per_second = 0;
+    body.problems.resize(std::min(body.problems.size(), problems_left));
+    problems_left -= body.problems.size();
+  }
+  co_return list;
+}
+
+Task<Result<api::ImportList>> change_imports(const Call& call) {
+  const auto change =
+      call.parameters[0] == "pause" ? importer::pause_imports : importer::resume_imports;
+  PREDA_CO_CHECK(co_await change(import_context(call)));
+  co_return co_await list_imports(call);
+}
+
+Task<Result<api::ImportList>> set_import_limits(const Call& call, api::ImportLimits limits) {
+  if (const auto count = limits.requests_per_node) {
+    if (*count == 0 || *count > kImportRequestsMax)
+      co_return make_error(
+          ErrorCode::InvalidArgument,
+          fmt::format("\"requests_per_node\" must be from 1 to {}", kImportRequestsMax));
+    PREDA_CO_CHECK(
+        co_await meta::settings::kImportRequests.put(call.meta, *count, call.deadline()));
+  }
+  if (const auto rate = limits.bytes_per_second) {
+    PREDA_CO_CHECK(co_await meta::settings::kImportRate.put(call.meta, *rate, call.deadline()));
+  }
+  co_return co_await list_imports(call);
+}
+
+Task<Result<api::BucketImport>> get_import(const Call& call) {
+  PREDA_CO_TRY(const auto import,
+               co_await importer::require_import(import_context(call), call.parameters[0]));
+  co_return import_body(import);
+}
+
+Task<Result<api::ImportDifferences>> get_import_differences(const Call& call) {
+  const std::string& bucket = call.parameters[0];
+  const std::string& text = call.parameters[1];
+  std::uint32_t number = 0;
+  const auto parsed = std::from_chars(text.data(), text.data() + text.size(), number);
+  if (parsed.ec != std::errc{} || parsed.ptr != text.data() + text.size())
+    co_return make_error(ErrorCode::InvalidArgument, "the page must be a number");
+  PREDA_CO_TRY(const auto import, co_await importer::require_import(import_context(call), bucket));
+  if (number >= import.progress.difference_pages)
+    co_return make_error(
+        ErrorCode::NotFound,
+        fmt::format("the last comparison of bucket {} has no page {}", bucket, number));
+  importer::ImportStore store{call.meta};
+  PREDA_CO_TRY(const auto page, co_await store.differences(bucket, number, call.deadline()));
+  api::ImportDifferences body;
+  for (const importer::Difference& difference : page.differences)
+    body.differences.push_back(import_difference_body(bucket, difference));
+  co_return body;
+}
+
+Task<Result<api::BucketImport>> finish_bucket_import(const Call& call, api::FinishImport options) {
+  const importer::FinishRequest request{.verifies_bytes = options.verify_bytes,
+                                        .accepts_differences = options.force};
+  PREDA_CO_TRY(const auto import, co_await importer::request_finish(import_context(call),
+                                                                    call.parameters[0], request));
+  co_return import_body(import);
+}
+
+Task<Result<api::BucketImport>> cancel_bucket_import(const Call& call) {
+  PREDA_CO_TRY(const auto import,
+               co_await importer::cancel_import(import_context(call), call.parameters[0]));
+  co_return import_body(import);
+}
+
+}  // namespace
+
+importer::ControlContext import_context(const Services& services) {
+  importer::ControlContext context{services.env, services.meta, services.key_service,
+                                   services.access_store, services.import_sources};
+  if (services.bucket_rs) context.new_bucket_rs = services.bucket_rs();
+  return context;
+}
+
+api::BucketImport import_body(const importer::BucketImport& import) {
+  const importer::ImportProgress& progress = import.progress;
+  api::BucketImport body{.bucket = import.bucket,
+                         .endpoint = progress.endpoint,
+                         .source_bucket = progress.source_bucket,
+                         .phase = progress.phase,
+                         .active = import.spec.has_value(),
+                         .started_ms = progress.started_ms,
+                         .updated_ms = progress.updated_ms,
+                         .percent = import_percent(progress),
+                         .pass_started_ms = progress.pass_started_ms,
+                         .pass = import_pass_body(progress.pass),
+                         .last_pass_started_ms = progress.last_pass_started_ms,
+                         .caught_up_ms = progress.caught_up_ms,
+                         .source_versions = progress.source_versions,
+                         .source_bytes = progress.source_bytes,
+                         .versions_copied = progress.versions_copied,
+                         .versions_removed = progress.versions_removed,
+                         .bytes_copied = progress.bytes_copied,
+                         .bytes_per_second = import.spec ? progress.bytes_per_second : 0,
+                         .error = progress.error,
+                         .pending_finish_id = importer::pending_finish_id(import),
+                         .finish_id = progress.finish_id,
+                         .finish_error = progress.finish_error,
+                         .difference_count = progress.difference_count,
+                         .difference_pages = progress.difference_pages};
+  if (progress.last_pass) body.last_pass = import_pass_body(*progress.last_pass);
+  for (const importer::Difference& problem : progress.problems)
+    body.problems.push_back(import_difference_body(import.bucket, problem));
+  return body;
+}
+
+api::ImportDifference import_difference_body(const std::string& bucket,
+                                             const importer::Difference& difference) {
+  return {bucket, difference.kind, difference.key, difference.version_id, difference.detail};
+}
+
+std::span<const Route> import_routes() {
+  constexpr RouteOptions kGated{.feature = feature::kImport};
+  // These open the bucket, with the source's policy.
+  constexpr RouteOptions kEnding{.feature = feature::kImport, .sessions = Sessions::never};
+  static constexpr std::array kRoutes{
+      route<list_imports>(api::kListImports, Audience::operators, "predastore:ListImports",
+                          "List the imports of buckets. The list has at most 200 problems.",
+                          {.feature = feature::kImport, .is_shared = true}),
+      route<set_import_limits>(api::kSetImportLimits, Audience::operators,
+                               "predastore:SetImportLimits",
+                               "Limit the rate and concurrency of all imports.", kGated),
+      route<change_imports>(api::kChangeImports, Audience::operators, "predastore:ChangeImports",
+                            "Pause or resume all imports. Resuming also restarts a stopped job.",
+                            kGated),
+      route<get_import>(api::kGetImport, Audience::operators, "predastore:GetImport",
+                        "Show the import of a bucket.", kGated),
+      route<get_import_differences>(
+          api::kGetImportDifferences, Audience::operators, "predastore:GetImport",
+          "List the differences of the last comparison. Pages are numbered from 0.", kGated),
+      route<finish_bucket_import>(
+          api::kFinishImport, Audience::operators, "predastore:FinishImport",
+          "Request the last pass and the comparison of an import. The request has ended when "
+          "`finish_id` reaches the returned `pending_finish_id`.",
+          kEnding),
+      route<cancel_bucket_import>(
+          api::kCancelImport, Audience::operators, "predastore:CancelImport",
+          "Cancel an import. The bucket keeps its objects and accepts writes.", kEnding),
+  };
+  return kRoutes;
+}
+
+}  // namespace predastore::admin
