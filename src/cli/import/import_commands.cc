@@ -1,20 +1,213 @@
 #include "cli/import/import_commands.h"
 
+#include <fmt/format.h>
+
 #include <CLI/CLI.hpp>
+#include <memory>
 
 #include "cli/cluster/cluster_options.h"
+#include "cli/import/import_output.h"
+#include "cli/import/source_options.h"
 
 namespace predastore::cli {
+namespace {
+
+CommandResult<void> change_import_job(const ImportArguments& arguments, const std::string& verb,
+                                      const char* confirmation) {
+  ImportClient client{arguments.cluster};
+  PREDA_TRY(const api::ImportList list, client.call(api::kChangeImports, {verb}));
+  if (client.is_json())
+    print_as_json(list);
+  else
+    fmt::print("{}\n", confirmation);
+  return {};
+}
+
+CommandResult<void> import_pause(const ImportArguments& arguments) {
+  return change_import_job(arguments, "pause",
+                           "Paused all imports. Their buckets still reject clients' writes.");
+}
+
+CommandResult<void> import_resume(const ImportArguments& arguments) {
+  return change_import_job(arguments, "resume", "All imports are running.");
+}
+
+CommandResult<void> import_limit(const ImportArguments& arguments) {
+  PREDA_TRY(const api::ImportLimits limits, parse_import_limits(arguments));
+  ImportClient client{arguments.cluster};
+  const bool changes = limits.bytes_per_second || limits.requests_per_node;
+  PREDA_TRY(const api::ImportList list, changes ? client.call(api::kSetImportLimits, {}, limits)
+                                                : client.call(api::kListImports));
+  if (client.is_json())
+    print_as_json(list);
+  else
+    fmt::print("Limits of all imports: {}.\n", import_limits_text(list));
+  return {};
+}
+
+CommandResult<void> import_cancel(const ImportArguments& arguments) {
+  ImportClient client{arguments.cluster};
+  PREDA_TRY(api::ImportList list, client.call(api::kListImports));
+  PREDA_TRY(list, select_imports(std::move(list), arguments.buckets));
+  for (const api::BucketImport& selected : list.imports) {
+    if (selected.phase == "finished")
+      return CommandError{kExitFailed, fmt::format("the import of bucket {} has already finished",
+                                                   selected.bucket)};
+  }
+  for (const api::BucketImport& selected : list.imports) {
+    PREDA_CHECK(client.call(api::kCancelImport, {selected.bucket}));
+    if (!client.is_json())
+      fmt::print(
+          "Cancelled the import of bucket {}. It keeps what was copied, and accepts writes.\n",
+          printable(selected.bucket));
+  }
+  if (!client.is_json()) return {};
+  PREDA_TRY(list, client.call(api::kListImports));
+  PREDA_TRY(list, select_imports(std::move(list), arguments.buckets));
+  print_as_json(list);
+  return {};
+}
+
+class ImportCommandTree {
+ public:
+  ImportCommandTree(CLI::App& group, std::function<int()>* command) : group_(group) {
+    parsed_->command = command;
+  }
+
+  void add_plan() {
+    CLI::App* app =
+        add("plan", "Report the size of an import, and what it cannot keep", import_plan);
+    add_source_options(*app);
+    app->add_flag("--quick", parsed_->is_quick,
+                  "Read only the listings, and not the headers of every version");
+    app->footer("Changes nothing. Exits with 1 if the import could not start or does not fit.");
+  }
+
+  void add_start() {
+    CLI::App* app =
+        add("start", "Copy buckets with all versions, and keep catching up", import_start);
+    add_source_options(*app);
+    add_limit_options(*app);
+    app->add_option("--keys", parsed_->keys_file,
+                    "Also import the keys in this file, which the source does not list. Each line "
+                    "is BUCKET/KEY");
+    app->add_flag("!--no-etag-check", parsed_->checks_etags,
+                  "Accept data whose MD5 digest differs from the source's ETag");
+    add_wait_flag(*app);
+    app->footer(
+        "Creates missing buckets; existing ones must be empty. Until `import finish`, clients can\n"
+        "read them but cannot write. Repeat the command to replace the credentials or options.");
+  }
+
+  void add_finish() {
+    CLI::App* app = add("finish", "Copy the last changes, compare both sides, and open the buckets",
+                        import_finish);
+    app->add_option("BUCKET", parsed_->buckets, "Local buckets (default: all running imports)");
+    app->add_option("--verify", parsed_->verify, "Also read and compare the data of both sides")
+        ->check(CLI::IsMember({"bytes"}));
+    app->add_flag("--force", parsed_->is_forced, "Open the buckets even if they have differences");
+    app->footer(
+        "Stop writes to the source first. Prints every difference, and exits with 1 if there is\n"
+        "one. Without --force, a bucket with differences stays closed and keeps catching up.");
+    add("differences", "List the differences that the last `import finish` found",
+        import_differences)
+        ->add_option("BUCKET", parsed_->buckets, "Local bucket")
+        ->required()
+        ->expected(1)
+        ->allow_extra_args(false);
+  }
+
+  void add_controls() {
+    CLI::App* app = add("status", "Show the progress of imports", import_status);
+    app->add_option("BUCKET", parsed_->buckets, "Local buckets (default: all imports)");
+    add_wait_flag(*app);
+    add("pause", "Pause all imports", import_pause);
+    add("resume", "Resume all imports", import_resume);
+    add_limit_options(*add("limit", "Show or change the limits of all imports", import_limit));
+    add("cancel", "End imports and open their buckets, without deleting anything", import_cancel)
+        ->add_option("BUCKET", parsed_->buckets, "Local buckets")
+        ->required();
+  }
+
+ private:
+  CLI::App* add(const char* name, const char* help,
+                CommandResult<void> (*run)(const ImportArguments&)) {
+    CLI::App* app = add_asking_command(
+        group_, parsed_, name, help,
+        [run](const ImportArguments& arguments) { return exit_code_for(run(arguments)); });
+    add_json_flag(*app, parsed_->cluster);
+    return app;
+  }
+
+  void add_source_options(CLI::App& app) {
+    app.add_option("URL", parsed_->url, "S3 endpoint of the source, which all nodes must reach")
+        ->required();
+    app.add_option("BUCKET", parsed_->buckets,
+                   "Source buckets, as BUCKET or BUCKET=LOCAL_NAME (default: all)");
+    app.add_option("--access-key", parsed_->access_key,
+                   "Use this access key id (default: PREDASTORE_SOURCE_ACCESS_KEY)");
+    app.add_option("--secret-key-file", parsed_->secret_key_file,
+                   "Read the secret key from this file, or - for standard input (default: "
+                   "PREDASTORE_SOURCE_SECRET_KEY)");
+    app.add_option("--region", parsed_->region, "Sign requests for this region (default: detect)");
+    app.add_option("--source-ca", parsed_->ca_file,
+                   "Trust the CAs in this PEM file (default: those of the nodes' system)");
+  }
+
+  void add_limit_options(CLI::App& app) {
+    app.add_option("--rate", parsed_->rate,
+                   "Limit all imports to this many bytes per second, such as 100MiB; 0 removes "
+                   "the limit");
+    app.add_option("--requests", parsed_->requests,
+                   "Limit each node to this many concurrent requests (initially 16)")
+        ->check(CLI::Range(1, 256));
+  }
+
+  void add_wait_flag(CLI::App& app) {
+    app.add_flag("--wait", parsed_->waits,
+                 "Show the progress until each bucket has completed a new pass. Exit with 1 if "
+                 "versions failed, or the source keeps failing");
+  }
+
+  CLI::App& group_;
+  std::shared_ptr<ImportArguments> parsed_ = std::make_shared<ImportArguments>();
+};
+
+}  // namespace
 
 void add_json_flag(CLI::App& app, ClusterChoice& cluster) {
   app.add_flag_callback(
       "--json", [&cluster] { cluster.output = "json"; }, "Print JSON, as --output json");
 }
 
-void add_import_commands(CLI::App& root, [[maybe_unused]] std::function<int()>* command) {
+void add_import_commands(CLI::App& root, std::function<int()>* command) {
   CLI::App* group =
       root.add_subcommand("import", "Import buckets and identities from MinIO or another S3 store");
   group->require_subcommand(1);
+  ImportCommandTree tree{*group, command};
+  tree.add_plan();
+  tree.add_start();
+  tree.add_controls();
+  tree.add_finish();
+  group->footer(
+      "An import only reads the source. Temporary credentials also need\n"
+      "PREDASTORE_SOURCE_SESSION_TOKEN.\n\n"
+      "EXAMPLES\n"
+      "  With PREDASTORE_SOURCE_ACCESS_KEY and PREDASTORE_SOURCE_SECRET_KEY set:\n"
+      "    predastore import plan https://minio.example.org:9000\n"
+      "    predastore import start https://minio.example.org:9000 --rate 200MiB\n"
+      "    predastore import start https://minio.example.org:9000 photos logs=old-logs --wait\n"
+      "    predastore import status --wait\n"
+      "    predastore import limit --rate 50MiB --requests 8\n"
+      "    predastore import pause\n"
+      "    predastore import resume\n"
+      "  After you have stopped writes to the source:\n"
+      "    predastore import finish --verify bytes\n"
+      "    predastore import differences photos\n"
+      "  Give up an import:\n"
+      "    predastore import cancel old-logs\n\n"
+      "SEE ALSO\n"
+      "  predastore job, predastore bucket show");
 }
 
 }  // namespace predastore::cli

@@ -1,0 +1,45 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cli/import/import_client.h"
+
+namespace predastore::cli {
+
+struct ImportArguments {
+  ClusterChoice cluster;
+  std::function<int()>* command = nullptr;
+  std::vector<std::string> buckets;  // BUCKET, or BUCKET=LOCAL_NAME for `plan` and `start`
+
+  std::string url;
+  std::string access_key;
+  std::string secret_key_file;
+  std::string region;
+  std::string ca_file;
+
+  std::string keys_file;
+  std::optional<std::string> rate;
+  std::optional<std::uint32_t> requests;
+  bool checks_etags = true;
+  bool is_quick = false;
+  bool waits = false;
+  std::string verify;
+  bool is_forced = false;
+};
+
+// The subcommands of `import` that have a file of their own.
+CommandResult<void> import_plan(const ImportArguments& arguments);
+CommandResult<void> import_start(const ImportArguments& arguments);
+CommandResult<void> import_status(const ImportArguments& arguments);
+CommandResult<void> import_finish(const ImportArguments& arguments);
+CommandResult<void> import_differences(const ImportArguments& arguments);
+
+// Prints the imports of `buckets` when each has completed a pass that started after `before`.
+CommandResult<void> wait_for_import_pass(ImportClient& client, const api::ImportList& before,
+                                         const std::vector<std::string>& buckets);
+
+}  // namespace predastore::cli

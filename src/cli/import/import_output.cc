@@ -1,0 +1,168 @@
+#include "cli/import/import_output.h"
+
+#include <fmt/format.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <map>
+
+#include "cli/cluster/answer_fields.h"
+
+namespace predastore::cli {
+namespace {
+
+constexpr Duration kProgressLogInterval = 10s;
+
+// Catch-up passes are short and frequent, so their share is noise.
+std::string import_phase_text(const api::BucketImport& import) {
+  if (!import.active || !import.percent || import.phase == "catching-up") return import.phase;
+  return fmt::format("{} {:.0f}%", import.phase, std::min(*import.percent, 99.0));
+}
+
+std::string import_caught_up_text(const api::BucketImport& import, std::int64_t now_ms) {
+  if (!import.active || import.caught_up_ms == 0) return "-";
+  const std::int64_t age_ms = std::max<std::int64_t>(0, now_ms - import.caught_up_ms);
+  return duration_text(static_cast<double>(age_ms) / 1000) + " ago";
+}
+
+std::string import_table_text(const api::ImportList& list) {
+  std::size_t width = std::string_view{"BUCKET"}.size();
+  for (const api::BucketImport& import : list.imports)
+    width = std::max(width, import.bucket.size());
+  constexpr const char* kLine = "{:<{}}  {:<13}  {:>9}  {:>10}  {:>7}  {:>6}  {:<10}  {}\n";
+  std::string text = fmt::format(kLine, "BUCKET", width, "PHASE", "COPIED", "BYTES", "SKIPPED",
+                                 "FAILED", "CAUGHT UP", "SOURCE");
+  for (const api::BucketImport& import : list.imports) {
+    const api::ImportPass last = import.last_pass.value_or(api::ImportPass{});
+    text += fmt::format(kLine, printable(import.bucket), width,
+                        printable(import_phase_text(import)), import.versions_copied,
+                        size_text(import.bytes_copied), std::max(last.skipped, import.pass.skipped),
+                        std::max(last.failed, import.pass.failed),
+                        import_caught_up_text(import, list.time_ms),
+                        printable(import.endpoint + "/" + import.source_bucket));
+  }
+  return text;
+}
+
+std::string import_remarks_text(const api::BucketImport& import) {
+  std::string text;
+  const std::string bucket = printable(import.bucket);
+  if (import.active && !import.error.empty())
+    text += fmt::format("error    {}: {} (retrying)\n", bucket, printable(import.error));
+  if (import.active) {
+    for (const api::ImportDifference& problem : import.problems) text += difference_line(problem);
+  }
+  if (import.pending_finish_id != 0 || import.phase == "cancelled") return text;
+  if (!import.finish_error.empty())
+    text += fmt::format("finish   {}: the last comparison failed: {}\n", bucket,
+                        printable(import.finish_error));
+  else if (import.difference_count > 0)
+    text += fmt::format("finish   {0}: {1}; see `predastore import differences {0}`\n", bucket,
+                        counted(import.difference_count, "difference"));
+  return text;
+}
+
+}  // namespace
+
+std::string counted(std::uint64_t count, std::string_view noun) {
+  return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
+}
+
+std::string buckets_text(const std::vector<std::string>& buckets) {
+  return buckets.size() == 1 ? "bucket " + printable(buckets.front())
+                             : counted(buckets.size(), "bucket");
+}
+
+std::string import_limits_text(const api::ImportList& list) {
+  const std::uint64_t rate = list.limits.bytes_per_second.value_or(0);
+  return fmt::format("{}, {} per node",
+                     rate == 0 ? "no rate limit" : "at most " + size_text(rate) + "/s",
+                     counted(list.limits.requests_per_node.value_or(0), "concurrent request"));
+}
+
+std::string import_list_text(const api::ImportList& list) {
+  if (list.imports.empty()) return "No bucket is being imported.\n";
+  std::string text = import_table_text(list);
+  std::string remarks;
+  std::uint64_t rate = 0;
+  for (const api::BucketImport& import : list.imports) {
+    remarks += import_remarks_text(import);
+    rate += import.bytes_per_second;
+  }
+  if (!remarks.empty()) text += "\n" + remarks;
+  if (list.state == "running")
+    text += fmt::format("\nReading {}/s; {}.\n", size_text(rate), import_limits_text(list));
+  else if (list.state != "idle")
+    text += fmt::format("\nThe import job is {}. Run `predastore import resume` to continue.\n",
+                        printable(list.state));
+  return text;
+}
+
+std::string import_progress_text(const api::ImportList& list) {
+  std::map<std::string, std::uint64_t> phases;
+  api::BucketImport sum;
+  for (const api::BucketImport& import : list.imports) {
+    ++phases[import.phase];
+    sum.versions_copied += import.versions_copied;
+    sum.bytes_copied += import.bytes_copied;
+    sum.bytes_per_second += import.bytes_per_second;
+    if (sum.error.empty() && import.active) sum.error = import.error;
+  }
+  std::string text;
+  for (const auto& [phase, count] : phases)
+    text += fmt::format("{}{} {}", text.empty() ? "" : ", ", count, phase);
+  if (list.imports.size() == 1) text = import_phase_text(list.imports.front());
+  text += fmt::format(": {} and {} copied, {}/s", counted(sum.versions_copied, "version"),
+                      size_text(sum.bytes_copied), size_text(sum.bytes_per_second));
+  if (!sum.error.empty()) text += "; retrying: " + sum.error;
+  return printable(text);
+}
+
+std::string difference_line(const api::ImportDifference& difference) {
+  std::string name =
+      difference.bucket + (difference.kind == "setting" ? " " : "/") + difference.key;
+  if (!difference.version_id.empty() && difference.version_id != "null")
+    name += fmt::format(" (version {})", difference.version_id);
+  return printable(fmt::format("{:<7}  {}: {}", difference.kind, name, difference.detail)) + "\n";
+}
+
+void DifferencePrinter::add(const api::ImportDifference& difference) {
+  if (!is_json_)
+    fmt::print("{}", difference_line(difference));
+  else if (count_ == 0)
+    fmt::print("{{\"{}\":[\n{}", member_, printable_json(encode_json(difference)));
+  else
+    fmt::print(",\n{}", printable_json(encode_json(difference)));
+  ++count_;
+}
+
+void DifferencePrinter::close(const std::string& others) {
+  if (!is_json_) return;
+  if (count_ == 0) fmt::print("{{\"{}\":[", member_);
+  fmt::print("],{}\n", printable_json(others.substr(1)));
+}
+
+ProgressLine::ProgressLine() : is_terminal_(::isatty(STDERR_FILENO) != 0) {}
+
+void ProgressLine::show(const std::string& text, Instant now) {
+  if (!is_terminal_) {
+    if (!next_at_) next_at_ = now + kProgressLogInterval;
+    if (now < *next_at_) return;
+    next_at_ = now + kProgressLogInterval;
+    fmt::print(stderr, "{}\n", text);
+    return;
+  }
+  // A line that wraps could not be rewritten.
+  winsize size{};
+  const bool has_size = ::ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 1;
+  std::fflush(stdout);
+  fmt::print(stderr, "\r\033[K{:.{}}", text, has_size ? size.ws_col - 1 : 79);
+  is_visible_ = true;
+}
+
+void ProgressLine::clear() {
+  if (std::exchange(is_visible_, false)) std::fputs("\r\033[K", stderr);
+}
+
+}  // namespace predastore::cli

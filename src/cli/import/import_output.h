@@ -1,0 +1,65 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "admin/api/imports.h"
+#include "cli/cluster/admin_call.h"
+#include "env/clock.h"
+
+// What the import commands print. Results go to standard output, and progress to standard error.
+namespace predastore::cli {
+
+// "1 bucket", "2 buckets"
+std::string counted(std::uint64_t count, std::string_view noun);
+// "bucket photos", or "3 buckets"
+std::string buckets_text(const std::vector<std::string>& buckets);
+
+std::string import_limits_text(const api::ImportList& list);
+std::string import_list_text(const api::ImportList& list);
+// One line about all imports in the list.
+std::string import_progress_text(const api::ImportList& list);
+std::string difference_line(const api::ImportDifference& difference);
+
+template <class Body>
+void print_as_json(const Body& body) {
+  const std::string json = printable_json(encode_json(body)) + "\n";
+  std::fputs(json.c_str(), stdout);
+}
+
+// Prints differences as they arrive, so that any number of them needs no memory. In JSON they are
+// the first member of one object.
+class DifferencePrinter {
+ public:
+  DifferencePrinter(bool is_json, const char* member) : is_json_(is_json), member_(member) {}
+
+  void add(const api::ImportDifference& difference);
+  // `others` is a JSON object with the remaining members. It is ignored for a table.
+  void close(const std::string& others);
+  std::uint64_t count() const { return count_; }
+
+ private:
+  bool is_json_;
+  const char* member_;
+  std::uint64_t count_ = 0;
+};
+
+// On a terminal, one line that is rewritten. Otherwise a new line from time to time.
+class ProgressLine {
+ public:
+  ProgressLine();
+  ProgressLine(const ProgressLine&) = delete;
+  ProgressLine& operator=(const ProgressLine&) = delete;
+  ~ProgressLine() { clear(); }
+
+  void show(const std::string& text, Instant now);
+  // Call it before printing anything else.
+  void clear();
+
+ private:
+  bool is_terminal_;
+  bool is_visible_ = false;
+  std::optional<Instant> next_at_;
+};
+
+}  // namespace predastore::cli

@@ -1,0 +1,161 @@
+#include "cli/import/source_options.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "base/text.h"
+#include "cli/access/inputs.h"
+#include "s3client/transport.h"
+
+namespace predastore::cli {
+namespace {
+
+// The file's content if a file is named, or else the variable's value.
+CommandResult<std::string> load_source_value(const std::string& file, const char* variable) {
+  if (!file.empty()) {
+    auto text = load_input(file);
+    if (!text) return CommandError{kExitUsage, text.error().detail};
+    if (text->empty()) return CommandError{kExitUsage, fmt::format("{} is empty", file)};
+    return *std::move(text);
+  }
+  if (variable == nullptr) return std::string{};
+  const auto value = Variables::of_process().load({variable});
+  if (!value) return CommandError{kExitUsage, value.error().detail};
+  return value->text;
+}
+
+CommandResult<void> check_local_names(const std::vector<BucketMapping>& mappings) {
+  std::map<std::string, std::string> sources;
+  for (const auto& [source_bucket, bucket] : mappings) {
+    const auto [other, is_new] = sources.emplace(bucket, source_bucket);
+    if (is_new) continue;
+    if (other->second == source_bucket)
+      return CommandError{kExitUsage, fmt::format("bucket {} is named twice", source_bucket)};
+    return CommandError{kExitUsage,
+                        fmt::format("buckets {} and {} would both be imported as {}. Give one of "
+                                    "them another name, as BUCKET=LOCAL_NAME",
+                                    other->second, source_bucket, bucket)};
+  }
+  return {};
+}
+
+}  // namespace
+
+CommandResult<api::ImportSource> load_import_source(const ImportArguments& arguments) {
+  const auto endpoint = s3client::parse_endpoint(arguments.url);
+  if (!endpoint)
+    return CommandError{kExitUsage,
+                        "the source's URL must be http(s)://HOST[:PORT], without a path or "
+                        "credentials. Name buckets after it"};
+  api::ImportSource source{endpoint->origin, arguments.region, arguments.access_key};
+  if (source.access_key_id.empty()) {
+    PREDA_TRY(source.access_key_id, load_source_value({}, "PREDASTORE_SOURCE_ACCESS_KEY"));
+  }
+  if (source.access_key_id.empty())
+    return CommandError{kExitUsage,
+                        "the source's access key is missing. Pass --access-key, or set "
+                        "PREDASTORE_SOURCE_ACCESS_KEY"};
+  PREDA_TRY(source.secret_access_key,
+            load_source_value(arguments.secret_key_file, "PREDASTORE_SOURCE_SECRET_KEY"));
+  if (source.secret_access_key.empty())
+    return CommandError{kExitUsage,
+                        "the source's secret key is missing. Pass --secret-key-file, or set "
+                        "PREDASTORE_SOURCE_SECRET_KEY"};
+  if (source.secret_access_key.find('\n') != std::string::npos)
+    return CommandError{kExitUsage, "the secret key has several lines. Specify only the key"};
+  PREDA_TRY(source.session_token, load_source_value({}, "PREDASTORE_SOURCE_SESSION_TOKEN"));
+  PREDA_TRY(source.ca_pem, load_source_value(arguments.ca_file, nullptr));
+  if (source.endpoint.starts_with("http://") && !endpoint->is_loopback)
+    fmt::print(stderr, "warning: {} is not encrypted. Use https:// unless you trust the network\n",
+               printable(source.endpoint));
+  return source;
+}
+
+CommandResult<api::ImportLimits> parse_import_limits(const ImportArguments& arguments) {
+  api::ImportLimits limits{.requests_per_node = arguments.requests};
+  if (!arguments.rate) return limits;
+  std::string_view size = *arguments.rate;
+  if (size.ends_with("/s")) size.remove_suffix(2);
+  limits.bytes_per_second = parse_size(size);
+  if (limits.bytes_per_second) return limits;
+  return CommandError{kExitUsage,
+                      fmt::format("\"{}\" is not a valid rate. Specify bytes per second, such as "
+                                  "100MiB, or 0 for no limit",
+                                  *arguments.rate)};
+}
+
+CommandResult<std::vector<BucketMapping>> parse_bucket_mappings(
+    const std::vector<std::string>& words) {
+  std::vector<BucketMapping> mappings;
+  for (const std::string& word : words) {
+    const std::size_t equals = word.find('=');
+    BucketMapping mapping{word.substr(0, equals),
+                          equals == std::string::npos ? word : word.substr(equals + 1)};
+    if (mapping.source_bucket.empty() || mapping.bucket.empty() ||
+        word.find('/') != std::string::npos)
+      return CommandError{kExitUsage,
+                          fmt::format("\"{}\" is not BUCKET or BUCKET=LOCAL_NAME. An import "
+                                      "copies entire buckets",
+                                      word)};
+    mappings.push_back(std::move(mapping));
+  }
+  PREDA_CHECK(check_local_names(mappings));
+  return mappings;
+}
+
+BucketSelection map_source_buckets(const std::vector<std::string>& source_buckets,
+                                   const std::string& endpoint, const api::ImportList& known) {
+  std::multimap<std::string, std::string> running;
+  std::set<std::string> finished;
+  for (const api::BucketImport& import : known.imports) {
+    if (import.endpoint != endpoint) continue;
+    if (import.active) running.emplace(import.source_bucket, import.bucket);
+    if (import.phase == "finished") finished.insert(import.source_bucket);
+  }
+  BucketSelection selection;
+  for (const std::string& name : source_buckets) {
+    const auto [first, last] = running.equal_range(name);
+    for (auto each = first; each != last; ++each)
+      selection.mappings.push_back({name, each->second});
+    if (first != last) continue;
+    if (finished.contains(name))
+      selection.finished.push_back(name);
+    else
+      selection.mappings.push_back({name, name});
+  }
+  return selection;
+}
+
+CommandResult<BucketSelection> select_source_buckets(ImportClient& client,
+                                                     std::vector<BucketMapping> named,
+                                                     const api::ImportSource& source,
+                                                     const api::ImportList& known) {
+  if (!named.empty()) return BucketSelection{std::move(named), {}};
+  PREDA_TRY(const api::SourceBucketList listed, client.call(api::kListSourceBuckets, {}, source));
+  if (listed.buckets.empty())
+    return CommandError{kExitFailed,
+                        fmt::format("{} lists no buckets for this access key. Check the key's "
+                                    "permissions, or name the buckets",
+                                    source.endpoint)};
+  BucketSelection selection = map_source_buckets(listed.buckets, source.endpoint, known);
+  PREDA_CHECK(check_local_names(selection.mappings));
+  return selection;
+}
+
+CommandResult<UnlistedKeys> parse_unlisted_keys(std::string_view text) {
+  UnlistedKeys keys;
+  for (std::size_t number = 1; !text.empty(); ++number) {
+    const std::string_view line = text.substr(0, text.find('\n'));
+    text.remove_prefix(std::min(line.size() + 1, text.size()));
+    if (line.empty()) continue;
+    const std::size_t slash = line.find('/');
+    if (slash == std::string_view::npos || slash == 0 || slash + 1 == line.size())
+      return CommandError{kExitUsage, fmt::format("line {} of --keys is not BUCKET/KEY", number)};
+    keys[std::string{line.substr(0, slash)}].emplace_back(line.substr(slash + 1));
+  }
+  return keys;
+}
+
+}  // namespace predastore::cli

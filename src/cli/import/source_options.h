@@ -1,0 +1,41 @@
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "cli/import/import_arguments.h"
+
+// Interprets the arguments of `import plan` and `import start`. No error contains a secret.
+namespace predastore::cli {
+
+// Reads the URL, the files and the environment. Warns if the connection is not encrypted.
+CommandResult<api::ImportSource> load_import_source(const ImportArguments& arguments);
+CommandResult<api::ImportLimits> parse_import_limits(const ImportArguments& arguments);
+
+struct BucketMapping {
+  std::string source_bucket;
+  std::string bucket;
+  friend bool operator==(const BucketMapping&, const BucketMapping&) = default;
+};
+CommandResult<std::vector<BucketMapping>> parse_bucket_mappings(
+    const std::vector<std::string>& words);
+
+struct BucketSelection {
+  std::vector<BucketMapping> mappings;
+  std::vector<std::string> finished;  // source buckets that are passed over
+};
+// All buckets of the source at `endpoint`. One that has an import keeps its local name.
+BucketSelection map_source_buckets(const std::vector<std::string>& source_buckets,
+                                   const std::string& endpoint, const api::ImportList& known);
+// The named buckets, or else all buckets of the source.
+CommandResult<BucketSelection> select_source_buckets(ImportClient& client,
+                                                     std::vector<BucketMapping> named,
+                                                     const api::ImportSource& source,
+                                                     const api::ImportList& known);
+
+// Lines of BUCKET/KEY, by source bucket.
+using UnlistedKeys = std::map<std::string, std::vector<std::string>>;
+CommandResult<UnlistedKeys> parse_unlisted_keys(std::string_view text);
+
+}  // namespace predastore::cli

@@ -1,0 +1,117 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "cli/access/inputs.h"
+#include "cli/import/import_output.h"
+#include "cli/import/source_options.h"
+
+namespace predastore::cli {
+namespace {
+
+CommandResult<UnlistedKeys> load_unlisted_keys(const ImportArguments& arguments) {
+  if (arguments.keys_file.empty()) return UnlistedKeys{};
+  const auto text = load_input(arguments.keys_file);
+  if (!text) return CommandError{kExitUsage, text.error().detail};
+  return parse_unlisted_keys(*text);
+}
+
+std::vector<api::ImportRequest> import_requests(const ImportArguments& arguments,
+                                                const api::ImportSource& source,
+                                                const std::vector<BucketMapping>& mappings,
+                                                const UnlistedKeys& keys) {
+  for (const auto& [bucket, ignored] : keys) {
+    if (std::ranges::count(mappings, bucket, &BucketMapping::source_bucket) == 0)
+      fmt::print(stderr, "warning: ignoring the keys of {}, which this command does not import\n",
+                 printable(bucket));
+  }
+  std::vector<api::ImportRequest> requests;
+  for (const auto& [source_bucket, bucket] : mappings) {
+    requests.push_back({source, source_bucket, bucket, arguments.checks_etags});
+    if (keys.contains(source_bucket)) requests.back().unlisted_keys = keys.at(source_bucket);
+  }
+  return requests;
+}
+
+CommandResult<void> check_import_requests(ImportClient& client,
+                                          const std::vector<api::ImportRequest>& requests) {
+  ProgressLine progress;
+  std::vector<std::string> errors;
+  for (std::size_t i = 0; i < requests.size(); ++i) {
+    progress.show(fmt::format("checking bucket {} of {}", i + 1, requests.size()), client.now());
+    PREDA_TRY(const api::ImportCheck check, client.call(api::kCheckImport, {}, requests[i]));
+    errors.insert(errors.end(), check.errors.begin(), check.errors.end());
+    for (const api::ImportSettingNote& note : check.settings) {
+      if (!note.lost) continue;
+      progress.clear();
+      fmt::print(stderr, "warning: {}\n",
+                 printable(fmt::format("bucket {}: {} is not kept: {}", requests[i].bucket,
+                                       note.setting, note.detail)));
+    }
+  }
+  if (!errors.empty()) return errors_of_buckets("no import was started", errors);
+  return {};
+}
+
+CommandResult<std::vector<std::string>> start_imports(
+    ImportClient& client, const std::vector<api::ImportRequest>& requests) {
+  ProgressLine progress;
+  std::vector<std::string> started;
+  for (const api::ImportRequest& request : requests) {
+    progress.show(fmt::format("starting bucket {} of {}", started.size() + 1, requests.size()),
+                  client.now());
+    auto import = client.call(api::kStartImport, {}, request);
+    if (!import && !started.empty())
+      import.error().message +=
+          fmt::format("\nThe import of {} has started. Repeat the command to start the others",
+                      buckets_text(started));
+    if (!import) return import.error();
+    started.push_back(request.bucket);
+  }
+  return started;
+}
+
+}  // namespace
+
+CommandResult<void> import_start(const ImportArguments& arguments) {
+  PREDA_TRY(std::vector<BucketMapping> named, parse_bucket_mappings(arguments.buckets));
+  PREDA_TRY(const api::ImportLimits limits, parse_import_limits(arguments));
+  if (arguments.keys_file == "-" && arguments.secret_key_file == "-")
+    return CommandError{kExitUsage, "--keys and --secret-key-file cannot both be standard input"};
+  PREDA_TRY(const api::ImportSource source, load_import_source(arguments));
+  PREDA_TRY(const UnlistedKeys keys, load_unlisted_keys(arguments));
+
+  ImportClient client{arguments.cluster};
+  PREDA_TRY(api::ImportList before, client.call(api::kListImports));
+  PREDA_TRY(const BucketSelection selection,
+            select_source_buckets(client, std::move(named), source, before));
+  if (!selection.finished.empty())
+    fmt::print(stderr, "Passing over {}, whose import has finished.\n",
+               buckets_text(selection.finished));
+  if (selection.mappings.empty()) {
+    before.imports.clear();
+    if (client.is_json()) print_as_json(before);
+    return {};
+  }
+  const auto requests = import_requests(arguments, source, selection.mappings, keys);
+  PREDA_CHECK(check_import_requests(client, requests));
+  if (limits.bytes_per_second || limits.requests_per_node) {
+    PREDA_CHECK(client.call(api::kSetImportLimits, {}, limits));
+  }
+  PREDA_TRY(const std::vector<std::string> started, start_imports(client, requests));
+  if (!client.is_json())
+    fmt::print(
+        "Importing {} from {}. Clients can read here, but cannot write until `import finish`.\n",
+        buckets_text(started), printable(source.endpoint));
+  if (arguments.waits) return wait_for_import_pass(client, before, started);
+  if (!client.is_json()) {
+    fmt::print("Follow the progress with `predastore import status --wait`.\n");
+    return {};
+  }
+  PREDA_TRY(api::ImportList list, client.call(api::kListImports));
+  PREDA_TRY(list, select_imports(std::move(list), started));
+  print_as_json(list);
+  return {};
+}
+
+}  // namespace predastore::cli

@@ -1,0 +1,56 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+#include "cli/import/import_arguments.h"
+#include "cli/import/import_output.h"
+#include "cli/import/pass_watch.h"
+
+namespace predastore::cli {
+namespace {
+
+void print_imports(const ImportClient& client, const api::ImportList& list) {
+  if (client.is_json())
+    print_as_json(list);
+  else
+    fmt::print("{}", import_list_text(list));
+}
+
+}  // namespace
+
+CommandResult<void> wait_for_import_pass(ImportClient& client, const api::ImportList& before,
+                                         const std::vector<std::string>& buckets) {
+  const Instant since = client.now();
+  PassWatch watch{before};
+  for (ProgressLine progress;; client.pause_polling(since)) {
+    PREDA_TRY(api::ImportList list, client.call(api::kListImports));
+    PREDA_TRY(list, select_imports(std::move(list), buckets));
+    const std::optional<CommandResult<void>> outcome = watch.observe(list, client.now());
+    if (!outcome) {
+      progress.show(import_progress_text(list), client.now());
+      continue;
+    }
+    progress.clear();
+    print_imports(client, list);
+    if (*outcome && !client.is_json() &&
+        std::ranges::any_of(list.imports, &api::BucketImport::active))
+      fmt::print("Next, stop writes to the source, and run `predastore import finish`.\n");
+    return *outcome;
+  }
+}
+
+CommandResult<void> import_status(const ImportArguments& arguments) {
+  ImportClient client{arguments.cluster};
+  PREDA_TRY(api::ImportList list, client.call(api::kListImports));
+  PREDA_TRY(list, select_imports(std::move(list), arguments.buckets));
+  std::vector<std::string> awaited = arguments.buckets;
+  for (const api::BucketImport& import : list.imports) {
+    if (import.active) awaited.push_back(import.bucket);
+  }
+  if (arguments.waits && !awaited.empty()) return wait_for_import_pass(client, list, awaited);
+  print_imports(client, list);
+  return {};
+}
+
+}  // namespace predastore::cli
