@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -17,11 +18,16 @@ struct KindRules {
 };
 constexpr std::array<KindRules, Entity::Kind_ARRAYSIZE> kKindRules{{
     {"AIDA", {1, 64}, 10'000},             // user
-    {"AGPA", {1, 128}, 500},               // group
+    {"AGPA", {1, 128}, 5000},              // group
     {"AROA", {1, 64}, 1000},               // role
-    {"ANPA", {1, 128}, 1500},              // policy
+    {"ANPA", {1, 128}, 10'000},            // policy
     {"AOPA", {1, 255, "-._~%:/[]"}, 100},  // provider
 }};
+struct LinkLimits {
+  int policies = 20;
+  int groups = 10;
+};
+constexpr LinkLimits kImportedLinkLimits{100, 100};
 constexpr NameRule kInlinePolicyName{1, 128};
 constexpr NameRule kPath{1, 512, "/+=,.@_-"};
 constexpr std::uint32_t kRoleSessionMinS = 3600;
@@ -39,15 +45,15 @@ Result<void> check_reference(const AccessState& state, const Entity& from, Entit
   return {};
 }
 
-Result<void> check_permissions(const AccessState& state, const Entity& entity) {
+Result<void> check_permissions(const AccessState& state, const Entity& entity, LinkLimits limits) {
   std::ptrdiff_t inline_bytes = 0;
   for (const pb::NamedText& each : entity.inline_policies()) {
     PREDA_CHECK(kInlinePolicyName.check("policy name", each.name()));
     inline_bytes += std::ssize(each.name()) + std::ssize(each.text());
   }
   PREDA_CHECK(check_limit("bytes of inline policies", inline_bytes, 64 * 1024));
-  PREDA_CHECK(check_limit("attached policies", entity.attached_policies_size(), 20));
-  PREDA_CHECK(check_limit("groups per user", entity.groups_size(), 10));
+  PREDA_CHECK(check_limit("attached policies", entity.attached_policies_size(), limits.policies));
+  PREDA_CHECK(check_limit("groups per user", entity.groups_size(), limits.groups));
   for (const std::string& id : entity.attached_policies()) {
     PREDA_CHECK(check_reference(state, entity, Entity::POLICY, id));
   }
@@ -76,7 +82,7 @@ Result<void> check_provider(const Entity& provider) {
   return {};
 }
 
-Result<void> check_entity(const AccessState& state, const Entity& entity) {
+Result<void> check_entity(const AccessState& state, const Entity& entity, LinkLimits limits) {
   if (entity.account() == kAwsAccount)
     return make_error(ErrorCode::InvalidArgument,
                       "cannot change " + entity.name() + ": it is an AWS managed policy");
@@ -95,7 +101,27 @@ Result<void> check_entity(const AccessState& state, const Entity& entity) {
     return make_error(ErrorCode::InvalidArgument,
                       "invalid maximum session duration: use 3600 to 43200 seconds");
   if (entity.kind() == Entity::PROVIDER) return check_provider(entity);
-  return check_permissions(state, entity);
+  return check_permissions(state, entity, limits);
+}
+
+// An imported entity that exceeds the limits can be changed, but not grow.
+LinkLimits link_limits_of(const Record* previous) {
+  const LinkLimits usual;
+  if (previous == nullptr) return usual;
+  return {std::max(usual.policies, previous->entity().attached_policies_size()),
+          std::max(usual.groups, previous->entity().groups_size())};
+}
+
+void assign_new_id(const Transaction& transaction, Entity& entity) {
+  entity.set_id(fmt::format("{}{:017X}", rules_of(entity.kind()).id_prefix,
+                            transaction.generator().next_u64()));
+  entity.set_created_ms(transaction.now_ms());
+}
+
+Result<const Record*> put_entity(Transaction& transaction, Entity entity) {
+  pb::AccessRecord stored;
+  *stored.mutable_entity() = std::move(entity);
+  return transaction.put(std::move(stored));
 }
 
 // What must be done before the entity can be deleted; empty if nothing.
@@ -149,6 +175,8 @@ std::vector<const Record*> referrers_of(const AccessState& state, std::string_vi
 
 int entities_per_account(Entity::Kind kind) { return rules_of(kind).per_account; }
 
+const NameRule& entity_name_rule(Entity::Kind kind) { return rules_of(kind).name; }
+
 Entity new_entity(Entity::Kind kind, const std::string& account, const std::string& name) {
   Entity entity;
   entity.set_kind(kind);
@@ -168,23 +196,31 @@ Result<const Record*> save_entity(Transaction& transaction, Entity entity) {
   const AccessState& state = transaction.state();
   const KindRules& rules = rules_of(entity.kind());
   const std::string_view kind = records::kind_name(entity.kind());
-  PREDA_CHECK(check_entity(state, entity));
+  const Record* previous = state.find_by_id(entity.id());
+  PREDA_CHECK(check_entity(state, entity, link_limits_of(previous)));
   const auto same_name = get_entity(state, entity.kind(), entity.account(), entity.name());
   if (same_name && (*same_name)->entity().id() != entity.id())
     return already_exists(kind, entity.name());
 
-  if (const Record* previous = state.find_by_id(entity.id())) {
+  if (previous != nullptr) {
     transaction.erase(*previous);
   } else {
     const auto count = std::ssize(list_entities(state, entity.kind(), entity.account()));
     PREDA_CHECK(
         check_limit(fmt::format("{} records per account", kind), count + 1, rules.per_account));
-    entity.set_id(fmt::format("{}{:017X}", rules.id_prefix, transaction.generator().next_u64()));
-    entity.set_created_ms(transaction.now_ms());
+    assign_new_id(transaction, entity);
   }
-  pb::AccessRecord stored;
-  *stored.mutable_entity() = std::move(entity);
-  return transaction.put(std::move(stored));
+  return put_entity(transaction, std::move(entity));
+}
+
+Result<const Record*> import_entity(Transaction& transaction, Entity entity) {
+  const AccessState& state = transaction.state();
+  PREDA_CHECK(check_entity(state, entity, kImportedLinkLimits));
+  if (get_entity(state, entity.kind(), entity.account(), entity.name()) ||
+      state.find_by_id(entity.id()) != nullptr)
+    return already_exists(records::kind_name(entity.kind()), entity.name());
+  if (entity.id().empty()) assign_new_id(transaction, entity);
+  return put_entity(transaction, std::move(entity));
 }
 
 Result<void> delete_entity(Transaction& transaction, const Record& record) {

@@ -24,11 +24,15 @@ std::vector<const Record*> list_entities(const AccessState& state, Entity::Kind 
 std::vector<const Record*> referrers_of(const AccessState& state, std::string_view account,
                                         std::string_view id);
 int entities_per_account(Entity::Kind kind);
+const NameRule& entity_name_rule(Entity::Kind kind);
 
 // An unsaved entity with default values. The `name` of a provider is its URL.
 Entity new_entity(Entity::Kind kind, const std::string& account, const std::string& name);
 // Creates the entity if it has no id. Otherwise it replaces, and possibly renames, the stored one.
 Result<const Record*> save_entity(Transaction& transaction, Entity entity);
+// Creates an entity of another system, which may have 100 policies and 100 groups. It keeps its id
+// if it has one. The caller checks entities_per_account(), so that the cost of many is linear.
+Result<const Record*> import_entity(Transaction& transaction, Entity entity);
 // Conflict while it has keys, policies, memberships or old versions, or is attached.
 Result<void> delete_entity(Transaction& transaction, const Record& record);
 

@@ -24,12 +24,19 @@ Result<const Record*> put_key(Transaction& transaction, pb::AccessKey key) {
 }
 
 Result<void> prepare_new_key(const Transaction& transaction, pb::AccessKey& key) {
-  PREDA_CHECK(kKeyId.check("access key id", key.id()));
   if (get_key(transaction.state(), key.id())) return already_exists("access key", key.id());
   if (transaction.state().find(std::string{records::kAccounts} + key.account()) == nullptr)
     return not_found("account", key.account());
   if (key.created_ms() == 0) key.set_created_ms(transaction.now_ms());
   key.set_changed_ms(key.created_ms());
+  return {};
+}
+
+Result<void> check_key_user(const AccessState& state, const pb::AccessKey& key) {
+  const Record* user = state.find_by_id(key.user());
+  if (user == nullptr || user->entity().kind() != Entity::USER ||
+      user->entity().account() != key.account())
+    return not_found("user", key.user());
   return {};
 }
 
@@ -68,19 +75,31 @@ std::vector<const Record*> keys_of(const AccessState& state, std::string_view ac
 Result<const Record*> create_key(Transaction& transaction, pb::AccessKey key) {
   const AccessState& state = transaction.state();
   if (!state.is_enabled()) return access_control_unavailable();
+  PREDA_CHECK(kKeyId.check("access key id", key.id()));
   PREDA_CHECK(prepare_new_key(transaction, key));
-  const Record* user = state.find_by_id(key.user());
-  if (!key.user().empty() && (user == nullptr || user->entity().kind() != Entity::USER ||
-                              user->entity().account() != key.account()))
-    return not_found("user", key.user());
+  if (!key.user().empty()) {
+    PREDA_CHECK(check_key_user(state, key));
+  }
   const auto count = std::ssize(keys_of(state, key.account(), key.user()));
   PREDA_CHECK(check_limit("access keys per user", count + 1, kKeysPerUser));
+  return put_key(transaction, std::move(key));
+}
+
+Result<const Record*> import_key(Transaction& transaction, pb::AccessKey key) {
+  PREDA_CHECK(check_text("access key id", key.id(), kKeyId.length_max));
+  // A comma would end the credential in the Authorization header.
+  if (key.id().size() < kKeyId.length_min || key.id().find(',') != std::string::npos)
+    return make_error(ErrorCode::InvalidArgument,
+                      "invalid access key id: use at least 3 characters and no comma");
+  PREDA_CHECK(prepare_new_key(transaction, key));
+  PREDA_CHECK(check_key_user(transaction.state(), key));
   return put_key(transaction, std::move(key));
 }
 
 // Below the feature level only keys are stored, and their users are derived when they are read.
 Result<const Record*> create_standalone_key(Transaction& transaction, pb::AccessKey key) {
   const AccessState& state = transaction.state();
+  PREDA_CHECK(kKeyId.check("access key id", key.id()));
   PREDA_CHECK(prepare_new_key(transaction, key));
   if (state.is_enabled()) {
     Entity user = records::implicit_user(

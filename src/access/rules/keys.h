@@ -24,6 +24,9 @@ std::vector<const Record*> keys_of(const AccessState& state, std::string_view ac
 
 // The owner is key.user(), or the root user of key.account() if that is empty.
 Result<const Record*> create_key(Transaction& transaction, pb::AccessKey key);
+// Creates a user's key of another system. Its id may have any printable character except a comma,
+// and kKeysPerUser does not apply.
+Result<const Record*> import_key(Transaction& transaction, pb::AccessKey key);
 // The owner is a new user "key-ID" in key.account() that may use all of S3.
 Result<const Record*> create_standalone_key(Transaction& transaction, pb::AccessKey key);
 // The owner cannot change.

@@ -78,12 +78,15 @@ bool parse_signed_headers(std::string_view list, SigV4Claim& claim) {
   }
 }
 
-// key/date/region/service/terminator. Keys have no slash in them.
+// key/date/region/service/terminator. An imported key may contain slashes.
 bool parse_credential(std::string_view text, SigV4Claim& claim) {
+  std::size_t key_end = text.size();
+  for (int i = 0; i < 4 && key_end != 0 && key_end != std::string_view::npos; ++i)
+    key_end = text.rfind('/', key_end - 1);
   std::array<std::string*, 5> parts = {&claim.access_key_id, &claim.date, &claim.region,
                                        &claim.service, &claim.terminator};
   for (std::size_t i = 0; i < parts.size(); ++i) {
-    const auto end = std::min(text.find('/'), text.size());
+    const auto end = std::min(i == 0 ? key_end : text.find('/'), text.size());
     // Clients written for Ceph sign IAM and STS requests with an empty region.
     const bool may_be_empty =
         parts[i] == &claim.region && (text.starts_with("/iam/") || text.starts_with("/sts/"));

@@ -101,7 +101,7 @@ std::variant<SigV2Claim, AuthError> parse_query(const Query& query) {
 std::variant<SigV2Claim, AuthError> parse_header(const http::RequestHead& head) {
   std::string_view value = head.headers.get("authorization");
   value.remove_prefix(kScheme.size());
-  const std::size_t colon = value.find(':');
+  const std::size_t colon = value.rfind(':');  // an imported key may contain colons
   if (colon == std::string_view::npos || colon == 0) {
     AuthError error =
         refuse(Kind::InvalidArgument,
