@@ -5,8 +5,22 @@
 #include <algorithm>
 #include <optional>
 
+#include "base/text.h"
+
 namespace predastore::admin {
 namespace {
+
+// A "%" without two hexadecimal digits stands for itself.
+std::string decode_path_parameter(std::string_view segment) {
+  std::string decoded;
+  while (!segment.empty()) {
+    const bool is_escape = segment.size() >= 3 && segment.front() == '%';
+    const auto byte = is_escape ? from_hex(segment.substr(1, 2)) : std::nullopt;
+    decoded += byte ? byte->front() : segment.front();
+    segment.remove_prefix(byte ? 3 : 1);
+  }
+  return decoded;
+}
 
 // The values of the pattern's placeholders, if the segments match it.
 std::optional<std::vector<std::string>> match_path(std::string_view pattern,
@@ -16,7 +30,7 @@ std::optional<std::vector<std::string>> match_path(std::string_view pattern,
   std::vector<std::string> parameters;
   for (std::size_t i = 0; i < segments.size(); ++i) {
     if (expected[i].starts_with('{'))
-      parameters.emplace_back(segments[i]);
+      parameters.push_back(decode_path_parameter(segments[i]));
     else if (expected[i] != segments[i])
       return std::nullopt;
   }

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "access/rules/validation.h"
 #include "cli/commands.h"
 #include "cli/exit_codes.h"
 #include "cli/terminal.h"
@@ -16,6 +17,19 @@ int exit_code_of(unsigned status) {
   return status == 400 ? kExitUsage : kExitFailed;
 }
 
+// Older servers do not decode parameters, so the characters of their names stay as they are.
+std::string encode_path_parameter(std::string_view parameter) {
+  constexpr access::NameRule kPlain{1, 1, "+=,.@_-:~"};
+  std::string encoded;
+  for (const char c : parameter) {
+    if (kPlain.accepts({&c, 1}))
+      encoded += c;
+    else
+      encoded += fmt::format("%{:02X}", static_cast<unsigned char>(c));
+  }
+  return encoded;
+}
+
 }  // namespace
 
 std::string expand_path(std::string_view path, const std::vector<std::string>& parameters) {
@@ -23,7 +37,7 @@ std::string expand_path(std::string_view path, const std::vector<std::string>& p
   for (const std::string& parameter : parameters) {
     const std::size_t end = path.find('}');
     PREDA_ASSERT(end != std::string_view::npos);
-    target.append(path.substr(0, path.find('{'))).append(parameter);
+    target.append(path.substr(0, path.find('{'))).append(encode_path_parameter(parameter));
     path.remove_prefix(end + 1);
   }
   PREDA_ASSERT(path.find('{') == std::string_view::npos);
