@@ -196,7 +196,7 @@ predastore_folder(s3 READS_TIMES USES lifecycle kms object access http model env
                   TEST_USES meta kv)
 predastore_folder(iam USES s3 s3client access model env telemetry LINKS Boost::json OpenSSL::Crypto PkgConfig::CJOSE)
 predastore_folder(importer USES s3 s3client lifecycle kms repair object access meta rpc http crypto model env telemetry digest
-                  LINKS Boost::json ${PUGIXML_LIBRARY} TEST_USES kv)
+                  LINKS Boost::json ${PUGIXML_LIBRARY} PkgConfig::LIBZIP TEST_USES kv)
 predastore_folder(admin USES importer activity backup cluster kms lifecycle object repair access meta shard http crypto model env telemetry LINKS Boost::json
                   ${PROMETHEUS_LIBRARY})
 include(${CMAKE_SOURCE_DIR}/console/embed.cmake)

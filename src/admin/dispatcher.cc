@@ -43,11 +43,12 @@ std::span<const Route> routes() {
   static const std::vector<Route> kTable = [] {
     std::vector<Route> table;
     for (const auto section :
-         {status_routes(),     key_routes(),         account_routes(),  identity_routes(),
-          job_routes(),        heal_routes(),        topology_routes(), drive_routes(),
-          metadata_routes(),   certificate_routes(), option_routes(),   class_routes(),
-          lifecycle_routes(),  restore_routes(),     activity_routes(), placement_routes(),
-          permission_routes(), kms_routes(),         import_routes(),   import_source_routes()})
+         {status_routes(),       key_routes(),         account_routes(),    identity_routes(),
+          job_routes(),          heal_routes(),        topology_routes(),   drive_routes(),
+          metadata_routes(),     certificate_routes(), option_routes(),     class_routes(),
+          lifecycle_routes(),    restore_routes(),     activity_routes(),   placement_routes(),
+          permission_routes(),   kms_routes(),         import_iam_routes(), import_routes(),
+          import_source_routes()})
       table.insert(table.end(), section.begin(), section.end());
     return table;
   }();

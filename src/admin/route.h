@@ -151,6 +151,7 @@ std::span<const Route> status_routes();
 std::span<const Route> key_routes();
 std::span<const Route> account_routes();
 std::span<const Route> identity_routes();
+std::span<const Route> import_iam_routes();
 std::span<const Route> job_routes();
 std::span<const Route> heal_routes();
 std::span<const Route> lifecycle_routes();

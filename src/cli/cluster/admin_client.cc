@@ -26,7 +26,7 @@ constexpr Duration kConnectTimeout = 1s;
 constexpr Duration kAnswerTimeout = 4s;
 constexpr Duration kOthersPatience = 2500ms;  // after the first answer; a node asks others for 2 s
 constexpr Duration kChangeTimeout = 25s;      // longer than a node tries
-constexpr std::size_t kAnswerMaxBytes = 4 * 1024 * 1024;
+constexpr std::size_t kAnswerMaxBytes = 128 * 1024 * 1024;  // `import iam` returns every policy
 constexpr std::size_t kPieceBytes = 1024 * 1024;
 
 // Only this node is to answer: one that was removed has a certificate of the authority too.

@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "cli/cluster/cluster_options.h"
+#include "cli/import/iam_command.h"
 #include "cli/import/import_output.h"
 #include "cli/import/source_options.h"
 
@@ -189,6 +190,7 @@ void add_import_commands(CLI::App& root, std::function<int()>* command) {
   tree.add_start();
   tree.add_controls();
   tree.add_finish();
+  add_import_iam_command(*group, command);
   group->footer(
       "An import only reads the source. Temporary credentials also need\n"
       "PREDASTORE_SOURCE_SESSION_TOKEN.\n\n"

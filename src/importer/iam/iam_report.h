@@ -1,0 +1,41 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "importer/iam/policy_translation.h"
+
+namespace predastore::importer {
+
+enum class IamOutcome : std::uint8_t {
+  created,
+  unchanged,  // an earlier import created it
+  omitted,    // a policy without any effect on S3
+  conflict,   // something else has its name here
+  skipped,
+};
+
+// The result for one entry of the export. It contains no secret.
+struct IamItem {
+  std::string kind{};  // policy, group, user, access-key, service-account, mapping or file
+  std::string name{};
+  std::string local_name{};  // if it differs
+  IamOutcome outcome = IamOutcome::created;
+  std::string reason{};  // of a conflict or skipped entry
+  std::vector<PolicyChange> changes{};
+  std::string document{};      // the translated policy
+  bool is_incomplete = false;  // a statement about S3 had no equivalent
+};
+
+struct IamReport {
+  std::vector<IamItem> items{};
+  std::vector<std::string> notes{};
+};
+
+struct IamImportOptions {
+  std::string root_user{};  // MinIO's, if its service accounts must be imported
+  bool is_dry_run = false;
+};
+
+}  // namespace predastore::importer
