@@ -60,6 +60,18 @@ TEST(PolicyTranslation, a_wildcard_gains_no_action_that_minio_lacks) {
   EXPECT_FALSE(all.has_untranslated_allow);
 }
 
+// The MinIO of the end-to-end test cannot store a NotAction.
+TEST(PolicyTranslation, not_action_covers_the_other_actions_of_minio) {
+  const PolicyTranslation rest = translated_rules(
+      {R"({"Effect": "Allow", "NotAction": "s3:DeleteObject", "Resource": "*"})",
+       R"({"Effect": "Deny", "NotAction": "s3:GetObject", "Resource": "arn:aws:s3:::kept/*"})"});
+  EXPECT_TRUE(translation_allows(rest, "s3:PutObject", "b/k"));
+  EXPECT_FALSE(translation_allows(rest, "s3:DeleteObjectVersion", "b/k"));
+  EXPECT_FALSE(translation_allows(rest, "iam:CreateUser", "b"));
+  EXPECT_TRUE(translation_allows(rest, "s3:GetObjectVersion", "kept/k"));
+  EXPECT_FALSE(translation_allows(rest, "s3:ListBucket", "kept"));
+}
+
 TEST(PolicyTranslation, a_bucket_pattern_does_not_reach_objects_of_other_buckets) {
   const PolicyTranslation logs = translated_rules({minio_rule("Allow", "s3:*", "*-logs/*")});
   EXPECT_TRUE(translation_allows(logs, "s3:ListBucket", "app-logs"));

@@ -330,7 +330,23 @@ class StatementTranslator {
 std::vector<LocalStatement> translate_statement(const MinioStatement& source, std::size_t number,
                                                 const TranslationScope& scope,
                                                 PolicyTranslation& translation) {
-  return StatementTranslator{source, number, scope, translation}.run();
+  // Releases of MinIO differ here, and the export does not name the release.
+  const std::vector<std::string> all_resources{std::string{kS3ResourcePrefix} + '*'};
+  MinioStatement effective = source;
+  if (scope.bucket == nullptr && !source.is_not_action &&
+      std::ranges::count(source.actions, "*") > 0 &&
+      (source.is_not_resource || source.resources != all_resources)) {
+    translation.changes.push_back(
+        {fmt::format("statement {}: some MinIO releases ignore the resources of the action *; {}",
+                     number,
+                     source.is_deny ? "the Deny applies to all resources" : "the Allow keeps them"),
+         true});
+    if (source.is_deny) {
+      effective.resources = all_resources;
+      effective.is_not_resource = false;
+    }
+  }
+  return StatementTranslator{effective, number, scope, translation}.run();
 }
 
 }  // namespace predastore::importer
