@@ -2,6 +2,8 @@
 
 #include "meta/client/requests.h"
 #include "meta/settings.h"
+#include "meta/state/restore.h"
+#include "meta/state/state.h"
 #include "meta/testing/versions_fixture.h"
 
 namespace predastore::meta {
@@ -153,6 +155,16 @@ TEST_F(MetaImports, the_credentials_go_with_the_import_and_the_results_with_the_
   run(meta_.delete_bucket("b", kNever)).value();
   EXPECT_EQ(stored_setting(settings::kImportProgress.key("b")), std::nullopt);
   EXPECT_EQ(page(0), std::nullopt);
+}
+
+TEST_F(MetaImports, a_restore_or_a_recovery_pauses_the_job) {
+  begin_import().value();
+  const JobRecord job = run(meta_.jobs(kNever))->back();
+  const auto restored =
+      restored_value(kTopology, keys::job(job.id.value()), encode_record(to_message(job)));
+  EXPECT_EQ(from_message(*decode_record<pb::Job>(**restored))->state, JobState::paused);
+  run(meta_.submit(pb::Recover{}, kNever)).value();
+  EXPECT_EQ(run(meta_.jobs(kNever))->back().state, JobState::paused);
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "base/codec.h"
 #include "meta/administration.h"
 #include "meta/settings.h"
+#include "meta/state/import_recovery.h"
 #include "meta/state/lifecycle_rows.h"
 #include "meta/state/transaction.h"
 #include "meta/state/version_rows.h"
@@ -129,6 +130,9 @@ Result<void> apply_keep_alive(Transaction& /*txn*/, pb::KeepAlive& /*command*/) 
 Result<void> apply_recover(Transaction& txn, pb::Recover& /*command*/) {
   txn.system.set_is_sweep_off(true);  // until an operator enables it
   pause_lifecycle_after_recovery(txn.system);
+  for (JobRecord& job : txn.state.jobs()) {
+    if (pause_import_after_recovery(job)) txn.state.put_job(job);
+  }
   reset_access_after_recovery(txn);
   return {};
 }

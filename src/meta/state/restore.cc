@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "meta/state/import_recovery.h"
 #include "meta/state/lifecycle_rows.h"
 #include "meta/state/state.h"
 
@@ -22,6 +23,13 @@ std::string restored_system(pb::System system) {
   system.clear_state_hash_since();
   system.clear_state_hash_version();
   return encode_system(std::move(system));
+}
+
+Result<std::optional<std::string>> restored_job(std::string_view value) {
+  PREDA_TRY(const pb::Job message, decode_record<pb::Job>(value));
+  PREDA_TRY(JobRecord job, from_message(message));
+  if (!pause_import_after_recovery(job)) return std::optional{std::string{value}};
+  return std::optional{encode_record(to_message(job))};
 }
 
 // Of an earlier restore, and how long all nodes have known the next feature level: in write epochs.
@@ -66,6 +74,8 @@ Result<std::optional<std::string>> restored_value(kv::Family family, std::string
     }
     case kTopology:
       if (is_outdated_setting(key)) return left_out;
+      if (key.size() == keys::job(0).size() && key.front() == keys::job(0).front())
+        return restored_job(value);
       break;
     default: break;
   }
