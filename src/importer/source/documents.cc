@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <pugixml.hpp>
 #include <utility>
 
@@ -80,8 +81,6 @@ Result<std::vector<SourceVersion>> parse_listed_versions(pugi::xml_node root,
     PREDA_TRY(SourceVersion version, parse_listed_version(entry, is_encoded));
     // Some servers include the marker's own key.
     if (version.key == after.key && after.version_id.empty()) continue;
-    if (version.key < (versions.empty() ? after.key : versions.back().key))
-      return bad_document("the listing is not sorted by key, or does not advance");
     versions.push_back(std::move(version));
   }
   return versions;
@@ -96,7 +95,13 @@ Result<void> set_next_marker(SourcePage& page, const ListMarker& after, std::str
   const bool repeats_entry =
       !page.versions.empty() && next.key == after.key && next.version_id == after.version_id;
   const bool repeats_token = next.token == after.token && next.version_id == after.version_id;
-  if (repeats_entry || repeats_token) return bad_document("the listing's marker does not advance");
+  // Single keys may be out of order, because not every server sorts by UTF-8 bytes.
+  const bool restarts = !page.versions.empty() &&
+                        std::ranges::all_of(page.versions, [&after](const SourceVersion& version) {
+                          return version.key < after.key;
+                        });
+  if (repeats_entry || repeats_token || restarts)
+    return bad_document("the listing's marker does not advance");
   page.next = std::move(next);
   return {};
 }

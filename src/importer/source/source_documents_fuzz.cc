@@ -1,4 +1,3 @@
-#include <algorithm>
 #include <span>
 
 #include "importer/source/details.h"
@@ -13,10 +12,9 @@ using namespace predastore::importer;
 
 void check_page(const Result<SourcePage>& page, const ListMarker& after) {
   if (!page) return;
-  PREDA_ASSERT(std::ranges::is_sorted(page->versions, {}, &SourceVersion::key));
   PREDA_ASSERT(page->next != after);
   for (const SourceVersion& version : page->versions) {
-    PREDA_ASSERT(!version.key.empty() && version.key >= after.key && !version.version_id.empty());
+    PREDA_ASSERT(!version.key.empty() && !version.version_id.empty());
     PREDA_ASSERT(part_count_of(version.etag) <= 10'000);
     (void)check_importable(version);
   }
@@ -31,7 +29,7 @@ void check_details(const http::Headers& headers, const s3source::SourceTags& tag
 
 }  // namespace
 
-// No response crashes a parser, gives a page that is unsorted or repeats its marker, or gives tags
+// No response crashes a parser, gives a page that repeats its marker, or gives tags
 // that the gateway cannot read.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view text = as_text(std::as_bytes(std::span{data, size}));

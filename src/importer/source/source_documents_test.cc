@@ -67,8 +67,8 @@ TEST(SourceListing, rejects_every_truncation_and_other_documents) {
 TEST(SourceListing, rejects_a_page_that_does_not_advance) {
   const std::string a = listed_entry("Version", "a", "v1");
   const std::string b = listed_entry("Version", "b", "v1");
-  EXPECT_FALSE(parse_version_listing(version_listing(b + a), {}));
-  EXPECT_FALSE(parse_version_listing(version_listing(a), {"b", "v1", "b"}));
+  EXPECT_TRUE(parse_version_listing(version_listing(b + a, "a", "v1"), {"a0", "v1", "a0"}));
+  EXPECT_FALSE(parse_version_listing(version_listing(a, "a", "v1"), {"b", "v1", "b"}));
   EXPECT_FALSE(parse_version_listing(version_listing(b, "b[2]", "v1"), {"b", "v1", "b[1]"}));
   EXPECT_FALSE(parse_version_listing(version_listing("", "b", "v1"), {"b", "v1", "b"}));
   EXPECT_TRUE(parse_version_listing(version_listing(b, "b", "v1"), {"b", "v2", "b"}));
