@@ -527,10 +527,27 @@ paths:
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/BucketImport" } } }
         default: { $ref: "#/components/responses/Error" }
+  /v1/buckets/{bucket}/import/cancel:
+    post:
+      operationId: cancelImport
+      summary: "Cancel an import"
+      description: "The bucket keeps its objects and accepts writes."
+      x-audience: operators
+      x-action: predastore:CancelImport
+      x-sessions: never
+      x-feature-level: 11
+      parameters:
+        - { name: bucket, in: path, required: true, schema: { type: string } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/BucketImport" } } }
+        default: { $ref: "#/components/responses/Error" }
   /v1/buckets/{bucket}/import/differences/{page}:
     get:
       operationId: getImport2
-      summary: "List one page of the differences of the last comparison"
+      summary: "List the differences of the last comparison"
+      description: "Pages are numbered from 0."
       x-audience: operators
       x-action: predastore:GetImport
       x-feature-level: 11
@@ -541,6 +558,24 @@ paths:
         "200":
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/ImportDifferences" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/buckets/{bucket}/import/finish:
+    post:
+      operationId: finishImport
+      summary: "Request the last pass and the comparison of an import"
+      description: "The request has ended when `finish_id` reaches the returned `pending_finish_id`."
+      x-audience: operators
+      x-action: predastore:FinishImport
+      x-sessions: never
+      x-feature-level: 11
+      parameters:
+        - { name: bucket, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/FinishImport" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/BucketImport" } } }
         default: { $ref: "#/components/responses/Error" }
   /v1/buckets/{name}:
     get:
@@ -824,10 +859,85 @@ paths:
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/Heal" } } }
         default: { $ref: "#/components/responses/Error" }
+  /v1/import-iam:
+    post:
+      operationId: importIam
+      summary: "Import the users, groups, service accounts and policies of a MinIO IAM export"
+      description: "Existing identities are never changed."
+      x-audience: operators
+      x-action: predastore:ImportIam
+      x-sessions: never
+      x-feature-level: 11
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/ImportIam" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/IamImportReport" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/import-plan/buckets:
+    post:
+      operationId: planImport
+      summary: "List the buckets of a source"
+      x-audience: operators
+      x-action: predastore:PlanImport
+      x-sessions: never
+      x-feature-level: 11
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/ImportSource" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/SourceBucketList" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/import-plan/check:
+    post:
+      operationId: planImport2
+      summary: "Check whether the import of a bucket can start"
+      x-audience: operators
+      x-action: predastore:PlanImport
+      x-sessions: never
+      x-feature-level: 11
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/ImportRequest" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/ImportCheck" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/import-plan/scan:
+    post:
+      operationId: planImport3
+      summary: "Examine one page of a source bucket's versions"
+      x-audience: operators
+      x-action: predastore:PlanImport
+      x-sessions: never
+      x-feature-level: 11
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/ImportScanRequest" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/ImportScanPage" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/import-plan/space:
+    get:
+      operationId: planImport4
+      summary: "Show the space that an import can use"
+      x-audience: operators
+      x-action: predastore:PlanImport
+      x-sessions: never
+      x-feature-level: 11
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/ImportSpace" } } }
+        default: { $ref: "#/components/responses/Error" }
   /v1/imports:
     get:
       operationId: listImports
-      summary: "List the imports and their progress"
+      summary: "List the imports of buckets"
+      description: "The list has at most 200 problems."
       x-audience: operators
       x-action: predastore:ListImports
       x-feature-level: 11
@@ -836,10 +946,25 @@ paths:
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/ImportList" } } }
         default: { $ref: "#/components/responses/Error" }
+    post:
+      operationId: startImport
+      summary: "Start the import of a bucket"
+      description: "Repeating the request replaces the credentials and options."
+      x-audience: operators
+      x-action: predastore:StartImport
+      x-sessions: never
+      x-feature-level: 11
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/ImportRequest" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/BucketImport" } } }
+        default: { $ref: "#/components/responses/Error" }
   /v1/imports/limits:
     put:
       operationId: setImportLimits
-      summary: "Limit the rate and the concurrency of all imports"
+      summary: "Limit the rate and concurrency of all imports"
       x-audience: operators
       x-action: predastore:SetImportLimits
       x-feature-level: 11
@@ -854,6 +979,7 @@ paths:
     post:
       operationId: changeImports
       summary: "Pause or resume all imports"
+      description: "Resuming also restarts a stopped job."
       x-audience: operators
       x-action: predastore:ChangeImports
       x-feature-level: 11
@@ -1577,7 +1703,7 @@ components:
         kms_key: { type: string, description: "Absent for the default master key." }
     BucketImport:
       type: object
-      required: [bucket, endpoint, source_bucket, phase, active, started_ms, updated_ms, pass_started_ms, pass, caught_up_ms, versions_copied, versions_removed, bytes_copied, bytes_per_second, problems, error, pending_finish_id, finish_id, finish_error, difference_count, difference_pages]
+      required: [bucket, endpoint, source_bucket, phase, active, started_ms, updated_ms, pass_started_ms, pass, last_pass_started_ms, caught_up_ms, versions_copied, versions_removed, bytes_copied, bytes_per_second, problems, error, pending_finish_id, finish_id, finish_error, difference_count, difference_pages]
       properties:
         bucket: { type: string }
         endpoint: { type: string }
@@ -1590,6 +1716,7 @@ components:
         pass_started_ms: { type: integer }
         pass: { $ref: "#/components/schemas/ImportPass" }
         last_pass: { $ref: "#/components/schemas/ImportPass", description: "The last complete pass." }
+        last_pass_started_ms: { type: integer }
         caught_up_ms: { type: integer, description: "Older writes are imported or skipped. 0 if none are." }
         source_versions: { type: integer, minimum: 0 }
         source_bytes: { type: integer, minimum: 0 }
@@ -1838,6 +1965,11 @@ components:
         reason: { type: string, description: "Names the deciding statement, if there is one." }
         missing_keys: { type: array, items: { type: string }, description: "Condition keys that were tested but had no value." }
         draft_line: { type: integer, minimum: 0, description: "Of the deciding statement, if a draft contains it." }
+    FinishImport:
+      type: object
+      properties:
+        verify_bytes: { type: boolean, description: "Read and compare the data of both sides." }
+        force: { type: boolean, description: "Open the bucket even if there are differences." }
     FinishOidc:
       type: object
       additionalProperties: false
@@ -1891,6 +2023,56 @@ components:
       required: [serving]
       properties:
         serving: { type: boolean }
+    IamImportChange:
+      type: object
+      required: [detail, grants_less]
+      properties:
+        detail: { type: string }
+        grants_less: { type: boolean, description: "A request that MinIO allowed may be denied." }
+    IamImportItem:
+      type: object
+      description: "The result for one entry of the export."
+      required: [kind, name, local_name, outcome, reason, incomplete, changes, document]
+      properties:
+        kind: { type: string, enum: ["policy", "group", "user", "access-key", "service-account", "mapping", "file"] }
+        name: { type: string }
+        local_name: { type: string, description: "Empty unless the name had to change." }
+        outcome: { type: string, enum: ["created", "unchanged", "omitted", "conflict", "skipped"] }
+        reason: { type: string, description: "Of a conflict or a skipped entry." }
+        incomplete: { type: boolean, description: "A policy statement about S3 had no equivalent." }
+        changes: { type: array, items: { $ref: "#/components/schemas/IamImportChange" } }
+        document: { type: string, description: "The translated policy." }
+    IamImportReport:
+      type: object
+      required: [dry_run, complete, items, notes]
+      properties:
+        dry_run: { type: boolean }
+        complete: { type: boolean, description: "No entry is skipped, incomplete or in conflict." }
+        items: { type: array, items: { $ref: "#/components/schemas/IamImportItem" } }
+        notes: { type: array, items: { type: string } }
+    ImportCheck:
+      type: object
+      required: [destination, errors, source_readable, minio, settings, imported_bytes]
+      properties:
+        destination: { type: string, enum: ["new", "empty", "importing", "unusable"] }
+        errors: { type: array, items: { type: string }, description: "Why the import cannot start. Empty if it can." }
+        source_readable: { type: boolean }
+        minio: { type: boolean, description: "The source identifies itself as MinIO." }
+        settings: { type: array, items: { $ref: "#/components/schemas/ImportSettingNote" } }
+        quota_bytes: { type: integer, minimum: 0, description: "Of the local bucket." }
+        imported_bytes: { type: integer, minimum: 0, description: "Copied so far, if the import is running." }
+    ImportCounts:
+      type: object
+      required: [objects, versions, delete_markers, bytes, stored_bytes, skipped, failed, losses]
+      properties:
+        objects: { type: integer, minimum: 0, description: "Keys whose current version is not a delete marker." }
+        versions: { type: integer, minimum: 0, description: "Current and noncurrent, without delete markers." }
+        delete_markers: { type: integer, minimum: 0 }
+        bytes: { type: integer, minimum: 0 }
+        stored_bytes: { type: integer, minimum: 0, description: "An estimate with parity and metadata, without compression." }
+        skipped: { type: integer, minimum: 0, description: "Versions that cannot be imported." }
+        failed: { type: integer, minimum: 0, description: "Versions that could not be read." }
+        losses: { type: integer, minimum: 0, description: "Versions that are imported without some attribute." }
     ImportDifference:
       type: object
       description: "Something that is not imported as it is at the source."
@@ -1906,6 +2088,13 @@ components:
       required: [differences]
       properties:
         differences: { type: array, items: { $ref: "#/components/schemas/ImportDifference" } }
+    ImportIam:
+      type: object
+      required: [archive]
+      properties:
+        archive: { type: string, description: "The ZIP archive of `mc admin cluster iam export`, in base64; at most 8 MiB before." }
+        root_user: { type: string, description: "MinIO's root user. Without it, its service accounts are skipped." }
+        dry_run: { type: boolean, description: "Report the result without changing anything." }
     ImportKey:
       type: object
       additionalProperties: false
@@ -1935,7 +2124,7 @@ components:
       type: object
       required: [state, time_ms, limits, imports]
       properties:
-        state: { type: string, description: "Of the job, which is `stopped` if it was cancelled or has failed while imports are active. One of: idle, running, paused, stopped." }
+        state: { type: string, enum: ["idle", "running", "paused", "stopped"], description: "The job is stopped if it was cancelled or has failed." }
         time_ms: { type: integer, description: "The clock of the responding node." }
         limits: { $ref: "#/components/schemas/ImportLimits" }
         imports: { type: array, items: { $ref: "#/components/schemas/BucketImport" }, description: "By bucket, including those that have ended." }
@@ -1949,6 +2138,56 @@ components:
         changes: { type: integer, minimum: 0, description: "Versions copied or removed." }
         skipped: { type: integer, minimum: 0, description: "Cannot be imported." }
         failed: { type: integer, minimum: 0, description: "The next pass retries them." }
+    ImportRequest:
+      type: object
+      required: [source, source_bucket, bucket]
+      properties:
+        source: { $ref: "#/components/schemas/ImportSource" }
+        source_bucket: { type: string }
+        bucket: { type: string, description: "The local name." }
+        check_etags: { type: boolean, description: "Verify the data against ETags that are MD5 digests." }
+        unlisted_keys: { type: array, items: { type: string }, description: "Readable at the source, but not in its listings." }
+    ImportScanPage:
+      type: object
+      required: [counts, findings]
+      properties:
+        counts: { $ref: "#/components/schemas/ImportCounts", description: "Of this page." }
+        findings: { type: array, items: { $ref: "#/components/schemas/ImportDifference" } }
+        next_token: { type: string, description: "Absent on the last page." }
+    ImportScanRequest:
+      type: object
+      required: [source, source_bucket, bucket]
+      properties:
+        source: { $ref: "#/components/schemas/ImportSource" }
+        source_bucket: { type: string }
+        bucket: { type: string, description: "The local name." }
+        quick: { type: boolean, description: "Read only the listing, and not the headers of each version." }
+        token: { type: string, description: "The `next_token` of the previous page." }
+    ImportSettingNote:
+      type: object
+      description: "A bucket setting that is translated, deferred or lost."
+      required: [setting, detail, lost]
+      properties:
+        setting: { type: string }
+        detail: { type: string }
+        lost: { type: boolean }
+    ImportSource:
+      type: object
+      description: "An S3 service and its credentials. No response contains the credentials."
+      required: [endpoint, access_key_id, secret_access_key]
+      properties:
+        endpoint: { type: string, description: "http(s)://HOST[:PORT]" }
+        region: { type: string, description: "Empty to detect it." }
+        access_key_id: { type: string }
+        secret_access_key: { type: string }
+        session_token: { type: string }
+        ca_pem: { type: string, description: "Empty for the CAs of the nodes' operating system." }
+    ImportSpace:
+      type: object
+      required: [free_bytes, nodes_down]
+      properties:
+        free_bytes: { type: integer, minimum: 0, description: "On all drives, below the level at which they reject writes." }
+        nodes_down: { type: array, items: { type: string }, description: "Each counts as much as the fullest running node." }
     IncomingBytes:
       type: object
       required: [bytes, room_bytes]
@@ -2604,6 +2843,11 @@ components:
         name: { type: string }
         weight: { type: integer, minimum: 0 }
         zone: { type: string }
+    SourceBucketList:
+      type: object
+      required: [buckets]
+      properties:
+        buckets: { type: array, items: { type: string } }
     StagedRing:
       type: object
       required: [epoch, algorithm, vnodes, slots, version, sum]

@@ -21,7 +21,14 @@ export const TEMPLATES = [
     Resource: "arn:aws:iam::*:user/${aws:username}",
   }),
   template("Monitor the cluster", {
-    Action: ["predastore:GetStatus", "predastore:GetActivity", "predastore:GetHeal", "predastore:ListJobs"],
+    Action: [
+      "predastore:GetStatus",
+      "predastore:GetActivity",
+      "predastore:GetHeal",
+      "predastore:ListJobs",
+      "predastore:ListImports",
+      "predastore:GetImport",
+    ],
     Resource: "*",
   }),
 ] as const;

@@ -1,20 +1,8 @@
 import { useState } from "preact/hooks";
 import { api, type Schema } from "../../api/client";
-import {
-  Badge,
-  Button,
-  Card,
-  type Column,
-  Command,
-  Facts,
-  LoadedTable,
-  Message,
-  Name,
-  Notice,
-  Table,
-} from "../../components";
+import { Badge, Button, Card, type Column, Command, Facts, LoadedTable, Message, Name, Notice } from "../../components";
 import { capitalize, formatBytes, formatCount, formatTime, plural } from "../../lib/format";
-import { useLoad } from "../../lib/hooks";
+import { POLL_MS, useLoad } from "../../lib/hooks";
 import { href } from "../../lib/router";
 import { JobNotice } from "./controls";
 import { type BucketImport, type ImportProps, lastPassAge, PassProgress, problemCounts, rateOf } from "./progress";
@@ -46,6 +34,7 @@ const keyOf = ({ kind, key, version_id: version, detail }: Difference): string =
   JSON.stringify([kind, key, version, detail]);
 
 export function ImportDetails({ list, item }: ImportProps) {
+  const { skipped, failed } = problemCounts(item);
   return (
     <>
       {item.active && <JobNotice list={list} />}
@@ -61,7 +50,7 @@ export function ImportDetails({ list, item }: ImportProps) {
       )}
       <Summary list={list} item={item} />
       <div class="import-differences stack">
-        {item.active && item.problems.length > 0 && <Problems item={item} />}
+        {item.active && skipped + failed > 0 && <Problems bucket={item.bucket} total={skipped + failed} />}
         {item.difference_count > 0 && <Differences key={item.finish_id} item={item} />}
       </div>
     </>
@@ -105,17 +94,22 @@ function Summary({ list, item }: ImportProps) {
   );
 }
 
-function Problems({ item }: { item: BucketImport }) {
-  const { skipped, failed } = problemCounts(item);
-  const shown = item.problems.length;
-  const limit = skipped + failed > shown ? ` Showing ${shown} of ${formatCount(skipped + failed)}.` : "";
+/** The list of all imports limits its problems, so it can omit those of this bucket. */
+function Problems({ bucket, total }: { bucket: string; total: number }) {
+  const problems = useLoad(
+    (signal) => api.get("/v1/buckets/{bucket}/import", { path: { bucket }, signal }).then((body) => body.problems),
+    [bucket],
+    { pollMs: POLL_MS },
+  );
+  const shown = problems.data?.length ?? total;
+  const limit = shown < total ? ` Showing ${shown} of ${formatCount(total)}.` : "";
   return (
     <Card
       title="Problems"
       description={`Skipped versions cannot be imported. Failed versions are retried.${limit}`}
       flush
     >
-      <Table label="Problems" columns={COLUMNS} rows={item.problems} rowKey={keyOf} dense />
+      <LoadedTable label="Problems" columns={COLUMNS} resource={problems} rowKey={keyOf} empty="No problems." dense />
     </Card>
   );
 }

@@ -51,6 +51,5 @@ export function rateOf({ list, item }: ImportProps): string {
 
 /** Both times are the cluster's, so the browser's clock does not matter. */
 export function lastPassAge({ list, item }: ImportProps): string {
-  if (item.caught_up_ms === 0) return item.last_pass ? "None without failures" : "None yet";
-  return `${formatDuration((list.time_ms - item.caught_up_ms) / 1000)} ago`;
+  return item.last_pass ? `${formatDuration((list.time_ms - item.last_pass_started_ms) / 1000)} ago` : "None yet";
 }
