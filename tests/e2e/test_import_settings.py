@@ -9,11 +9,10 @@ from typing import Any
 import harness
 import minio_server
 from import_support import Importer
-from joined_cluster import JoinedCluster, JoinedClusterTest
 from minio_server import KMS_KEY, MinioServer, needs_minio
 from s3_store import Store
 
-ONE_NODE = {"nodes": 1, "rs": "1+0", "threads": 1}
+ONE_NODE = {"nodes": 1, "rs": "1+0"}
 
 
 def xml(root: str, content: str) -> str:
@@ -59,7 +58,7 @@ def anonymous_status(store: Store, path: str) -> int:
             return error.code
 
 
-class SettingsTest(JoinedClusterTest):
+class SettingsTest(harness.ClusterTest):
     cluster_options = ONE_NODE
     source: Store
 
@@ -75,17 +74,15 @@ class SettingsTest(JoinedClusterTest):
         return sorted((each["key"], each["detail"]) for each in found)
 
     def assert_anonymous(self, expected: dict[str, int]) -> None:
-        def statuses() -> dict[str, int]:
-            return {path: anonymous_status(self.copy, path) for path in expected}
-
-        harness.wait_for(f"anonymous requests get {expected}", lambda: statuses() == expected, 60)
+        found = {path: anonymous_status(self.copy, path) for path in expected}
+        self.assertEqual(found, expected)
 
 
 class FromPredastore(SettingsTest):
     @classmethod
     def setUpClass(cls) -> None:
         super().setUpClass()
-        source = JoinedCluster(**ONE_NODE)
+        source = harness.Cluster(**ONE_NODE)
         cls.addClassCleanup(lambda: source.close(failed=cls.failed))
         cls.source = Store.of(source)
 
@@ -172,47 +169,55 @@ class FromMinio(SettingsTest):
 
     def test_common_settings_are_imported_without_a_difference(self) -> None:
         self.source.create_bucket("site", has_lock=True)
-        self.source.create_bucket("bare")
+        self.source.create_bucket("vault")
         for key in ("public/page", "private"):
             self.source.put("site", key, b"text")
         self.source.configure("site", "tagging", tagging("web"))
         self.mc("anonymous set download minio/site/public/")
         self.mc("retention set --default governance 30d minio/site")
-        self.mc(f"encrypt set sse-kms {KMS_KEY} minio/site")
+        self.mc(f"encrypt set sse-kms {KMS_KEY} minio/vault")
         self.mc("quota set minio/site --size 1GiB")
         self.mc("ilm rule add minio/site --prefix a/ --expire-days 3 --noncurrent-expire-newer 4")
 
-        self.assertIn(KMS_KEY, self.importer.run("plan", "site=web").stdout)
-        self.importer.run("start", "site=web", "bare", "--wait")
-        self.importer.run("finish", "web", "bare")
+        self.assertIn(KMS_KEY, self.importer.run("plan", "vault").stdout)
+        self.importer.run("start", "site=web", "vault")
+        self.importer.run("finish", "web", "vault")
 
         paths = ("/public/page", "/private", "?prefix=public/", "")
         statuses = {f"web{path}": anonymous_status(self.source, f"site{path}") for path in paths}
         self.assertEqual(list(statuses.values()), [200, 403, 200, 403])
         self.assert_anonymous(statuses)
-        self.assertNotIn("false", setting(self.copy, "bare", "publicAccessBlock"))
+        self.assertNotIn("false", setting(self.copy, "vault", "publicAccessBlock"))
         self.assertIn("<Value>web</Value>", setting(self.copy, "web", "tagging"))
         (rule,) = self.s3.get_bucket_lifecycle_configuration(Bucket="web")["Rules"]
         self.assertEqual((rule["Filter"], rule["Expiration"]), ({"Prefix": "a/"}, {"Days": 3}))
         self.assertEqual(
             rule["NoncurrentVersionExpiration"], {"NoncurrentDays": 1, "NewerNoncurrentVersions": 4}
         )
-        self.assertIn(str(1 << 30), json.dumps(self.cluster.query("bucket", "show", "web")))
-        self.copy.put("web", "new", b"text")
-        headers = self.copy.call("HEAD", "web", "new").headers
-        self.assertEqual(headers["x-amz-server-side-encryption"], "aws:kms")
-        self.assertEqual(headers["x-amz-object-lock-mode"], "GOVERNANCE")
+        shown = self.cluster.run("bucket", "show", "web", "--json", "--dir", self.cluster.dir)
+        self.assertIn(str(1 << 30), shown.stdout)
+        for bucket, header, expected in (
+            ("vault", "x-amz-server-side-encryption", "aws:kms"),
+            ("web", "x-amz-object-lock-mode", "GOVERNANCE"),
+        ):
+            self.copy.put(bucket, "new", b"text")
+            self.assertEqual(self.copy.call("HEAD", bucket, "new").headers[header], expected)
 
     def test_extensions_are_reported_by_plan_and_finish(self) -> None:
         self.source.create_bucket("extended")
+        self.source.put("extended", "page", b"text")
+        self.mc("anonymous set download minio/extended")
+        self.mc(f"encrypt set sse-kms {KMS_KEY} minio/extended")
         self.mc("version enable minio/extended --excluded-prefixes tmp/")
         self.mc("ilm rule add minio/extended --expire-days 3 --expire-all-object-versions")
         self.mc("ilm rule add minio/extended --noncurrent-expire-newer 400")
 
         plan = self.importer.run("plan", "extended").stdout
-        self.importer.run("start", "extended", "--wait")
+        self.importer.run("start", "extended")
         found = self.differences("extended")
-        self.assertEqual([name for name, _ in found], ["lifecycle", "lifecycle", "versioning"])
+        names = [name for name, _ in found]
+        self.assertEqual(names, ["encryption", "lifecycle", "lifecycle", "versioning"])
+        self.assert_anonymous({"extended/page": 200})
         for _, detail in found:
             self.assertIn(detail, plan)
         (rule,) = self.s3.get_bucket_lifecycle_configuration(Bucket="extended")["Rules"]

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "access/bucket/bucket_access.h"
+#include "access/bucket/decide.h"
 #include "importer/settings/foreign_policy.h"
 #include "importer/settings/translation.h"
 #include "s3/authorization/acl_syntax.h"
@@ -38,7 +39,9 @@ class AccessSettingsTranslator {
       documents_[name] = std::move(value);
     if (is_unreadable(access::kPolicyDocument))
       translation_.result.unreadable.insert(access::kPublicAccessDocument);
-    if (!translate_policy() || documents_.contains(access::kPublicAccessDocument)) return;
+    const bool is_public = translate_policy();
+    keep_objects_readable_anonymously();
+    if (!is_public || documents_.contains(access::kPublicAccessDocument)) return;
     documents_[access::kPublicAccessDocument] =
         s3::setting_named(access::kPublicAccessDocument).check(kBlockForPublicPolicy, {}).value();
     translation_.note(access::kPublicAccessDocument,
@@ -73,6 +76,19 @@ class AccessSettingsTranslator {
  private:
   bool is_unreadable(const char* setting) const {
     return translation_.result.unreadable.contains(setting);
+  }
+
+  // MinIO serves SSE-KMS objects to anonymous clients. Here, as at AWS, they need a signature.
+  void keep_objects_readable_anonymously() {
+    BucketEncryption& encryption = translation_.result.encryption;
+    if (encryption.mode != EncryptionMode::sse_kms ||
+        !access::may_allow_other_accounts(bucket_, "s3:GetObject"))
+      return;
+    encryption = {.mode = EncryptionMode::sse_s3};
+    translation_.lose(kEncryptionSetting,
+                      "the default becomes SSE-S3, because anonymous clients cannot read SSE-KMS "
+                      "objects here. After the import, copy each public SSE-KMS object onto itself "
+                      "with SSE-S3");
   }
 
   // Here, no document means the strictest value, and an empty one that the setting is absent.

@@ -231,7 +231,7 @@ void translate_settings(SettingsTranslation& translation) {
   translate_bucket_tags(translation);
   translate_inert_setting(translation, "accelerate", "Status", "");
   translate_inert_setting(translation, kPaymentSetting, "Payer", "BucketOwner");
-  translate_access_settings(translation);
+  translate_access_settings(translation);  // depends on the encryption and the request payment
   translate_lifecycle(translation);
   translate_minio_quota(translation);
   report_unsupported_settings(translation);
