@@ -265,7 +265,8 @@ class WrittenArchives(IamTest):
         )
         outcomes = [item["outcome"] for item in self.import_items(archive).values()]
         self.assertEqual(outcomes, ["created"] * 3 * len(names))
-        self.assertEqual([self.status_for(name, bucket) for name in ("user0", "user999")], [200] * 2)
+        for name in (min(names), max(names)):
+            self.assertEqual(self.status_for(name, bucket), 200)
 
 
 if __name__ == "__main__":
