@@ -25,6 +25,12 @@ std::string reject_invalid_name(const std::string& value) {
   return checked ? "" : checked.error().detail;
 }
 
+// An imported key may have any printable character.
+std::string reject_invalid_key_id(const std::string& value) {
+  const bool is_path = value.empty() || value.starts_with("../");
+  return is_path || !access::check_text("id", value, 128) ? "invalid access key id" : "";
+}
+
 }  // namespace
 
 Result<std::optional<std::string>> AccessArguments::load_policy() const {
@@ -69,8 +75,15 @@ AccessCommand::AccessCommand(CLI::App& parent, const AccessArgumentsPtr& argumen
     : app_(*add_asking_command(parent, arguments, name, help, std::move(run))),
       arguments_(*arguments) {}
 
-AccessCommand& AccessCommand::named(const char* help, const char* label) {
-  app_.add_option(label, arguments_.name, help)->required()->check(reject_invalid_name);
+AccessCommand& AccessCommand::named(const char* help) {
+  app_.add_option("NAME", arguments_.name, help)->required()->check(reject_invalid_name);
+  return *this;
+}
+
+AccessCommand& AccessCommand::with_key_id() {
+  app_.add_option("ID", arguments_.name, "The access key id")
+      ->required()
+      ->check(reject_invalid_key_id);
   return *this;
 }
 

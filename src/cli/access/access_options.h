@@ -51,7 +51,8 @@ class AccessCommand {
   AccessCommand(CLI::App& parent, const AccessArgumentsPtr& arguments, const std::string& name,
                 const std::string& help, std::function<int(const AccessArguments&)> run);
 
-  AccessCommand& named(const char* help, const char* label = "NAME");
+  AccessCommand& named(const char* help);
+  AccessCommand& with_key_id();
   AccessCommand& in_account();
   AccessCommand& with_permissions(const char* file_option = "--policy");
   // A name without dashes is a required positional argument.

@@ -136,7 +136,7 @@ void add_key_commands(CLI::App& root, const AccessArgumentsPtr& arguments) {
       "    predastore key rotate PSEXAMPLEEXAMPLE1234\n"
       "    predastore key rm PSEXAMPLEEXAMPLE1234");
   const auto with_id = [&](const char* name, const char* help, int (*run)(const AccessArguments&)) {
-    return AccessCommand{keys, arguments, name, help, run}.named("The access key id", "ID");
+    return AccessCommand{keys, arguments, name, help, run}.with_key_id();
   };
   add_new_key_options(
       {keys, arguments, "create", "Create a key and show its secret once", key_create}, *arguments);
