@@ -99,6 +99,9 @@ POLICIES = {
         allow("GetObject", "data/*", StringEquals={"s3:ExistingObjectTag/class": ["open"]}),
         allow("PutObject", "data/*", StringEquals={"s3:RequestObjectTag/class": ["open"]}),
     ),
+    "deny-tags": policy(
+        ALL, deny("PutObject", "data/*", StringNotEquals={"s3:RequestObjectTag/class": ["open"]})
+    ),
     "home": policy(
         allow("*", "data/home/${aws:username}/*"),
         allow("ListBucket", "data", StringLike={"s3:prefix": ["home/${aws:userid}/*"]}),
@@ -112,7 +115,7 @@ POLICIES = {
 BUILT_IN = ("readwrite", "readonly", "writeonly", "consoleAdmin", "diagnostics")
 ODD_NAMES = ("Home", "jörg b", "a/b+c", "dom\\x:y#%41")
 
-USERS = {name: user() for name in (*POLICIES, *BUILT_IN, *ODD_NAMES, "member", "suspended", "bob")}
+USERS = {name: user() for name in (*POLICIES, *BUILT_IN, *ODD_NAMES, "member", "suspended")}
 USERS["off"] = user("disabled")
 USER_POLICIES = {name: name for name in (*POLICIES, *BUILT_IN)} | {
     "Home": "home",
@@ -126,7 +129,8 @@ GROUPS = {"home owners": ["jörg b"], "limited": ["member"], "closed": ["suspend
 GROUP_POLICIES = {"home owners": "home", "limited": "objects-pattern", "closed": "readonly"}
 NEXT_MONTH = datetime.date.today() + datetime.timedelta(days=30)
 SERVICE_ACCOUNTS = (
-    service_account("svc-inherits", "home", expiration=f"{NEXT_MONTH}T00:00:00Z")
+    service_account("svc-inherits", "home")
+    | service_account("svc-empty", "home", expiration=f"{NEXT_MONTH}T00:00:00Z")
     | service_account("svc-limited", "member", allow("GetObject ListBucket", "data/*"))
     | service_account("svc-wider", "readonly", ALL)
     | service_account("svc-renamed", "Home", allow("GetObject", "data/home/${aws:username}/*"))

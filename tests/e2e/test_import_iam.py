@@ -67,7 +67,7 @@ class FromMinio(IamTest):
         minio.mc("admin", "cluster", "iam", "import", "minio", seed)
         minio.mc("admin", "group", "disable", "minio", "closed")
         minio.mc("admin", "user", "svcacct", "disable", "minio", "svc-off")
-        root_key = ("--access-key", "svc-root", "--secret-key", SECRET)
+        root_key = ("--access-key", "svc-root", "--secret-key", SECRET, "--expiry", old.NEXT_MONTH)
         minio.mc("admin", "user", "svcacct", "add", "minio", minio.store.access_key, *root_key)
         cls.archive = minio.export_iam()
 

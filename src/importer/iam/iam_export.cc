@@ -87,8 +87,10 @@ Result<void> read_exported_group(IamExport& all, std::string name, const ExportF
   return {};
 }
 
-// A policy without a version and without statements stands for none.
-Result<std::string> exported_session_policy(const ExportFields& fields, bool is_required) {
+// A policy without a version and without statements stands for none. If the account expires, MinIO
+// treats it as a session, to which such a policy allows nothing.
+Result<std::string> exported_session_policy(const ExportFields& fields, bool is_required,
+                                            bool expires) {
   const boost::json::value* policy = export_field(fields, "sessionPolicy");
   if (policy == nullptr && !is_required) return std::string{};
   if (policy == nullptr || !policy->is_object())
@@ -96,7 +98,7 @@ Result<std::string> exported_session_policy(const ExportFields& fields, bool is_
   PREDA_TRY(const std::string version, export_text(policy->get_object(), "Version"));
   PREDA_TRY(const std::string id, export_text(policy->get_object(), "ID"));
   if (version.empty() && id.empty() && export_field(policy->get_object(), "Statement") == nullptr)
-    return std::string{};
+    return std::string{expires ? R"({"Statement":[]})" : ""};
   return boost::json::serialize(*policy);
 }
 
@@ -120,7 +122,8 @@ Result<void> read_exported_account(IamExport& all, std::string name, const Expor
     }
     PREDA_TRY(policy_type, export_text(claims->get_object(), "sa-policy"));
   }
-  PREDA_TRY(account.policy, exported_session_policy(fields, policy_type == "embedded-policy"));
+  PREDA_TRY(account.policy, exported_session_policy(fields, policy_type == "embedded-policy",
+                                                    account.expires_ms != 0));
   return {};
 }
 

@@ -255,7 +255,10 @@ class IamPlanner {
       PREDA_CHECK(check_name_as_variable(account.parent));
     }
     // A key without a policy would have all permissions of its user.
-    if (translation.document.empty()) translation.document = kDenyEverythingPolicy;
+    if (translation.document.empty()) {
+      translation.document = kDenyEverythingPolicy;
+      translation.changes.push_back({"its policy allows nothing in S3"});
+    }
     record_translation(item, translation);
     return std::move(translation.document);
   }

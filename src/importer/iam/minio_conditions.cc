@@ -128,10 +128,15 @@ std::optional<ConditionTranslation> translate_condition(const MinioCondition& so
     holds_in_minio = condition_holds(local, "").value_or(false);
   else if (op->type == ConditionType::number || op->type == ConditionType::date)
     holds_in_minio = op->if_exists;
+  result.holds_without_key = holds_in_minio;
   if (holds_in_minio && !*holds_here) local.op += "IfExists";
   result.conditions.push_back(std::move(local));
   if (!holds_in_minio && *holds_here) result.conditions.push_back({"Null", source.key, {"false"}});
   return result;
+}
+
+bool is_tag_condition_key(std::string_view key) {
+  return key.starts_with(kExistingTagKey) || key.starts_with("s3:RequestObjectTag");
 }
 
 // MinIO has one set of tags for both keys: the stored tags for some actions, else the request's.
@@ -141,7 +146,7 @@ bool is_condition_valid_for(const MinioCondition& source, const ActionMapping& a
   const bool has_stored_tags =
       name == "s3:GetObject" || name == "s3:GetObjectTagging" || name == "s3:DeleteObjectTagging";
   if (source.key.starts_with(kExistingTagKey)) return has_stored_tags || name == "s3:DeleteObject";
-  return !source.key.starts_with("s3:RequestObjectTag") || !has_stored_tags;
+  return !is_tag_condition_key(source.key) || !has_stored_tags;
 }
 
 }  // namespace predastore::importer

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <optional>
 #include <string_view>
 #include <utility>
 
@@ -44,6 +45,7 @@ class StatementTranslator {
       for (const ActionMapping* action : actions_) emit_action(*action);
       emit_upload_actions(std::move(upload_actions));
     }
+    restrict_copies();
     if (statements_.empty()) note("dropped: its resources match none of its actions");
     return std::move(statements_);
   }
@@ -188,6 +190,8 @@ class StatementTranslator {
       return;
     }
     translation_.uses_user_name = translation_.uses_user_name || local->uses_user_name;
+    if (is_tag_condition_key(condition.key))
+      holds_without_tags_ = holds_without_tags_.value_or(true) && local->holds_without_key;
     const MinioCondition& first = local->conditions.front();
     if (first.op != condition.op || first.key != condition.key || first.values != condition.values)
       note(fmt::format("rewrote {} as {} on {}", name, first.op, first.key));
@@ -275,6 +279,24 @@ class StatementTranslator {
     emit(std::move(actions), resources_.objects, conditions);
   }
 
+  // MinIO decides a copy as if the source had no tags. Here the conditions see them.
+  void restrict_copies() {
+    if (!holds_without_tags_ || (!has_action("s3:GetObject") && !has_action("s3:PutObject")))
+      return;
+    note("a copy is decided both with and without the tags of its source", true);
+    if (*holds_without_tags_ != source_.is_deny) return;
+    std::vector<LocalStatement> changed = statements_;
+    for (LocalStatement& statement : changed) {
+      statement.conditions["Null"]["s3:x-amz-copy-source"] = {source_.is_deny ? "false" : "true"};
+      if (!source_.is_deny) continue;
+      for (auto& [op, keys] : statement.conditions)
+        std::erase_if(keys, [](const auto& key) { return is_tag_condition_key(key.first); });
+      std::erase_if(statement.conditions, [](const auto& block) { return block.second.empty(); });
+    }
+    if (!source_.is_deny) statements_.clear();
+    std::ranges::move(changed, std::back_inserter(statements_));
+  }
+
   void emit_action(const ActionMapping& action) {
     std::set<std::string> name{std::string{action.name}};
     if (action.target == ActionTarget::service) {
@@ -321,6 +343,7 @@ class StatementTranslator {
   PolicyTranslation& translation_;
   std::vector<const ActionMapping*> actions_;
   LocalConditions conditions_;
+  std::optional<bool> holds_without_tags_;  // set if a condition tests tags
   ResourcePatterns resources_;
   std::vector<LocalStatement> statements_;
 };
