@@ -11,7 +11,7 @@ import yaml
 PATH = harness.ROOT / "src" / "admin" / "openapi.yaml"
 TYPES = {"object": dict, "array": list, "string": str, "boolean": bool, "integer": int, "number": (int, float), "null": type(None)}
 # What stands for the names in a path: things that do not exist, so that nothing is changed.
-NAMES = {"account": "nothing", "id": "0" * 20, "name": "nothing", "node": "nothing", "serial": "nothing"}
+NAMES = {"account": "nothing", "bucket": "nothing", "id": "0" * 20, "name": "nothing", "node": "nothing", "serial": "nothing"}
 
 
 def load():

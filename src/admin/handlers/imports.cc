@@ -40,7 +40,9 @@ std::optional<double> import_percent(const importer::ImportProgress& progress) {
   };
   const double versions = share(progress.pass.versions, *progress.source_versions);
   if (*progress.source_bytes == 0) return 100 * versions;
-  return 50 * (versions + share(progress.pass.bytes, *progress.source_bytes));
+  std::uint64_t bytes = progress.pass.bytes;  // advances only when a version is complete
+  if (progress.phase == importer::kCopying) bytes = std::max(bytes, progress.bytes_copied);
+  return 50 * (versions + share(bytes, *progress.source_bytes));
 }
 
 Task<Result<api::ImportList>> list_imports(const Call& call) {

@@ -12,7 +12,7 @@ namespace predastore::cli {
 namespace {
 
 constexpr Duration kImportOutageMax = 5min;
-constexpr Duration kImportPollMin = 50ms;
+constexpr Duration kImportPollMin = 100ms;
 constexpr Duration kImportPollMax = 1s;
 
 // The admin API prefixes its messages with the name of an ErrorCode.
@@ -53,7 +53,7 @@ int exit_code_for(const CommandResult<void>& result) {
 
 void ImportClient::pause_polling(Instant waiting_since) {
   std::this_thread::sleep_for(
-      std::clamp((now() - waiting_since) / 50, kImportPollMin, kImportPollMax));
+      std::clamp((now() - waiting_since) / 20, kImportPollMin, kImportPollMax));
 }
 
 CommandResult<std::string> ImportClient::send(std::string_view method, const std::string& target,
