@@ -1968,8 +1968,9 @@ components:
     FinishImport:
       type: object
       properties:
-        verify_bytes: { type: boolean, description: "Read and compare the data of both sides." }
+        verify: { type: string, enum: ["listing", "metadata", "bytes"] }
         force: { type: boolean, description: "Open the bucket even if there are differences." }
+        dry_run: { type: boolean, description: "Compare, but do not open the bucket." }
     FinishOidc:
       type: object
       additionalProperties: false

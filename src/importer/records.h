@@ -26,9 +26,12 @@ struct FinishRequest {
   std::uint64_t id = 0;  // above ImportProgress::finish_id while the request is pending
   bool verifies_bytes = false;
   bool accepts_differences = false;
+  bool checks_versions = true;  // false: compares only the listings
+  bool is_dry_run = false;      // never opens the bucket
   friend bool operator==(const FinishRequest&, const FinishRequest&) = default;
 };
-BOOST_DESCRIBE_STRUCT(FinishRequest, (), (id, verifies_bytes, accepts_differences))
+BOOST_DESCRIBE_STRUCT(FinishRequest, (),
+                      (id, verifies_bytes, accepts_differences, checks_versions, is_dry_run))
 
 // What the operator requested. It holds the credentials, and is deleted when the import ends.
 struct ImportSpec {

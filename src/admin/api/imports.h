@@ -168,10 +168,11 @@ struct ImportSpace {
 BOOST_DESCRIBE_STRUCT(ImportSpace, (), (free_bytes, nodes_down))
 
 struct FinishImport {
-  bool verify_bytes = false;  // Read and compare the data of both sides.
-  bool force = false;         // Open the bucket even if there are differences.
+  std::string verify = "metadata";  // One of: listing, metadata, bytes.
+  bool force = false;               // Open the bucket even if there are differences.
+  bool dry_run = false;             // Compare, but do not open the bucket.
 };
-BOOST_DESCRIBE_STRUCT(FinishImport, (), (verify_bytes, force))
+BOOST_DESCRIBE_STRUCT(FinishImport, (), (verify, force, dry_run))
 
 inline constexpr Endpoint<Empty, ImportList> kListImports{"GET", "/v1/imports"};
 inline constexpr Endpoint<ImportRequest, BucketImport> kStartImport{"POST", "/v1/imports"};

@@ -113,8 +113,15 @@ Task<Result<api::ImportDifferences>> get_import_differences(const Call& call) {
 }
 
 Task<Result<api::BucketImport>> finish_bucket_import(const Call& call, api::FinishImport options) {
-  const importer::FinishRequest request{.verifies_bytes = options.verify_bytes,
-                                        .accepts_differences = options.force};
+  if (options.verify != "listing" && options.verify != "metadata" && options.verify != "bytes")
+    co_return make_error(ErrorCode::InvalidArgument,
+                         "\"verify\" must be listing, metadata or bytes");
+  if (options.force && options.dry_run)
+    co_return make_error(ErrorCode::InvalidArgument, "\"force\" excludes \"dry_run\"");
+  const importer::FinishRequest request{.verifies_bytes = options.verify == "bytes",
+                                        .accepts_differences = options.force,
+                                        .checks_versions = options.verify != "listing",
+                                        .is_dry_run = options.dry_run};
   PREDA_CO_TRY(const auto import, co_await importer::request_finish(import_context(call),
                                                                     call.parameters[0], request));
   co_return import_body(import);

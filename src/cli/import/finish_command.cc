@@ -90,8 +90,7 @@ CommandResult<void> print_import_differences(ImportClient& client,
 
 std::string finish_result_text(const api::BucketImport& import) {
   if (import.phase == "cancelled") return "cancelled";
-  if (!import.finish_error.empty())
-    return "still importing: cannot compare: " + import.finish_error;
+  if (!import.finish_error.empty()) return "still importing: not compared";
   const std::string differences = import.difference_count == 0
                                       ? "no differences"
                                       : counted(import.difference_count, "difference");
@@ -99,7 +98,18 @@ std::string finish_result_text(const api::BucketImport& import) {
                      counted(import.source_versions.value_or(0), "version"), differences);
 }
 
-CommandResult<void> conclude_finish(const std::vector<api::BucketImport>& imports, bool is_json) {
+std::string differences_advice(const std::vector<std::string>& buckets, bool is_dry_run) {
+  return fmt::format(
+      "found differences in {}. {}", buckets_text(buckets),
+      is_dry_run ? "Those of the kind `changed` are expected while clients write to the source"
+                 : "Stop writes to the source, fix the causes and repeat this command, or accept "
+                   "them with --force. Until then, clients cannot write here");
+}
+
+CommandResult<void> conclude_finish(const std::vector<api::BucketImport>& imports,
+                                    const ImportArguments& arguments) {
+  const bool is_json = arguments.cluster.is_json();
+  const bool is_dry_run = arguments.finish.dry_run;
   std::vector<std::string> opened;
   std::vector<std::string> different;
   std::uint64_t accepted = 0;
@@ -112,24 +122,24 @@ CommandResult<void> conclude_finish(const std::vector<api::BucketImport>& import
     } else if (!import.active) {
       errors.push_back(fmt::format("the import of bucket {} was cancelled", import.bucket));
     } else if (!import.finish_error.empty()) {
-      errors.push_back(fmt::format("cannot compare bucket {}: {}. Repeat this command afterwards",
+      errors.push_back(fmt::format("cannot compare bucket {}: {}. Then repeat this command",
                                    import.bucket, import.finish_error));
-    } else {
+    } else if (import.difference_count > 0) {
       different.push_back(import.bucket);
+    } else if (!is_dry_run) {
+      errors.push_back(fmt::format(
+          "a dry run has replaced the request for bucket {}. Repeat this command", import.bucket));
     }
   }
   if (!is_json && !opened.empty())
     fmt::print("Clients can now write to {}. Point them at this cluster.\n", buckets_text(opened));
+  if (!is_json && is_dry_run && opened.size() < imports.size())
+    fmt::print("This dry run opened no bucket.\n");
   if (accepted > 0)
     errors.push_back(
-        fmt::format("--force accepted {}. Keep the source until you have reviewed "
-                    "the list",
+        fmt::format("--force accepted {}. Keep the source until you have reviewed the list",
                     counted(accepted, "difference")));
-  if (!different.empty())
-    errors.push_back(fmt::format(
-        "found differences in {}. Stop writes to the source, fix the causes and repeat this "
-        "command, or accept them with --force. Until then, clients cannot write here",
-        buckets_text(different)));
+  if (!different.empty()) errors.push_back(differences_advice(different, is_dry_run));
   if (errors.empty()) return {};
   return errors_of_buckets("the import is not complete", errors);
 }
@@ -139,11 +149,9 @@ CommandResult<void> conclude_finish(const std::vector<api::BucketImport>& import
 CommandResult<void> import_finish(const ImportArguments& arguments) {
   ImportClient client{arguments.cluster};
   PREDA_TRY(const std::vector<std::string> buckets, buckets_to_finish(client, arguments.buckets));
-  const api::FinishImport options{.verify_bytes = arguments.verify == "bytes",
-                                  .force = arguments.is_forced};
-  PREDA_TRY(const api::ImportList list, compare_imports(client, buckets, options));
+  PREDA_TRY(const api::ImportList list, compare_imports(client, buckets, arguments.finish));
   PREDA_CHECK(print_import_differences(client, list.imports));
-  return conclude_finish(list.imports, client.is_json());
+  return conclude_finish(list.imports, arguments);
 }
 
 CommandResult<void> import_differences(const ImportArguments& arguments) {

@@ -24,11 +24,10 @@ struct ImportArguments {
   std::string keys_file;
   std::optional<std::string> rate;
   std::optional<std::uint32_t> requests;
-  bool checks_etags = true;
+  bool ignores_etags = false;
   bool is_quick = false;
   bool waits = false;
-  std::string verify;
-  bool is_forced = false;
+  api::FinishImport finish;
 };
 
 // The subcommands of `import` that have a file of their own.

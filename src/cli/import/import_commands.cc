@@ -92,7 +92,7 @@ class ImportCommandTree {
     app->add_option("--keys", parsed_->keys_file,
                     "Also import the keys in this file, which the source does not list. Each line "
                     "is BUCKET/KEY");
-    app->add_flag("!--no-etag-check", parsed_->checks_etags,
+    app->add_flag("--no-etag-check", parsed_->ignores_etags,
                   "Accept data whose MD5 digest differs from the source's ETag");
     add_wait_flag(*app);
     app->footer(
@@ -104,9 +104,17 @@ class ImportCommandTree {
     CLI::App* app = add("finish", "Copy the last changes, compare both sides, and open the buckets",
                         import_finish);
     app->add_option("BUCKET", parsed_->buckets, "Local buckets (default: all running imports)");
-    app->add_option("--verify", parsed_->verify, "Also read and compare the data of both sides")
-        ->check(CLI::IsMember({"bytes"}));
-    app->add_flag("--force", parsed_->is_forced, "Open the buckets even if they have differences");
+    app->add_option("--verify", parsed_->finish.verify,
+                    "Compare the listings; also headers, tags and locks; or also the data. "
+                    "`listing` misses tags and locks that changed after a version was copied or "
+                    "last compared")
+        ->check(CLI::IsMember({"listing", "metadata", "bytes"}))
+        ->capture_default_str();
+    app->add_flag("--force", parsed_->finish.force,
+                  "Open the buckets even if they have differences");
+    app->add_flag("--dry-run", parsed_->finish.dry_run,
+                  "Catch up and compare, but keep the buckets closed")
+        ->excludes("--force");
     app->footer(
         "Stop writes to the source first. Prints every difference, and exits with 1 if there is\n"
         "one. Without --force, a bucket with differences stays closed and keeps catching up.");
@@ -203,8 +211,10 @@ void add_import_commands(CLI::App& root, std::function<int()>* command) {
       "    predastore import limit --rate 50MiB --requests 8\n"
       "    predastore import pause\n"
       "    predastore import resume\n"
+      "  Verify the data while clients still use the source:\n"
+      "    predastore import finish --dry-run --verify bytes\n"
       "  After you have stopped writes to the source:\n"
-      "    predastore import finish --verify bytes\n"
+      "    predastore import finish\n"
       "    predastore import differences photos\n"
       "  Give up an import:\n"
       "    predastore import cancel old-logs\n\n"

@@ -14,10 +14,25 @@ namespace {
 
 constexpr Duration kProgressLogInterval = 10s;
 
+bool is_finishing_phase(const api::BucketImport& import) {
+  return import.phase == "last-pass" || import.phase == "comparing";
+}
+
 // Catch-up passes are short and frequent, so their share is noise.
 std::string import_phase_text(const api::BucketImport& import) {
+  if (import.pending_finish_id != 0 && !is_finishing_phase(import)) return "last-pass";
   if (!import.active || !import.percent || import.phase == "catching-up") return import.phase;
   return fmt::format("{} {:.0f}%", import.phase, std::min(*import.percent, 99.0));
+}
+
+// What the bucket holds. The counters of copies are inexact after an interruption.
+api::ImportPass imported_so_far(const api::BucketImport& import) {
+  api::ImportPass counts = import.last_pass.value_or(import.pass);
+  counts.versions -= std::min(counts.versions, counts.skipped + counts.failed);
+  if (!import.last_pass)
+    counts.bytes = std::min(std::max(counts.bytes, import.bytes_copied),
+                            import.source_bytes.value_or(import.bytes_copied + counts.bytes));
+  return counts;
 }
 
 std::string import_caught_up_text(const api::BucketImport& import, std::int64_t now_ms) {
@@ -31,16 +46,15 @@ std::string import_table_text(const api::ImportList& list) {
   for (const api::BucketImport& import : list.imports)
     width = std::max(width, import.bucket.size());
   constexpr const char* kLine = "{:<{}}  {:<13}  {:>9}  {:>10}  {:>7}  {:>6}  {:<10}  {}\n";
-  std::string text = fmt::format(kLine, "BUCKET", width, "PHASE", "COPIED", "BYTES", "SKIPPED",
+  std::string text = fmt::format(kLine, "BUCKET", width, "PHASE", "VERSIONS", "SIZE", "SKIPPED",
                                  "FAILED", "CAUGHT UP", "SOURCE");
   for (const api::BucketImport& import : list.imports) {
-    const api::ImportPass last = import.last_pass.value_or(api::ImportPass{});
-    text += fmt::format(kLine, printable(import.bucket), width,
-                        printable(import_phase_text(import)), import.versions_copied,
-                        size_text(import.bytes_copied), std::max(last.skipped, import.pass.skipped),
-                        std::max(last.failed, import.pass.failed),
-                        import_caught_up_text(import, list.time_ms),
-                        printable(import.endpoint + "/" + import.source_bucket));
+    const api::ImportPass last = imported_so_far(import);
+    text += fmt::format(
+        kLine, printable(import.bucket), width, printable(import_phase_text(import)), last.versions,
+        size_text(last.bytes), std::max(last.skipped, import.pass.skipped),
+        std::max(last.failed, import.pass.failed), import_caught_up_text(import, list.time_ms),
+        printable(import.endpoint + "/" + import.source_bucket));
   }
   return text;
 }
@@ -54,6 +68,7 @@ std::string import_remarks_text(const api::BucketImport& import) {
     for (const api::ImportDifference& problem : import.problems) text += difference_line(problem);
   }
   if (import.pending_finish_id != 0 || import.phase == "cancelled") return text;
+  if (!import.finish_error.empty() && import.finish_error == import.error) return text;
   if (!import.finish_error.empty())
     text += fmt::format("finish   {}: the last comparison failed: {}\n", bucket,
                         printable(import.finish_error));
@@ -101,21 +116,24 @@ std::string import_list_text(const api::ImportList& list) {
 
 std::string import_progress_text(const api::ImportList& list) {
   std::map<std::string, std::uint64_t> phases;
-  api::BucketImport sum;
+  api::ImportPass sum;
+  std::uint64_t rate = 0;
+  std::string error;
   for (const api::BucketImport& import : list.imports) {
     ++phases[import.phase];
-    sum.versions_copied += import.versions_copied;
-    sum.bytes_copied += import.bytes_copied;
-    sum.bytes_per_second += import.bytes_per_second;
-    if (sum.error.empty() && import.active) sum.error = import.error;
+    const api::ImportPass done = is_finishing_phase(import) ? import.pass : imported_so_far(import);
+    sum.versions += done.versions;
+    sum.bytes += done.bytes;
+    rate += import.bytes_per_second;
+    if (error.empty() && import.active) error = import.error;
   }
   std::string text;
   for (const auto& [phase, count] : phases)
     text += fmt::format("{}{} {}", text.empty() ? "" : ", ", count, phase);
   if (list.imports.size() == 1) text = import_phase_text(list.imports.front());
-  text += fmt::format(": {} and {} copied, {}/s", counted(sum.versions_copied, "version"),
-                      size_text(sum.bytes_copied), size_text(sum.bytes_per_second));
-  if (!sum.error.empty()) text += "; retrying: " + sum.error;
+  text += fmt::format(": {}, {}, reading {}/s", counted(sum.versions, "version"),
+                      size_text(sum.bytes), size_text(rate));
+  if (!error.empty()) text += "; retrying: " + error;
   return printable(text);
 }
 

@@ -16,12 +16,14 @@ struct PlannedBucket {
   std::vector<std::string> errors{};
   std::vector<api::ImportSettingNote> settings{};
   std::optional<std::uint64_t> quota_bytes{};
+  bool source_readable = false;
   api::ImportCounts counts{};
 
   bool exceeds_quota() const { return quota_bytes && counts.bytes > *quota_bytes; }
 };
 BOOST_DESCRIBE_STRUCT(PlannedBucket, (),
-                      (bucket, source_bucket, destination, errors, settings, quota_bytes, counts))
+                      (bucket, source_bucket, destination, errors, settings, quota_bytes,
+                       source_readable, counts))
 
 // The members of the JSON output that follow "findings".
 struct ImportPlan {
@@ -92,7 +94,7 @@ class ImportPlanner {
     is_minio_ = is_minio_ || check.minio;
     PlannedBucket& planned = plan_.buckets.emplace_back(
         PlannedBucket{mapping.bucket, mapping.source_bucket, check.destination, check.errors,
-                      check.settings, check.quota_bytes});
+                      check.settings, check.quota_bytes, check.source_readable});
     for (const api::ImportSettingNote& note : check.settings)
       print_line({mapping.bucket,
                   "setting",
@@ -184,7 +186,7 @@ void print_import_plan(const ImportPlan& plan) {
              "DESTINATION");
   std::uint64_t lost_settings = 0;
   for (const PlannedBucket& bucket : plan.buckets) {
-    print_row(planned_name(bucket), bucket.counts, bucket.destination);
+    if (bucket.source_readable) print_row(planned_name(bucket), bucket.counts, bucket.destination);
     for (const api::ImportSettingNote& note : bucket.settings) lost_settings += note.lost ? 1 : 0;
   }
   if (plan.buckets.size() != 1) print_row("total", plan.total, "-");
@@ -222,10 +224,14 @@ CommandResult<void> import_plan(const ImportArguments& arguments) {
   PREDA_TRY(api::ImportSource source, load_import_source(arguments));
   ImportPlanner planner{arguments, std::move(source)};
   PREDA_TRY(const ImportPlan plan, planner.run(std::move(named)));
-  if (!arguments.cluster.is_json()) print_import_plan(plan);
+  const bool is_table = !arguments.cluster.is_json();
+  if (is_table && std::ranges::any_of(plan.buckets, &PlannedBucket::source_readable))
+    print_import_plan(plan);
   const std::vector<std::string> obstacles = import_obstacles(plan);
   if (!obstacles.empty()) return errors_of_buckets("the import would fail", obstacles);
-  if (!arguments.cluster.is_json())
+  if (is_table && plan.buckets.empty())
+    fmt::print("All buckets of the source have been imported.\n");
+  else if (is_table)
     fmt::print("\nNothing was changed. Run `predastore import start` to start the import.\n");
   return {};
 }

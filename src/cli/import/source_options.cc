@@ -67,7 +67,10 @@ CommandResult<api::ImportSource> load_import_source(const ImportArguments& argum
     return CommandError{kExitUsage, "the secret key has several lines. Specify only the key"};
   PREDA_TRY(source.session_token, load_source_value({}, "PREDASTORE_SOURCE_SESSION_TOKEN"));
   PREDA_TRY(source.ca_pem, load_source_value(arguments.ca_file, nullptr));
-  if (source.endpoint.starts_with("http://") && !endpoint->is_loopback)
+  const bool is_plain = source.endpoint.starts_with("http://");
+  if (is_plain && !source.ca_pem.empty())
+    return CommandError{kExitUsage, "--source-ca needs a URL that starts with https://"};
+  if (is_plain && !endpoint->is_loopback)
     fmt::print(stderr, "warning: {} is not encrypted. Use https:// unless you trust the network\n",
                printable(source.endpoint));
   return source;

@@ -27,7 +27,7 @@ std::vector<api::ImportRequest> import_requests(const ImportArguments& arguments
   }
   std::vector<api::ImportRequest> requests;
   for (const auto& [source_bucket, bucket] : mappings) {
-    requests.push_back({source, source_bucket, bucket, arguments.checks_etags});
+    requests.push_back({source, source_bucket, bucket, !arguments.ignores_etags});
     if (keys.contains(source_bucket)) requests.back().unlisted_keys = keys.at(source_bucket);
   }
   return requests;
@@ -96,13 +96,17 @@ CommandResult<void> import_start(const ImportArguments& arguments) {
   const auto requests = import_requests(arguments, source, selection.mappings, keys);
   PREDA_CHECK(check_import_requests(client, requests));
   if (limits.bytes_per_second || limits.requests_per_node) {
-    PREDA_CHECK(client.call(api::kSetImportLimits, {}, limits));
+    PREDA_TRY(const api::ImportList changed, client.call(api::kSetImportLimits, {}, limits));
+    before.limits = changed.limits;
   }
   PREDA_TRY(const std::vector<std::string> started, start_imports(client, requests));
   if (!client.is_json())
     fmt::print(
         "Importing {} from {}. Clients can read here, but cannot write until `import finish`.\n",
         buckets_text(started), printable(source.endpoint));
+  if (!client.is_json() && before.limits.bytes_per_second > 0U)
+    fmt::print("Limits of all imports: {}. Change them with `predastore import limit`.\n",
+               import_limits_text(before));
   if (arguments.waits) return wait_for_import_pass(client, before, started);
   if (!client.is_json()) {
     fmt::print("Follow the progress with `predastore import status --wait`.\n");

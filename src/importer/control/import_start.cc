@@ -73,7 +73,10 @@ Task<Result<StartCheck>> check_destination(ControlContext context, std::string n
   const std::string rename =
       fmt::format("Choose another local name, as {}=NAME", spec->source_bucket);
   if (!is_bucket_name(name)) {
-    check.errors.push_back(fmt::format("\"{:.255}\" is not a valid bucket name. {}", name, rename));
+    check.errors.push_back(
+        fmt::format("\"{:.255}\" is not a valid bucket name (3 to 63 lowercase letters, digits, "
+                    "dots and hyphens). {}",
+                    name, rename));
     co_return check;
   }
   const auto bucket = co_await context.meta.get_bucket(name, context.deadline());
@@ -89,7 +92,7 @@ Task<Result<StartCheck>> check_destination(ControlContext context, std::string n
                                import->progress.source_bucket == spec->source_bucket;
   if (import && import->spec && has_same_source) {
     check.destination = Destination::importing;
-    check.imported_bytes = import->progress.bytes_copied;
+    check.imported_bytes = import->progress.last_pass.value_or(import->progress.pass).bytes;
     co_return check;
   }
   if (import && import->spec) {

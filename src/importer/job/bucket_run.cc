@@ -88,6 +88,7 @@ Task<Result<void>> BucketRun::work() {
   if (progress_.phase == kLastPass) {
     progress_.difference_count = 0;
     progress_.difference_pages = 0;
+    progress_.is_relisting = !spec_.finish.checks_versions;
     PREDA_CO_CHECK(co_await make_comparing_pass());
   }
   if (progress_.phase != kComparing) {
@@ -113,8 +114,9 @@ Task<Result<void>> BucketRun::make_comparing_pass() {
 PassOptions BucketRun::pass_options() const {
   PassOptions options;
   if (progress_.phase == kComparing) options.mode = PassMode::compare;
+  const bool has_findings = spec_.finish.checks_versions && progress_.difference_count > 0;
   if (progress_.is_relisting)
-    options.mode = progress_.difference_count > 0 ? PassMode::report_changes : PassMode::report_all;
+    options.mode = has_findings ? PassMode::report_changes : PassMode::report_all;
   options.context = {
       .bucket = bucket_.name,
       .incarnation = bucket_.incarnation.value(),
@@ -199,6 +201,7 @@ Task<void> BucketRun::count_source() {
 // The deferred settings can expire objects, so they apply only to a bucket that is about to open.
 Task<Result<void>> BucketRun::conclude_comparison() {
   const auto may_open = [this] {
+    if (spec_.finish.is_dry_run) return false;
     return spec_.finish.accepts_differences ||
            (progress_.difference_count == 0 && setting_differences_.empty());
   };

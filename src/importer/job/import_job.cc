@@ -20,17 +20,20 @@ constexpr Duration kTurnBackoffMax = 30s;
 
 JobProgress job_progress_of(const std::vector<BucketImport>& imports) {
   JobProgress total;
+  bool is_counted = true;
   for (const auto& [bucket, spec, progress] : imports) {
     const std::uint64_t versions = progress.source_versions.value_or(progress.pass.versions);
     total.items_done += progress.versions_copied;
     total.items_seen += progress.last_pass ? versions : progress.pass.versions;
     total.items_total += versions;
+    is_counted = is_counted && progress.source_versions;
     total.bytes_done += progress.bytes_copied;
     total.bytes_total += progress.source_bytes.value_or(0);
     total.errors += progress.last_pass.value_or(progress.pass).failed;
     if (total.detail.empty() && !progress.error.empty())
       total.detail = "bucket " + bucket + ": " + progress.error;
   }
+  if (!is_counted) total.items_total = 0;
   return total;
 }
 
