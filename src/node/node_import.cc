@@ -6,12 +6,11 @@
 
 namespace predastore::node {
 
-// An import has its own meter: it must not count as client load, for which repair slows down.
+// An import bypasses the meter: it must not count as client load, for which repair slows down.
 void Node::open_import() {
   Parts& parts = *parts_;
-  parts.import_objects =
-      std::make_unique<MeteredObjects>(parts.import_meter, *parts.objects, options_.has_room);
-  const importer::LocalStore store{env_, *parts.import_objects, meta(), parts.key_service.get()};
+  const importer::LocalStore store{env_, *parts.objects, meta(), parts.key_service.get(),
+                                   options_.has_room};
   parts.import_worker = std::make_unique<importer::Worker>(store);
   const importer::WorkerPool::Parts workers{config().node_id, *parts.import_worker, parts.client,
                                             *parts.heal_peers, meta()};

@@ -67,7 +67,6 @@ struct Node::Parts {
             env, node.config().node_id, client, [&node] { return node.others(); },
             [this] { return registry && registry->was_read(); }),
         meter(env.clock),
-        import_meter(env.clock),
         stopping(env.clock),
         running(env.clock),
         serving(env.executor, env.clock),
@@ -91,7 +90,6 @@ struct Node::Parts {
   std::unique_ptr<cluster::MemberReplica> replica;
   std::unique_ptr<meta::ReplicatedMetaService> meta;
   ClientMeter meter;
-  ClientMeter import_meter;
   // What the object stores of all loops take from.
   std::shared_ptr<BufferPool> stripes;
   std::optional<object::ChunkedObjectStore::Shared> shared_objects;
@@ -118,7 +116,6 @@ struct Node::Parts {
   std::unique_ptr<kms::KeyManager> key_manager;
   PeriodicTask* vault_check = nullptr;  // owned by key_manager; null without Vault
   std::unique_ptr<kms::CachedKeyService> key_service;
-  std::unique_ptr<MeteredObjects> import_objects;
   std::unique_ptr<importer::Worker> import_worker;
   std::unique_ptr<importer::ImportJob> import_job;
   std::unique_ptr<cluster::Growing> growing;

@@ -75,6 +75,8 @@ Task<Result<void>> store_version(OrderScope& scope, const VersionTask& task) {
 }  // namespace
 
 Task<Result<TaskResult>> copy_version(OrderScope& scope, const VersionTask& task) {
+  if (const auto& has_room = scope.local().has_room; has_room && !has_room())
+    co_return make_error(ErrorCode::NoSpace, "the file system of the metadata is full");
   const Result<void> stored = co_await store_version(scope, task);
   if (!stored && stored.error().code != ErrorCode::AlreadyExists) co_return stored.error();
   co_return TaskResult{kDone};

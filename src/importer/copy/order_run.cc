@@ -28,7 +28,7 @@ bool is_worth_retrying(const Error& error, int attempt) {
 
 }  // namespace
 
-OrderRun::OrderRun(LocalStore store, WorkerLimits& limits, std::shared_ptr<Source> source,
+OrderRun::OrderRun(const LocalStore& store, WorkerLimits& limits, std::shared_ptr<Source> source,
                    Order order)
     : scope_(store, limits, std::move(source), std::move(order.context)),
       tasks_(std::move(order.tasks)),

@@ -12,7 +12,8 @@ namespace predastore::importer {
 // would fail them all. Used on one loop.
 class OrderRun {
  public:
-  OrderRun(LocalStore store, WorkerLimits& limits, std::shared_ptr<Source> source, Order order);
+  OrderRun(const LocalStore& store, WorkerLimits& limits, std::shared_ptr<Source> source,
+           Order order);
 
   Task<void> run();
   // Returns at the end of the order, or at the deadline.

@@ -6,7 +6,6 @@
 namespace predastore::importer {
 namespace {
 
-constexpr Duration kOrderLease = 15s;
 constexpr Duration kOrderCallTimeout = 30s;
 constexpr std::uint64_t kLargeTransferBytes = 4U << 20;
 constexpr std::uint64_t kLargeTransferWeight = 2;

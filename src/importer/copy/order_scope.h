@@ -3,33 +3,26 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "env/sync.h"
+#include "importer/copy/local_store.h"
 #include "importer/copy/order.h"
-#include "kms/key_service.h"
-#include "meta/meta_service.h"
-#include "object/object_store.h"
 #include "repair/throttle.h"
 
 namespace predastore::importer {
 
-// The parts of a node that a worker writes through. They outlive the worker.
-struct LocalStore {
-  Environment env;
-  object::ObjectStore& objects;
-  meta::MetaService& meta;
-  kms::KeyService* keys = nullptr;
-};
+inline constexpr Duration kOrderLease = 15s;
 
-// The limits that all orders of one worker share.
+// The limits that the orders of one loop share.
 struct WorkerLimits {
   static constexpr std::uint64_t kShares = 1U << 16;
 
-  WorkerLimits(Environment env, StopSignal& stop)
-      : rate(env, stop, 0), shares(env.clock, kShares) {}
+  WorkerLimits(const Environment& env, StopSignal& stop, std::shared_ptr<SharedCount> of_node)
+      : rate(env, stop, 0), shares(env.executor, env.clock, std::move(of_node)) {}
 
   repair::Throttle rate;
-  Semaphore shares;  // a request takes kShares / requests_max of them
+  Semaphore shares;  // of the node; a request takes kShares / requests_max of them
   std::uint32_t requests_max = 1;
 };
 

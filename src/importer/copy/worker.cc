@@ -3,40 +3,82 @@
 #include <algorithm>
 #include <utility>
 
+#include "env/call_on.h"
+#include "importer/copy/loop_worker.h"
+
 namespace predastore::importer {
 namespace {
 
-constexpr Duration kOrderPollTime = 1s;
-constexpr std::uint32_t kWorkerRequestsMax = 256;
+// With so many loops, the home loop is left to the metadata and the drives, as it is by S3.
+constexpr std::size_t kLoopsToSpareHome = 4;
 
-Task<void> run_order(std::shared_ptr<OrderRun> order) { co_await order->run(); }
+Task<std::unique_ptr<LoopWorker>> make_loop_worker(LocalStore store,
+                                                   std::shared_ptr<SharedCount> shares) {
+  co_return std::make_unique<LoopWorker>(std::move(store), std::move(shares));
+}
+
+Task<void> destroy_loop_worker(std::unique_ptr<LoopWorker>* worker) {
+  worker->reset();
+  co_return;
+}
 
 }  // namespace
 
-Worker::Worker(LocalStore store)
-    : PeriodicTask(store.env.clock, {.name = "import-worker", .interval = 30s}),
-      store_(store),
-      limits_(store.env, *this),
-      tasks_(store.env.executor, store.env.clock) {}
+Worker::Worker(const LocalStore& home)
+    : PeriodicTask(home.env.clock, {.name = "import-worker", .interval = 30s}),
+      home_clock_(home.env.clock),
+      shares_(std::make_shared<SharedCount>(WorkerLimits::kShares)),
+      call_ended_(home.env.clock) {
+  loops_.push_back({home.env.executor, std::make_unique<LoopWorker>(home, shares_)});
+}
+
+Worker::~Worker() = default;
+
+Task<void> Worker::add_loop(LocalStore store) {
+  auto make = [&] { return make_loop_worker(store, shares_); };
+  auto worker = co_await call_on(store.env.executor, std::move(make));
+  loops_.push_back({store.env.executor, std::move(worker)});
+}
 
 Task<Result<OrderStatus>> Worker::serve(OrderRequest request) {
   if (is_stopping()) co_return make_error(ErrorCode::Unavailable, "the node is shutting down");
-  limits_.rate.set_rate(request.bytes_per_second);
-  limits_.requests_max = std::clamp(request.requests_max, 1U, kWorkerRequestsMax);
-  if (request.order) {
-    PREDA_CO_CHECK(start(request.id, *std::move(request.order)));
+  const std::uint64_t id = request.id;
+  std::vector<std::size_t> orders = count_orders_by_loop();
+  if (request.order && !routes_.contains(id)) {
+    const auto spared = orders.rend() - (loops_.size() >= kLoopsToSpareHome ? 1 : 0);
+    const auto least_busy = std::min_element(orders.rbegin(), spared);
+    routes_[id].loop = static_cast<std::size_t>(orders.rend() - least_busy - 1);
+    ++*least_busy;
   }
-  const auto found = orders_.find(request.id);
-  if (found == orders_.end()) co_return make_error(ErrorCode::NotFound, "unknown import order");
-  const std::shared_ptr<OrderRun> order = found->second;
-  if (request.cancels) {
-    order->scope().cancel();
-    co_return OrderStatus{};
+  const auto route = routes_.find(id);
+  if (route == routes_.end()) co_return make_error(ErrorCode::NotFound, "unknown import order");
+  route->second.polled_at = home_clock_.now();
+  if (request.bytes_per_second > 0) {
+    const auto busy = std::ranges::count_if(orders, [](std::size_t count) { return count > 0; });
+    request.bytes_per_second =
+        std::max<std::uint64_t>(1, request.bytes_per_second / static_cast<std::uint64_t>(busy));
   }
-  order->scope().renew_lease();
-  OrderStatus status = co_await order->wait(store_.env.clock.now() + kOrderPollTime);
-  if (status.has_ended) orders_.erase(request.id);
+
+  const bool cancels = request.cancels;
+  LoopWorker* const worker = loops_[route->second.loop].worker.get();
+  auto call = [worker, &request] { return worker->serve(std::move(request)); };
+  has_served_ = true;
+  ++calls_in_flight_;
+  auto status = co_await call_on(loops_[route->second.loop].executor, std::move(call));
+  --calls_in_flight_;
+  call_ended_.notify_all();
+  if (cancels || !status || status->has_ended) routes_.erase(id);
   co_return status;
+}
+
+// Also forgets the orders whose lease has expired.
+std::vector<std::size_t> Worker::count_orders_by_loop() {
+  std::erase_if(routes_, [now = home_clock_.now()](const auto& entry) {
+    return now - entry.second.polled_at > kOrderLease;
+  });
+  std::vector<std::size_t> orders(loops_.size());
+  for (const auto& [id, route] : routes_) ++orders[route.loop];
+  return orders;
 }
 
 Task<void> Worker::answer(rpc::Call call) {
@@ -51,40 +93,28 @@ Task<void> Worker::answer(rpc::Call call) {
   co_await call.answer(std::move(body));
 }
 
-Task<void> Worker::run() {
-  co_await PeriodicTask::run();
-  for (const auto& [id, order] : orders_) order->scope().cancel();
-  for (const OpenSource& open : sources_) open.source->stop();
-  (void)co_await tasks_.join();
-  orders_.clear();
-  sources_.clear();
-}
-
-// Forgets the orders that no leader has collected, and the credentials that no order uses.
 Task<Result<void>> Worker::run_once() {
-  std::erase_if(orders_, [](const auto& entry) {
-    return entry.second->has_ended() && !entry.second->scope().check_wanted();
-  });
-  std::erase_if(sources_, [](const OpenSource& open) { return open.source.use_count() == 1; });
+  // By index, because add_loop() may run in between.
+  for (std::size_t i = 0; has_served_ && i < loops_.size(); ++i) {
+    auto sweep = [worker = loops_[i].worker.get()] { return worker->sweep(); };
+    co_await call_on(loops_[i].executor, std::move(sweep));
+  }
   co_return Result<void>{};
 }
 
-Result<std::shared_ptr<Source>> Worker::source_for(const SourceSpec& spec) {
-  for (const OpenSource& open : sources_) {
-    if (open.spec == spec && open.requests_max == limits_.requests_max) return open.source;
+// The loops stop concurrently, because one may wait for the shares that another holds.
+Task<void> Worker::run() {
+  co_await PeriodicTask::run();
+  TaskGroup stopping{loops_.front().executor, home_clock_};
+  for (const Loop& loop : loops_)
+    stopping.spawn(call_on(loop.executor, [&loop] { return loop.worker->stop(); }));
+  (void)co_await stopping.join();
+  while (calls_in_flight_ > 0) co_await call_ended_.wait();
+  for (Loop& loop : loops_) {
+    auto destroy = [&loop] { return destroy_loop_worker(&loop.worker); };
+    co_await call_on(loop.executor, std::move(destroy));
   }
-  PREDA_TRY(auto source, make_source(store_.env, spec, {.connections_max = limits_.requests_max}));
-  sources_.push_back({spec, limits_.requests_max, std::move(source)});
-  return sources_.back().source;
-}
-
-Result<void> Worker::start(std::uint64_t id, Order order) {
-  if (orders_.contains(id)) return {};
-  PREDA_TRY(auto source, source_for(order.context.source));
-  auto started = std::make_shared<OrderRun>(store_, limits_, std::move(source), std::move(order));
-  orders_.emplace(id, started);
-  tasks_.spawn(run_order(std::move(started)));
-  return {};
+  loops_.clear();
 }
 
 }  // namespace predastore::importer

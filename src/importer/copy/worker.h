@@ -6,38 +6,50 @@
 #include <vector>
 
 #include "env/periodic_task.h"
-#include "importer/copy/order_run.h"
+#include "importer/copy/local_store.h"
+#include "importer/copy/order.h"
 
 namespace predastore::importer {
 
-// Executes the import orders that the leader sends to this node. An order runs for as long as the
-// leader polls it, so it needs no deadline, and stops soon after its leader. Used on the home loop.
+class LoopWorker;
+
+// Receives the import orders of this node, and distributes them over its event loops. An order runs
+// for as long as the leader polls it, so it needs no deadline, and stops soon after its leader.
+// Used on the home loop.
 class Worker final : public PeriodicTask {
  public:
-  explicit Worker(LocalStore store);
+  explicit Worker(const LocalStore& home);
+  ~Worker() override;
 
-  // Waits up to a second for the end of the order. NotFound if the order is unknown.
+  // That loop must run until run() has returned.
+  Task<void> add_loop(LocalStore store);
+
+  // As LoopWorker::serve().
   Task<Result<OrderStatus>> serve(OrderRequest request);
   Task<void> answer(rpc::Call call);
 
   Task<void> run();  // also waits for the orders after stop()
 
  private:
-  struct OpenSource {
-    SourceSpec spec;
-    std::uint32_t requests_max = 0;
-    std::shared_ptr<Source> source;
+  struct Loop {
+    Executor executor;
+    std::unique_ptr<LoopWorker> worker;
+  };
+  struct Route {
+    std::size_t loop = 0;
+    Instant polled_at;
   };
 
   Task<Result<void>> run_once() override;
-  Result<std::shared_ptr<Source>> source_for(const SourceSpec& spec);
-  Result<void> start(std::uint64_t id, Order order);
+  std::vector<std::size_t> count_orders_by_loop();
 
-  LocalStore store_;
-  WorkerLimits limits_;
-  std::vector<OpenSource> sources_;
-  std::map<std::uint64_t, std::shared_ptr<OrderRun>> orders_;
-  TaskGroup tasks_;
+  Clock& home_clock_;
+  std::shared_ptr<SharedCount> shares_;
+  std::vector<Loop> loops_;                // the home loop is first
+  std::map<std::uint64_t, Route> routes_;  // by order
+  bool has_served_ = false;                // until then, the other loops need no sweep
+  std::size_t calls_in_flight_ = 0;
+  Signal call_ended_;
 };
 
 }  // namespace predastore::importer

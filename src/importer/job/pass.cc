@@ -8,7 +8,7 @@
 namespace predastore::importer {
 namespace {
 
-constexpr std::size_t kBatchTasksMin = 32;
+constexpr std::size_t kBatchTasks = 32;
 constexpr std::uint64_t kBatchTransferBytes = std::uint64_t{32} << 20;
 constexpr std::uint64_t kBatchListedVersions = 1000;
 constexpr std::size_t kPendingDifferencesMax = 10'000;
@@ -149,8 +149,7 @@ Task<Result<void>> Pass::add_key(SourceKey found, std::vector<LocalVersion> loca
 }
 
 bool Pass::is_batch_full() const {
-  return batch_.order.tasks.size() >= std::max<std::size_t>(kBatchTasksMin, pool_.requests_max()) ||
-         batch_.transfer_bytes >= kBatchTransferBytes ||
+  return batch_.order.tasks.size() >= kBatchTasks || batch_.transfer_bytes >= kBatchTransferBytes ||
          batch_.tally.counts.versions >= kBatchListedVersions;
 }
 

@@ -11,8 +11,8 @@
 namespace predastore::importer {
 namespace {
 
-// An order ends with few tasks running, so a node needs several to stay busy.
-constexpr std::size_t kOrdersPerNode = 4;
+// An order ends with few tasks running, and uses one event loop, so a node needs several.
+constexpr std::size_t kOrdersPerNodeMin = 4;
 constexpr Duration kPoolCallTimeout = 10s;
 constexpr Duration kPoolRecheckInterval = 250ms;
 // A node that fails immediately is never busy, and would otherwise attract most orders.
@@ -56,7 +56,7 @@ Task<Result<NodeId>> WorkerPool::reserve(Caller* caller) {
 // Equally busy nodes take turns.
 std::optional<NodeId> WorkerPool::least_busy() const {
   std::optional<NodeId> best;
-  std::pair best_rank{kOrdersPerNode, false};
+  std::pair best_rank{std::max<std::size_t>(kOrdersPerNodeMin, requests_max_ / 2), false};
   for (const NodeId node : up_) {
     const auto paused = paused_until_.find(node);
     if (paused != paused_until_.end() && env_.clock.now() < paused->second) continue;

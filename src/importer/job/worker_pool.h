@@ -36,7 +36,6 @@ class WorkerPool {
 
   // Reads the limits, and the nodes that are up.
   Task<Result<void>> refresh();
-  std::uint32_t requests_max() const { return requests_max_; }
 
   // Waits until a node can take another order, and reserves it. The only error is Cancelled.
   Task<Result<NodeId>> reserve(Caller* caller);

@@ -35,7 +35,9 @@ class LoopStore {
   LoopStore(Environment env, Node node, std::unique_ptr<net::Transport> transport);
 
   meta::BucketService& buckets() { return meta_; }
+  meta::MetaService& metadata() { return meta_; }
   object::ObjectStore& objects() { return metered_; }
+  object::ObjectStore& unmetered_objects() { return objects_; }
   access::AccessCache& access() { return access_; }
   chunk::ChunkService& chunks() { return chunks_; }
   LoopShards& shards() { return shards_; }

@@ -64,8 +64,12 @@ Task<Result<LoopStore*>> Node::open_store(Environment env, Connect connect) {
   };
   auto call = [&] { return make(env, &node, &connect); };
   PREDA_CO_TRY(auto store, co_await call_on(env.executor, std::move(call)));
+  LoopStore* const opened = store.get();
   parts_->other_loops.push_back({env.executor, std::move(store)});
-  co_return parts_->other_loops.back().store.get();
+  importer::LocalStore for_import{env, opened->unmetered_objects(), opened->metadata(),
+                                  parts_->key_service.get(), options_.has_room};
+  co_await parts_->import_worker->add_loop(std::move(for_import));
+  co_return opened;
 }
 
 // What another loop has to know of a node.
