@@ -70,9 +70,11 @@ BOOST_DESCRIBE_STRUCT(TaskResult, (), (outcome, detail))
 struct OrderStatus {
   bool has_ended = false;
   std::uint64_t bytes_read = 0;       // from the source, so far
+  std::uint64_t versions_copied = 0;  // so far
   std::vector<TaskResult> results{};  // one for each task, unless the order was aborted
   std::string abort_reason{};         // no other task of this bucket could succeed either
 };
-BOOST_DESCRIBE_STRUCT(OrderStatus, (), (has_ended, bytes_read, results, abort_reason))
+BOOST_DESCRIBE_STRUCT(OrderStatus, (),
+                      (has_ended, bytes_read, versions_copied, results, abort_reason))
 
 }  // namespace predastore::importer

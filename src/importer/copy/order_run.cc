@@ -48,7 +48,7 @@ Task<void> OrderRun::run() {
 
 Task<OrderStatus> OrderRun::wait(Instant deadline) {
   if (!has_ended_) (void)co_await ended_.wait_until(deadline);
-  OrderStatus status{has_ended_, scope_.bytes_read(), {}, abort_reason_};
+  OrderStatus status{has_ended_, scope_.bytes_read(), versions_copied_, {}, abort_reason_};
   if (has_ended_ && scope_.check_wanted()) status.results = results_;
   co_return status;
 }
@@ -68,6 +68,7 @@ Task<void> OrderRun::run_task(std::size_t index) {
     co_await sleep_for(clock, kTaskRetryDelay * (1 << (attempt - 1)));
     result = co_await execute_task(scope_, tasks_[index]);
   }
+  if (result && tasks_[index].action == kCopyAction) ++versions_copied_;
   if (!scope_.check_wanted()) co_return;
   if (result) {
     results_[index] = *std::move(result);

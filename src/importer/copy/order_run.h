@@ -32,6 +32,7 @@ class OrderRun {
   OrderScope scope_;
   std::vector<VersionTask> tasks_;
   std::vector<TaskResult> results_;
+  std::uint64_t versions_copied_ = 0;
   std::string abort_reason_;
   bool is_probing_ = false;
   bool has_ended_ = false;

@@ -155,7 +155,8 @@ Task<Result<void>> BucketRun::make_pass() {
   for (int saves = 1; !passed; ++saves) {
     const Instant begin = env_.clock.now();
     (void)co_await pass_ended_.wait_until(begin + kSaveInterval);
-    const std::uint64_t bytes = pass_->take_bytes_read();
+    const auto [bytes, versions] = pass_->take_transfer();
+    progress_.versions_copied += versions;
     if (progress_.phase != kComparing) progress_.bytes_copied += bytes;
     progress_.bytes_per_second = saves == 1 ? bytes : (3 * progress_.bytes_per_second + bytes) / 4;
     if (bytes > 0 && saves >= kRecoveredAfterSaves) progress_.error.clear();
@@ -259,6 +260,9 @@ void BucketRun::complete_pass() {
   progress_.last_pass_started_ms = progress_.pass_started_ms;
   progress_.source_versions = counts.versions;
   progress_.source_bytes = counts.bytes;
+  // A cancelled or lost order does not report its last copies.
+  const std::uint64_t absent = std::min(counts.versions, counts.skipped + counts.failed);
+  progress_.versions_copied = std::max(progress_.versions_copied, counts.versions - absent);
   if (counts.failed == 0) progress_.caught_up_ms = progress_.pass_started_ms;
   if (counts.failed + counts.skipped == 0) progress_.problems.clear();
   progress_.error.clear();
@@ -279,8 +283,7 @@ void BucketRun::collect(Tally tally) {
     keep_first_problems(progress_.problems, tally.differences);
   }
   progress_.pass += tally.counts;
-  progress_.versions_copied += tally.versions_copied;
-  progress_.versions_removed += tally.counts.changes - tally.versions_copied;
+  progress_.versions_removed += tally.versions_removed;
   if (progress_.phase != kComparing) return;
   progress_.difference_count += tally.differences.size();
   std::ranges::move(tally.differences, std::back_inserter(unsaved_differences_));

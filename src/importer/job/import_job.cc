@@ -24,7 +24,10 @@ JobProgress job_progress_of(const std::vector<BucketImport>& imports) {
   for (const auto& [bucket, spec, progress] : imports) {
     const std::uint64_t versions = progress.source_versions.value_or(progress.pass.versions);
     total.items_done += progress.versions_copied;
-    total.items_seen += progress.last_pass ? versions : progress.pass.versions;
+    total.items_seen +=
+        progress.last_pass
+            ? versions
+            : std::min(versions, std::max(progress.pass.versions, progress.versions_copied));
     total.items_total += versions;
     is_counted = is_counted && progress.source_versions;
     total.bytes_done += progress.bytes_copied;

@@ -189,7 +189,7 @@ void Pass::count(const VersionTask& task, const TaskResult& result, Tally& tally
   const bool is_change = result.outcome == kDone && task.action != kCheckAction;
   if (is_change) {
     tally.counts.changes += 1;
-    if (task.action == kCopyAction) tally.versions_copied += 1;
+    if (task.action == kRemoveAction) tally.versions_removed += 1;
   }
   if (result.outcome == kSkipped) {
     tally.counts.skipped += 1;

@@ -40,7 +40,7 @@ class Pass {
 
   // What was completed since the last call. The pass pauses if nobody takes its differences.
   std::optional<Tally> take_complete() { return ledger_.take_complete(); }
-  std::uint64_t take_bytes_read() { return std::exchange(caller_.bytes_read, 0); }
+  WorkerPool::Transfer take_transfer() { return std::exchange(caller_.transfer, {}); }
 
  private:
   struct Batch {

@@ -86,7 +86,7 @@ Task<Result<OrderStatus>> WorkerPool::run(Caller* caller, NodeId node, const Ord
 
 Task<Result<OrderStatus>> WorkerPool::follow(Caller* caller, NodeId node, const Order* order) {
   const std::uint64_t id = env_.random.next_u64();
-  std::uint64_t bytes_counted = 0;
+  Transfer counted;
   for (bool is_first = true;; is_first = false) {
     OrderRequest request{.id = id, .cancels = caller->is_cancelled, .requests_max = requests_max_};
     if (is_first) request.order = *order;
@@ -95,7 +95,9 @@ Task<Result<OrderStatus>> WorkerPool::follow(Caller* caller, NodeId node, const 
     const bool cancels = request.cancels;
     PREDA_CO_TRY(OrderStatus status, co_await send(node, std::move(request)));
     if (cancels) co_return caller_cancelled();
-    caller->bytes_read += status.bytes_read - std::exchange(bytes_counted, status.bytes_read);
+    caller->transfer.bytes += status.bytes_read - counted.bytes;
+    caller->transfer.versions += status.versions_copied - counted.versions;
+    counted = {status.bytes_read, status.versions_copied};
     if (!status.has_ended) continue;
     if (status.abort_reason.empty() && status.results.size() != order->tasks.size())
       co_return make_error(ErrorCode::Unavailable, "the worker gave up the order");

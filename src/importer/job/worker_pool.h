@@ -26,10 +26,14 @@ class WorkerPool {
     repair::HealNodes& nodes;
     meta::MetaService& meta;
   };
+  struct Transfer {
+    std::uint64_t bytes = 0;
+    std::uint64_t versions = 0;
+  };
   // The sender of an order. It outlives the calls.
   struct Caller {
     bool is_cancelled = false;
-    std::uint64_t bytes_read = 0;  // grows while orders run
+    Transfer transfer;  // grows while orders run
   };
 
   WorkerPool(Environment env, Parts parts);
