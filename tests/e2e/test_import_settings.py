@@ -74,8 +74,13 @@ class SettingsTest(harness.ClusterTest):
         return sorted((each["key"], each["detail"]) for each in found)
 
     def assert_anonymous(self, expected: dict[str, int]) -> None:
-        found = {path: anonymous_status(self.copy, path) for path in expected}
-        self.assertEqual(found, expected)
+        """Waits, because the gateway caches the access settings of a bucket."""
+        for path, status in expected.items():
+            harness.wait_for(
+                f"an anonymous GET of {path} returns {status}",
+                lambda path=path, status=status: anonymous_status(self.copy, path) == status,
+                60,
+            )
 
 
 class FromPredastore(SettingsTest):
@@ -151,8 +156,8 @@ class FromPredastore(SettingsTest):
         self.assertIn("operator.example", setting(self.copy, "new", "cors"))
         self.assertEqual(setting(self.copy, "new", "tagging"), "NoSuchTagSet")
         self.assertIn("Enabled", setting(self.copy, "new", "versioning"))
-        self.assertNotIn("111122223333", setting(self.copy, "new", "policy"))
         self.assert_anonymous({"new/page": 200})
+        self.assertNotIn("111122223333", setting(self.copy, "new", "policy"))
 
 
 @needs_minio
@@ -194,7 +199,7 @@ class FromMinio(SettingsTest):
         self.assertEqual(
             rule["NoncurrentVersionExpiration"], {"NoncurrentDays": 1, "NewerNoncurrentVersions": 4}
         )
-        shown = self.cluster.run("bucket", "show", "web", "--json", "--dir", self.cluster.dir)
+        shown = self.cluster.run("bucket", "show", "--output", "json", "--dir", self.cluster.dir)
         self.assertIn(str(1 << 30), shown.stdout)
         for bucket, header, expected in (
             ("vault", "x-amz-server-side-encryption", "aws:kms"),
