@@ -27,6 +27,7 @@ from s3_store import Store
 
 MARKUP = "<img src=x onerror=alert(1)> `id` "
 HOSTILE_KEY, SHOWN_KEY = MARKUP + "\u202egpj.exe", MARKUP + "⟨U+202E⟩gpj.exe"
+SKIPPED = 70  # With their long keys, these differences need more than one page.
 READ_ONLY = "This bucket is read-only while it is being imported"
 CUSTOMER_KEY = bytes(32)
 SSE_C = {
@@ -53,11 +54,17 @@ class Imports(ConsoleTest):
     @classmethod
     def setUpClass(cls) -> None:
         super().setUpClass()
-        cls.old = harness.Cluster(1, "1+0", settings='[s3]\ntrusted_proxies = ["127.0.0.1"]')
+        cls.old = harness.Cluster(1, "1+0")
         cls.addClassCleanup(cls.old.close)
+        # SSE-C needs HTTPS, which a trusted proxy can claim.
+        config, trusted = cls.old.config(1), '[s3]\ntrusted_proxies = ["127.0.0.1"]\n'
+        cls.old.stop()
+        config.write_text(config.read_text().replace("[s3]\n", trusted))
+        cls.old.start_all()
         source = Store.of(cls.old)
         source.create_bucket("photos", "Enabled")
-        source.put("photos", HOSTILE_KEY, b"cannot be imported", SSE_C)
+        for number in range(SKIPPED):
+            source.put("photos", f"{HOSTILE_KEY} {number:0950}", b"cannot be imported", SSE_C)
         for number in range(4):
             source.put("photos", f"{number}.raw", bytes(MIB))
         source.create_bucket("reports")
@@ -116,26 +123,32 @@ class Imports(ConsoleTest):
         self.assertEqual(self.importer.query(*command[2:])["limits"], limits)
 
         button(page, "Resume imports").click()
-        for text in ("Catching up", " ago", "1 skipped"):
+        for text in ("Catching up", " ago", f"{SKIPPED} skipped"):
             expect(photos).to_contain_text(text)
-        expect(fact(page, "Data copied")).to_have_text("4 MiB")
+        expect(photos.get_by_role("progressbar")).to_have_attribute("aria-valuenow", "100")
 
     def test_3_problems_and_differences_show_a_hostile_key_as_text(self) -> None:
         page = self.open("imports/photos")
         problems = page.get_by_role("table", name="Problems")
         expect(problems).to_contain_text(SHOWN_KEY)
         expect(problems).to_contain_text("SSE-C")
+        expect(fact(page, "Data at source")).to_have_text("4 MiB")
         command = shlex.split(page.locator("pre").text_content())
         self.assertEqual(command, ["predastore", "import", "finish", "photos"])
         self.importer.run(*command[2:], code=1)
         differences = page.get_by_role("table", name="Differences")
         expect(differences).to_contain_text(SHOWN_KEY)
         expect(page.get_by_role("main").locator("img")).to_have_count(0)
+        first = differences.get_by_role("row").nth(1).locator("bdi").first
+        first_key = first.text_content()
+        button(page, "Next page").click()
+        expect(first).not_to_have_text(first_key)
+        expect(first).to_contain_text(SHOWN_KEY)
         review(page, "import-differences")
 
         self.importer.run("finish", "--force", code=1)
         expect(heading(page, "Result")).to_be_visible()
-        expect(fact(page, "Differences")).to_have_text("1")
+        expect(fact(page, "Differences")).to_have_text(str(SKIPPED))
         expect(differences).to_contain_text(SHOWN_KEY)
         link(page, "Open bucket").click()
         expect(button(page, "Upload files")).to_be_visible()

@@ -75,7 +75,7 @@ function Summary({ list, item }: ImportProps) {
           versions !== undefined && ["Versions at source", formatCount(versions)],
           versions !== undefined && ["Data at source", formatBytes(bytes)],
           ["Versions copied", formatCount(item.versions_copied)],
-          ["Data copied", formatBytes(item.bytes_copied)],
+          ["Transferred", formatBytes(item.bytes_copied)],
           item.versions_removed > 0 && ["Versions removed", formatCount(item.versions_removed)],
           item.active && ["Rate", rateOf({ list, item })],
           item.active && ["Last complete pass", lastPassAge({ list, item })],

@@ -95,7 +95,7 @@ const COLUMNS: Column<ImportProps>[] = [
   { header: "Phase", cell: ({ item }) => <PhaseBadge item={item} /> },
   { header: "Progress", cell: (row) => (row.item.active ? <PassProgress {...row} /> : "–") },
   { header: "Rate", kind: "number", cell: rateOf },
-  { header: "Last complete pass", cell: lastPassAge },
+  { header: "Last complete pass", cell: (row) => (row.item.active ? lastPassAge(row) : "–") },
   { header: "Problems", cell: ({ item }) => <ProblemBadges item={item} /> },
 ];
 
@@ -123,7 +123,7 @@ function Totals({ list, active }: { list: ImportList; active: BucketImport[] }) 
       <Facts
         items={[
           ["Versions copied", formatCount(total("versions_copied"))],
-          ["Data copied", formatBytes(total("bytes_copied"))],
+          ["Transferred", formatBytes(total("bytes_copied"))],
           ["Rate", list.state === "running" ? formatRate(total("bytes_per_second")) : "–"],
           ["Rate limit", rateLimit ? formatRate(rateLimit) : "None"],
           ["Requests per node", formatCount(requests)],
@@ -135,7 +135,7 @@ function Totals({ list, active }: { list: ImportList; active: BucketImport[] }) 
 }
 
 function ProblemBadges({ item }: { item: BucketImport }) {
-  const { skipped, failed } = problemCounts(item);
+  const { skipped, failed } = item.active ? problemCounts(item) : { skipped: 0, failed: 0 };
   const hasError = item.active && Boolean(item.error || item.finish_error);
   if (!hasError && skipped + failed + item.difference_count === 0) return <span class="muted">None</span>;
   return (
