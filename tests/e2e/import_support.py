@@ -55,7 +55,10 @@ class Importer:
         return done
 
     def query(self, command: str, *words: object, code: int | None = 0) -> Any:
-        return json.loads(self.run(command, *words, "--json", code=code).stdout)
+        done = self.run(command, *words, "--json", code=code)
+        if not done.stdout:
+            raise AssertionError(f"import {command} {words} printed no JSON:\n{done.stderr}")
+        return json.loads(done.stdout)
 
     def status(self, bucket: str) -> dict[str, Any]:
         return self.query("status", bucket, code=None)["imports"][0]
