@@ -77,6 +77,7 @@ TEST(PolicyTranslation, a_bucket_pattern_does_not_reach_objects_of_other_buckets
   EXPECT_TRUE(translation_allows(logs, "s3:ListBucket", "app-logs"));
   EXPECT_FALSE(translation_allows(logs, "s3:GetObject", "other/app-logs"));
   EXPECT_FALSE(translation_allows(logs, "s3:GetObjectAcl", "other/app-logs/k"));
+  EXPECT_TRUE(logs.is_restricted());
   EXPECT_FALSE(translation_allows(translated_rules({minio_rule("Allow", "s3:*", "*-logs")}),
                                   "s3:ListBucket", "app-logs"));
 }

@@ -226,6 +226,11 @@ class StatementTranslator {
       if (bucket != pattern.text && std::ranges::count(source_.resources, arn_of(bucket)) == 0)
         note(fmt::format("added {}, which {} matches in MinIO", arn_of(bucket), arn));
     }
+    ResourcePatterns opposite;
+    opposite.add_identity_resource(pattern.text, !may_widen);
+    if (has_target(ActionTarget::object_by_bucket) &&
+        own.objects_by_bucket != opposite.objects_by_bucket)
+      note("reading the ACLs of objects may be denied, because of the wildcards of " + arn, true);
     if (own.buckets.empty() && pattern.text.find('/') == std::string::npos)
       note(arn + " matches no bucket, as in MinIO");
   }
