@@ -35,7 +35,7 @@ constexpr auto kKnownFailures = std::to_array<KnownFailure>({
     {"NoSuchBucket", ErrorCode::NotFound, "Check the name of the source bucket"},
     {"InvalidBucketName", ErrorCode::NotFound, "Check the name of the source bucket"},
     {"InvalidObjectState", ErrorCode::Unsupported,
-     "The version is archived. Restore it at the source"},
+     "the version is archived. Restore it at the source"},
 });
 
 bool has_text(std::string_view text, std::string_view part) {
@@ -85,7 +85,7 @@ Error remedy_for(const Request& request, const Response& response) {
   if (needs_customer_key(response)) {
     return make_error(
         ErrorCode::Unsupported,
-        "The version is encrypted with SSE-C. Copy it with a client that has its key");
+        "the version is encrypted with SSE-C. Copy it with a client that has its key");
   }
   if (is_minio_console(response)) return unavailable(kConsoleRemedy);
   if (const std::string region = demanded_region(response); !region.empty()) {
@@ -168,11 +168,12 @@ std::string demanded_region(const Response& response) {
 }
 
 Error error_of_response(const Request& request, const Response& response) {
+  Error remedy = remedy_for(request, response);
+  if (remedy.code == ErrorCode::Unsupported) return remedy;
   std::string text = fmt::format("HTTP {}", response.status);
   if (!response.error.code.empty()) text.append(" ").append(response.error.code);
   if (!response.error.message.empty()) text.append(": ").append(response.error.message);
   if (text.ends_with('.')) text.pop_back();
-  const Error remedy = remedy_for(request, response);
   return make_error(remedy.code, text + ". " + remedy.detail);
 }
 

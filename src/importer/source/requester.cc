@@ -244,6 +244,8 @@ Task<Result<void>> Requester::back_off(const Request& request, RetryBudget& budg
 }
 
 Error Requester::failure(const Request& request, const Error& cause) const {
+  // A property of the version, not of the request. Reports show it next to the key.
+  if (cause.code == ErrorCode::Unsupported) return cause;
   return make_error(cause.code,
                     fmt::format("{} {}{} failed: {}", request.method, spec_.endpoint,
                                 s3client::printable(encoded_target(request)), cause.detail));
