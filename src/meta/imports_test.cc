@@ -157,6 +157,17 @@ TEST_F(MetaImports, the_credentials_go_with_the_import_and_the_results_with_the_
   EXPECT_EQ(page(0), std::nullopt);
 }
 
+TEST_F(MetaImports, a_further_import_neither_interrupts_the_job_nor_is_missed_by_it) {
+  begin_import().value();
+  const JobId id = run(meta_.jobs(kNever))->back().id;
+  const std::uint64_t claim = run(meta_.claim_job(id, 0, NodeId{1}, kNever))->claim;
+  end_import();
+  begin_import().value();
+  EXPECT_EQ(run(meta_.report_job(id, claim, JobState::done, {}, kNever))->state, JobState::running);
+  end_import();
+  EXPECT_EQ(run(meta_.report_job(id, claim, JobState::done, {}, kNever))->state, JobState::done);
+}
+
 TEST_F(MetaImports, a_restore_or_a_recovery_pauses_the_job) {
   begin_import().value();
   const JobRecord job = run(meta_.jobs(kNever))->back();

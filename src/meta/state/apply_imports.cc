@@ -81,6 +81,13 @@ Result<BucketRecord> find_writable_bucket(Transaction& txn, const std::string& n
   return bucket;
 }
 
+bool has_running_imports(Transaction& txn) {
+  const std::string prefix = keys::setting(settings::kImportSpec.name);
+  Cursor cursor{txn.state.view(), kTopology, keys::after_prefix(prefix)};
+  cursor.seek(prefix);
+  return cursor.valid_within(prefix);
+}
+
 void erase_import_results(Transaction& txn, const std::string& bucket) {
   std::string progress = keys::setting(settings::kImportProgress.key(bucket));
   if (!txn.state.view().has(kTopology, progress)) return;
@@ -102,7 +109,13 @@ Result<void> apply_begin_import(Transaction& txn, pb::BeginImport& command) {
   PREDA_CHECK(
       put_import_document(txn, settings::kImportProgress.key(bucket.name), command.progress()));
   advance_import_epoch(txn, bucket);
-  PREDA_CHECK(ensure_job(txn, JobKind::bucket_import));
+  // A new claim would interrupt the other buckets. A running job finds this one by itself.
+  const bool is_running = std::ranges::any_of(txn.state.jobs(), [](const JobRecord& job) {
+    return job.kind == JobKind::bucket_import && job.state == JobState::running;
+  });
+  if (!is_running) {
+    PREDA_CHECK(ensure_job(txn, JobKind::bucket_import));
+  }
   return {};
 }
 

@@ -88,9 +88,12 @@ Result<pb::Job> apply_report_job(Transaction& txn, pb::ReportJob& command) {
   if (!job) return make_error(ErrorCode::NotFound, kNoJob);
   if (!is_active(job->state) || job->claim != command.claim())
     return make_error(ErrorCode::Conflict, "the job is another worker's, or has ended");
-  const auto state = static_cast<JobState>(command.state());
+  auto state = static_cast<JobState>(command.state());
   if (state != JobState::running && state != JobState::done && state != JobState::failed)
     return refused("a state that no worker gives");
+  // An import may have started since the worker found none.
+  if (job->kind == JobKind::bucket_import && state == JobState::done && has_running_imports(txn))
+    state = JobState::running;
   if (command.progress().cursor().size() > kCursorMaxBytes ||
       command.progress().detail().size() > kDetailMaxBytes)
     return refused("a cursor or detail too long");

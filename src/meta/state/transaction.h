@@ -106,6 +106,7 @@ Result<BucketRecord> find_writable_bucket(Transaction& txn, const std::string& n
                                           std::optional<Incarnation> incarnation);
 // For settings that clients may change during an import: rejects only a fenced importer.
 Result<void> check_import_epoch(const Transaction& txn, const BucketRecord& bucket);
+bool has_running_imports(Transaction& txn);
 void erase_import_results(Transaction& txn, const std::string& bucket);
 
 // ---- apply_uploads.cc
