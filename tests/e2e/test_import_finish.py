@@ -2,7 +2,9 @@
 """What `import finish` finds, repairs and reports."""
 
 import concurrent.futures
+import subprocess
 
+import harness
 import minio_server
 from import_dataset import retention
 from import_fixture import ImportTest, kinds_and_keys
@@ -87,8 +89,12 @@ class Comparison(ImportTest):
         self.assertEqual([version.key for version in self.source.versions(bucket)], ["a"])
         self.assertIn("--keys", " ".join(self.importer.query("plan", bucket)["notes"]))
 
-        keys = self.cluster.base / "keys"
-        keys.write_text(f"{bucket}/a/b\n")
+        keys = self.cluster.base / "keys.txt"
+        guide = (harness.ROOT / "docs/guides/migrating_from_minio.md").read_text()
+        search = next(block for block in guide.split("```") if "xl.meta" in block)
+        search = search.replace("/mnt/drive1", str(self.minio.dir / "data"))
+        subprocess.run(["sh", "-c", search], cwd=self.cluster.base, check=True)
+        self.assertEqual(keys.read_text(), f"{bucket}/a/b\n")
         self.importer.run("start", bucket, "--keys", keys, "--wait")
         self.assertEqual(self.finish(bucket, "--verify", "bytes", code=0), [])
         self.assertEqual(self.keys(bucket), ["a", "a/b"])

@@ -10,6 +10,12 @@
 // What the import commands print. Results go to standard output, and progress to standard error.
 namespace predastore::cli {
 
+inline constexpr const char* kUnlistedKeysNote =
+    "MinIO does not list a key below another object, such as a/b when a exists. Such keys are "
+    "imported only with `import start --keys FILE`; the guide \"Migrating from MinIO\" shows how "
+    "to "
+    "find them.";
+
 // "1 bucket", "2 buckets"
 std::string counted(std::uint64_t count, std::string_view noun);
 // "bucket photos", or "3 buckets"

@@ -151,10 +151,7 @@ class ImportPlanner {
       notes.emplace_back(
           "--quick read only the listings. It did not check whether each version is readable, "
           "uses SSE-C, needs a master key, or has metadata that cannot be kept.");
-    if (is_minio_)
-      notes.emplace_back(
-          "MinIO does not list a key below another object, such as a/b when a exists. Name such "
-          "keys with `import start --keys FILE`.");
+    if (is_minio_) notes.emplace_back(kUnlistedKeysNote);
   }
 
   ImportClient client_;

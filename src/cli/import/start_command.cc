@@ -34,12 +34,15 @@ std::vector<api::ImportRequest> import_requests(const ImportArguments& arguments
 }
 
 CommandResult<void> check_import_requests(ImportClient& client,
-                                          const std::vector<api::ImportRequest>& requests) {
+                                          const std::vector<api::ImportRequest>& requests,
+                                          bool has_keys_file) {
   ProgressLine progress;
   std::vector<std::string> errors;
+  bool is_minio = false;
   for (std::size_t i = 0; i < requests.size(); ++i) {
     progress.show(fmt::format("checking bucket {} of {}", i + 1, requests.size()), client.now());
     PREDA_TRY(const api::ImportCheck check, client.call(api::kCheckImport, {}, requests[i]));
+    is_minio = is_minio || check.minio;
     errors.insert(errors.end(), check.errors.begin(), check.errors.end());
     for (const api::ImportSettingNote& note : check.settings) {
       if (!note.lost) continue;
@@ -50,6 +53,8 @@ CommandResult<void> check_import_requests(ImportClient& client,
     }
   }
   if (!errors.empty()) return errors_of_buckets("no import was started", errors);
+  progress.clear();
+  if (is_minio && !has_keys_file) fmt::print(stderr, "note: {}\n", kUnlistedKeysNote);
   return {};
 }
 
@@ -94,7 +99,7 @@ CommandResult<void> import_start(const ImportArguments& arguments) {
     return {};
   }
   const auto requests = import_requests(arguments, source, selection.mappings, keys);
-  PREDA_CHECK(check_import_requests(client, requests));
+  PREDA_CHECK(check_import_requests(client, requests, !arguments.keys_file.empty()));
   if (limits.bytes_per_second || limits.requests_per_node) {
     PREDA_TRY(const api::ImportList changed, client.call(api::kSetImportLimits, {}, limits));
     before.limits = changed.limits;
