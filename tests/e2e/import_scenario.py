@@ -2,6 +2,7 @@
 nodes are killed."""
 
 import datetime
+import itertools
 import os
 import pathlib
 from collections.abc import Callable
@@ -73,13 +74,14 @@ class Scenario(JoinedClusterTest):
             return request.is_download and is_object and request.first_byte > 11 * MIB
 
         def after_downloads(count: int) -> Callable[[Request], bool]:
-            downloads = iter(range(count))
-            return lambda request: request.is_download and next(downloads, None) is None
+            """Of the bucket that starts last, because `import start` reads objects too."""
+            numbers = itertools.count()
+            return lambda r: r.is_download and r.bucket == "versioned" and next(numbers) >= count
 
         kills: dict[Gate, tuple[str, Callable[[Request], list[int]]]] = {
             Gate(is_third_part): ("the node that copies a part", lambda held: [held.node]),
-            Gate(after_downloads(400)): ("the leader", lambda _: [self.leader()]),
-            Gate(after_downloads(900)): ("all nodes", lambda _: [1, 2, 3]),
+            Gate(after_downloads(300)): ("the leader", lambda _: [self.leader()]),
+            Gate(after_downloads(600)): ("all nodes", lambda _: [1, 2, 3]),
         }
         with self.proxy.applying(*kills):
             self.importer.run("start")

@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """Imports that are interrupted, paused or limited."""
 
-import collections
 import time
 
 import minio_server
@@ -72,6 +71,7 @@ class Resume(ImportTest):
         reader = self.proxy.store.replace(access_key="reader", secret_key="secret-of-the-reader")
         Importer(self.cluster, reader).run("start", bucket, "--wait")
 
+        before = len(self.proxy.downloads(bucket))
         self.assertEqual(self.importer.query("pause")["state"], "paused")
         self.minio.mc("admin", "user", "remove", "minio", "reader")
         self.source.put(bucket, "later", b"written during the pause")
@@ -81,8 +81,8 @@ class Resume(ImportTest):
 
         self.importer.run("start", bucket, "--wait")
         self.assert_imported(bucket)
-        reads = collections.Counter(request.key for request in self.proxy.downloads(bucket))
-        self.assertEqual(reads["k1"], 1, "a copied version was read again")
+        read = {request.key for request in self.proxy.downloads(bucket)[before:]}
+        self.assertEqual(read - {"k0"}, {"later"})  # `import start` reads k0 to test the key.
 
 
 if __name__ == "__main__":
