@@ -38,11 +38,13 @@ struct ImportSpec {
   SourceSpec source{};
   std::string source_bucket{};
   bool checks_etags = true;
+  bool follows_emptied = false;              // disables the SourceGuard
   std::vector<std::string> unlisted_keys{};  // readable at the source, but not in its listings
   FinishRequest finish{};
   friend bool operator==(const ImportSpec&, const ImportSpec&) = default;
 };
-BOOST_DESCRIBE_STRUCT(ImportSpec, (), (source, source_bucket, checks_etags, unlisted_keys, finish))
+BOOST_DESCRIBE_STRUCT(ImportSpec, (),
+                      (source, source_bucket, checks_etags, follows_emptied, unlisted_keys, finish))
 
 // Values of Difference::kind.
 inline constexpr const char* kSkipped = "skipped";  // cannot be imported

@@ -127,6 +127,28 @@ class SourceFaults(ImportTest):
         self.assert_open(bucket)
         self.assertEqual(self.copy.versions(bucket), before)
 
+    def test_a_source_bucket_that_was_created_again_is_followed_only_on_request(self) -> None:
+        buckets = [self.create_source("recreated-plain"), self.create_source("recreated", "Enabled")]
+        self.importer.run("start", *buckets, "--wait")
+        before = [self.copy.versions(bucket) for bucket in buckets]
+        for bucket, versioning in zip(buckets, ("", "Enabled"), strict=True):
+            self.source.call("DELETE", bucket, headers={"x-minio-force-delete": "true"})
+            self.source.create_bucket(bucket, versioning)
+            self.source.put(bucket, "a-new-object", b"new")
+            self.source.put(bucket, "k1", b"has the key of an imported object")
+
+        for bucket in buckets:
+            done = self.importer.run("finish", bucket, "--force", code=1)
+            self.assertIn("none of the imported versions", done.stderr)
+        self.assertEqual([self.copy.versions(bucket) for bucket in buckets], before)
+
+        self.importer.run("start", *buckets, "--follow-emptied")
+        self.assertEqual(self.finish(*buckets, code=0), [])
+        for bucket in buckets:
+            self.assert_imported(bucket)
+        again = self.importer.run("finish", *buckets, "--dry-run", code=1)
+        self.assertIn("has already finished", again.stderr)
+
 
 if __name__ == "__main__":
     minio_server.main()

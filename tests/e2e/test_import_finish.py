@@ -90,6 +90,10 @@ class Comparison(ImportTest):
         self.assertIn("--keys", " ".join(self.importer.query("plan", bucket)["notes"]))
 
         keys = self.cluster.base / "keys.txt"
+        keys.write_text(f"{bucket}/a/mistyped\n")
+        self.importer.run("start", bucket, "--keys", keys)
+        self.assertEqual(self.finish(bucket, code=1), [("skipped", "a/mistyped")])
+
         guide = (harness.ROOT / "docs/guides/migrating_from_minio.md").read_text()
         search = next(block for block in guide.split("```") if "xl.meta" in block)
         search = search.replace("/mnt/drive1", str(self.minio.dir / "data"))

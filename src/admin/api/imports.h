@@ -105,10 +105,11 @@ struct ImportRequest {
   std::string source_bucket{};               // Required.
   std::string bucket{};                      // Required. The local name.
   bool check_etags = true;                   // Verify the data against ETags that are MD5 digests.
+  bool follow_emptied = false;               // Also follow a source without any imported version.
   std::vector<std::string> unlisted_keys{};  // Readable at the source, but not in its listings.
 };
 BOOST_DESCRIBE_STRUCT(ImportRequest, (),
-                      (source, source_bucket, bucket, check_etags, unlisted_keys))
+                      (source, source_bucket, bucket, check_etags, follow_emptied, unlisted_keys))
 
 // A bucket setting that is translated, deferred or lost.
 struct ImportSettingNote {

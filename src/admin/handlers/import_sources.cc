@@ -32,6 +32,7 @@ importer::ImportSpec import_spec(const api::ImportRequest& request) {
   return {.source = import_source_spec(request.source),
           .source_bucket = request.source_bucket,
           .checks_etags = request.check_etags,
+          .follows_emptied = request.follow_emptied,
           .unlisted_keys = request.unlisted_keys};
 }
 

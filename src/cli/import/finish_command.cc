@@ -44,7 +44,14 @@ CommandResult<api::ImportList> compare_imports(ImportClient& client,
   for (const std::string& bucket : buckets) {
     PREDA_TRY(const api::BucketImport import, client.call(api::kFinishImport, {bucket}, options));
     request_ids[bucket] = import.pending_finish_id;
-    if (import.active) pending.push_back(bucket);
+    if (import.active) {
+      pending.push_back(bucket);
+      continue;
+    }
+    const std::string text = fmt::format(
+        "the import of bucket {} has already finished, and cannot be compared again", bucket);
+    if (options.dry_run) return CommandError{kExitFailed, text};
+    fmt::print(stderr, "note: {}. Its result from that time follows.\n", printable(text));
   }
   if (!pending.empty())
     fmt::print(stderr,
@@ -122,8 +129,10 @@ CommandResult<void> conclude_finish(const std::vector<api::BucketImport>& import
     } else if (!import.active) {
       errors.push_back(fmt::format("the import of bucket {} was cancelled", import.bucket));
     } else if (!import.finish_error.empty()) {
-      errors.push_back(fmt::format("cannot compare bucket {}: {}. Then repeat this command",
-                                   import.bucket, import.finish_error));
+      errors.push_back(
+          fmt::format("cannot compare bucket {}: {}. Then repeat this command. If the source is "
+                      "lost, `predastore import cancel` opens the bucket as it is",
+                      import.bucket, import.finish_error));
     } else if (import.difference_count > 0) {
       different.push_back(import.bucket);
     } else if (!is_dry_run) {

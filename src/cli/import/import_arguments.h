@@ -25,6 +25,7 @@ struct ImportArguments {
   std::optional<std::string> rate;
   std::optional<std::uint32_t> requests;
   bool ignores_etags = false;
+  bool follows_emptied = false;
   bool is_quick = false;
   bool waits = false;
   api::FinishImport finish;

@@ -59,7 +59,8 @@ CommandResult<void> import_cancel(const ImportArguments& arguments) {
     PREDA_CHECK(client.call(api::kCancelImport, {selected.bucket}));
     if (!client.is_json())
       fmt::print(
-          "Cancelled the import of bucket {}. It keeps what was copied, and accepts writes.\n",
+          "Cancelled the import of bucket {}. It keeps what was copied, and accepts writes.\n"
+          "The source's lifecycle rules, default retention and quota were not applied.\n",
           printable(selected.bucket));
   }
   if (!client.is_json()) return {};
@@ -94,6 +95,9 @@ class ImportCommandTree {
                     "is BUCKET/KEY");
     app->add_flag("--no-etag-check", parsed_->ignores_etags,
                   "Accept data whose MD5 digest differs from the source's ETag");
+    app->add_flag("--follow-emptied", parsed_->follows_emptied,
+                  "Keep following a source bucket that has none of the imported versions, and "
+                  "remove them here");
     add_wait_flag(*app);
     app->footer(
         "Creates missing buckets; existing ones must be empty. Until `import finish`, clients can\n"

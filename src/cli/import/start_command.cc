@@ -27,7 +27,8 @@ std::vector<api::ImportRequest> import_requests(const ImportArguments& arguments
   }
   std::vector<api::ImportRequest> requests;
   for (const auto& [source_bucket, bucket] : mappings) {
-    requests.push_back({source, source_bucket, bucket, !arguments.ignores_etags});
+    requests.push_back(
+        {source, source_bucket, bucket, !arguments.ignores_etags, arguments.follows_emptied});
     if (keys.contains(source_bucket)) requests.back().unlisted_keys = keys.at(source_bucket);
   }
   return requests;

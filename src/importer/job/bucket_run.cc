@@ -125,6 +125,7 @@ PassOptions BucketRun::pass_options() const {
       .source_bucket = settings_.bucket,
       .checks_etags = spec_.checks_etags,
       .verifies_bytes = options.mode == PassMode::compare && spec_.finish.verifies_bytes};
+  options.follows_emptied = spec_.follows_emptied;
   options.after_key = from_hex(progress_.cursor).value_or(std::string{});
   options.unlisted_keys.insert(spec_.unlisted_keys.begin(), spec_.unlisted_keys.end());
   return options;
@@ -232,6 +233,8 @@ Task<void> BucketRun::record_failure(Error error) {
   if (is_store_in_doubt_) co_return;
   if (!is_cancelled_ && !is_interruption(error)) {
     error.detail.resize(std::min(error.detail.size(), kRunErrorMaxBytes));
+    if (error.code == ErrorCode::Unauthorized)
+      error.detail += ". To use another key, repeat `predastore import start`";
     if (progress_.error != error.detail)
       telemetry::log_warn("failed to continue the import of a bucket; retrying",
                           {{"bucket", bucket_.name}, {"error", error.to_string()}});

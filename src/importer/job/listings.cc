@@ -72,6 +72,7 @@ Task<Result<void>> SourceListing::fill() {
   std::ranges::stable_sort(page.versions, {}, &SourceVersion::key);
   std::ranges::move(page.versions, std::back_inserter(page_));
   marker_ = std::move(page.next);
+  ++page_count_;
   co_return Result<void>{};
 }
 

@@ -13,10 +13,11 @@
 namespace predastore::importer {
 
 struct SourceKey {
-  std::string key;
-  std::vector<SourceVersion> versions;  // newest first; empty if there are too many
+  std::string key{};
+  std::vector<SourceVersion> versions{};  // newest first; empty if there are too many
   std::uint64_t version_count = 0;
   std::uint64_t size_bytes = 0;
+  std::string skip_reason{};
 };
 
 class SourceListing {
@@ -26,6 +27,7 @@ class SourceListing {
 
   // None at the end. A key is returned only when all its versions are listed.
   Task<Result<std::optional<SourceKey>>> next();
+  std::uint64_t page_count() const { return page_count_; }
 
  private:
   Task<Result<void>> fill();
@@ -34,6 +36,7 @@ class SourceListing {
   SourceBucket bucket_;
   std::optional<ListMarker> marker_;  // of the next page
   std::deque<SourceVersion> page_;
+  std::uint64_t page_count_ = 0;
 };
 
 class LocalListing {
@@ -43,7 +46,7 @@ class LocalListing {
 
   // None at the end.
   Task<Result<std::optional<std::string>>> peek_key();
-  // The versions of the key that peek_key() has returned, newest first.
+  // The versions of the next key, newest first. Empty at the end.
   Task<Result<std::vector<LocalVersion>>> take_key();
 
  private:

@@ -34,7 +34,9 @@ Pass::Pass(Environment env, meta::MetaService& meta, Source& source, WorkerPool&
       source_(source),
       pool_(pool),
       options_(std::move(options)),
+      listing_(source, options_.context.source_bucket, options_.after_key),
       local_(meta, env.clock, local_query(options_)),
+      guard_(meta, env.clock, source, options_.context),
       last_key_(options_.after_key),
       next_unlisted_(options_.unlisted_keys.upper_bound(options_.after_key)),
       batches_(env.executor, env.clock) {}
@@ -49,9 +51,8 @@ Task<Result<void>> Pass::run() {
 }
 
 Task<Result<void>> Pass::walk() {
-  SourceListing listing{source_, options_.context.source_bucket, options_.after_key};
   for (;;) {
-    PREDA_CO_TRY(std::optional<SourceKey> found, co_await listing.next());
+    PREDA_CO_TRY(std::optional<SourceKey> found, co_await listing_.next());
     std::optional<std::string> key;
     if (found) key = found->key;
     PREDA_CO_CHECK(co_await visit_unlisted_before(key));
@@ -67,7 +68,7 @@ Task<Result<void>> Pass::walk() {
 // Without a key, visits all that remain.
 Task<Result<void>> Pass::visit_unlisted_before(std::optional<std::string> key) {
   while (next_unlisted_ != options_.unlisted_keys.end() && (!key || *next_unlisted_ <= *key)) {
-    SourceKey found{*next_unlisted_++, {}, 0, 0};
+    SourceKey found{*next_unlisted_++};
     if (found.key == key) break;
     PREDA_CO_CHECK(co_await visit_local_before(found.key));
     PREDA_CO_TRY(std::vector<LocalVersion> local, co_await local_versions(found.key));
@@ -83,6 +84,8 @@ Task<Result<void>> Pass::visit_unlisted_before(std::optional<std::string> key) {
       found.version_count = 1;
       found.size_bytes = current->size_bytes;
       found.versions.push_back(*std::move(current));
+    } else {
+      found.skip_reason = "is named in --keys, but has no current version at the source";
     }
     PREDA_CO_CHECK(co_await add_key(std::move(found), std::move(local)));
   }
@@ -95,7 +98,7 @@ Task<Result<void>> Pass::visit_local_before(std::optional<std::string> key) {
     PREDA_CO_TRY(const auto next, co_await local_.peek_key());
     if (!next || (key && *next >= *key)) co_return Result<void>{};
     PREDA_CO_TRY(std::vector<LocalVersion> local, co_await local_.take_key());
-    SourceKey absent{*next, {}, 0, 0};
+    SourceKey absent{*next};
     PREDA_CO_CHECK(co_await add_key(std::move(absent), std::move(local)));
   }
 }
@@ -120,13 +123,14 @@ Task<Result<void>> Pass::add_key(SourceKey found, std::vector<LocalVersion> loca
   Tally of_key{.counts = {.versions = found.version_count, .bytes = found.size_bytes}};
   if (found.version_count > kKeyVersionsMax) {
     of_key.counts.skipped = found.version_count - 1;
-    std::string why = fmt::format(
+    found.skip_reason = fmt::format(
         "the key has {} versions, and the limit is {}; delete some of them at the source",
         found.version_count, kKeyVersionsMax);
-    count({kCopyAction, {found.key}}, {kSkipped, std::move(why)}, of_key);
   } else {
     tasks = plan_key(found.versions, local, options_.mode == PassMode::compare);
   }
+  if (!found.skip_reason.empty())
+    count({kCopyAction, {found.key}}, {kSkipped, found.skip_reason}, of_key);
   for (VersionTask& task : tasks) {
     const bool is_copy = task.action == kCopyAction;
     if (const auto importable = check_importable(task.version); is_copy && !importable) {
@@ -153,12 +157,24 @@ bool Pass::is_batch_full() const {
          batch_.tally.counts.versions >= kBatchListedVersions;
 }
 
+// The first order waits for the guard, because a copy from an emptied source would satisfy it.
+// Removals need a check that is later than the listing that has caused them.
+Task<Result<void>> Pass::check_source(const Order& order) {
+  const bool removes = std::ranges::count(order.tasks, kRemoveAction, &VersionTask::action) > 0;
+  if (options_.follows_emptied ||
+      (guarded_pages_ && (!removes || *guarded_pages_ == listing_.page_count())))
+    co_return Result<void>{};
+  guarded_pages_ = listing_.page_count();
+  co_return co_await guard_.check();
+}
+
 Task<Result<void>> Pass::dispatch() {
   Batch batch = std::exchange(batch_, {});
   const bool ends_key = batch.tally.through_key.has_value();
   if (batch.order.tasks.empty()) {
     ledger_.end(ledger_.begin(), std::move(batch.tally));
   } else {
+    PREDA_CO_CHECK(co_await check_source(batch.order));
     PREDA_CO_TRY(const NodeId node, co_await pool_.reserve(&caller_));
     batch.order.context = options_.context;
     batches_.spawn(run_batch(node, ledger_.begin(), std::move(batch)));

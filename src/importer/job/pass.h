@@ -7,6 +7,7 @@
 
 #include "importer/job/listings.h"
 #include "importer/job/pass_ledger.h"
+#include "importer/job/source_guard.h"
 #include "importer/job/worker_pool.h"
 
 namespace predastore::importer {
@@ -24,6 +25,7 @@ struct PassOptions {
   std::string after_key;
   std::set<std::string> unlisted_keys;
   PassMode mode = PassMode::copy;
+  bool follows_emptied = false;
 };
 
 // One walk over both listings of a bucket. It turns their differences into orders, and the results
@@ -55,6 +57,7 @@ class Pass {
   Task<Result<std::vector<LocalVersion>>> local_versions(std::string key);
   Task<Result<void>> add_key(SourceKey found, std::vector<LocalVersion> local);
   bool is_batch_full() const;
+  Task<Result<void>> check_source(const Order& order);
   Task<Result<void>> dispatch();
   Task<void> run_batch(NodeId node, PassLedger::Ticket ticket, Batch batch);
   void count(const VersionTask& task, const TaskResult& result, Tally& tally) const;
@@ -65,8 +68,11 @@ class Pass {
   Source& source_;
   WorkerPool& pool_;
   const PassOptions options_;
+  SourceListing listing_;
   LocalListing local_;
-  std::string last_key_;  // the highest that was visited
+  SourceGuard guard_;
+  std::optional<std::uint64_t> guarded_pages_;  // of `listing_`, at the last check
+  std::string last_key_;                        // the highest that was visited
   std::set<std::string>::const_iterator next_unlisted_;
   Batch batch_;
   PassLedger ledger_;
