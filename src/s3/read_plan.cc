@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "model/limits.h"
 #include "s3/checksums.h"
 #include "s3/conditions.h"
 #include "s3/object_headers.h"
@@ -126,7 +127,11 @@ std::size_t part_count(const ObjectRecord& record) {
   const std::size_t dash = record.etag.rfind('-');
   const std::size_t last = record.parts.empty() ? 0 : record.parts.back().part_number.value();
   if (dash == std::string::npos) return last;
-  return parse_decimal(std::string_view{record.etag}.substr(dash + 1)).value_or(last);
+  const std::uint64_t in_etag =
+      parse_decimal(std::string_view{record.etag}.substr(dash + 1)).value_or(0);
+  // An import divides a version whose own parts are too large.
+  const std::uint64_t needed = (record.size_bytes + kPutSizeMaxBytes - 1) / kPutSizeMaxBytes;
+  return in_etag >= std::max<std::uint64_t>(needed, 1) ? in_etag : last;
 }
 
 bool wants_checksums(const http::Headers& headers) {
