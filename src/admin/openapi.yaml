@@ -1563,6 +1563,7 @@ components:
       description: |
         400: invalid request. 403: access denied. 404: not found. 409: conflict with the
         cluster's state. 503: nothing was changed; retry. 500: the outcome is unknown.
+        502: the source of an import failed.
       content: { application/json: { schema: { $ref: "#/components/schemas/ErrorBody" } } }
   schemas:
     Account:
@@ -1967,6 +1968,7 @@ components:
         draft_line: { type: integer, minimum: 0, description: "Of the deciding statement, if a draft contains it." }
     FinishImport:
       type: object
+      additionalProperties: false
       properties:
         verify: { type: string, enum: ["listing", "metadata", "bytes"] }
         force: { type: boolean, description: "Open the bucket even if there are differences." }
@@ -2091,6 +2093,7 @@ components:
         differences: { type: array, items: { $ref: "#/components/schemas/ImportDifference" } }
     ImportIam:
       type: object
+      additionalProperties: false
       required: [archive]
       properties:
         archive: { type: string, description: "The ZIP archive of `mc admin cluster iam export`, in base64; at most 8 MiB before." }
@@ -2141,12 +2144,14 @@ components:
         failed: { type: integer, minimum: 0, description: "The next pass retries them." }
     ImportRequest:
       type: object
+      additionalProperties: false
       required: [source, source_bucket, bucket]
       properties:
         source: { $ref: "#/components/schemas/ImportSource" }
         source_bucket: { type: string }
         bucket: { type: string, description: "The local name." }
         check_etags: { type: boolean, description: "Verify the data against ETags that are MD5 digests." }
+        follow_emptied: { type: boolean, description: "Also follow a source without any imported version." }
         unlisted_keys: { type: array, items: { type: string }, description: "Readable at the source, but not in its listings." }
     ImportScanPage:
       type: object
@@ -2157,6 +2162,7 @@ components:
         next_token: { type: string, description: "Absent on the last page." }
     ImportScanRequest:
       type: object
+      additionalProperties: false
       required: [source, source_bucket, bucket]
       properties:
         source: { $ref: "#/components/schemas/ImportSource" }
@@ -2175,6 +2181,7 @@ components:
     ImportSource:
       type: object
       description: "An S3 service and its credentials. No response contains the credentials."
+      additionalProperties: false
       required: [endpoint, access_key_id, secret_access_key]
       properties:
         endpoint: { type: string, description: "http(s)://HOST[:PORT]" }
