@@ -128,7 +128,7 @@ class SourceFaults(ImportTest):
         self.assertEqual(self.copy.versions(bucket), before)
 
     def test_a_source_bucket_that_was_created_again_is_followed_only_on_request(self) -> None:
-        buckets = [self.create_source("recreated-plain"), self.create_source("recreated", "Enabled")]
+        buckets = [self.create_source("new-plain"), self.create_source("new-history", "Enabled")]
         self.importer.run("start", *buckets, "--wait")
         before = [self.copy.versions(bucket) for bucket in buckets]
         for bucket, versioning in zip(buckets, ("", "Enabled"), strict=True):
