@@ -17,7 +17,7 @@ Task<S3Result<object::NewEncryption>> new_encryption(Call& call);
 // The same for an object that the node itself writes. `requested` is not SSE-C.
 Task<Result<object::NewEncryption>> default_encryption(Services services, std::string bucket,
                                                        Instant deadline,
-                                                       RequestedEncryption requested = {});
+                                                       RequestedEncryption requested);
 // Before a commit: wraps the data key again if the bucket was deleted and created again, because a
 // bucket key belongs to one incarnation. The references outlive the task.
 Task<Result<void>> follow_bucket(Services services, const std::string& bucket,

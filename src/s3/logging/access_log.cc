@@ -189,8 +189,9 @@ Task<Result<void>> AccessLog::deliver(const std::string& bucket, const Batch& ba
   put.headers["content-type"] = "text/plain";
   object::BufferBody body{Buffer::copy_of(as_bytes(batch.text))};
   put.body = &body;
+  const RequestedEncryption nothing_requested;
   PREDA_CO_TRY(const object::NewEncryption encryption,
-               co_await default_encryption(services_, target.name, deadline));
+               co_await default_encryption(services_, target.name, deadline, nothing_requested));
   put.encryption = encryption;
   put.approve = [&](ObjectRecord& record) {
     return follow_bucket(services_, target.name, encryption, record, deadline);
