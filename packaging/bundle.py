@@ -105,7 +105,7 @@ def write_licences(directory: Path, components: set[Component]) -> None:
     table = ""
     for component in sorted(components):
         text = component.licence.read_bytes()
-        if len(text) > 100_000:  # Boost's file has 2 MB
+        if len(text) > 4096:  # Debian's threshold for documentation
             (directory / f"{component.name}.gz").write_bytes(gzip.compress(text, mtime=0))
         else:
             (directory / component.name).write_bytes(text)

@@ -218,6 +218,7 @@ target_link_libraries(predastore PRIVATE predastore_cli)
 if(NOT PREDASTORE_SANITIZE AND NOT PREDASTORE_SANITIZE_THREADS)
   target_link_libraries(predastore PRIVATE ${JEMALLOC_LIBRARY})
 endif()
+target_link_options(predastore PRIVATE LINKER:--gc-sections)
 set_target_properties(predastore PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
 # The simulator as a program: build/release/predasim.
