@@ -1,4 +1,4 @@
-// A source's settings: no crash, and whatever is kept is valid here.
+// Translating a source's settings must not crash, and each imported setting must be valid.
 #include <cstddef>
 #include <cstdint>
 #include <memory>
