@@ -150,7 +150,7 @@ TEST_F(EncryptedRequests, a_data_key_follows_a_bucket_that_was_created_again) {
   const auto old_bucket = wait(meta_->service().get_bucket("bucket", deadline())).value();
   ASSERT_EQ(code("PUT", "/bucket?encryption", {}, encryption_default("AES256")), "200 ");
   const Services services{host_.environment(), *objects_, meta_->service(), &key_service_};
-  const auto encryption = wait(default_encryption(services, "bucket", deadline())).value();
+  const auto encryption = wait(default_encryption(services, "bucket", deadline(), {})).value();
   ObjectRecord record;
   record.encryption = encryption.record;
   record.incarnation = Incarnation{old_bucket.incarnation.value() + 1};
