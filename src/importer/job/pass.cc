@@ -39,6 +39,7 @@ Pass::Pass(Environment env, meta::MetaService& meta, Source& source, WorkerPool&
       guard_(meta, env.clock, source, options_.context),
       last_key_(options_.after_key),
       next_unlisted_(options_.unlisted_keys.upper_bound(options_.after_key)),
+      may_continue_(env.clock),
       batches_(env.executor, env.clock) {}
 
 // Running orders continue after a failed listing, so that a flaky source still allows progress.
@@ -48,6 +49,16 @@ Task<Result<void>> Pass::run() {
   if (error_) co_return *error_;
   if (caller_.is_cancelled) co_return make_error(ErrorCode::Cancelled, "the pass was cancelled");
   co_return walked;
+}
+
+void Pass::cancel() {
+  caller_.is_cancelled = true;
+  may_continue_.notify_all();
+}
+
+std::optional<Tally> Pass::take_complete() {
+  may_continue_.notify_all();
+  return ledger_.take_complete();
 }
 
 Task<Result<void>> Pass::walk() {
@@ -180,7 +191,7 @@ Task<Result<void>> Pass::dispatch() {
     batches_.spawn(run_batch(node, ledger_.begin(), std::move(batch)));
   }
   while (ends_key && ledger_.difference_count() > kPendingDifferencesMax && !caller_.is_cancelled)
-    co_await sleep_for(env_.clock, 100ms);
+    co_await may_continue_.wait();
   co_return Result<void>{};
 }
 

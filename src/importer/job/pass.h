@@ -38,10 +38,10 @@ class Pass {
 
   // Returns when all its orders have ended.
   Task<Result<void>> run();
-  void cancel() { caller_.is_cancelled = true; }
+  void cancel();
 
   // What was completed since the last call. The pass pauses if nobody takes its differences.
-  std::optional<Tally> take_complete() { return ledger_.take_complete(); }
+  std::optional<Tally> take_complete();
   WorkerPool::Transfer take_transfer() { return std::exchange(caller_.transfer, {}); }
 
  private:
@@ -76,6 +76,7 @@ class Pass {
   std::set<std::string>::const_iterator next_unlisted_;
   Batch batch_;
   PassLedger ledger_;
+  Signal may_continue_;  // differences were taken, or the pass was cancelled
   WorkerPool::Caller caller_;
   std::optional<Error> error_;
   TaskGroup batches_;
