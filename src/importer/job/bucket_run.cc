@@ -50,7 +50,6 @@ BucketRun::BucketRun(SettingsTarget target, WorkerPool& pool, std::string bucket
 }
 
 Task<Result<void>> BucketRun::run() {
-  PREDA_CO_CHECK(co_await open());
   const Result<void> worked = co_await work();
   if (source_ != nullptr) source_->stop();
   (void)co_await tasks_.join();
@@ -72,6 +71,7 @@ Task<Result<void>> BucketRun::open() {
   PREDA_CO_TRY(auto stored, co_await store_.find(bucket_.name, deadline()));
   if (is_cancelled_ || !stored || stored->spec != spec_) co_return make_error(ErrorCode::Cancelled);
   progress_ = std::move(stored->progress);
+  may_save_ = true;
   if (is_finishing() && progress_.running_finish_id != spec_.finish.id) {
     progress_.running_finish_id = spec_.finish.id;
     progress_.finish_error.clear();
@@ -83,6 +83,7 @@ Task<Result<void>> BucketRun::open() {
 }
 
 Task<Result<void>> BucketRun::work() {
+  PREDA_CO_CHECK(co_await open());
   PREDA_CO_TRY(source_, make_source(env_, spec_.source));
   PREDA_CO_CHECK(co_await make_pass());
   if (progress_.phase == kLastPass) {
@@ -217,7 +218,7 @@ Task<Result<void>> BucketRun::conclude_comparison() {
   progress_.finish_id = spec_.finish.id;
   enter(opens ? kFinished : kCatchingUp);
   progress_.updated_ms = now_ms();
-  is_store_in_doubt_ = true;  // after a failure, the next turn resumes the stored comparison
+  may_save_ = false;  // after a failure, the next turn resumes the stored comparison
   if (!opens) co_return co_await save();
   PREDA_CO_CHECK(
       co_await store_.end(bucket_, progress_, deadline(), std::move(unsaved_differences_)));
@@ -230,7 +231,6 @@ Task<Result<void>> BucketRun::conclude_comparison() {
 
 // A finish request survives a failure for as long as each turn gets further.
 Task<void> BucketRun::record_failure(Error error) {
-  if (is_store_in_doubt_) co_return;
   if (!is_cancelled_ && !is_interruption(error)) {
     error.detail.resize(std::min(error.detail.size(), kRunErrorMaxBytes));
     if (error.code == ErrorCode::Unauthorized)
@@ -245,7 +245,7 @@ Task<void> BucketRun::record_failure(Error error) {
       enter(progress_.last_pass ? kCatchingUp : kCopying);
     }
   }
-  (void)co_await save();
+  if (may_save_) (void)co_await save();
 }
 
 // Starts a pass from the beginning.
@@ -297,7 +297,7 @@ Task<Result<void>> BucketRun::save() {
   std::vector<Difference> added = std::exchange(unsaved_differences_, {});
   const auto pages = co_await store_.save(bucket_, progress_, std::move(added), deadline());
   if (!pages) {
-    is_store_in_doubt_ = true;
+    may_save_ = false;
     co_return pages.error();
   }
   progress_.difference_pages = *pages;

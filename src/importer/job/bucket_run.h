@@ -60,7 +60,7 @@ class BucketRun {
   bool has_advanced_ = false;       // the cursor, in this turn
   bool has_repeated_pass_ = false;  // it was a catch-up pass
   bool is_cancelled_ = false;
-  bool is_store_in_doubt_ = false;  // a save has failed, so `progress_` must not be stored
+  bool may_save_ = false;  // `progress_` was loaded, and no save has failed since
   TaskGroup tasks_;
 };
 
