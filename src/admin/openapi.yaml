@@ -2063,6 +2063,7 @@ components:
         minio: { type: boolean, description: "The source identifies itself as MinIO." }
         settings: { type: array, items: { $ref: "#/components/schemas/ImportSettingNote" } }
         quota_bytes: { type: integer, minimum: 0, description: "Of the local bucket." }
+        source_quota_bytes: { type: integer, minimum: 0, description: "Applies when the import finishes." }
         imported_bytes: { type: integer, minimum: 0, description: "Copied so far, if the import is running." }
     ImportCounts:
       type: object

@@ -125,12 +125,13 @@ struct ImportCheck {
   bool source_readable = false;
   bool minio = false;  // The source identifies itself as MinIO.
   std::vector<ImportSettingNote> settings{};
-  std::optional<std::uint64_t> quota_bytes{};  // Of the local bucket.
-  std::uint64_t imported_bytes = 0;            // Copied so far, if the import is running.
+  std::optional<std::uint64_t> quota_bytes{};         // Of the local bucket.
+  std::optional<std::uint64_t> source_quota_bytes{};  // Applies when the import finishes.
+  std::uint64_t imported_bytes = 0;                   // Copied so far, if the import is running.
 };
 BOOST_DESCRIBE_STRUCT(ImportCheck, (),
                       (destination, errors, source_readable, minio, settings, quota_bytes,
-                       imported_bytes))
+                       source_quota_bytes, imported_bytes))
 
 struct ImportScanRequest {
   ImportSource source{};        // Required.

@@ -64,6 +64,7 @@ Task<Result<Response>> check_bucket_import(const Call& call, api::ImportRequest 
                         .minio = check->is_minio,
                         .imported_bytes = check->imported_bytes};
   if (check->quota_bytes != 0) body.quota_bytes = check->quota_bytes;
+  if (check->source_quota_bytes != 0) body.source_quota_bytes = check->source_quota_bytes;
   for (const importer::SettingNote& note : check->notes)
     body.settings.push_back({note.setting, note.detail, note.is_lost});
   co_return import_response(std::move(body));

@@ -103,6 +103,8 @@ class ImportPlanner {
                   (note.lost ? "not kept: " : "") + note.detail});
     if (!check.source_readable) return {};
     PREDA_CHECK(scan_bucket(planned));
+    if (!check.quota_bytes && check.source_quota_bytes)
+      note_exceeded_source_quota(planned, *check.source_quota_bytes);
     const auto bytes = static_cast<double>(std::max<std::uint64_t>(planned.counts.bytes, 1));
     const double remaining = std::max(0.0, 1 - static_cast<double>(check.imported_bytes) / bytes);
     plan_.needed_bytes +=
@@ -128,6 +130,15 @@ class ImportPlanner {
       if (!page.next_token) return {};
       request.token = *page.next_token;
     }
+  }
+
+  // MinIO enforces quotas loosely, so its buckets can be larger.
+  void note_exceeded_source_quota(const PlannedBucket& planned, std::uint64_t quota_bytes) {
+    if (planned.counts.bytes <= quota_bytes) return;
+    plan_.notes.push_back(fmt::format(
+        "Bucket {} holds {}, above its quota of {}, and will reject writes after "
+        "`import finish`. Raise the quota at the source.",
+        planned.source_bucket, size_text(planned.counts.bytes), size_text(quota_bytes)));
   }
 
   // In JSON, the notes about settings are members of their bucket.

@@ -135,6 +135,7 @@ Task<Result<void>> read_source_bucket(ControlContext context, Source* source, st
   PREDA_CO_TRY(SourceSettings settings,
                co_await fetch_settings(source, spec->source_bucket, target, std::move(bucket)));
   check->notes = std::move(settings.notes);
+  check->source_quota_bytes = settings.quota_bytes;
   co_return co_await probe_source_bucket(source, settings.bucket);
 }
 

@@ -25,8 +25,9 @@ struct StartCheck {
   bool is_source_readable = false;
   bool is_minio = false;
   std::vector<SettingNote> notes{};
-  std::uint64_t quota_bytes = 0;     // of the local bucket; 0: none
-  std::uint64_t imported_bytes = 0;  // copied so far by the running import
+  std::uint64_t quota_bytes = 0;         // of the local bucket; 0: none
+  std::uint64_t source_quota_bytes = 0;  // 0: none
+  std::uint64_t imported_bytes = 0;      // copied so far by the running import
 };
 
 // Changes nothing. Problems of this bucket are in the result. An unreachable source is an error.
