@@ -45,8 +45,8 @@ class Controls(ImportPairTest):
         self.assertEqual([each["severity"] for each in self.import_problems()], ["warning"])
         self.assertIn("predastore_import_suspended 1", self.admin().ask("GET", "/metrics")[1])
 
-        job = self.cluster.query("job", "ls")["jobs"][-1]
-        self.assertEqual((job["kind"], job["state"]), ("import", "paused"))
+        job = self.cluster.jobs("import")[-1]
+        self.assertEqual(job["state"], "paused")
         self.cluster.query("job", "cancel", job["id"])
         self.assertEqual(self.importer.query("status")["state"], "stopped")
         self.assertEqual(self.importer.query("resume")["state"], "running")
@@ -71,7 +71,7 @@ class Controls(ImportPairTest):
         self.assertIn("was cancelled", self.importer.run("finish", "given-up", code=1).stderr)
         harness.wait_for(
             "the job ends",
-            lambda: self.cluster.query("job", "ls")["jobs"][-1]["state"] == "done",
+            lambda: self.cluster.jobs("import")[-1]["state"] == "done",
             60,
         )
 

@@ -50,7 +50,7 @@ class Destination(ImportTest):
 
     def test_plan_reports_a_source_that_does_not_fit_and_changes_nothing(self) -> None:
         bucket = self.create_source("planned", "Enabled")
-        before = self.copy.buckets(), self.cluster.query("job", "ls")["jobs"]
+        before = self.copy.buckets(), self.cluster.jobs("import")
         plan = self.importer.query("plan", bucket)
         self.assertEqual((plan["fits"], plan["can_start"], plan["findings"]), (True, True, []))
         self.assertEqual(plan["total"]["bytes"], 15 * 30 * KIB)
@@ -66,7 +66,7 @@ class Destination(ImportTest):
             plan = self.importer.query("plan", bucket, "--quick", code=1)
         self.assertEqual((plan["fits"], plan["total"]["bytes"]), (False, 300 * KIB + size))
         self.assertEqual(self.copy.buckets(), before[0])
-        self.assertEqual(len(self.cluster.query("job", "ls")["jobs"]), len(before[1]))
+        self.assertEqual(len(self.cluster.jobs("import")), len(before[1]))
         self.importer.run("status", bucket, code=4)
 
     def test_clients_can_read_but_not_write_until_the_import_ends(self) -> None:
