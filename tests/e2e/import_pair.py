@@ -16,9 +16,9 @@ class ImportPairTest(JoinedClusterTest):
     @classmethod
     def setUpClass(cls) -> None:
         super().setUpClass()
-        source = JoinedCluster(**ONE_NODE)
-        cls.addClassCleanup(lambda: source.close(failed=cls.failed))
-        cls.source = Store.of(source)
+        cls.source_cluster = JoinedCluster(**ONE_NODE)
+        cls.addClassCleanup(lambda: cls.source_cluster.close(failed=cls.failed))
+        cls.source = Store.of(cls.source_cluster)
 
     def setUp(self) -> None:
         self.copy = Store.of(self.cluster)

@@ -15,6 +15,8 @@ import golden
 import harness
 from harness import wait_for
 from iam_clients import client, outcome
+from import_support import Importer
+from s3_store import Store
 
 IN_OWN_NETWORK = "PREDASTORE_OWN_NETWORK"
 
@@ -94,15 +96,29 @@ class GoldenCluster(unittest.TestCase):
     def level(self):
         return self.cluster.status()[1].get("feature_level")
 
+    def check_that_an_import_plan_asks_for_a_master_key(self):
+        """Only an upgraded cluster has none."""
+        other = harness.Cluster(nodes=1, rs="1+0")
+        self.addCleanup(other.close)
+        source = Store.of(other)
+        source.create_bucket("sealed")
+        source.put("sealed", "key", b"data", {"x-amz-server-side-encryption": "AES256"})
+        (finding,) = Importer(self.cluster, source).query("plan", "sealed")["findings"]
+        self.assertEqual(finding["kind"], "failed")
+        self.assertIn("kms init", finding["detail"])
+
     def test_this_build_opens_it_and_reads_everything(self):
         self.cluster.wait_healthy()
         self.assertEqual(self.level(), self.stored_level)
         self.read_everything("at its own level")
         iam = client(self.cluster, "iam")
         self.assertEqual(outcome(iam.list_users), "501 NotImplemented")
+        refused = self.cluster.run("import", "status", "--dir", self.cluster.dir, check=False)
+        self.assertIn("requires level 11", refused.stderr)
         self.cluster.run("cluster", "set", "--upgrade", "now", "--dir", self.cluster.dir)
         wait_for("the feature level rises", lambda: self.level() > self.stored_level, 60)
         self.assertEqual(outcome(iam.list_users), "403 AccessDenied")
+        self.check_that_an_import_plan_asks_for_a_master_key()
         self.complete_the_upload()
         self.check_use()
         self.cluster.stop()

@@ -228,6 +228,14 @@ class FromMinio(SettingsTest):
         (rule,) = self.s3.get_bucket_lifecycle_configuration(Bucket="extended")["Rules"]
         self.assertEqual(rule["Expiration"], {"Days": 3})
 
+    def test_plan_warns_of_a_bucket_above_its_own_quota(self) -> None:
+        self.source.create_bucket("overfull")
+        self.source.put("overfull", "page", bytes(3000))
+        for quota, is_exceeded in (("1KiB", True), ("4KiB", False)):
+            self.mc(f"quota set minio/overfull --size {quota}")
+            plan = self.importer.run("plan", "overfull").stdout
+            self.assertEqual("will reject writes" in plan, is_exceeded, plan)
+
     def test_a_setting_that_becomes_unreadable_is_reported_and_kept(self) -> None:
         self.source.create_bucket("guarded")
         self.source.put("guarded", "page", b"text")
