@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "s3/utf8.h"
+#include "base/utf8.h"
 
 namespace predastore::cli {
 namespace {
@@ -24,7 +24,7 @@ std::string byte_text(char byte) {
 std::string escape(std::string_view text, bool keeps_lines) {
   std::string out;
   while (!text.empty()) {
-    const s3::Utf8Char next = s3::first_utf8_char(text);
+    const Utf8Char next = first_utf8_char(text);
     const std::string_view bytes = text.substr(0, next.size == 0 ? 1 : next.size);
     text.remove_prefix(bytes.size());
     const bool is_kept = is_harmless(next.code) || (keeps_lines && next.code == '\n');
@@ -48,7 +48,7 @@ std::string printable_lines(std::string_view text) { return escape(text, true); 
 std::string printable_json(std::string_view json) {
   std::string out;
   while (!json.empty()) {
-    const s3::Utf8Char next = s3::first_utf8_char(json);
+    const Utf8Char next = first_utf8_char(json);
     const std::string_view bytes = json.substr(0, next.size == 0 ? 1 : next.size);
     json.remove_prefix(bytes.size());
     if (next.size == 0) {

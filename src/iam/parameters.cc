@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "access/rules/entities.h"
+#include "base/utf8.h"
 #include "s3/query.h"
-#include "s3/utf8.h"
 
 namespace predastore::iam {
 namespace {
@@ -33,7 +33,7 @@ Result<Parameters> Parameters::parse(std::string_view form) {
   if (!query) return invalid("a parameter is repeated, or has an invalid percent-encoding");
   Parameters parameters;
   for (const auto& [name, value] : query->parameters()) {
-    if (!s3::is_utf8(name) || !s3::is_utf8(value)) return invalid("a parameter is not valid UTF-8");
+    if (!is_utf8(name) || !is_utf8(value)) return invalid("a parameter is not valid UTF-8");
     if (!name.starts_with("X-Amz-")) parameters.values_.emplace(name, value);
   }
   return parameters;

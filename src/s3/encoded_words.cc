@@ -4,9 +4,9 @@
 #include <optional>
 
 #include "base/text.h"
+#include "base/utf8.h"
 #include "http/message.h"
 #include "s3/query.h"
-#include "s3/utf8.h"
 
 namespace predastore::s3 {
 namespace {

@@ -6,13 +6,13 @@
 
 #include "base/codec.h"
 #include "base/text.h"
+#include "base/utf8.h"
 #include "digest/crc.h"
 #include "model/storage_class.h"
 #include "s3/checksums.h"
 #include "s3/dates.h"
 #include "s3/object_headers.h"
 #include "s3/range.h"
-#include "s3/utf8.h"
 
 namespace predastore::s3 {
 namespace {

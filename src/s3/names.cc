@@ -1,7 +1,7 @@
 #include "s3/names.h"
 
+#include "base/utf8.h"
 #include "model/limits.h"
-#include "s3/utf8.h"
 
 namespace predastore::s3 {
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "access/bucket/acl.h"
+#include "base/utf8.h"
 #include "meta/object_service.h"
 #include "model/storage_class.h"
 #include "s3/dates.h"
@@ -13,7 +14,6 @@
 #include "s3/header_syntax.h"
 #include "s3/object_lock.h"
 #include "s3/tagging.h"
-#include "s3/utf8.h"
 
 namespace predastore::s3 {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "s3/utf8.h"
+#include "base/utf8.h"
 
 namespace predastore::s3 {
 namespace {

@@ -4,9 +4,9 @@
 #include <optional>
 #include <utility>
 
+#include "base/utf8.h"
 #include "meta/object_service.h"
 #include "s3/query.h"
-#include "s3/utf8.h"
 #include "s3/xml_reader.h"
 #include "s3/xml_writer.h"
 

@@ -5,12 +5,12 @@
 #include <utility>
 
 #include "base/text.h"
+#include "base/utf8.h"
 #include "model/storage_class.h"
 #include "s3/checksums.h"
 #include "s3/dates.h"
 #include "s3/object_headers.h"
 #include "s3/range.h"
-#include "s3/utf8.h"
 
 namespace predastore::s3 {
 namespace {

@@ -2,11 +2,11 @@
 
 #include <utility>
 
+#include "base/utf8.h"
 #include "model/storage_class.h"
 #include "s3/checksums.h"
 #include "s3/dates.h"
 #include "s3/object_headers.h"
-#include "s3/utf8.h"
 #include "s3/versioning.h"
 
 namespace predastore::s3 {

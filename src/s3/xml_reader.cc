@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "s3/utf8.h"
+#include "base/utf8.h"
 #include "s3/xml_writer.h"
 
 namespace predastore::s3 {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "s3/utf8.h"
+#include "base/utf8.h"
 
 namespace predastore::s3 {
 namespace {

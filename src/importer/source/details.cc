@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/utf8.h"
 #include "meta/object_service.h"
 #include "model/storage_class.h"
 #include "s3/checksums.h"
@@ -12,7 +13,6 @@
 #include "s3/object_headers.h"
 #include "s3/object_lock.h"
 #include "s3/tagging.h"
-#include "s3/utf8.h"
 #include "s3client/documents.h"
 
 namespace predastore::importer::s3source {
@@ -31,7 +31,7 @@ Error cannot_store(std::string reason) {
 
 std::string latin1_to_utf8(std::string_view bytes) {
   std::string text;
-  for (const char c : bytes) s3::append_utf8(text, static_cast<unsigned char>(c));
+  for (const char c : bytes) append_utf8(text, static_cast<unsigned char>(c));
   return text;
 }
 

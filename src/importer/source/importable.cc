@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
+#include "base/utf8.h"
 #include "importer/source/source.h"
 #include "model/limits.h"
 #include "s3/range.h"
-#include "s3/utf8.h"
 #include "s3/xml_requests.h"
 
 namespace predastore::importer {
@@ -25,7 +25,7 @@ Result<void> check_importable(const SourceVersion& version) {
   const auto unsupported = [](std::string reason) {
     return make_error(ErrorCode::Unsupported, std::move(reason));
   };
-  if (version.key.empty() || version.key.size() > kKeyMaxBytes || !s3::is_utf8(version.key))
+  if (version.key.empty() || version.key.size() > kKeyMaxBytes || !is_utf8(version.key))
     return unsupported(fmt::format("the key is not 1 to {} bytes of UTF-8", kKeyMaxBytes));
   if (!is_source_identifier(version.version_id, kVersionIdMaxBytes)) {
     return unsupported(

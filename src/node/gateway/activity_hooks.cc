@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
+#include "base/utf8.h"
 #include "s3/authorization/client.h"
 #include "s3/logging/redaction.h"
 #include "s3/router.h"
-#include "s3/utf8.h"
 
 namespace predastore::node {
 namespace {
@@ -26,8 +26,8 @@ std::string traced_text(std::string_view text, std::size_t bytes_max) {
   constexpr std::uint32_t kReplacementCharacter = 0xfffd;
   std::string valid;
   while (!text.empty() && valid.size() < bytes_max) {
-    const s3::Utf8Char next = s3::first_utf8_char(text);
-    s3::append_utf8(valid, next.size == 0 ? kReplacementCharacter : next.code);
+    const Utf8Char next = first_utf8_char(text);
+    append_utf8(valid, next.size == 0 ? kReplacementCharacter : next.code);
     text.remove_prefix(std::max<std::size_t>(next.size, 1));
   }
   return valid;

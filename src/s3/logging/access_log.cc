@@ -6,10 +6,10 @@
 #include <chrono>
 #include <utility>
 
+#include "base/utf8.h"
 #include "model/limits.h"
 #include "object/buffer_body.h"
 #include "s3/encryption/data_keys.h"
-#include "s3/utf8.h"
 #include "telemetry/log.h"
 
 namespace predastore::s3 {

@@ -1,6 +1,6 @@
-#include "s3/utf8.h"
+#include "base/utf8.h"
 
-namespace predastore::s3 {
+namespace predastore {
 namespace {
 
 // The bytes of the sequence that begins with `first`, the bits of the code in it, and the bounds of
@@ -69,4 +69,4 @@ void append_utf8(std::string& out, std::uint32_t code) {
   }
 }
 
-}  // namespace predastore::s3
+}  // namespace predastore

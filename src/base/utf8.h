@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-namespace predastore::s3 {
+namespace predastore {
 
 // The first character by RFC 3629 (no overlong forms, no surrogates, at most U+10FFFF). Size 0:
 // the bytes do not begin with one.
@@ -19,4 +19,4 @@ bool is_utf8(std::string_view bytes);
 
 void append_utf8(std::string& out, std::uint32_t code);  // a scalar value
 
-}  // namespace predastore::s3
+}  // namespace predastore
