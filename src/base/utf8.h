@@ -16,6 +16,8 @@ struct Utf8Char {
 Utf8Char first_utf8_char(std::string_view bytes);
 
 bool is_utf8(std::string_view bytes);
+// Replaces each byte that is not part of a character with U+FFFD.
+std::string to_valid_utf8(std::string_view bytes);
 
 void append_utf8(std::string& out, std::uint32_t code);  // a scalar value
 

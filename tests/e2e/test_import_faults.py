@@ -98,6 +98,20 @@ class SourceFaults(ImportTest):
             self.assertEqual(each["versions_removed"], 1, each["bucket"])
             self.assert_imported(each["bucket"])
 
+    def test_a_key_that_is_not_utf8_is_skipped_and_reported(self) -> None:
+        bucket = self.create_source("latin1")
+        skipped = [("skipped", "k5\ufffd")]
+        with self.proxy.applying(
+            rewrite(lambda r: r.is_listing, lambda body: body.replace(b">k5<", b">k5%E9<"))
+        ):
+            findings = self.importer.query("plan", bucket)["findings"]
+            self.assertEqual(kinds_and_keys(findings), skipped)
+            status = self.importer.query("start", bucket, "--wait")["imports"][0]
+            self.assertEqual(kinds_and_keys(status["problems"]), skipped)
+            self.assertEqual(self.finish(bucket, "--force", code=1), skipped)
+        self.assertEqual(self.keys(bucket), ["k0", "k1", "k2", "k3", "k4"])
+        self.assert_open(bucket)
+
     def test_corrupted_data_never_becomes_visible(self) -> None:
         bucket = self.create_source("corrupted", "Enabled", has_parts=True)
         damaged = ("k3", "parts")

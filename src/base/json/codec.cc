@@ -5,12 +5,19 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 
+#include "base/utf8.h"
+
 namespace predastore::json_detail {
 namespace {
 
 namespace json = boost::json;
 
 json::value to_value(const JsonType& type, const void* value);
+
+// Boost.JSON writes invalid UTF-8 unchanged, and parsers then reject the whole document.
+json::string to_json_string(std::string_view text) {
+  return is_utf8(text) ? json::string(text) : json::string(to_valid_utf8(text));
+}
 
 json::object with_fields(json::object object, const JsonType& type, const void* value) {
   for (const JsonType::Field& field : type.fields) {
@@ -31,7 +38,7 @@ json::value to_value(const JsonType& type, const void* value) {
     case Kind::int64: return *static_cast<const std::int64_t*>(value);
     case Kind::uint64: return *static_cast<const std::uint64_t*>(value);
     case Kind::number: return *static_cast<const double*>(value);
-    case Kind::string: return json::string(*static_cast<const std::string*>(value));
+    case Kind::string: return to_json_string(*static_cast<const std::string*>(value));
     case Kind::optional:
     case Kind::nullable: return type.size(value) == 0 ? json::value() : item(0);
     case Kind::array: {
@@ -41,7 +48,8 @@ json::value to_value(const JsonType& type, const void* value) {
     }
     case Kind::map: {
       json::object map;
-      for (std::size_t i = 0; i < type.size(value); ++i) map[type.item(value, i).key] = item(i);
+      for (std::size_t i = 0; i < type.size(value); ++i)
+        map[to_json_string(type.item(value, i).key)] = item(i);
       return map;
     }
     case Kind::object: break;

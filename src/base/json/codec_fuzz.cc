@@ -16,9 +16,12 @@ struct Outer : Inner {
 };
 BOOST_DESCRIBE_STRUCT(Outer, (Inner), (n, a, m))
 
-// Whatever decodes must encode to text that the strict mode reads back unchanged.
+// Any bytes must encode to valid JSON. Whatever decodes must encode to text that the strict mode
+// reads back unchanged.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view text{reinterpret_cast<const char*>(data), size};
+  Inner with_bytes{.s = std::string{text}};
+  PREDA_ASSERT(decode_json(encode_json(with_bytes), with_bytes).has_value());
   for (const bool is_strict : {false, true}) {
     Outer value;
     if (!decode_json(text, value, {.is_strict = is_strict})) continue;

@@ -29,6 +29,16 @@ TEST(JsonCodec, preserves_64_bit_integers_escapes_and_key_order) {
   EXPECT_EQ(encode_json(tree), text);
 }
 
+TEST(JsonCodec, replaces_invalid_utf8_so_that_its_output_can_be_read) {
+  Tree written;
+  written.tags = {"caf\xe9", "caf\xc3\xa9", "cut \xe2\x82"};
+  written.leaves.emplace_back("\xff", Leaf{});
+  Tree tree;
+  ASSERT_TRUE(decode_json(encode_json(written), tree, {.is_strict = true}));
+  EXPECT_EQ(tree.tags, (std::vector<std::string>{"caf\ufffd", "caf\u00e9", "cut \ufffd\ufffd"}));
+  EXPECT_EQ(tree.leaves.at(0).first, "\ufffd");
+}
+
 TEST(JsonCodec, ignores_bad_fields_unless_it_is_strict) {
   for (const char* text : {R"({"new":1})", R"({"count":"1"})", R"({"count":-1})",
                            R"({"count":4294967296})", R"({"count":1.5})", R"({"size":null})",
