@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <pugixml.hpp>
+#include <set>
+#include <tuple>
 #include <utility>
 
 #include "http/message.h"
@@ -70,10 +72,40 @@ Result<SourceVersion> parse_listed_version(pugi::xml_node entry, bool is_encoded
   return version;
 }
 
+struct ListedEntry {
+  SourceVersion version;
+  bool is_latest = false;
+};
+
+// Some releases of MinIO list all versions of a page before its delete markers, or after them.
+bool is_grouped_by_kind(const std::vector<ListedEntry>& entries) {
+  std::set<std::string_view> keys;
+  std::string_view previous_key;
+  for (const auto& [version, is_latest] : entries) {
+    const bool is_repeated = !keys.insert(version.key).second;
+    if (is_repeated && (is_latest || version.key != previous_key)) return true;
+    previous_key = version.key;
+  }
+  return false;
+}
+
+// Only a grouped page is ordered by time, because AWS dates a multipart object by its start.
+std::vector<SourceVersion> in_version_order(std::vector<ListedEntry> entries) {
+  if (is_grouped_by_kind(entries)) {
+    std::ranges::stable_sort(entries, {}, [](const ListedEntry& entry) {
+      return std::tuple{std::string_view{entry.version.key}, !entry.is_latest,
+                        -entry.version.last_modified_ms};
+    });
+  }
+  std::vector<SourceVersion> versions;
+  for (ListedEntry& entry : entries) versions.push_back(std::move(entry.version));
+  return versions;
+}
+
 Result<std::vector<SourceVersion>> parse_listed_versions(pugi::xml_node root,
                                                          const ListMarker& after) {
   const bool is_encoded = has_encoded_keys(root);
-  std::vector<SourceVersion> versions;
+  std::vector<ListedEntry> entries;
   for (const pugi::xml_node entry : root.children()) {
     const std::string_view name = entry.name();
     if (name == "CommonPrefixes") return bad_document("the listing is grouped by a delimiter");
@@ -81,9 +113,9 @@ Result<std::vector<SourceVersion>> parse_listed_versions(pugi::xml_node root,
     PREDA_TRY(SourceVersion version, parse_listed_version(entry, is_encoded));
     // Some servers include the marker's own key.
     if (version.key == after.key && after.version_id.empty()) continue;
-    versions.push_back(std::move(version));
+    entries.push_back({std::move(version), entry.child("IsLatest").text().as_bool()});
   }
-  return versions;
+  return in_version_order(std::move(entries));
 }
 
 // The source's marker is opaque: MinIO appends the state of its cache to the key.

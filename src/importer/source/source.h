@@ -43,7 +43,7 @@ struct ListMarker {
   friend bool operator==(const ListMarker&, const ListMarker&) = default;
 };
 struct SourcePage {
-  std::vector<SourceVersion> versions;  // in the order of the response: by key, newest first
+  std::vector<SourceVersion> versions;  // by key, newest first
   std::optional<ListMarker> next;       // absent only if the source reported the end
 };
 

@@ -64,6 +64,30 @@ TEST(SourceListing, rejects_every_truncation_and_other_documents) {
       "<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>", {}));
 }
 
+TEST(SourceListing, merges_delete_markers_that_are_listed_apart_from_the_versions) {
+  const auto entry = [](std::string_view element, std::string_view id, bool is_latest) {
+    return fmt::format(
+        "<{0}><Key>{1}</Key><VersionId>{1}{2}</VersionId><IsLatest>{3}</IsLatest><Size>1</Size>"
+        "<LastModified>2020-01-0{2}T00:00:00Z</LastModified></{0}>",
+        element, id[0], id[1], is_latest);
+  };
+  const auto ids_of = [](const std::string& entries) {
+    const SourcePage page = parse_version_listing(version_listing(entries), {}).value();
+    std::string ids;
+    for (const SourceVersion& version : page.versions) ids += version.version_id;
+    return ids;
+  };
+  EXPECT_EQ(ids_of(entry("Version", "a1", false) + entry("DeleteMarker", "a2", true)), "a2a1");
+  EXPECT_EQ(ids_of(entry("DeleteMarker", "a1", false) + entry("Version", "a2", true)), "a2a1");
+  EXPECT_EQ(ids_of(entry("Version", "a3", true) + entry("Version", "a1", false) +
+                   entry("Version", "b1", true) + entry("DeleteMarker", "a2", false)),
+            "a3a2a1b1");
+  // A multipart upload that started before the delete, and completed after it.
+  EXPECT_EQ(ids_of(entry("Version", "a3", true) + entry("Version", "a1", false) +
+                   entry("DeleteMarker", "a2", false)),
+            "a3a1a2");
+}
+
 TEST(SourceListing, rejects_a_page_that_does_not_advance) {
   const std::string a = listed_entry("Version", "a", "v1");
   const std::string b = listed_entry("Version", "b", "v1");
