@@ -8,7 +8,7 @@ import minio_server
 from harness import wait_for
 from import_fixture import ImportTest, kinds_and_keys
 from import_support import TIMEOUT, Importer
-from source_proxy import Request, cut, error_reply, flip_last_bit, respond, rewrite
+from source_proxy import Gate, Request, cut, error_reply, flip_last_bit, respond, rewrite
 
 ENTRY = re.compile(rb"<(Version|Contents)>.*?</\1>")
 
@@ -162,6 +162,33 @@ class SourceFaults(ImportTest):
             self.assert_imported(bucket)
         again = self.importer.run("finish", *buckets, "--dry-run", code=1)
         self.assertIn("has already finished", again.stderr)
+
+    def test_a_source_bucket_that_is_emptied_during_the_first_pass_is_not_followed(self) -> None:
+        bucket = "emptied-early"
+        self.source.create_bucket(bucket, "Enabled")
+        for number in range(40):
+            self.source.put(bucket, f"k{number:02}", b"data")
+
+        def end_page_early(body: bytes) -> bytes:
+            marker = b"<IsTruncated>true</IsTruncated><NextKeyMarker>k39</NextKeyMarker>"
+            body = re.sub(rb"<NextKeyMarker>.*?</NextKeyMarker>", b"", body)
+            return body.replace(b"<IsTruncated>false</IsTruncated>", marker)
+
+        def is_first_page(request: Request) -> bool:
+            return request.is_listing and not request.query.get("key-marker")
+
+        second_page = Gate(lambda request: request.is_listing and not is_first_page(request))
+        with self.proxy.applying(second_page):
+            with self.proxy.applying(rewrite(is_first_page, end_page_early)):
+                self.importer.run("start", bucket)
+                wait_for("the first order has ended", lambda: len(self.keys(bucket)) >= 32, TIMEOUT)
+            self.source.call("DELETE", bucket, headers={"x-minio-force-delete": "true"})
+            self.source.create_bucket(bucket, "Enabled")
+            self.source.put(bucket, "written-later", b"new")
+
+        error = wait_for("an error", lambda: self.importer.status(bucket)["error"], TIMEOUT)
+        self.assertIn("none of the imported versions", error)
+        self.assertEqual(self.keys(bucket), [f"k{number:02}" for number in range(32)])
 
 
 if __name__ == "__main__":

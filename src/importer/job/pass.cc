@@ -168,13 +168,10 @@ bool Pass::is_batch_full() const {
          batch_.tally.counts.versions >= kBatchListedVersions;
 }
 
-// The first order waits for the guard, because a copy from an emptied source would satisfy it.
-// Removals need a check that is later than the listing that has caused them.
-Task<Result<void>> Pass::check_source(const Order& order) {
-  const bool removes = std::ranges::count(order.tasks, kRemoveAction, &VersionTask::action) > 0;
-  if (options_.follows_emptied ||
-      (guarded_pages_ && (!removes || *guarded_pages_ == listing_.page_count())))
-    co_return Result<void>{};
+// An order needs a check that is later than the listing that has caused it. That includes copies:
+// one from an emptied source would satisfy all later checks.
+Task<Result<void>> Pass::check_source() {
+  if (options_.follows_emptied || guarded_pages_ == listing_.page_count()) co_return Result<void>{};
   guarded_pages_ = listing_.page_count();
   co_return co_await guard_.check();
 }
@@ -185,7 +182,7 @@ Task<Result<void>> Pass::dispatch() {
   if (batch.order.tasks.empty()) {
     ledger_.end(ledger_.begin(), std::move(batch.tally));
   } else {
-    PREDA_CO_CHECK(co_await check_source(batch.order));
+    PREDA_CO_CHECK(co_await check_source());
     PREDA_CO_TRY(const NodeId node, co_await pool_.reserve(&caller_));
     batch.order.context = options_.context;
     batches_.spawn(run_batch(node, ledger_.begin(), std::move(batch)));

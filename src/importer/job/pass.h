@@ -57,7 +57,7 @@ class Pass {
   Task<Result<std::vector<LocalVersion>>> local_versions(std::string key);
   Task<Result<void>> add_key(SourceKey found, std::vector<LocalVersion> local);
   bool is_batch_full() const;
-  Task<Result<void>> check_source(const Order& order);
+  Task<Result<void>> check_source();
   Task<Result<void>> dispatch();
   Task<void> run_batch(NodeId node, PassLedger::Ticket ticket, Batch batch);
   void count(const VersionTask& task, const TaskResult& result, Tally& tally) const;
