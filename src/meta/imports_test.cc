@@ -178,5 +178,15 @@ TEST_F(MetaImports, a_restore_or_a_recovery_pauses_the_job) {
   EXPECT_EQ(run(meta_.jobs(kNever))->back().state, JobState::paused);
 }
 
+TEST_F(MetaImports, a_new_import_does_not_resume_a_paused_job) {
+  begin_import().value();
+  run(meta_.submit(pb::Recover{}, kNever)).value();
+  end_import();
+  begin_import().value();
+  const std::vector<JobRecord> jobs = run(meta_.jobs(kNever)).value();
+  ASSERT_EQ(jobs.size(), 1U);
+  EXPECT_EQ(jobs.back().state, JobState::paused);
+}
+
 }  // namespace
 }  // namespace predastore::meta

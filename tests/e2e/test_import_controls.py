@@ -40,6 +40,9 @@ class Controls(ImportPairTest):
         self.assertEqual(self.import_problems(), [])
         for _ in range(2):
             self.assertEqual(self.importer.query("pause")["state"], "paused")
+        self.fill("halted-too")
+        for bucket in ("halted", "halted-too"):
+            self.assertIn("All imports are paused", self.importer.run("start", bucket).stdout)
         for words in (["finish"], ["status", "--wait"]):
             self.assertIn("import resume", self.importer.run(*words, code=1).stderr)
         self.assertEqual([each["severity"] for each in self.import_problems()], ["warning"])

@@ -114,13 +114,14 @@ CommandResult<void> import_start(const ImportArguments& arguments) {
     fmt::print("Limits of all imports: {}. Change them with `predastore import limit`.\n",
                import_limits_text(before));
   if (arguments.waits) return wait_for_import_pass(client, before, started);
-  if (!client.is_json()) {
-    fmt::print("Follow the progress with `predastore import status --wait`.\n");
-    return {};
-  }
   PREDA_TRY(api::ImportList list, client.call(api::kListImports));
   PREDA_TRY(list, select_imports(std::move(list), started));
-  print_as_json(list);
+  if (client.is_json())
+    print_as_json(list);
+  else if (list.state == "paused")
+    fmt::print("All imports are paused. To continue them, run `predastore import resume`.\n");
+  else
+    fmt::print("Follow the progress with `predastore import status --wait`.\n");
   return {};
 }
 

@@ -104,6 +104,12 @@ Task<Result<void>> resume_imports(ControlContext context) {
   co_return co_await run_import_job(context);
 }
 
+Task<Result<void>> run_import_job_unless_paused(ControlContext context) {
+  PREDA_CO_TRY(const ImportJobState state, co_await fetch_import_job_state(context));
+  if (state == ImportJobState::paused) co_return Result<void>{};
+  co_return co_await run_import_job(context);
+}
+
 Task<Result<void>> run_import_job(ControlContext context) {
   PREDA_CO_TRY(const auto job, co_await fetch_import_job(context));
   if (job && job->state == JobState::running) co_return Result<void>{};

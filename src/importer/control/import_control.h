@@ -31,6 +31,7 @@ Task<Result<void>> pause_imports(ControlContext context);
 Task<Result<void>> resume_imports(ControlContext context);
 // Resumes a paused job, and replaces one that has ended.
 Task<Result<void>> run_import_job(ControlContext context);
+Task<Result<void>> run_import_job_unless_paused(ControlContext context);
 
 // Stores a FinishRequest with the options of `request`, unless an equal one is pending or the
 // import has finished. Conflict if the job is not running, or the import was cancelled.

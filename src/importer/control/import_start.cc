@@ -187,7 +187,7 @@ Task<Result<void>> continue_import(ControlContext context, std::string bucket, I
     PREDA_CO_CHECK(
         co_await store.replace_spec(bucket, *import.spec, std::move(spec), context.deadline()));
   }
-  co_return co_await run_import_job(context);
+  co_return co_await run_import_job_unless_paused(context);
 }
 
 std::string canonical_s3_host(std::string_view host) {

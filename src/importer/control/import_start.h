@@ -34,8 +34,8 @@ struct StartCheck {
 Task<Result<StartCheck>> check_start(ControlContext context, std::string bucket, ImportSpec spec);
 
 // Creates a missing bucket for the first account, and closes it. If the bucket is
-// already being imported from this source, replaces the credentials and options, and resumes the
-// job. Conflict if check_start() finds a problem.
+// already being imported from this source, replaces the credentials and options. Paused imports
+// stay paused. Conflict if check_start() finds a problem.
 Task<Result<BucketImport>> start_import(ControlContext context, std::string bucket, ImportSpec spec,
                                         std::string region);
 

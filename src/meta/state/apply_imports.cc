@@ -109,11 +109,11 @@ Result<void> apply_begin_import(Transaction& txn, pb::BeginImport& command) {
   PREDA_CHECK(
       put_import_document(txn, settings::kImportProgress.key(bucket.name), command.progress()));
   advance_import_epoch(txn, bucket);
-  // A new claim would interrupt the other buckets. A running job finds this one by itself.
-  const bool is_running = std::ranges::any_of(txn.state.jobs(), [](const JobRecord& job) {
-    return job.kind == JobKind::bucket_import && job.state == JobState::running;
+  // A running job finds this bucket by itself. A paused one may protect others after a restore.
+  const bool has_job = std::ranges::any_of(txn.state.jobs(), [](const JobRecord& job) {
+    return job.kind == JobKind::bucket_import && is_active(job.state);
   });
-  if (!is_running) {
+  if (!has_job) {
     PREDA_CHECK(ensure_job(txn, JobKind::bucket_import));
   }
   return {};
