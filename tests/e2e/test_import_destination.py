@@ -10,7 +10,7 @@ from harness import KIB, MIB
 from import_dataset import retention
 from import_fixture import ImportTest
 from import_support import assert_same_listing
-from source_proxy import rewrite
+from source_proxy import flip_last_bit, rewrite
 
 TAGS = "<Tagging><TagSet><Tag><Key>a</Key><Value>b</Value></Tag></TagSet></Tagging>"
 LIFECYCLE = (
@@ -149,6 +149,17 @@ class Destination(ImportTest):
                 self.assertEqual(response.headers["x-amz-server-side-encryption"], mode)
                 self.assertTrue(response.body == body, key)
         self.assertEqual(self.files_containing(text), [])
+
+    def test_parts_are_verified_although_sse_kms_hides_their_digests(self) -> None:
+        bucket = self.create_source("damaged-kms", has_parts=True)
+        self.copy.create_bucket(bucket)
+        self.copy.configure(bucket, "encryption", DEFAULT_ENCRYPTION.format("aws:kms"))
+        with self.proxy.applying(
+            rewrite(lambda request: request.is_download and request.key == "parts", flip_last_bit)
+        ):
+            status = self.importer.query("start", bucket, "--wait", code=1)["imports"][0]
+            self.assertIn("does not match its ETag", status["problems"][0]["detail"])
+            self.assertNotIn("parts", self.keys(bucket))
 
     def files_containing(self, text: bytes) -> list[str]:
         command = ["grep", "-rlsF", text, self.cluster.dir]

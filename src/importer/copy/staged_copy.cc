@@ -109,10 +109,16 @@ class StagedCopy {
     co_return Result<void>{};
   }
 
+  std::optional<std::string> expected_md5() const {
+    return has_own_parts_ ? md5_to_verify(context_, task_.version, details_) : std::nullopt;
+  }
+  // SSE-KMS stores only keyed digests of the parts, so each part must pass through this worker.
+  bool hashes_parts() const { return upload_.encryption.hides_digests() && expected_md5(); }
+
   Task<Result<void>> run_lane() {
     while (next_part_ < parts_.size()) {
       const SourcePart part = parts_[next_part_++];
-      if (staged_.contains(part.number)) continue;
+      if (staged_.contains(part.number) && !hashes_parts()) continue;
       const Result<void> copied = co_await copy_part(part);
       if (copied) continue;
       next_part_ = parts_.size();
@@ -129,10 +135,13 @@ class StagedCopy {
                                                                           task_.version, part)));
     }
     CopiedBody body{scope_, std::move(range), part.size_bytes, wanted_.algorithm};
+    digest::Md5 md5;
+    if (hashes_parts()) body.feed_to(&md5);
     object::PutPartRequest put{upload_.bucket, upload_.key, upload_.upload_id, part.number, &body};
     put.data_key = data_key_;
     put.import_epoch = ImportEpoch{context_.import_epoch};
     PREDA_CO_CHECK(co_await scope_.local().objects.put_part(std::move(put)));
+    if (hashes_parts()) part_md5s_[part.number] = md5.finish();
     co_return Result<void>{};
   }
 
@@ -140,14 +149,17 @@ class StagedCopy {
     std::vector<ObjectPart> parts;
     digest::Md5 md5;
     for (const auto& [number, part] : staged_) {
-      md5.update(part.etag_md5);
+      const auto hashed = part_md5s_.find(number);
+      const std::string& part_md5 = hashed == part_md5s_.end() ? part.etag_md5 : hashed->second;
+      if (hashes_parts() &&
+          part.etag_md5 != object::etag_of_part(upload_.encryption, data_key_, part_md5))
+        return make_error(ErrorCode::Unavailable, "another worker has replaced a staged part");
+      md5.update(part_md5);
       PREDA_CHECK(object::open_checksum(data_key_, parts.emplace_back(part).checksum));
     }
     if (parts.size() != parts_.size())
       return make_error(ErrorCode::Unavailable, "the staged parts were deleted during the copy");
-    const auto expected = md5_to_verify(context_, task_.version, details_);
-    if (expected && has_own_parts_ && !upload_.encryption.hides_digests() &&
-        md5.finish() != *expected)
+    if (const auto expected = expected_md5(); expected && md5.finish() != *expected)
       return etag_mismatch();
     ObjectChecksum checksum = s3::combine_parts(wanted_, parts);
     PREDA_CHECK(verify_checksum(context_, details_.checksum, checksum));
@@ -184,6 +196,7 @@ class StagedCopy {
   meta::UploadRecord upload_;
   crypto::Secret data_key_;
   std::map<PartNumber, ObjectPart> staged_;
+  std::map<PartNumber, std::string> part_md5s_;  // if hashes_parts()
   std::size_t next_part_ = 0;
 };
 

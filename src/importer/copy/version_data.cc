@@ -42,6 +42,7 @@ Task<Result<Buffer>> CopiedBody::read(std::size_t max_bytes) {
   }
   if (!piece.empty()) {
     if (state_) state_->update(piece);
+    if (hash_ != nullptr) hash_->update(piece);
     co_return piece;
   }
   body_.reset();

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "digest/hash.h"
 #include "importer/copy/order_scope.h"
 #include "model/checksum.h"
 
@@ -17,6 +18,9 @@ class CopiedBody final : public object::BodySource {
   CopiedBody(OrderScope& scope, std::unique_ptr<SourceBody> body, std::uint64_t size_bytes,
              ChecksumAlgorithm algorithm);
 
+  // Also feeds the bytes to `hash`, which outlives this.
+  void feed_to(digest::Hash* hash) { hash_ = hash; }
+
   Task<Result<Buffer>> read(std::size_t max_bytes) override;
   std::optional<std::uint64_t> size_bytes() const override { return size_bytes_; }
   ObjectChecksum checksum() const override { return checksum_; }
@@ -27,6 +31,7 @@ class CopiedBody final : public object::BodySource {
   std::uint64_t size_bytes_;
   std::optional<ChecksumState> state_;
   ObjectChecksum checksum_;
+  digest::Hash* hash_ = nullptr;
 };
 
 // Sets the id, position, time and ETag that the version has at the source.
