@@ -326,5 +326,17 @@ TEST_F(ImportedSettings, never_delete_more_or_earlier_than_the_source) {
   }
 }
 
+TEST_F(ImportedSettings, omit_a_version_limit_that_minio_may_ignore) {
+  source_.identifies_as_minio = true;
+  for (const char* filter : {"<Tag><Key>k</Key><Value>v</Value></Tag>",
+                             "<ObjectSizeGreaterThan>1</ObjectSizeGreaterThan>"}) {
+    const std::string content = fmt::format(
+        "<Filter>{}</Filter><NoncurrentVersionExpiration>"
+        "<NewerNoncurrentVersions>2</NewerNoncurrentVersions></NoncurrentVersionExpiration>",
+        filter);
+    EXPECT_TRUE(import_rules(rule(content), 1).empty()) << filter;
+  }
+}
+
 }  // namespace
 }  // namespace predastore::importer

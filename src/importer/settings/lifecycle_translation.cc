@@ -136,10 +136,10 @@ class LifecycleTranslator {
   bool adapt_version_limit(const s3::Element& rule, s3::Element& action) {
     const s3::Element& filter = rule.children.front();
     const s3::Element* conjunction = filter.find("And");
-    const VersionLimit limit{
-        std::string{(conjunction != nullptr ? *conjunction : filter).text_of("Prefix")},
-        xml_child_number(action, "NewerNoncurrentVersions"),
-        xml_child_number(action, "NoncurrentDays")};
+    const s3::Element& conditions = conjunction != nullptr ? *conjunction : filter;
+    const VersionLimit limit{std::string{conditions.text_of("Prefix")},
+                             xml_child_number(action, "NewerNoncurrentVersions"),
+                             xml_child_number(action, "NoncurrentDays")};
     if (limit.versions == 0) return true;
     if (rule.text_of("Status") == "Enabled") {
       // MinIO applies only the first limit that matches a key. Here, all of them apply.
@@ -154,6 +154,12 @@ class LifecycleTranslator {
             "an earlier rule keeps at the source");
         return false;
       }
+    }
+    if (conditions.find("Tag") != nullptr || conditions.find("ObjectSizeGreaterThan") != nullptr) {
+      lose(
+          "NoncurrentVersionExpiration is not imported, because MinIO releases before April 2025 "
+          "ignore a version limit with a tag or a minimum size");
+      return false;
     }
     if (limit.days == 0) {
       erase_xml_children(action, "NoncurrentDays");
