@@ -158,9 +158,10 @@ class AccessSettingsTranslator {
   // Without its Deny statements, a policy could leave users more access than at the source. MinIO's
   // apply only to anonymous requests, which nothing else allows.
   std::optional<std::string> encode_denials(std::string_view text) const {
-    if (translation_.is_minio || text.find("\"Deny\"") == std::string_view::npos)
-      return std::nullopt;
-    Result<std::string> stored = encode_policy(policy_without_allows(text));
+    if (translation_.is_minio) return std::nullopt;
+    const std::string denials = policy_without_allows(text);  // also empty if it is not valid
+    if (denials.empty() && text.find("\"Deny\"") == std::string_view::npos) return std::nullopt;
+    Result<std::string> stored = encode_policy(denials);
     return stored ? *std::move(stored) : encode_policy(kDenyAllPolicy).value();
   }
 

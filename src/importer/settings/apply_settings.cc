@@ -129,6 +129,11 @@ class SettingsWriter {
     if (is_stricter) {
       PREDA_CO_CHECK(co_await follow(name));
     }
+    // The source's policy may deny what its ACL grants.
+    const bool lacks_policy =
+        is_operators(access::kPolicyDocument) && wanted(access::kPolicyDocument).has_value();
+    if (lacks_policy && wanted_.erase(access::kAclDocument) > 0)
+      report(access::kAclDocument, "not imported, because the source's policy is not");
     PREDA_CO_CHECK(co_await follow(access::kPolicyDocument));
     PREDA_CO_CHECK(co_await follow(access::kOwnershipDocument));
     const bool has_acls =
@@ -136,8 +141,11 @@ class SettingsWriter {
     if (!has_acls && wanted_.erase(access::kAclDocument) > 0)
       report(access::kAclDocument, "not imported, because ACLs are disabled for this bucket");
     PREDA_CO_CHECK(co_await follow(access::kAclDocument));
-    // Lifting the block could activate a policy that the source no longer has.
-    if (!is_stricter && !settings_.unreadable.contains(access::kPolicyDocument)) {
+    // Lifting the block could activate grants that the source does not have.
+    const bool has_unknown_grants =
+        lacks_policy || settings_.unreadable.contains(access::kPolicyDocument) ||
+        (settings_.unreadable.contains(access::kAclDocument) && local(access::kAclDocument));
+    if (!is_stricter && !has_unknown_grants) {
       PREDA_CO_CHECK(co_await follow(name));
     }
     co_return Result<void>{};

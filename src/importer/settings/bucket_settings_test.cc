@@ -61,6 +61,10 @@ class ImportedSettings : public meta::MetaTest {
   static constexpr const char* kPublicRead =
       R"({"Effect":"Allow","Principal":"*","Action":"s3:GetObject",)"
       R"("Resource":"arn:aws:s3:::old/*"})";
+  static constexpr const char* kPublicListing =
+      "<AccessControlPolicy><Owner><ID>owner</ID></Owner><AccessControlList>"
+      "<Grant><Grantee><URI>http://acs.amazonaws.com/groups/global/AllUsers</URI></Grantee>"
+      "<Permission>READ</Permission></Grant></AccessControlList></AccessControlPolicy>";
 
   SettingsTarget target() { return {host_.environment(), service(), &keys_, access_.store()}; }
   Result<SourceSettings> fetch() { return run(fetch_settings(&source_, "old", target(), "b")); }
@@ -284,6 +288,33 @@ TEST_F(ImportedSettings, keep_the_grants_of_an_acl_to_groups) {
   EXPECT_EQ(import(), Names{"acl"});
   EXPECT_EQ(document("acl").value, "READ=AllUsers,FULL_CONTROL=000000000000");
   EXPECT_TRUE(allows(nullptr, "s3:ListBucket", ""));
+}
+
+TEST_F(ImportedSettings, have_no_public_acl_without_the_policy_that_restricts_it) {
+  source_.documents["acl"] = kPublicListing;
+  set_policy({R"({"Effect":"Deny","Principal":"*","Action":"s3:ListBucket",)"
+              R"("Resource":"arn:aws:s3:::old"})"});
+  EXPECT_EQ(import(), Names{});
+  set_locally("policy", std::nullopt);
+  EXPECT_EQ(import(), (Names{"acl", "policy"}));
+  EXPECT_FALSE(allows(nullptr, "s3:ListBucket", ""));
+}
+
+TEST_F(ImportedSettings, keep_the_block_while_an_imported_acl_cannot_be_read) {
+  source_.documents = {{"acl", kPublicListing}, {"publicAccessBlock", block("IgnorePublicAcls")}};
+  EXPECT_EQ(import(), Names{});
+  source_.documents.clear();
+  source_.errors["acl"] = ErrorCode::Unauthorized;
+  EXPECT_EQ(import(), Names{"acl"});
+  EXPECT_FALSE(allows(nullptr, "s3:ListBucket", ""));
+}
+
+TEST_F(ImportedSettings, keep_an_escaped_deny_of_a_withheld_policy) {
+  set_policy({kPublicRead, R"({"Effect":"\u0044eny","Principal":"*","Action":"s3:GetObject",)"
+                           R"("Resource":"arn:aws:s3:::old/secret"})"});
+  source_.errors["publicAccessBlock"] = ErrorCode::Unauthorized;
+  import();
+  EXPECT_TRUE(document("policy").value);
 }
 
 TEST_F(ImportedSettings, keep_every_condition_of_a_lifecycle_rule) {
