@@ -2042,7 +2042,7 @@ components:
         local_name: { type: string, description: "Empty unless the name had to change." }
         outcome: { type: string, enum: ["created", "unchanged", "omitted", "conflict", "skipped"] }
         reason: { type: string, description: "Of a conflict or a skipped entry." }
-        incomplete: { type: boolean, description: "A policy statement about S3 had no equivalent." }
+        incomplete: { type: boolean, description: "A statement about S3 had no equivalent, or an expiry is unknown." }
         changes: { type: array, items: { $ref: "#/components/schemas/IamImportChange" } }
         document: { type: string, description: "The translated policy." }
     IamImportReport:

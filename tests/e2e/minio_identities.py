@@ -53,7 +53,8 @@ def user(status: str = "enabled") -> Json:
 def service_account(name: str, parent: str, *statements: Json, **fields: object) -> Json:
     session_policy = policy(*statements) if statements else None
     account = {"parent": parent, "accessKey": name, "secretKey": SECRET, "status": "on"}
-    return {name: account | {"sessionPolicy": session_policy} | fields}
+    account |= {"sessionPolicy": session_policy, "expiration": "1970-01-01T00:00:00Z"}
+    return {name: account | fields}
 
 
 def mappings(policies: Mapping[str, str]) -> Json:

@@ -238,6 +238,22 @@ class WrittenArchives(IamTest):
         keys = ("hana", "ivan", "svc-ldap", "svc-expired")
         self.assertEqual([self.status_for(name, bucket) for name in keys], [200, 403, 403, 403])
 
+    def test_a_service_account_without_an_exported_expiry_is_reported(self) -> None:
+        accounts = old.service_account("svc-old", "olga", expiration=None)
+        items = self.import_items(self.export(users={"olga": user()}, svcaccts=accounts), code=1)
+        self.assertTrue(items["service-account svc-old"]["incomplete"])
+
+    def test_no_policy_displaces_the_deny_of_a_disabled_group(self) -> None:
+        bucket, name = self.bucket(), "must be renamed"
+        archive = self.export(
+            policies={"disabled-in-minio": policy(allow("*", f"{bucket} ${{aws:username}}"))},
+            users={name: user()},
+            groups={"closed": {"members": [name], "status": "disabled"}},
+            group_mappings=mappings({"closed": "disabled-in-minio"}),
+        )
+        self.command("import", "iam", archive)
+        self.assertEqual(self.status_for(name, bucket), 403)
+
     def test_odd_keys_and_users_beyond_the_usual_limits_can_be_managed(self) -> None:
         bucket = self.bucket()
         odd = "k/e y?%41#"

@@ -27,7 +27,7 @@ struct IamImportItem {
   // One of: created, unchanged, omitted, conflict, skipped.
   std::string outcome{};
   std::string reason{};     // Of a conflict or a skipped entry.
-  bool incomplete = false;  // A policy statement about S3 had no equivalent.
+  bool incomplete = false;  // A statement about S3 had no equivalent, or an expiry is unknown.
   std::vector<IamImportChange> changes{};
   std::string document{};  // The translated policy.
 };

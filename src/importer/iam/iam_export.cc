@@ -110,6 +110,7 @@ Result<void> read_exported_account(IamExport& all, std::string name, const Expor
   PREDA_TRY(account.parent, export_text(fields, "parent"));
   PREDA_TRY(account.groups, export_names(fields, "groups"));
   PREDA_TRY(account.expires_ms, export_expiry(fields));
+  account.is_expiry_known = export_field(fields, "expiration") != nullptr;
   PREDA_TRY(const std::string title, export_text(fields, "name"));
   PREDA_TRY(const std::string details, export_text(fields, "description"));
   account.description = title + (title.empty() || details.empty() ? "" : ": ") + details;

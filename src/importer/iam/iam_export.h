@@ -30,6 +30,7 @@ struct ExportedServiceAccount {
   std::string policy{};              // empty: it inherits the parent's permissions
   std::string description{};
   std::int64_t expires_ms = 0;  // 0: never
+  bool is_expiry_known = true;
 };
 
 using PolicyMappings = std::map<std::string, std::set<std::string>>;  // the policies of each name

@@ -175,6 +175,7 @@ class IamPlanner {
     };
     constexpr auto kListsVersionsOnly = &PlannedPolicy::allows_only_version_listing;
     planned.allows_only_version_listing = has_any(own, kListsVersionsOnly);
+    bool is_in_disabled_group = false;
     for (const std::string& name : memberships_[item.name]) {
       const PlannedGroup& group = groups_.at(name);
       if (!group.id)
@@ -186,11 +187,12 @@ class IamPlanner {
       }
       item.changes.push_back({"has the policies of the group " + name + " instead of joining it"});
       own.insert(own.end(), group.policies.begin(), group.policies.end());
-      if (!source_.groups.at(name).is_enabled) deny_everything(user);
+      is_in_disabled_group = is_in_disabled_group || !source_.groups.at(name).is_enabled;
     }
     for (const std::string& name : own) {
       PREDA_CHECK(attach_policy(user, item, name));
     }
+    if (is_in_disabled_group) deny_everything(user);  // last, because a copy could have its name
     return {};
   }
 
@@ -270,6 +272,12 @@ class IamPlanner {
     const PlannedUser& parent = **found;
     const auto policy = key_policy_of(account, parent, item);
     if (!policy) return skip_item(item, "its policy is not valid: " + policy.error().detail);
+    if (!account.is_expiry_known) {
+      item.is_incomplete = true;
+      item.changes.push_back(
+          {"never expires here, because MinIO releases before April 2024 do not export the expiry. "
+           "Check it with `mc admin user svcacct info`"});
+    }
     if (account.is_enabled && !parent.is_enabled)
       item.changes.push_back({"disabled, because its parent " + account.parent + " is"});
     access::pb::AccessKey key;

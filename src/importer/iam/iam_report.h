@@ -25,7 +25,7 @@ struct IamItem {
   std::string reason{};  // of a conflict or skipped entry
   std::vector<PolicyChange> changes{};
   std::string document{};      // the translated policy
-  bool is_incomplete = false;  // a statement about S3 had no equivalent
+  bool is_incomplete = false;  // a statement about S3 had no equivalent, or an expiry is unknown
 };
 
 struct IamReport {

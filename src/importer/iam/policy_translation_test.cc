@@ -98,6 +98,14 @@ TEST(PolicyTranslation, a_deny_without_an_equivalent_is_widened_and_an_allow_is_
   EXPECT_EQ(allowing.document, "");
 }
 
+TEST(PolicyTranslation, a_widened_deny_still_matches_its_buckets) {
+  const PolicyTranslation denying =
+      translated_rules({R"({"Effect": "Allow", "Action": "s3:*", "Resource": "**"})",
+                        minio_rule("Deny", "s3:DeleteBucket", "of-${jwt:sub}-only")});
+  EXPECT_FALSE(translation_allows(denying, "s3:DeleteBucket", "of-ann-only"));
+  EXPECT_TRUE(translation_allows(denying, "s3:DeleteBucket", "other"));
+}
+
 TEST(PolicyTranslation, absent_keys_and_sets_are_decided_as_in_minio) {
   const auto allows = [](std::string_view condition, const RequestKeys& keys) {
     return translation_allows(

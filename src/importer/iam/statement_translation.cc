@@ -202,7 +202,8 @@ class StatementTranslator {
 
   void add_resource(const std::string& arn) {
     const bool may_widen = source_.is_deny != source_.is_not_resource;
-    MinioPattern pattern{"*", arn == "*"};
+    const bool is_any = arn == "*" || arn == "**";  // some releases export the second form
+    MinioPattern pattern{"*", is_any};
     if (arn.starts_with(kS3ResourcePrefix))
       pattern = resolve_variables(arn.substr(kS3ResourcePrefix.size()), is_bucket_policy());
     if (!pattern.is_exact) {
@@ -216,9 +217,12 @@ class StatementTranslator {
       resources_.add_bucket_resource(pattern.text, scope_.bucket->source, scope_.bucket->local);
       return;
     }
-    if (pattern.is_exact && arn != "*" && arn != arn_of(pattern.text))
+    if (pattern.is_exact && !is_any && arn != arn_of(pattern.text))
       note(fmt::format("rewrote {} as {}", arn, arn_of(pattern.text)));
     resources_.add_identity_resource(pattern.text, may_widen);
+    // Without its wildcards, the pattern would have matched a bucket.
+    if (!pattern.is_exact && pattern.text.find('/') == std::string::npos)
+      resources_.add_identity_resource(pattern.text + '/', may_widen);
     if (!has_target(ActionTarget::bucket)) return;
     ResourcePatterns own;
     own.add_identity_resource(pattern.text, may_widen);
