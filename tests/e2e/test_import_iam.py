@@ -176,8 +176,23 @@ class WrittenArchives(IamTest):
         check("iam-assets/user_mappings.json: invalid JSON")
         self.export(users={"ann": user(), "zed": user("unknown")})
         check('entry "zed": status')
+        self.export(groups={"g" * 2000: {"members": ["ann"]}})
+        check("the name exceeds 1024 bytes")
         path.unlink()
         check("No such file")
+        self.assertEqual(self.identities(), before)
+
+    def test_a_small_archive_cannot_expand_without_bound(self) -> None:
+        before = self.identities()
+        names = [f"renamed user {number}" for number in range(9000)]
+        homes = " ".join(f"{'b' * 50}{number}/${{aws:username}}/*" for number in range(120))
+        archive = self.export(
+            policies={"homes": policy(allow("GetBucketLocation PutObject", homes))},
+            users={name: user() for name in names},
+            groups={"all": {"members": names}},
+            group_mappings=mappings({"all": "homes"}),
+        )
+        self.assertIn("would exceed 32 MiB", self.command("import", "iam", archive, code=1).stderr)
         self.assertEqual(self.identities(), before)
 
     def test_local_identities_are_neither_changed_nor_used(self) -> None:

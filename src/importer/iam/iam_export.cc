@@ -21,6 +21,7 @@ using ExportFields = boost::json::object;
 constexpr std::string_view kExportFolder = "iam-assets/";
 // A parsed value needs many times the memory of its text.
 constexpr std::ptrdiff_t kExportValuesMax = 2'000'000;
+constexpr std::size_t kExportNameMaxBytes = 1024;
 
 Error malformed_export(std::string detail) {
   return make_error(ErrorCode::InvalidArgument, std::move(detail));
@@ -168,7 +169,9 @@ Result<void> read_export_file(IamExport& all, const ExportFile& file, std::strin
   if (!root.is_object()) return malformed_export("expected a JSON object");
   for (const boost::json::key_value_pair& entry : root.get_object()) {
     Result<void> read = malformed_export("expected a JSON object");
-    if (entry.value().is_object())
+    if (entry.key().size() > kExportNameMaxBytes)
+      read = malformed_export(fmt::format("the name exceeds {} bytes", kExportNameMaxBytes));
+    else if (entry.value().is_object())
       read = file.read_entry(all, std::string{entry.key()}, entry.value().get_object());
     if (!read)
       return malformed_export(fmt::format("entry {:?}: {}", std::string{entry.key().substr(0, 128)},

@@ -4,16 +4,21 @@
 
 #include <algorithm>
 #include <optional>
+#include <span>
 #include <utility>
 
 #include "access/rules/lists.h"
 #include "access/rules/policies.h"
+#include "access/rules/validation.h"
 #include "importer/iam/iam_records.h"
 
 namespace predastore::importer {
 namespace {
 
 constexpr std::size_t kClusterIdentitiesMaxBytes = std::size_t{32} << 20;  // as in apply_access.cc
+// A small archive can expand into many long policies and explanations.
+constexpr std::size_t kPlannedTextMaxBytes = 2 * kClusterIdentitiesMaxBytes;
+constexpr std::ptrdiff_t kPlannedLinksMax = 100;  // groups or policies of a user
 constexpr std::size_t kKeyDescriptionMaxBytes = 256;
 constexpr std::string_view kMinioNameConditionKey = "aws:PrincipalTag/minio-name";
 constexpr const char* kDisabledGroupPolicyName = "disabled-in-minio";
@@ -43,24 +48,36 @@ Result<void> check_name_as_variable(const std::string& name) {
                     "a policy uses the user's name as a variable, and the name has *, ? or /");
 }
 
+Error too_many_identities() {
+  return make_error(ErrorCode::NoSpace,
+                    "the cluster's identities and policies would exceed 32 MiB, so nothing was "
+                    "imported. Delete unused policies in MinIO, and export again");
+}
+
+std::size_t text_bytes_of(const IamItem& item) {
+  std::size_t bytes = sizeof(item) + item.name.size() + item.reason.size() + item.document.size();
+  for (const PolicyChange& change : item.changes) bytes += sizeof(change) + change.detail.size();
+  return bytes;
+}
+
 class IamPlanner {
  public:
   IamPlanner(const IamExport& source, const std::string& root_user, access::Transaction& trial)
       : source_(source), root_user_(root_user), now_ms_(trial.now_ms()), records_(trial) {}
 
-  IamPlan run() {
+  Result<IamPlan> run() {
     for (const auto& entry : source_.policies) policy_names_.add(entry.first);
     for (const auto& entry : source_.groups) group_names_.add(entry.first);
     for (const auto& entry : source_.users) user_names_.add(entry.first);
     if (!root_user_.empty()) user_names_.add(root_user_);
 
-    for (const auto& [name, text] : source_.policies) plan_policy(name, text);
-    for (const auto& [name, group] : source_.groups) plan_group(name, group);
-    for (const auto& [name, user] : source_.users) plan_user(name, user);
+    PREDA_CHECK(plan_each(source_.policies, &IamPlanner::plan_policy));
+    PREDA_CHECK(plan_each(source_.groups, &IamPlanner::plan_group));
+    PREDA_CHECK(plan_each(source_.users, &IamPlanner::plan_user));
     if (!root_user_.empty()) plan_root_user();
-    for (const auto& [id, account] : source_.service_accounts) plan_service_account(id, account);
+    PREDA_CHECK(plan_each(source_.service_accounts, &IamPlanner::plan_service_account));
     list_external_entries();
-    return {std::move(report_), records_.take_created()};
+    return IamPlan{std::move(report_), records_.take_created()};
   }
 
  private:
@@ -69,6 +86,7 @@ class IamPlanner {
     std::string id{};  // empty if the policy is omitted
     bool uses_user_name = false;
     bool allows_only_version_listing = false;
+    std::optional<Result<PolicyTranslation>> copy{};  // for renamed users, made on first use
   };
   struct PlannedGroup {
     std::optional<std::string> id{};
@@ -80,6 +98,19 @@ class IamPlanner {
     bool is_renamed = false;
     bool allows_only_version_listing = false;
   };
+
+  template <class Entry>
+  Result<void> plan_each(const std::map<std::string, Entry>& entries,
+                         void (IamPlanner::*plan)(const std::string&, const Entry&)) {
+    for (const auto& [name, entry] : entries) {
+      const std::size_t first = report_.items.size();
+      (this->*plan)(name, entry);
+      for (const IamItem& item : std::span{report_.items}.subspan(first))
+        text_bytes_ += text_bytes_of(item);
+      if (text_bytes_ > kPlannedTextMaxBytes) return too_many_identities();
+    }
+    return {};
+  }
 
   // The reference is valid until the next call.
   IamItem& add_item(const char* kind, const std::string& name) {
@@ -148,17 +179,19 @@ class IamPlanner {
   }
 
   // For a renamed user, aws:username is not the name that the policy means.
-  Result<void> attach_policy(access::Entity& user, IamItem& item, const std::string& name) const {
-    const PlannedPolicy& policy = policies_.at(name);
+  Result<void> attach_policy(access::Entity& user, IamItem& item, const std::string& name) {
+    PlannedPolicy& policy = policies_.at(name);
     if (item.local_name.empty() || !policy.uses_user_name) {
       access::add_unique(*user.mutable_attached_policies(), policy.id);
       return {};
     }
     PREDA_CHECK(check_name_as_variable(item.name));
-    PREDA_TRY(const PolicyTranslation copy,
-              translate_identity_policy(source_.policies.at(name), {kMinioNameConditionKey}));
-    access::set_named(*user.mutable_inline_policies(), policy_names_.local_name(name),
-                      copy.document);
+    if (!policy.copy)
+      policy.copy = translate_identity_policy(source_.policies.at(name), {kMinioNameConditionKey});
+    if (!policy.copy->has_value()) return policy.copy->error();
+    const std::string& document = policy.copy->value().document;
+    text_bytes_ += document.size();
+    access::set_named(*user.mutable_inline_policies(), policy_names_.local_name(name), document);
     item.changes.push_back({fmt::format("has a copy of the policy {} that uses {} for its name",
                                         name, kMinioNameConditionKey)});
     return {};
@@ -176,7 +209,10 @@ class IamPlanner {
     constexpr auto kListsVersionsOnly = &PlannedPolicy::allows_only_version_listing;
     planned.allows_only_version_listing = has_any(own, kListsVersionsOnly);
     bool is_in_disabled_group = false;
-    for (const std::string& name : memberships_[item.name]) {
+    const std::set<std::string_view>& memberships = memberships_[item.name];
+    PREDA_CHECK(access::check_limit("groups per user", std::ssize(memberships), kPlannedLinksMax));
+    for (const std::string_view membership : memberships) {
+      const std::string name{membership};
       const PlannedGroup& group = groups_.at(name);
       if (!group.id)
         return make_error(ErrorCode::Conflict, "its group " + name + " is not imported");
@@ -189,6 +225,9 @@ class IamPlanner {
       own.insert(own.end(), group.policies.begin(), group.policies.end());
       is_in_disabled_group = is_in_disabled_group || !source_.groups.at(name).is_enabled;
     }
+    std::ranges::sort(own);
+    own.erase(std::unique(own.begin(), own.end()), own.end());
+    PREDA_CHECK(access::check_limit("policies per user", std::ssize(own), kPlannedLinksMax));
     for (const std::string& name : own) {
       PREDA_CHECK(attach_policy(user, item, name));
     }
@@ -319,7 +358,8 @@ class IamPlanner {
   std::map<std::string, PlannedPolicy> policies_;
   std::map<std::string, PlannedGroup> groups_;
   std::map<std::string, PlannedUser> users_;
-  std::map<std::string, std::set<std::string>> memberships_;  // the groups of each user
+  std::map<std::string, std::set<std::string_view>> memberships_;  // the groups of each user
+  std::size_t text_bytes_ = 0;
 };
 
 }  // namespace
@@ -329,14 +369,12 @@ Result<IamPlan> plan_iam_import(const IamExport& source, const std::string& root
   if (!root_user.empty() && source.users.contains(root_user))
     return make_error(ErrorCode::InvalidArgument,
                       root_user + " is an ordinary user in the export, not MinIO's root user");
-  IamPlan plan = IamPlanner{source, root_user, trial}.run();
+  IamPlanner planner{source, root_user, trial};
+  PREDA_TRY(IamPlan plan, planner.run());
   std::size_t bytes = 0;
   for (const access::Record* record : trial.state().list(""))
     bytes += record->stored.ByteSizeLong();
-  if (!plan.records.empty() && bytes > kClusterIdentitiesMaxBytes)
-    return make_error(ErrorCode::NoSpace,
-                      "the cluster's identities and policies would exceed 32 MiB, so nothing was "
-                      "imported. Delete unused policies in MinIO, and export again");
+  if (!plan.records.empty() && bytes > kClusterIdentitiesMaxBytes) return too_many_identities();
   if (!trial.state().options().has_minio_clients)
     plan.report.notes.emplace_back(
         "MinIO lets users without s3:ListAllMyBuckets list their buckets, and call AssumeRole "

@@ -15,6 +15,8 @@ using access::policy::JsonNode;
 
 constexpr std::size_t kMinioPolicyMaxBytes = std::size_t{256} << 10;
 constexpr std::size_t kMinioPolicyValueMaxBytes = 2048;
+constexpr std::size_t kMinioConditionNameMaxBytes = 256;
+constexpr std::size_t kMinioConditionsMax = 100;  // of a statement
 
 // A single value stands for a list of one, and null for an empty list.
 std::span<const JsonNode> policy_list(const JsonNode& node) {
@@ -60,6 +62,12 @@ Result<void> read_policy_conditions(const JsonNode& node, MinioStatement& statem
   for (const JsonNode& block : blocks) {
     PREDA_TRY(const auto keys, policy_members(block));
     for (const JsonNode& key : keys) {
+      if (block.name.size() + key.name.size() > kMinioConditionNameMaxBytes)
+        return key.name_at.error(fmt::format("a condition's operator and key exceed {} bytes",
+                                             kMinioConditionNameMaxBytes));
+      if (statement.conditions.size() == kMinioConditionsMax)
+        return key.name_at.error(
+            fmt::format("a statement has more than {} conditions", kMinioConditionsMax));
       PREDA_TRY(auto values, policy_strings(key));
       statement.conditions.push_back({block.name, key.name, std::move(values)});
     }

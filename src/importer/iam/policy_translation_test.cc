@@ -156,6 +156,19 @@ TEST(PolicyTranslation, a_bucket_policy_is_renamed_and_applies_only_to_anonymous
   EXPECT_FALSE(translation_allows(open, "s3:GetObject", "new/k", {{"aws:PrincipalType", "User"}}));
 }
 
+TEST(PolicyTranslation, conditions_are_limited_in_number_and_size) {
+  const auto is_accepted = [](const std::string& op, int count) {
+    std::string keys = R"("s3:RequestObjectTag/0": "x")";
+    for (int i = 1; i < count; ++i) keys += fmt::format(R"(, "s3:RequestObjectTag/{}": "x")", i);
+    const std::string condition = fmt::format(R"({{"{}": {{{}}}}})", op, keys);
+    const std::string text = minio_rules({minio_rule("Deny", "s3:PutObject", "b/*", condition)});
+    return translate_identity_policy(text).has_value();
+  };
+  EXPECT_TRUE(is_accepted("StringEquals", 100));
+  EXPECT_FALSE(is_accepted("StringEquals", 101));
+  EXPECT_FALSE(is_accepted(std::string(1000, 'S'), 1));
+}
+
 TEST(PolicyTranslation, an_unknown_field_is_an_error) {
   const auto result = translate_identity_policy(
       R"({"Statement": {"Effect": "Allow", "Action": "s3:*", "Resource": "*", "Unless": 1}})");
