@@ -23,7 +23,8 @@ import tempfile
 from exemptions import ROOT, exempt_files, project_files
 from unity_groups import Unit, project_headers, units_of
 
-TIDY = "clang-tidy-19"
+# Earlier releases also search the system headers, which makes them slower.
+TIDY = "clang-tidy-22"
 # Warnings about other compilers, other standards or style, and those that combining files causes.
 DISABLED_WARNINGS = """
     c++98-compat c++98-compat-pedantic c++20-compat pre-c++20-compat-pedantic padded
@@ -32,7 +33,7 @@ DISABLED_WARNINGS = """
     unsafe-buffer-usage-in-container missing-prototypes shadow-uncaptured-local
     shadow-field-in-constructor disabled-macro-expansion zero-as-null-pointer-constant float-equal
     unknown-warning-option unused-member-function missing-designated-field-initializers
-    documentation documentation-unknown-command header-hygiene unused-macros
+    documentation documentation-unknown-command header-hygiene unused-macros nrvo
 """.split()
 FINDING = re.compile(r"^(\S+?):\d+:\d+: (?:error|warning): .*\[([\w.+#-]+)[^]]*\]$", re.M)
 COMPILE_ERROR = "clang-diagnostic-error"

@@ -69,6 +69,7 @@ void BucketAccess::set_document(std::string_view document_name, std::string_view
 }
 
 const std::string& owning_account(const AccessState& state, const std::string& owner) {
+  // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): callers pass a record's field
   return owner == kFirstAccountOwner || owner.empty() ? state.first_account().id : owner;
 }
 
