@@ -184,8 +184,8 @@ class WrittenArchives(IamTest):
 
     def test_a_small_archive_cannot_expand_without_bound(self) -> None:
         before = self.identities()
-        names = [f"renamed user {number}" for number in range(9000)]
-        homes = " ".join(f"{'b' * 50}{number}/${{aws:username}}/*" for number in range(120))
+        names = [f"renamed user {number}" for number in range(100_000)]
+        homes = " ".join(f"{'b' * 50}{number}/${{aws:username}}/*" for number in range(60))
         archive = self.export(
             policies={"homes": policy(allow("GetBucketLocation PutObject", homes))},
             users={name: user() for name in names},
