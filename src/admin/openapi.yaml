@@ -1721,6 +1721,8 @@ components:
         caught_up_ms: { type: integer, description: "Older writes are imported or skipped. 0 if none are." }
         source_versions: { type: integer, minimum: 0 }
         source_bytes: { type: integer, minimum: 0 }
+        stored_versions: { type: integer, minimum: 0, description: "In the bucket now. Only in lists." }
+        stored_bytes: { type: integer, minimum: 0 }
         versions_copied: { type: integer, minimum: 0 }
         versions_removed: { type: integer, minimum: 0 }
         bytes_copied: { type: integer, minimum: 0 }
@@ -2152,7 +2154,7 @@ components:
         source_bucket: { type: string }
         bucket: { type: string, description: "The local name." }
         check_etags: { type: boolean, description: "Verify the data against ETags that are MD5 digests." }
-        follow_emptied: { type: boolean, description: "Also follow a source without any imported version." }
+        follow_emptied: { type: boolean, description: "Remove versions here however many the source loses." }
         unlisted_keys: { type: array, items: { type: string }, description: "Readable at the source, but not in its listings." }
     ImportScanPage:
       type: object

@@ -38,7 +38,7 @@ struct ImportSpec {
   SourceSpec source{};
   std::string source_bucket{};
   bool checks_etags = true;
-  bool follows_emptied = false;              // disables the SourceGuard
+  bool follows_emptied = false;              // disables SourceGuard and RemovalBudget
   std::vector<std::string> unlisted_keys{};  // readable at the source, but not in its listings
   FinishRequest finish{};
   friend bool operator==(const ImportSpec&, const ImportSpec&) = default;
@@ -82,6 +82,8 @@ struct PassCounts {
   std::uint64_t changes = 0;  // versions copied or removed
   std::uint64_t skipped = 0;
   std::uint64_t failed = 0;
+  std::uint64_t gone = 0;  // listed, but deleted at the source before their copy
+  std::uint64_t held = 0;  // removals beyond the RemovalBudget; they count as failed too
 
   void operator+=(const PassCounts& other) {
     versions += other.versions;
@@ -89,9 +91,25 @@ struct PassCounts {
     changes += other.changes;
     skipped += other.skipped;
     failed += other.failed;
+    gone += other.gone;
+    held += other.held;
   }
 };
-BOOST_DESCRIBE_STRUCT(PassCounts, (), (versions, bytes, changes, skipped, failed))
+BOOST_DESCRIBE_STRUCT(PassCounts, (), (versions, bytes, changes, skipped, failed, gone, held))
+
+// Limits what an import removes if its source is emptied gradually, which to a single pass looks
+// like ordinary deletes.
+struct RemovalBudget {
+  static constexpr std::uint64_t kMarginMin = 10;
+
+  std::uint64_t remaining = kMarginMin;  // for the current pass
+  std::uint64_t peak_versions = 0;       // the most that the source has had
+  bool has_shrunk = false;               // too far below the peak; this is final
+
+  // After a complete pass.
+  void renew(const PassCounts& pass);
+};
+BOOST_DESCRIBE_STRUCT(RemovalBudget, (), (remaining, peak_versions, has_shrunk))
 
 // By setting, a digest of the value that the import last wrote. Any other local value is the
 // operator's, and is not overwritten.
@@ -117,6 +135,7 @@ struct ImportProgress {
 
   std::uint64_t versions_copied = 0;
   std::uint64_t versions_removed = 0;
+  RemovalBudget removals{};
   std::uint64_t bytes_copied = 0;
   std::uint64_t bytes_per_second = 0;  // read from the source in the last seconds
   std::vector<Difference> problems{};  // the first skipped or failed versions of a pass
@@ -139,6 +158,6 @@ BOOST_DESCRIBE_STRUCT(ImportProgress, (),
                        source_versions, source_bytes, versions_copied, versions_removed,
                        bytes_copied, bytes_per_second, problems, error, running_finish_id,
                        finish_id, finish_error, is_relisting, difference_count, difference_pages,
-                       applied_settings))
+                       applied_settings, removals))
 
 }  // namespace predastore::importer

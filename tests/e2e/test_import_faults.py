@@ -190,6 +190,28 @@ class SourceFaults(ImportTest):
         self.assertIn("none of the imported versions", error)
         self.assertEqual(self.keys(bucket), [f"k{number:02}" for number in range(32)])
 
+    def test_a_source_bucket_that_is_emptied_gradually_takes_at_most_a_tenth(self) -> None:
+        bucket, old = "emptied-slowly", [f"old{number:03}" for number in range(150)]
+        self.source.create_bucket(bucket)
+        for key in old:
+            self.source.put(bucket, key, b"data")
+        self.importer.run("start", bucket, "--wait")
+        # Every pass finds an imported version at the source, at last one of the new ones.
+        for first, end, code in ((0, 8, 0), (8, 149, 1), (149, 150, 1)):
+            self.source.put(bucket, f"new{first}", b"data")
+            for key in old[first:end]:
+                self.source.delete(bucket, key)
+            status = self.importer.query("status", bucket, "--wait", code=code)["imports"][0]
+        self.assertIn("--follow-emptied", status["problems"][0]["detail"])
+        kept = [key for key in self.keys(bucket) if key in old]
+        self.assertIn(len(kept), range(150 - 15 - 3, 150 - 8 + 1))
+        self.assertEqual(status["stored_versions"], len(kept) + 3)
+        self.assertEqual(self.finish(bucket, code=1), [("failed", key) for key in kept])
+
+        self.importer.run("start", bucket, "--follow-emptied")
+        self.assertEqual(self.finish(bucket, code=0), [])
+        self.assert_imported(bucket)
+
 
 if __name__ == "__main__":
     minio_server.main()

@@ -42,6 +42,8 @@ struct BucketImport {
   std::int64_t caught_up_ms = 0;  // Older writes are imported or skipped. 0 if none are.
   std::optional<std::uint64_t> source_versions{};
   std::optional<std::uint64_t> source_bytes{};
+  std::optional<std::uint64_t> stored_versions{};  // In the bucket now. Only in lists.
+  std::optional<std::uint64_t> stored_bytes{};
   std::uint64_t versions_copied = 0;
   std::uint64_t versions_removed = 0;
   std::uint64_t bytes_copied = 0;
@@ -57,9 +59,9 @@ struct BucketImport {
 BOOST_DESCRIBE_STRUCT(BucketImport, (),
                       (bucket, endpoint, source_bucket, phase, active, started_ms, updated_ms,
                        percent, pass_started_ms, pass, last_pass, last_pass_started_ms,
-                       caught_up_ms, source_versions, source_bytes, versions_copied,
-                       versions_removed, bytes_copied, bytes_per_second, problems, error,
-                       pending_finish_id, finish_id, finish_error, difference_count,
+                       caught_up_ms, source_versions, source_bytes, stored_versions, stored_bytes,
+                       versions_copied, versions_removed, bytes_copied, bytes_per_second, problems,
+                       error, pending_finish_id, finish_id, finish_error, difference_count,
                        difference_pages))
 
 // Of all imports together. A request changes only the fields that it contains.
@@ -105,7 +107,7 @@ struct ImportRequest {
   std::string source_bucket{};               // Required.
   std::string bucket{};                      // Required. The local name.
   bool check_etags = true;                   // Verify the data against ETags that are MD5 digests.
-  bool follow_emptied = false;               // Also follow a source without any imported version.
+  bool follow_emptied = false;               // Remove versions here however many the source loses.
   std::vector<std::string> unlisted_keys{};  // Readable at the source, but not in its listings.
 };
 BOOST_DESCRIBE_STRUCT(ImportRequest, (),

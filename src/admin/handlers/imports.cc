@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <map>
 
 #include "importer/control/import_control.h"
 #include "meta/settings.h"
@@ -45,6 +46,21 @@ std::optional<double> import_percent(const importer::ImportProgress& progress) {
   return 50 * (versions + share(bytes, *progress.source_bytes));
 }
 
+Task<Result<void>> add_stored_counts(const Call& call, api::ImportList* list) {
+  if (list->imports.empty()) co_return Result<void>{};
+  PREDA_CO_TRY(const auto uses, co_await call.meta.bucket_uses(0, call.deadline()));
+  std::map<std::string_view, const meta::BucketUse*> by_bucket;
+  for (const meta::BucketUse& use : uses) by_bucket.emplace(use.bucket, &use);
+  for (api::BucketImport& import : list->imports) {
+    const auto found = by_bucket.find(import.bucket);
+    if (found == by_bucket.end()) continue;
+    const meta::BucketUse& use = *found->second;
+    import.stored_versions = use.objects + use.noncurrent_versions + use.delete_markers;
+    import.stored_bytes = use.bytes();
+  }
+  co_return Result<void>{};
+}
+
 Task<Result<api::ImportList>> list_imports(const Call& call) {
   api::ImportList list{.time_ms = call.env.clock.wall_now().time_since_epoch().count()};
   PREDA_CO_TRY(const auto overview, co_await importer::fetch_overview(import_context(call)));
@@ -61,6 +77,7 @@ Task<Result<api::ImportList>> list_imports(const Call& call) {
     body.problems.resize(std::min(body.problems.size(), problems_left));
     problems_left -= body.problems.size();
   }
+  PREDA_CO_CHECK(co_await add_stored_counts(call, &list));
   co_return list;
 }
 

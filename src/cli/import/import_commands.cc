@@ -95,9 +95,9 @@ class ImportCommandTree {
                     "is BUCKET/KEY");
     app->add_flag("--no-etag-check", parsed_->ignores_etags,
                   "Accept data whose MD5 digest differs from the source's ETag");
-    app->add_flag("--follow-emptied", parsed_->follows_emptied,
-                  "Keep following a source bucket that has none of the imported versions, and "
-                  "remove them here");
+    app->add_flag(
+        "--follow-emptied", parsed_->follows_emptied,
+        "Remove deleted versions here even if the source bucket loses many or all of them");
     add_wait_flag(*app);
     app->footer(
         "Creates missing buckets; existing ones must be empty. Until `import finish`, clients can\n"

@@ -25,13 +25,11 @@ std::string import_phase_text(const api::BucketImport& import) {
   return fmt::format("{} {:.0f}%", import.phase, std::min(*import.percent, 99.0));
 }
 
-// What the bucket holds. The counters of copies are inexact after an interruption.
+// What the bucket holds, and the problems of the last pass.
 api::ImportPass imported_so_far(const api::BucketImport& import) {
   api::ImportPass counts = import.last_pass.value_or(import.pass);
-  counts.versions -= std::min(counts.versions, counts.skipped + counts.failed);
-  if (!import.last_pass)
-    counts.bytes = std::min(std::max(counts.bytes, import.bytes_copied),
-                            import.source_bytes.value_or(import.bytes_copied + counts.bytes));
+  counts.versions = import.stored_versions.value_or(0);
+  counts.bytes = import.stored_bytes.value_or(0);
   return counts;
 }
 

@@ -127,6 +127,7 @@ PassOptions BucketRun::pass_options() const {
       .checks_etags = spec_.checks_etags,
       .verifies_bytes = options.mode == PassMode::compare && spec_.finish.verifies_bytes};
   options.follows_emptied = spec_.follows_emptied;
+  options.removals_max = progress_.removals.remaining;
   options.after_key = from_hex(progress_.cursor).value_or(std::string{});
   options.unlisted_keys.insert(spec_.unlisted_keys.begin(), spec_.unlisted_keys.end());
   return options;
@@ -264,8 +265,11 @@ void BucketRun::complete_pass() {
   progress_.source_versions = counts.versions;
   progress_.source_bytes = counts.bytes;
   // A cancelled or lost order does not report its last copies.
-  const std::uint64_t absent = std::min(counts.versions, counts.skipped + counts.failed);
+  const std::uint64_t absent =
+      std::min(counts.versions, counts.skipped + counts.failed + counts.gone);
   progress_.versions_copied = std::max(progress_.versions_copied, counts.versions - absent);
+  if (spec_.follows_emptied) progress_.removals = {};
+  progress_.removals.renew(counts);
   if (counts.failed == 0) progress_.caught_up_ms = progress_.pass_started_ms;
   if (counts.failed + counts.skipped == 0) progress_.problems.clear();
   progress_.error.clear();
@@ -287,6 +291,7 @@ void BucketRun::collect(Tally tally) {
   }
   progress_.pass += tally.counts;
   progress_.versions_removed += tally.versions_removed;
+  progress_.removals.remaining -= std::min(progress_.removals.remaining, tally.versions_removed);
   if (progress_.phase != kComparing) return;
   progress_.difference_count += tally.differences.size();
   std::ranges::move(tally.differences, std::back_inserter(unsaved_differences_));

@@ -148,6 +148,7 @@ Task<Result<void>> Pass::add_key(SourceKey found, std::vector<LocalVersion> loca
       count(task, {kSkipped, importable.error().detail}, of_key);
       continue;
     }
+    if (holds_removal(task, of_key)) continue;
     if (is_batch_full()) {
       PREDA_CO_CHECK(co_await dispatch());
     }
@@ -161,6 +162,19 @@ Task<Result<void>> Pass::add_key(SourceKey found, std::vector<LocalVersion> loca
   batch_.tally.append(std::move(of_key));
   if (is_batch_full()) co_return co_await dispatch();
   co_return Result<void>{};
+}
+
+bool Pass::holds_removal(const VersionTask& task, Tally& tally) {
+  if (task.action != kRemoveAction || options_.follows_emptied ||
+      ++removals_ <= options_.removals_max)
+    return false;
+  tally.counts.held += 1;
+  count(task,
+        {kFailed,
+         "was not removed, because many versions have disappeared from the source. If that is "
+         "intended, repeat `import start` with --follow-emptied"},
+        tally);
+  return true;
 }
 
 bool Pass::is_batch_full() const {
@@ -215,6 +229,7 @@ void Pass::count(const VersionTask& task, const TaskResult& result, Tally& tally
     tally.counts.changes += 1;
     if (task.action == kRemoveAction) tally.versions_removed += 1;
   }
+  if (result.outcome == kGone && task.action == kCopyAction) tally.counts.gone += 1;
   if (result.outcome == kSkipped) {
     tally.counts.skipped += 1;
     report(kSkipped, result.detail);

@@ -26,6 +26,7 @@ struct PassOptions {
   std::set<std::string> unlisted_keys;
   PassMode mode = PassMode::copy;
   bool follows_emptied = false;
+  std::uint64_t removals_max = 0;  // unless it follows an emptied source
 };
 
 // One walk over both listings of a bucket. It turns their differences into orders, and the results
@@ -56,6 +57,7 @@ class Pass {
   Task<Result<void>> visit_local_before(std::optional<std::string> key);
   Task<Result<std::vector<LocalVersion>>> local_versions(std::string key);
   Task<Result<void>> add_key(SourceKey found, std::vector<LocalVersion> local);
+  bool holds_removal(const VersionTask& task, Tally& tally);
   bool is_batch_full() const;
   Task<Result<void>> check_source();
   Task<Result<void>> dispatch();
@@ -74,6 +76,7 @@ class Pass {
   std::optional<std::uint64_t> guarded_pages_;  // of `listing_`, at the last check
   std::string last_key_;                        // the highest that was visited
   std::set<std::string>::const_iterator next_unlisted_;
+  std::uint64_t removals_ = 0;  // ordered so far
   Batch batch_;
   PassLedger ledger_;
   Signal may_continue_;  // differences were taken, or the pass was cancelled

@@ -26,8 +26,8 @@ Task<Result<void>> SourceGuard::check() {
   co_return make_error(
       ErrorCode::Conflict,
       fmt::format("the source bucket {} has none of the imported versions, so it may have been "
-                  "emptied or created again. They were not removed here. To keep them, run "
-                  "`predastore import cancel {}`. To remove them, repeat `import start` with "
+                  "emptied or created again. The import has stopped. To keep its copy, run "
+                  "`predastore import cancel {}`. To remove it, repeat `import start` with "
                   "--follow-emptied",
                   context_.source_bucket.name, context_.bucket));
 }
