@@ -112,6 +112,19 @@ class Commands(ImportPairTest):
         again = self.importer.run("start", "old-name=new-name", code=1)
         self.assertIn("already holds objects", again.stderr)
 
+    def test_keys_may_name_another_bucket_of_the_source_but_not_an_unknown_one(self) -> None:
+        self.fill("with-keys", "for-later")
+        keys = self.cluster.base / "keys.txt"
+        keys.write_text("for-later/key\nmistyped/key\n")
+        refused = self.importer.run("start", "with-keys", "--keys", keys, code=2)
+        self.assertIn("bucket mistyped, which the source does not list", refused.stderr)
+        self.assertNotIn("with-keys", self.copy.buckets())
+        keys.write_text("for-later/key\n")
+        started = self.importer.run("start", "with-keys", "--keys", keys)
+        self.assertIn("ignoring the keys of for-later", started.stderr)
+        self.importer.run("finish", "with-keys")
+        self.assertIn("no bucket is", self.importer.run("finish", "--dry-run", code=4).stderr)
+
     def test_limit_changes_only_what_is_named(self) -> None:
         for words, rate, requests in [
             ([], 0, 16),

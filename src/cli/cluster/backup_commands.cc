@@ -137,7 +137,9 @@ int restore(const Parsed& parsed) {
       "ls`.\n"
       "Users and policies are those of the backup, and all temporary credentials are invalid.\n"
       "The sweep is off: orphaned shards are kept until `predastore cluster set --sweep on`.\n"
-      "Lifecycle rules, if any, are paused until `predastore lifecycle enable`.\n{}",
+      "Lifecycle rules, if any, are paused until `predastore lifecycle enable`.\n"
+      "Imports, if any, are paused. Cancel those that finished after the backup, and only then "
+      "resume the others.\n{}",
       summary_of(restored->backup), needed_keys_text(restored->backup, keyring));
   return kExitOk;
 }

@@ -20,16 +20,18 @@ namespace {
 // Without names: the running imports. If there are none, an earlier `finish` was interrupted or is
 // being repeated, and its results are wanted.
 CommandResult<std::vector<std::string>> buckets_to_finish(ImportClient& client,
-                                                          const std::vector<std::string>& named) {
+                                                          const ImportArguments& arguments) {
+  const std::vector<std::string>& named = arguments.buckets;
   PREDA_TRY(api::ImportList list, client.call(api::kListImports));
   PREDA_TRY(list, select_imports(std::move(list), named));
-  const bool has_active = std::ranges::any_of(list.imports, &api::BucketImport::active);
+  const bool wants_active =
+      arguments.finish.dry_run || std::ranges::any_of(list.imports, &api::BucketImport::active);
   std::vector<std::string> buckets;
   for (const api::BucketImport& import : list.imports) {
     if (!named.empty() && import.phase == "cancelled")
       return CommandError{kExitFailed,
                           fmt::format("the import of bucket {} was cancelled", import.bucket)};
-    if (!named.empty() || (has_active ? import.active : import.phase == "finished"))
+    if (!named.empty() || (wants_active ? import.active : import.phase == "finished"))
       buckets.push_back(import.bucket);
   }
   if (buckets.empty()) return CommandError{kExitNotFound, "no bucket is being imported"};
@@ -108,9 +110,10 @@ std::string finish_result_text(const api::BucketImport& import) {
 std::string differences_advice(const std::vector<std::string>& buckets, bool is_dry_run) {
   return fmt::format(
       "found differences in {}. {}", buckets_text(buckets),
-      is_dry_run ? "Those of the kind `changed` are expected while clients write to the source"
-                 : "Stop writes to the source, fix the causes and repeat this command, or accept "
-                   "them with --force. Until then, clients cannot write here");
+      is_dry_run ? "Resolve them before the cutover. Only those of the kind `changed` are expected "
+                   "while clients write"
+                 : "Fix their causes and repeat this command while no client writes to the source, "
+                   "or accept them with --force. Until then, clients cannot write here");
 }
 
 CommandResult<void> conclude_finish(const std::vector<api::BucketImport>& imports,
@@ -157,7 +160,7 @@ CommandResult<void> conclude_finish(const std::vector<api::BucketImport>& import
 
 CommandResult<void> import_finish(const ImportArguments& arguments) {
   ImportClient client{arguments.cluster};
-  PREDA_TRY(const std::vector<std::string> buckets, buckets_to_finish(client, arguments.buckets));
+  PREDA_TRY(const std::vector<std::string> buckets, buckets_to_finish(client, arguments));
   PREDA_TRY(const api::ImportList list, compare_imports(client, buckets, arguments.finish));
   PREDA_CHECK(print_import_differences(client, list.imports));
   return conclude_finish(list.imports, arguments);

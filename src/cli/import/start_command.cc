@@ -16,15 +16,33 @@ CommandResult<UnlistedKeys> load_unlisted_keys(const ImportArguments& arguments)
   return parse_unlisted_keys(*text);
 }
 
+// The file may cover buckets that are imported later, but a mistyped name would omit objects.
+CommandResult<void> check_buckets_of_keys(ImportClient& client, const api::ImportSource& source,
+                                          const std::vector<BucketMapping>& mappings,
+                                          const UnlistedKeys& keys) {
+  std::vector<std::string> others;
+  for (const auto& [bucket, ignored] : keys) {
+    if (std::ranges::count(mappings, bucket, &BucketMapping::source_bucket) == 0)
+      others.push_back(bucket);
+  }
+  if (others.empty()) return {};
+  const auto listed = client.call(api::kListSourceBuckets, {}, source);  // may be denied
+  for (const std::string& bucket : others) {
+    if (listed && std::ranges::count(listed->buckets, bucket) == 0)
+      return CommandError{kExitUsage,
+                          fmt::format("--keys names bucket {}, which the source does not list. "
+                                      "Each line must be BUCKET/KEY",
+                                      bucket)};
+    fmt::print(stderr, "warning: ignoring the keys of {}, which this command does not import\n",
+               printable(bucket));
+  }
+  return {};
+}
+
 std::vector<api::ImportRequest> import_requests(const ImportArguments& arguments,
                                                 const api::ImportSource& source,
                                                 const std::vector<BucketMapping>& mappings,
                                                 const UnlistedKeys& keys) {
-  for (const auto& [bucket, ignored] : keys) {
-    if (std::ranges::count(mappings, bucket, &BucketMapping::source_bucket) == 0)
-      fmt::print(stderr, "warning: ignoring the keys of {}, which this command does not import\n",
-                 printable(bucket));
-  }
   std::vector<api::ImportRequest> requests;
   for (const auto& [source_bucket, bucket] : mappings) {
     requests.push_back(
@@ -99,6 +117,7 @@ CommandResult<void> import_start(const ImportArguments& arguments) {
     if (client.is_json()) print_as_json(before);
     return {};
   }
+  PREDA_CHECK(check_buckets_of_keys(client, source, selection.mappings, keys));
   const auto requests = import_requests(arguments, source, selection.mappings, keys);
   PREDA_CHECK(check_import_requests(client, requests, !arguments.keys_file.empty()));
   if (limits.bytes_per_second || limits.requests_per_node) {
