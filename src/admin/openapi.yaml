@@ -1704,13 +1704,14 @@ components:
         kms_key: { type: string, description: "Absent for the default master key." }
     BucketImport:
       type: object
-      required: [bucket, endpoint, source_bucket, phase, active, started_ms, updated_ms, pass_started_ms, pass, last_pass_started_ms, caught_up_ms, versions_copied, versions_removed, bytes_copied, bytes_per_second, problems, error, pending_finish_id, finish_id, finish_error, difference_count, difference_pages]
+      required: [bucket, endpoint, source_bucket, phase, active, follow_emptied, started_ms, updated_ms, pass_started_ms, pass, last_pass_started_ms, caught_up_ms, versions_copied, versions_removed, bytes_copied, bytes_per_second, problems, error, pending_finish_id, finish_id, finish_error, difference_count, difference_pages]
       properties:
         bucket: { type: string }
         endpoint: { type: string }
         source_bucket: { type: string }
         phase: { type: string, enum: ["copying", "catching-up", "last-pass", "comparing", "finished", "cancelled"] }
         active: { type: boolean, description: "The import has not ended, and the bucket rejects clients' writes." }
+        follow_emptied: { type: boolean, description: "Removals are not limited." }
         started_ms: { type: integer }
         updated_ms: { type: integer }
         percent: { type: number, description: "Of the current pass. Absent until the source is counted." }
@@ -2138,13 +2139,14 @@ components:
     ImportPass:
       type: object
       description: "One pass over the source's listing."
-      required: [versions, bytes, changes, skipped, failed]
+      required: [versions, bytes, changes, skipped, failed, held]
       properties:
         versions: { type: integer, minimum: 0, description: "Listed, including delete markers." }
         bytes: { type: integer, minimum: 0 }
         changes: { type: integer, minimum: 0, description: "Versions copied or removed." }
         skipped: { type: integer, minimum: 0, description: "Cannot be imported." }
         failed: { type: integer, minimum: 0, description: "The next pass retries them." }
+        held: { type: integer, minimum: 0, description: "Of those: not removed here, because the source has lost too many." }
     ImportRequest:
       type: object
       additionalProperties: false

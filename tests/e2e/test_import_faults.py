@@ -202,13 +202,15 @@ class SourceFaults(ImportTest):
             for key in old[first:end]:
                 self.source.delete(bucket, key)
             status = self.importer.query("status", bucket, "--wait", code=code)["imports"][0]
-        self.assertIn("--follow-emptied", status["problems"][0]["detail"])
         kept = [key for key in self.keys(bucket) if key in old]
         self.assertIn(len(kept), range(150 - 15 - 3, 150 - 8 + 1))
         self.assertEqual(status["stored_versions"], len(kept) + 3)
+        warning = f"only copy of {len(kept)} versions .* {150 - len(kept)} had been removed"
+        self.assertRegex(self.importer.run("status", bucket).stdout, warning)
         self.assertEqual(self.finish(bucket, code=1), [("failed", key) for key in kept])
 
         self.importer.run("start", bucket, "--follow-emptied")
+        self.assertIn("follows any number of deletes", self.importer.run("status", bucket).stdout)
         self.assertEqual(self.finish(bucket, code=0), [])
         self.assert_imported(bucket)
 

@@ -22,8 +22,9 @@ struct ImportPass {
   std::uint64_t changes = 0;  // Versions copied or removed.
   std::uint64_t skipped = 0;  // Cannot be imported.
   std::uint64_t failed = 0;   // The next pass retries them.
+  std::uint64_t held = 0;     // Of those: not removed here, because the source has lost too many.
 };
-BOOST_DESCRIBE_STRUCT(ImportPass, (), (versions, bytes, changes, skipped, failed))
+BOOST_DESCRIBE_STRUCT(ImportPass, (), (versions, bytes, changes, skipped, failed, held))
 
 struct BucketImport {
   std::string bucket{};
@@ -31,7 +32,8 @@ struct BucketImport {
   std::string source_bucket{};
   // One of: copying, catching-up, last-pass, comparing, finished, cancelled.
   std::string phase{};
-  bool active = false;  // The import has not ended, and the bucket rejects clients' writes.
+  bool active = false;          // The import has not ended, and the bucket rejects clients' writes.
+  bool follow_emptied = false;  // Removals are not limited.
   std::int64_t started_ms = 0;
   std::int64_t updated_ms = 0;
   std::optional<double> percent{};  // Of the current pass. Absent until the source is counted.
@@ -57,8 +59,8 @@ struct BucketImport {
   std::uint32_t difference_pages = 0;
 };
 BOOST_DESCRIBE_STRUCT(BucketImport, (),
-                      (bucket, endpoint, source_bucket, phase, active, started_ms, updated_ms,
-                       percent, pass_started_ms, pass, last_pass, last_pass_started_ms,
+                      (bucket, endpoint, source_bucket, phase, active, follow_emptied, started_ms,
+                       updated_ms, percent, pass_started_ms, pass, last_pass, last_pass_started_ms,
                        caught_up_ms, source_versions, source_bytes, stored_versions, stored_bytes,
                        versions_copied, versions_removed, bytes_copied, bytes_per_second, problems,
                        error, pending_finish_id, finish_id, finish_error, difference_count,

@@ -29,7 +29,7 @@ const char* import_state_name(importer::ImportJobState state) {
 }
 
 api::ImportPass import_pass_body(const importer::PassCounts& pass) {
-  return {pass.versions, pass.bytes, pass.changes, pass.skipped, pass.failed};
+  return {pass.versions, pass.bytes, pass.changes, pass.skipped, pass.failed, pass.held};
 }
 
 // Small versions take their time per request, and large ones per byte, so both shares count.
@@ -166,6 +166,7 @@ api::BucketImport import_body(const importer::BucketImport& import) {
                          .source_bucket = progress.source_bucket,
                          .phase = progress.phase,
                          .active = import.spec.has_value(),
+                         .follow_emptied = import.spec && import.spec->follows_emptied,
                          .started_ms = progress.started_ms,
                          .updated_ms = progress.updated_ms,
                          .percent = import_percent(progress),

@@ -126,6 +126,8 @@ CommandResult<void> conclude_finish(const std::vector<api::BucketImport>& import
   std::vector<std::string> errors;
   for (const api::BucketImport& import : imports) {
     if (!is_json) fmt::print("{}\n", printable(import.bucket + ": " + finish_result_text(import)));
+    if (std::string held = held_removals_text(import); !held.empty())
+      errors.push_back(std::move(held));
     if (import.phase == "finished") {
       opened.push_back(import.bucket);
       accepted += import.difference_count;

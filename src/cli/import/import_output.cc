@@ -65,6 +65,13 @@ std::string import_remarks_text(const api::BucketImport& import) {
   if (import.active) {
     for (const api::ImportDifference& problem : import.problems) text += difference_line(problem);
   }
+  if (const std::string held = held_removals_text(import); !held.empty())
+    text += fmt::format("warning  {}\n", printable(held));
+  if (import.follow_emptied)
+    text += fmt::format(
+        "note     {}: follows any number of deletes, until you repeat `import start` without "
+        "--follow-emptied\n",
+        bucket);
   if (import.pending_finish_id != 0 || import.phase == "cancelled") return text;
   if (!import.finish_error.empty() && import.finish_error == import.error) return text;
   if (!import.finish_error.empty())
@@ -85,6 +92,20 @@ std::string counted(std::uint64_t count, std::string_view noun) {
 std::string buckets_text(const std::vector<std::string>& buckets) {
   return buckets.size() == 1 ? "bucket " + printable(buckets.front())
                              : counted(buckets.size(), "bucket");
+}
+
+std::string held_removals_text(const api::BucketImport& import) {
+  if (!import.last_pass || import.last_pass->held == 0) return {};
+  std::string text = fmt::format(
+      "bucket {} may hold the only copy of {} that the source has lost; {} had been removed here "
+      "before",
+      import.bucket, counted(import.last_pass->held, "version"), import.versions_removed);
+  if (import.active)
+    text += fmt::format(
+        ". To keep the rest, run `predastore import finish {} --force`. To remove it, repeat "
+        "`import start` for this bucket with --follow-emptied",
+        import.bucket);
+  return text;
 }
 
 std::string import_limits_text(const api::ImportList& list) {

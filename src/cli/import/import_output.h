@@ -21,6 +21,8 @@ std::string counted(std::uint64_t count, std::string_view noun);
 // "bucket photos", or "3 buckets"
 std::string buckets_text(const std::vector<std::string>& buckets);
 
+// Empty unless the last pass has held removals.
+std::string held_removals_text(const api::BucketImport& import);
 std::string import_limits_text(const api::ImportList& list);
 std::string import_list_text(const api::ImportList& list);
 // One line about all imports in the list.

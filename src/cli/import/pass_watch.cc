@@ -47,9 +47,10 @@ std::optional<CommandResult<void>> PassWatch::observe(const api::ImportList& lis
     if (import.phase == "cancelled") {
       errors.push_back(fmt::format("the import of bucket {} was cancelled", import.bucket));
     } else if (import.active && has_new_pass(import)) {
-      if (import.last_pass->failed == 0) continue;
-      errors.push_back(fmt::format("bucket {}: {} failed. The next pass retries them",
-                                   import.bucket, counted(import.last_pass->failed, "version")));
+      if (import.last_pass->held > 0) errors.push_back(held_removals_text(import));
+      if (const std::uint64_t failed = import.last_pass->failed - import.last_pass->held)
+        errors.push_back(fmt::format("bucket {}: {} failed. The next pass retries them",
+                                     import.bucket, counted(failed, "version")));
     } else if (import.active && !import.error.empty()) {
       const Instant since = failing_since_.try_emplace(import.bucket, now).first->second;
       if (now - since < kImportFailureTolerance)

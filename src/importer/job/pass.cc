@@ -169,10 +169,7 @@ bool Pass::holds_removal(const VersionTask& task, Tally& tally) {
       ++removals_ <= options_.removals_max)
     return false;
   tally.counts.held += 1;
-  count(task,
-        {kFailed,
-         "was not removed, because many versions have disappeared from the source. If that is "
-         "intended, repeat `import start` with --follow-emptied"},
+  count(task, {kFailed, "is kept here, because many versions have disappeared from the source"},
         tally);
   return true;
 }

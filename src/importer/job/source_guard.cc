@@ -25,11 +25,12 @@ Task<Result<void>> SourceGuard::check() {
   }
   co_return make_error(
       ErrorCode::Conflict,
-      fmt::format("the source bucket {} has none of the imported versions, so it may have been "
-                  "emptied or created again. The import has stopped. To keep its copy, run "
-                  "`predastore import cancel {}`. To remove it, repeat `import start` with "
-                  "--follow-emptied",
-                  context_.source_bucket.name, context_.bucket));
+      fmt::format(
+          "the source bucket {} has none of the imported versions, so it may have been "
+          "emptied or created again. Nothing more is removed. To keep what was copied, run "
+          "`predastore import cancel {}`. To remove it, repeat `import start` for this bucket with "
+          "--follow-emptied",
+          context_.source_bucket.name, context_.bucket));
 }
 
 // Usually the first page of each side has one.
