@@ -16,8 +16,7 @@ struct Outer : Inner {
 };
 BOOST_DESCRIBE_STRUCT(Outer, (Inner), (n, a, m))
 
-// Any bytes must encode to valid JSON. Whatever decodes must encode to text that the strict mode
-// reads back unchanged.
+// Checks that any string encodes to valid JSON, and that decoded values round-trip in strict mode.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view text{reinterpret_cast<const char*>(data), size};
   Inner with_bytes{.s = std::string{text}};
