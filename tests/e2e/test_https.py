@@ -80,12 +80,14 @@ class Https(harness.ClusterTest):
         with http_get(url, self.cluster.s3_ca) as answer:
             self.assertEqual(answer.read(), b"hello")
 
-    def test_awscli_with_what_demo_env_says(self):
-        bucket = self.bucket()
-        for command in (["cp", "-", f"s3://{bucket}/x"], ["cp", f"s3://{bucket}/x", "-"]):
-            done = subprocess.run(["aws", "s3", *command], input=b"over https", env=self.cluster.client_env(2), capture_output=True, timeout=120)
-            self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertEqual(done.stdout, b"over https")
+    def test_the_awscli_commands_that_demo_prints(self):
+        printed = self.cluster.demo("--detach", timeout=180).stdout
+        commands = [line for line in printed.splitlines() if re.search(r"\baws ", line)]
+        # Debian's CLI ignores AWS_ENDPOINT_URL, so a command without the option would address AWS.
+        self.assertNotRegex("\n".join(commands), r"\baws (?!--endpoint-url )")
+        done = subprocess.run(["sh", "-ec", "\n".join(commands)], env=self.cluster.client_env(2), capture_output=True, text=True, timeout=300)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(done.stdout.splitlines(), ["make_bucket: first", "hello"])
 
     def test_the_demo_itself_and_its_nodes(self):
         self.assertIn("check passed", self.cluster.demo("check").stdout)

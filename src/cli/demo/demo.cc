@@ -184,8 +184,9 @@ void print_banner(const DemoLayout& layout) {
       "  logs     {}/n*/server.log\n\n"
       "next:\n"
       "  eval \"$({})\"\n"
-      "  aws s3 mb s3://first && echo hello | aws s3 cp - s3://first/hello && aws s3 cp "
-      "s3://first/hello -\n"
+      "  aws --endpoint-url \"$AWS_ENDPOINT_URL\" s3 mb s3://first\n"
+      "  echo hello | aws --endpoint-url \"$AWS_ENDPOINT_URL\" s3 cp - s3://first/hello\n"
+      "  aws --endpoint-url \"$AWS_ENDPOINT_URL\" s3 cp s3://first/hello -\n"
       "  {} status --dir {}\n"
       "  {}\n"
       "  {}\n",
