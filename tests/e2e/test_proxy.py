@@ -82,18 +82,29 @@ class Proxies(harness.ClusterTest):
                 self.assertEqual(client.get_object(Bucket=bucket, Key=key)["Body"].read(), pattern.bytes())
                 done += 1
             counts.append(done)
-        with concurrent.futures.ThreadPoolExecutor(4) as workers:
-            work_done = [workers.submit(work, number) for number in range(4)]
-            time.sleep(1)
-            self.cluster.kill(killed)
-            time.sleep(3)
-            is_over.set()
+
+        def wait_for_writes(count):
+            goal = len(ledger.objects) + count
+            harness.wait_for(f"{count} writes", lambda: len(ledger.objects) >= goal or any(each.done() for each in work_done), 120)
+        try:
+            with concurrent.futures.ThreadPoolExecutor(4) as workers:
+                work_done = [workers.submit(work, number) for number in range(4)]
+                try:
+                    wait_for_writes(20)
+                    self.cluster.kill(killed)
+                    time.sleep(3)  # covers the proxy's health checks
+                    wait_for_writes(20)
+                finally:
+                    is_over.set()
+        finally:
+            # The next case needs all nodes, even if this one failed. With one parity shard, so may an object that was
+            # acknowledged just before the kill.
+            if not self.cluster.is_running(killed):
+                self.cluster.start(killed)
+            self.cluster.wait_healthy()
         for each in work_done:
             each.result()  # no request failed, with the retries that every SDK makes
         self.assertGreater(min(counts), 0)
-        # With one parity shard, what was acknowledged in the last moment before the kill may need the node that is gone.
-        self.cluster.start(killed)
-        self.cluster.wait_healthy()
         ledger.verify(client, f"through {bucket}")
 
     def test_haproxy(self):
