@@ -13,7 +13,7 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent
 SRC = ROOT / "src"
 ROW = re.compile(r"^\| `(\w+)` \|([^|]*)\|([^|]*)\|", re.M)
 INCLUDE = re.compile(r'^\s*#\s*include\s+"([^"]+)"', re.M)
-LINKED = re.compile(r"^predastore_folder\((\w+)(.*)\)\s*$", re.M)
+LINKED = re.compile(r"^predastore_folder\((\w+)([^)]*)\)", re.M)
 
 
 def read_table(text):
@@ -77,7 +77,7 @@ def main():
             if target not in may_see[folder] and not is_test:
                 problems.append(f"{path.relative_to(ROOT)}: {folder} may not see {target} (\"{included}\")")
     for name, rest in LINKED.findall((SRC / "CMakeLists.txt").read_text()):
-        uses = re.search(r"\bUSES ((?:\w+ ?)*)", rest)
+        uses = re.search(r"\bUSES\s+((?:\w+\s*)*)", rest)
         words = uses.group(1).split() if uses else []
         words = words[: next((i for i, w in enumerate(words) if w.isupper()), len(words))]
         for used in words:

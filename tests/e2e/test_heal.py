@@ -6,6 +6,8 @@ import pathlib
 import shutil
 import unittest
 
+import botocore.exceptions
+
 import harness
 from harness import KIB, Ledger, Pattern
 from joined_cluster import JoinedClusterTest
@@ -91,9 +93,16 @@ class BeyondParity(HealTest):
         for number in (1, 2):
             self.cluster.start(number)
         def read_fails():
-            with self.assertRaises(Exception):
+            """The damage is found either before the response or within its body. Other errors are not caught."""
+            try:
                 self.cluster.boto3(3).get_object(Bucket=bucket, Key="object/000")["Body"].read()
-            return True
+            except botocore.exceptions.ClientError as error:
+                harness.log(error)
+                self.assertIn(error.response["Error"]["Code"], ("InternalError", "ServiceUnavailable"))
+                return error.response["Error"]["Code"] == "InternalError"
+            except (botocore.exceptions.IncompleteReadError, botocore.exceptions.ResponseStreamingError):
+                return True
+            self.fail("an object with two damaged shards of three was served")
         harness.wait_for("the object cannot be read", read_fails, 60)
         self.heal("start")
         status = self.status_when("the damage is named", lambda s: s["chunks_unrepairable"] == 1)

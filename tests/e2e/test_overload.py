@@ -70,11 +70,8 @@ class Overload(harness.ClusterTest):
             harness.log(f"{factor} times the capacity: {100 * served / capacity:.0f} % of it served. Done, refused and failed in each second: "
                         f"{seconds}")
         normal = capacity // 2
-        seconds = self.storm(normal, 20 if IS_SOAK else 3)
+        seconds = self.storm(normal, 20 if IS_SOAK else BACK_WITHIN + 4)
         harness.log(f"normal load again, {normal} a second: {seconds}")
-        if IS_SOAK:
-            for done, _, _ in seconds[BACK_WITHIN:19]:
-                self.assertGreater(done, 0.9 * normal)
         witness.is_over.set()
         witness.join()
         # All that come now are served: nobody is told to slow down any more.
@@ -83,6 +80,12 @@ class Overload(harness.ClusterTest):
         count = witness.ledger.verify(self.s3, "after the overload")
         harness.log(f"{count} objects were acknowledged meanwhile, and are there")
         self.assertGreater(count, 0)
+        recovered = [done for done, _, _ in seconds[BACK_WITHIN:19]]
+        with outcomes.timing():
+            if IS_SOAK:
+                self.assertGreater(min(recovered), 0.9 * normal)
+            else:  # other tests share the machine
+                self.assertGreater(max(recovered), 0.5 * normal)
 
 
 if __name__ == "__main__":
