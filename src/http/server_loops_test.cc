@@ -95,11 +95,13 @@ const std::string kGet = "GET /x HTTP/1.1\r\nHost: x\r\n\r\n";
 
 TEST_F(ServerLoopsTest, the_other_loops_get_as_many_connections_each_and_the_first_one_half) {
   start_all(2, {}, true);
-  std::vector<std::unique_ptr<RawPeer>> peers;
-  for (int i = 0; i < 10; ++i) {
-    peers.push_back(std::make_unique<RawPeer>(host, server->port()));
-    run(peers.back()->send(kGet));
-    EXPECT_TRUE(run(peers.back()->read_until("/x")).starts_with("HTTP/1.1 200"));
+  // All connect first: a request counts as load until shortly after its response has been read.
+  std::vector<std::unique_ptr<RawPeer>> peers(10);
+  for (auto& peer : peers) peer = std::make_unique<RawPeer>(host, server->port());
+  while (server->stats().accepted < peers.size()) run(sleep_for(host.loop.clock(), 1ms));
+  for (const auto& peer : peers) {
+    run(peer->send(kGet));
+    EXPECT_TRUE(run(peer->read_until("/x")).starts_with("HTTP/1.1 200"));
   }
   EXPECT_EQ(loops_used(), 3U);
   EXPECT_EQ(server->stats().connections, 10U);
