@@ -3,7 +3,9 @@ import functools
 import os
 import pathlib
 import resource
+import shutil
 import subprocess
+import unittest
 import urllib.request
 
 import boto3
@@ -15,6 +17,8 @@ import outcomes
 
 SOAK_ONLY = "too slow for CI; scripts/soak runs it"
 IS_SOAK = bool(os.environ.get("PREDASTORE_SOAK"))
+HAS_MICROMAMBA = bool(shutil.which("micromamba"))
+needs_micromamba = unittest.skipUnless(HAS_MICROMAMBA, "needs micromamba")
 # The output of scripts/release, to test in place of a new build.
 RELEASE = os.environ.get("PREDASTORE_RELEASE")
 SCRIPTS = harness.ROOT / "scripts"

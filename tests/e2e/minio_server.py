@@ -4,14 +4,13 @@ import pathlib
 import shutil
 import subprocess
 import tempfile
-import unittest
 
 import harness
 import outcomes
-from containers import conda_prefix, output
+from containers import HAS_MICROMAMBA, conda_prefix, needs_micromamba, output
 from s3_store import Store
 
-needs_minio = unittest.skipUnless(shutil.which("micromamba"), "needs micromamba")
+needs_minio = needs_micromamba
 
 KMS_KEY = "minio-key"
 
@@ -23,7 +22,7 @@ def install() -> pathlib.Path:
 
 def main() -> None:
     """harness.main() for a file whose tests need MinIO."""
-    if shutil.which("micromamba"):
+    if HAS_MICROMAMBA:
         install()
     harness.main()
 

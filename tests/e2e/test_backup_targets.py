@@ -1,15 +1,10 @@
 #!/usr/bin/env python3
-"""Scheduled metadata backups into real S3 services, and into targets that misbehave.
-
-The MinIO tests need PREDASTORE_SOAK=1 and `minio` on PATH, for example from
-`micromamba create -p DIR -c conda-forge minio-server=2025.01.20.14.49.07`.
-"""
+"""Scheduled metadata backups into real S3 services, and into targets that misbehave."""
 import concurrent.futures
 import http.server
 import json
 import os
 import re
-import shutil
 import socket
 import ssl
 import subprocess
@@ -19,10 +14,9 @@ import unittest.mock
 import urllib.request
 
 import harness
+import minio_server
 import outcomes
 from harness import KIB, MIB, wait_for
-
-SOAK = bool(os.environ.get("PREDASTORE_SOAK"))
 
 
 class TargetTest(harness.ClusterTest):
@@ -137,7 +131,7 @@ class BrokenTargets(TargetTest):
         self.assertIn("backup", " ".join(status["reasons"]))
 
 
-@unittest.skipUnless(SOAK and shutil.which("minio"), "scripts/soak runs this if minio is on PATH")
+@minio_server.needs_minio
 class Minio(TargetTest):
     @classmethod
     def setUpClass(cls):
@@ -146,7 +140,8 @@ class Minio(TargetTest):
             address = f"127.0.0.1:{unused.getsockname()[1]}"
         cls.endpoint = f"http://{address}"
         server = subprocess.Popen(
-            ["minio", "server", "--quiet", "--address", address, cls.cluster.base / "minio"],
+            [minio_server.install() / "minio", "server", "--quiet", "--address", address,
+             cls.cluster.base / "minio"],
             env={"PATH": os.environ["PATH"], "HOME": str(cls.cluster.base),
                  "MINIO_ROOT_USER": cls.cluster.env["AWS_ACCESS_KEY_ID"],
                  "MINIO_ROOT_PASSWORD": cls.cluster.env["AWS_SECRET_ACCESS_KEY"],
@@ -197,4 +192,4 @@ class Minio(TargetTest):
 
 
 if __name__ == "__main__":
-    harness.main()
+    minio_server.main()

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Real processes whose drives fail, then hang: what fails costs itself and no more.
 
-The drives fail by a small library that is compiled here and preloaded into the servers (failing_drive.c). With PREDASTORE_SOAK, as in
-scripts/soak, all tests run and judge times, on a machine that does nothing else.
+The drives fail by a small library that is compiled here and preloaded into the servers (failing_drive.c). With PREDASTORE_SOAK,
+all tests run at full length and judge times, on a machine that does nothing else.
 """
 import collections
 import datetime
@@ -24,7 +24,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 BUCKET = "drives"
 IS_SOAK = bool(os.environ.get("PREDASTORE_SOAK"))
 LEADS_WITHIN = 5 if IS_SOAK else 30  # seconds; a busy machine elects later
-PAUSE_MAX = 1.0  # of what the other drives serve
+PAUSE_MAX = 1.0 if IS_SOAK else 10  # of what the other drives serve
 
 
 class DrivesThatObey(JoinedClusterTest):
@@ -58,7 +58,6 @@ class DrivesThatObey(JoinedClusterTest):
         fresh.rename(cls.orders)
 
 
-@unittest.skipUnless(IS_SOAK, "only in scripts/soak")
 class FailingDrives(DrivesThatObey):
     def drive(self, node, place):
         code, status = self.cluster.status()
@@ -99,7 +98,7 @@ class FailingDrives(DrivesThatObey):
         answers = {}
 
         def serve(number):
-            answers[number] = self.serve(40, number)
+            answers[number] = self.serve(40 if IS_SOAK else 4, number)
         threads = [threading.Thread(target=serve, args=(number,)) for number in (1, 2, 3)]
         for thread in threads:
             thread.start()
@@ -119,14 +118,15 @@ class FailingDrives(DrivesThatObey):
                 ledger.verify(self.cluster.boto3(node), f"without n{gone} and the drive")
                 self.cluster.start(gone)
                 self.cluster.wait_healthy()
-        for pause, failures in answers.values():
-            with timing():
-                self.assertLess(pause, PAUSE_MAX)
+        for _, failures in answers.values():
             self.assertFalse(failures)
+        with timing():
+            self.assertLess(max(pause for pause, _ in answers.values()), PAUSE_MAX)
 
     def test_a_drive_fails(self):
         self.check_trouble("eio", 2)
 
+    @unittest.skipUnless(IS_SOAK, "needs PREDASTORE_SOAK=1")
     def test_a_drive_hangs(self):
         self.check_trouble("hang", 3)
 

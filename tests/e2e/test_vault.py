@@ -2,12 +2,11 @@
 """Master keys in the transit engine of a real Vault server."""
 
 import pathlib
-import unittest
 
 import botocore.exceptions
 
 import harness
-from containers import IS_SOAK, SOAK_ONLY, conda_prefix
+from containers import HAS_MICROMAMBA, conda_prefix, needs_micromamba
 from declared_server import ROOT_KEY, DeclaredServerTest, s3_client
 from harness import KIB, Ledger, Pattern
 from kms_cluster import KmsTest
@@ -16,7 +15,7 @@ from vault_server import VaultServer
 CACHE_SECONDS = 20
 
 
-@unittest.skipUnless(IS_SOAK, SOAK_ONLY)
+@needs_micromamba
 class Vault(KmsTest):
     """The cluster starts with a keyring, and then moves its default key to Vault."""
 
@@ -181,7 +180,7 @@ class Vault(KmsTest):
         self.ledger.verify(self.cluster.boto3(3))
 
 
-@unittest.skipUnless(IS_SOAK, SOAK_ONLY)
+@needs_micromamba
 class Variables(DeclaredServerTest):
     def test_a_new_server_creates_its_key_in_vault(self) -> None:
         vault = VaultServer(conda_prefix("vault") / "bin/vault")
@@ -210,6 +209,6 @@ class Variables(DeclaredServerTest):
 
 
 if __name__ == "__main__":
-    if IS_SOAK:
+    if HAS_MICROMAMBA:
         conda_prefix("vault")
     harness.main()
