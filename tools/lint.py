@@ -2,8 +2,8 @@
 """Runs clang-tidy and clang's own warnings on the C++ files that are newer than these checks.
 
 The files in tools/lint_exempt.txt are not checked. Those in tools/warnings_exempt.txt are exempt
-from clang's warnings only. Compiler flags come from a configured build tree, which also records
-the units that passed, so that they are checked again only when an input changes.
+from clang's warnings only. Compiler flags come from a configured build tree. Units that passed are
+recorded in $XDG_CACHE_HOME/predastore, and no clone checks them again until an input changes.
 
   tools/lint.py [--build DIR] [FILE...]     without files: all of src/ and bench/
 """
@@ -25,6 +25,10 @@ from unity_groups import Unit, project_headers, units_of
 
 # Earlier releases also search the system headers, which makes them slower.
 TIDY = "clang-tidy-22"
+HEADER_PACKAGES = """
+    libc6-dev libstdc++-*-dev libboost1*-dev libfmt-dev libprotobuf-dev librocksdb-dev libssl-dev
+    libgnutls28-dev libngtcp2-dev libcli11-dev libgtest-dev
+""".split()
 # Warnings about other compilers, other standards or style, and those that combining files causes.
 DISABLED_WARNINGS = """
     c++98-compat c++98-compat-pedantic c++20-compat pre-c++20-compat-pedantic padded
@@ -55,8 +59,11 @@ class Linter:
                       - exempt_files("lint_exempt.txt"))
         self.files_with_warnings = self.files - exempt_files("warnings_exempt.txt")
         self.flags = flags_by_target(build)
-        self.passed = build / "lint-passed"
-        self.passed.mkdir(exist_ok=True)
+        self.build = build.absolute()
+        self.tools = tool_versions()
+        cache = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache")
+        self.passed = cache / "predastore" / "lint-passed"
+        self.passed.mkdir(parents=True, exist_ok=True)
 
     def units(self, names: list[str]) -> list[tuple[Unit, list[str]]]:
         """Groups files by folder. Each fuzzer and benchmark is a program, so it stays alone."""
@@ -71,10 +78,23 @@ class Linter:
         return [(unit, self.flags[target]) for (target, _), paths in groups.items()
                 for unit in units_of(ROOT / "src", paths)]
 
+    def marker(self, unit: Unit, flags: list[str]) -> pathlib.Path:
+        """Its name covers everything that affects the findings, and no path of this clone."""
+        inputs = [*(source.path for source in unit.sources),
+                  *project_headers(unit.src, unit.includes())]
+        if any(b'.pb.h"' in path.read_bytes() for path in inputs):
+            inputs += sorted(unit.src.rglob("*.proto"))
+        relative_flags = repr(flags).replace(str(self.build), "BUILD").replace(str(ROOT), "ROOT")
+        digest = hashlib.sha256(f"{self.tools}{relative_flags}{unit.text()}".encode())
+        for path in [*inputs, ROOT / ".clang-tidy", ROOT / "tools" / "lint.py"]:
+            name = str(path.relative_to(ROOT))
+            checks = name in self.files, name in self.files_with_warnings
+            digest.update(f"{name} {checks}".encode())
+            digest.update(hashlib.sha256(path.read_bytes()).digest())
+        return self.passed / digest.hexdigest()
+
     def check(self, unit: Unit, flags: list[str]) -> list[str]:
-        marker = self.passed / fingerprint(unit, flags)
-        if marker.exists():
-            return []
+        marker = self.marker(unit, flags)
         with tempfile.TemporaryDirectory() as directory:
             done = subprocess.run(
                 [TIDY, "--quiet", f"--config-file={ROOT / '.clang-tidy'}",
@@ -88,7 +108,7 @@ class Linter:
         if done.returncode not in (0, 1) or (done.returncode == 1 and not reported):
             return [f"{TIDY} failed on {unit.sources[0].path}:\n{done.stdout}{done.stderr}"]
         findings = [match[0] for match in reported if self.applies(match[2], match[1])]
-        if not findings:
+        if not findings and marker == self.marker(unit, flags):  # no input was edited meanwhile
             marker.touch()
         return findings
 
@@ -97,15 +117,10 @@ class Linter:
         return check == COMPILE_ERROR or os.path.relpath(ROOT / path, ROOT) in files
 
 
-def fingerprint(unit: Unit, flags: list[str]) -> str:
-    inputs = [*(source.path for source in unit.sources),
-              *project_headers(unit.src, unit.includes()), *sorted(unit.src.rglob("*.proto")),
-              *sorted(ROOT.glob("tools/*_exempt.txt")), ROOT / ".clang-tidy",
-              pathlib.Path(__file__)]
-    digest = hashlib.sha256(repr(flags).encode())
-    for path in inputs:
-        digest.update(bytes(path) + path.read_bytes())
-    return digest.hexdigest()
+def tool_versions() -> str:
+    """The versions of clang-tidy and of the packages that provide system headers."""
+    command = ["dpkg-query", "--show", TIDY, *HEADER_PACKAGES]
+    return subprocess.run(command, capture_output=True, text=True, check=False).stdout
 
 
 def main() -> int:
@@ -118,11 +133,13 @@ def main() -> int:
     linter = Linter(options.build)
     sources = options.files or sorted(name for name in linter.files if name.endswith(".cc"))
     units = linter.units(sources)
-    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        results = pool.map(lambda job: linter.check(*job), units)
+    unchecked = [job for job in units if not linter.marker(*job).exists()]
+    with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        results = pool.map(lambda job: linter.check(*job), unchecked)
         findings = sorted({finding for result in results for finding in result})
     print(*findings, sep="\n")
-    print(f"lint: {len(sources)} files in {len(units)} units, {len(findings)} findings")
+    print(f"lint: {len(sources)} files in {len(units)} units "
+          f"({len(units) - len(unchecked)} cached), {len(findings)} findings")
     return 1 if findings else 0
 
 
