@@ -4,8 +4,8 @@
     tools/mutate_raft.py [--check] [--only WORD] [--skip N] [--build DIRECTORY] [--seconds N] [--total-seconds N]
 
 The sources are not touched: a mutated copy of one file is compiled with the command that the build uses and linked in front of the
-library. Needs build/release (ninja) with test_raft built. --check only looks whether every mutation still finds its place; ctest runs
-that. Ends with 1 when a mutation lives that is not marked as harmless.
+library. Needs build/release (ninja) with test_raft built. --check only looks whether every mutation still finds its place; the style job
+runs that. Ends with 1 when a mutation lives that is not marked as harmless.
 """
 import argparse
 import pathlib
@@ -186,41 +186,35 @@ def check():
 
 
 class Builder:
-    def __init__(self, build):
+    """Links test_raft with separately compiled files of the core, so that a mutation compiles one small file and not a unity group."""
+
+    def __init__(self, build, directory):
         self.build = build
         commands = subprocess.run(["ninja", "-C", build, "-t", "commands", "test_raft"], capture_output=True, text=True, check=True).stdout
         self.commands = [line for line in commands.splitlines() if line.strip()]
+        self.compile_command = self.find_command(r" -o \S*/predastore_raft\.dir/\S+ -c ")
+        self.link_command = self.find_command(r" -o \S*test_raft(\s|$)").removeprefix(": && ").removesuffix(" && :")
+        sources = {mutation.file: CORE / mutation.file for mutation in MUTATIONS}
+        includes = re.compile("|".join(re.escape(f'#include "raft/core/{file}"') for file in sources))
+        for unit in re.findall(r" -c (\S+/unity/predastore_raft_\d+\.cc)", commands):
+            rest, count = includes.subn("", pathlib.Path(build, unit).read_text())
+            if count:
+                sources[unit] = directory / pathlib.Path(unit).name
+                sources[unit].write_text(rest)
+        self.objects = {name: directory / f"{source.name}.o" for name, source in sources.items()}
+        for name, source in sources.items():
+            done = self.compile(source, self.objects[name])
+            if done.returncode != 0:
+                raise SystemExit(f"mutate_raft: failed to compile {name}:\n{done.stderr}")
 
-    def compile_command(self, file):
-        """The command, and the text of the unity build that compiles the file among others (None: it is compiled by itself)."""
-        source = f"raft/core/{file}"
+    def find_command(self, pattern):
         for line in self.commands:
-            if " -c " not in line:
-                continue
-            if f"{source}.o" in line:
-                return line, None
-            unit = re.search(r" -c (\S+/unity/\S+\.cc)", line)
-            text = pathlib.Path(self.build, unit.group(1)).read_text() if unit else ""
-            if f'#include "{source}"' in text:
-                return line, text
-        raise SystemExit(f"mutate_raft: no command compiles src/{source}")
-
-    def link_command(self):
-        for line in reversed(self.commands):
-            if re.search(r" -o \S*test_raft(\s|$)", line):
+            if re.search(pattern, line):
                 return line
-        raise SystemExit("mutate_raft: no command links test_raft")
+        raise SystemExit(f"mutate_raft: no command of the build matches {pattern}")
 
-    def make(self, mutation, directory):
-        """The mutated test_raft, or None when it does not compile."""
-        text = (CORE / mutation.file).read_text().replace(mutation.before, mutation.after)
-        source, compiled, program = directory / mutation.file, directory / "mutant.o", directory / "test_raft"
-        source.write_text(text)
-        command, unit = self.compile_command(mutation.file)
-        if unit is not None:
-            source = directory / "unit.cc"
-            source.write_text(unit.replace(f'#include "raft/core/{mutation.file}"', f'#include "{directory / mutation.file}"'))
-        words = shlex.split(command)
+    def compile(self, source, compiled):
+        words = shlex.split(self.compile_command)
         words = [word for word in words if word != "ccache" and not word.endswith("/ccache") and not word.startswith("-Werror")]
         for option in ("-MF", "-MT"):  # nothing that the build reads is written
             if option in words:
@@ -228,15 +222,20 @@ class Builder:
         words = [word for word in words if word != "-MD"]
         words[words.index("-o") + 1] = str(compiled)
         words[words.index("-c") + 1] = str(source)
-        done = subprocess.run(words + ["-w"], cwd=self.build, capture_output=True, text=True)
+        return subprocess.run(words + ["-w"], cwd=self.build, capture_output=True, text=True)
+
+    def make(self, mutation, directory):
+        """The mutated test_raft, or None when it does not compile."""
+        source, compiled, program = directory / mutation.file, directory / "mutant.o", directory / "test_raft"
+        source.write_text((CORE / mutation.file).read_text().replace(mutation.before, mutation.after))
+        done = self.compile(source, compiled)
         if done.returncode != 0:
             return None, done.stderr
-        command = self.link_command().removeprefix(": && ").removesuffix(" && :")
-        words = shlex.split(command)
+        words = shlex.split(self.link_command)
         words[words.index("-o") + 1] = str(program)
         # In front of the archive: what is defined already is not taken from it.
         first = next(i for i, word in enumerate(words) if word.endswith(".o"))
-        words.insert(first, str(compiled))
+        words[first:first] = map(str, (self.objects | {mutation.file: compiled}).values())
         done = subprocess.run(words, cwd=self.build, capture_output=True, text=True)
         return (program, "") if done.returncode == 0 else (None, done.stderr)
 
@@ -272,7 +271,6 @@ def main():
         return 1
     if options.check:
         return 0
-    builder = Builder(options.build)
     caught, alive, harmless, left_out, begun = {}, 0, 0, 0, time.monotonic()
 
     def is_late():
@@ -284,6 +282,7 @@ def main():
         caught[suite] = caught.get(suite, 0) + 1
 
     with tempfile.TemporaryDirectory(prefix="mutate_raft.") as base:
+        builder = Builder(options.build, pathlib.Path(base))
         remaining = []
         for number, mutation in enumerate(MUTATIONS):
             if options.only not in mutation.name or number < options.skip:
