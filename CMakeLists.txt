@@ -114,6 +114,21 @@ elseif(PREDASTORE_PROFILE)
   message(FATAL_ERROR "PREDASTORE_PROFILE is \"${PREDASTORE_PROFILE}\"; record and use are known")
 endif()
 
+if(PREDASTORE_SANITIZE OR PREDASTORE_SANITIZE_THREADS)
+  set(is_instrumented ON)
+endif()
+
+# predastore_checked_link(PROGRAM library...) links the objects of PROGRAM a second time, as checked/PROGRAM, with the runtime of
+# AddressSanitizer as its allocator. The machine code is the one that is released, so this finds what gcc miscompiles. It detects
+# double and invalid frees, leaks, and bad arguments of memcpy and similar functions, but not other uses of freed memory.
+function(predastore_checked_link program)
+  add_executable(checked_${program} EXCLUDE_FROM_ALL $<TARGET_OBJECTS:${program}>)
+  target_link_libraries(checked_${program} PRIVATE ${ARGN})
+  target_link_options(checked_${program} PRIVATE -fsanitize=address)
+  set_target_properties(checked_${program} PROPERTIES OUTPUT_NAME ${program} LINKER_LANGUAGE CXX
+                        RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/checked)
+endfunction()
+
 enable_testing()
 if(PREDASTORE_TESTS)
   find_package(GTest REQUIRED)
@@ -123,7 +138,7 @@ if(PREDASTORE_TESTS)
 endif()
 add_subdirectory(src)
 add_subdirectory(packaging)
-if(PREDASTORE_TESTS AND NOT PREDASTORE_SANITIZE)
+if(PREDASTORE_TESTS AND NOT is_instrumented)
   add_subdirectory(tests)
   add_subdirectory(bench)
 endif()

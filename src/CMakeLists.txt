@@ -1,10 +1,11 @@
 # One static library a folder. A folder links only what the layer table in docs/internals/architecture.md allows it to see;
 # tools/check_layers.py holds every #include against the same table.
 #
-# predastore_folder(NAME [READS_TIMES] [USES folder...] [LINKS target...] [TEST_USES folder...])
+# predastore_folder(NAME [READS_TIMES] [LONG_TESTS] [USES folder...] [LINKS target...] [TEST_USES folder...])
 #   sources: every *.cc of the folder (and its sub-folders) but *_test.cc, *_fuzz.cc, *_bench.cc and main.cc
-#   tests:   every *_test.cc, with what is in testing/, becomes one executable, test_NAME; with READS_TIMES it runs in a second
-#            time zone as well (tests/surroundings.cmake)
+#   tests:   every *_test.cc, with what is in testing/, becomes one executable, test_NAME, and its checked link; with READS_TIMES
+#            it runs in a second time zone as well (tests/surroundings.cmake). Tests are compiled without optimization, unless
+#            LONG_TESTS says that they run for longer than they compile.
 #   fuzzers: every X_fuzz.cc becomes fuzz_NAME_X, which ctest runs over tests/corpus/NAME_X and some
 #            mutations of it
 #   benches: every X_bench.cc becomes bench_NAME_X (Google Benchmark), which no test runs
@@ -42,34 +43,34 @@ if(PREDASTORE_TESTS)
   target_link_libraries(predastore_unit_main PRIVATE predastore_options GTest::gtest)
 endif()
 
-# Builds all unit test programs and fuzzers.
-add_custom_target(unit_tests)
+# Builds all unit test programs and fuzzers. tests_NAME builds those of one folder.
+add_custom_target(unit_tests ALL)
 
-# The report lists skipped tests for tools/ci/suite.py. The timeout ends a deadlock well within the time limit of CI.
-function(predastore_unit_test name program zone)
-  add_test(NAME ${name} COMMAND ${test_launcher} $<TARGET_FILE:${program}> --gtest_output=json:${CMAKE_BINARY_DIR}/reports/${name}.json)
-  set_tests_properties(${name} PROPERTIES ENVIRONMENT "${test_surroundings};${zone}" TIMEOUT 900)
+function(predastore_test name folder zone)
+  add_test(NAME ${name} COMMAND ${test_launcher} ${ARGN})
+  set_tests_properties(${name} PROPERTIES ENVIRONMENT "${test_surroundings};${zone}" LABELS ${folder})
 endfunction()
 
-function(predastore_fuzzer target source corpus)
+function(predastore_fuzzer folder stem source)
+  set(target fuzz_${folder}_${stem})
   add_executable(${target} ${source})
-  add_dependencies(unit_tests ${target})
+  target_link_libraries(${target} PRIVATE predastore_${folder})
+  add_dependencies(tests_${folder} ${target})
   if(PREDASTORE_LIBFUZZER)
     target_compile_options(${target} PRIVATE -fsanitize=fuzzer)
     target_link_options(${target} PRIVATE -fsanitize=fuzzer)
   else()
     target_sources(${target} PRIVATE $<TARGET_OBJECTS:predastore_fuzz_main>)
-    set(directory ${CMAKE_SOURCE_DIR}/tests/corpus/${corpus})
+    set(directory ${CMAKE_SOURCE_DIR}/tests/corpus/${folder}_${stem})
     if(NOT EXISTS ${directory})
       set(directory)
     endif()
-    add_test(NAME ${target} COMMAND ${target} --runs=5000 ${directory})
-    set_tests_properties(${target} PROPERTIES ENVIRONMENT "${test_surroundings};${test_zone_east}")
+    predastore_test(${target} ${folder} ${test_zone_east} $<TARGET_FILE:${target}> --runs=5000 ${directory})
   endif()
 endfunction()
 
 function(predastore_folder name)
-  cmake_parse_arguments(ARG "READS_TIMES" "" "USES;LINKS;TEST_USES" ${ARGN})
+  cmake_parse_arguments(ARG "READS_TIMES;LONG_TESTS" "" "USES;LINKS;TEST_USES" ${ARGN})
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${name}/*.cc)
   set(tests ${sources})
   list(FILTER tests INCLUDE REGEX "(_test\\.cc|/testing/.*\\.cc)$")
@@ -89,12 +90,14 @@ function(predastore_folder name)
   file(GLOB_RECURSE programs CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${name}/*_fuzz.cc
        ${CMAKE_CURRENT_SOURCE_DIR}/${name}/*_bench.cc)
   if(PREDASTORE_TESTS)
+    add_custom_target(tests_${name})
+    add_dependencies(tests_${name} test_locale)
+    add_dependencies(unit_tests tests_${name})
     foreach(program ${programs})
       get_filename_component(stem ${program} NAME_WE)
       if(stem MATCHES "_fuzz$")
         string(REPLACE "_fuzz" "" stem ${stem})
-        predastore_fuzzer(fuzz_${name}_${stem} ${program} ${name}_${stem})
-        target_link_libraries(fuzz_${name}_${stem} PRIVATE predastore_${name})
+        predastore_fuzzer(${name} ${stem} ${program})
       else()
         string(REPLACE "_bench" "" stem ${stem})
         add_executable(bench_${name}_${stem} EXCLUDE_FROM_ALL ${program})
@@ -113,12 +116,20 @@ function(predastore_folder name)
     endforeach()
     predastore_unity(tests test_${name} ${tests})
     add_executable(test_${name} ${tests})
-    target_link_libraries(test_${name} PRIVATE predastore_${name} ${test_uses} GTest::gtest GTest::gmock)
-    target_sources(test_${name} PRIVATE $<TARGET_OBJECTS:predastore_unit_main>)
-    add_dependencies(unit_tests test_${name})
-    predastore_unit_test(unit_${name} test_${name} ${test_zone_east})
+    set(libraries predastore_unit_main predastore_${name} ${test_uses} GTest::gtest GTest::gmock)
+    target_link_libraries(test_${name} PRIVATE ${libraries})
+    set(program test_${name})
+    if(NOT is_instrumented)
+      predastore_checked_link(test_${name} ${libraries})
+      set(program checked_test_${name})
+      if(NOT ARG_LONG_TESTS)
+        target_compile_options(test_${name} PRIVATE -O0 -U_FORTIFY_SOURCE)
+      endif()
+    endif()
+    add_dependencies(tests_${name} ${program})
+    predastore_test(unit_${name} ${name} ${test_zone_east} $<TARGET_FILE:${program}>)
     if(ARG_READS_TIMES)
-      predastore_unit_test(unit_${name}_west test_${name} ${test_zone_west})
+      predastore_test(unit_${name}_west ${name} ${test_zone_west} $<TARGET_FILE:${program}>)
     endif()
   endif()
 endfunction()
@@ -150,7 +161,7 @@ predastore_folder(net USES model env telemetry crypto LINKS PkgConfig::NGTCP2 Op
 predastore_folder(rpc USES net model env telemetry digest)
 set_source_files_properties(raft/log/log_golden_test.cc PROPERTIES COMPILE_DEFINITIONS
                             PREDASTORE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
-predastore_folder(raft USES rpc model env telemetry digest)
+predastore_folder(raft LONG_TESTS USES rpc model env telemetry digest)
 # services
 # Generated code is compiled without our warnings and seen as a system header.
 set(meta_messages records commands queries access)
@@ -173,10 +184,10 @@ add_library(predastore_meta_messages STATIC ${meta_generated_sources})
 target_link_libraries(predastore_meta_messages PUBLIC predastore_options protobuf::libprotobuf)
 target_compile_options(predastore_meta_messages PRIVATE -w)
 target_include_directories(predastore_meta_messages SYSTEM PUBLIC ${meta_generated})
-predastore_folder(meta USES raft kv ring rpc model env telemetry digest LINKS predastore_meta_messages)
+predastore_folder(meta LONG_TESTS USES raft kv ring rpc model env telemetry digest LINKS predastore_meta_messages)
 set_source_files_properties(shard/store/shard_golden_test.cc shard/drives/drive_identity_test.cc PROPERTIES COMPILE_DEFINITIONS
                             PREDASTORE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
-predastore_folder(shard USES kv rpc segment model env telemetry digest)
+predastore_folder(shard LONG_TESTS USES kv rpc segment model env telemetry digest)
 # pipeline and use cases
 predastore_folder(chunk USES shard ring erasure segment model env telemetry digest)
 set_source_files_properties(object/encryption_vectors_test.cc PROPERTIES COMPILE_DEFINITIONS PREDASTORE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
@@ -210,13 +221,14 @@ if(PREDASTORE_SANITIZE)
 endif()
 # assembly and tools
 predastore_folder(node USES console admin importer iam s3 kms backup cluster repair object access chunk meta shard raft rpc net http kv crypto model env telemetry)
-predastore_folder(sim USES node)
+predastore_folder(sim LONG_TESTS USES node)
 predastore_folder(cli READS_TIMES USES node http shard LINKS Boost::json)
 
 add_executable(predastore bin/main.cc)
 target_link_libraries(predastore PRIVATE predastore_cli)
-if(NOT PREDASTORE_SANITIZE AND NOT PREDASTORE_SANITIZE_THREADS)
+if(NOT is_instrumented)
   target_link_libraries(predastore PRIVATE ${JEMALLOC_LIBRARY})
+  predastore_checked_link(predastore predastore_cli)
 endif()
 target_link_options(predastore PRIVATE LINKER:--gc-sections)
 set_target_properties(predastore PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})

@@ -1,17 +1,15 @@
 # What all tests run in: a locale that writes decimal commas, and two time zones, neither of them UTC. Unit tests run east of it,
 # those of folders that read and write times also west of it, where the end-to-end tests are (tests/e2e/harness.py).
 #
-# The zones are written out and need no database. The locale is made here, from the package `locales`; where that is missing the
-# test `surroundings_locale` is skipped, and says so.
+# The zones are written out and need no database. The target test_locale generates the locale from the package `locales`.
 set(test_zone_east "TZ=IST-5:30")
 set(test_zone_west "TZ=EST5EDT,M3.2.0,M11.1.0")
 set(test_locales ${CMAKE_BINARY_DIR}/locale)
 set(test_locale de_DE.UTF-8)
-find_program(LOCALEDEF localedef)
-if(LOCALEDEF AND NOT EXISTS ${test_locales}/${test_locale}/LC_NUMERIC)
-  file(MAKE_DIRECTORY ${test_locales})
-  execute_process(COMMAND ${LOCALEDEF} --no-archive -i de_DE -f UTF-8 ${test_locales}/${test_locale} OUTPUT_QUIET ERROR_QUIET)
-endif()
+add_custom_command(OUTPUT ${test_locales}/${test_locale}/LC_NUMERIC
+                   COMMAND localedef --no-archive -i de_DE -f UTF-8 ${test_locales}/${test_locale}
+                   COMMENT "Generating ${test_locale} (needs the package locales)")
+add_custom_target(test_locale DEPENDS ${test_locales}/${test_locale}/LC_NUMERIC)
 # LANGUAGE keeps the messages of the system English.
 set(test_surroundings "LC_ALL=${test_locale}" "LOCPATH=${test_locales}" "LANGUAGE=en"
     "LSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/tests/leaks.supp:print_suppressions=0")
@@ -26,4 +24,4 @@ if(PREDASTORE_SANITIZE_THREADS)
 endif()
 
 add_test(NAME surroundings_locale COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/tests/unit/check_locale.py)
-set_tests_properties(surroundings_locale PROPERTIES ENVIRONMENT "${test_surroundings}" SKIP_RETURN_CODE 77)
+set_tests_properties(surroundings_locale PROPERTIES ENVIRONMENT "${test_surroundings}")

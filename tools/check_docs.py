@@ -19,10 +19,10 @@ CODE_FOLDERS = ("src", "tests", "tools", "scripts", "bench", "packaging", ".ci")
 SOURCE = r"\.(?:cc|h|py|proto|mjs|md|yaml)"
 # Examples, and names that belong to others (system calls, protocols, programs).
 IGNORED = set("""
-    drive.id x_test.cc x_fuzz.cc x_bench.cc rmem_max wmem_max gf_gen_cauchy1_matrix https_proxy node.pem ListBucket
+    drive.id x_test.cc x_fuzz.cc x_bench.cc rmem_max wmem_max gf_gen_cauchy1_matrix https_proxy fail_duration node.pem ListBucket
 """.split())
 # Wrappers, and the files that define their options.
-OPTION_SOURCES = {"scripts/test": "tools/ci/pipeline.py"}
+OPTION_SOURCES = {"scripts/test": "tools/ci/pipeline.py", "scripts/soak": "tools/ci/pipeline.py"}
 
 
 def tracked():
@@ -69,9 +69,6 @@ class Repository:
             if match:
                 folder, stem, kind = match.groups()
                 targets |= {f"test_{folder}", f"unit_{folder}"} if kind == "test" else {f"{kind}_{folder}_{stem}"}
-            match = re.match(r"tests/e2e/test_(\w+)\.py$", name)
-            if match:
-                targets.add("e2e_" + match.group(1))
         return targets
 
     def find_keys(self):
@@ -120,7 +117,7 @@ class Checker:
                 self.checked += 1
                 if not repository.has_file(word):
                     self.problem(page, number, f"{word} does not exist")
-            elif re.fullmatch(r"(test|fuzz|bench)_[a-z]\w*|(unit|e2e)_[a-z]\w*", word) and word not in repository.words:
+            elif re.fullmatch(r"(test|fuzz|bench)_[a-z]\w*|unit_[a-z]\w*", word) and word not in repository.words:
                 self.checked += 1
                 if word not in repository.targets:
                     self.problem(page, number, f"there is no target or test {word}")
@@ -183,6 +180,8 @@ class Checker:
         for number, code, is_block in code_of(text):
             self.names(page, number, code)
             self.command(page, number, code)
+            if is_block and re.search(r"(^|[|&;(] *)aws ", code) and "--endpoint-url" not in code:
+                self.problem(page, number, "without --endpoint-url, Debian's AWS CLI sends this command to AWS")
             if not is_block:
                 self.identifiers(page, number, code)
                 self.key(page, number, code)

@@ -23,7 +23,7 @@ LINES_MAX = 5000
 TYPE = re.compile(
     r"(?:template <[^>]*> )?(?:struct|class|enum class|enum|union)\s+(?:\[\[\w+\]\] )?([\w:]+)")
 ALIAS = re.compile(r"using (?:(\w+) =|.*\b(\w+);)")
-TEST = re.compile(r"(?:TEST\w*|TYPED_TEST\w*|RC_GTEST\w+|INSTANTIATE_\w+)\(")
+TEST = re.compile(r"(?:TEST\w*|TYPED_TEST\w*|INSTANTIATE_\w+)\(")
 DECLARATOR = re.compile(r"([\w:~]+)(?:\(|\{|\[| =|;|$)")
 TEMPLATE_ARGUMENTS = re.compile(r"<[^<>]*>")
 ANONYMOUS_NAMESPACE = re.compile(r"^namespace \{$.*?^\}  // namespace$", re.M | re.S)

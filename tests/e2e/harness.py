@@ -26,7 +26,7 @@ import outcomes
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 BUILD = pathlib.Path(os.environ.get("PREDASTORE_BUILD", ROOT / "build" / "release")).absolute()
-BINARY = BUILD / "predastore"
+BINARY = BUILD / os.environ.get("PREDASTORE_PROGRAM", "predastore")
 KIB, MIB, GIB = 1 << 10, 1 << 20, 1 << 30
 LOCALES = BUILD / "locale"
 CLUSTER_BELOW, ADMIN_BELOW, CONSOLE_BELOW = 1300, 1200, 1021  # of the S3 port, as docs/reference/configuration.md says

@@ -1,5 +1,6 @@
 """Checks out and compiles an earlier commit, once, below build/upgrade_check."""
 import subprocess
+import sys
 
 import harness
 
@@ -24,3 +25,7 @@ def build(commit):
         subprocess.run(["cmake", "--build", tree, "--target", "predastore"], check=True,
                        stdout=subprocess.DEVNULL)
     return tree / "predastore"
+
+
+if __name__ == "__main__":
+    print(build(sys.argv[1]))

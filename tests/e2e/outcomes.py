@@ -10,7 +10,7 @@ import pathlib
 import sys
 import unittest
 
-EXIT_SKIPPED = 77  # SKIP_RETURN_CODE in tests/CMakeLists.txt
+EXIT_SKIPPED = 77  # as in tools/ci/verdict.py
 
 
 class SetupFailure(AssertionError):

@@ -1,11 +1,8 @@
 #!/usr/bin/env python3
-"""The test pipeline itself: lost data, skipped tests and lint errors each fail the run."""
-import contextlib
-import io
-import json
+"""The job runner of scripts/test and scripts/soak, in a small repository with its own manifest."""
 import os
 import pathlib
-import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -15,9 +12,18 @@ import unittest
 import harness
 
 sys.path.insert(0, str(harness.ROOT / "tools"))
-from ci.stages import Stages  # noqa: E402
-from ci.suite import Suite  # noqa: E402
+from ci import rotation  # noqa: E402
+from ci.manifest import Job  # noqa: E402
 
+MANIFEST = """
+[settings]
+required_cpu_minutes_max = 1
+[kinds.sample]
+command = "echo {subject} $TEST_SEED >>build/ran"
+seconds = 0.1
+cpu = 0
+paths = ["tests/jobs.toml"]
+"""
 SAMPLE = """
 import pathlib, sys, unittest
 sys.path.insert(0, {directory!r})
@@ -35,8 +41,20 @@ harness.main()
 class PipelineTest(unittest.TestCase):
     def setUp(self):
         self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.output = self.enterContext(contextlib.redirect_stdout(io.StringIO()))
-        self.stages = Stages()
+        self.environment = {**os.environ, "PYTHONPATH": str(harness.ROOT / "tools")}
+        self.write(".gitignore", "/build\n")
+        self.write("tests/allowed_skips.toml", "")
+        self.declare("")
+        self.git("init", "--quiet")
+        self.commit()
+
+    def git(self, *words):
+        subprocess.run(["git", "-c", "user.name=test", "-c", "user.email=test@example.com", *words],
+                       cwd=self.root, check=True)
+
+    def commit(self):
+        self.git("add", "--all")
+        self.git("commit", "--quiet", "--allow-empty", "--no-gpg-sign", "--message=change")
 
     def write(self, name, text):
         path = self.root / name
@@ -44,19 +62,46 @@ class PipelineTest(unittest.TestCase):
         path.write_text(text)
         return path
 
+    def declare(self, jobs):
+        self.write("tests/jobs.toml", MANIFEST + textwrap.dedent(jobs))
+
+    def start(self, *words):
+        return subprocess.Popen([sys.executable, "-B", "-m", "ci.pipeline", *words], cwd=self.root,
+                                env=self.environment, text=True, stdout=subprocess.PIPE,
+                                stderr=subprocess.STDOUT)
+
+    def finish(self, process, code):
+        self.output, _ = process.communicate(timeout=300)
+        self.assertEqual(process.returncode, code, self.output)
+
+    def script(self, *words, code=0):
+        self.finish(self.start(*words), code)
+
+    def ran(self):
+        """Returns (name, seed) of each job that ran since the last call."""
+        path = self.root / "build/ran"
+        lines = path.read_text().splitlines() if path.exists() else []
+        path.unlink(missing_ok=True)
+        return [tuple(line.split()) for line in lines]
+
+    def names(self):
+        return [name for name, _ in self.ran()]
+
 
 class Verdicts(PipelineTest):
-    def run_sample(self, body, allowlist=""):
-        """Runs one test as CI does. Returns the exit code and the number of attempts."""
+    def run_sample(self, body, code, more=""):
+        """Runs one end-to-end test as CI does, and returns the number of attempts."""
         body = textwrap.indent(textwrap.dedent(body), " " * 8)
         self.write("sample.py", SAMPLE.format(directory=str(harness.ROOT / "tests/e2e"), body=body))
-        self.write("CTestTestfile.cmake", f"""
-            add_test(e2e_sample "{sys.executable}" -B sample.py)
-            set_tests_properties(e2e_sample PROPERTIES SKIP_RETURN_CODE 77
-              ENVIRONMENT "PREDASTORE_TEST_REPORT={self.root}/reports/e2e_sample.json")""")
-        suite = Suite(self.stages, self.write("allowed.toml", allowlist))
-        suite.run("sample", self.root, ["--quiet"], may_retry=True)
-        return suite.finish(), len((self.root / "attempts").read_text())
+        self.declare(f"""
+            [soak.sample.other]
+            [required.sample.e2e]
+            command = "python3 sample.py"
+            env.PREDASTORE_BUILD = "{harness.BUILD}"
+            reports = true
+            {more}""")
+        self.script("test", code=code)
+        return len((self.root / "attempts").read_text())
 
     def test_lost_shards_fail_the_run_even_inside_a_timing_block(self):
         self.assertEqual(self.run_sample("""
@@ -69,20 +114,19 @@ class Verdicts(PipelineTest):
                 file.write_bytes(b"")
             with outcomes.timing():
                 ledger.verify(s3)
-        """), (1, 1))
-        self.assertIn("DataLoss: bucket/key cannot be read",
-                      (self.root / "Testing/Temporary/LastTest.log").read_text())
+        """, code=1), 1)
+        self.assertIn("DataLoss: bucket/key cannot be read", self.output)
 
     def test_an_unclassified_failure_is_not_retried(self):
-        self.assertEqual(self.run_sample("assert not is_first_attempt"), (1, 1))
+        self.assertEqual(self.run_sample("assert not is_first_attempt", code=1), 1)
 
     def test_a_timing_failure_is_retried_and_named(self):
-        self.assertEqual(self.run_sample("with outcomes.timing(): assert not is_first_attempt"),
-                         (0, 2))
-        self.assertIn("retry of e2e_sample", self.output.getvalue())
+        self.assertEqual(self.run_sample("with outcomes.timing(): assert not is_first_attempt",
+                                         code=0), 2)
+        self.assertIn("retried after a setup or timing failure: sample/e2e", self.output)
 
     def test_a_setup_failure_is_retried_only_once(self):
-        self.assertEqual(self.run_sample("with outcomes.setup('download'): raise OSError"), (1, 2))
+        self.assertEqual(self.run_sample("with outcomes.setup('get'): raise OSError", code=1), 2)
 
     def test_a_timing_failure_does_not_cover_another_failure(self):
         self.assertEqual(self.run_sample("""
@@ -90,88 +134,231 @@ class Verdicts(PipelineTest):
                 assert not is_first_attempt
             with outcomes.timing():
                 assert not is_first_attempt
-        """), (1, 1))
+        """, code=1), 1)
 
     def test_a_file_that_exits_without_a_report_fails_the_run(self):
-        self.assertEqual(self.run_sample("import os; os._exit(0)"), (1, 1))
+        self.run_sample("import os; os._exit(0)", code=1)
+
+    def test_a_sanitizer_report_fails_a_test_that_passed(self):
+        self.run_sample("""
+            import os
+            pathlib.Path(os.environ["TEST_REPORTS"], "sanitizer.7").write_text("double-free")
+        """, code=1)
+        self.assertIn("double-free", self.output)
 
     def test_a_skipped_file_fails_the_run(self):
-        self.assertEqual(self.run_sample("self.skipTest('no client')"), (1, 1))
-        self.assertIn("(no client): NOT ALLOWED", self.output.getvalue())
+        self.run_sample("self.skipTest('no client')", code=1)
+        self.assertIn("Sample.test_sample was skipped (no client)", self.output)
 
     def test_an_allowed_skip_is_reported_as_skipped(self):
-        allowlist = '[[skip]]\ntests = ["e2e_sample:Sample.*"]\nreason = "too slow"'
-        self.assertEqual(self.run_sample("self.skipTest('later')", allowlist), (0, 1))
-        self.assertIn("0 passed, 0 failed, 1 skipped", self.output.getvalue())
+        self.write("tests/allowed_skips.toml",
+                   '[[skip]]\ntests = ["sample/e2e:Sample.*"]\nreason = "no hardware"')
+        self.run_sample("self.skipTest('later')", code=0)
+        self.assertIn("(later): no hardware", self.output)
+        self.assertIn("0 passed, 0 failed, 1 skipped", self.output)
+
+    def test_a_case_can_be_left_to_another_job(self):
+        self.run_sample("Sample.test_sample = None", code=0)
+        path = self.root / "sample.py"
+        path.write_text(path.read_text().replace(
+            "harness.main()", "    def test_slow(self): self.skipTest('slow')\nharness.main()"))
+        self.script("test", code=1)
+        with (self.root / "tests/jobs.toml").open("a") as manifest:
+            manifest.write('leaves = { "*.test_slow" = "sample/other" }')
+        self.script("test")
 
 
-class Lint(PipelineTest):
-    """Runs the real checks in a small repository."""
+class ManifestChecks(PipelineTest):
+    def test_a_test_file_without_an_entry_fails_the_run(self):
+        for name in ("tests/e2e/test_new.py", "src/new/a/b_test.cc", "src/new/b_fuzz.cc",
+                     "tests/sim/new.toml"):
+            with self.subTest(name):
+                path = self.write(name, "")
+                self.declare("[required.sample.a]")
+                self.script("test", code=2)
+                self.assertIn(f"no job runs {name}", self.output)
+                self.declare(f'[required.sample.a]\nfiles = ["{name}"]')
+                self.script("test")
+                path.unlink()
 
-    def setUp(self):
-        super().setUp()
-        subprocess.run(["git", "init", "--quiet", self.root], check=True)
-        shutil.copytree(harness.ROOT / "tools", self.root / "tools")
-        for name in (".clang-tidy", "pyproject.toml"):
-            shutil.copy(harness.ROOT / name, self.root)
-        for path in self.root.glob("tools/*_exempt.txt"):
-            path.write_text("")
-        self.write(".gitignore", "/build\n/tools\n")
-        self.write("build/release/compile_commands.json",
-                   json.dumps([{"command": "c++ -std=c++20 -Isrc -o /predastore_base.dir/a.o"}]))
-        (self.root / "build/venv").symlink_to(harness.ROOT / "build/venv")
-
-    def passes(self, tool):
-        stages = Stages()
-        log, script = self.root / "build/log", self.root / "tools" / tool
-        stages.run(tool, ["sh", "-c", '"$@" >"$0" 2>&1', log, sys.executable, script])
-        self.findings = log.read_text()
-        return Suite(stages, self.write("build/allowed.toml", "")).finish() == 0
-
-    def test_a_compiler_warning_fails_the_run_unless_the_file_is_exempt(self):
-        self.write("src/base/a.cc", "int one() { return 1; }\n")
-        self.write("src/base/b.cc", "int two() { return 2; }\n")
-        self.assertTrue(self.passes("lint.py"), self.findings)
-        self.write("src/base/b.cc", "int two() { int unused; return 2; }\n")
-        self.assertFalse(self.passes("lint.py"))
-        self.assertIn("clang-diagnostic-unused-variable", self.findings)
-        self.write("tools/warnings_exempt.txt", "src/base/b.cc\n")
-        self.assertTrue(self.passes("lint.py"), self.findings)
-
-    def test_a_ruff_finding_fails_the_run_unless_the_file_is_exempt(self):
-        self.write("tests/test_new.py", "import os\n")
-        self.assertFalse(self.passes("lint_python.py"))
-        self.assertIn("imported but unused", self.findings)
-        self.write("tools/python_exempt.txt", "tests/test_new.py\n")
-        self.assertTrue(self.passes("lint_python.py"), self.findings)
-
-    def test_scripts_need_type_annotations_and_tests_do_not(self):
-        untyped = "#!/usr/bin/env python3\ndef same(value):\n    return value\n"
-        self.write("tests/test_new.py", untyped)
-        self.assertTrue(self.passes("lint_python.py"), self.findings)
-        self.write("scripts/new", untyped)
-        self.assertFalse(self.passes("lint_python.py"))
-        self.assertIn("no-untyped-def", self.findings)
+    def test_mistakes_are_named(self):
+        for entry, message in {
+            "[requried.sample.a]": "unknown table `requried`",
+            "[required.other.a]": "has no table [kinds.other]",
+            "[required.sample.a]\n[soak.sample.a]": "one table in one tier",
+            "[required.sample.a]\ncost = 1": "'cost'",
+            "[required.sample.a]\npaths = 'src'": "`paths` must be a list",
+            "[required.sample.a]\npaths = ['gone']": "the path gone does not exist",
+            "[required.sample.a]\nfiles = ['gone.py']": "test files do not exist",
+            "[required.sample.a]\nneeds = ['build']": "not a step",
+            "[required.sample.a]\nleaves = { x = 'sample/b' }": "not another job",
+            "[required.sample.a]\ncpu = 120": "2.0 CPU minutes, above its limit of 1",
+            "[required.sample.a": "Expected",
+        }.items():
+            with self.subTest(entry):
+                self.declare(entry)
+                self.script("test", code=2)
+                self.assertIn(message, self.output)
+                self.assertEqual(self.names(), [])
 
 
-class Background(PipelineTest):
-    def test_a_background_stage_has_the_lowest_priority_and_can_fail_the_run(self):
-        command = ["sh", "-c", "nice; cat /proc/self/autogroup; exit 1"]
-        with self.stages.in_background({"sample": [command]}):
-            pass
-        self.assertFalse(self.stages.passed)
-        self.assertIn("\n19\n", self.output.getvalue())
-        if os.path.exists("/proc/self/autogroup"):
-            self.assertIn("nice 19", self.output.getvalue())
+class Scheduling(PipelineTest):
+    TIERS = """
+        [required.sample.first]
+        [extended.sample.second]
+        [extended.sample.long]
+        seconds = 3600
+        [soak.sample.third]
+    """
 
-    def test_the_summary_repeats_the_end_of_a_failed_stage(self):
-        with self.stages.in_background({"lint": [["sh", "-c", "seq 1000; echo finding; exit 1"]]}):
-            self.stages.run("tests", ["echo", "later output"])
-        Suite(self.stages, self.write("allowed.toml", "")).finish()
-        summary = self.output.getvalue().split("end of the failed stage: lint")[1]
-        self.assertIn("1000\nfinding\n", summary)
-        self.assertNotIn("\n900\n", summary)
-        self.assertNotIn("later output", summary)
+    def test_by_default_only_the_required_tier_runs(self):
+        self.declare(self.TIERS)
+        self.script("test")
+        self.assertEqual(self.ran(), [("first", "1")])
+        self.assertRegex(self.output, r"not run \(extended tier.*\n  sample/second sample/long\n")
+        self.assertTrue(self.output.endswith("\n1 passed, 0 failed, 0 skipped\n"))
+
+    def test_extended_jobs_run_if_they_fit_and_the_others_are_named(self):
+        self.declare(self.TIERS)
+        self.script("test", "--minutes", "30")
+        self.assertEqual(self.ran(), [("first", "1"), ("second", "1")])
+        self.assertIn("not run (out of time):\n  sample/long\n", self.output)
+        self.assertRegex(self.output, r"not run \(soak tier.*\n  sample/third\n")
+
+    def test_the_deadline_does_not_apply_to_required_jobs(self):
+        self.declare(self.TIERS)
+        self.script("test", "--minutes", "0.00001")
+        self.assertEqual(self.names(), ["first"])
+
+    def test_an_extended_failure_fails_the_run_and_its_output_is_repeated(self):
+        self.declare("[extended.sample.a]\ncommand = 'seq 1000; echo finding; exit 1'")
+        self.script("test", "--minutes", "30", code=1)
+        self.assertIn("\n1000\nfinding\n", self.output)
+        self.assertNotIn("\n900\n", self.output)
+
+    def test_the_deadline_stops_a_job(self):
+        self.declare("[extended.sample.a]\ncommand = 'sleep 1000'")
+        self.script("test", "--minutes", "0.1")
+        self.assertRegex(self.output, r"not run \((stopped at the deadline|out of time)\)")
+
+    def test_a_failed_step_fails_the_run_and_only_its_jobs_are_omitted(self):
+        self.declare("""
+            [steps]
+            build = { cpu = 0, lane = "compiler", command = "nice >>build/nice; {subject}" }
+            [required.sample]
+            a = { needs = ["build/false"] }
+            b = { needs = ["build/true"] }
+            c = { needs = ["build/true"] }
+        """)
+        self.script("test", code=1)
+        self.assertCountEqual(self.names(), ["b", "c"])
+        self.assertIn("not run (build/false failed):\n  sample/a\n", self.output)
+        self.assertEqual((self.root / "build/nice").read_text(), "19\n19\n")
+
+    def test_a_job_that_runs_alone_overlaps_no_other(self):
+        self.declare("".join(f"""
+            [required.sample.{name}]
+            command = "echo {name} 1 >>build/ran; sleep 0.3; echo {name} 2 >>build/ran"
+            alone = {str(name == "b").lower()}
+        """ for name in "abc"))
+        self.script("test")
+        self.assertEqual("".join(self.names()), "aabbcc")
+
+    def test_a_detached_server_is_ended_and_its_cpu_time_counts(self):
+        self.write("server.py", "import os, time\nwhile time.process_time() < 1.1: pass\n"
+                   "open('pid', 'w').write(str(os.getpid()))\ntime.sleep(1000)")
+        self.declare("[required.sample.a]\n"
+                     "command = 'setsid -f python3 server.py; until [ -s pid ]; do sleep 1; done'")
+        self.script("test")
+        self.assertFalse(pathlib.Path("/proc", (self.root / "pid").read_text()).exists())
+        self.assertRegex(self.output, r"sample/a .*CPU  0:0[1-9]")
+
+    def test_jobs_do_not_see_programs_on_the_path_of_the_caller(self):
+        for name in ("private-client", "micromamba"):
+            self.write(f"bin/{name}", "#!/bin/sh").chmod(0o755)
+        self.environment["PATH"] = f"{self.root}/bin:{os.environ['PATH']}"
+        self.declare("[required.sample.a]\ncommand = 'micromamba; ! command -v private-client'")
+        self.script("test")
+
+    def test_repeat_runs_a_job_again_after_one_round_without_load(self):
+        self.declare(self.TIERS)
+        self.script("test", "--repeat", "2", "sample/second")
+        self.assertEqual(self.names(), ["second"] * 3)
+
+
+class Rotation(PipelineTest):
+    def order(self, changes, commit_count=0, seconds=1000):
+        jobs = [Job(name, "", cpu=200, seconds=100, paths=[f"src/{name}"]) for name in "abcd"]
+        history = rotation.History(commit_count, changes)
+        return "".join(job.name for job in rotation.order_jobs(jobs, history, seconds, cores=2))
+
+    def test_every_job_leads_the_rotation_in_turn(self):
+        self.assertEqual([self.order([], count) for count in range(5)],
+                         ["abcd", "bcda", "cdab", "dabc", "abcd"])
+
+    def test_the_newest_change_comes_first(self):
+        self.assertEqual(self.order([["src/d/x.cc"], ["src/bb/x.cc"], ["src/c/y/z.h"]]), "dcab")
+
+    def test_changed_jobs_leave_time_for_the_rotation(self):
+        changes = [["src/d/x"], ["src/c/x"]]
+        self.assertEqual(self.order(changes, seconds=rotation.ROTATION_SECONDS + 150), "dabc")
+
+    def test_commits_and_the_working_tree_select_the_order(self):
+        self.declare("".join(f"[extended.sample.{name}]\nalone = true\npaths = ['{name}']\n"
+                             for name in "abc"))
+        for name in "abc":
+            self.write(f"{name}/file", "")
+        self.commit()
+        self.write("b/file", "changed")
+        self.commit()
+        self.write("c/new", "")
+        for since in ([], ["--since", "HEAD~"]):
+            self.script("test", "--minutes", "30", *since)
+            self.assertEqual(self.names(), ["c", "b", "a"])
+
+
+class Soak(PipelineTest):
+    def test_every_tier_runs_with_a_new_seed_and_is_reported(self):
+        self.declare(Scheduling.TIERS)
+        seeds = set()
+        for _ in range(2):
+            self.script("soak")
+            ran = self.ran()
+            self.assertCountEqual([name for name, _ in ran], ["first", "second", "long", "third"])
+            seeds.update(seed for _, seed in ran)
+        self.assertEqual(len(seeds), 2)
+        self.assertRegex(self.output, r"\npassed  sample/third ")
+
+    def test_resume_keeps_the_seed_and_repeats_only_what_did_not_pass(self):
+        self.declare(Scheduling.TIERS + "command = 'echo third $TEST_SEED >>build/ran; test -e ok'")
+        self.script("soak", "--resume", code=2)
+        self.script("soak", "--minutes", "30", code=1)
+        seed = self.ran()[0][1]
+        self.write("ok", "")
+        self.script("soak", "--resume", "--minutes", "30", code=3)
+        self.assertEqual(self.ran(), [("third", seed)])
+        self.script("soak", "--resume")
+        self.assertEqual(self.ran(), [("long", seed)])
+        self.assertIn("4 passed, 0 failed", self.output)
+
+    def test_an_interrupted_run_ends_its_jobs_and_can_resume(self):
+        self.declare("""
+            [required.sample.a]
+            alone = true
+            [soak.sample.b]
+            command = "[ -e pid ] || { echo $$ >pid; exec sleep 1000; }"
+        """)
+        process, pid = self.start("soak"), self.root / "pid"
+        self.addCleanup(process.kill)
+        harness.wait_for("the job runs", lambda: pid.exists() and pid.read_text(), 120)
+        self.script("soak", "--resume", code=2)
+        self.assertIn("another scripts/soak is running", self.output)
+        process.send_signal(signal.SIGINT)
+        self.finish(process, 130)
+        self.assertFalse(pathlib.Path("/proc", pid.read_text().strip()).exists())
+        self.script("soak", "--resume")
+        self.assertEqual(self.names(), ["a"])
+        self.assertIn("2 passed, 0 failed", self.output)
 
 
 if __name__ == "__main__":

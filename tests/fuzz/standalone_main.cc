@@ -3,6 +3,7 @@
 //
 //   fuzz_X [--runs=N] [--seed=S] [FILE|DIRECTORY...]
 //
+// The default seed is $TEST_SEED, or 1.
 // With clang and -DPREDASTORE_LIBFUZZER=ON the same targets are built with libFuzzer instead.
 #include <algorithm>
 #include <clocale>
@@ -85,7 +86,8 @@ class Mutator {
 int main(int argc, char** argv) {
   std::setlocale(LC_ALL, "");  // as in tests/unit/main.cc
   std::uint64_t runs = 10000;
-  std::uint64_t seed = 1;
+  const char* const default_seed = std::getenv("TEST_SEED");
+  std::uint64_t seed = default_seed == nullptr ? 1 : std::stoull(default_seed);
   std::vector<Input> corpus;
   for (int i = 1; i < argc; ++i) {
     const std::string argument = argv[i];
@@ -103,6 +105,7 @@ int main(int argc, char** argv) {
       corpus.push_back(load(argument));
     }
   }
+  std::cout << "--seed=" << seed << std::endl;  // flushed, so that it precedes a crash
   const std::size_t files = corpus.size();
   for (const Input& input : corpus) LLVMFuzzerTestOneInput(input.data(), input.size());
   if (corpus.empty()) corpus.emplace_back();

@@ -1,4 +1,4 @@
-"""Whether the tests run under a locale with decimal commas (tests/surroundings.cmake). 77: there is none, and ctest says skipped."""
+"""Whether the tests run under a locale with decimal commas (tests/surroundings.cmake)."""
 import locale
 import sys
 

@@ -1,1 +1,1 @@
-"""The test pipeline that scripts/test runs."""
+"""The job runner behind scripts/test and scripts/soak."""

@@ -1,139 +1,216 @@
-"""Build Predastore and run its checks and tests. Without options, run everything that CI runs.
-
-Missing Debian packages are installed first. The end-to-end tests need root.
-"""
+"""The command lines of scripts/test and scripts/soak."""
 import argparse
+import contextlib
+import dataclasses
+import fcntl
+import math
 import os
 import pathlib
-import re
+import secrets
 import signal
 import subprocess
 import sys
-import tomllib
+import time
+from collections.abc import Iterator
 
-from ci.stages import Command, Stages
-from ci.suite import Suite
+from ci import manifest as manifests
+from ci import rotation
+from ci.journal import Journal, minutes
+from ci.launcher import Launcher
+from ci.manifest import Job, Manifest, ManifestError
+from ci.scheduler import Scheduler
+from ci.summary import print_summary
+from ci.verdict import Result
 
-RELEASE, ASAN, TSAN = (pathlib.Path("build", name) for name in ("release", "asan-clang", "tsan"))
-TREE_OPTIONS = {
-    RELEASE: [],
-    ASAN: ["-DPREDASTORE_SANITIZE=ON", "-DCMAKE_CXX_COMPILER=clang++-19"],
-    TSAN: ["-DPREDASTORE_SANITIZE_THREADS=ON"],
-}
 CORES = len(os.sched_getaffinity(0))
-# End-to-end tests mostly wait, so more of them run than there are cores.
-E2E_JOBS = min(CORES + 1, 8)
-
-SLOW_TESTS = pathlib.Path("tests/slow_tests.toml")
-THREADED_TESTS = "LoopThreads.*:Env*:Processors*:Buffer*:ServerLoopsTest.*"
-# --quick omits simulated clusters and the runs in a second time zone.
-NOT_QUICK = "^unit_(node|sim|.*_west)$"
-SMOKE_TESTS = "^e2e_(each_operation|server_directory)$"
-# Runs tsc, ESLint and Prettier.
-CHECK_CONSOLE: Command = ["npm", "--prefix", "console", "--silent", "run", "check"]
+FIXED_SEED = 1
+EXIT_FAILED, EXIT_USAGE, EXIT_INCOMPLETE, EXIT_INTERRUPTED = 1, 2, 3, 130
+DESCRIPTIONS = {
+    "test": "Build Predastore and run the required jobs of tests/jobs.toml, with fixed seeds.",
+    "soak": "Run all jobs of tests/jobs.toml, with new seeds. Exit with 3 if jobs remain.",
+}
 
 
-def build(tree: pathlib.Path, *targets: str) -> list[Command]:
-    """Configures every time, because the unity groups depend on the contents of the sources."""
-    is_new = not (tree / "CMakeCache.txt").exists()
-    options = ["-G", "Ninja", "-DPREDASTORE_UNITY=ON", *TREE_OPTIONS[tree]] if is_new else []
-    # Transparent huge pages for the heap make the compilers faster.
-    return [["cmake", "--log-level=WARNING", "-S", ".", "-B", tree, *options],
-            ["env", "GLIBC_TUNABLES=glibc.malloc.hugetlb=1",
-             "ninja", "-C", tree, "--quiet", f"-j{CORES}", "-k0", *targets]]
+class UsageError(Exception):
+    pass
 
 
-def tool(name: str) -> Command:
-    return [sys.executable, "-B", f"tools/{name}.py"]
+def positive(text: str) -> float:
+    if not 0 < float(text) < math.inf:
+        raise ValueError(text)
+    return float(text)
 
 
-def check_style(stages: Stages) -> None:
-    checks = ("check_format", "tidy", "check_layers", "check_docs", "lint_python")
-    stages.run("style", *map(tool, checks), CHECK_CONSOLE)
+def natural(text: str) -> int:
+    if not 0 < int(text) < 1 << 48:
+        raise ValueError(text)
+    return int(text)
 
 
-def slow_tests() -> dict[str, list[str]]:
-    return tomllib.loads(SLOW_TESTS.read_text())
+def parse_options(program: str, arguments: list[str]) -> argparse.Namespace:
+    parser = argparse.ArgumentParser(
+        prog=f"scripts/{program}", description=DESCRIPTIONS[program],
+        epilog=f"Missing packages are installed first. Logs are written to build/jobs/{program}. "
+               "The end-to-end tests need root. See docs/internals/testing.md.")
+    parser.add_argument("jobs", nargs="*", metavar="JOB",
+                        help="run only these: a job (e2e/heal), a pattern ('*/raft'), a kind "
+                             "(unit), a tier (extended) or a file (tests/e2e/test_heal.py)")
+    parser.add_argument("--list", action="store_true", help="list the jobs, and run nothing")
+    start = parser.add_mutually_exclusive_group()
+    start.add_argument("--seed", type=natural, help="set the first seed of simulations and fuzzers")
+    if program == "soak":
+        start.add_argument("--resume", action="store_true",
+                           help="continue the last run with its seed; omit the jobs that passed")
+        parser.add_argument("--minutes", type=positive, metavar="N", help="stop after N minutes")
+        return parser.parse_intermixed_args(arguments)
+    mode = parser.add_mutually_exclusive_group()
+    mode.add_argument("--minutes", type=positive, metavar="N",
+                      help="complete the required jobs, then run extended jobs until minute N")
+    mode.add_argument("--quick", action="store_true",
+                      help="run the style checks, the fast unit tests and two end-to-end files")
+    mode.add_argument("--repeat", type=natural, metavar="N",
+                      help="run each JOB N times while all cores are busy, without retries")
+    parser.add_argument("--since", metavar="COMMIT",
+                        help="with --minutes: prefer jobs whose paths changed since COMMIT "
+                             f"(default: in the last {rotation.RECENT_COMMITS} commits)")
+    options = parser.parse_intermixed_args(arguments)
+    if options.repeat and not options.jobs:
+        parser.error("--repeat needs a job, for example: --repeat 10 e2e/heal")
+    if options.jobs and (options.minutes or options.quick):
+        parser.error("--minutes and --quick select their own jobs")
+    if options.since and not options.minutes:
+        parser.error("--since needs --minutes")
+    return options
 
 
-def run_sanitized_tests(suite: Suite, *selection: str) -> None:
-    slow = ":".join(pattern for patterns in slow_tests().values() for pattern in patterns)
-    suite.run("unit tests and fuzzers (ASan, UBSan)", ASAN, [f"-j{CORES}", *selection],
-              environment=[f"GTEST_FILTER=-{slow}"])
+def longest_first(jobs: list[Job]) -> list[Job]:
+    return sorted(jobs, key=lambda job: -job.seconds)
 
 
-def run_quick(stages: Stages, suite: Suite) -> None:
-    check_style(stages)
-    if stages.run("sanitizer build", *build(ASAN, "unit_tests")).passed:
-        run_sanitized_tests(suite, "-E", NOT_QUICK)
-    suite.run("smoke tests", RELEASE, [f"-j{CORES}", "-R", SMOKE_TESTS], may_retry=True)
-
-
-def run_full(stages: Stages, suite: Suite, *, with_e2e: bool, all_release_tests: bool) -> None:
-    check_style(stages)
-    folders = "|".join(slow_tests())
-    targets = ["unit_tests"] if all_release_tests else [f"test_{each}" for each in slow_tests()]
-    with stages.in_background({
-        "sanitizer build (background)": build(ASAN, "unit_tests"),
-        "release test build (background)": build(RELEASE, *targets)[1:],
-        "ThreadSanitizer build (background)": build(TSAN, "test_env", "test_http"),
-        "clang-tidy (background)": [tool("lint")],
-    }):
-        if with_e2e:
-            suite.run("end-to-end tests", RELEASE, [f"-j{E2E_JOBS}", "-L", "e2e"], may_retry=True)
-    # Some unit tests use real clocks, so none of them runs at a low priority.
-    run_sanitized_tests(suite)
-    selection = ["-LE", "e2e"] if all_release_tests else ["-R", f"^(unit_({folders})|check_.*)$"]
-    suite.run("unit tests (release)", RELEASE, [f"-j{CORES}", *selection])
-    suite.run("unit tests (ThreadSanitizer)", TSAN, ["-R", "^unit_(env|http)$"],
-              environment=[f"GTEST_FILTER={THREADED_TESTS}"])
-
-
-def run_repeatedly(suite: Suite, count: int, name: str) -> None:
-    """Runs one end-to-end file while every core is busy. Nothing is retried."""
-    test = "e2e_" + re.sub(r"^(e2e|test)_", "", pathlib.Path(name).stem)
+@contextlib.contextmanager
+def busy_cores() -> Iterator[None]:
     spin = ["setpriv", "--pdeathsig", "KILL", "sh", "-c", "while :; do :; done"]
-    load = [subprocess.Popen(spin) for _ in range(CORES)]
+    # Separate sessions compete with the tests as equals, also with autogrouping.
+    load = [subprocess.Popen(spin, start_new_session=True) for _ in range(CORES)]
     try:
-        for number in range(1, count + 1):
-            suite.run(f"{test} {number}/{count}", RELEASE, ["-R", f"^{re.escape(test)}$"])
+        yield
     finally:
         for process in load:
             process.kill()
             process.wait()
 
 
-def parse_options() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(prog="scripts/test", description=__doc__)
-    mode = parser.add_mutually_exclusive_group()
-    mode.add_argument("--quick", action="store_true",
-                      help="run the style checks, the fast unit tests and two end-to-end files")
-    mode.add_argument("--units", action="store_true", help="omit the end-to-end tests")
-    mode.add_argument("--all", action="store_true",
-                      help="also run every unit test in the release build")
-    mode.add_argument("--repeat", nargs=2, metavar=("N", "NAME"),
-                      help="run tests/e2e/test_NAME.py N times under CPU load")
-    options = parser.parse_args()
-    if options.repeat and not re.fullmatch(r"[1-9][0-9]*", options.repeat[0]):
-        parser.error(f"--repeat: N must be a positive integer, not {options.repeat[0]!r}")
-    return options
+class Run:
+    """One invocation of a script. `jobs` are those that its summary accounts for."""
 
+    def __init__(self, program: str, manifest: Manifest, options: argparse.Namespace) -> None:
+        self.manifest, self.options = manifest, options
+        self.jobs = manifest.select(options.jobs)
+        directory = manifest.root / "build" / "jobs" / program
+        directory.mkdir(parents=True, exist_ok=True)
+        self.lock = (directory / "lock").open("w")
+        try:
+            fcntl.flock(self.lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            raise UsageError(f"another scripts/{program} is running in this checkout") from None
+        seed = options.seed or (FIXED_SEED if program == "test" else 1 + secrets.randbelow(1 << 31))
+        commit = rotation.git(manifest.root, "describe", "--always", "--dirty", "--exclude=*")
+        self.journal = Journal(directory, seed, commit)
+        if program == "soak" and options.resume:
+            if not self.journal.path.exists():
+                raise UsageError("there is no run to resume. Start one without --resume")
+            self.journal.resume(manifest.jobs)
+        self.launcher = Launcher(manifest.root, directory, self.journal.seed)
+        self.scheduler = Scheduler(manifest, self.launcher, self.journal, CORES)
+        self.deadline = self.journal.start + 60 * (options.minutes or math.inf)
+        print(f"{program}: commit {commit}, seed {self.journal.seed}, logs in {directory}")
 
-def main() -> int:
-    options = parse_options()
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
-    stages = Stages()
-    suite = Suite(stages, pathlib.Path("tests/allowed_skips.toml"))
-    if (stages.run("dependencies", ["scripts/install_dependencies", "--test"]).passed
-            and stages.run("release build", *build(RELEASE, "predastore")).passed):
-        if options.repeat:
-            run_repeatedly(suite, int(options.repeat[0]), options.repeat[1])
-        elif options.quick:
-            run_quick(stages, suite)
+    def test(self) -> None:
+        if self.options.quick:
+            self.jobs = self.manifest.select(self.manifest.settings["quick"])
+        if self.options.repeat:
+            self.repeat()
+        elif self.options.jobs or self.options.quick:
+            self.scheduler.run(longest_first(self.jobs))
         else:
-            run_full(stages, suite, with_e2e=not options.units, all_release_tests=options.all)
-    return suite.finish()
+            self.run_tiers()
+
+    def run_tiers(self) -> None:
+        history = self.options.minutes and rotation.load_history(self.manifest.root,
+                                                                 self.options.since)
+        self.omit("soak", "soak tier; scripts/soak runs it")
+        self.scheduler.run(longest_first(self.manifest.tier("required")))
+        if not history:
+            self.omit("extended", "extended tier; --minutes adds it")
+            return
+        print(f"The required tier ended after {minutes(time.monotonic() - self.journal.start)}.")
+        self.scheduler.run(rotation.order_jobs(self.manifest.tier("extended"), history,
+                                               self.deadline - time.monotonic(), CORES),
+                           self.deadline)
+
+    def omit(self, tier: str, reason: str) -> None:
+        for job in self.manifest.tier(tier):
+            self.journal.record(job, Result("not run", reason))
+
+    def repeat(self) -> None:
+        # The load would starve the builds, so a first round without load precedes it.
+        first = self.jobs
+        self.jobs = first + [dataclasses.replace(job, name=f"{job.name}#{number}", lane="")
+                             for number in range(1, self.options.repeat + 1) for job in first]
+        self.scheduler.run(first, may_retry=False)
+        with busy_cores():
+            for job in self.jobs[len(first):]:
+                self.scheduler.run([job], may_retry=False)
+
+    def soak(self) -> None:
+        passed = {name for name, each in self.journal.results.items() if each.status == "passed"}
+        jobs = longest_first([job for job in self.jobs if job.name not in passed])
+        self.journal.save()
+        self.scheduler.run(sorted(jobs, key=lambda job: manifests.TIERS.index(job.tier)),
+                           self.deadline)
+
+
+def list_jobs(jobs: list[Job]) -> None:
+    signal.signal(signal.SIGPIPE, signal.SIG_DFL)
+    print(f"{'job':<36}{'tier':<10}{'elapsed':>8}{'CPU':>8}")
+    for job in jobs:
+        print(f"{job.name:<36}{job.tier:<10}{minutes(job.seconds):>8}{minutes(job.cpu):>8}")
+
+
+def execute(program: str, options: argparse.Namespace) -> int:
+    manifest = Manifest(pathlib.Path.cwd())
+    if problems := list(manifest.problems()):
+        raise ManifestError(f"\n{program}: {manifests.PATH}: ".join(problems))
+    if options.list:
+        list_jobs(manifest.select(options.jobs))
+        return 0
+    run, is_interrupted = Run(program, manifest, options), False
+    try:
+        run.soak() if program == "soak" else run.test()
+    except KeyboardInterrupt:
+        is_interrupted = True
+    passed = print_summary(manifest, run.jobs, run.journal, run.launcher, program == "soak")
+    if program == "soak":
+        results = [run.journal.results.get(job.name) for job in run.jobs]
+        if not all(each and each.status in ("passed", "skipped") for each in results):
+            print(f"soak: --resume continues this run, and --seed {run.journal.seed} repeats it")
+            if passed and not is_interrupted:
+                return EXIT_INCOMPLETE
+    return EXIT_INTERRUPTED if is_interrupted else 0 if passed else EXIT_FAILED
+
+
+def main(program: str, *arguments: str) -> int:
+    options = parse_options(program, list(arguments))
+    for number in (signal.SIGINT, signal.SIGTERM):
+        signal.signal(number, signal.default_int_handler)
+    try:
+        return execute(program, options)
+    except ManifestError as error:
+        print(f"{program}: {manifests.PATH}: {error}", file=sys.stderr)
+    except (UsageError, subprocess.CalledProcessError) as error:
+        print(f"{program}: {error}", file=sys.stderr)
+    return EXIT_USAGE
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(main(*sys.argv[1:]))

@@ -1,0 +1,102 @@
+#!/usr/bin/env python3
+"""The linters find what they should, in a small repository."""
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+
+import harness
+
+
+class LinterTest(unittest.TestCase):
+    def setUp(self):
+        self.base = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.create_clone("first")
+
+    def create_clone(self, name):
+        self.root = self.base / name
+        subprocess.run(["git", "init", "--quiet", self.root], check=True)
+        shutil.copytree(harness.ROOT / "tools", self.root / "tools")
+        for name in (".clang-tidy", "pyproject.toml"):
+            shutil.copy(harness.ROOT / name, self.root)
+        for path in self.root.glob("tools/*_exempt.txt"):
+            path.write_text("")
+        self.write(".gitignore", "/build\n/tools\n")
+        command = f"c++ -std=c++20 -I{self.root}/src -o /predastore_base.dir/a.o"
+        self.write("build/release/compile_commands.json", json.dumps([{"command": command}]))
+        (self.root / "build/venv").symlink_to(harness.ROOT / "build/venv")
+
+    def write(self, name, text):
+        path = self.root / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text)
+
+    def passes(self, tool):
+        done = subprocess.run([sys.executable, self.root / "tools" / tool], text=True, check=False,
+                              env={**os.environ, "XDG_CACHE_HOME": str(self.base / "cache")},
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.findings = done.stdout
+        return done.returncode == 0
+
+
+class ClangTidy(LinterTest):
+    def test_a_compiler_warning_fails_unless_the_file_is_exempt(self):
+        self.write("src/base/a.cc", "int one() { return 1; }\n")
+        self.write("src/base/b.cc", "int two() { return 2; }\n")
+        self.assertTrue(self.passes("lint.py"), self.findings)
+        self.write("src/base/b.cc", "int two() { int unused; return 2; }\n")
+        for _ in range(2):  # a failure is not cached
+            self.assertFalse(self.passes("lint.py"))
+            self.assertIn("clang-diagnostic-unused-variable", self.findings)
+        self.write("tools/warnings_exempt.txt", "src/base/b.cc\n")
+        self.assertTrue(self.passes("lint.py"), self.findings)
+        self.write("tools/warnings_exempt.txt", "")
+        self.assertFalse(self.passes("lint.py"))
+
+    def test_another_clone_reuses_a_result_until_a_header_changes(self):
+        for clone, cached in (("second", 0), ("third", 1)):
+            self.create_clone(clone)
+            self.write("src/base/a.h", "inline int one() { return 1; }\n")
+            self.write("src/base/a.cc", '#include "base/a.h"\nint two() { return 2 * one(); }\n')
+            self.assertTrue(self.passes("lint.py"), self.findings)
+            self.assertIn(f"1 units ({cached} cached)", self.findings)
+        self.write("src/base/a.h", "inline int one() { int unused; return 1; }\n")
+        self.assertFalse(self.passes("lint.py"))
+        self.assertIn("a.h:1:", self.findings)
+
+
+class Python(LinterTest):
+    def test_a_ruff_finding_fails_unless_the_file_is_exempt(self):
+        self.write("tests/test_new.py", "import os\n")
+        self.assertFalse(self.passes("lint_python.py"))
+        self.assertIn("imported but unused", self.findings)
+        self.write("tools/python_exempt.txt", "tests/test_new.py\n")
+        self.assertTrue(self.passes("lint_python.py"), self.findings)
+
+    def test_scripts_need_type_annotations_and_tests_do_not(self):
+        untyped = "#!/usr/bin/env python3\ndef same(value):\n    return value\n"
+        self.write("tests/test_new.py", untyped)
+        self.assertTrue(self.passes("lint_python.py"), self.findings)
+        self.write("scripts/new", untyped)
+        self.assertFalse(self.passes("lint_python.py"))
+        self.assertIn("no-untyped-def", self.findings)
+
+
+class Layers(LinterTest):
+    def test_a_forbidden_link_is_found_in_a_declaration_of_several_lines(self):
+        page = "docs/internals/architecture.md"
+        self.write(page, (harness.ROOT / page).read_text())
+        declaration = "predastore_folder(raft USES rpc\n    {}\n    LINKS Boost::json)\n"
+        self.write("src/CMakeLists.txt", declaration.format("model"))
+        self.assertTrue(self.passes("check_layers.py"), self.findings)
+        self.write("src/CMakeLists.txt", declaration.format("s3"))
+        self.assertFalse(self.passes("check_layers.py"))
+        self.assertIn("raft links s3", self.findings)
+
+
+if __name__ == "__main__":
+    harness.main()

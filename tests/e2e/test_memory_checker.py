@@ -1,0 +1,43 @@
+#!/usr/bin/env python3
+"""The checked link detects an object that is destroyed twice, in code compiled as the release."""
+import os
+import subprocess
+import unittest
+
+import harness
+
+CHECKED = harness.BUILD / "checked"
+REPORT = "AddressSanitizer: attempting double-free"
+
+
+def run(program, *words, options=""):
+    return subprocess.run([program, *words], env={**os.environ, "ASAN_OPTIONS": options},
+                          capture_output=True, text=True, timeout=60, check=False)
+
+
+class CheckedLink(unittest.TestCase):
+    def assert_detected(self, mode):
+        done = run(CHECKED / "double_destruction", mode)
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn(REPORT, done.stderr)
+
+    def test_correct_code_passes(self):
+        done = run(CHECKED / "double_destruction", "none")
+        self.assertEqual((done.returncode, done.stdout), (0, "/a/path/that/needs/the/heap/\n"))
+
+    def test_an_explicit_second_destruction_is_detected(self):
+        self.assert_detected("explicit")
+
+    def test_the_temporary_that_gcc_12_destroys_twice_is_detected(self):
+        if run(CHECKED / "double_destruction", "version").stdout != "gcc 12\n":
+            self.skipTest("needs gcc 12")
+        self.assert_detected("compiler")
+
+    def test_the_checked_server_allocates_through_the_runtime(self):
+        done = run(CHECKED / "predastore", "--version", options="atexit=1:detect_leaks=0")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertRegex(done.stderr, r"malloced \(\d+M for red zones\) by [1-9]\d\d+ calls")
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,54 @@
+"""Records the results of a run as they arrive, so that an interrupted run can resume."""
+import dataclasses
+import json
+import pathlib
+import time
+
+from ci.manifest import Job
+from ci.verdict import Result
+
+
+def minutes(seconds: float) -> str:
+    return "{}:{:02}".format(*divmod(round(seconds), 60))
+
+
+def describe(job: Job, result: Result) -> str:
+    declared = f" (declared {minutes(job.seconds)}, {minutes(job.cpu)})" if job.tier else ""
+    times = f"{minutes(result.seconds):>6}, CPU {minutes(result.cpu):>5}{declared}"
+    status = result.status.upper() if result.status == "failed" else result.status
+    return f"{status:<8}{job.name:<36}{times if result.seconds else ''}  {result.reason}".rstrip()
+
+
+class Journal:
+    def __init__(self, directory: pathlib.Path, seed: int, commit: str) -> None:
+        self.path = directory / "results.json"
+        self.seed, self.commit = seed, commit
+        self.start = time.monotonic()
+        self.results: dict[str, Result] = {}
+        self.inherited: set[str] = set()  # results of the run that this one resumes
+        self.retried: list[str] = []
+
+    def resume(self, jobs: dict[str, Job]) -> None:
+        """Adopts the seed and job results of the previous run. Steps always run again."""
+        document = json.loads(self.path.read_text())
+        self.seed = document["seed"]
+        self.results = {name: Result(**fields) for name, fields in document["results"].items()
+                        if name in jobs}
+        self.inherited = set(self.results)
+
+    def record(self, job: Job, result: Result) -> None:
+        earlier = self.results.get(job.name)
+        if result.status == "not run" and earlier and earlier.status == "failed":
+            return  # only another attempt replaces a failure
+        result.commit = self.commit
+        self.results[job.name] = result
+        self.inherited.discard(job.name)
+        self.save()
+        if result.seconds and (job.tier or result.seconds > 30 or result.status != "passed"):
+            print(f"[{minutes(time.monotonic() - self.start):>6}] {describe(job, result)}")
+
+    def save(self) -> None:
+        results = {name: dataclasses.asdict(result) for name, result in self.results.items()}
+        new = self.path.with_suffix(".new")
+        new.write_text(json.dumps({"seed": self.seed, "results": results}, indent=1))
+        new.replace(self.path)

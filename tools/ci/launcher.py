@@ -1,0 +1,85 @@
+"""Starts the process of a job, with its environment, log and report directory."""
+import os
+import pathlib
+import shutil
+import signal
+import subprocess
+import sys
+import time
+
+from ci.manifest import Job
+from ci.verdict import Judge, Result
+
+SUPERVISOR = pathlib.Path(__file__).with_name("supervisor.py")
+# Debian's packages only. A newer client in /usr/local or ~ would hide failures that users get.
+SYSTEM_PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
+# Debian has no package of micromamba, which scripts/conda_prefix needs.
+BORROWED_PROGRAMS = ("micromamba",)
+# Left over in a shell, these would silently change what a job tests.
+REMOVED_VARIABLES = ("GTEST_", "PREDASTORE_SOAK", "PREDASTORE_BUILD", "PREDASTORE_PROGRAM",
+                     "PYTHONPATH", "PYTHONHOME", "VIRTUAL_ENV")
+
+
+def job_environment(directory: pathlib.Path, seed: int) -> dict[str, str]:
+    borrowed = directory / "bin"
+    shutil.rmtree(borrowed, ignore_errors=True)
+    borrowed.mkdir(parents=True)
+    for name in BORROWED_PROGRAMS:
+        if program := shutil.which(name):
+            (borrowed / name).symlink_to(os.path.abspath(program))
+    inherited = {name: value for name, value in os.environ.items()
+                 if not name.startswith(REMOVED_VARIABLES)}
+    return inherited | {"PATH": f"{SYSTEM_PATH}:{borrowed}", "TEST_SEED": str(seed),
+                        "PYTHONUNBUFFERED": "1", "PYTHONDONTWRITEBYTECODE": "1"}
+
+
+class Launcher:
+    def __init__(self, root: pathlib.Path, directory: pathlib.Path, seed: int) -> None:
+        self.root, self.directory = root, directory
+        self.environment = job_environment(directory, seed)
+        self.judge = Judge(root)
+
+    def log_of(self, name: str) -> pathlib.Path:
+        return self.directory / name / "log"
+
+    def start(self, job: Job) -> "Process":
+        log = self.log_of(job.name)
+        shutil.rmtree(log.parent, ignore_errors=True)
+        log.parent.mkdir(parents=True)
+        reports = {"TEST_REPORTS": str(log.parent), "GTEST_OUTPUT": f"json:{log.parent}/",
+                   "PREDASTORE_TEST_REPORT": str(log.parent / "e2e.json")}
+        priority = ["--low-priority"] if job.lane else []
+        with log.open("ab") as output:
+            child = subprocess.Popen(
+                [sys.executable, SUPERVISOR, *priority, "bash", "-ec", job.command],
+                cwd=self.root, env=self.environment | reports | job.env, start_new_session=True,
+                stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.STDOUT)
+        return Process(job, child, log, self.judge)
+
+
+class Process:
+    def __init__(self, job: Job, child: subprocess.Popen[bytes], log: pathlib.Path,
+                 judge: Judge) -> None:
+        self.job, self.child, self.log, self.judge = job, child, log, judge
+        self.start = time.monotonic()
+        self.stopped_as: Result | None = None
+
+    def stop(self, result: Result) -> None:
+        """Ends the job with `result`, unless it has already finished by itself."""
+        if self.stopped_as is None:
+            self.stopped_as = result
+            os.kill(self.child.pid, signal.SIGTERM)
+
+    def poll(self) -> Result | None:
+        pid, status, usage = os.wait4(self.child.pid, os.WNOHANG)
+        if pid == 0:
+            return None
+        code = self.child.returncode = os.waitstatus_to_exitcode(status)
+        was_stopped = code in (128 + signal.SIGTERM, -signal.SIGTERM)
+        result = (self.stopped_as if self.stopped_as and was_stopped
+                  else self.judge.judge(self.job, code, self.log.parent))
+        result.seconds, result.cpu = time.monotonic() - self.start, usage.ru_utime + usage.ru_stime
+        with self.log.open("ab") as log:
+            for report in sorted(self.log.parent.glob("sanitizer.*")):
+                log.write(report.read_bytes())
+        return result

@@ -1,0 +1,160 @@
+"""Reads and checks tests/jobs.toml. The comment at the top of that file describes its format."""
+import dataclasses
+import fnmatch
+import pathlib
+import tomllib
+import typing
+from collections.abc import Iterable, Iterator
+from typing import Any
+
+PATH = "tests/jobs.toml"
+TIERS = ("required", "extended", "soak")
+TEST_FILES = ("tests/**/test_*.py", "tests/sim/*.toml", "src/**/*_test.cc", "src/**/*_fuzz.cc")
+
+
+class ManifestError(Exception):
+    pass
+
+
+@dataclasses.dataclass(frozen=True)
+class Job:
+    """A check, or a step that builds or installs something for checks. A step has no tier."""
+
+    name: str
+    command: str
+    cpu: float
+    seconds: float = 0
+    tier: str = ""
+    paths: list[str] = dataclasses.field(default_factory=list)
+    files: list[str] = dataclasses.field(default_factory=list)
+    needs: list[str] = dataclasses.field(default_factory=list)
+    env: dict[str, str] = dataclasses.field(default_factory=dict)
+    leaves: dict[str, str] = dataclasses.field(default_factory=dict)
+    lane: str = ""
+    alone: bool = False
+    reports: bool = False
+
+    @property
+    def kind(self) -> str:
+        return self.name.partition("/")[0]
+
+    def load(self, cores: int) -> float:
+        """The cores that the job reserves. Jobs that mostly wait still need bursts of CPU."""
+        if self.lane:
+            return 0
+        return cores if self.alone else min(cores, max(0.5, round(2 * self.cpu / self.seconds) / 2))
+
+
+def with_subject(value: Any, subject: str) -> Any:
+    if isinstance(value, str):
+        return value.replace("{subject}", subject)
+    if isinstance(value, list):
+        return [with_subject(each, subject) for each in value]
+    if isinstance(value, dict):
+        return {key: with_subject(each, subject) for key, each in value.items()}
+    return value
+
+
+def create_job(name: str, defaults: dict[str, Any], entry: dict[str, Any]) -> Job:
+    """Lists of the entry extend those of the defaults. Its other values replace them."""
+    fields = defaults | entry
+    for key, default in defaults.items():
+        if isinstance(default, list) and isinstance(entry.get(key), list):
+            fields[key] = default + entry[key]
+    subject = fields.pop("subject", name.partition("/")[2])
+    try:
+        job = Job(name, **with_subject(fields, subject))
+    except TypeError as error:
+        raise ManifestError(f"{name}: {str(error).removeprefix('Job.__init__() ')}") from None
+    for key, annotation in typing.get_type_hints(Job).items():
+        expected = typing.get_origin(annotation) or annotation
+        if not isinstance(getattr(job, key), (int, float) if expected is float else expected):
+            raise ManifestError(f"{name}: `{key}` must be a {expected.__name__}")
+    if job.tier and (job.seconds <= 0 or job.cpu < 0 or not job.paths):
+        raise ManifestError(f"{name}: a job needs positive `seconds`, `cpu` and `paths`")
+    return job
+
+
+class Manifest:
+    def __init__(self, root: pathlib.Path) -> None:
+        self.root = root
+        try:
+            document = tomllib.loads((root / PATH).read_text())
+        except tomllib.TOMLDecodeError as error:
+            raise ManifestError(str(error)) from None
+        if unknown := document.keys() - {"settings", "steps", "kinds", *TIERS}:
+            raise ManifestError(f"unknown table `{min(unknown)}`; the tiers are {', '.join(TIERS)}")
+        self.settings: dict[str, Any] = document.get("settings", {})
+        self.jobs: dict[str, Job] = {}
+        self.steps: dict[str, Job] = {}
+        for tier in TIERS:
+            for kind, entries in document.get(tier, {}).items():
+                self._add_jobs(tier, kind, document["kinds"].get(kind), entries)
+        for job in self.jobs.values():
+            self._add_steps(job, document.get("steps", {}))
+
+    def tier(self, tier: str) -> list[Job]:
+        return [job for job in self.jobs.values() if job.tier == tier]
+
+    def select(self, patterns: Iterable[str]) -> list[Job]:
+        """A pattern matches the name, kind, tier or test file of a job. None selects all jobs."""
+        selected: dict[str, Job] = {}
+        for pattern in patterns:
+            jobs = [job for job in self.jobs.values()
+                    if fnmatch.fnmatchcase(job.name, pattern) or pattern in (job.kind, job.tier)
+                    or pattern in job.files]
+            if not jobs:
+                raise ManifestError(f"no job matches `{pattern}`; --list shows all jobs")
+            selected.update((job.name, job) for job in jobs)
+        return list((selected or self.jobs).values())
+
+    def steps_of(self, job: Job) -> Iterator[Job]:
+        """Everything that `job` needs, prerequisites first. A step may be repeated."""
+        for name in job.needs:
+            yield from self.steps_of(self.steps[name])
+            yield self.steps[name]
+
+    def cpu_seconds(self, jobs: list[Job]) -> float:
+        """The declared cost of `jobs` and their steps, with empty caches."""
+        steps = {step.kind: step.cpu for job in jobs for step in self.steps_of(job)}
+        return sum(steps.values()) + sum(job.cpu for job in jobs)
+
+    def problems(self) -> Iterator[str]:
+        covered: set[pathlib.Path] = set()
+        for job in self.jobs.values():
+            covered.update(path for pattern in job.files for path in self.root.glob(pattern))
+            if job.files and not any(any(self.root.glob(pattern)) for pattern in job.files):
+                yield f"{job.name}: its test files do not exist: {', '.join(job.files)}"
+            yield from (f"{job.name}: the path {path} does not exist"
+                        for path in job.paths if not any(self.root.glob(path)))
+            yield from (f"{job.name}: leaves tests to {other}, which is not another job"
+                        for other in job.leaves.values()
+                        if other not in self.jobs or other == job.name)
+        tests = {path for pattern in TEST_FILES for path in self.root.glob(pattern)}
+        for path in sorted(tests - covered):
+            yield f"no job runs {path.relative_to(self.root)}. Add an entry with its cost and paths"
+        minutes = self.cpu_seconds(self.tier("required")) / 60
+        if minutes > (limit := self.settings["required_cpu_minutes_max"]):
+            yield (f"the required tier declares {minutes:.1f} CPU minutes, above its limit of "
+                   f"{limit}. Move a fault scenario to the simulator, or a job that protects "
+                   "neither data nor access to the extended tier")
+
+    def _add_jobs(self, tier: str, kind: str, defaults: dict[str, Any] | None,
+                  entries: dict[str, Any]) -> None:
+        if defaults is None:
+            raise ManifestError(f"[{tier}.{kind}] has no table [kinds.{kind}]")
+        for key, entry in entries.items():
+            name = f"{kind}/{key}"
+            if name in self.jobs or not isinstance(entry, dict):
+                raise ManifestError(f"{name} must be one table in one tier")
+            self.jobs[name] = create_job(name, defaults, entry | {"tier": tier})
+
+    def _add_steps(self, job: Job, templates: dict[str, Any], dependents: str = "") -> None:
+        for name in job.needs:
+            template = templates.get(name.partition("/")[0])
+            if template is None or "lane" not in template:
+                raise ManifestError(f"{job.name} needs {name}, which is not a step with a lane")
+            if name in dependents.split():
+                raise ManifestError(f"the step {name} needs itself")
+            self.steps[name] = create_job(name, template, {})
+            self._add_steps(self.steps[name], templates, f"{dependents} {name}")

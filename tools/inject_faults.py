@@ -1,0 +1,94 @@
+#!/usr/bin/env python3
+"""Shows that the required tier detects serious faults.
+
+Puts each fault into a clone of HEAD below build/, and expects a required job to fail with it.
+
+  tools/inject_faults.py [FAULT...]
+"""
+import dataclasses
+import pathlib
+import shutil
+import subprocess
+import sys
+
+from ci.manifest import Manifest
+
+ROOT = pathlib.Path(__file__).resolve().parent.parent
+CLONE = ROOT / "build" / "faults"
+
+
+@dataclasses.dataclass
+class Fault:
+    file: str
+    before: str
+    after: str
+    job: str
+    evidence: str  # in the job's log, so that an unrelated failure does not count
+
+
+FAULTS = {
+    "lost_shards": Fault(
+        "src/repair/maintenance/sweeper.cc", "is_named(*layout->second, options_.self, info))",
+        "is_named(*layout->second, NodeId{}, info))", "e2e/reconcile", "FAIL"),
+    "removed_system_call": Fault(
+        "src/env/posix_files.cc", "::fdatasync(file.writer()) != 0", "file.writer() < 0",
+        "unit/env", "FAILED  ] Posix/PowerCut.a_synced_write_survives/threads"),
+    "removed_shard_sync": Fault(
+        "src/shard/store/drive_group.cc", "file->write_durably(", "file->write(",
+        "unit/shard", "FAILED  ] Shard"),
+    "stale_read": Fault(
+        "src/meta/service/query_client.cc", "  if (!is_leader) {\n    if (now < local_again_at_)",
+        "  if (!is_leader) co_return Result<void>{};\n"
+        "  if (!is_leader) {\n    if (now < local_again_at_)", "e2e/linearizable", "FAIL"),
+    # Valid C++, but gcc 12 destroys a struct in braces twice if the call is awaited.
+    "double_free": Fault(
+        "src/s3/logging/access_log.cc", "deadline, nothing_requested)", "deadline, {})",
+        "checked/each_operation", "ERROR: AddressSanitizer"),
+}
+
+
+def create_clone() -> None:
+    shutil.rmtree(CLONE, ignore_errors=True)
+    subprocess.run(["git", "clone", "--quiet", "--shared", ROOT, CLONE], check=True)
+    (CLONE / "build").mkdir()
+    for installed in ("build/venv", "build/conda", "console/node_modules"):
+        if (ROOT / installed).exists():
+            (CLONE / installed).symlink_to(ROOT / installed)
+
+
+def is_detected(fault: Fault) -> bool:
+    path, log = CLONE / fault.file, CLONE / "build/jobs/test" / fault.job / "log"
+    original = path.read_text()
+    log.unlink(missing_ok=True)
+    try:
+        path.write_text(original.replace(fault.before, fault.after))
+        done = subprocess.run([CLONE / "scripts/test", fault.job], check=False)
+    finally:
+        path.write_text(original)
+    return (done.returncode == 1 and log.exists()
+            and fault.evidence in log.read_text(errors="replace"))
+
+
+def check_faults() -> None:
+    required = {job.name for job in Manifest(ROOT).tier("required")}
+    for name, fault in FAULTS.items():
+        if fault.job not in required:
+            sys.exit(f"inject_faults: {name}: {fault.job} is not a required job")
+        if (ROOT / fault.file).read_text().count(fault.before) != 1:
+            sys.exit(f"inject_faults: {name}: {fault.file} has changed. Adapt the fault")
+
+
+def main(names: list[str]) -> int:
+    if not set(names) <= FAULTS.keys():
+        sys.exit(f"usage: tools/inject_faults.py [{' | '.join(FAULTS)}]...")
+    check_faults()
+    create_clone()
+    results = {name: is_detected(FAULTS[name]) for name in names or FAULTS}
+    for name, detected in results.items():
+        verdict = "detected" if detected else "MISSED"
+        print(f"inject_faults: {name}: {verdict} by {FAULTS[name].job}")
+    return 0 if all(results.values()) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))
