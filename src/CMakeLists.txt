@@ -5,7 +5,7 @@
 #   sources: every *.cc of the folder (and its sub-folders) but *_test.cc, *_fuzz.cc, *_bench.cc and main.cc
 #   tests:   every *_test.cc, with what is in testing/, becomes one executable, test_NAME, and its checked link; with READS_TIMES
 #            it runs in a second time zone as well (tests/surroundings.cmake). Tests are compiled without optimization, unless
-#            LONG_TESTS says that they run for longer than they compile.
+#            LONG_TESTS says that they run for longer than they compile. `ctest -C plain` then also has them without the checked link.
 #   fuzzers: every X_fuzz.cc becomes fuzz_NAME_X, which ctest runs over tests/corpus/NAME_X and some
 #            mutations of it
 #   benches: every X_bench.cc becomes bench_NAME_X (Google Benchmark), which no test runs
@@ -122,7 +122,9 @@ function(predastore_folder name)
     if(NOT is_instrumented)
       predastore_checked_link(test_${name} ${libraries})
       set(program checked_test_${name})
-      if(NOT ARG_LONG_TESTS)
+      if(ARG_LONG_TESTS)
+        predastore_test(plain_${name} ${name} ${test_zone_east} $<TARGET_FILE:test_${name}> CONFIGURATIONS plain)
+      else()
         target_compile_options(test_${name} PRIVATE -O0 -U_FORTIFY_SOURCE)
       endif()
     endif()
