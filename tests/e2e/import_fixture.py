@@ -1,18 +1,23 @@
-"""The base class of tests that import single buckets from MinIO."""
+"""The base class of tests that import single buckets from MinIO.
+
+They guard against data loss, so they also run where MinIO cannot be installed. The source is then a
+second Predastore.
+"""
 
 from typing import Any
 
 import import_support
+from containers import HAS_MICROMAMBA
 from harness import KIB, MIB
 from import_dataset import data
+from import_pair import ONE_NODE
 from import_support import Importer
-from joined_cluster import JoinedClusterTest
-from minio_server import MinioServer, needs_minio
+from joined_cluster import JoinedCluster, JoinedClusterTest
+from minio_server import MinioServer
 from s3_store import Store
-from source_proxy import SourceProxy
+from source_proxy import Gate, SourceProxy
 
 
-@needs_minio
 class ImportTest(JoinedClusterTest):
     """`importer` copies from `source` to `copy`. Without TLS it reads through `proxy`."""
 
@@ -21,9 +26,15 @@ class ImportTest(JoinedClusterTest):
     @classmethod
     def setUpClass(cls) -> None:
         super().setUpClass()
-        cls.minio = MinioServer(cls.has_tls)
-        cls.addClassCleanup(cls.minio.close)
-        cls.source, cls.copy = cls.minio.store, Store.of(cls.cluster, 2)
+        if HAS_MICROMAMBA:
+            cls.minio = MinioServer(cls.has_tls)
+            cls.addClassCleanup(cls.minio.close)
+            cls.source = cls.minio.store
+        else:
+            source_cluster = JoinedCluster(**ONE_NODE)
+            cls.addClassCleanup(source_cluster.close)
+            cls.source = Store.of(source_cluster)
+        cls.copy = Store.of(cls.cluster, 2)
         if not cls.has_tls:
             cls.proxy = SourceProxy(cls.source, cls.cluster)
             cls.addClassCleanup(cls.proxy.close)
@@ -42,6 +53,16 @@ class ImportTest(JoinedClusterTest):
         if has_parts:
             self.source.put_parts(bucket, "parts", {1: data(1, 5 * MIB), 2: data(2, 100 * KIB)})
         return bucket
+
+    def delete_source(self, bucket: str) -> None:
+        """Deletes a bucket with its contents, in one step as far as the importer can see."""
+        if HAS_MICROMAMBA:
+            self.source.call("DELETE", bucket, headers={"x-minio-force-delete": "true"})
+            return
+        with self.proxy.applying(Gate(lambda request: request.bucket == bucket)):
+            for version in self.source.versions(bucket):
+                self.source.delete(bucket, version.key, version.version_id)
+            self.source.call("DELETE", bucket)
 
     def keys(self, bucket: str) -> list[str]:
         return [version.key for version in self.copy.versions(bucket)]

@@ -130,7 +130,7 @@ class SourceFaults(ImportTest):
         bucket = self.create_source("vanished", "Enabled")
         self.importer.run("start", bucket, "--wait")
         before = self.copy.versions(bucket)
-        self.source.call("DELETE", bucket, headers={"x-minio-force-delete": "true"})
+        self.delete_source(bucket)
 
         done = self.importer.run("finish", bucket, "--force", code=1)
         self.assertRegex(done.stderr, "(?i)not exist|not found|NoSuchBucket")
@@ -146,7 +146,7 @@ class SourceFaults(ImportTest):
         self.importer.run("start", *buckets, "--wait")
         before = [self.copy.versions(bucket) for bucket in buckets]
         for bucket, versioning in zip(buckets, ("", "Enabled"), strict=True):
-            self.source.call("DELETE", bucket, headers={"x-minio-force-delete": "true"})
+            self.delete_source(bucket)
             self.source.create_bucket(bucket, versioning)
             self.source.put(bucket, "a-new-object", b"new")
             self.source.put(bucket, "k1", b"has the key of an imported object")
@@ -182,7 +182,7 @@ class SourceFaults(ImportTest):
             with self.proxy.applying(rewrite(is_first_page, end_page_early)):
                 self.importer.run("start", bucket)
                 wait_for("the first order has ended", lambda: len(self.keys(bucket)) >= 32, TIMEOUT)
-            self.source.call("DELETE", bucket, headers={"x-minio-force-delete": "true"})
+            self.delete_source(bucket)
             self.source.create_bucket(bucket, "Enabled")
             self.source.put(bucket, "written-later", b"new")
 

@@ -81,6 +81,7 @@ class Comparison(ImportTest):
         self.assertEqual(self.finish(bucket, code=0), [])
         self.assert_imported(bucket)
 
+    @minio_server.needs_minio
     def test_keys_that_minio_does_not_list_are_imported_from_a_file(self) -> None:
         bucket = "unlisted"
         self.source.create_bucket(bucket)

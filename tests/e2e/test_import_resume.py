@@ -11,6 +11,7 @@ from import_support import TIMEOUT, Importer
 from source_proxy import Gate
 
 
+@minio_server.needs_minio
 class Resume(ImportTest):
     def test_a_resumed_multipart_copy_does_not_read_finished_parts_again(self) -> None:
         bucket = "resumed"

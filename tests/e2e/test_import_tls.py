@@ -19,6 +19,7 @@ SSE_C = {
 }
 
 
+@minio_server.needs_minio
 class OverTls(ImportTest):
     has_tls = True  # MinIO accepts SSE-C only over TLS.
 
