@@ -3,7 +3,7 @@
 
 Puts each fault into a clone of HEAD below build/, and expects a required job to fail with it.
 
-  tools/inject_faults.py [FAULT...]
+  tools/inject_faults.py [--check | FAULT...]     --check only verifies that the faults still apply
 """
 import dataclasses
 import pathlib
@@ -79,9 +79,11 @@ def check_faults() -> None:
 
 
 def main(names: list[str]) -> int:
-    if not set(names) <= FAULTS.keys():
-        sys.exit(f"usage: tools/inject_faults.py [{' | '.join(FAULTS)}]...")
     check_faults()
+    if names == ["--check"]:
+        return 0
+    if not set(names) <= FAULTS.keys():
+        sys.exit(f"usage: tools/inject_faults.py [--check | {' | '.join(FAULTS)}]...")
     create_clone()
     results = {name: is_detected(FAULTS[name]) for name in names or FAULTS}
     for name, detected in results.items():

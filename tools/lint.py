@@ -25,10 +25,6 @@ from unity_groups import Unit, project_headers, units_of
 
 # Earlier releases also search the system headers, which makes them slower.
 TIDY = "clang-tidy-22"
-HEADER_PACKAGES = """
-    libc6-dev libstdc++-*-dev libboost1*-dev libfmt-dev libprotobuf-dev librocksdb-dev libssl-dev
-    libgnutls28-dev libngtcp2-dev libcli11-dev libgtest-dev
-""".split()
 # Warnings about other compilers, other standards or style, and those that combining files causes.
 DISABLED_WARNINGS = """
     c++98-compat c++98-compat-pedantic c++20-compat pre-c++20-compat-pedantic padded
@@ -119,7 +115,7 @@ class Linter:
 
 def tool_versions() -> str:
     """The versions of clang-tidy and of the packages that provide system headers."""
-    command = ["dpkg-query", "--show", TIDY, *HEADER_PACKAGES]
+    command = ["dpkg-query", "--show", TIDY, "lib*-dev"]
     return subprocess.run(command, capture_output=True, text=True, check=False).stdout
 
 

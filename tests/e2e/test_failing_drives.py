@@ -192,7 +192,9 @@ class LeaderWithoutDisk(DrivesThatObey):
     def test_another_node_leads(self):
         self.s3.create_bucket(Bucket=BUCKET)
         for kind in ("eio", "hang"):
-            self.assertLess(self.check_leader(kind), LEADS_WITHIN)
+            taken = self.check_leader(kind)
+            with timing():
+                self.assertLess(taken, LEADS_WITHIN)
             for number in (1, 2, 3):
                 if not self.cluster.is_running(number):
                     self.cluster.start(number)

@@ -236,10 +236,16 @@ class Scheduling(PipelineTest):
         self.assertIn("\n1000\nfinding\n", self.output)
         self.assertNotIn("\n900\n", self.output)
 
-    def test_the_deadline_stops_a_job(self):
-        self.declare("[extended.sample.a]\ncommand = 'sleep 1000'")
-        self.script("test", "--minutes", "0.1")
-        self.assertRegex(self.output, r"not run \((stopped at the deadline|out of time)\)")
+    def test_the_deadline_stops_a_build_but_does_not_hide_a_failure(self):
+        self.declare("""
+            [steps]
+            build = { cpu = 0, lane = "compiler", command = "sleep 1000" }
+            [extended.sample]
+            a = { needs = ["build"] }
+            b = { command = "sleep 16; exit 1" }
+        """)
+        self.script("test", "--minutes", "0.25", code=1)
+        self.assertIn("not run (out of time):\n  sample/a\n", self.output)
 
     def test_a_failed_step_fails_the_run_and_only_its_jobs_are_omitted(self):
         self.declare("""
@@ -340,6 +346,16 @@ class Soak(PipelineTest):
         self.script("soak", "--resume")
         self.assertEqual(self.ran(), [("long", seed)])
         self.assertIn("4 passed, 0 failed", self.output)
+
+    def test_other_runs_do_not_discard_the_results_of_a_seed(self):
+        self.declare(Scheduling.TIERS)
+        self.script("soak", "--seed", "5", "--minutes", "30", code=3)
+        self.assertIn("scripts/soak --resume --seed 5\n", self.output)
+        self.script("soak", "sample/third")
+        self.ran()
+        self.script("soak", "--seed", "5", "sample/first")
+        self.script("soak", "--resume", "--seed", "5")
+        self.assertEqual(self.ran(), [("first", "5"), ("long", "5")])
 
     def test_an_interrupted_run_ends_its_jobs_and_can_resume(self):
         self.declare("""

@@ -19,21 +19,26 @@ def describe(job: Job, result: Result) -> str:
     return f"{status:<8}{job.name:<36}{times if result.seconds else ''}  {result.reason}".rstrip()
 
 
+def latest_seed(directory: pathlib.Path) -> int | None:
+    paths = sorted(directory.glob("seed-*.json"), key=lambda path: path.stat().st_mtime_ns)
+    return int(paths[-1].stem.removeprefix("seed-")) if paths else None
+
+
 class Journal:
+    """Each seed has its own file, so a new run does not discard an unfinished one."""
+
     def __init__(self, directory: pathlib.Path, seed: int, commit: str) -> None:
-        self.path = directory / "results.json"
+        self.path = directory / f"seed-{seed}.json"
         self.seed, self.commit = seed, commit
         self.start = time.monotonic()
         self.results: dict[str, Result] = {}
-        self.inherited: set[str] = set()  # results of the run that this one resumes
+        self.inherited: set[str] = set()  # results of earlier runs with this seed
         self.retried: list[str] = []
 
-    def resume(self, jobs: dict[str, Job]) -> None:
-        """Adopts the seed and job results of the previous run. Steps always run again."""
-        document = json.loads(self.path.read_text())
-        self.seed = document["seed"]
-        self.results = {name: Result(**fields) for name, fields in document["results"].items()
-                        if name in jobs}
+    def load(self, jobs: dict[str, Job]) -> None:
+        """Adopts the recorded results of jobs. Steps always run again."""
+        recorded = json.loads(self.path.read_text()) if self.path.exists() else {}
+        self.results = {name: Result(**fields) for name, fields in recorded.items() if name in jobs}
         self.inherited = set(self.results)
 
     def record(self, job: Job, result: Result) -> None:
@@ -50,5 +55,5 @@ class Journal:
     def save(self) -> None:
         results = {name: dataclasses.asdict(result) for name, result in self.results.items()}
         new = self.path.with_suffix(".new")
-        new.write_text(json.dumps({"seed": self.seed, "results": results}, indent=1))
+        new.write_text(json.dumps(results, indent=1))
         new.replace(self.path)

@@ -16,8 +16,10 @@ SYSTEM_PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
 # Debian has no package of micromamba, which scripts/conda_prefix needs.
 BORROWED_PROGRAMS = ("micromamba",)
 # Left over in a shell, these would silently change what a job tests.
-REMOVED_VARIABLES = ("GTEST_", "PREDASTORE_SOAK", "PREDASTORE_BUILD", "PREDASTORE_PROGRAM",
-                     "PYTHONPATH", "PYTHONHOME", "VIRTUAL_ENV")
+REMOVED_PREFIXES = ("PREDASTORE_", "GTEST_", "ASAN_", "LSAN_", "TSAN_", "UBSAN_", "PYTHON",
+                    "VIRTUAL_ENV")
+KEPT_VARIABLES = ("PREDASTORE_KEEP", "PREDASTORE_THREADS", "PREDASTORE_RELEASE",
+                  "PREDASTORE_SCREENSHOTS")
 
 
 def job_environment(directory: pathlib.Path, seed: int) -> dict[str, str]:
@@ -28,7 +30,7 @@ def job_environment(directory: pathlib.Path, seed: int) -> dict[str, str]:
         if program := shutil.which(name):
             (borrowed / name).symlink_to(os.path.abspath(program))
     inherited = {name: value for name, value in os.environ.items()
-                 if not name.startswith(REMOVED_VARIABLES)}
+                 if name in KEPT_VARIABLES or not name.startswith(REMOVED_PREFIXES)}
     return inherited | {"PATH": f"{SYSTEM_PATH}:{borrowed}", "TEST_SEED": str(seed),
                         "PYTHONUNBUFFERED": "1", "PYTHONDONTWRITEBYTECODE": "1"}
 

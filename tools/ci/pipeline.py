@@ -7,6 +7,7 @@ import math
 import os
 import pathlib
 import secrets
+import shlex
 import signal
 import subprocess
 import sys
@@ -15,7 +16,7 @@ from collections.abc import Iterator
 
 from ci import manifest as manifests
 from ci import rotation
-from ci.journal import Journal, minutes
+from ci.journal import Journal, latest_seed, minutes
 from ci.launcher import Launcher
 from ci.manifest import Job, Manifest, ManifestError
 from ci.scheduler import Scheduler
@@ -56,12 +57,13 @@ def parse_options(program: str, arguments: list[str]) -> argparse.Namespace:
                         help="run only these: a job (e2e/heal), a pattern ('*/raft'), a kind "
                              "(unit), a tier (extended) or a file (tests/e2e/test_heal.py)")
     parser.add_argument("--list", action="store_true", help="list the jobs, and run nothing")
-    start = parser.add_mutually_exclusive_group()
-    start.add_argument("--seed", type=natural, help="set the first seed of simulations and fuzzers")
+    parser.add_argument("--seed", type=natural, metavar="N",
+                        help="set the first seed of simulations and fuzzers")
     if program == "soak":
-        start.add_argument("--resume", action="store_true",
-                           help="continue the last run with its seed; omit the jobs that passed")
-        parser.add_argument("--minutes", type=positive, metavar="N", help="stop after N minutes")
+        parser.add_argument("--resume", action="store_true",
+                            help="omit the jobs that passed with this seed (default: the last one)")
+        parser.add_argument("--minutes", type=positive, metavar="N",
+                            help="start only jobs that are expected to end within N minutes")
         return parser.parse_intermixed_args(arguments)
     mode = parser.add_mutually_exclusive_group()
     mode.add_argument("--minutes", type=positive, metavar="N",
@@ -100,6 +102,13 @@ def busy_cores() -> Iterator[None]:
             process.wait()
 
 
+def soak_seed(directory: pathlib.Path, options: argparse.Namespace) -> int:
+    seed: int | None = options.seed or (latest_seed(directory) if options.resume else None)
+    if options.resume and not (directory / f"seed-{seed}.json").exists():
+        raise UsageError("there is no such run to resume. Start one without --resume")
+    return seed or 1 + secrets.randbelow(1 << 31)
+
+
 class Run:
     """One invocation of a script. `jobs` are those that its summary accounts for."""
 
@@ -113,13 +122,9 @@ class Run:
             fcntl.flock(self.lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
             raise UsageError(f"another scripts/{program} is running in this checkout") from None
-        seed = options.seed or (FIXED_SEED if program == "test" else 1 + secrets.randbelow(1 << 31))
+        seed = soak_seed(directory, options) if program == "soak" else options.seed or FIXED_SEED
         commit = rotation.git(manifest.root, "describe", "--always", "--dirty", "--exclude=*")
         self.journal = Journal(directory, seed, commit)
-        if program == "soak" and options.resume:
-            if not self.journal.path.exists():
-                raise UsageError("there is no run to resume. Start one without --resume")
-            self.journal.resume(manifest.jobs)
         self.launcher = Launcher(manifest.root, directory, self.journal.seed)
         self.scheduler = Scheduler(manifest, self.launcher, self.journal, CORES)
         self.deadline = self.journal.start + 60 * (options.minutes or math.inf)
@@ -163,11 +168,18 @@ class Run:
                 self.scheduler.run([job], may_retry=False)
 
     def soak(self) -> None:
-        passed = {name for name, each in self.journal.results.items() if each.status == "passed"}
-        jobs = longest_first([job for job in self.jobs if job.name not in passed])
+        self.journal.load(self.manifest.jobs)
+        if not self.options.resume:
+            for job in self.jobs:
+                self.journal.results.pop(job.name, None)
+        jobs = longest_first(self.unfinished())
         self.journal.save()
         self.scheduler.run(sorted(jobs, key=lambda job: manifests.TIERS.index(job.tier)),
                            self.deadline)
+
+    def unfinished(self) -> list[Job]:
+        passed = {name for name, each in self.journal.results.items() if each.status == "passed"}
+        return [job for job in self.jobs if job.name not in passed]
 
 
 def list_jobs(jobs: list[Job]) -> None:
@@ -190,12 +202,11 @@ def execute(program: str, options: argparse.Namespace) -> int:
     except KeyboardInterrupt:
         is_interrupted = True
     passed = print_summary(manifest, run.jobs, run.journal, run.launcher, program == "soak")
-    if program == "soak":
-        results = [run.journal.results.get(job.name) for job in run.jobs]
-        if not all(each and each.status in ("passed", "skipped") for each in results):
-            print(f"soak: --resume continues this run, and --seed {run.journal.seed} repeats it")
-            if passed and not is_interrupted:
-                return EXIT_INCOMPLETE
+    if program == "soak" and run.unfinished():
+        words = shlex.join(["--resume", "--seed", str(run.journal.seed), *options.jobs])
+        print(f"To run the jobs that have not passed: scripts/soak {words}")
+        if passed and not is_interrupted:
+            return EXIT_INCOMPLETE
     return EXIT_INTERRUPTED if is_interrupted else 0 if passed else EXIT_FAILED
 
 

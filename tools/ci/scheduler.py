@@ -2,6 +2,9 @@
 
 Jobs start in the given order while their load fits the cores. Steps, and jobs with a lane, run at
 the lowest priority, one at a time in each lane. They use the CPU time that waiting tests leave.
+
+A deadline decides only which jobs start. Stopping a job at the deadline would hide a hang, or a
+failure that the job has not reported yet.
 """
 import math
 import time
@@ -11,9 +14,8 @@ from ci.launcher import Launcher, Process
 from ci.manifest import Job, Manifest
 from ci.verdict import Result
 
-OUT_OF_TIME = "out of time"
 # A job starts only if it would meet the deadline on a machine that is this much slower.
-SLOWDOWN_EXPECTED = 1.25
+SLOWDOWN_EXPECTED = 1.5
 # A job has failed, and probably hangs, after the longer of these two times.
 TIMEOUT_SECONDS_MIN, TIMEOUT_FACTOR = 1200, 4
 
@@ -29,7 +31,8 @@ class Scheduler:
         self.run_once(jobs, deadline)
         # Retries ignore the deadline: a failure must not go unreported for lack of time.
         for job in jobs:
-            if may_retry and self.journal.results[job.name].is_retryable:
+            if (may_retry and self.journal.results[job.name].is_retryable
+                    and job.name not in self.journal.inherited):
                 self.journal.retried.append(job.name)
                 self.run_once([job], math.inf)
 
@@ -40,7 +43,7 @@ class Scheduler:
                 pending = [job for job in pending if self.can_still_run(job, deadline)]
                 self.start_steps(pending)
                 pending = self.start_jobs(pending)
-                self.stop_overdue(deadline)
+                self.stop_overdue(pending)
                 self.collect()
         except BaseException:
             for process in self.running.values():
@@ -58,7 +61,7 @@ class Scheduler:
         if failed:
             self.journal.record(job, Result("not run", f"{failed[0].name} failed"))
         elif time.monotonic() + job.seconds * SLOWDOWN_EXPECTED > deadline:
-            self.journal.record(job, Result("not run", OUT_OF_TIME))
+            self.journal.record(job, Result("not run", "out of time"))
         else:
             return True
         return False
@@ -74,30 +77,36 @@ class Scheduler:
                 if self.status_of(step) == "not run" and self.is_ready(step):
                     self.running[step.name] = self.launcher.start(step)
 
+    def load(self) -> float:
+        return sum(process.job.load(self.cores) for process in self.running.values())
+
     def start_jobs(self, pending: list[Job]) -> list[Job]:
         """Returns the jobs that still wait. Small jobs do not overtake one that waits for cores."""
-        free = self.cores - sum(each.job.load(self.cores) for each in self.running.values())
-        waiting = []
+        free = max(self.cores - self.load(), 0)
+        waiting, for_steps = [], self.cores // 2
         for job in pending:
             if not self.is_ready(job):
                 waiting.append(job)
-            elif job.load(self.cores) > free:
+                # Later jobs must not starve its steps. All required jobs run, in whichever order.
+                if job.tier != "required":
+                    free, for_steps = max(free - for_steps, 0), 0
+            elif job.load(self.cores) > free and self.load() > 0:
                 free = 0
                 waiting.append(job)
             else:
-                free -= job.load(self.cores)
+                free = max(free - job.load(self.cores), 0)
                 self.running[job.name] = self.launcher.start(job)
         return waiting
 
-    def stop_overdue(self, deadline: float) -> None:
-        now = time.monotonic()
+    def stop_overdue(self, pending: list[Job]) -> None:
+        needed = {step.name for job in pending for step in self.manifest.steps_of(job)}
         for process in self.running.values():
             job = process.job
             timeout = max(TIMEOUT_SECONDS_MIN, TIMEOUT_FACTOR * job.seconds)
-            if not job.lane and now > process.start + timeout:
+            if not job.lane and time.monotonic() > process.start + timeout:
                 process.stop(Result("failed", f"timed out after {timeout:.0f} s"))
-            elif now > deadline:
-                process.stop(Result("not run", "stopped at the deadline"))
+            elif job.lane == "compiler" and job.name not in needed and not job.tier:
+                process.stop(Result("not run", "no job needs it any more"))
 
     def collect(self) -> None:
         time.sleep(0.1)

@@ -39,7 +39,7 @@ def print_summary(manifest: Manifest, jobs: list[Job], journal: Journal, launche
         print(f"FAILED {job.name}: {result.reason}")
     count = collections.Counter(result.status for _, result in checks)
     if count["not run"]:
-        print(f"{count['not run']} jobs did not run; their names are above")
+        print(f"not run: {count['not run']} of {len(checks)} jobs, named above")
     print(f"{count['passed']} passed, {len(failed)} failed, {count['skipped']} skipped")
     return not failed
 
