@@ -2,7 +2,7 @@
 """Real processes whose drives fail, then hang: what fails costs itself and no more.
 
 The drives fail by a small library that is compiled here and preloaded into the servers (failing_drive.c). With PREDASTORE_SOAK,
-all tests run at full length and judge times, on a machine that does nothing else.
+the load lasts longer and the latency bounds are tight, on a machine that does nothing else.
 """
 import collections
 import datetime
@@ -13,7 +13,6 @@ import subprocess
 import tempfile
 import threading
 import time
-import unittest
 
 import harness
 from harness import KIB, MIB, Ledger, Pattern
@@ -126,7 +125,6 @@ class FailingDrives(DrivesThatObey):
     def test_a_drive_fails(self):
         self.check_trouble("eio", 2)
 
-    @unittest.skipUnless(IS_SOAK, "needs PREDASTORE_SOAK=1")
     def test_a_drive_hangs(self):
         self.check_trouble("hang", 3)
 
