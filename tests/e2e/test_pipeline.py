@@ -18,6 +18,7 @@ from ci.manifest import Job  # noqa: E402
 MANIFEST = """
 [settings]
 required_cpu_minutes_max = 1
+quick = []
 [kinds.sample]
 command = "echo {subject} $TEST_SEED >>build/ran"
 seconds = 0.1
@@ -186,7 +187,8 @@ class ManifestChecks(PipelineTest):
             "[requried.sample.a]": "unknown table `requried`",
             "[required.other.a]": "has no table [kinds.other]",
             "[required.sample.a]\n[soak.sample.a]": "one table in one tier",
-            "[required.sample.a]\ncost = 1": "'cost'",
+            "[required.sample.a]\ncost = 1": "`cost` is unknown",
+            "[required.sample.a]\nenv = { A = 1 }": "`env` must be a table of strings",
             "[required.sample.a]\npaths = 'src'": "`paths` must be a list",
             "[required.sample.a]\npaths = ['gone']": "the path gone does not exist",
             "[required.sample.a]\nfiles = ['gone.py']": "test files do not exist",
@@ -200,6 +202,16 @@ class ManifestChecks(PipelineTest):
                 self.script("test", code=2)
                 self.assertIn(message, self.output)
                 self.assertEqual(self.names(), [])
+
+    def test_a_job_is_selected_by_its_file_and_a_typo_gets_a_suggestion(self):
+        path = self.write("tests/e2e/test_heal.py", "")
+        self.declare('[required.sample.other]\n[soak.sample.heal]\nfiles = ["tests/e2e/*.py"]')
+        for word in (str(path), "./tests/e2e/test_heal.py", "test_heal.py", "*/heal", "soak"):
+            self.script("test", word)
+            self.assertEqual(self.names(), ["heal"], word)
+        for word in ("heal", "sample/hael"):
+            self.script("test", word, code=2)
+            self.assertIn("Did you mean sample/heal", self.output)
 
 
 class Scheduling(PipelineTest):
@@ -277,7 +289,7 @@ class Scheduling(PipelineTest):
                      "command = 'setsid -f python3 server.py; until [ -s pid ]; do sleep 1; done'")
         self.script("test")
         self.assertFalse(pathlib.Path("/proc", (self.root / "pid").read_text()).exists())
-        self.assertRegex(self.output, r"sample/a .*CPU  0:0[1-9]")
+        self.assertRegex(self.output, r"sample/a .*CPU +[2-9] s")
 
     def test_jobs_do_not_see_programs_on_the_path_of_the_caller(self):
         for name in ("private-client", "micromamba"):

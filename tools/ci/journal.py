@@ -1,6 +1,7 @@
 """Records the results of a run as they arrive, so that an interrupted run can resume."""
 import dataclasses
 import json
+import math
 import pathlib
 import time
 
@@ -13,8 +14,8 @@ def minutes(seconds: float) -> str:
 
 
 def describe(job: Job, result: Result) -> str:
-    declared = f" (declared {minutes(job.seconds)}, {minutes(job.cpu)})" if job.tier else ""
-    times = f"{minutes(result.seconds):>6}, CPU {minutes(result.cpu):>5}{declared}"
+    declared = f" (declared {job.seconds}, {job.cpu})" if job.tier else ""
+    times = f"{math.ceil(result.seconds):>5} s, CPU {math.ceil(result.cpu):>4} s{declared}"
     status = result.status.upper() if result.status == "failed" else result.status
     return f"{status:<8}{job.name:<36}{times if result.seconds else ''}  {result.reason}".rstrip()
 
@@ -50,7 +51,15 @@ class Journal:
         self.inherited.discard(job.name)
         self.save()
         if result.seconds and (job.tier or result.seconds > 30 or result.status != "passed"):
-            print(f"[{minutes(time.monotonic() - self.start):>6}] {describe(job, result)}")
+            self.print(describe(job, result))
+
+    def announce(self, step: Job) -> None:
+        """Names the first step of each kind, which may take minutes."""
+        if not any(name.partition("/")[0] == step.kind for name in self.results):
+            self.print(f"started {step.name:<36}{step.command}")
+
+    def print(self, line: str) -> None:
+        print(f"[{minutes(time.monotonic() - self.start):>6}] {line}")
 
     def save(self) -> None:
         results = {name: dataclasses.asdict(result) for name, result in self.results.items()}

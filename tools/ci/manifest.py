@@ -1,5 +1,6 @@
 """Reads and checks tests/jobs.toml. The comment at the top of that file describes its format."""
 import dataclasses
+import difflib
 import fnmatch
 import pathlib
 import tomllib
@@ -10,10 +11,23 @@ from typing import Any
 PATH = "tests/jobs.toml"
 TIERS = ("required", "extended", "soak")
 TEST_FILES = ("tests/**/test_*.py", "tests/sim/*.toml", "src/**/*_test.cc", "src/**/*_fuzz.cc")
+TYPE_NAMES: dict[Any, str] = {str: "a string", float: "a number", bool: "true or false",
+                              list[str]: "a list of strings", dict[str, str]: "a table of strings"}
 
 
 class ManifestError(Exception):
     pass
+
+
+class UsageError(Exception):
+    pass
+
+
+def load_toml(root: pathlib.Path, name: str) -> dict[str, Any]:
+    try:
+        return tomllib.loads((root / name).read_text(encoding="utf-8-sig"))
+    except (tomllib.TOMLDecodeError, UnicodeDecodeError) as error:
+        raise UsageError(f"{name}: {error}") from None
 
 
 @dataclasses.dataclass(frozen=True)
@@ -55,6 +69,14 @@ def with_subject(value: Any, subject: str) -> Any:
     return value
 
 
+def has_type(value: Any, annotation: Any) -> bool:
+    """All lists and tables of a job contain strings."""
+    if container := typing.get_origin(annotation):
+        return isinstance(value, container) and all(
+            isinstance(each, str) for each in (value.values() if container is dict else value))
+    return isinstance(value, (int, float) if annotation is float else annotation)
+
+
 def create_job(name: str, defaults: dict[str, Any], entry: dict[str, Any]) -> Job:
     """Lists of the entry extend those of the defaults. Its other values replace them."""
     fields = defaults | entry
@@ -62,29 +84,27 @@ def create_job(name: str, defaults: dict[str, Any], entry: dict[str, Any]) -> Jo
         if isinstance(default, list) and isinstance(entry.get(key), list):
             fields[key] = default + entry[key]
     subject = fields.pop("subject", name.partition("/")[2])
-    try:
-        job = Job(name, **with_subject(fields, subject))
-    except TypeError as error:
-        raise ManifestError(f"{name}: {str(error).removeprefix('Job.__init__() ')}") from None
-    for key, annotation in typing.get_type_hints(Job).items():
-        expected = typing.get_origin(annotation) or annotation
-        if not isinstance(getattr(job, key), (int, float) if expected is float else expected):
-            raise ManifestError(f"{name}: `{key}` must be a {expected.__name__}")
+    types = typing.get_type_hints(Job)
+    for key in fields.keys() | {"command", "cpu"}:
+        if key not in types or key not in fields:
+            raise ManifestError(f"{name}: `{key}` is {'missing' if key in types else 'unknown'}")
+        if not has_type(fields[key], types[key]):
+            raise ManifestError(f"{name}: `{key}` must be {TYPE_NAMES[types[key]]}")
+    job = Job(name, **with_subject(fields, subject))
     if job.tier and (job.seconds <= 0 or job.cpu < 0 or not job.paths):
-        raise ManifestError(f"{name}: a job needs positive `seconds`, `cpu` and `paths`")
+        raise ManifestError(f"{name}: a job needs `paths`, and `seconds` above 0")
     return job
 
 
 class Manifest:
     def __init__(self, root: pathlib.Path) -> None:
         self.root = root
-        try:
-            document = tomllib.loads((root / PATH).read_text())
-        except tomllib.TOMLDecodeError as error:
-            raise ManifestError(str(error)) from None
+        document = load_toml(root, PATH)
         if unknown := document.keys() - {"settings", "steps", "kinds", *TIERS}:
             raise ManifestError(f"unknown table `{min(unknown)}`; the tiers are {', '.join(TIERS)}")
         self.settings: dict[str, Any] = document.get("settings", {})
+        if missing := {"required_cpu_minutes_max", "quick"} - self.settings.keys():
+            raise ManifestError(f"[settings] lacks `{min(missing)}`")
         self.jobs: dict[str, Job] = {}
         self.steps: dict[str, Job] = {}
         for tier in TIERS:
@@ -100,11 +120,12 @@ class Manifest:
         """A pattern matches the name, kind, tier or test file of a job. None selects all jobs."""
         selected: dict[str, Job] = {}
         for pattern in patterns:
-            jobs = [job for job in self.jobs.values()
-                    if fnmatch.fnmatchcase(job.name, pattern) or pattern in (job.kind, job.tier)
-                    or pattern in job.files]
+            jobs = [job for job in self.jobs.values() if self._matches(job, pattern)]
             if not jobs:
-                raise ManifestError(f"no job matches `{pattern}`; --list shows all jobs")
+                similar = ([name for name in self.jobs if name.endswith(f"/{pattern}")]
+                           or difflib.get_close_matches(pattern, self.jobs, cutoff=0.75))
+                hint = f"Did you mean {' or '.join(similar)}?" if similar else "See --list."
+                raise UsageError(f"no job matches `{pattern}`. {hint}")
             selected.update((job.name, job) for job in jobs)
         return list((selected or self.jobs).values())
 
@@ -138,6 +159,11 @@ class Manifest:
             yield (f"the required tier declares {minutes:.1f} CPU minutes, above its limit of "
                    f"{limit}. Move a fault scenario to the simulator, or a job that protects "
                    "neither data nor access to the extended tier")
+
+    def _matches(self, job: Job, pattern: str) -> bool:
+        if pattern.endswith((".py", ".cc", ".toml")):
+            return any(path.match(pattern) for each in job.files for path in self.root.glob(each))
+        return fnmatch.fnmatchcase(job.name, pattern) or pattern in (job.kind, job.tier)
 
     def _add_jobs(self, tier: str, kind: str, defaults: dict[str, Any] | None,
                   entries: dict[str, Any]) -> None:

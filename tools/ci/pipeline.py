@@ -6,6 +6,7 @@ import fcntl
 import math
 import os
 import pathlib
+import re
 import secrets
 import shlex
 import signal
@@ -18,7 +19,7 @@ from ci import manifest as manifests
 from ci import rotation
 from ci.journal import Journal, latest_seed, minutes
 from ci.launcher import Launcher
-from ci.manifest import Job, Manifest, ManifestError
+from ci.manifest import Job, Manifest, ManifestError, UsageError
 from ci.scheduler import Scheduler
 from ci.summary import print_summary
 from ci.verdict import Result
@@ -32,19 +33,15 @@ DESCRIPTIONS = {
 }
 
 
-class UsageError(Exception):
-    pass
-
-
 def positive(text: str) -> float:
-    if not 0 < float(text) < math.inf:
-        raise ValueError(text)
+    if not re.fullmatch(r"[0-9]{1,12}(\.[0-9]+)?", text) or float(text) == 0:
+        raise argparse.ArgumentTypeError(f"must be a positive number, not {text!r}")
     return float(text)
 
 
 def natural(text: str) -> int:
-    if not 0 < int(text) < 1 << 48:
-        raise ValueError(text)
+    if not re.fullmatch(r"[1-9][0-9]{0,11}", text):
+        raise argparse.ArgumentTypeError(f"must be a positive integer, not {text!r}")
     return int(text)
 
 
@@ -56,7 +53,7 @@ def parse_options(program: str, arguments: list[str]) -> argparse.Namespace:
     parser.add_argument("jobs", nargs="*", metavar="JOB",
                         help="run only these: a job (e2e/heal), a pattern ('*/raft'), a kind "
                              "(unit), a tier (extended) or a file (tests/e2e/test_heal.py)")
-    parser.add_argument("--list", action="store_true", help="list the jobs, and run nothing")
+    parser.add_argument("--list", action="store_true", help="list all or the given jobs")
     parser.add_argument("--seed", type=natural, metavar="N",
                         help="set the first seed of simulations and fuzzers")
     if program == "soak":
@@ -131,11 +128,9 @@ class Run:
         print(f"{program}: commit {commit}, seed {self.journal.seed}, logs in {directory}")
 
     def test(self) -> None:
-        if self.options.quick:
-            self.jobs = self.manifest.select(self.manifest.settings["quick"])
         if self.options.repeat:
             self.repeat()
-        elif self.options.jobs or self.options.quick:
+        elif self.options.jobs:
             self.scheduler.run(longest_first(self.jobs))
         else:
             self.run_tiers()
@@ -184,15 +179,17 @@ class Run:
 
 def list_jobs(jobs: list[Job]) -> None:
     signal.signal(signal.SIGPIPE, signal.SIG_DFL)
-    print(f"{'job':<36}{'tier':<10}{'elapsed':>8}{'CPU':>8}")
+    print(f"{'job':<36}{'tier':<10}{'seconds':>8}{'cpu':>8}")
     for job in jobs:
-        print(f"{job.name:<36}{job.tier:<10}{minutes(job.seconds):>8}{minutes(job.cpu):>8}")
+        print(f"{job.name:<36}{job.tier:<10}{job.seconds:>8}{job.cpu:>8}")
 
 
 def execute(program: str, options: argparse.Namespace) -> int:
     manifest = Manifest(pathlib.Path.cwd())
     if problems := list(manifest.problems()):
         raise ManifestError(f"\n{program}: {manifests.PATH}: ".join(problems))
+    if program == "test" and options.quick:
+        options.jobs = manifest.settings["quick"]
     if options.list:
         list_jobs(manifest.select(options.jobs))
         return 0
@@ -218,8 +215,10 @@ def main(program: str, *arguments: str) -> int:
         return execute(program, options)
     except ManifestError as error:
         print(f"{program}: {manifests.PATH}: {error}", file=sys.stderr)
-    except (UsageError, subprocess.CalledProcessError) as error:
+    except UsageError as error:
         print(f"{program}: {error}", file=sys.stderr)
+    except PermissionError as error:
+        print(f"{program}: cannot write {error.filename}. Run as root", file=sys.stderr)
     return EXIT_USAGE
 
 

@@ -4,7 +4,7 @@ import fnmatch
 import pathlib
 import subprocess
 
-from ci.manifest import Job
+from ci.manifest import Job, UsageError
 
 # A clone does not know which commits are new, so it considers the length of a large submission.
 RECENT_COMMITS = 50
@@ -19,8 +19,11 @@ class History:
 
 
 def git(root: pathlib.Path, *words: str) -> str:
-    return subprocess.run(["git", "-c", "core.quotePath=false", *words], cwd=root, check=True,
-                          stdout=subprocess.PIPE, text=True, errors="replace").stdout.strip()
+    done = subprocess.run(["git", "-c", "core.quotePath=false", *words], cwd=root, check=False,
+                          capture_output=True, text=True, errors="replace")
+    if done.returncode != 0:
+        raise UsageError(f"git {words[0]} failed: {done.stderr.strip()}")
+    return done.stdout.strip()
 
 
 def load_history(root: pathlib.Path, since: str | None) -> History:

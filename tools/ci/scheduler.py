@@ -75,6 +75,7 @@ class Scheduler:
         for job in pending:
             for step in self.manifest.steps_of(job):
                 if self.status_of(step) == "not run" and self.is_ready(step):
+                    self.journal.announce(step)
                     self.running[step.name] = self.launcher.start(step)
 
     def load(self) -> float:

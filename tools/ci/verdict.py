@@ -6,10 +6,9 @@ import dataclasses
 import fnmatch
 import json
 import pathlib
-import tomllib
 from typing import Any
 
-from ci.manifest import Job
+from ci.manifest import Job, load_toml
 
 ALLOWED_SKIPS = "tests/allowed_skips.toml"
 EXIT_SKIPPED = 77  # as in tests/e2e/outcomes.py
@@ -46,8 +45,7 @@ def read_report(path: pathlib.Path) -> Report:
 
 class Judge:
     def __init__(self, root: pathlib.Path) -> None:
-        self.allowed: list[dict[str, Any]] = tomllib.loads(
-            (root / ALLOWED_SKIPS).read_text()).get("skip", [])
+        self.allowed: list[dict[str, Any]] = load_toml(root, ALLOWED_SKIPS).get("skip", [])
 
     def judge(self, job: Job, exit_code: int, directory: pathlib.Path) -> Result:
         # A test that kills servers may not notice that one of them had already crashed.
@@ -70,7 +68,7 @@ class Judge:
                           is_retryable=bool(reports) and all(each.retryable for each in reports))
         if job.reports and not any(report.executed for report in reports):
             return Result("skipped", skips=skips) if skips else Result(
-                "failed", "it ran no test, or ended without a report")
+                "failed", "no test was reported. An end-to-end file must end with harness.main()")
         return Result("passed", skips=skips)
 
     def justification(self, job: Job, case: str, message: str) -> str | None:
