@@ -271,7 +271,7 @@ class Scheduling(PipelineTest):
         self.script("test", code=1)
         self.assertCountEqual(self.names(), ["b", "c"])
         self.assertIn("not run (build/false failed):\n  sample/a\n", self.output)
-        self.assertEqual((self.root / "build/nice").read_text(), "19\n19\n")
+        self.assertRegex((self.root / "build/nice").read_text(), r"\A(1[4-9]\n){2}\Z")
 
     def test_a_job_that_runs_alone_overlaps_no_other(self):
         self.declare("".join(f"""

@@ -50,10 +50,11 @@ class Launcher:
         log.parent.mkdir(parents=True)
         reports = {"TEST_REPORTS": str(log.parent), "GTEST_OUTPUT": f"json:{log.parent}/",
                    "PREDASTORE_TEST_REPORT": str(log.parent / "e2e.json")}
-        priority = ["--low-priority"] if job.lane else []
+        # Steps precede jobs in a lane, because other jobs wait for them.
+        niceness = 0 if not job.lane else 19 if job.tier else 14
         with log.open("ab") as output:
             child = subprocess.Popen(
-                [sys.executable, SUPERVISOR, *priority, "bash", "-ec", job.command],
+                [sys.executable, SUPERVISOR, str(niceness), "bash", "-ec", job.command],
                 cwd=self.root, env=self.environment | reports | job.env, start_new_session=True,
                 stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.STDOUT)
         return Process(job, child, log, self.judge)

@@ -1,7 +1,7 @@
 """Runs jobs concurrently, after the steps that they need.
 
 Jobs start in the given order while their load fits the cores. Steps, and jobs with a lane, run at
-the lowest priority, one at a time in each lane. They use the CPU time that waiting tests leave.
+a low priority, one at a time in each lane. They use the CPU time that waiting tests leave.
 
 A deadline decides only which jobs start. Stopping a job at the deadline would hide a hang, or a
 failure that the job has not reported yet.

@@ -1,6 +1,6 @@
 """Runs a command, and ends every process that it leaves behind.
 
-  supervisor.py [--low-priority] COMMAND...
+  supervisor.py NICENESS COMMAND...
 
 Test servers detach from their test. As their subreaper, this process adopts them, so that they
 count towards the job's CPU time and cannot outlive it. SIGTERM stops the command.
@@ -18,12 +18,12 @@ PR_SET_PDEATHSIG, PR_SET_CHILD_SUBREAPER = 1, 36
 GRACE_SECONDS = 3  # lets ninja delete incomplete files
 
 
-def lower_priority() -> None:
+def lower_priority(niceness: int) -> None:
     # With autogrouping, the kernel divides CPU time equally between sessions, and `nice` only
     # orders the processes within one.
     with contextlib.suppress(OSError):
-        pathlib.Path("/proc/self/autogroup").write_text("19")
-    os.nice(19)
+        pathlib.Path("/proc/self/autogroup").write_text(str(niceness))
+    os.nice(niceness)
 
 
 def children() -> list[int]:
@@ -47,14 +47,13 @@ def end_descendants(signal_number: int, seconds: float) -> None:
                 time.sleep(0.05)
 
 
-def main(command: list[str]) -> int:
+def main(niceness: int, command: list[str]) -> int:
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     libc = ctypes.CDLL(None)
     libc.prctl(PR_SET_CHILD_SUBREAPER, 1)
     libc.prctl(PR_SET_PDEATHSIG, signal.SIGTERM)
-    if command[0] == "--low-priority":
-        lower_priority()
-        command = command[1:]
+    if niceness:
+        lower_priority(niceness)
     try:
         child = subprocess.Popen(command)
         while (ended := os.wait())[0] != child.pid:
@@ -70,4 +69,4 @@ def main(command: list[str]) -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:]))
+    sys.exit(main(int(sys.argv[1]), sys.argv[2:]))
