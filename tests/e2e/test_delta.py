@@ -12,7 +12,7 @@ PACKAGES = ["deltalake==1.7.0", "pyarrow==27.0.0"]
 WRITERS, EACH = 8, 4
 # Its arguments are the table's address and the endpoint; keys come from the environment.
 PROGRAM = """
-import concurrent.futures, sys
+import concurrent.futures, os, sys
 import deltalake, pyarrow
 table, endpoint = sys.argv[1:]
 options = {"AWS_ENDPOINT_URL": endpoint, "AWS_ALLOW_HTTP": "true"}
@@ -31,6 +31,7 @@ found.create_checkpoint()
 found.vacuum(0, dry_run=False, enforce_retention_duration=False)
 again = deltalake.DeltaTable(table, storage_options=options).to_pyarrow_table()
 assert sorted(again["id"].to_pylist()) == list(range(5, %d)), again
+os._exit(0)  # pyarrow's threads can abort the interpreter's shutdown
 """ % (WRITERS, WRITERS * EACH, WRITERS * EACH - 1, WRITERS * EACH)
 PYTHON = harness.BUILD / "delta" / "bin" / "python"  # kept for the next run
 
