@@ -29,7 +29,7 @@ class Fault:
 FAULTS = {
     "lost_shards": Fault(
         "src/repair/maintenance/sweeper.cc", "is_named(*layout->second, options_.self, info))",
-        "is_named(*layout->second, NodeId{}, info))", "e2e/reconcile", "FAIL"),
+        "is_named(*layout->second, NodeId{}, info))", "e2e/reconcile", "outcomes.DataLoss"),
     "removed_system_call": Fault(
         "src/env/posix_files.cc", "::fdatasync(file.writer()) != 0", "file.writer() < 0",
         "unit/env", "FAILED  ] Posix/PowerCut.a_synced_write_survives/threads"),
@@ -39,7 +39,8 @@ FAULTS = {
     "stale_read": Fault(
         "src/meta/service/query_client.cc", "  if (!is_leader) {\n    if (now < local_again_at_)",
         "  if (!is_leader) co_return Result<void>{};\n"
-        "  if (!is_leader) {\n    if (now < local_again_at_)", "e2e/linearizable", "FAIL"),
+        "  if (!is_leader) {\n    if (now < local_again_at_)",
+        "e2e/linearizable", "no order explains"),
     # Valid C++, but gcc 12 destroys a struct in braces twice if the call is awaited.
     "double_free": Fault(
         "src/s3/logging/access_log.cc", "deadline, nothing_requested)", "deadline, {})",

@@ -246,7 +246,15 @@ class Scheduling(PipelineTest):
         self.declare("[extended.sample.a]\ncommand = 'seq 1000; echo finding; exit 1'")
         self.script("test", "--minutes", "30", code=1)
         self.assertIn("\n1000\nfinding\n", self.output)
-        self.assertNotIn("\n900\n", self.output)
+        self.assertNotIn("\n800\n", self.output)
+
+    def test_passed_unit_tests_do_not_displace_a_failure_from_the_summary(self):
+        self.write("log", "[ RUN      ] A.a\nfinding\n[  FAILED  ] A.a\n"
+                   + "[ RUN      ] A.b\nnoise\n[       OK ] A.b\n" * 200)
+        self.declare("[required.sample.a]\ncommand = 'cat log; exit 1'")
+        self.script("test", code=1)
+        self.assertIn("\nfinding\n", self.output)
+        self.assertNotIn("noise", self.output)
 
     def test_the_deadline_stops_a_build_but_does_not_hide_a_failure(self):
         self.declare("""

@@ -8,7 +8,7 @@ from ci.launcher import Launcher
 from ci.manifest import Job, Manifest
 from ci.verdict import Result
 
-LOG_LINES = 60
+LOG_LINES = 100
 
 
 def print_summary(manifest: Manifest, jobs: list[Job], journal: Journal, launcher: Launcher,
@@ -31,7 +31,8 @@ def print_summary(manifest: Manifest, jobs: list[Job], journal: Journal, launche
     failed = [(job, result) for job, result in steps + checks if result.status == "failed"]
     for job, _ in failed:
         log = launcher.log_of(job.name)
-        lines = log.read_text(errors="replace").splitlines() if log.exists() else []
+        text = log.read_text(errors="replace") if log.exists() else ""
+        lines = without_passed_tests(text.splitlines())
         print(f"\n== end of {log}", *(line[:500] for line in lines[-LOG_LINES:]), sep="\n")
     print_stages([(job, result) for job, result in steps + checks
                   if result.seconds and job.name not in journal.inherited], journal)
@@ -42,6 +43,20 @@ def print_summary(manifest: Manifest, jobs: list[Job], journal: Journal, launche
         print(f"not run: {count['not run']} of {len(checks)} jobs, named above")
     print(f"{count['passed']} passed, {len(failed)} failed, {count['skipped']} skipped")
     return not failed
+
+
+def without_passed_tests(lines: list[str]) -> list[str]:
+    """GoogleTest's output for passed tests would push a failure out of the repeated lines."""
+    kept: list[str] = []
+    start = 0
+    for line in lines:
+        if "[ RUN      ]" in line:
+            start = len(kept)
+        if "[       OK ]" in line:
+            del kept[start:]
+        elif "[----------]" not in line and not line.endswith(": "):
+            kept.append(line)
+    return kept
 
 
 def print_not_run(checks: list[tuple[Job, Result]]) -> None:
