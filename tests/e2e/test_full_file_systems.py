@@ -12,6 +12,7 @@ import unittest
 
 import botocore.exceptions
 
+import disks
 import harness
 from harness import KIB, Ledger, Pattern
 from joined_cluster import JoinedClusterTest
@@ -24,6 +25,7 @@ FULL_SECONDS = 600 if os.environ.get("PREDASTORE_SOAK") else 5
 class FullFileSystems(JoinedClusterTest):
     @classmethod
     def setUpClass(cls):
+        disks.enter_mount_namespace()
         cls.scratch = tempfile.TemporaryDirectory(prefix="predastore-soak-")
         base = pathlib.Path(cls.scratch.name)
         image, cls.mount = base / "image", base / "mount"

@@ -6,6 +6,7 @@ import shutil
 import subprocess
 import unittest
 
+import disks
 import harness
 from harness import MIB, Pattern, wait_for
 
@@ -24,6 +25,8 @@ class Mounts(harness.ClusterTest):
             os.close(os.open("/dev/fuse", os.O_RDWR))
         except OSError as error:
             raise unittest.SkipTest(f"/dev/fuse cannot be used: {error}") from None
+        # A concurrent test that creates a mount namespace would copy the mount, and keep its program running.
+        disks.enter_mount_namespace()
         super().setUpClass()
         cls.tree = cls.cluster.base / "tree"
         for number in range(30):
