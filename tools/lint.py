@@ -116,7 +116,9 @@ class Linter:
 def tool_versions() -> str:
     """The versions of clang-tidy and of the packages that provide system headers."""
     command = ["dpkg-query", "--show", TIDY, "lib*-dev"]
-    return subprocess.run(command, capture_output=True, text=True, check=False).stdout
+    lines = subprocess.run(command, capture_output=True, text=True, check=False).stdout.splitlines()
+    # A package that is only mentioned by another one has no version.
+    return "\n".join(line for line in lines if len(line.split()) == 2)
 
 
 def main() -> int:
