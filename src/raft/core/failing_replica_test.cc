@@ -68,6 +68,18 @@ TEST(RaftFaults, a_leader_whose_disk_hangs_gives_up_its_place) {
   }
 }
 
+// The followers apply nothing, so only their commits show that the leader is behind.
+TEST(RaftFaults, a_hanging_disk_deposes_the_leader_while_no_state_machine_advances) {
+  CoreCluster cluster(3, 1);
+  cluster.settle();
+  const VoterId leader = cluster.leader().value();
+  for (const VoterId id : cluster.voters()) cluster.hanging_machines.insert(id);
+  cluster.hanging_disks.insert(leader);
+  ASSERT_TRUE(cluster.propose(leader, "a"));
+  cluster.settle(100);
+  EXPECT_NE(cluster.at(leader).core->role(), ReplicaRole::leader);
+}
+
 TEST(RaftFaults, a_leader_whose_state_machine_hangs_gives_up_its_place) {
   for (unsigned seed = 1; seed <= 20; ++seed) {
     CoreCluster cluster(3, seed);
@@ -98,6 +110,18 @@ TEST(RaftFaults, a_leader_leads_on_when_the_others_hang_as_well) {
   cluster.settle(300);
   EXPECT_EQ(cluster.leader(), leader);
   EXPECT_EQ(cluster.at(leader).core->term(), term);
+}
+
+TEST(RaftFaults, a_heartbeat_of_a_new_term_is_answered_only_after_the_term_is_durable) {
+  Core core = follower(1, {1});
+  core.receive(heartbeat(2, 0, 0), kStart);
+  const Output before = core.take_output();
+  ASSERT_TRUE(before.hard_state.has_value());
+  EXPECT_TRUE(before.messages.empty());
+  core.saved(before.save_number, kStart);
+  const Output after = core.take_output();
+  ASSERT_EQ(after.messages.size(), 1U);
+  EXPECT_EQ(after.messages[0].kind, MessageKind::heartbeat_answer);
 }
 
 TEST(RaftFaults, a_replica_that_lost_what_it_acknowledged_is_found_out) {
