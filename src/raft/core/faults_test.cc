@@ -467,5 +467,45 @@ TEST(RaftFaults, a_late_answer_to_an_earlier_leadership_of_the_same_node_commits
   EXPECT_EQ(core.commit_index(), 3u);
 }
 
+// Whether the leader of term 2 releases a read without a round of heartbeats.
+bool is_read_confirmed_by(Asker asker, bool is_leader_removed = false) {
+  const Instant now = kStart + 100ms;
+  Core leader = leader_with(1, log_of({1}));
+  (void)settle(leader, now);
+  for (const VoterId peer : {kPeer, kThird}) {
+    leader.receive(message_from(peer, MessageKind::heartbeat_answer, 2), now);
+    leader.receive(accepted(peer, 2, 2), now);
+  }
+  if (is_leader_removed) {
+    EXPECT_TRUE(leader.change_members({MemberChange::Kind::remove, kSelf, {}}, now).has_value());
+  }
+  (void)settle(leader, now);
+  EXPECT_TRUE(leader.read(1, now, asker));
+  return !settle(leader, now).reads.empty();
+}
+
+TEST(RaftFaults, only_two_voters_of_the_current_term_confirm_a_read_without_heartbeats) {
+  EXPECT_TRUE(is_read_confirmed_by({kPeer, 2}));
+  EXPECT_FALSE(is_read_confirmed_by({kPeer, 1}));
+  EXPECT_FALSE(is_read_confirmed_by({kSelf, 2}));
+  EXPECT_FALSE(is_read_confirmed_by({VoterId{4}, 2}));
+  EXPECT_FALSE(is_read_confirmed_by({kPeer, 2}, true));
+}
+
+TEST(RaftFaults, two_voters_of_five_do_not_confirm_a_read) {
+  const Instant now = kStart + 100ms;
+  Core leader(three_voters(), {{1, std::nullopt}, log_of({1}), 0, voters(5)}, kStart);
+  leader.tick(now);
+  for (const MessageKind kind : {MessageKind::pre_vote_answer, MessageKind::vote_answer}) {
+    (void)settle(leader, now);
+    for (const VoterId peer : {kPeer, kThird}) leader.receive(message_from(peer, kind, 2), now);
+  }
+  (void)settle(leader, now);
+  for (const VoterId peer : {kPeer, kThird}) leader.receive(accepted(peer, 2, 2), now);
+  ASSERT_EQ(leader.commit_index(), 2u);
+  ASSERT_TRUE(leader.read(1, now, Asker{kPeer, 2}));
+  EXPECT_TRUE(settle(leader, now).reads.empty());
+}
+
 }  // namespace
 }  // namespace predastore::raft
