@@ -176,6 +176,80 @@ TEST_F(DriveFailure, the_last_drive_is_never_given_up) {
   EXPECT_EQ(machine_.put(5000, 1, 3000).error().code, ErrorCode::Unavailable);
 }
 
+// ---- a full file system
+
+class FullDrive : public DriveFailure {
+ protected:
+  // Restarts the node. The index of drive 1 cannot be opened while `is_full_` is set.
+  void restart_full() {
+    fill();
+    ASSERT_TRUE(machine_.close());
+    auto& open_index = machine_.options.store.open_index;
+    open_index = [this, open_index](const kv::RocksOptions& rocks) -> decltype(open_index(rocks)) {
+      if (is_full_ && rocks.path.starts_with("/d1/"))
+        return make_error(ErrorCode::NoSpace, "the file system is full");
+      return open_index(rocks);
+    };
+    machine_.write_text("/d1/kv/CURRENT", "kept");
+    open();
+    ASSERT_EQ(info(1).state, DriveState::failed);
+  }
+  bool recovers() {
+    return machine_.run_until([this] { return info(1).state == DriveState::ok; }, 20s);
+  }
+
+  bool is_full_ = true;
+};
+
+TEST_F(FullDrive, a_drive_that_was_full_at_startup_opens_with_its_index_when_space_is_freed) {
+  restart_full();
+  machine_.run_for(3 * kSpaceInterval);
+  is_full_ = false;
+  ASSERT_TRUE(recovers());
+  EXPECT_EQ(machine_.read_text("/d1/kv/CURRENT"), "kept");
+  EXPECT_THAT(machine_.set->unreconciled(), IsEmpty());
+  EXPECT_THAT(machine_.failed, ElementsAre("d1"));
+  for (const std::uint32_t number : on_one_) machine_.expect_holds(number, 1 + number, 3000);
+}
+
+TEST_F(FullDrive, a_drive_that_was_given_up_returns_without_a_restart_and_is_reconciled) {
+  restart_full();
+  wait_until_given_up();
+  ASSERT_TRUE(reconciled());
+  ASSERT_TRUE(machine_.put(on_one_[0], 501, 4000, 2));
+  machine_.run_for(2 * kReopenInterval);
+  is_full_ = false;
+  ASSERT_TRUE(recovers());
+  EXPECT_FALSE(info(1).is_given_up);
+  EXPECT_THAT(machine_.set->unreconciled(), ElementsAre(info(1).id));
+  machine_.expect_holds(on_one_[0], 501, 4000);
+  machine_.expect_holds(on_one_[1], 1 + on_one_[1], 3000);
+  ASSERT_TRUE(reconciled());
+  EXPECT_THAT(list(), Not(HasSubstr("new ")));
+}
+
+TEST_F(FullDrive, another_disk_in_its_place_is_not_opened) {
+  restart_full();
+  machine_.wipe("/d1");
+  is_full_ = false;
+  ASSERT_FALSE(recovers());
+  EXPECT_THAT(info(1).problem, HasSubstr("exchanged"));
+  EXPECT_FALSE(machine_.indexes.contains("/d1/kv"));
+}
+
+TEST_F(FullDrive, a_drive_that_filled_up_in_use_returns_after_it_was_given_up) {
+  fill();
+  auto& index = machine_.indexes["/d1/kv"];
+  index.write_fault = [] { return make_error(ErrorCode::NoSpace, "the file system is full"); };
+  for (std::size_t i = 0; info(1).state != DriveState::failed && i < 100; ++i)
+    (void)machine_.put(on_one_[1], 600 + i, 3000, 2);
+  wait_until_given_up();
+  index.write_fault = {};
+  ASSERT_TRUE(recovers());
+  EXPECT_FALSE(info(1).is_given_up);
+  machine_.expect_holds(on_one_[2], 1 + on_one_[2], 3000);
+}
+
 // ---- the index
 
 TEST_F(DriveFailure, a_drive_whose_index_ran_out_of_space_recovers_when_space_is_freed) {

@@ -12,6 +12,7 @@ namespace predastore::shard {
 namespace {
 
 constexpr std::size_t kDriveIdMaxBytes = 8192;
+constexpr Duration kFullRetryInterval = 10s;
 
 }  // namespace
 
@@ -120,7 +121,7 @@ ShardStoreOptions DriveSet::store_options(Drive& drive) {
   options.should_stop = [this] { return closed_; };
   options.is_locked = drive.lock != nullptr;
   if (drive.access) options.monitor = drive.access->monitor();
-  options.discard_index = drive.reopened_at.has_value();
+  options.discard_index = drive.index_failed_at.has_value();
   return options;
 }
 
@@ -134,7 +135,13 @@ Task<void> DriveSet::open_drive(Drive* drive) {
   drive->is_opening = false;
   drive->rebuild = {};
   if (opened) {
-    if (drive->open_error) drive->is_told = false;
+    if (drive->open_error) {
+      telemetry::log_info("brought a drive online",
+                          {{"drive", to_hex(drive->id.span())}, {"place", drive->part.at.place}});
+      drive->is_told = false;
+    }
+    // give_up() has recorded this in the list.
+    if (std::exchange(drive->is_given_up, false)) drive->is_unreconciled = true;
     drive->open_error.reset();
     drive->store = std::move(*opened);
     const DriveStatus status = drive->store->status();
@@ -142,6 +149,7 @@ Task<void> DriveSet::open_drive(Drive* drive) {
     drive->weight = static_cast<double>(std::max<std::uint64_t>(1, status.capacity_bytes));
   } else {
     drive->open_error = opened.error();
+    drive->next_attempt = env_.clock.now() + kFullRetryInterval;
     if (!drive->is_silent) drive->problem = opened.error().to_string();
   }
   changed_.notify_all();
@@ -201,7 +209,7 @@ Task<void> DriveSet::watch_space(Drive* drive) {
     const bool is_time = env_.clock.now() >= next_look;
     if (is_time) next_look = env_.clock.now() + kSpaceInterval;
     if (closed_ || drive->is_former) co_return;
-    if (is_time) co_await verify_identity(drive);
+    if (is_time && takes_part(*drive)) co_await verify_identity(drive);
     if (is_time && drive->access && !drive->is_taken_out) co_await drive->access->tend();
     if (is_time || drive->is_told || drive->open_error) co_await look_after(drive);
   }
@@ -210,11 +218,10 @@ Task<void> DriveSet::watch_space(Drive* drive) {
 // Open files keep working after a drive is wiped, unmounted or hidden by another mount, so no I/O
 // error reveals that its path now leads somewhere else.
 Task<void> DriveSet::verify_identity(Drive* drive) {
-  if (!takes_part(*drive)) co_return;
   FileSystem& files = env_of(*drive).files;
   const std::string path = drive->part.at.directory + "/drive.id";
   const auto bytes = co_await read_file(files, path, kDriveIdMaxBytes);
-  if (closed_ || drive->is_former || !takes_part(*drive)) co_return;
+  if (closed_ || drive->is_former || drive->is_taken_out) co_return;
   if (bytes) {
     const auto identity = decode_drive_identity(bytes->text());
     if (!identity || identity->drive == drive->id) co_return;
@@ -225,7 +232,7 @@ Task<void> DriveSet::verify_identity(Drive* drive) {
       "the drive was unmounted, erased or exchanged while in use. Mount a disk there and run "
       "`predastore drive replace`";
   drive->is_taken_out = true;
-  drive->store->take_out(make_error(ErrorCode::Io, drive->problem));
+  if (drive->store != nullptr) drive->store->take_out(make_error(ErrorCode::Io, drive->problem));
   note_failure(*drive);
 }
 
@@ -237,6 +244,7 @@ Task<void> DriveSet::look_after(Drive* drive) {
   }
   if (drive->problem.empty()) drive->problem = drive->store->failure()->detail;
   note_failure(*drive);
+  if (may_reopen(*drive)) co_await verify_identity(drive);
   if (may_reopen(*drive)) {
     co_await reopen(drive);
   } else if (may_give_up(*drive)) {
@@ -248,24 +256,26 @@ Task<void> DriveSet::look_after(Drive* drive) {
   }
 }
 
-// Its index failed; the files are the truth.
+// A full file system is temporary and damages no shard, so the attempts to open such a drive never
+// end, even after it is given up. A failed index is rebuilt from the shard files.
 bool DriveSet::may_reopen(const Drive& drive) const {
-  if (drive.is_taken_out || drive.is_given_up) return false;
-  // A full file system is temporary, so the attempts continue until the drive is given up.
+  const bool are_drives_changing = changes_.available() == 0;
+  if (closed_ || are_drives_changing || drive.is_former || drive.is_taken_out) return false;
+  const Instant now = env_.clock.now();
   const std::optional<Error> cause = drive.store ? drive.store->failure() : drive.open_error;
-  if (drive.reopened_at && cause && cause->code == ErrorCode::NoSpace)
-    return *drive.reopened_at + 2 * kSpaceInterval < env_.clock.now();
-  if (drive.store == nullptr) return false;
-  return !drive.reopened_at || *drive.reopened_at + kReopenInterval < env_.clock.now();
+  if (cause && cause->code == ErrorCode::NoSpace) return drive.next_attempt <= now;
+  if (drive.store == nullptr || drive.is_given_up) return false;
+  return !drive.index_failed_at || *drive.index_failed_at + kReopenInterval < now;
 }
 
 Task<void> DriveSet::reopen(Drive* drive) {
-  telemetry::log_warn("started reopening a drive to rebuild its index",
-                      {{"place", drive->part.at.place}, {"reason", drive->problem}});
   drive->is_opening = true;
-  drive->reopened_at = env_.clock.now();
   std::unique_ptr<ShardStore> store = std::move(drive->store);
   if (store != nullptr) {
+    telemetry::log_warn("started reopening a drive to rebuild its index",
+                        {{"place", drive->part.at.place}, {"reason", drive->problem}});
+    drive->index_failed_at = env_.clock.now();
+    drive->next_attempt = env_.clock.now() + kFullRetryInterval;
     (void)co_await store->close();
     drive->retired.push_back(std::move(store));
     drive->is_told = false;
@@ -276,6 +286,7 @@ Task<void> DriveSet::reopen(Drive* drive) {
 
 // The last drive is not given up: a node without any is like one that is away.
 bool DriveSet::may_give_up(const Drive& drive) const {
+  if (closed_ || drive.is_former) return false;
   if (drive.is_given_up || env_.clock.now() < drive.failed_at + options_.give_up_after)
     return false;
   return std::ranges::any_of(drives_, [this](const auto& other) { return takes_part(*other); });

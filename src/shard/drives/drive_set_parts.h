@@ -31,9 +31,10 @@ struct DriveSet::Drive {
   bool is_told = false;        // that it failed
   bool is_taken_out = false;   // for its errors
   bool is_given_up = false;
-  bool is_former = false;  // let go: the node does not have it any more
-  Instant failed_at;       // once is_told
-  std::optional<Instant> reopened_at;
+  bool is_former = false;                  // let go: the node does not have it any more
+  Instant failed_at;                       // once is_told
+  std::optional<Instant> index_failed_at;  // the last time; its stored index is not used again
+  Instant next_attempt;                    // to open it, while its file system is full
 };
 
 // Counts a call that close() has to wait for.
