@@ -363,6 +363,9 @@ class Soak(PipelineTest):
         self.write("ok", "")
         self.script("soak", "--resume", "--minutes", "30", code=3)
         self.assertEqual(self.ran(), [("third", seed)])
+        self.script("soak", "--resume", "--list")
+        self.assertEqual([line.split()[0] for line in self.output.splitlines()],
+                         ["job", "sample/long"])
         self.script("soak", "--resume")
         self.assertEqual(self.ran(), [("long", seed)])
         self.assertIn("4 passed, 0 failed", self.output)
@@ -387,8 +390,9 @@ class Soak(PipelineTest):
         process, pid = self.start("soak"), self.root / "pid"
         self.addCleanup(process.kill)
         harness.wait_for("the job runs", lambda: pid.exists() and pid.read_text(), 120)
-        self.script("soak", "--resume", code=2)
-        self.assertIn("another scripts/soak is running", self.output)
+        for program in ("soak", "test"):
+            self.script(program, code=2)
+            self.assertIn("is already running in this checkout", self.output)
         process.send_signal(signal.SIGINT)
         self.finish(process, 130)
         self.assertFalse(pathlib.Path("/proc", pid.read_text().strip()).exists())

@@ -42,6 +42,10 @@ class Journal:
         self.results = {name: Result(**fields) for name, fields in recorded.items() if name in jobs}
         self.inherited = set(self.results)
 
+    def not_passed(self, jobs: list[Job]) -> list[Job]:
+        passed = {name for name, each in self.results.items() if each.status == "passed"}
+        return [job for job in jobs if job.name not in passed]
+
     def record(self, job: Job, result: Result) -> None:
         earlier = self.results.get(job.name)
         if result.status == "not run" and earlier and earlier.status == "failed":

@@ -99,6 +99,10 @@ def busy_cores() -> Iterator[None]:
             process.wait()
 
 
+def log_directory(manifest: Manifest, program: str) -> pathlib.Path:
+    return manifest.root / "build" / "jobs" / program
+
+
 def soak_seed(directory: pathlib.Path, options: argparse.Namespace) -> int:
     seed: int | None = options.seed or (latest_seed(directory) if options.resume else None)
     if options.resume and not (directory / f"seed-{seed}.json").exists():
@@ -112,13 +116,15 @@ class Run:
     def __init__(self, program: str, manifest: Manifest, options: argparse.Namespace) -> None:
         self.manifest, self.options = manifest, options
         self.jobs = manifest.select(options.jobs)
-        directory = manifest.root / "build" / "jobs" / program
+        directory = log_directory(manifest, program)
         directory.mkdir(parents=True, exist_ok=True)
-        self.lock = (directory / "lock").open("w")
+        # The builds of a second run would replace programs that the first one is testing.
+        self.lock = (directory.parent / "lock").open("w")
         try:
             fcntl.flock(self.lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
-            raise UsageError(f"another scripts/{program} is running in this checkout") from None
+            raise UsageError("scripts/test or scripts/soak is already running in this checkout. "
+                             "Wait for it, or use another worktree") from None
         seed = soak_seed(directory, options) if program == "soak" else options.seed or FIXED_SEED
         commit = rotation.git(manifest.root, "describe", "--always", "--dirty", "--exclude=*")
         self.journal = Journal(directory, seed, commit)
@@ -173,11 +179,16 @@ class Run:
                            self.deadline)
 
     def unfinished(self) -> list[Job]:
-        passed = {name for name, each in self.journal.results.items() if each.status == "passed"}
-        return [job for job in self.jobs if job.name not in passed]
+        return self.journal.not_passed(self.jobs)
 
 
-def list_jobs(jobs: list[Job]) -> None:
+def list_jobs(program: str, manifest: Manifest, options: argparse.Namespace) -> None:
+    jobs = manifest.select(options.jobs)
+    if program == "soak" and options.resume:
+        directory = log_directory(manifest, program)
+        journal = Journal(directory, soak_seed(directory, options), commit="")
+        journal.load(manifest.jobs)
+        jobs = journal.not_passed(jobs)
     signal.signal(signal.SIGPIPE, signal.SIG_DFL)
     print(f"{'job':<36}{'tier':<10}{'seconds':>8}{'cpu':>8}")
     for job in jobs:
@@ -191,7 +202,7 @@ def execute(program: str, options: argparse.Namespace) -> int:
     if program == "test" and options.quick:
         options.jobs = manifest.settings["quick"]
     if options.list:
-        list_jobs(manifest.select(options.jobs))
+        list_jobs(program, manifest, options)
         return 0
     run, is_interrupted = Run(program, manifest, options), False
     try:
