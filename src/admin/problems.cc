@@ -37,11 +37,14 @@ constexpr auto kAdvice = std::to_array<Advice>({
     {ProblemKind::node_removed, "node_removed",
      "Wait for the rebalance before you stop another node.", "job ls"},
     {ProblemKind::drive_failed, "drive_failed",
-     "Check that the drive is mounted. If it is broken, mount an empty disk at the same path and "
-     "replace it.",
+     "Check that the drive is mounted and has free space. If it is broken, mount an empty disk at "
+     "the same path and replace it.",
      "drive replace {1} --node {0}"},
     {ProblemKind::drive_lost, "drive_lost",
-     "Mount an empty disk at the same path and replace the drive.", "drive replace {1} --node {0}"},
+     "If its file system is full, free some space. Otherwise mount an empty disk at the same path "
+     "and "
+     "replace the drive.",
+     "drive replace {1} --node {0}"},
     {ProblemKind::drive_rebuilding, "drive_rebuilding",
      "Wait for the rebuild before you stop a node or remove a drive.", "drive ls --node {0}"},
     {ProblemKind::drive_full, "drive_full", "Delete objects, or add a drive or a node.",

@@ -20,9 +20,8 @@ void explain_drives(const NodeReport& node, Verdict& verdict) {
   for (const shard::DriveInfo& drive : node.drives) {
     const std::string name = fmt::format("drive {} of node {}", drive.place, node.name);
     if (shard::is_accounted_for(drive) && drive.state == shard::DriveState::failed) {
-      verdict.add_warning(
-          {ProblemKind::drive_lost, node.name, drive.place},
-          fmt::format("{} is marked as lost and must be replaced: {}", name, drive.problem));
+      verdict.add_warning({ProblemKind::drive_lost, node.name, drive.place},
+                          fmt::format("{} is marked as lost: {}", name, drive.problem));
     } else if (drive.state == shard::DriveState::failed) {
       verdict.add_reason(
           {ProblemKind::drive_failed, node.name, drive.place},
@@ -38,7 +37,7 @@ void explain_drives(const NodeReport& node, Verdict& verdict) {
     } else if (drive.is_unreconciled) {
       verdict.add_reason(
           {ProblemKind::drive_rebuilding, node.name, drive.place},
-          fmt::format("{} is new: the shards of the previous drive are being rebuilt", name));
+          fmt::format("{} is new or has returned: missing shards are being rebuilt", name));
       is_explained = true;
     }
     if (drive.state == shard::DriveState::full) {

@@ -90,6 +90,10 @@ UpkeepStatus DriveCare::status() const {
 
 Task<Result<void>> DriveCare::run_once() {
   Result<void> result;
+  // A drive that is given up may return without a restart, and is then compared again.
+  for (const shard::DriveInfo& drive : drives_.drives()) {
+    if (drive.is_given_up) std::erase(compared_, drive.id);
+  }
   if (has_news()) result = co_await compare_with_marks();
   if (std::exchange(is_reconciled_, false)) {
     const auto finished = co_await finish_reconcile();

@@ -19,6 +19,7 @@ Task<Result<void>> DriveSet::change_to(std::vector<DrivePart> wanted, std::strin
   SetInFlight in_flight{in_flight_, idle_};
   (void)co_await changes_.acquire(1, kNever);
   const SemaphoreHold one_at_a_time{changes_, 1};
+  while (std::ranges::any_of(drives_, &Drive::is_retrying)) co_await changed_.wait();
   if (closed_) co_return make_error(ErrorCode::Unavailable, "the drives are closed");
   if (wanted.empty() || wanted.size() > kDrivesMax)
     co_return make_error(ErrorCode::InvalidArgument,
@@ -117,6 +118,10 @@ Task<Result<void>> DriveSet::take_in(DrivePart part, Drive* replaced) {
   // Whose its files are has been checked before its index is made again.
   while (added->is_opening && added->rebuild.files_total == 0) co_await changed_.wait();
   if (added->open_error) {
+    if (replaced == nullptr && !added->is_silent) {
+      added->is_taken_out = true;  // a rejected addition must not take effect later
+      added->problem = added->open_error->to_string();
+    }
     note_failure(*added);
     co_return *added->open_error;
   }

@@ -12,7 +12,9 @@
 namespace predastore::shard {
 namespace {
 
+using ::testing::AllOf;
 using testing::DriveMachine;
+using ::testing::Each;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
@@ -184,14 +186,25 @@ class FullDrive : public DriveFailure {
   void restart_full() {
     fill();
     ASSERT_TRUE(machine_.close());
-    auto& open_index = machine_.options.store.open_index;
-    open_index = [this, open_index](const kv::RocksOptions& rocks) -> decltype(open_index(rocks)) {
-      if (is_full_ && rocks.path.starts_with("/d1/"))
-        return make_error(ErrorCode::NoSpace, "the file system is full");
-      return open_index(rocks);
-    };
+    refuse_index_of("/d1/");
     machine_.write_text("/d1/kv/CURRENT", "kept");
     open();
+    ASSERT_EQ(info(1).state, DriveState::failed);
+  }
+  void refuse_index_of(const std::string& drive) {
+    auto& open_index = machine_.options.store.open_index;
+    open_index = [=, this](const kv::RocksOptions& rocks) -> decltype(open_index(rocks)) {
+      if (!is_full_ || !rocks.path.starts_with(drive)) return open_index(rocks);
+      if (machine_.set) states_.push_back(info(1).state);
+      return make_error(ErrorCode::NoSpace, "no space left");
+    };
+  }
+  void fill_up_in_use() {
+    machine_.indexes["/d1/kv"].write_fault = [] {
+      return make_error(ErrorCode::NoSpace, "no space left");
+    };
+    for (std::size_t i = 0; info(1).state != DriveState::failed && i < 100; ++i)
+      (void)machine_.put(on_one_[1], 600 + i, 3000, ++generation_);
     ASSERT_EQ(info(1).state, DriveState::failed);
   }
   bool recovers() {
@@ -199,6 +212,8 @@ class FullDrive : public DriveFailure {
   }
 
   bool is_full_ = true;
+  std::uint32_t generation_ = 1;
+  std::vector<DriveState> states_;  // of drive 1, during each failed attempt
 };
 
 TEST_F(FullDrive, a_drive_that_was_full_at_startup_opens_with_its_index_when_space_is_freed) {
@@ -218,6 +233,8 @@ TEST_F(FullDrive, a_drive_that_was_given_up_returns_without_a_restart_and_is_rec
   ASSERT_TRUE(reconciled());
   ASSERT_TRUE(machine_.put(on_one_[0], 501, 4000, 2));
   machine_.run_for(2 * kReopenInterval);
+  EXPECT_THAT(states_, AllOf(Not(IsEmpty()), Each(DriveState::failed)));
+  EXPECT_THAT(info(1).problem, HasSubstr("Free some space"));
   is_full_ = false;
   ASSERT_TRUE(recovers());
   EXPECT_FALSE(info(1).is_given_up);
@@ -239,15 +256,35 @@ TEST_F(FullDrive, another_disk_in_its_place_is_not_opened) {
 
 TEST_F(FullDrive, a_drive_that_filled_up_in_use_returns_after_it_was_given_up) {
   fill();
-  auto& index = machine_.indexes["/d1/kv"];
-  index.write_fault = [] { return make_error(ErrorCode::NoSpace, "the file system is full"); };
-  for (std::size_t i = 0; info(1).state != DriveState::failed && i < 100; ++i)
-    (void)machine_.put(on_one_[1], 600 + i, 3000, 2);
+  fill_up_in_use();
   wait_until_given_up();
-  index.write_fault = {};
+  machine_.indexes["/d1/kv"].write_fault = {};
   ASSERT_TRUE(recovers());
   EXPECT_FALSE(info(1).is_given_up);
   machine_.expect_holds(on_one_[2], 1 + on_one_[2], 3000);
+}
+
+TEST_F(FullDrive, a_drive_that_fills_up_repeatedly_returns_each_time) {
+  fill();
+  for (int round = 0; round < 3; ++round) {
+    fill_up_in_use();
+    machine_.indexes["/d1/kv"].write_fault = {};
+    ASSERT_TRUE(recovers()) << round;
+    EXPECT_EQ(info(1).problem, "");
+  }
+  machine_.expect_holds(on_one_[2], 1 + on_one_[2], 3000);
+}
+
+TEST_F(FullDrive, a_rejected_addition_does_not_take_effect_when_space_is_freed) {
+  refuse_index_of("/d3/");
+  open();
+  machine_.options.drives.push_back({{"/d3", "d3"}, 64U << 20});
+  const auto added = machine_.run(machine_.set->change_to(machine_.options.drives, {}));
+  ASSERT_EQ(added.error().code, ErrorCode::NoSpace);
+  is_full_ = false;
+  machine_.run_for(60s);
+  EXPECT_EQ(info(3).state, DriveState::failed);
+  EXPECT_THAT(info(3).problem, Not(HasSubstr("returns")));
 }
 
 // ---- the index

@@ -14,6 +14,11 @@ namespace {
 constexpr std::size_t kDriveIdMaxBytes = 8192;
 constexpr Duration kFullRetryInterval = 10s;
 
+std::string problem_of(const Error& error, std::string otherwise) {
+  if (error.code != ErrorCode::NoSpace) return otherwise;
+  return "its file system is full. Free some space, and the drive returns without a restart";
+}
+
 }  // namespace
 
 // ---- opening
@@ -131,6 +136,7 @@ Environment DriveSet::env_of(const Drive& drive) const {
 }
 
 Task<void> DriveSet::open_drive(Drive* drive) {
+  const Instant began = env_.clock.now();
   auto opened = co_await ShardStore::open(env_of(*drive), store_options(*drive));
   drive->is_opening = false;
   drive->rebuild = {};
@@ -143,14 +149,17 @@ Task<void> DriveSet::open_drive(Drive* drive) {
     // give_up() has recorded this in the list.
     if (std::exchange(drive->is_given_up, false)) drive->is_unreconciled = true;
     drive->open_error.reset();
+    if (!drive->is_silent) drive->problem.clear();
     drive->store = std::move(*opened);
     const DriveStatus status = drive->store->status();
     drive->opened_sequence = status.durable_sequence;
     drive->weight = static_cast<double>(std::max<std::uint64_t>(1, status.capacity_bytes));
   } else {
     drive->open_error = opened.error();
-    drive->next_attempt = env_.clock.now() + kFullRetryInterval;
-    if (!drive->is_silent) drive->problem = opened.error().to_string();
+    // A rebuild that runs out of space near its end must not keep the disk busy.
+    const Instant now = env_.clock.now();
+    drive->next_attempt = now + std::clamp(4 * (now - began), kFullRetryInterval, kReopenInterval);
+    if (!drive->is_silent) drive->problem = problem_of(opened.error(), opened.error().to_string());
   }
   changed_.notify_all();
   if (on_change) on_change();
@@ -242,7 +251,10 @@ Task<void> DriveSet::look_after(Drive* drive) {
     co_await drive->store->refresh_space();
     co_return;
   }
-  if (drive->problem.empty()) drive->problem = drive->store->failure()->detail;
+  if (drive->problem.empty() && drive->store != nullptr) {
+    const Error failure = *drive->store->failure();
+    drive->problem = problem_of(failure, failure.detail);
+  }
   note_failure(*drive);
   if (may_reopen(*drive)) co_await verify_identity(drive);
   if (may_reopen(*drive)) {
@@ -256,8 +268,8 @@ Task<void> DriveSet::look_after(Drive* drive) {
   }
 }
 
-// A full file system is temporary and damages no shard, so the attempts to open such a drive never
-// end, even after it is given up. A failed index is rebuilt from the shard files.
+// A full file system is temporary and damages no shard, so the attempts to open such a drive
+// continue after it is given up. A failed index is rebuilt from the shard files.
 bool DriveSet::may_reopen(const Drive& drive) const {
   const bool are_drives_changing = changes_.available() == 0;
   if (closed_ || are_drives_changing || drive.is_former || drive.is_taken_out) return false;
@@ -276,11 +288,11 @@ Task<void> DriveSet::reopen(Drive* drive) {
                         {{"place", drive->part.at.place}, {"reason", drive->problem}});
     drive->index_failed_at = env_.clock.now();
     drive->next_attempt = env_.clock.now() + kFullRetryInterval;
+    drive->problem.clear();
     (void)co_await store->close();
     drive->retired.push_back(std::move(store));
     drive->is_told = false;
   }
-  drive->problem.clear();
   tasks_.spawn(open_drive(drive));
 }
 

@@ -51,7 +51,7 @@ bool DriveSet::has_refused(const Drive& drive) {
 }
 
 DriveState DriveSet::state_of(const Drive& drive) const {
-  if (drive.is_opening) return DriveState::rebuilding;
+  if (drive.is_opening && !drive.is_retrying()) return DriveState::rebuilding;
   if (!takes_part(drive)) return DriveState::failed;
   const DriveStatus status = drive.store->status();
   if (status.is_full || has_refused(drive)) return DriveState::full;

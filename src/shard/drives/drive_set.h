@@ -110,8 +110,8 @@ struct DriveSetOptions {
 // cannot tell, what would be NotFound is Unavailable. After `give_up_after` it is given up, unless
 // it is the last: what it held is NotFound from then on, so that it is made again on the others.
 // Order of writes: the list says that it is to be reconciled should it come back, then it is so.
-// One whose index failed is opened again first, which makes the index anew. One that does not
-// answer at all is taken out, and everybody who waits for it is answered.
+// A failed index is rebuilt first. A drive that failed for lack of space returns when it has some.
+// One that does not answer at all is taken out, and everybody who waits for it is answered.
 class DriveSet final : public LocalShards {
  public:
   // Claims the drives (see claim_drives) and opens them. One that cannot be opened is out of order

@@ -12,6 +12,9 @@
 namespace predastore::shard {
 
 struct DriveSet::Drive {
+  // Another attempt to open it is running. It counts as failed until an index rebuild starts.
+  bool is_retrying() const { return is_opening && open_error && rebuild.files_total == 0; }
+
   std::shared_ptr<DriveAccess> access;  // may be none
   std::shared_ptr<void> lock;           // that no other process uses it
   bool is_silent = false;               // it does not answer, and nobody waits for it

@@ -96,6 +96,7 @@ class DriveWriter {
   void fail_index(Error error) {
     if (!failed_) failed_ = std::move(error);
   }
+  const std::optional<Error>& failure() const { return failed_; }
   bool is_index_failed() const { return failed_.has_value() || is_index_doubtful_; }
 
  private:

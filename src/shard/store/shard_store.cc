@@ -216,9 +216,8 @@ void ShardStore::take_out(Error reason) {
 }
 
 std::optional<Error> ShardStore::failure() const {
-  const Result<void> available = writer_->available();
-  if (available) return std::nullopt;
-  return available.error();
+  if (!writer_->failure()) return std::nullopt;
+  return make_error(writer_->failure()->code, writer_->available().error().detail);
 }
 
 Task<Result<bool>> ShardStore::is_indexed(ShardKey key) {
