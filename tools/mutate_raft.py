@@ -283,6 +283,10 @@ def main():
 
     with tempfile.TemporaryDirectory(prefix="mutate_raft.") as base:
         builder = Builder(options.build, pathlib.Path(base))
+        # A test that fails without any mutation would catch all of them.
+        program, error = builder.make(M("none", "core.cc", "", ""), pathlib.Path(base))
+        if failure := error if program is None else who_notices(program, [*STAGES, LAST_STAGE], options.seconds):
+            raise SystemExit(f"mutate_raft: the unchanged code fails: {failure}")
         remaining = []
         for number, mutation in enumerate(MUTATIONS):
             if options.only not in mutation.name or number < options.skip:

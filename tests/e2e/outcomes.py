@@ -47,30 +47,34 @@ def setup(what):
         raise SetupFailure(f"failed to {what}: {error}") from error
 
 
+def is_data_loss(error):
+    """Includes a failure that was raised while data loss was being reported."""
+    return error is not None and (isinstance(error, DataLoss) or is_data_loss(error.__context__))
+
+
 def is_retryable(error):
-    """A classified failure is final too if it was raised while data loss was being reported."""
-    cause = error
-    while cause is not None:
-        if isinstance(cause, DataLoss):
-            return False
-        cause = cause.__context__
-    return isinstance(error, (SetupFailure, TimingFailure))
+    return isinstance(error, (SetupFailure, TimingFailure)) and not is_data_loss(error)
 
 
 class ClassifyingResult(unittest.TextTestResult):
     retryable_failures = 0
+    lost_data = False
+
+    def classify(self, error):
+        self.retryable_failures += is_retryable(error)
+        self.lost_data |= is_data_loss(error)
 
     def addFailure(self, test, err):
         super().addFailure(test, err)
-        self.retryable_failures += is_retryable(err[1])
+        self.classify(err[1])
 
     def addError(self, test, err):
         super().addError(test, err)
-        self.retryable_failures += is_retryable(err[1])
+        self.classify(err[1])
 
     def addSubTest(self, test, subtest, err):
         super().addSubTest(test, subtest, err)
-        self.retryable_failures += err is not None and is_retryable(err[1])
+        self.classify(err and err[1])
 
 
 def runner():
@@ -87,6 +91,7 @@ def report(result):
         pathlib.Path(path).write_text(json.dumps({
             "executed": executed,
             "retryable": 0 < failures == result.retryable_failures,
+            "lost_data": result.lost_data,
             "skipped": {test.id().replace("__main__.", ""): why for test, why in result.skipped},
         }))
     return 1 if failures else 0 if executed else EXIT_SKIPPED

@@ -157,6 +157,15 @@ class Verdicts(PipelineTest):
         self.run_sample("self.skipTest('later')", code=0)
         self.assertIn("(later): no hardware", self.output)
         self.assertIn("0 passed, 0 failed, 1 skipped", self.output)
+        self.script("test", "--repeat", "1", "sample/e2e")
+
+    def test_lost_data_fails_a_job_that_ignores_the_exit_code(self):
+        self.run_sample("raise outcomes.DataLoss('gone')", code=1)
+        path = self.root / "sample.py"
+        path.write_text(path.read_text().replace(
+            "harness.main()", "try: harness.main()\nexcept SystemExit: pass"))
+        self.script("test", code=1)
+        self.assertIn("a test lost data", self.output)
 
     def test_a_case_can_be_left_to_another_job(self):
         self.run_sample("Sample.test_sample = None", code=0)

@@ -31,6 +31,7 @@ class Report:
     executed: int
     skipped: dict[str, str]  # message by test case
     retryable: bool = False
+    lost_data: bool = False
 
 
 def read_report(path: pathlib.Path) -> Report:
@@ -55,6 +56,9 @@ class Judge:
             reports = [read_report(path) for path in sorted(directory.glob("*.json"))]
         except ValueError:
             return Result("failed", "its report is damaged")
+        # scripts/race_check ignores other failures.
+        if any(report.lost_data for report in reports):
+            return Result("failed", "a test lost data")
         skips = []
         for case, message in sorted({each for one in reports for each in one.skipped.items()}):
             if any(fnmatch.fnmatchcase(case, pattern) for pattern in job.leaves):
@@ -72,8 +76,9 @@ class Judge:
         return Result("passed", skips=skips)
 
     def justification(self, job: Job, case: str, message: str) -> str | None:
+        name = job.name.partition("#")[0]  # without the round of --repeat
         for entry in self.allowed:
-            if (any(fnmatch.fnmatchcase(f"{job.name}:{case}", each) for each in entry["tests"])
+            if (any(fnmatch.fnmatchcase(f"{name}:{case}", each) for each in entry["tests"])
                     and fnmatch.fnmatchcase(message, entry.get("message", "*"))):
                 return str(entry["reason"])
         return None
