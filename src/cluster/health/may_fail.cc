@@ -126,22 +126,27 @@ std::string count_of(int count, const char* what) {
   return fmt::format("any {} {}{}", count, what, count == 1 ? "" : "s");
 }
 
-// Where the group of the metadata cannot do without a node, the drive with the node's part of it
-// must not fail, unless others have copies.
-std::string but_the_metadata(const ClusterReport& report) {
-  if (voters_to_spare(report) > 0 || copied_drives_to_spare(report) > 0) return {};
-  std::string names;
-  int voters = 0;
+// A node without standby copies stops when the drive with its data directory fails. That drive is
+// excluded if the metadata needs the node's vote, or a chunk the shards on its other drives.
+std::string excluded_drives(const ClusterReport& report, int drive_failures) {
+  const bool has_copies = copied_drives_to_spare(report) > 0;
+  const bool are_voters_needed = voters_to_spare(report) <= 0 && !has_copies;
+  const bool are_nodes_needed = data_tolerance(report).nodes < drive_failures;
+  std::vector<std::string> names;
   bool is_own = false;
   for (const NodeReport& node : report.nodes) {
-    if (!node.is_voter || !node.is_up) continue;
-    ++voters;
+    if (!node.is_up || (node.is_self && has_copies)) continue;
+    if (!(node.is_voter && are_voters_needed) && !(node.drives.size() > 1 && are_nodes_needed))
+      continue;
     is_own = node.is_self;
-    names += (names.empty() ? "" : ", ") + node.name;
+    names.push_back(node.name);
   }
-  if (voters == 1 && is_own && !report.metadata_dir.empty())
+  if (names.empty()) return {};
+  if (!are_voters_needed)
+    return fmt::format(" but those with the data directory of {}", fmt::join(names, ", "));
+  if (names.size() == 1 && is_own && !report.metadata_dir.empty())
     return fmt::format(" but the one with {}, which has the metadata", report.metadata_dir);
-  return fmt::format(" but those with the metadata of {}", names);
+  return fmt::format(" but those with the metadata of {}", fmt::join(names, ", "));
 }
 
 // Why no node may fail although the ring has enough of them.
@@ -223,7 +228,7 @@ std::string may_fail(const ClusterReport& report, const Verdict& verdict) {
   const bool is_shared =
       report.state && (report.shards_on_one_node > 1 || !report.state->shared_nodes.empty());
   if (nodes > 0 && !is_shared) return count_of(nodes, "node");
-  std::string text = count_of(drives, "drive") + but_the_metadata(report);
+  std::string text = count_of(drives, "drive") + excluded_drives(report, drives);
   if (nodes > 0) return text + ", or " + count_of(nodes, "node");
   return text + "; " + (is_shared ? shared_text(report) : "no node");
 }

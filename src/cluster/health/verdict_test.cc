@@ -365,6 +365,25 @@ TEST(MayFail, a_cluster_that_has_grown_says_what_its_nodes_wait_for) {
   EXPECT_EQ(judge(report).may_fail, "any 1 node");
 }
 
+TEST(MayFail, a_drive_that_would_stop_a_node_with_several_shards_of_a_chunk_is_excluded) {
+  ClusterReport report = three_nodes();
+  report.nodes[0].drives = small_cluster(1, 3).nodes[0].drives;
+  EXPECT_EQ(judge(report).may_fail, "any 1 node");
+  report.state->layout_count = 25;
+  report.state->shared_nodes = {{{2, 1}, 2, 2}};
+  EXPECT_EQ(judge(report).may_fail,
+            "any 1 drive but those with the data directory of n1; no node yet: 2 of 25 chunks have "
+            "2 shards on one node");
+}
+
+TEST(MayFail, standby_copies_protect_only_the_voter_of_two_nodes) {
+  ClusterReport report = small_cluster(2, 2);
+  report.nodes[1].is_voter = false;
+  report.copies.wanted = report.copies.whole = 2;
+  report.copies.drives_to_spare = 1;
+  EXPECT_EQ(judge(report).may_fail, "any 1 drive but those with the data directory of n2; no node");
+}
+
 TEST(MayFail, drives_of_one_node_take_the_shards_of_a_chunk) {
   ClusterReport report = small_cluster(1, 3);
   report.write_quorum = 2;

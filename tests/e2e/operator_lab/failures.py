@@ -8,7 +8,7 @@ report the missing shards, and hide that the cluster has not noticed them itself
 import shutil
 
 from disks import Disk
-from operator_lab.installation import any_drive_may_fail, any_node_may_fail
+from operator_lab.installation import any_drive_may_be_erased, any_drive_may_fail, any_node_may_fail
 from operator_lab.maintenance import start_or_change_nothing
 
 
@@ -36,7 +36,7 @@ def wipe_node(site, machine, _point):
 
 
 def wipe_drive(site, machine, point):
-    is_verified = _power_off(site, machine, any_drive_may_fail, f"wipe {point}")
+    is_verified = _power_off(site, machine, any_drive_may_be_erased, f"wipe {point}")
     machine.exchange(point, Disk(site.root)).discard()
     machine.start()
     if not is_verified:

@@ -31,6 +31,11 @@ def any_drive_may_fail(status):
     return status.get("drive_failures_left", 0) > 0 and " but " not in status["may_fail"]
 
 
+def any_drive_may_be_erased(status):
+    """A node starts with an empty data directory, and serves the shards on its other drives."""
+    return any_drive_may_fail(status) or "with the data directory" in status.get("may_fail", "")
+
+
 def is_healthy(status):
     return status.get("state") == "healthy"
 
