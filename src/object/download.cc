@@ -14,6 +14,7 @@ constexpr Duration kSlowAfter = 500ms;           // for a slice
 // A slow client that takes so much within a second is slow no longer.
 constexpr std::uint64_t kPaceBytes = 1024 * 1024;
 constexpr Duration kPaceTime = 1s;
+constexpr const char* kReplacedDuringRead = "the object was replaced while it was read";
 
 // An object whose shards are lost is damaged. Clients must not take it for one that is not there.
 Error unreadable(Error error) {
@@ -115,8 +116,7 @@ Task<Result<ChunkLayout>> ChunkedObjectReader::layout_of(Piece piece) {
     PREDA_CO_CHECK(co_await find_layouts(piece, store_.options_.layout_page_chunks));
     found = layouts_.find(key_of(piece));
   }
-  if (found == layouts_.end())
-    co_return make_error(ErrorCode::Unavailable, "the object was replaced while it was read");
+  if (found == layouts_.end()) co_return make_error(ErrorCode::Unavailable, kReplacedDuringRead);
   co_return checked(piece, found->second);
 }
 
@@ -124,8 +124,10 @@ Task<Result<ChunkLayout>> ChunkedObjectReader::fresh_layout_of(Piece piece, Chun
   layouts_.erase(key_of(piece));
   PREDA_CO_CHECK(co_await find_layouts(piece, 1));
   PREDA_CO_TRY(ChunkLayout fresh, co_await layout_of(piece));
-  if (fresh == old) co_return make_error(ErrorCode::Conflict, "the chunk layout is unchanged");
-  co_return fresh;
+  if (fresh != old) co_return fresh;
+  // Garbage collection deletes the shards before the layout, so their absence is not damage.
+  if (is_released_) co_return make_error(ErrorCode::Unavailable, kReplacedDuringRead);
+  co_return make_error(ErrorCode::Conflict, "the chunk layout is unchanged");
 }
 
 // Of this chunk and the following ones, for the bytes of `chunk_count` full chunks.
@@ -136,8 +138,8 @@ Task<Result<void>> ChunkedObjectReader::find_layouts(Piece piece, std::uint64_t 
   auto page = co_await store_.meta_.get_object(subject_->bucket, subject_->key, begin, end - 1,
                                                store_.meta_deadline(), record().version_selector());
   if (!page && page.error().code != ErrorCode::NotFound) co_return page.error();
-  if (!page || !subject_->follow(page->record))
-    co_return co_await find_released(piece, chunk_count);
+  is_released_ = !page || !subject_->follow(page->record);
+  if (is_released_) co_return co_await find_released(piece, chunk_count);
   keep(std::move(page->layouts));
   co_return Result<void>{};
 }

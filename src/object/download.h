@@ -45,7 +45,7 @@ class ChunkedObjectReader final : public ObjectReader {
   Result<Piece> piece_at(std::uint64_t first_byte, std::uint64_t end_bytes) const;
   Task<Result<ChunkLayout>> layout_of(Piece piece);
   // At a new read point, after `old` did not do, wherever the chunk is now. Conflict: it has not
-  // changed. Unavailable: it is no more.
+  // changed. Unavailable: it is no more, or its object was replaced and it may be collected.
   Task<Result<ChunkLayout>> fresh_layout_of(Piece piece, ChunkLayout old);
 
  private:
@@ -68,6 +68,7 @@ class ChunkedObjectReader final : public ObjectReader {
   crypto::Secret data_key_;
   std::map<Key, ChunkLayout> layouts_;  // of one page or two
   Buffer inline_bytes_;                 // all of an inline object
+  bool is_released_ = false;            // the object was replaced or deleted
 };
 
 // One send(): pieces are fetched side by side within the budgets and written in order. The next one

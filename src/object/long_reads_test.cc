@@ -92,6 +92,9 @@ class LongReadsTest : public ::testing::Test {
   }
   void end_write_epoch() {
     run(meta_.advance());
+    ASSERT_TRUE(run(meta().garbage_done(delete_garbage_shards(), soon())));
+  }
+  std::vector<std::uint64_t> delete_garbage_shards() {
     std::vector<std::uint64_t> done;
     const auto queue = run(meta().garbage_queue(1000, soon())).value();
     for (const meta::GarbageItem& item : queue) {
@@ -100,12 +103,12 @@ class LongReadsTest : public ::testing::Test {
           const ShardKey shard{layout.object_id, layout.chunk_index,
                                ShardRole{static_cast<std::uint8_t>(role)}};
           std::vector<shard::ShardRemoval> removals{{shard, layout.generation}};
-          ASSERT_TRUE(run(cluster_.remove(layout.places[role].node, removals, soon())));
+          EXPECT_TRUE(run(cluster_.remove(layout.places[role].node, removals, soon())));
         }
       }
       done.push_back(item.id);
     }
-    ASSERT_TRUE(run(meta().garbage_done(std::move(done), soon())));
+    return done;
   }
   static Task<void> read(ChunkedObjectStore& store, BodySink& sink,
                          std::optional<Result<void>>& sent) {
@@ -195,6 +198,20 @@ TEST_F(LongReadsTest, the_versions_of_a_key_are_placed_independently) {
     hashes.insert(run(meta().get_object("bucket", "key", 0, 0, soon()))->layouts[0].placement_hash);
   }
   EXPECT_EQ(hashes.size(), 3U);
+}
+
+TEST_F(LongReadsTest, a_read_that_garbage_collection_overtakes_reports_no_corruption) {
+  const auto reader = run(store_.get("bucket", "key")).value();
+  erase();
+  for (int i = 0; stored() > 0 && i < 100; ++i) {
+    run(meta_.advance());
+    delete_garbage_shards();
+  }
+  ASSERT_EQ(stored(), 0U);
+  TextSink sink;
+  const auto sent = run(reader->send({0, old_.size() - 1}, sink));
+  ASSERT_FALSE(sent);
+  EXPECT_EQ(sent.error().code, ErrorCode::Unavailable) << sent.error().to_string();
 }
 
 TEST_F(LongReadsTest, without_the_watch_it_breaks) {

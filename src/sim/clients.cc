@@ -286,7 +286,9 @@ Task<void> Clients::read(Door at, std::string key, Outcome outcome) {
   if (!number) {
     ++counts_.failed_reads;
     if (number.error().code == ErrorCode::NotFound || number.error().code == ErrorCode::Corruption)
-      violate("a read of " + key + " ended with " + number.error().to_string());
+      violate("a read of " + key + " at " + at->host.process.name() + " since " +
+              std::to_string(static_cast<double>(operation.begin) / 1e9 - 1000) + " ended with " +
+              number.error().to_string());
     co_return;
   }
   ++(*number == 0 ? counts_.not_found : counts_.reads);
