@@ -68,7 +68,7 @@ def parse_options(program: str, arguments: list[str]) -> argparse.Namespace:
     mode.add_argument("--quick", action="store_true",
                       help="run the style checks, the fast unit tests and two end-to-end files")
     mode.add_argument("--repeat", type=natural, metavar="N",
-                      help="run each JOB N times while all cores are busy, without retries")
+                      help="run each JOB once, then N times while all cores are busy")
     parser.add_argument("--since", metavar="COMMIT",
                         help="with --minutes: prefer jobs whose paths changed since COMMIT "
                              f"(default: in the last {rotation.RECENT_COMMITS} commits)")

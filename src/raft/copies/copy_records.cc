@@ -209,7 +209,8 @@ Error CopyRecords::too_few(const char* what) const {
       ErrorCode::Unavailable,
       fmt::format(
           "{}: a majority of this node's drives is required to identify the newest metadata copy. "
-          "Reconnect these drives: {}. If they are permanently lost, run `predastore meta recover`",
+          "Reconnect these drives, or free space on them: {}. If they are permanently lost, run "
+          "`predastore meta recover`",
           what, problems));
 }
 
