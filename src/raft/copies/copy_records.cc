@@ -328,7 +328,13 @@ std::vector<CopyName> CopyRecords::next_witnesses(const std::vector<std::string>
     next.push_back(name);
     return next;
   }
-  if (next.size() <= places.size()) return next;
+  // A removed drive is detached next, so it must not stand in for a drive that has no record yet.
+  const auto is_removed = [&](const CopyName& witness) {
+    const Slot* const slot = slot_of(witness);
+    return slot != nullptr && !is_wanted(slot->drive->place());
+  };
+  const bool has_removed = next.size() > 1 && std::ranges::any_of(next, is_removed);
+  if (next.size() <= places.size() && !has_removed) return next;
   const auto value = [&](const CopyName& witness) {
     const Slot* const slot = slot_of(witness);
     return std::pair{is_wanted(slot != nullptr ? slot->drive->place() : witness.place),

@@ -213,6 +213,17 @@ TEST_F(NewestCopy, the_standby_leaves_a_draining_drive_without_a_gap_in_redundan
   expect_survives_loss_of('a');
 }
 
+TEST_F(NewestCopy, a_removed_drive_leaves_the_quorum_although_an_added_one_never_joined) {
+  ASSERT_TRUE(node.change_drives("abcd"));
+  drives.at('e').is_gone = true;
+  ASSERT_TRUE(node.change_drives("abcde"));
+  drives.at('b').is_gone = true;
+  ASSERT_TRUE(node.change_drives("abce"));
+  node.propose_some(5);
+  node.crash();
+  expect_complete_start();
+}
+
 TEST_F(NewestCopy, a_node_that_shrank_to_two_drives_starts_without_the_second) {
   ASSERT_TRUE(node.change_drives("ac"));
   node.propose_some(5);
