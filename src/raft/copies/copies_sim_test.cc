@@ -107,7 +107,8 @@ class CopiesSimulation {
     has_rollback_ = false;
   }
 
-  // A removed drive keeps its files and may be added again. It stays if its removal fails.
+  // A removed drive keeps its files and may be added again. It stays if its removal fails, or
+  // if the power fails before the operator learns the result.
   void change_drives() {
     std::string names = node_.configured;
     std::string kept = names;
@@ -121,7 +122,7 @@ class CopiesSimulation {
       }
     }
     note("change to " + names);
-    if (!node_.change_drives(names)) node_.configured = kept;
+    if (!node_.change_drives(names) || !has_power()) node_.configured = kept;
   }
 
   void fail_online() {
