@@ -46,7 +46,9 @@ class Dockerfile(unittest.TestCase):
             # The official image has no package lists either.
             output("tar", "-C", root, "-cf", base / "debian.tar", "--exclude=*.deb",
                    "--exclude=./var/lib/apt/lists/*", ".")
-            podman("import", "--change=ENV=PATH=/usr/sbin:/usr/bin",
+            # ccache hashes LANG, so the host's entries match only if it is the same.
+            language = [f"--change=ENV=LANG={os.environ['LANG']}"] if "LANG" in os.environ else []
+            podman("import", "--change=ENV=PATH=/usr/sbin:/usr/bin", *language,
                    "--change=ENV=NODE_EXTRA_CA_CERTS=/host-ca.pem", base / "debian.tar", BASE)
         output("git", "clone", "--quiet", harness.ROOT, cls.clone)
         engine.write_text(ENGINE.format(network=HOST_NETWORK,
