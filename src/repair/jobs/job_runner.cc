@@ -117,9 +117,7 @@ Task<Result<void>> JobRunner::run_once() {
     if (job.state == JobState::failed && works_.contains(job.kind)) co_await try_again(job);
     if (job.state != JobState::running || !works_.contains(job.kind)) continue;
     is_any = true;
-    if (running_.contains(job.id)) continue;
-    running_.insert(job.id);
-    tasks_.spawn(run_job(job));
+    if (running_.emplace(job.kind, job.argument).second) tasks_.spawn(run_job(job));
   }
   if (!is_any) co_return Result<void>{};
   PREDA_CO_TRY(const auto rate, co_await meta::settings::kJobRate.get(meta_, call_deadline()));
@@ -149,7 +147,7 @@ Task<void> JobRunner::run_job(JobRecord job) {
   const JobId id = job.id;
   auto claimed = co_await claim(job);
   if (!claimed) {
-    running_.erase(id);
+    running_.erase({job.kind, job.argument});
     co_return;
   }
   JobControl control{*this, std::move(*claimed)};
@@ -180,7 +178,7 @@ Task<void> JobRunner::run_job(JobRecord job) {
       (void)co_await sleep_for(options_.retry_delay);
     }
   }
-  running_.erase(id);
+  running_.erase({job.kind, job.argument});
 }
 
 }  // namespace predastore::repair

@@ -76,7 +76,8 @@ class JobControl {
 class JobRunner final : public PeriodicTask {
  public:
   // Goes on from the cursor of the job; called anew after an error that may pass (Unavailable,
-  // TimedOut, StaleEpoch, Conflict). `control` lives until it returns.
+  // TimedOut, StaleEpoch, Conflict). `control` lives until it returns. Calls overlap only for jobs
+  // with different arguments.
   using Work = std::function<Task<Result<void>>(JobControl* control)>;
 
   // Everything given by reference outlives this. `load`: what clients want of the cluster.
@@ -99,7 +100,8 @@ class JobRunner final : public PeriodicTask {
   meta::MetaService& meta_;
   std::function<bool()> is_active_;
   std::map<JobKind, Work> works_;
-  std::set<JobId> running_;
+  // By kind and argument, because a cancelled job can be replaced before its worker has returned.
+  std::set<std::pair<JobKind, std::string>> running_;
   struct Failed {
     Duration delay{};
     Instant next_try{};

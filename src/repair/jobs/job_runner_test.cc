@@ -50,6 +50,7 @@ class JobRunnerTest : public ::testing::Test {
     ++working_;
     most_working_ = std::max(most_working_, working_);
     auto done = co_await walk(control);
+    if (cleanup_time_ > 0s) (void)co_await worker->runner.sleep_for(cleanup_time_);
     --working_;
     co_return done;
   }
@@ -79,6 +80,7 @@ class JobRunnerTest : public ::testing::Test {
   TaskGroup tasks_{cluster_.env().executor, cluster_.clock()};
   int working_ = 0;
   int most_working_ = 0;
+  Duration cleanup_time_{};  // after the last item, or an error
   std::optional<std::size_t> fails_at_;
 };
 
@@ -125,6 +127,27 @@ TEST_F(JobRunnerTest, a_paused_job_stops_and_goes_on_where_it_was) {
   pass(20);
   EXPECT_EQ(job().state, JobState::done);
   EXPECT_EQ(most_working_, 1);
+}
+
+TEST_F(JobRunnerTest, a_job_waits_for_the_worker_of_the_cancelled_job_that_it_replaces) {
+  first_.is_leading = true;
+  cleanup_time_ = 5s;
+  start();
+  pass(3);
+  ASSERT_TRUE(cluster_.run(meta().set_job_state(job().id, JobState::cancelled, soon())));
+  start();
+  pass(40);
+  EXPECT_EQ(job().state, JobState::done);
+  EXPECT_EQ(first_.begun_at.size(), 2U);
+  EXPECT_EQ(most_working_, 1);
+}
+
+TEST_F(JobRunnerTest, jobs_with_different_arguments_run_concurrently) {
+  first_.is_leading = true;
+  start();
+  ASSERT_TRUE(cluster_.run(meta().start_job(JobKind::rebalance, "other", soon())));
+  pass(3);
+  EXPECT_EQ(working_, 2);
 }
 
 TEST_F(JobRunnerTest, a_job_that_failed_is_tried_again_less_and_less_often_until_it_succeeds) {
