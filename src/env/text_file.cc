@@ -1,24 +1,33 @@
 #include "env/text_file.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <unistd.h>
 
+#include <array>
 #include <cerrno>
-#include <fstream>
-#include <sstream>
 #include <system_error>
+
+#include "env/open_path.h"
 
 namespace predastore {
 
+// A std::ifstream would report a failed read as the end of the file, or throw.
 Result<std::string> load_text(const std::string& path) {
-  std::ifstream stream(path, std::ios::binary);
-  if (!stream) {
+  const auto failure = [&path](ErrorCode code) {
     const std::string reason = std::generic_category().message(errno);
-    return make_error(ErrorCode::NotFound, fmt::format("cannot read {}: {}", path, reason));
+    return make_error(code, fmt::format("cannot read {}: {}", path, reason));
+  };
+  const Descriptor file{::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
+  if (file.get() < 0) return failure(ErrorCode::NotFound);
+  std::string text;
+  std::array<char, 16'384> block{};
+  for (;;) {
+    const ssize_t count = ::read(file.get(), block.data(), block.size());
+    if (count == 0) return text;
+    if (count < 0 && errno != EINTR) return failure(ErrorCode::InvalidArgument);
+    if (count > 0) text.append(block.data(), static_cast<std::size_t>(count));
   }
-  std::ostringstream text;
-  text << stream.rdbuf();
-  if (stream.bad()) return make_error(ErrorCode::InvalidArgument, "cannot read " + path);
-  return text.str();
 }
 
 }  // namespace predastore

@@ -12,8 +12,9 @@
 #include <deque>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <thread>
+
+#include "env/text_file.h"
 
 namespace predastore::cli {
 
@@ -26,14 +27,15 @@ Error system_error(const std::string& what) {
   return make_error(ErrorCode::Io, fmt::format("{}: {}", what, std::strerror(errno)));
 }
 
-std::string read_whole(const std::string& path) {
-  std::ifstream stream(path, std::ios::binary);
-  return {std::istreambuf_iterator<char>(stream), std::istreambuf_iterator<char>()};
+// Empty if the process is gone, which can happen between opening and reading the file.
+std::string load_process_file(pid_t pid, const char* name) {
+  auto text = load_text(fmt::format("/proc/{}/{}", pid, name));
+  return text ? *std::move(text) : std::string{};
 }
 
 // A process that has ended and was not waited for yet has an empty command line.
 bool is_server_of(pid_t pid, const std::string& config_file) {
-  const std::string line = read_whole(fmt::format("/proc/{}/cmdline", pid));
+  const std::string line = load_process_file(pid, "cmdline");
   std::vector<std::string> words(1);
   for (const char c : line) {
     if (c == '\0') {
@@ -92,7 +94,7 @@ std::optional<pid_t> running_server(const DemoLayout& layout, std::uint32_t numb
 
 // As /proc/PID/stat tells it, 0 when there is no such process.
 char state_of(pid_t pid) {
-  const std::string text = read_whole(fmt::format("/proc/{}/stat", pid));
+  const std::string text = load_process_file(pid, "stat");
   const std::size_t name_end = text.rfind(')');
   return name_end != std::string::npos && name_end + 2 < text.size() ? text[name_end + 2] : '\0';
 }
@@ -105,7 +107,8 @@ bool has_ended(pid_t pid) {
   if (state != 'Z') return false;
   std::error_code gone;
   std::filesystem::directory_iterator threads{fmt::format("/proc/{}/task", pid), gone};
-  return gone || std::distance(begin(threads), end(threads)) <= 1;
+  if (threads != end(threads)) threads.increment(gone);  // past the first, which is the zombie
+  return gone || threads == end(threads);
 }
 
 bool is_paused(pid_t pid) { return state_of(pid) == 'T'; }

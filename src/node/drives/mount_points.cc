@@ -3,9 +3,9 @@
 #include <mntent.h>
 
 #include <cstdio>
-#include <fstream>
-#include <iterator>
 #include <set>
+
+#include "env/text_file.h"
 
 namespace predastore::node {
 namespace {
@@ -24,8 +24,8 @@ std::set<std::string> mount_points_in(std::string text) {
 }
 
 std::string read_mount_file(const char* path) {
-  std::ifstream stream(path, std::ios::binary);
-  return {std::istreambuf_iterator<char>(stream), std::istreambuf_iterator<char>()};
+  auto text = load_text(path);
+  return text ? *std::move(text) : std::string{};
 }
 
 }  // namespace
