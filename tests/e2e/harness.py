@@ -260,10 +260,10 @@ class Cluster:
 
     def is_running(self, number):
         try:
-            command = pathlib.Path(f"/proc/{self.pid(number)}/cmdline").read_bytes()
-        except (FileNotFoundError, ProcessLookupError):
+            command = read_process_file(f"/proc/{self.pid(number)}/cmdline")
+        except FileNotFoundError:
             return False
-        return b"server" in command  # a process that ended and waits for its parent has none
+        return "server" in command  # a process that ended and waits for its parent has none
 
     def pids(self):
         return {number: self.pid(number) for number in range(1, self.nodes + 1)}
@@ -322,8 +322,20 @@ class Cluster:
             for number in range(1, self.nodes + 1):
                 with contextlib.suppress(OSError):
                     shutil.copy(self.log_file(number), kept / f"n{number}.log")
+                    # A CI machine keeps no files, so the output must show why a server has ended.
+                    lines = self.log_file(number).read_text(errors="replace").splitlines()
+                    for line in [line for line in lines if not line.startswith("{")][-5:]:
+                        log(f"n{number} printed: {line}")
             log(f"logs of the servers: {kept}")
         shutil.rmtree(self.base, ignore_errors=True)
+
+
+def read_process_file(path):
+    """A file below /proc/PID. It is empty if the process or thread has ended, also between opening and reading."""
+    try:
+        return pathlib.Path(path).read_text(errors="replace")
+    except (FileNotFoundError, ProcessLookupError):
+        return ""
 
 
 def resident_bytes(pid):

@@ -1,7 +1,9 @@
 """Uploads, downloads, share links and shard placement in the web console."""
+import contextlib
 import io
 import os
 import pathlib
+import re
 import urllib.parse
 import zipfile
 
@@ -39,10 +41,14 @@ def contents_of(archive):
 
 def peak_memory_of_children(pid):
     """The highest peak resident size among the descendants of a process."""
-    lists = pathlib.Path(f"/proc/{pid}/task").glob("*/children")
-    children = [int(child) for path in lists for child in path.read_text().split()]
-    return max([0] + [max(harness.resident_bytes(child)[1], peak_memory_of_children(child))
-                      for child in children])
+    peak = 0
+    with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # The process has ended.
+        for task in pathlib.Path(f"/proc/{pid}/task").iterdir():
+            for child in harness.read_process_file(task / "children").split():
+                status = harness.read_process_file(f"/proc/{child}/status")
+                own = [int(size) * harness.KIB for size in re.findall(r"VmHWM:\s+(\d+)", status)]
+                peak = max(peak, *own, peak_memory_of_children(child))
+    return peak
 
 
 class Transfers(StorageTest):

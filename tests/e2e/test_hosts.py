@@ -115,9 +115,9 @@ class Container(unittest.TestCase):
 
     def server_in(self, pid):
         for child in pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text().split():
-            words = pathlib.Path(f"/proc/{child}/cmdline").read_bytes().split(b"\0")
+            words = harness.read_process_file(f"/proc/{child}/cmdline").split("\0")
             # From its own first line on it hears signals; exec itself no program can guard.
-            if words[:2] == [bytes(self.binary), b"server"] and self.handles_sigterm(child):
+            if words[:2] == [str(self.binary), "server"] and self.handles_sigterm(child):
                 return int(child)
         return None
 

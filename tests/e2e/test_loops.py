@@ -22,7 +22,7 @@ class Loops(harness.ClusterTest):
         """The processor time of each event loop but the first, in ticks."""
         used = {}
         for task in pathlib.Path(f"/proc/{self.cluster.pid(number)}/task").iterdir():
-            name = (task / "comm").read_text().strip()
+            name = harness.read_process_file(task / "comm").strip()
             if name.startswith("loop "):
                 fields = (task / "stat").read_text().rpartition(")")[2].split()
                 used[name] = int(fields[11]) + int(fields[12])

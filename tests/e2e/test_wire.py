@@ -3,6 +3,7 @@
 clients that wait, go away or stay, a node that dies in mid-answer, and a gateway that is told to stop."""
 import hashlib
 import os
+import pathlib
 import resource
 import signal
 import socket
@@ -157,8 +158,7 @@ class Wire(harness.ClusterTest):
         self.assertEqual(listed, [])
 
         def sockets():
-            links = [os.readlink(f"/proc/{self.cluster.pid(1)}/fd/{fd}") for fd in os.listdir(f"/proc/{self.cluster.pid(1)}/fd")]
-            return sum(link.startswith("socket:") for link in links)
+            return sum(path.is_socket() for path in pathlib.Path(f"/proc/{self.cluster.pid(1)}/fd").iterdir())
         harness.wait_for("the sockets are freed", lambda: sockets() < 40, 30)
 
     def test_thousands_of_idle_connections_cost_little(self):
