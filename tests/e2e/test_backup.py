@@ -111,7 +111,8 @@ class Restore(BackupTest):
         def restore():
             return self.cluster.run("meta", "restore", backup, "--config", config, "--yes", check=False)
         self.assertRegex(restore().stderr, "a replica already exists.*first stop the node")
-        for damaged in (whole[:-1], whole[:len(whole) // 2], whole[:60] + b"?" + whole[61:], whole + b"?", b""):
+        flipped = whole[:60] + bytes([whole[60] ^ 1]) + whole[61:]
+        for damaged in (whole[:-1], whole[:len(whole) // 2], flipped, whole + b"?", b""):
             backup.write_bytes(damaged)
             done = restore()
             self.assertEqual(done.returncode, 1, done.stderr)
@@ -131,6 +132,7 @@ class Schedule(BackupTest):
             self.assertIn("every 24 h", self.ask(*words).stdout)  # a new schedule begins with a backup
             made |= set(wait_for(f"backup {count}", lambda: set(keys()) - made, 60))
         wait_for("the oldest is gone", lambda: keys() == sorted(made)[-2:], 30)
+        wait_for("the result is recorded", lambda: "pending" not in self.ask("meta", "schedule").stdout, 60)
         shown = self.ask("meta", "schedule").stdout
         self.assertIn(sorted(made)[-1], shown)
         self.assertNotIn("failed", shown)
