@@ -23,6 +23,9 @@ class Drives(JoinedClusterTest):
         cls.ledger = Ledger()
         for index in range(40):
             cls.ledger.put(cls.s3, BUCKET, f"k{index}", Pattern(index, SIZES[index % len(SIZES)]))
+        # Placement is random, and the eight largest shards of a node can all go to one drive.
+        for index in range(100, 120):
+            cls.ledger.put(cls.s3, BUCKET, f"k{index}", Pattern(index, MIB))
 
     def drive(self, node, number):
         return self.cluster.dir / f"n{node}" / "data" / "drives" / str(number)
