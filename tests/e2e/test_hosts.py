@@ -210,6 +210,7 @@ class Hosts(harness.ClusterTest):
         config = self.copy()
         self.addCleanup(shutil.rmtree, config.parent.parent)
         self.cluster.start_all()
+        self.cluster.wait_healthy()
         copy = server(config)
         said = copy.communicate(timeout=60)[1]
         self.assertEqual(copy.returncode, 1, said)
