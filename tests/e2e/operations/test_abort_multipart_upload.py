@@ -1,4 +1,6 @@
 #!/usr/bin/env python3
+import contextlib
+
 from support import MIB, OperationTest, main, wait_for
 
 
@@ -22,8 +24,12 @@ class AbortMultipartUpload(OperationTest):
 
     def test_its_space_comes_back(self):  # but for the files that are still written to
         def shard_bytes():
-            files = (self.cluster.dir).glob("n*/**/*")
-            return sum(path.stat().st_blocks * 512 for path in files if path.is_file() and "shard" in str(path))
+            total = 0
+            for path in self.cluster.dir.glob("n*/**/*"):
+                with contextlib.suppress(FileNotFoundError):  # Compaction deletes files meanwhile.
+                    if path.is_file() and "shard" in str(path):
+                        total += path.stat().st_blocks * 512
+            return total
         before = shard_bytes()
         upload_id, _, whole = self.upload((40 * MIB,) * 4, complete=False)
         self.assertGreater(shard_bytes(), before + len(whole))  # with parity
