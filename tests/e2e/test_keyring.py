@@ -38,7 +38,10 @@ class OneMachine(DeclaredServerTest):
         return self.execute([BINARY, *words, "--config", "a/predastore.toml"], {})
 
     def keyrings(self) -> set[str]:
-        return {str(path.relative_to(self.base)) for path in self.base.rglob("keyring*")}
+        """Unlike rglob(), os.walk() skips a directory that the server has just deleted."""
+        return {os.path.relpath(os.path.join(directory, name), self.base)
+                for directory, _, names in os.walk(self.base)
+                for name in names if name.startswith("keyring")}
 
     def test_the_keyring_survives_the_loss_of_each_drive_in_turn(self) -> None:
         self.start("a", "b", "c")
