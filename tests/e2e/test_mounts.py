@@ -61,7 +61,10 @@ class Mounts(harness.ClusterTest):
             file.write(b"more")
         expected = Pattern("mount", 21 * MIB + 3).bytes() + b"more"
         self.assertEqual((at / "moved" / "big").read_bytes(), expected)
-        self.assertEqual(self.s3.get_object(Bucket=bucket, Key="moved/big")["Body"].read(), expected)  # what other clients see
+        big = {"Bucket": bucket, "Key": "moved/big"}
+        # rclone uploads after close() has returned.
+        wait_for("the upload ends", lambda: self.s3.head_object(**big)["ContentLength"] == len(expected), 60)
+        self.assertEqual(self.s3.get_object(**big)["Body"].read(), expected)  # what other clients see
         (at / "moved" / "big").write_bytes(b"less")
         self.assertEqual((at / "moved" / "big").read_bytes(), b"less")
         shutil.rmtree(at / "moved")
