@@ -134,7 +134,7 @@ class Drained(harness.ClusterTest):
             self.assertEqual(status, 200, (key, body))
         # Their chunks are under the old ring. The cluster places them anew without a command.
         harness.wait_for("the drained nodes can go", lambda: self.command("node", "remove", "n5", check=False).returncode == 0, 600)
-        self.command("node", "remove", "n4")
+        harness.wait_for("n4 is empty too", lambda: self.command("node", "remove", "n4", check=False).returncode == 0, 600)
         self.cluster.wait_healthy()
         for key, pattern in patterns.items():
             body = self.cluster.boto3(2).get_object(Bucket="shape", Key=key)["Body"].read()
