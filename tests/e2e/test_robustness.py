@@ -212,7 +212,8 @@ class CrowdedMemory(harness.ClusterTest):
         self.assertLessEqual(set(outcomes), {"ok", "SlowDown"})
         with timing():
             self.assertLess(slowest, 15)  # two seconds, on a machine of two cores that 300 threads of Python fill
-        harness.wait_for("the speed of before is back", lambda: self.rate() >= 0.9 * before, 120)
+        with timing():  # `before` may have been measured while the machine was less busy
+            harness.wait_for("the speed of before is back", lambda: self.rate() >= 0.9 * before, 120)
 
 
 if __name__ == "__main__":
