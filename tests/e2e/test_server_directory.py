@@ -102,6 +102,7 @@ class ServerDirectory(unittest.TestCase):
         self.process = self.serve()
         self.first_answer()
         self.assertEqual(self.boto3().get_object(Bucket="first", Key="large")["ContentLength"], 10 * MIB)
+        harness.wait_for("the node has verified its shards", lambda: self.status().get("state") == "healthy", 60)
         config = self.directory / "predastore.toml"
         status = subprocess.run([BINARY, "status", "--config", config], capture_output=True, text=True, timeout=60)
         self.assertEqual(status.returncode, 0, status)
