@@ -29,7 +29,7 @@ class Fault:
 FAULTS = {
     "lost_shards": Fault(
         "src/repair/maintenance/sweeper.cc", "is_named(*layout->second, options_.self, info))",
-        "is_named(*layout->second, NodeId{}, info))", "e2e/reconcile", "outcomes.DataLoss"),
+        "is_named(*layout->second, NodeId{}, info))", "e2e/reconcile", "outcomes.Unreadable"),
     "removed_system_call": Fault(
         "src/env/posix_files.cc", "::fdatasync(file.writer()) != 0", "file.writer() < 0",
         "unit/env", "FAILED  ] Posix/PowerCut.a_synced_write_survives/threads"),

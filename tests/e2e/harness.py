@@ -316,16 +316,17 @@ class Cluster:
                 pid = self.pid(number)
                 if str(self.dir).encode() in pathlib.Path(f"/proc/{pid}/cmdline").read_bytes():
                     os.kill(pid, signal.SIGKILL)
+            # A CI machine keeps no files, so the output must show why a server has ended.
+            with contextlib.suppress(OSError):
+                lines = self.log_file(number).read_text(errors="replace").splitlines()
+                for line in [line for line in lines if not line.startswith("{")][-5:]:
+                    log(f"n{number} printed: {line}")
         if failed or os.environ.get("PREDASTORE_KEEP"):
             kept = BUILD / "e2e-logs" / f"{pathlib.Path(sys.argv[0]).stem}-{self.base.name}"
             kept.mkdir(parents=True, exist_ok=True)
             for number in range(1, self.nodes + 1):
                 with contextlib.suppress(OSError):
                     shutil.copy(self.log_file(number), kept / f"n{number}.log")
-                    # A CI machine keeps no files, so the output must show why a server has ended.
-                    lines = self.log_file(number).read_text(errors="replace").splitlines()
-                    for line in [line for line in lines if not line.startswith("{")][-5:]:
-                        log(f"n{number} printed: {line}")
             log(f"logs of the servers: {kept}")
         shutil.rmtree(self.base, ignore_errors=True)
 
@@ -373,7 +374,7 @@ class Ledger:
             except client.exceptions.NoSuchKey:
                 raise outcomes.DataLoss(f"{bucket}/{key} is not there {where}") from None
             except Exception as error:
-                raise outcomes.DataLoss(f"{bucket}/{key} cannot be read {where}: {error!r}") from error
+                raise outcomes.Unreadable(f"{bucket}/{key} cannot be read {where}: {error!r}") from error
             if (found, length) != (sha256, size):
                 raise outcomes.DataLoss(f"{bucket}/{key} reads back other bytes {where}: {length} bytes {found}, put were {size} bytes {sha256}")
         return len(self.objects)

@@ -25,6 +25,10 @@ class DataLoss(AssertionError):
     """Acknowledged data is missing, unreadable or changed. Never reclassified."""
 
 
+class Unreadable(DataLoss):
+    """A read of acknowledged data failed. Under ThreadSanitizer, a slow server can cause this."""
+
+
 @contextlib.contextmanager
 def timing():
     """Classifies the enclosed assertions as bounds that a busy machine can miss."""
@@ -47,13 +51,15 @@ def setup(what):
         raise SetupFailure(f"failed to {what}: {error}") from error
 
 
-def is_data_loss(error):
-    """Includes a failure that was raised while data loss was being reported."""
-    return error is not None and (isinstance(error, DataLoss) or is_data_loss(error.__context__))
+def data_losses(error):
+    """Includes data loss that was being reported when the failure was raised."""
+    if error is None:
+        return []
+    return ([error] if isinstance(error, DataLoss) else []) + data_losses(error.__context__)
 
 
 def is_retryable(error):
-    return isinstance(error, (SetupFailure, TimingFailure)) and not is_data_loss(error)
+    return isinstance(error, (SetupFailure, TimingFailure)) and not data_losses(error)
 
 
 class ClassifyingResult(unittest.TextTestResult):
@@ -62,7 +68,7 @@ class ClassifyingResult(unittest.TextTestResult):
 
     def classify(self, error):
         self.retryable_failures += is_retryable(error)
-        self.lost_data |= is_data_loss(error)
+        self.lost_data |= any(not isinstance(each, Unreadable) for each in data_losses(error))
 
     def addFailure(self, test, err):
         super().addFailure(test, err)

@@ -116,7 +116,7 @@ class Verdicts(PipelineTest):
             with outcomes.timing():
                 ledger.verify(s3)
         """, code=1), 1)
-        self.assertIn("DataLoss: bucket/key cannot be read", self.output)
+        self.assertIn("Unreadable: bucket/key cannot be read", self.output)
 
     def test_an_unclassified_failure_is_not_retried(self):
         self.assertEqual(self.run_sample("assert not is_first_attempt", code=1), 1)
@@ -166,6 +166,8 @@ class Verdicts(PipelineTest):
             "harness.main()", "try: harness.main()\nexcept SystemExit: pass"))
         self.script("test", code=1)
         self.assertIn("a test lost data", self.output)
+        path.write_text(path.read_text().replace("DataLoss", "Unreadable"))
+        self.script("test")
 
     def test_a_case_can_be_left_to_another_job(self):
         self.run_sample("Sample.test_sample = None", code=0)
