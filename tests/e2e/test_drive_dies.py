@@ -68,7 +68,7 @@ class ADriveDies(JoinedClusterTest):
         self.cluster.wait_healthy()
         tracer = self.fail_drive()
         self.use(tracer)
-        self.assertIn("errors within", self.drive()["problem"])
+        self.assertIn("errors within", harness.wait_for("n2 responds", self.drive, 60)["problem"])
         self.ledger.verify(self.cluster.boto3(1), "with a drive taken out")
         for index in range(4):
             self.ledger.delete(self.cluster.boto3(3), BUCKET, f"k{index}")

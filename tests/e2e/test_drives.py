@@ -68,7 +68,9 @@ class Drives(JoinedClusterTest):
         one.rename(aside), zero.rename(one), aside.rename(zero)
         # One of another node, in the place of the own.
         one.rename(aside)
+        self.cluster.pause(3)
         shutil.copytree(self.drive(3, 1), one)
+        self.cluster.resume(3)
         said = self.start_and_fail(2)
         self.assertRegex(said, r"drive drives/1: drive [0-9a-f]{32} belongs to node [0-9a-f]{16}, this is node")
         shutil.rmtree(one)

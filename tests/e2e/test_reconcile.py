@@ -40,7 +40,7 @@ class Reconcile(JoinedClusterTest):
         return next(node for node in self.cluster.status()[1]["nodes"] if node["name"] == f"n{number}")
 
     def upkeep(self, number):
-        return self.node(number).get("upkeep")
+        return wait_for(f"n{number} responds", lambda: self.node(number).get("upkeep"), 120)
 
     def follows(self, number):
         nodes = self.cluster.status()[1]["nodes"]
@@ -109,7 +109,7 @@ class Reconcile(JoinedClusterTest):
             path.unlink()
         harness.log(f"removed {len(files[::2])} of {len(files)} shard files of node 2")
         self.cluster.start(2)
-        found = wait_for("reconcile has found what is gone", lambda: (self.upkeep(2) or {}).get("missing_shards"), 120)
+        found = wait_for("reconcile has found what is gone", lambda: self.upkeep(2).get("missing_shards"), 120)
         harness.log(f"{found} shards missing")
         self.cluster.wait_healthy()
         self.cluster.kill(3)
@@ -149,7 +149,7 @@ class Reconcile(JoinedClusterTest):
         self.cluster.start(2)
         wait_for("node 2 has found that its drive is behind",
                  lambda: "detected a rolled-back drive" in self.cluster.log_file(2).read_text(), 120)
-        found = wait_for("reconcile has found what is gone", lambda: (self.upkeep(2) or {}).get("missing_shards"), 120)
+        found = wait_for("reconcile has found what is gone", lambda: self.upkeep(2).get("missing_shards"), 120)
         harness.log(f"{found} shards missing")
         self.assertGreaterEqual(found, 20)
         self.cluster.wait_healthy()

@@ -8,6 +8,7 @@ import sys
 import unittest
 
 import harness
+import outcomes
 
 PACKAGES = ["@aws-sdk/client-s3@3.1184.0", "@aws-sdk/lib-storage@3.1184.0", "@aws-sdk/s3-request-presigner@3.1184.0"]
 NODE_MAJOR_MIN = 20  # what the SDK of 2026 asks for; Debian 12's is 18
@@ -43,7 +44,8 @@ HAS_NODE = shutil.which("node") and shutil.which("npm")
 @unittest.skipUnless(HAS_NODE, "node and npm are not installed")
 class Sdk(harness.ClusterTest):
     def test_the_aws_sdk_for_javascript(self):
-        node, script = install()
+        with outcomes.setup("install the SDK"):
+            node, script = install()
         env = self.cluster.client_env(1)
         env["OTHER_ENDPOINT_URL"] = self.cluster.endpoint(2)
         done = subprocess.run([node, str(script)], env=env, capture_output=True, text=True, timeout=600)

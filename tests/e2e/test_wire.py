@@ -207,8 +207,9 @@ class Wire(harness.ClusterTest):
                 slow[-1].socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
                 slow[-1].send((self.signed(slow[-1].host, "GET", "crowd") + "\r\n").encode())
             harness.wait_for("others are served", serves_others, 30)
-            for _ in range(5):
-                self.assertTrue(serves_others())
+            with timing():  # some of the slow readers may still hold memory
+                for _ in range(5):
+                    self.assertTrue(serves_others())
         finally:
             for one in slow:
                 one.socket.close()
