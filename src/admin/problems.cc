@@ -42,8 +42,7 @@ constexpr auto kAdvice = std::to_array<Advice>({
      "drive replace {1} --node {0}"},
     {ProblemKind::drive_lost, "drive_lost",
      "If its file system is full, free some space. Otherwise mount an empty disk at the same path "
-     "and "
-     "replace the drive.",
+     "and replace the drive.",
      "drive replace {1} --node {0}"},
     {ProblemKind::drive_rebuilding, "drive_rebuilding",
      "Wait for the rebuild before you stop a node or remove a drive.", "drive ls --node {0}"},
