@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "cluster/members/membership.h"
+#include "meta/settings.h"
 #include "sim/door.h"
 #include "telemetry/log.h"
 
@@ -95,6 +96,24 @@ TEST_F(LargeCluster, an_operator_can_return_to_three_voters) {
   }
   pass(8s);
   EXPECT_EQ(voters().size(), 3U);
+}
+
+// The leader also promotes a learner as soon as the higher number of voters is stored.
+TEST_F(LargeCluster, a_promotion_succeeds_if_a_concurrent_one_is_faster) {
+  start(4, 1);
+  const NodeId learner = node(3).config().node_id;
+  ASSERT_TRUE(run(node(0).membership().change(cluster::MemberVerb::add, learner, soon())));
+  pass(5s);
+  auto& host = cluster_->life(0)->host;
+  TaskGroup promotions{host.process.executor(), host.clock};
+  for (int i = 0; i < 2; ++i) {
+    promotions.spawn(node(0).membership().change_by_operator(
+        host.clock, node(0).meta(), cluster::MemberVerb::promote, learner));
+  }
+  const Result<void> promoted = run(promotions.join());
+  EXPECT_TRUE(promoted.has_value()) << promoted.error().to_string();
+  EXPECT_EQ(voters().size(), 4U);
+  EXPECT_EQ(run(meta::settings::kVoterCount.get(node(0).meta(), soon())).value(), 4U);
 }
 
 }  // namespace

@@ -5,6 +5,15 @@
 #include "meta/settings.h"
 
 namespace predastore::cluster {
+namespace {
+
+bool has_voter(const GroupReport& report, NodeId node) {
+  return std::ranges::any_of(report.members, [node](const MemberReport& each) {
+    return each.node == node && each.is_voter;
+  });
+}
+
+}  // namespace
 
 Task<Result<GroupReport>> Membership::group(Instant deadline) {
   PREDA_CO_TRY(const raft::GroupStatus found, co_await replica_.list(deadline));
@@ -47,9 +56,7 @@ Task<Result<void>> Membership::change_by_operator(Clock& clock, meta::SettingsSe
   PREDA_CO_TRY(const GroupReport report, co_await group(deadline()));
   const auto voters =
       static_cast<std::uint32_t>(std::ranges::count_if(report.members, &MemberReport::is_voter));
-  const bool is_voter = std::ranges::any_of(report.members, [node](const MemberReport& each) {
-    return each.node == node && each.is_voter;
-  });
+  const bool is_voter = has_voter(report, node);
   const bool adds_vote = verb == MemberVerb::promote && !is_voter;
   const bool removes_vote = (verb == MemberVerb::demote || verb == MemberVerb::remove) && is_voter;
   if (!adds_vote && !removes_vote) co_return co_await change(verb, node, deadline());
@@ -60,6 +67,12 @@ Task<Result<void>> Membership::change_by_operator(Clock& clock, meta::SettingsSe
   PREDA_CO_CHECK(co_await meta::settings::kIsVoterCountChosen.put(meta, 1, deadline()));
   PREDA_CO_CHECK(co_await kVoterCount.put(meta, wanted, deadline()));
   auto changed = co_await change(verb, node, deadline());
+  if (!changed && verb != MemberVerb::remove &&
+      changed.error().code == ErrorCode::InvalidArgument) {
+    // The leader acts on the stored number too, and may have made the same change first.
+    const Result<GroupReport> after = co_await group(deadline());
+    if (after && has_voter(*after, node) == adds_vote) co_return Result<void>{};
+  }
   if (!changed && changed.error().code != ErrorCode::TimedOut) {
     const auto restore = [&](std::optional<std::uint32_t> now) {
       return now == wanted ? before : now;
