@@ -53,8 +53,11 @@ std::uint64_t resident_bytes() {
 
 std::uint64_t bytes_below(const std::string& directory) {
   std::uint64_t bytes = 0;
-  for (const auto& file : std::filesystem::recursive_directory_iterator(directory))
-    if (file.is_regular_file()) bytes += file.file_size();
+  for (const auto& file : std::filesystem::recursive_directory_iterator(directory)) {
+    std::error_code error;  // a directory, or a file that a compaction has just deleted
+    const std::uintmax_t size_bytes = file.file_size(error);
+    if (!error) bytes += size_bytes;
+  }
   return bytes;
 }
 
