@@ -196,7 +196,7 @@ TEST_F(MetaProposals, without_a_leader_nothing_happened) {
 
 TEST_F(MetaProposals, an_unknown_outcome_is_said_to_be_unknown) {
   meta_->replica().lose_answers = 1'000'000;
-  const Instant until = host_.loop.clock().now() + 100ms;
+  const Instant until = host_.loop.clock().now() + 1s;
   EXPECT_EQ(code_of(run(service().put_setting("s", "v", until))), ErrorCode::TimedOut);
   EXPECT_EQ(run(service().get_setting("s", soon())).value(), "v");
 }
