@@ -53,8 +53,12 @@ void print_heal(const api::Heal& heal) {
   fmt::print("rate       {}/s, limit {}\n", size_text(heal.bytes_per_second),
              limit == 0 ? "none" : size_text(limit) + "/s");
   fmt::print("time left  {}\n", heal.seconds_left ? duration_text(*heal.seconds_left) : "-");
-  for (const api::RedundancyLevel& level : heal.by_redundancy)
-    fmt::print("  {} chunks can lose {} more shards\n", level.chunks, level.shards_to_spare);
+  for (const api::RedundancyLevel& level : heal.by_redundancy) {
+    if (level.shards_to_spare < 0)
+      fmt::print("  {} chunks have too few available shards to be read\n", level.chunks);
+    else
+      fmt::print("  {} chunks can lose {} more shards\n", level.chunks, level.shards_to_spare);
+  }
   print_damaged(heal);
   print_nodes(heal);
 }
