@@ -75,9 +75,8 @@ Task<Result<void>> RepairBacklog::survey() {
   dropped_level_.reset();
   cursor_.reset();
   progress_.chunks_left = progress_.bytes_left = 0;
-  progress_.chunks_waiting = progress_.chunks_unrepairable = 0;
+  progress_.chunks_waiting = 0;
   progress_.chunks_by_redundancy = {};
-  progress_.damaged.clear();
   for (auto& [key, trial] : trials_) trial.is_counted = false;
   for (std::string after;;) {
     PREDA_CO_TRY(std::vector<meta::RepairItem> page, co_await read_page(after));
@@ -86,6 +85,9 @@ Task<Result<void>> RepairBacklog::survey() {
     if (page.size() < options_.page_items) break;
   }
   std::erase_if(trials_, [this](const auto& each) { return each.second.survey != survey_count_; });
+  progress_.chunks_unrepairable = 0;
+  progress_.damaged.clear();
+  for (const auto& [key, trial] : trials_) report_damage(trial);
   is_invalid_ = false;
   surveyed_at_ = clock_.now();
   co_return Result<void>{};
@@ -186,6 +188,7 @@ void RepairBacklog::note(PendingChunk chunk, NodeId worker, const Result<RepairA
   const ChunkLayout& layout = chunk.item.layout;
   const RepairOutcome outcome = answer ? answer->outcome : RepairOutcome::waiting;
   const std::string key = backlog_key(layout);
+  if (const auto last = trials_.find(key); last != trials_.end()) withdraw_damage(last->second);
   if (outcome == RepairOutcome::repaired || outcome == RepairOutcome::gone) {
     trials_.erase(key);
     subtract(progress_.chunks_left, 1);
@@ -208,6 +211,7 @@ void RepairBacklog::note(PendingChunk chunk, NodeId worker, const Result<RepairA
     trial.damaged = {layout.object_id, layout.chunk_index, answer->shards_good,
                      answer->shards_needed};
   }
+  report_damage(trial);
   schedule_retry(std::move(chunk), trial);
 }
 
@@ -218,17 +222,23 @@ void RepairBacklog::schedule_retry(PendingChunk chunk, Trial& trial) {
     has_missed_work_ = true;
   }
   trial.is_counted = true;
-  if (trial.outcome != RepairOutcome::unrepairable) {
-    ++progress_.chunks_waiting;
-    return;
-  }
-  ++progress_.chunks_unrepairable;
-  if (progress_.damaged.size() < kDamagedChunksMax) progress_.damaged.push_back(trial.damaged);
+  if (trial.outcome != RepairOutcome::unrepairable) ++progress_.chunks_waiting;
 }
 
 void RepairBacklog::uncount(Trial& trial) {
   if (!std::exchange(trial.is_counted, false)) return;
-  if (trial.outcome != RepairOutcome::unrepairable) return subtract(progress_.chunks_waiting, 1);
+  if (trial.outcome != RepairOutcome::unrepairable) subtract(progress_.chunks_waiting, 1);
+}
+
+// Damage stays reported during surveys and retries, until an attempt has another outcome.
+void RepairBacklog::report_damage(const Trial& trial) {
+  if (trial.outcome != RepairOutcome::unrepairable) return;
+  ++progress_.chunks_unrepairable;
+  if (progress_.damaged.size() < kDamagedChunksMax) progress_.damaged.push_back(trial.damaged);
+}
+
+void RepairBacklog::withdraw_damage(const Trial& trial) {
+  if (trial.outcome != RepairOutcome::unrepairable) return;
   subtract(progress_.chunks_unrepairable, 1);
   std::erase(progress_.damaged, trial.damaged);
 }

@@ -63,7 +63,7 @@ class RepairBacklog {
     Duration delay{};
     Instant next_try{};
     std::uint64_t survey = 0;  // the last one that saw the chunk
-    bool is_counted = false;   // as waiting or unrepairable
+    bool is_counted = false;   // its retry is scheduled
     NodeId failed_worker;
     DamagedChunk damaged;
   };
@@ -81,6 +81,8 @@ class RepairBacklog {
   void drop(std::size_t level);
   void schedule_retry(PendingChunk chunk, Trial& trial);
   void uncount(Trial& trial);
+  void report_damage(const Trial& trial);
+  void withdraw_damage(const Trial& trial);
   std::size_t ready_count() const;
 
   Clock& clock_;

@@ -98,6 +98,31 @@ TEST_F(BacklogTest, a_failed_chunk_is_retried_between_surveys) {
   EXPECT_EQ(backlog_.entries_read(), 31U);
 }
 
+TEST_F(BacklogTest, an_unrepairable_chunk_stays_reported_while_it_is_retried) {
+  queue(2, 1);
+  const Result<RepairAnswer> unrepairable = RepairAnswer{RepairOutcome::unrepairable, 0, 1};
+  const auto expect_reported = [this](std::size_t count) {
+    EXPECT_EQ(progress_.chunks_unrepairable, count);
+    EXPECT_EQ(progress_.damaged.size(), count);
+  };
+  update();
+  while (auto chunk = backlog_.pop()) backlog_.note(*std::move(chunk), NodeId{1}, unrepairable);
+  expect_reported(2);
+  backlog_.invalidate();
+  update();
+  expect_reported(2);
+  PendingChunk first = backlog_.pop().value();
+  PendingChunk second = backlog_.pop().value();
+  expect_reported(2);
+  repair(std::move(first));
+  backlog_.note(second, NodeId{1}, unrepairable);
+  expect_reported(1);
+  // The chunk leaves the queue without a result that the backlog hears of.
+  ASSERT_TRUE(run(repairer_.repair(planner_.order_for(second.item))));
+  update();
+  expect_reported(0);
+}
+
 TEST_F(BacklogTest, a_survey_finds_what_the_feed_has_dropped) {
   planner_.up.erase(NodeId{2});
   queue(30, 2);
