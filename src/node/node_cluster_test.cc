@@ -316,6 +316,10 @@ TEST_F(NodeCluster, a_replica_that_is_to_vote_does_so_when_it_has_caught_up) {
     // Which a new leader can tell when it has committed something; then it changes members, too.
     const auto listed = co_await members.list(test->now() + 20s);
     EXPECT_TRUE(listed.has_value());
+    // Otherwise the leader would restore the number of voters without being told.
+    const auto disabled =
+        co_await meta::settings::kVoterCount.put(test->nodes_[0]->meta(), 0, test->now() + 20s);
+    EXPECT_TRUE(disabled.has_value()) << disabled.error().to_string();
     const auto demoted = co_await members.change_node(Kind::demote, NodeId{3}, test->now() + 20s);
     EXPECT_TRUE(demoted.has_value()) << demoted.error().to_string();
     const auto votes = [test] { return test->nodes_[2]->replica().status().is_voter; };
@@ -328,7 +332,7 @@ TEST_F(NodeCluster, a_replica_that_is_to_vote_does_so_when_it_has_caught_up) {
         meta::settings::kPromotion.key(meta::settings::id_of(NodeId{77}))};
     for (const std::string& name : wanted) {
       const auto set = co_await test->nodes_[1]->meta().put_setting(name, "1", test->now() + 20s);
-      EXPECT_TRUE(set.has_value());
+      EXPECT_TRUE(set.has_value()) << set.error().to_string();
     }
     const bool promoted = co_await test->await(votes);
     EXPECT_TRUE(promoted);
