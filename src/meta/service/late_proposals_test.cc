@@ -65,6 +65,24 @@ TEST(LateProposals, the_logs_time_is_counted_on_from_what_is_known) {
   EXPECT_EQ(clock.at(start + 5s + 1ms), 20'000U);
 }
 
+// Otherwise the log time would jump when it becomes the leader, and make all proposals late.
+TEST(LateProposals, a_replica_that_started_before_the_leader_adopts_its_log_time) {
+  RawMachine raw;
+  raw.initialise();
+  pb::Command raise;
+  raise.mutable_raise_feature_level()->set_from(1);
+  raise.mutable_raise_feature_level()->set_to(2);
+  ASSERT_EQ(raw.apply(raise).code(), 0U);
+  const std::uint64_t session = raw.open_session();
+  Clock& clock = raw.env().clock;
+  raw.run(sleep_for(clock, 50ms));
+  const Instant before = clock.now();
+  apply_at(raw, 5, make_bucket_proposal(session, 1, 0));
+  const std::uint64_t log_time_ms = raw.machine().log_time_ms();
+  EXPECT_GE(log_time_ms, 5U);
+  EXPECT_LE(log_time_ms, 5 + static_cast<std::uint64_t>((clock.now() - before) / 1ms));
+}
+
 class ClientCommands : public MetaTest {
  protected:
   Result<ObjectRecord> put_for(std::function<bool()> is_wanted) {

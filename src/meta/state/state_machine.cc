@@ -42,9 +42,7 @@ void put_hashed(State& state, pb::System& system, std::string_view answer) {
 }  // namespace
 
 StateMachine::StateMachine(Environment env, std::unique_ptr<kv::KeyValueStore> store)
-    : env_(env), store_(std::move(store)), changed_(env.clock), writing_(env.clock, 1) {
-  log_clock_.set(1, env.clock.now());
-}
+    : env_(env), store_(std::move(store)), changed_(env.clock), writing_(env.clock, 1) {}
 
 Result<std::unique_ptr<StateMachine>> StateMachine::open(Environment env,
                                                          std::unique_ptr<kv::KeyValueStore> store) {
@@ -210,7 +208,10 @@ Task<Result<std::vector<std::string>>> StateMachine::apply(
 std::uint64_t StateMachine::log_time_ms() {
   if (feature_level() < feature::kStoredLevel) return 0;
   note_log_time();
-  return log_clock_.at(env_.clock.now());
+  // The first leader starts the log time. Counting from each node's own start would make it jump.
+  const Instant now = env_.clock.now();
+  if (log_clock_.at(now) == 0) log_clock_.set(1, now);
+  return log_clock_.at(now);
 }
 
 // An entry is applied some time after it was stamped, so only one that is ahead says something new.
