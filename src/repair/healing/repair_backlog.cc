@@ -130,9 +130,13 @@ void RepairBacklog::admit(meta::RepairItem item, bool is_new) {
   Trial& trial = found->second;
   trial.survey = survey_count_;
   // After a restore, the Adopter adds shards to chunks that seemed lost.
-  const bool has_changed =
-      trial.outcome == RepairOutcome::unrepairable && trial.generation != layout.generation;
-  if (has_changed || clock_.now() >= trial.next_try) return add_ready(std::move(chunk));
+  if (trial.outcome == RepairOutcome::unrepairable && trial.generation != layout.generation) {
+    uncount(trial);
+    withdraw_damage(trial);
+    trial.outcome = RepairOutcome::waiting;
+    trial.next_try = clock_.now();
+  }
+  if (clock_.now() >= trial.next_try) return add_ready(std::move(chunk));
   if (!trial.is_counted) schedule_retry(std::move(chunk), trial);
 }
 
@@ -230,7 +234,7 @@ void RepairBacklog::uncount(Trial& trial) {
   if (trial.outcome != RepairOutcome::unrepairable) subtract(progress_.chunks_waiting, 1);
 }
 
-// Damage stays reported during surveys and retries, until an attempt has another outcome.
+// Damage stays reported during surveys and retries, until the outcome or the layout changes.
 void RepairBacklog::report_damage(const Trial& trial) {
   if (trial.outcome != RepairOutcome::unrepairable) return;
   ++progress_.chunks_unrepairable;

@@ -123,6 +123,19 @@ TEST_F(BacklogTest, an_unrepairable_chunk_stays_reported_while_it_is_retried) {
   expect_reported(0);
 }
 
+TEST_F(BacklogTest, damage_is_no_longer_reported_when_the_layout_has_changed) {
+  queue(1, 1);
+  update();
+  PendingChunk chunk = backlog_.pop().value();
+  chunk.item.layout.generation = next(chunk.item.layout.generation);
+  backlog_.note(std::move(chunk), NodeId{1}, RepairAnswer{RepairOutcome::unrepairable, 0, 1});
+  EXPECT_EQ(progress_.chunks_unrepairable, 1U);
+  update();
+  EXPECT_EQ(progress_.chunks_unrepairable, 0U);
+  EXPECT_TRUE(progress_.damaged.empty());
+  EXPECT_TRUE(backlog_.pop());
+}
+
 TEST_F(BacklogTest, a_survey_finds_what_the_feed_has_dropped) {
   planner_.up.erase(NodeId{2});
   queue(30, 2);
