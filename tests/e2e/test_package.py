@@ -19,7 +19,8 @@ class Package(unittest.TestCase):
         cls.package = make_package(cls.base / "out")
 
     def inside(self, *words):
-        return run("chroot", self.root, *words)
+        # The root has its own /tmp, which hides the test locale of a checkout there.
+        return run("chroot", self.root, "env", "LC_ALL=C.UTF-8", *words)
 
     def install(self, package):
         shutil.copy(package, self.root / "tmp" / "package.deb")
