@@ -381,8 +381,13 @@ Task<Result<Download::Segments>> Download::again(Window& window) {
   }
   window.layout = std::move(*fresh);
   const Instant deadline = store_.env_.clock.now() + store_.options_.read_timeout;
-  co_return co_await chunk::read_segments(store_.chunks_, window.layout, window.piece.offset_bytes,
-                                          window.piece.size_bytes, deadline);
+  auto bytes = co_await chunk::read_segments(
+      store_.chunks_, window.layout, window.piece.offset_bytes, window.piece.size_bytes, deadline);
+  if (bytes || bytes.error().code != ErrorCode::NotFound) co_return std::move(bytes);
+  // The object may also have been collected since its layout changed.
+  fresh = co_await reader_.fresh_layout_of(window.piece, window.layout);
+  if (!fresh && fresh.error().code != ErrorCode::Conflict) co_return fresh.error();
+  co_return std::move(bytes);
 }
 
 // A chunk that is read from its first to its last byte is the one that was written, or its last

@@ -214,6 +214,25 @@ TEST_F(LongReadsTest, a_read_that_garbage_collection_overtakes_reports_no_corrup
   EXPECT_EQ(sent.error().code, ErrorCode::Unavailable) << sent.error().to_string();
 }
 
+TEST_F(LongReadsTest, a_read_of_a_repaired_and_then_collected_object_reports_no_corruption) {
+  const auto reader = run(store_.get("bucket", "key")).value();
+  meta::SwapLayout swap;
+  swap.layout = run(meta().get_object("bucket", "key", 0, 0, soon())).value().layouts.at(0);
+  swap.layout.generation = next(swap.layout.generation);
+  swap.write_epoch = run(meta().cluster_state(soon())).value().write_epoch;
+  ASSERT_TRUE(run(meta().swap_layout(swap, soon())));
+  erase();
+  for (int i = 0; stored() > 0 && i < 100; ++i) {
+    run(meta_.advance());
+    delete_garbage_shards();
+  }
+  ASSERT_EQ(stored(), 0U);
+  TextSink sink;
+  const auto sent = run(reader->send({0, old_.size() - 1}, sink));
+  ASSERT_FALSE(sent);
+  EXPECT_EQ(sent.error().code, ErrorCode::Unavailable) << sent.error().to_string();
+}
+
 TEST_F(LongReadsTest, without_the_watch_it_breaks) {
   ObjectOptions options = of_small_pages();
   options.read_watch_interval = 10h;
