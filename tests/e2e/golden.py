@@ -1,26 +1,40 @@
 #!/usr/bin/env python3
 """Unpacks the installations in tests/golden.
 
-As a program, stores a new one of one machine with three drives, using the build in
-PREDASTORE_BUILD:  golden.py created|grown ARCHIVE
+As a program, stores a new one using the build in PREDASTORE_BUILD:
+
+  golden.py created|grown ARCHIVE    one machine with three drives
+  golden.py cluster ARCHIVE          four nodes in three zones, with two drives each
 """
 import contextlib
+import datetime
 import json
 import pathlib
 import subprocess
 import sys
 import tarfile
 import tomllib
+import unittest.mock
 import uuid
 
 import disks
 import harness
+from iam_clients import allow, client
+from import_support import Importer
 from operator_lab.machine import Machine
+from s3_store import Store
 
 DIRECTORY = harness.ROOT / "tests" / "golden"
 S3_PORT = 21700  # Recorded in the stored metadata.
 MACHINE_ROOT = pathlib.Path("/run/predastore-golden")  # Drive paths are stored as absolute paths.
 BUCKET = "golden"
+VERSIONED_BUCKET, IMPORTED_BUCKET, USER = "versioned", "imported", "reader"
+ZONES = {"n1": "a", "n2": "b", "n3": "c", "n4": "c"}
+RETAIN_UNTIL = datetime.datetime(2099, 1, 1, tzinfo=datetime.UTC)
+# No stored object matches, so the age of the archive does not matter.
+LIFECYCLE_RULES = [{"ID": "expire", "Status": "Enabled", "Filter": {"Prefix": "tmp/"},
+                    "Expiration": {"Days": 7},
+                    "NoncurrentVersionExpiration": {"NoncurrentDays": 3}}]
 
 
 def unpack(name, target):
@@ -77,6 +91,7 @@ class GoldenMachine(Machine):
             self.check_alive()
             done = self.run("status", "--output", "json", "--config", self.config, check=False)
             status.update(json.loads(done.stdout))
+            status["may_fail"] = harness.may_fail_on_separate_disks(status)
             return done.returncode == 0 and expected.items() <= status.items()
 
         try:
@@ -110,7 +125,127 @@ def store_machine(archive, is_grown):
                        check=True)
 
 
+def list_versions(s3):
+    """[key, version id, is latest, SHA-256 and size] of every version; None for delete markers."""
+    listed = s3.list_object_versions(Bucket=VERSIONED_BUCKET)
+
+    def digest(entry):
+        found = s3.get_object(Bucket=VERSIONED_BUCKET, Key=entry["Key"],
+                              VersionId=entry["VersionId"])
+        return list(harness.sha256_of_stream(found["Body"]))
+
+    return [[entry["Key"], entry["VersionId"], entry["IsLatest"],
+             digest(entry) if "Size" in entry else None]
+            for entry in listed["Versions"] + listed["DeleteMarkers"]]
+
+
+def put_objects(s3, ledger):
+    """Returns the id and the part's ETag of an upload that stays open."""
+    def upload_part(key, body, **extra):
+        upload = {"Bucket": BUCKET, "Key": key}
+        upload["UploadId"] = s3.create_multipart_upload(**upload, **extra)["UploadId"]
+        return upload, s3.upload_part(**upload, PartNumber=2, Body=body.bytes())["ETag"]
+
+    for size in (0, 1000, 9000, 140_000):
+        ledger.put(s3, BUCKET, f"size-{size}", harness.Pattern("golden", size))
+    # Ciphertext does not compress, so these are small, and the upload has only a last part.
+    for size in (100, 5000):
+        ledger.put(s3, BUCKET, f"encrypted-{size}", harness.Pattern("golden", size),
+                   ServerSideEncryption="AES256")
+    body = harness.Pattern("golden", 6000)
+    upload, etag = upload_part("encrypted-multipart", body, ServerSideEncryption="AES256")
+    s3.complete_multipart_upload(**upload,
+                                 MultipartUpload={"Parts": [{"PartNumber": 2, "ETag": etag}]})
+    ledger.note(BUCKET, "encrypted-multipart", body.sha256(), body.size)
+    upload, etag = upload_part("open", body)
+    return upload["UploadId"], etag
+
+
+def put_versions(s3, ledger):
+    s3.create_bucket(Bucket=VERSIONED_BUCKET, ObjectLockEnabledForBucket=True)
+    s3.put_bucket_lifecycle_configuration(Bucket=VERSIONED_BUCKET,
+                                          LifecycleConfiguration={"Rules": LIFECYCLE_RULES})
+    for key in ("replaced", "deleted"):
+        for size in (500, 9000):
+            ledger.put(s3, VERSIONED_BUCKET, key, harness.Pattern("golden", size))
+    ledger.delete(s3, VERSIONED_BUCKET, "deleted")
+    ledger.put(s3, VERSIONED_BUCKET, "locked", harness.Pattern("golden", 9000))
+    s3.put_object_retention(Bucket=VERSIONED_BUCKET, Key="locked",
+                            Retention={"Mode": "COMPLIANCE", "RetainUntilDate": RETAIN_UNTIL})
+    return list_versions(s3)
+
+
+def create_user(cluster):
+    """Returns the access key of a user who may only read objects."""
+    iam = client(cluster, "iam")
+    iam.create_user(UserName=USER)
+    policy = iam.create_policy(PolicyName="read-objects", PolicyDocument=allow("s3:GetObject"))
+    iam.attach_user_policy(UserName=USER, PolicyArn=policy["Policy"]["Arn"])
+    key = iam.create_access_key(UserName=USER)["AccessKey"]
+    return {name: key[name] for name in ("AccessKeyId", "SecretAccessKey")}
+
+
+def import_bucket(cluster, ledger):
+    with contextlib.closing(harness.Cluster(nodes=1, rs="1+0")) as source:
+        source.boto3().create_bucket(Bucket=IMPORTED_BUCKET)
+        ledger.put(source.boto3(), IMPORTED_BUCKET, "key", harness.Pattern("golden", 9000))
+        importer = Importer(cluster, Store.of(source))
+        importer.run("start", IMPORTED_BUCKET)
+        importer.run("finish", IMPORTED_BUCKET)
+        return importer.status(IMPORTED_BUCKET)["phase"]
+
+
+def put_during_outages(cluster, ledger):
+    """Stores a chunk with a substitute in zone c, and one that awaits repair."""
+    def is_down(number):
+        done = cluster.run("node", "ls", "--output", "json", "--dir", cluster.dir, check=False)
+        return any(node["name"] == f"n{number}" and not node["up"]
+                   for node in json.loads(done.stdout or "{}").get("nodes", []))
+
+    s3 = cluster.boto3()
+    for number, key, pending in ((2, "substituted", 0), (4, "awaits-repair", 1)):
+        cluster.kill(number)
+        harness.wait_for(f"n{number} is down", lambda number=number: is_down(number), 60)
+        ledger.put(s3, BUCKET, key, harness.Pattern("golden", 9000))
+        assert cluster.status()[1]["repair_pending"] == pending, cluster.status()
+
+
+def store_cluster(archive):
+    with unittest.mock.patch.object(harness, "free_s3_port", return_value=S3_PORT):
+        cluster = harness.Cluster(drives=2, name="cluster")
+    with contextlib.closing(cluster):
+        def query(*words):
+            return json.loads(cluster.run(*words, "--output", "json", "--dir", cluster.dir).stdout)
+
+        cluster.demo("add", timeout=180)  # n4 does not vote, so two nodes can be down
+        cluster.nodes += 1
+        query("cluster", "set", "--upgrade", "hold", "--inline-max", 4096)
+        for node, zone in ZONES.items():
+            staged = query("ring", "assign", node, "--zone", zone)["staged"]
+        query("ring", "apply", "--sum", staged["sum"])
+        harness.wait_for("all jobs are done", lambda: all(
+            job["state"] == "done" for job in query("job", "ls")["jobs"]), 120)
+        cluster.wait_healthy()
+        s3, ledger = cluster.boto3(), harness.Ledger()
+        s3.create_bucket(Bucket=BUCKET)
+        manifest = {"open": put_objects(s3, ledger), "versions": put_versions(s3, ledger),
+                    "user": create_user(cluster), "import": import_bucket(cluster, ledger)}
+        cluster.stop()  # seals the shard files, which enters them into the file tables
+        cluster.start_all()
+        cluster.wait_healthy()
+        put_during_outages(cluster, ledger)
+        cluster.stop()
+        manifest["objects"] = {"\n".join(name): entry for name, entry in ledger.objects.items()}
+        (cluster.base / "manifest.json").write_text(json.dumps(manifest))
+        excluded = [f"--exclude={name}" for name in ("reserve", "server.log", "server.pid")]
+        subprocess.run(["tar", "-cJf", archive, *excluded, "-C", cluster.base, "cluster",
+                        "manifest.json"], check=True)
+
+
 if __name__ == "__main__":
-    if len(sys.argv) != 3 or sys.argv[1] not in ("created", "grown"):
+    if len(sys.argv) != 3 or sys.argv[1] not in ("created", "grown", "cluster"):
         sys.exit(__doc__)
-    store_machine(sys.argv[2], is_grown=sys.argv[1] == "grown")
+    if sys.argv[1] == "cluster":
+        store_cluster(sys.argv[2])
+    else:
+        store_machine(sys.argv[2], is_grown=sys.argv[1] == "grown")
