@@ -99,17 +99,26 @@ def console_components() -> set[Component]:
             for package, name in CONSOLE_PACKAGES.items()}
 
 
-def write_licences(directory: Path, components: set[Component]) -> None:
-    shutil.copytree(COMMON_LICENCES, directory / "common", symlinks=True)
-    shutil.copyfile(Path(__file__).parent.parent / "LICENSE", directory / "predastore")
-    table = ""
-    for component in sorted(components):
-        text = component.licence.read_bytes()
-        if len(text) > 4096:  # Debian's threshold for documentation
-            (directory / f"{component.name}.gz").write_bytes(gzip.compress(text, mtime=0))
+def write_texts(directory: Path, sources: dict[str, Path]) -> None:
+    """Copies each source under its name. Long texts are compressed, and repeated ones linked."""
+    directory.mkdir(parents=True)
+    written: dict[bytes, str] = {}
+    for name, source in sorted(sources.items()):
+        text = source.read_bytes()
+        is_compressed = len(text) > 4096  # Debian's threshold for documentation
+        file = directory / (f"{name}.gz" if is_compressed else name)
+        if written.setdefault(text, file.name) != file.name:
+            file.symlink_to(written[text])
         else:
-            (directory / component.name).write_bytes(text)
-        table += f"{component.name:<28} {component.version:<32} {component.source}\n"
+            file.write_bytes(gzip.compress(text, mtime=0) if is_compressed else text)
+
+
+def write_licences(directory: Path, components: set[Component]) -> None:
+    write_texts(directory, {component.name: component.licence for component in components})
+    write_texts(directory / "common", {file.name: file for file in COMMON_LICENCES.iterdir()})
+    shutil.copyfile(Path(__file__).parent.parent / "LICENSE", directory / "predastore")
+    table = "".join(f"{component.name:<28} {component.version:<32} {component.source}\n"
+                    for component in sorted(components))
     (directory / "README").write_text(NOTICE + table)
 
 
