@@ -11,7 +11,8 @@ import shutil
 import subprocess
 import sys
 
-SECTIONS = {"Positionals:": "arguments", "Options:": "options", "Subcommands:": "commands"}
+# By the last word of the title.
+SECTIONS = {"Positionals:": "arguments", "Options:": "options", "Subcommands:": "commands", "commands:": "commands"}
 TITLES = ("ENVIRONMENT\n", "EXAMPLES\n", "SEE ALSO\n")
 
 
@@ -29,12 +30,11 @@ class Command:
             raise ValueError(f"{self.name} --help has no usage in its second line")
         self.usage = usage.removeprefix("Usage: ")
         paragraphs = re.split(r"\n{2,}", rest.strip("\n"))
-        while paragraphs and paragraphs[0].split("\n")[0] in SECTIONS:
-            title, *lines = paragraphs.pop(0).split("\n")
-            entries[SECTIONS[title]].extend(entries_of(lines))
+        while paragraphs and (section := SECTIONS.get(paragraphs[0].split("\n")[0].rpartition(" ")[2])):
+            entries[section].extend(entries_of(paragraphs.pop(0).split("\n")[1:]))
         # A command without notes of its own has those of the command above it.
         self.notes = [] if paragraphs == list(inherited) else paragraphs
-        self.commands = [Command(program, (*words, name), paragraphs) for name, _ in commands]
+        self.commands = [Command(program, (*words, names.partition(",")[0]), paragraphs) for names, _ in commands]
 
     def all(self):
         yield self

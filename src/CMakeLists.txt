@@ -233,6 +233,9 @@ if(NOT is_instrumented)
   predastore_checked_link(predastore predastore_cli)
 endif()
 target_link_options(predastore PRIVATE LINKER:--gc-sections)
+if(MOLD AND NOT is_instrumented)
+  target_link_options(predastore PRIVATE LINKER:--icf=safe)  # for the size limit of the image
+endif()
 set_target_properties(predastore PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
 # The simulator as a program: build/release/predasim.

@@ -167,7 +167,7 @@ def main() -> int:
     program = schema["program"]
     status = next(each for each in program["commands"] if each["name"] == "predastore status")
     common = [each for each in status["options"]
-              if each["name"] in ("--output", "--config", "--dir")]
+              if each["name"] in ("--output", "--json", "--config", "--dir")]
     descriptions = tomllib.loads((ROOT / KEYS_FILE).read_text(encoding="utf-8"))
     problems = []
     for name, title_row, entries in (

@@ -133,7 +133,8 @@ MUTATIONS = [
     # reads
     M("a read joins a round that is under way", "replication.cc", "is_ready ? round_ + 1 : 0", "is_ready ? round_ : 0"),
     M("a read before the term's first commit", "replication.cc",
-      "const bool is_ready = commit_index_ >= term_start_index_;", "const bool is_ready = true;"),
+      "const bool is_ready = commit_index_ >= term_start_index_ || is_commit_deduced_;",
+      "const bool is_ready = true;"),
     M("a read that waited for the first commit has the old index", "replication.cc", "    read.index = commit_index_;\n", ""),
     M("an asker of another term vouches", "replication.cc", "return asker.term == hard_state_.term && asker.id", "return asker.id"),
     M("an asker without a vote vouches", "replication.cc", "asker.id != options_.self && is_voter(asker.id) &&", "asker.id != options_.self &&"),

@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "access/identity/identity.h"
 #include "crypto/holder.h"
 
 namespace predastore::admin {
@@ -17,7 +18,7 @@ struct AuditedRequest {
   std::string_view address{};
   std::string_view action{};  // empty without a route
   std::optional<crypto::Holder> holder{};
-  std::string principal{};  // the ARN of a console user
+  const access::Identity* identity = nullptr;  // of a console user
   bool is_allowed = false;
   std::string reason{};
   unsigned status = 0;

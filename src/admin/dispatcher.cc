@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <optional>
 
+#include "access/bucket/bucket_access.h"
+#include "admin/session_access.h"
 #include "base/text.h"
 
 namespace predastore::admin {
@@ -79,9 +81,22 @@ std::vector<std::string_view> path_segments(std::string_view path) {
   return segments;
 }
 
+Task<Result<std::string>> Dispatcher::fetch_bucket_account(RouteMatch match,
+                                                           access::AccessStatePtr state) {
+  if (!is_bucket_route(*match.route)) co_return std::string{};
+  const auto bucket = co_await access::load_bucket_access(services_.meta, match.parameters[0],
+                                                          services_.env.clock.now() + 10s, nullptr);
+  if (!bucket && bucket.error().code != ErrorCode::NotFound) co_return bucket.error();
+  co_return bucket ? (*bucket)->account(*state) : std::string{};
+}
+
 Task<Result<Response>> Dispatcher::dispatch(RouteMatch match, Caller caller, std::string body) {
   const Route& row = *match.route;
-  const Call call{services_, object_names_, std::move(caller), std::move(match.parameters),
+  const Call call{services_,
+                  object_names_,
+                  policy_survey_,
+                  std::move(caller),
+                  std::move(match.parameters),
                   std::move(match.query)};
   const std::vector<std::string_view> verbs = path_segments(row.verbs);
   if (!verbs.empty() && std::ranges::count(verbs, call.parameters.back()) == 0)

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "admin/access/policy_survey.h"
 #include "admin/response_cache.h"
 #include "admin/route.h"
 
@@ -29,7 +30,11 @@ class Dispatcher {
   explicit Dispatcher(Services services)
       : services_(std::move(services)),
         object_names_(services_.env, services_.meta),
+        policy_survey_(services_.env, services_.meta, services_.identities),
         shared_responses_(services_.env.clock) {}
+
+  // The account that owns the bucket of a bucket route. Empty for other routes and missing buckets.
+  Task<Result<std::string>> fetch_bucket_account(RouteMatch match, access::AccessStatePtr state);
 
   // `match` must have a route for which the transport has authorized `caller`.
   Task<Result<Response>> dispatch(RouteMatch match, Caller caller, std::string body);
@@ -37,6 +42,7 @@ class Dispatcher {
  private:
   Services services_;
   repair::ObjectNames object_names_;
+  PolicySurvey policy_survey_;
   ResponseCache shared_responses_;
 };
 

@@ -92,6 +92,11 @@ void add_cluster(Page& page, const cluster::ClusterReport& report,
   page.gauge("predastore_objects", "Objects in all buckets.", of(report.state->object_count));
   page.gauge("predastore_repair_pending_chunks", "Chunks with missing or damaged shards.",
              of(report.state->repair_pending));
+  page.gauge("predastore_conversion_pending_objects",
+             "Keys that were written with a narrower scheme and await conversion.",
+             of(report.state->conversion_pending));
+  page.gauge("predastore_misplaced_chunks", "Chunks with too many shards in one zone.",
+             of(report.state->misplaced_count));
   page.gauge("predastore_garbage_pending_objects", "Object records whose shards await deletion.",
              of(report.state->garbage_pending));
   if (report.backup) {

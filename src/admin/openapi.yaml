@@ -1675,6 +1675,10 @@ components:
         objects: { type: integer, minimum: 0, description: "Usage is absent without `can_list`." }
         object_bytes: { type: integer, minimum: 0 }
         is_importing: { type: boolean, description: "The bucket is read-only until its import ends." }
+        is_public: { type: boolean, description: "Whether a policy or ACL grants anything to everyone. Absent for buckets of other accounts." }
+        noncurrent_versions: { type: integer, minimum: 0, description: "Without delete markers." }
+        noncurrent_bytes: { type: integer, minimum: 0 }
+        delete_markers: { type: integer, minimum: 0 }
     BrowsableBuckets:
       type: object
       required: [buckets]
@@ -1749,7 +1753,7 @@ components:
         policy: { type: string, description: "The bucket policy; empty removes it." }
     Capacity:
       type: object
-      description: "Of the nodes that are up and store data."
+      description: "Of the nodes that are up and store data. Drives on one file system count its free space once."
       required: [raw_bytes, raw_used_bytes, usable_bytes, usable_free_bytes]
       properties:
         raw_bytes: { type: integer, minimum: 0 }
@@ -1777,7 +1781,7 @@ components:
         shards: { type: array, items: { $ref: "#/components/schemas/ShardPlacement" } }
     Cluster:
       type: object
-      required: [admin, compression, sweep, inline_max_bytes, write_epoch, commit_epochs, garbage_epochs, feature_level, new_buckets, minio_clients, rebuild_after_seconds, drive_bytes_per_second, bulk_transport, encryption]
+      required: [admin, compression, sweep, inline_max_bytes, write_epoch, commit_epochs, garbage_epochs, feature_level, new_buckets, minio_clients, rebuild_after_seconds, drive_bytes_per_second, bulk_transport, encryption, degraded_writes]
       properties:
         admin: { type: string, enum: ["operators", "nodes"], description: "Whose certificates may administer; `nodes` includes operators." }
         compression: { type: string, enum: ["none", "lz4", "snappy", "zstd"], description: "The default for buckets." }
@@ -1793,6 +1797,7 @@ components:
         drive_bytes_per_second: { type: integer, minimum: 0, description: "The speed that repair and rebalance assume." }
         bulk_transport: { type: string, enum: ["quic", "tcp"], description: "For shard data between nodes." }
         encryption: { type: boolean, description: "Whether new objects are encrypted in all buckets." }
+        degraded_writes: { type: string, enum: ["protect", "allow", "reject"], description: "What a write does if only K nodes can store it." }
     ConfirmExport:
       type: object
       additionalProperties: false
@@ -2805,6 +2810,7 @@ components:
         drive_bytes_per_second: { type: integer, minimum: 0, description: "At least 1 MiB. From feature level 8." }
         bulk_transport: { type: string, enum: ["quic", "tcp"], description: "From feature level 9." }
         encryption: { type: boolean, description: "Requires a master key. From feature level 10." }
+        degraded_writes: { type: string, enum: ["protect", "allow", "reject"] }
     SetStorageClass:
       type: object
       description: "At least one field must be present."
@@ -2887,7 +2893,7 @@ components:
         role: { type: string }
     Status:
       type: object
-      required: [cluster_id, state, reasons, warnings, readable, failures_left, drive_failures_left, may_fail, repair_pending, garbage_pending, objects, ring_epoch, write_epoch, rs, leader, term, nodes_up, nodes, tasks, problems, capacity, node]
+      required: [cluster_id, state, reasons, warnings, readable, failures_left, drive_failures_left, may_fail, repair_pending, garbage_pending, objects, ring_epoch, write_epoch, rs, leader, term, nodes_up, nodes, tasks, problems, capacity, node, conversion_pending, misplaced_chunks]
       properties:
         cluster_id: { type: string }
         state: { type: string, enum: ["healthy", "degraded", "unavailable"], description: "`degraded`: the cluster serves, but needs repair or attention. `unavailable`: some data, or the metadata, cannot be read." }
@@ -2899,7 +2905,7 @@ components:
         may_fail: { type: string, description: "The same in words, such as \"any 1 node\"." }
         repair_pending: { type: integer, minimum: 0, description: "Chunks with a missing shard." }
         garbage_pending: { type: integer, minimum: 0 }
-        objects: { type: integer, minimum: 0 }
+        objects: { type: integer, minimum: 0, description: "Unknown, and 0, without a metadata quorum." }
         ring_epoch: { type: integer, minimum: 0 }
         write_epoch: { type: integer, minimum: 0 }
         feature_level: { type: integer, minimum: 0 }
@@ -2917,6 +2923,10 @@ components:
         problems: { type: array, items: { $ref: "#/components/schemas/Problem" }, description: "The most severe first." }
         capacity: { $ref: "#/components/schemas/Capacity" }
         node: { type: string, description: "The name of the responding node." }
+        zone_failures_left: { type: integer, minimum: 0, description: "How many whole zones may fail, whichever they are. Absent if the ring names no zone." }
+        conversion_pending: { type: integer, minimum: 0, description: "Keys that were written with a narrower scheme." }
+        misplaced_chunks: { type: integer, minimum: 0, description: "Chunks with too many shards in one zone." }
+        file_system_failures_left: { type: integer, minimum: 0, description: "How many file systems may fail. Present only if that is less than `drive_failures_left`, because drives share a file system." }
     StorageClass:
       type: object
       required: [name, rs, compression]

@@ -6,6 +6,8 @@
 #include <array>
 #include <cctype>
 
+#include "cluster/health/repair_outlook.h"
+
 namespace predastore::admin {
 namespace {
 
@@ -22,9 +24,7 @@ struct Advice {
 constexpr auto kAdvice = std::to_array<Advice>({
     {ProblemKind::other, "other", "See the troubleshooting guide."},
     {ProblemKind::node_down, "node_down",
-     "Start the node, or restore its network. If it has failed permanently, add a node and replace "
-     "it.",
-     "node replace {0} --with NEW_NODE --dead --dry-run"},
+     "Check the service and the network on the node's machine, and start the node."},
     {ProblemKind::node_unused, "node_unused",
      "Join or start the node, or remove it if it is not needed.", "node ls"},
     {ProblemKind::node_cloned, "node_cloned",
@@ -33,7 +33,7 @@ constexpr auto kAdvice = std::to_array<Advice>({
     {ProblemKind::node_maintenance, "node_maintenance",
      "End maintenance mode when the work is complete.", "node maintenance {0} off"},
     {ProblemKind::node_rebuild, "node_rebuild",
-     "Start the node, or follow the rebuild of its shards.", "heal status"},
+     "Start the node. Redundancy is reduced until it returns or its shards are rebuilt."},
     {ProblemKind::node_removed, "node_removed",
      "Wait for the rebalance before you stop another node.", "job ls"},
     {ProblemKind::drive_failed, "drive_failed",
@@ -56,7 +56,7 @@ constexpr auto kAdvice = std::to_array<Advice>({
      "Find the largest buckets and delete objects, or add capacity.", "bucket show", true},
     {ProblemKind::no_quorum, "no_quorum",
      "Start the voters that are down, and check the network between them. If they are lost, "
-     "recover the metadata as the runbook describes.",
+     "follow the runbook \"The metadata has no quorum\" in the manual (guides/runbooks.md).",
      nullptr, true},
     {ProblemKind::few_voters, "few_voters", "Add voters until there are at least three.",
      "meta add NODE"},
@@ -74,7 +74,8 @@ constexpr auto kAdvice = std::to_array<Advice>({
     {ProblemKind::data_damaged, "data_damaged",
      "List the affected objects, and upload them again or delete them.", "heal status", true},
     {ProblemKind::repair_pending, "repair_pending",
-     "Repair runs automatically. Check that it makes progress.", "heal status"},
+     "Repair needs a running node with free space for each shard. Check that it makes progress.",
+     "heal status"},
     {ProblemKind::no_redundancy, "no_redundancy",
      "Add drives or nodes, or keep a backup of the data."},
     {ProblemKind::redundancy_unverified, "redundancy_unverified",
@@ -96,6 +97,19 @@ constexpr auto kAdvice = std::to_array<Advice>({
     {ProblemKind::bucket_import, "import",
      "Fix the reported error, or resume the import. Its buckets reject writes until it ends.",
      "import status"},
+    {ProblemKind::conversion_pending, "conversion_pending",
+     "A conversion job starts when enough nodes are up and have space. Resume it if it is paused.",
+     "job ls"},
+    {ProblemKind::zone_layout, "zone_layout",
+     "Spread the nodes and the voters over at least three zones, or choose a scheme with more "
+     "parity.",
+     "ring show"},
+    {ProblemKind::zone_placement, "zone_placement",
+     "Repair moves the shards when each zone has a running node with free space. Wait for this "
+     "before you stop a zone.",
+     "heal status"},
+    {ProblemKind::ineffective_policy, "ineffective_policy",
+     "Correct the part of the statement that has no effect, and save the policy."},
 });
 
 std::string shell_word(std::string_view text) {
@@ -108,17 +122,51 @@ std::string shell_word(std::string_view text) {
   return quoted + "'";
 }
 
-api::Problem problem_of(const cluster::Verdict& verdict, const std::string& text, bool is_warning) {
+// The general advice applies while no rebuild runs.
+Advice rebuild_advice(const cluster::ClusterReport& report, const std::string& name,
+                      Advice general) {
+  using repair::OutageState;
+  const auto node = std::ranges::find(report.nodes, name, &cluster::NodeReport::name);
+  if (node == report.nodes.end()) return general;
+  const repair::Outage* const outage = cluster::outage_of(report, *node);
+  if (outage == nullptr) return general;
+  const auto advise = [&general](const char* next_step, const char* command) {
+    return Advice{general.kind, general.code, next_step, command};
+  };
+  if (outage->state == OutageState::rebuilding) {
+    if (report.state && report.state->is_heal_paused)
+      return advise("Resume the repair to rebuild the node's shards.", "heal resume");
+    return advise("Follow the rebuild of the node's shards.", "heal status");
+  }
+  if (node->is_up) return advise("Replace the node's failed drives.", "drive ls --node {0}");
+  if (outage->state == OutageState::rebuilt)
+    return advise("Start the node, or remove it if it has failed permanently.",
+                  "node remove {0} --dead --dry-run");
+  return general;
+}
+
+api::Problem problem_of(const cluster::ClusterReport& report, const cluster::Verdict& verdict,
+                        const std::string& text, bool is_warning) {
   const auto known = verdict.causes.find(text);
   const auto cause = known == verdict.causes.end() ? cluster::ProblemCause{} : known->second;
   const auto row = std::ranges::find(kAdvice, cause.kind, &Advice::kind);
-  const Advice& advice = row == kAdvice.end() ? kAdvice.front() : *row;
+  Advice advice = row == kAdvice.end() ? kAdvice.front() : *row;
+  if (cause.kind == ProblemKind::node_rebuild) advice = rebuild_advice(report, cause.node, advice);
   const char* severity = advice.is_critical ? "critical" : "error";
   api::Problem problem{advice.code, is_warning ? "warning" : severity, text, advice.next_step};
   if (advice.command != nullptr) {
     const std::string drive = cause.drive.empty() ? "PATH" : shell_word(cause.drive);
     problem.command =
         "predastore " + fmt::format(fmt::runtime(advice.command), shell_word(cause.node), drive);
+  }
+  if (cause.kind == ProblemKind::node_down) {
+    problem.command = "systemctl status predastore";
+    // A replacement needs a quorum, and would discard the only shards of unreadable data.
+    if (verdict.is_readable)
+      problem.next_step += fmt::format(
+          " If it has failed permanently, add a node and run: predastore node replace {} --with "
+          "NEW_NODE --dead --dry-run",
+          shell_word(cause.node));
   }
   if (!cause.node.empty()) problem.node = cause.node;
   if (!cause.drive.empty()) problem.drive = cause.drive;
@@ -127,12 +175,13 @@ api::Problem problem_of(const cluster::Verdict& verdict, const std::string& text
 
 }  // namespace
 
-std::vector<api::Problem> problems_of(const cluster::Verdict& verdict) {
+std::vector<api::Problem> problems_of(const cluster::ClusterReport& report,
+                                      const cluster::Verdict& verdict) {
   std::vector<api::Problem> problems;
   for (const std::string& text : verdict.reasons)
-    problems.push_back(problem_of(verdict, text, false));
+    problems.push_back(problem_of(report, verdict, text, false));
   for (const std::string& text : verdict.warnings)
-    problems.push_back(problem_of(verdict, text, true));
+    problems.push_back(problem_of(report, verdict, text, true));
   std::ranges::stable_partition(
       problems, [](const api::Problem& each) { return each.severity == "critical"; });
   return problems;

@@ -19,12 +19,13 @@ namespace predastore::admin {
 
 using cluster::Audience;
 
+class PolicySurvey;
+
 // The authenticated sender of a request: the holder of a certificate, or a console user.
 struct Caller {
   crypto::Holder holder{};
   std::string address{};
-  // Both are null for a certificate. The context has the condition keys of the identity and of the
-  // request, such as aws:SourceIp.
+  // Both are null for a certificate. The context has the request's global condition keys.
   access::IdentityPtr identity{};
   std::shared_ptr<const access::policy::Context> context{};
 
@@ -34,6 +35,7 @@ struct Caller {
 // The context of a handler. It outlives the handler's task.
 struct Call : Services {
   repair::ObjectNames& object_names;  // continues its search across requests
+  PolicySurvey& policy_survey;        // likewise
   Caller caller;
   std::vector<std::string> parameters;  // the values of the path's {placeholders}, in order
   std::string query{};                  // of the URL, still encoded
@@ -64,8 +66,8 @@ inline constexpr std::string_view kBinaryContentType = "application/octet-stream
 enum class Sessions : std::uint8_t {
   first_account,  // the account that owns the cluster
   own_account,    // also the account in the path
-  root,           // the first account's root user, because the route can grant permissions
-  handler,        // every session; the handler applies the caller's policies
+  root,     // the first account's unrestricted root key, because the route can grant permissions
+  handler,  // every session; the handler applies the caller's policies
   never,
 };
 

@@ -4,8 +4,16 @@
 
 #include <utility>
 
+#include "access/decision.h"
+
 namespace predastore::admin {
 namespace {
+
+bool is_about_own_account(const Route& route, std::span<const std::string> parameters,
+                          const access::Account& account) {
+  return route.options.sessions == Sessions::own_account &&
+         (parameters.empty() || parameters[0] == account.id || parameters[0] == account.name);
+}
 
 Result<void> check_sessions(const Route& route, std::span<const std::string> parameters,
                             const access::Identity& identity, const access::AccessState& state) {
@@ -16,15 +24,14 @@ Result<void> check_sessions(const Route& route, std::span<const std::string> par
   };
   if (sessions == Sessions::never) return denied("a certificate. Use the command line");
   const access::Account& account = identity.account;
-  if (sessions == Sessions::own_account &&
-      (parameters.empty() || parameters[0] == account.id || parameters[0] == account.name))
-    return {};
+  if (is_about_own_account(route, parameters, account)) return {};
   if (account.id != state.first_account().id)
     return denied("an identity of the cluster's first account");
   const bool is_root = identity.type == access::Identity::Type::root &&
-                       identity.key_policy == nullptr && identity.session_policies.empty();
+                       identity.key_policy == nullptr && identity.session_policies.empty() &&
+                       identity.expires_ms == 0;
   if (sessions == Sessions::root && !is_root)
-    return denied("a root key without a key policy. Other users can call the IAM API");
+    return denied("a root key without a key policy or expiry. Other users can call the IAM API");
   return {};
 }
 
@@ -33,19 +40,27 @@ Result<void> check_sessions(const Route& route, std::span<const std::string> par
 access::policy::Decision evaluate_for(const Caller& caller, std::string_view action,
                                       std::string_view resource) {
   const access::Identity& identity = *caller.identity;
-  return access::policy::evaluate(
-      {identity.caller(), action, resource, identity.account.id, *caller.context},
-      identity.policies());
+  return access::decide(identity, action, {resource, identity.account.id}, *caller.context);
 }
 
+bool is_bucket_route(const Route& route) { return route.path.starts_with("/v1/buckets/{"); }
+
 Result<std::string> authorize_session(const Route& route, std::span<const std::string> parameters,
-                                      const Caller& caller, const access::AccessState& state) {
+                                      std::string_view bucket_account, const Caller& caller,
+                                      const access::AccessState& state) {
   if (route.options.sessions == Sessions::handler) return std::string{"allowed for all sessions"};
   PREDA_CHECK(check_sessions(route, parameters, *caller.identity, state));
+  const access::Account& own = caller.identity->account;
   std::string resource = "*";
-  if (route.path.starts_with("/v1/buckets/{"))
+  std::string_view account;
+  if (is_about_own_account(route, parameters, own)) account = own.id;
+  if (is_bucket_route(route)) {
     resource = "arn:aws:s3:::" + (parameters.empty() ? resource : parameters[0]);
-  const access::policy::Decision decision = evaluate_for(caller, route.action, resource);
+    account = bucket_account;
+  }
+  const access::policy::Decision decision =
+      access::decide(*caller.identity, route.action,
+                     {.arn = resource, .account = account, .owner = own.id}, *caller.context);
   if (decision.is_allowed()) return decision.explain();
   return make_error(ErrorCode::Unauthorized,
                     fmt::format("{} is not authorized to perform {} on {}: {}", caller.name(),

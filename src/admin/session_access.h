@@ -13,9 +13,14 @@ namespace predastore::admin {
 access::policy::Decision evaluate_for(const Caller& caller, std::string_view action,
                                       std::string_view resource);
 
+// Whether the first parameter of the route is the name of a bucket.
+bool is_bucket_route(const Route& route);
+
 // Returns why the caller may use the route, or Unauthorized. `parameters` are the values of the
 // path's placeholders. Without them, it decides about all buckets and the caller's own account.
+// `bucket_account` owns the bucket of a bucket route. It is empty if there is no such bucket.
 Result<std::string> authorize_session(const Route& route, std::span<const std::string> parameters,
-                                      const Caller& caller, const access::AccessState& state);
+                                      std::string_view bucket_account, const Caller& caller,
+                                      const access::AccessState& state);
 
 }  // namespace predastore::admin

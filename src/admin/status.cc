@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 
 #include "admin/problems.h"
 #include "base/text.h"
@@ -52,6 +53,56 @@ std::string_view bulk_transport(const cluster::LaneStatus& lane) {
   return lane.problem.empty() && lane.fallback_count == 0 ? cluster::kBulkOverTcp : "mixed";
 }
 
+// A drive's capacity includes the free space of its file system, which other drives may share.
+std::uint64_t distinct_capacity_bytes(const cluster::NodeReport& node) {
+  std::map<std::uint64_t, std::uint64_t> largest_free;  // by file system
+  std::uint64_t repeated_bytes = 0;
+  for (const shard::DriveInfo& drive : node.drives) {
+    const shard::DriveStatus& status = drive.status;
+    if (status.file_system == 0 || drive.state == shard::DriveState::failed) continue;
+    const std::uint64_t free =
+        status.capacity_bytes - std::min(status.capacity_bytes, status.used_bytes);
+    std::uint64_t& largest = largest_free[status.file_system];
+    repeated_bytes += std::min(largest, free);
+    largest = std::max(largest, free);
+  }
+  return node.capacity_bytes - std::min(node.capacity_bytes, repeated_bytes);
+}
+
+std::uint32_t most_drives_on_one_file_system(const cluster::NodeReport& node) {
+  std::map<std::uint64_t, std::uint32_t> counts;
+  std::uint32_t most = 1;
+  for (const shard::DriveInfo& drive : node.drives) {
+    if (drive.status.file_system != 0 && drive.state != shard::DriveState::failed)
+      most = std::max(most, ++counts[drive.status.file_system]);
+  }
+  return most;
+}
+
+// The verdict counts directories, but the directories of one file system fail together.
+void limit_by_file_systems(const cluster::ClusterReport& report, const cluster::Verdict& verdict,
+                           api::Status& body) {
+  std::uint32_t shards_on_one_node = report.shards_on_one_node;
+  for (const meta::SharedNodes& shared : report.state->shared_nodes)
+    shards_on_one_node = std::max(shards_on_one_node, shared.shards);
+  std::uint32_t shards_lost = 1;
+  std::string name;
+  for (const cluster::NodeReport& node : report.nodes) {
+    const std::uint32_t shards = std::min(shards_on_one_node, most_drives_on_one_file_system(node));
+    if (!node.may_hold_data || shards <= shards_lost) continue;
+    shards_lost = shards;
+    name = node.name;
+  }
+  const std::uint32_t left =
+      std::max(verdict.failures_left, verdict.drive_failures_left / shards_lost);
+  if (left >= verdict.drive_failures_left) return;
+  body.file_system_failures_left = left;
+  const std::string count = fmt::format("any {} file system{}", left, left == 1 ? "" : "s");
+  body.may_fail =
+      fmt::format("{}: the drives of node {} share a file system (on separate disks: {})",
+                  left == 0 ? std::string{"nothing"} : count, name, verdict.may_fail);
+}
+
 api::NodeStatus node_status(const cluster::NodeReport& node, const cluster::ClusterReport& report) {
   api::NodeStatus body{.id = fmt::format("{:016x}", node.id.value()),
                        .name = node.name,
@@ -63,7 +114,7 @@ api::NodeStatus node_status(const cluster::NodeReport& node, const cluster::Clus
                        .s3_address = node.s3_address,
                        .admin_address = node.admin_address,
                        .version = node.version,
-                       .capacity_bytes = node.capacity_bytes,
+                       .capacity_bytes = distinct_capacity_bytes(node),
                        .used_bytes = node.used_bytes,
                        .damage_count = node.damage_count,
                        .applied_index = node.applied_index,
@@ -92,9 +143,10 @@ api::Capacity capacity_of(const cluster::ClusterReport& report) {
   const double data_share = static_cast<double>(report.rs.data_shards) / report.rs.width();
   for (const cluster::NodeReport& node : report.nodes) {
     if (!node.is_up || !node.may_hold_data) continue;
-    capacity.raw_bytes += node.capacity_bytes;
+    const std::uint64_t raw_bytes = distinct_capacity_bytes(node);
+    capacity.raw_bytes += raw_bytes;
     capacity.raw_used_bytes += node.used_bytes;
-    const double writable = static_cast<double>(node.capacity_bytes) * report.full_share;
+    const double writable = static_cast<double>(raw_bytes) * report.full_share;
     const double free = std::max(0.0, writable - static_cast<double>(node.used_bytes));
     capacity.usable_bytes += static_cast<std::uint64_t>(writable * data_share);
     capacity.usable_free_bytes += static_cast<std::uint64_t>(free * data_share);
@@ -126,7 +178,7 @@ api::Status status_body(const cluster::ClusterReport& report, const cluster::Ver
                    .rs = fmt::format("{}+{}", report.rs.data_shards, report.rs.parity_shards),
                    .term = report.term,
                    .nodes_up = verdict.nodes_up,
-                   .problems = problems_of(verdict),
+                   .problems = problems_of(report, verdict),
                    .capacity = capacity_of(report)};
   for (const cluster::NodeReport& node : report.nodes) {
     body.nodes.push_back(node_status(node, report));
@@ -138,8 +190,12 @@ api::Status status_body(const cluster::ClusterReport& report, const cluster::Ver
   if (report.lifecycle && !report.lifecycle->buckets.empty())
     body.lifecycle = lifecycle_overview(*report.lifecycle);
   if (!report.state) return body;
+  limit_by_file_systems(report, verdict, body);
   if (const auto seconds = cluster::drive_rebuild_seconds(report))
     body.drive_rebuild_seconds = static_cast<std::uint64_t>(*seconds) + 1;
+  body.zone_failures_left = verdict.zone_failures_left;
+  body.conversion_pending = report.state->conversion_pending;
+  body.misplaced_chunks = report.state->misplaced_count;
   body.garbage_pending = report.state->garbage_pending;
   body.objects = report.state->object_count;
   body.ring_epoch = report.state->ring.epoch.value();

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <boost/json.hpp>
 
 #include "cluster/testing/reports.h"
@@ -93,6 +94,56 @@ TEST(Status, usable_capacity_excludes_parity_reserved_space_and_nodes_that_are_d
   EXPECT_EQ(capacity.raw_bytes, 2000U);
   EXPECT_EQ(capacity.usable_bytes, 750U);
   EXPECT_EQ(capacity.usable_free_bytes, 500U);
+}
+
+TEST(Status, drives_on_one_file_system_count_once_in_capacity_and_fault_tolerance) {
+  ClusterReport report = three_nodes();
+  report.nodes.resize(1);
+  report.shards_on_one_node = 3;
+  report.nodes[0].capacity_bytes = 3000;
+  report.nodes[0].drives.resize(3);
+  std::uint64_t file_system = 0;
+  for (shard::DriveInfo& drive : report.nodes[0].drives) {
+    drive.status.capacity_bytes = 1000;
+    drive.status.used_bytes = 100;
+    drive.status.file_system = ++file_system;
+  }
+  const api::Status separate = status_body(report, judge(report));
+  EXPECT_EQ(separate.capacity.raw_bytes, 3000U);
+  EXPECT_EQ(separate.file_system_failures_left, std::nullopt);
+  EXPECT_THAT(separate.may_fail, ::testing::StartsWith("any 1 drive"));
+  for (shard::DriveInfo& drive : report.nodes[0].drives) drive.status.file_system = 1;
+  const api::Status shared = status_body(report, judge(report));
+  EXPECT_EQ(shared.capacity.raw_bytes, 1200U);
+  EXPECT_EQ(shared.file_system_failures_left, 0U);
+  EXPECT_THAT(shared.may_fail, ::testing::StartsWith("nothing: the drives of node n1 share"));
+}
+
+api::Problem problem_with_code(const ClusterReport& report, const std::string& code) {
+  const api::Status status = status_body(report, judge(report));
+  const auto found = std::ranges::find(status.problems, code, &api::Problem::code);
+  return found == status.problems.end() ? api::Problem{} : *found;
+}
+
+TEST(Status, a_replacement_is_advised_only_with_a_quorum) {
+  ClusterReport report = three_nodes();
+  report.nodes[2].is_up = false;
+  EXPECT_EQ(problem_with_code(report, "node_down").command, "systemctl status predastore");
+  EXPECT_THAT(problem_with_code(report, "node_down").next_step, ::testing::HasSubstr("replace n3"));
+  report.state.reset();
+  EXPECT_THAT(problem_with_code(report, "node_down").next_step,
+              ::testing::EndsWith("start the node."));
+}
+
+TEST(Status, the_advice_for_a_rebuild_follows_its_state) {
+  ClusterReport report = three_nodes();
+  report.nodes[2].is_up = false;
+  repair::Outage& outage = report.repair_settings.emplace().outages.nodes[report.nodes[2].id];
+  outage.state = repair::OutageState::too_few_nodes;
+  EXPECT_THAT(problem_with_code(report, "node_rebuild").next_step, ::testing::StartsWith("Start"));
+  EXPECT_EQ(problem_with_code(report, "node_rebuild").command, std::nullopt);
+  outage.state = repair::OutageState::rebuilding;
+  EXPECT_EQ(problem_with_code(report, "node_rebuild").command, "predastore heal status");
 }
 
 }  // namespace

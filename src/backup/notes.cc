@@ -3,8 +3,10 @@
 #include <fmt/format.h>
 
 #include <charconv>
+#include <utility>
 
 #include "env/utc.h"
+#include "meta/settings.h"
 #include "meta/state/restore.h"
 #include "repair/maintenance/adopter.h"
 
@@ -15,11 +17,14 @@ constexpr std::uint32_t kSettingsMax = 1000;
 
 std::vector<std::string> notes_of(const meta::SettingPage& page) {
   std::uint64_t made_ms = 0;
+  bool is_recovered = false;
   std::size_t looked = 0;
   repair::AdoptResult sum;
   for (const auto& [name, value] : page.settings) {
     if (name == meta::kRestoredFrom) {
       (void)std::from_chars(value.data(), value.data() + value.size(), made_ms);
+    } else if (name == meta::settings::kIsRecovered.name) {
+      is_recovered = true;
     } else if (const auto result = repair::AdoptResult::decode(value)) {
       ++looked;
       sum.adopted += result->adopted;
@@ -27,14 +32,22 @@ std::vector<std::string> notes_of(const meta::SettingPage& page) {
       sum.unnamed_bytes += result->unnamed_bytes;
     }
   }
-  if (made_ms == 0) return {};
+  if (made_ms == 0 && !is_recovered) return {};
+  std::string reverted =
+      "a metadata restore or recovery may have reverted default encryption, versioning, Object "
+      "Lock retentions and holds, access policies, and key revocations and rotations. Check them "
+      "as \"Check protections after a restore or recovery\" in the runbooks describes; `predastore "
+      "cluster set --sweep on` ends this warning";
+  if (made_ms == 0) return {std::move(reverted)};
   const std::string made = utc_text(WallTime{std::chrono::milliseconds{made_ms}});
-  return {fmt::format(
-      "the metadata was restored from a backup of {} UTC; {} nodes have scanned their drives: {} "
-      "shards had moved since, {} chunks ({} bytes with parity) were written since and are "
-      "orphaned; `heal status` lists objects without data (delete none until all nodes have "
-      "finished). The sweep is off until `predastore cluster set --sweep on`",
-      made, looked, sum.adopted, sum.unnamed_chunks, sum.unnamed_bytes)};
+  return {
+      fmt::format(
+          "the metadata was restored from a backup of {} UTC; {} nodes have scanned their drives: "
+          "{} shards had moved since, {} chunks ({} bytes with parity) were written since and are "
+          "orphaned; `heal status` lists objects without data (delete none until all nodes have "
+          "finished). The sweep is off until `predastore cluster set --sweep on`",
+          made, looked, sum.adopted, sum.unnamed_chunks, sum.unnamed_bytes),
+      std::move(reverted)};
 }
 
 }  // namespace

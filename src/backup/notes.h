@@ -11,4 +11,15 @@ namespace predastore::backup {
 // What people should know of a restore of the metadata; for `status`. Empty when there was none.
 Task<std::vector<std::string>> restore_notes(meta::SettingsService* meta, Instant deadline);
 
+// For the output of `meta restore` and `meta recover`.
+inline constexpr const char* kRevertedProtections =
+    "Protections that were added later may have been reverted. Check these before clients write:\n"
+    "  default encryption: `predastore cluster show`, `predastore bucket show NAME`\n"
+    "  versioning, Object Lock and default retention: `predastore bucket show NAME`\n"
+    "  extended retentions and legal holds: GetObjectRetention, GetObjectLegalHold\n"
+    "  policies and public access blocks: `predastore user ls`, GetBucketPolicy\n"
+    "  disabled or removed access keys: `predastore key ls`\n"
+    "  revoked certificates: `predastore cert revoke` without arguments\n"
+    "  master key rotations: `predastore kms key ls`\n";
+
 }  // namespace predastore::backup

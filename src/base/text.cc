@@ -87,18 +87,32 @@ std::string_view trim_blanks(std::string_view text) {
 }
 
 std::optional<std::uint64_t> parse_size(std::string_view text) {
-  constexpr std::array<std::pair<std::string_view, unsigned>, 7> kUnits = {
-      {{"", 0}, {"B", 0}, {"KiB", 10}, {"MiB", 20}, {"GiB", 30}, {"TiB", 40}, {"PiB", 50}}};
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  std::uint64_t whole = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), whole);
   if (error != std::errc{}) return std::nullopt;
-  const std::string_view unit = text.substr(static_cast<std::size_t>(end - text.data()));
-  for (const auto& [name, shift] : kUnits) {
-    if (unit != name) continue;
-    if (shift != 0 && number > (UINT64_MAX >> shift)) return std::nullopt;
-    return number << shift;
+  text.remove_prefix(static_cast<std::size_t>(end - text.data()));
+  std::string_view decimals;
+  if (text.starts_with('.')) {
+    decimals = text.substr(1, text.find_first_not_of("0123456789", 1) - 1);
+    if (decimals.empty()) return std::nullopt;
+    text.remove_prefix(1 + decimals.size());
   }
-  return std::nullopt;
+  if (text.empty() || text == "B") return decimals.empty() ? std::optional{whole} : std::nullopt;
+  if (text.size() > 1 && text.front() == ' ') text.remove_prefix(1);
+  // Lower case needs its "b", because "5m" is a duration. "Gb" would be a gigabit.
+  const bool is_lower = text == "kB" || text.ends_with('b');
+  const std::size_t power = std::string_view{is_lower ? "kmgtp" : "KMGTP"}.find(text.front());
+  const std::string_view suffix = text.substr(1);
+  const bool is_binary = suffix.empty() || suffix == "i" || suffix == "iB" || suffix == "ib";
+  const bool is_decimal = suffix == "B" || suffix == "b";
+  if (power == std::string_view::npos || !(is_binary || is_decimal)) return std::nullopt;
+  std::uint64_t unit = 1;
+  for (std::size_t i = 0; i <= power; ++i) unit *= is_binary ? 1024U : 1000U;
+  std::uint64_t fraction = 0;  // rounded down to bytes
+  for (std::size_t i = decimals.size(); i-- > 0;)
+    fraction = (static_cast<std::uint64_t>(decimals[i] - '0') * unit + fraction) / 10;
+  if (whole > (UINT64_MAX - fraction) / unit) return std::nullopt;
+  return whole * unit + fraction;
 }
 
 }  // namespace predastore

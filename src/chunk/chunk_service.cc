@@ -1,9 +1,9 @@
 #include "chunk/chunk_service.h"
 
-#include "chunk/chunk_writer.h"
 #include "chunk/hedge_policy.h"
 #include "chunk/read_run.h"
 #include "chunk/rebuild_run.h"
+#include "chunk/write_attempt.h"
 #include "env/buffer_pool.h"
 
 namespace predastore::chunk {
@@ -31,6 +31,7 @@ ChunkService::ChunkService(Environment env, shard::ShardService& shards, ChunkOp
       pool_(options_.pool ? options_.pool : std::make_shared<BufferPool>(options_.pool_bytes)),
       hedge_(std::make_unique<HedgePolicy>(env.clock, options_.hedge_delay_min,
                                            options_.hedge_delay_max)),
+      rewrite_slots_(env.clock, options_.rewrites_max),
       tasks_(env.executor, env.clock) {
   PREDA_ASSERT(options_.write_window_stripes > 0);
   PREDA_ASSERT(options_.rebuild_window_stripes > 0);
@@ -70,7 +71,13 @@ Result<ChunkTarget> ChunkService::placed(ChunkTarget target, const RingRecord& r
   std::string name{key};
   if (target.is_versioned) name += as_text(target.object_id.span());
   target.placement_hash = ring::placement_hash(bucket, name, target.chunk_index);
-  target.candidates = ring_.candidates(target.placement_hash, ring_.place_count());
+  target.candidates.clear();
+  target.candidates.reserve(ring_.place_count());
+  target.zones.clear();
+  for (const ring::Candidate& candidate : ring_.candidate_drives(target.placement_hash)) {
+    target.candidates.push_back(candidate.node);
+    if (ring_.has_shared_zones()) target.zones.push_back(candidate.zone);
+  }
   return target;
 }
 
@@ -80,9 +87,9 @@ Result<std::unique_ptr<ChunkWriter>> ChunkService::create(ChunkTarget target) {
   if (target.candidates.size() < target.rs.width())
     return make_error(ErrorCode::Unavailable,
                       "the ring has too few nodes or drives for the erasure coding scheme");
-  auto state = std::make_shared<WriterState>(*this, std::move(target));
-  PREDA_CHECK(state->still_possible());
-  return std::make_unique<ChunkWriter>(std::move(state));
+  auto attempt = std::make_shared<WriteAttempt>(*this, std::move(target), NodeFailures{});
+  PREDA_CHECK(attempt->still_possible());
+  return std::make_unique<ChunkWriter>(std::move(attempt));
 }
 
 // By write id, so that only this very try is meant.

@@ -14,6 +14,7 @@
 #include "env/environment.h"
 #include "env/sync.h"
 #include "erasure/codec.h"
+#include "model/degraded_writes.h"
 #include "model/layout.h"
 #include "ring/ring.h"
 #include "shard/shard_service.h"
@@ -25,7 +26,7 @@ class BufferPool;
 namespace predastore::chunk {
 
 class HedgePolicy;
-struct WriterState;
+struct WriteAttempt;
 
 // What a chunk is to become, decided before its first byte.
 struct ChunkTarget {
@@ -36,9 +37,13 @@ struct ChunkTarget {
   bool is_versioned = false;  // placed() then spreads the versions of a key over the ring
   std::uint64_t placement_hash = 0;
   std::vector<NodeId> candidates;  // of the ring: K+M by role, then substitutes
+  std::vector<ring::Zone> zones;   // of the candidates; empty if no zone has several nodes
   WriteEpoch write_epoch;
   Incarnation incarnation;
   Compression compression = Compression::none;  // each segment is raw where it saves too little
+  DegradedWrites degraded_writes = DegradedWrites::allow;
+  // For jobs: every shard is durable and no zone is overfull, or the error names the node.
+  bool needs_all_shards = false;
   // Called when the write continues without the shard of this node. May be empty.
   std::function<void(NodeId)> on_shard_skipped{};
 };
@@ -62,7 +67,7 @@ struct RebuildRequest {
 // Keeps something (a share of a budget) until the last copy goes, on the loop.
 using Hold = std::shared_ptr<void>;
 
-// Bytes of a whole stripe: what ChunkWriter::write takes at a time.
+// Bytes of a whole stripe.
 std::size_t stripe_size_bytes(RsConfig rs);
 // Shards of a chunk that must be durable before it may be acknowledged: K, and K+1 where M >= 2.
 std::size_t write_quorum(RsConfig rs);
@@ -70,25 +75,28 @@ std::size_t write_quorum(RsConfig rs);
 // Writes one chunk. One call at a time; finish() or abandon() before it is destroyed.
 class ChunkWriter {
  public:
-  explicit ChunkWriter(std::shared_ptr<WriterState> state) : state_(std::move(state)) {}
+  explicit ChunkWriter(std::shared_ptr<WriteAttempt> attempt) : attempt_(std::move(attempt)) {}
   ~ChunkWriter();
   ChunkWriter(const ChunkWriter&) = delete;
   ChunkWriter& operator=(const ChunkWriter&) = delete;
 
-  // The next stripe: every call but the last brings exactly stripe_size_bytes, the last 1 or more.
-  // Returns when there is room in the window for another one. `hold` is let go when every store has
-  // taken its part of the stripe. Unavailable: too many stores failed to ever reach the quorum.
-  Task<Result<void>> write(Buffer stripe, Hold hold);
-  // After at least one stripe: commits all shards, and returns when every role is durable or given
+  // The next bytes. Whole stripes are not copied. Returns when there is room in the window for
+  // more. `hold` is released when every store has taken its part of them. Unavailable: too many
+  // stores have failed. NoSpace: a node is full and has no substitute.
+  Task<Result<void>> write(Buffer bytes, Hold hold);
+
+  // After at least one write: commits all shards, and returns when every role is durable or given
   // up. The layout (generation 1) names only roles whose commit answer arrived; the others are
-  // missing. Unavailable when fewer than the write quorum are durable: then the shards that are
-  // stored are orphans for the sweep.
+  // missing. With DegradedWrites::protect, it may have the narrowed scheme. Errors as of write().
   Task<Result<ChunkLayout>> finish();
+
   // Lets go of everything; shards that are not committed do not exist. Does not wait.
   void abandon();
 
  private:
-  std::shared_ptr<WriterState> state_;
+  Task<Result<ChunkLayout>> rewrite(ChunkLayout source);
+
+  std::shared_ptr<WriteAttempt> attempt_;
 };
 
 // Writes, reads and rebuilds chunks across K+M stores, one a gateway, on the loop of `env`. Knows
@@ -147,9 +155,10 @@ class ChunkService {
   Task<void> stop();
 
  private:
+  friend class ChunkWriter;
   friend class ReadRun;
   friend class RebuildRun;
-  friend struct WriterState;
+  friend struct WriteAttempt;
 
   WriteId new_write_id();
   erasure::Codec& codec(RsConfig rs);
@@ -166,7 +175,8 @@ class ChunkService {
   std::shared_ptr<BufferPool> pool_;
   std::unique_ptr<HedgePolicy> hedge_;
   std::map<RsConfig, std::unique_ptr<erasure::Codec>> codecs_;
-  ring::Ring ring_;  // the last one; an epoch never changes
+  ring::Ring ring_;          // the last one; an epoch never changes
+  Semaphore rewrite_slots_;  // a rewrite has no share of the upload memory budget
   TaskGroup tasks_;
 };
 

@@ -46,20 +46,42 @@ void NodeHealth::succeeded(NodeId node, NodeUse use, ShortDriveId drive) {
   has_failures_ = !read_.empty() || !write_.empty();
 }
 
-void NodeHealth::set_near_full(NodeId node, bool is_near_full) {
+void NodeHealth::rejected(NodeId node, const Error& error) {
+  if (error.code != ErrorCode::NoSpace) return failed(node, NodeUse::write);
+  succeeded(node, NodeUse::write);  // it has responded
   const std::lock_guard lock(mutex_);
-  if (is_near_full) {
-    near_full_.insert(node);
-  } else {
-    near_full_.erase(node);
-  }
-  has_near_full_ = !near_full_.empty();
+  full_until_[node] = clock_.now() + backoff_max_;
+  has_drive_news_ = true;
 }
 
-bool NodeHealth::is_near_full(NodeId node) const {
-  if (!has_near_full_) return false;
+void NodeHealth::set_drives(NodeId node, Drives drives) {
   const std::lock_guard lock(mutex_);
-  return near_full_.contains(node);
+  drives_[node] = drives;
+  if (drives == Drives{}) drives_.erase(node);
+  std::erase_if(full_until_, [now = clock_.now()](const auto& full) { return full.second <= now; });
+  has_drive_news_ = !drives_.empty() || !full_until_.empty();
+}
+
+ring::Space NodeHealth::space_of(NodeId node) const {
+  if (!has_drive_news_) return ring::Space::ample;
+  const std::lock_guard lock(mutex_);
+  const auto full = full_until_.find(node);
+  if (full != full_until_.end() && clock_.now() < full->second) return ring::Space::none;
+  const auto found = drives_.find(node);
+  return found == drives_.end() ? ring::Space::ample : found->second.space;
+}
+
+std::uint32_t NodeHealth::working_drives(NodeId node) const {
+  if (!has_drive_news_) return kAllDrives;
+  const std::lock_guard lock(mutex_);
+  const auto found = drives_.find(node);
+  return found == drives_.end() ? kAllDrives : found->second.working;
+}
+
+bool NodeHealth::has_room_for_moves(NodeId node, std::uint64_t size_bytes) const {
+  const std::lock_guard lock(mutex_);
+  const auto room = room_for_moves_.find(node);
+  return room == room_for_moves_.end() || room->second >= size_bytes;
 }
 
 void NodeHealth::set_room_for_moves(NodeId node, std::uint64_t size_bytes) {

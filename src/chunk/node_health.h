@@ -2,14 +2,16 @@
 
 #include <atomic>
 #include <cstdint>
+#include <limits>
 #include <map>
 #include <mutex>
 #include <unordered_map>
-#include <unordered_set>
 #include <utility>
 
+#include "base/result.h"
 #include "env/clock.h"
 #include "model/ids.h"
+#include "ring/placement.h"
 
 namespace predastore::chunk {
 
@@ -17,8 +19,8 @@ enum class NodeUse { read, write };
 
 // Which nodes failed a moment ago, so that a dead one does not cost a time-out a stripe. After the
 // back-off one caller may try again, the others only when that went well. A failure to write also
-// tells against reading; a slow read says nothing about writing. And which nodes said that their
-// drives are near full, so that new shards go elsewhere if they can. Where layouts name drives,
+// tells against reading; a slow read says nothing about writing. And which nodes are short of
+// drives or space, so that new shards go elsewhere if they can. Where layouts name drives,
 // each drive has a record of its own besides that of its node: the node is good while one of them
 // fails. Thread-safe: all loops of a node share one. While every node is healthy, requests take
 // no lock.
@@ -34,11 +36,25 @@ class NodeHealth {
   void failed(NodeId node, NodeUse use, ShortDriveId drive = {});
   void succeeded(NodeId node, NodeUse use, ShortDriveId drive = {});
 
-  void set_near_full(NodeId node, bool is_near_full);
-  bool is_near_full(NodeId node) const;
+  // After a failed write. A node without space counts as full for a back-off, not as failed.
+  void rejected(NodeId node, const Error& error);
+
+  static constexpr std::uint32_t kAllDrives = std::numeric_limits<std::uint32_t>::max();
+  // What a node has reported about its drives.
+  struct Drives {
+    ring::Space space = ring::Space::ample;
+    std::uint32_t working = kAllDrives;  // only if some have failed
+    friend bool operator==(const Drives&, const Drives&) = default;
+  };
+  void set_drives(NodeId node, Drives drives);
+  ring::Space space_of(NodeId node) const;
+  std::uint32_t working_drives(NodeId node) const;
+  // No node has failed, lost a drive or run short of space.
+  bool is_calm() const { return !has_failures_ && !has_drive_news_; }
   // What a rebalance may still put there, as the node has said last.
   void set_room_for_moves(NodeId node, std::uint64_t size_bytes);
   // False: there is too little. A node that has said nothing has room.
+  bool has_room_for_moves(NodeId node, std::uint64_t size_bytes) const;
   bool take_room_for_moves(NodeId node, std::uint64_t size_bytes);
 
  private:
@@ -58,12 +74,13 @@ class NodeHealth {
   Duration backoff_min_;
   Duration backoff_max_;
   std::atomic<bool> has_failures_ = false;
-  std::atomic<bool> has_near_full_ = false;
+  std::atomic<bool> has_drive_news_ = false;
   mutable std::mutex mutex_;  // guards the members below, and writes to the flags above
   Failures read_;
   Failures write_;
-  std::unordered_set<NodeId> near_full_;                      // looked up, never walked
-  std::unordered_map<NodeId, std::uint64_t> room_for_moves_;  // likewise
+  std::map<NodeId, Drives> drives_;  // without those that have the defaults
+  std::map<NodeId, Instant> full_until_;
+  std::unordered_map<NodeId, std::uint64_t> room_for_moves_;  // looked up, never walked
 };
 
 }  // namespace predastore::chunk

@@ -27,6 +27,7 @@ struct ChunkOptions {
   Duration commit_timeout = 15s;
   std::size_t write_window_stripes = 32;  // of one chunk, that not all of its stores have taken
   std::size_t held_stripes_max = 4;       // kept for a node that failed a moment ago
+  std::size_t rewrites_max = 8;           // chunks that are read back and written again at a time
 
   // Reading. One fetch; after the hedge delay (learned, within these bounds) other roles are asked
   // as well, for at most one fetch in twenty.

@@ -54,7 +54,7 @@ void ReadRun::set_up(const std::vector<ShardRole>& last_resort) {
         cell(row, role).state = State::good;  // nothing, followed by zeroes
       } else if (source.place.is_missing || !source.place.is_stored) {
         cell(row, role).state = State::bad;
-        cell(row, role).error = ErrorCode::Unavailable;
+        cell(row, role).error = ErrorCode::NotFound;
       }
     }
     const NodeId node = source.place.node;

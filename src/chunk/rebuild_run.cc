@@ -43,7 +43,7 @@ Result<void> RebuildRun::some_left() const {
 
 void RebuildRun::give_up(Output& output, Error error) {
   // Of a node with several shards of the chunk one drive may be the reason.
-  if (!output.is_apart && !is_overload(error)) service_.health_.failed(output.node, NodeUse::write);
+  if (!output.is_apart && !is_overload(error)) service_.health_.rejected(output.node, error);
   output.writer.reset();
   if (!first_error_) first_error_ = std::move(error);
 }

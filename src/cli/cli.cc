@@ -7,6 +7,8 @@
 #include <cerrno>
 #include <cstdlib>
 #include <functional>
+#include <optional>
+#include <span>
 #include <string>
 #include <system_error>
 #include <vector>
@@ -26,6 +28,7 @@
 #include "cli/cluster/topology_commands.h"
 #include "cli/cluster/trace_command.h"
 #include "cli/commands.h"
+#include "cli/conventions.h"
 #include "cli/debug/debug_commands.h"
 #include "cli/drives/drive_commands.h"
 #include "cli/examples.h"
@@ -194,9 +197,13 @@ CLI::App* add_options_command(CLI::App& parent, Parsed& parsed, const std::strin
 }
 
 void add_bucket(CLI::App& root, Parsed& parsed) {
-  CLI::App* bucket =
-      root.add_subcommand("bucket", "Manage bucket settings and quotas, and restore buckets");
+  CLI::App* bucket = root.add_subcommand("bucket", "Create, list, configure and restore buckets");
   bucket->require_subcommand(1);
+  add_options_command(*bucket, parsed, "create", "Create a bucket in the first account",
+                      bucket_create)
+      ->add_option("NAME", parsed.options.bucket, "Bucket name")
+      ->required();
+  add_options_command(*bucket, parsed, "ls", "List the buckets with their usage", bucket_options);
   CLI::App* show = add_options_command(*bucket, parsed, "show",
                                        "Show bucket usage, settings, versioning and Object Lock",
                                        bucket_options);
@@ -211,7 +218,7 @@ void add_bucket(CLI::App& root, Parsed& parsed) {
                   "Set the Reed-Solomon scheme of new objects, as DATA+PARITY");
   set->add_option(
       "--quota", parsed.options.quota,
-      "Limit the total size of objects and open uploads: a size such as 10GiB, or none");
+      "Limit the total size of objects and open uploads: a size such as 10GB or 1.5TiB, or none");
   set->add_flag("--public", parsed.options.is_public,
                 "Let everyone download the objects, without a key");
   set->add_flag("--private", parsed.options.is_private, "Block all public access")
@@ -221,7 +228,9 @@ void add_bucket(CLI::App& root, Parsed& parsed) {
   bucket->footer(
       "Settings apply to new objects within a second. Existing objects do not change.\n\n"
       "EXAMPLES\n"
-      "    predastore bucket show\n"
+      "    predastore bucket create photos\n"
+      "    predastore bucket ls\n"
+      "    predastore bucket show photos\n"
       "    predastore bucket set logs --compression zstd\n"
       "    predastore bucket set logs --quota 10GiB\n"
       "    predastore bucket set assets --public\n"
@@ -237,7 +246,8 @@ void add_cluster_init(CLI::App& cluster, Parsed& parsed) {
   add_address_options(*app, node.address);
   app->add_option(
       "--rs", parsed.init.rs,
-      "Pass 1+0 to disable redundancy (default: the scheme grows with the cluster, up to 2+1)");
+      "Pass 1+0 to disable redundancy (default: the scheme grows with the cluster, to 2+1 with "
+      "three nodes, and for new buckets to 3+2 with six)");
   node.directory = kInstalledDirectory;
   app->add_option("--dir", node.directory,
                   "Store the node's files here. With the default, data is stored in "
@@ -295,8 +305,13 @@ void add_cluster(CLI::App& root, Parsed& parsed) {
                   "Follow MinIO's rules for ListBuckets and for AssumeRole without a role")
       ->check(CLI::IsMember({"on", "off"}));
   set->add_option("--rebuild-after", parsed.options.rebuild_after,
-                  "Rebuild the shards of a node on other nodes after it has been down for this "
-                  "long, such as 30m or 2h, or never (default: 1h)");
+                  "Rebuild the shards of a node on other nodes, and replace its vote, after it has "
+                  "been down for this long, such as 30m or 2h, or never (default: 1h)");
+  set->add_option("--degraded-writes", parsed.options.degraded_writes,
+                  "If too few nodes are up for a spare shard: protect uses a narrower scheme until "
+                  "they return, allow writes without redundancy, reject returns 503 (default: "
+                  "protect)")
+      ->check(CLI::IsMember({"protect", "allow", "reject"}));
   set->add_option("--drive-speed", parsed.options.drive_speed,
                   "Specify the bytes per second of one drive, such as 2GiB. Repair and rebalance "
                   "each use a fifth of it while clients are active (default: 200 MB)");
@@ -493,9 +508,26 @@ void add_commands(CLI::App& root, Parsed& parsed) {
       "    predastore demo           # run a local cluster of three nodes\n"
       "    predastore status         # show cluster health\n"
       "    predastore version\n\n"
+      "Run `predastore help COMMAND` for the options and examples of a command.\n"
       "Exit codes: 0 ok, 1 failed, 2 usage, 3 configuration, 4 not found, 6 unreachable,\n"
       "10 degraded, 11 unavailable, 130 interrupted.");
   distribute_examples(root);
+  add_common_spellings(root);
+  group_by_task(root);
+}
+
+// CLI11 prints the help of the last known command and ignores the words after it.
+std::optional<std::string> first_unknown_command(const CLI::App& root,
+                                                 std::span<const char* const> words) {
+  const CLI::App* group = &root;
+  for (const std::string word : words) {
+    if (word.starts_with('-') || group->get_subcommands({}).empty()) break;
+    const auto found =
+        group->get_subcommands([&](const CLI::App* command) { return command->check_name(word); });
+    if (found.empty()) return word;
+    group = found.front();
+  }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -511,8 +543,17 @@ int run(int argc, const char* const* argv) {
   CLI::App root;
   Parsed parsed;
   add_commands(root, parsed);
+  std::vector<const char*> words(argv, argv + argc);
+  if (words.size() > 1 && std::string_view{words[1]} == "help") {
+    words.erase(words.begin() + 1);
+    if (const auto word = first_unknown_command(root, std::span{words}.subspan(1)))
+      return fail(kExitUsage, fmt::format("unknown command \"{}\". `predastore help` lists the "
+                                          "commands",
+                                          *word));
+    words.push_back("--help");
+  }
   try {
-    root.parse(argc, argv);
+    root.parse(static_cast<int>(words.size()), words.data());
   } catch (const CLI::ParseError& error) {
     return root.exit(error) == 0 ? kExitOk : kExitUsage;
   }

@@ -56,7 +56,7 @@ std::string status_text(const std::string& json);
 
 // `bucket` and `cluster`: what operators set in the replicated metadata.
 struct OptionsCommand {
-  std::string action;       // show, set, reconcile
+  std::string action;       // create, ls, show, set, reconcile
   std::string bucket;       // empty with show: all of them
   std::string compression;  // empty: as it is
   std::string rs;           // empty: as it is
@@ -65,18 +65,20 @@ struct OptionsCommand {
   std::string upgrade;      // "auto", "now", "hold"; empty: as it is
   std::string admin;        // "operators", "nodes"; empty: as it is
   std::optional<std::uint32_t> inline_max_bytes;
-  std::string new_buckets;     // "private", "open"; empty: unchanged
-  std::string minio_clients;   // "on", "off"; empty: unchanged
-  std::string rebuild_after;   // a duration, or "never"; empty: unchanged
-  std::string drive_speed;     // a size; empty: unchanged
-  std::string bulk_transport;  // "quic", "tcp"; empty: unchanged
-  std::string encryption;      // "on", "off"; empty: unchanged
+  std::string new_buckets;      // "private", "open"; empty: unchanged
+  std::string minio_clients;    // "on", "off"; empty: unchanged
+  std::string rebuild_after;    // a duration, or "never"; empty: unchanged
+  std::string degraded_writes;  // "protect", "allow", "reject"; empty: unchanged
+  std::string drive_speed;      // a size; empty: unchanged
+  std::string bulk_transport;   // "quic", "tcp"; empty: unchanged
+  std::string encryption;       // "on", "off"; empty: unchanged
   bool is_public = false;
   bool is_private = false;
   std::string config_file;  // one of the two
   std::string directory;
   bool is_json = false;
 };
+int bucket_create(const OptionsCommand& command);
 int bucket_options(const OptionsCommand& command);
 int cluster_options(const OptionsCommand& command);
 

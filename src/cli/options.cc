@@ -4,6 +4,7 @@
 
 #include <boost/json.hpp>
 
+#include "admin/api/access.h"
 #include "base/text.h"
 #include "cli/bench/options.h"
 #include "cli/cluster/admin_call.h"
@@ -12,6 +13,7 @@
 #include "cli/exit_codes.h"
 #include "cli/terminal.h"
 #include "model/feature_level.h"
+#include "s3/names.h"
 
 namespace predastore::cli {
 
@@ -93,6 +95,23 @@ ClusterChoice chosen_cluster(const OptionsCommand& command) {
 
 }  // namespace
 
+int bucket_create(const OptionsCommand& command) {
+  const std::string& name = command.bucket;
+  if (const auto checked = s3::check_bucket_name(name); !checked)
+    return fail(kExitUsage,
+                fmt::format("cannot create bucket \"{}\". {}", name, checked.error().message));
+  const ClusterChoice cluster = chosen_cluster(command);
+  api::Manifest manifest;
+  manifest.buckets.emplace_back(name, api::BucketSettings{});
+  const auto reply = call_cluster(cluster, api::kApply, {api::kFirstAccount}, manifest);
+  if (reply.exit_code != kExitOk) return reply.exit_code;
+  if (reply.body.changes.empty())
+    return fail(kExitFailed, fmt::format("bucket {} already exists", name));
+  if (cluster.is_json()) return call_cluster(cluster, api::kGetBucket, {name}).print_json();
+  fmt::print("created bucket {}\n", name);
+  return kExitOk;
+}
+
 int bucket_options(const OptionsCommand& command) {
   const bool is_change = command.action == "set";
   const bool is_one = is_change || !command.bucket.empty();
@@ -109,8 +128,15 @@ int bucket_options(const OptionsCommand& command) {
   if (command.is_public || command.is_private) request.is_public = command.is_public;
   if (api::has_no_fields(request))
     return fail(kExitUsage, "specify a setting to change, such as --compression zstd");
-  return call_cluster(cluster, api::kSetBucket, {command.bucket}, request)
-      .print(cluster, print_bucket);
+  const auto reply = call_cluster(cluster, api::kSetBucket, {command.bucket}, request);
+  if (request.rs && reply.body.rs.ends_with("+0"))
+    fmt::print(stderr,
+               "warning: {} has no redundancy. New objects in {} are lost if one drive fails\n",
+               reply.body.rs, command.bucket);
+  if (reply.body.quota_bytes > 0 && command.quota == std::to_string(reply.body.quota_bytes))
+    fmt::print(stderr,
+               "note: a size without a unit is in bytes. Units are, for example, GB and GiB\n");
+  return reply.print(cluster, print_bucket);
 }
 
 int cluster_options(const OptionsCommand& command) {
@@ -128,6 +154,7 @@ int cluster_options(const OptionsCommand& command) {
   if (!command.minio_clients.empty()) request.minio_clients = command.minio_clients == "on";
   if (!command.encryption.empty()) request.encryption = command.encryption == "on";
   if (!command.bulk_transport.empty()) request.bulk_transport = command.bulk_transport;
+  if (!command.degraded_writes.empty()) request.degraded_writes = command.degraded_writes;
   if (!command.drive_speed.empty()) {
     request.drive_bytes_per_second = parse_size(command.drive_speed);
     if (!request.drive_bytes_per_second)

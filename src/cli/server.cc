@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <cerrno>
+#include <cstdio>
 #include <cstring>
 
 #include "cli/commands.h"
@@ -10,7 +11,10 @@
 #include "cli/drives/start_checks.h"
 #include "cli/drives/start_plan.h"
 #include "cli/exit_codes.h"
+#include "cli/joining/console_notice.h"
+#include "cli/server/https_settings.h"
 #include "node/config/config.h"
+#include "node/config/console_config.h"
 #include "node/config/surroundings.h"
 #include "telemetry/log.h"
 
@@ -36,6 +40,18 @@ Result<node::Config> survey_drives(node::Config config, const std::string& text)
   return config;
 }
 
+void print_urls(const node::Config& config) {
+  fmt::print("S3: {}\n", node::s3_url_of(config));
+  const node::ConsoleOptions options = node::console_options_of(config);
+  const std::string url = node::console_url_of(config);
+  if (!url.empty() && options.allows_http.value_or(false)) {
+    fmt::print("console: {}\n", url);
+  } else if (!url.empty()) {
+    print_console_url(url);
+  }
+  std::fflush(stdout);
+}
+
 }  // namespace
 
 int config_check(const std::string& config_file) {
@@ -59,6 +75,8 @@ int config_check(const std::string& config_file) {
 }
 
 int serve(node::Config config, const std::string& log_file) {
+  apply_https_settings(config);
+  print_urls(config);
   if (!log_file.empty() && !telemetry::log_to_file(log_file, kLogFileMaxBytes))
     return fail(kExitFailed, fmt::format("cannot write {}: {}", log_file, std::strerror(errno)));
   config.is_saved_on_drives = true;

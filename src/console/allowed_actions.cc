@@ -32,7 +32,8 @@ std::vector<std::string> allowed_actions(const admin::Caller& caller,
   std::set<std::string> allowed;
   std::set<std::string> denied;  // several routes can share an action
   for (const admin::Route& route : admin::routes())
-    (admin::authorize_session(route, {}, caller, state) ? allowed : denied).emplace(route.action);
+    (admin::authorize_session(route, {}, "", caller, state) ? allowed : denied)
+        .emplace(route.action);
   for (const std::string& action : denied) allowed.erase(action);
   for (const iam::Action& action : iam::actions()) {
     if (!action.is_sts() && is_iam_action_allowed(caller, action))

@@ -20,12 +20,6 @@ namespace {
 
 constexpr std::chrono::seconds kPresignedLifetimeMax = 7 * 24h;
 
-// Keeps the identity alive, whose keys the context refers to.
-struct RequestKeys {
-  access::IdentityPtr identity;
-  access::policy::MapContext context;
-};
-
 }  // namespace
 
 Backend::Backend(Parts parts, Options options)
@@ -46,7 +40,10 @@ Task<Result<Reply>> Backend::call_admin(const Request& request, const Session& s
                                         const admin::RouteMatch& match) {
   const admin::Route& route = *match.route;
   admin::Caller caller = caller_of(request, session);
-  const auto decision = admin::authorize_session(route, match.parameters, caller, *session.state);
+  PREDA_CO_TRY(const std::string bucket_account,
+               co_await parts_.dispatcher.fetch_bucket_account(match, session.state));
+  const auto decision =
+      admin::authorize_session(route, match.parameters, bucket_account, caller, *session.state);
   const bool is_change = route.method != "GET" && !route.options.is_read_only;
   if (is_change)
     telemetry::log(decision ? telemetry::LogLevel::info : telemetry::LogLevel::warn,
@@ -63,7 +60,7 @@ Task<Result<Reply>> Backend::call_admin(const Request& request, const Session& s
     reply.response = admin::error_response(decision.error());
   }
   audit(request, {.action = route.action,
-                  .principal = session.identity->arn,
+                  .identity = session.identity.get(),
                   .is_allowed = decision.has_value(),
                   .reason = decision ? *decision : decision.error().detail,
                   .status = reply.response.status});
@@ -119,26 +116,28 @@ admin::api::Session Backend::describe(const Request& request, const Session* ses
 }
 
 admin::Caller Backend::caller_of(const Request& request, const Session& session) const {
-  const auto keys = std::make_shared<RequestKeys>(
-      RequestKeys{session.identity, access::policy::MapContext{&session.identity->context}});
-  access::policy::MapContext& context = keys->context;
-  context.add("aws:CurrentTime", access::policy_date(now_ms()));
-  context.add("aws:EpochTime", std::to_string(now_ms() / 1000));
-  context.add("aws:RequestedRegion", options_.region);
-  context.add("aws:SecureTransport", request.client.is_secure ? "true" : "false");
-  if (!request.client.ip.empty()) context.add("aws:SourceIp", request.client.ip);
-  if (const std::string* agent = request.head.headers.find("user-agent"))
-    context.add("aws:UserAgent", *agent);
   return {.address = url_host(request.client.ip),
           .identity = session.identity,
-          .context = {keys, &context}};
+          .context = std::make_shared<const access::RequestContext>(context_of(request))};
+}
+
+access::RequestContext Backend::context_of(const Request& request) const {
+  return s3::context_of(request.client, request.head.headers, parts_.env.clock.wall_now(),
+                        options_.region);
 }
 
 Origin Backend::s3_endpoint(const Request& request) const {
   if (auto configured = origin_of(options_.s3_url)) return *std::move(configured);
   const Origin page = page_origin(request.head, options_);
-  return origin_of(fmt::format("{}://{}:{}", options_.has_tls ? "https" : "http",
-                               url_host(host_part(page.authority)), options_.s3_port))
+  const char* const scheme = options_.has_tls ? "https" : "http";
+  // A tunnel to the console does not forward the S3 port.
+  if (page.is_loopback && !options_.advertised_s3_address.empty()) {
+    const auto advertised =
+        origin_of(fmt::format("{}://{}", scheme, options_.advertised_s3_address));
+    if (advertised && !advertised->is_loopback) return *advertised;
+  }
+  return origin_of(fmt::format("{}://{}:{}", scheme, url_host(host_part(page.authority)),
+                               options_.s3_port))
       .value_or(page);
 }
 

@@ -65,6 +65,7 @@ class Backend {
   Task<Result<Reply>> open_session(const Request& request, const meta::pb::SessionToken& token);
   admin::api::Session describe(const Request& request, const Session* session) const;
   admin::Caller caller_of(const Request& request, const Session& session) const;
+  access::RequestContext context_of(const Request& request) const;
   Origin s3_endpoint(const Request& request) const;
   std::chrono::seconds share_lifetime_max(const Session& session) const;
   void audit(const Request& request, admin::AuditedRequest audited) const;

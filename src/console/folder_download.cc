@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 
 #include <optional>
+#include <set>
 #include <utility>
+#include <vector>
 
 #include "console/gateway_exchange.h"
 #include "console/page_files.h"
@@ -17,8 +19,9 @@
 namespace predastore::console {
 namespace {
 
-// The archive's index stays in memory until the end: about 500,000 entries.
+// The keys and the archive's index stay in memory until the end: about 500,000 entries.
 constexpr std::size_t kDirectoryMaxBytes = std::size_t{64} << 20;
+constexpr std::size_t kDirectoryEntryBytes = 55;  // without the name
 constexpr int kThrottledAttemptsMax = 30;
 
 // The archive on its way to the browser.
@@ -27,12 +30,7 @@ class Archive {
   Archive(http::Exchange& browser, std::string file_name)
       : browser_(browser), file_name_(std::move(file_name)) {}
 
-  void begin_entry(std::string_view key, std::uint64_t size_bytes, std::int64_t modified_s) {
-    std::string name = safe_entry_name(key);
-    if (name.ends_with('/') && size_bytes > 0) name += '_';
-    // A changed name could equal the name of another object.
-    if (name != key && !name.ends_with('/'))
-      name.insert(name.rfind('/') + 1, fmt::format("{}~", ++renamed_count_));
+  void begin_entry(std::string name, std::uint64_t size_bytes, std::int64_t modified_s) {
     pending_.append(Buffer::take(writer_.begin_entry(std::move(name), size_bytes, modified_s)));
   }
   Task<Result<void>> write(BufferChain data) {
@@ -42,9 +40,6 @@ class Archive {
   }
   Task<Result<void>> end_entry() {
     pending_.append(Buffer::take(writer_.end_entry()));
-    if (writer_.directory_bytes() > kDirectoryMaxBytes)
-      co_return make_error(ErrorCode::InvalidArgument,
-                           "the folder has too many objects for one archive");
     co_return co_await flush();
   }
   Task<Result<void>> finish() {
@@ -70,16 +65,20 @@ class Archive {
   std::string file_name_;
   ZipWriter writer_;
   BufferChain pending_;
-  std::uint64_t renamed_count_ = 0;
 };
 
-// A GET whose successful response becomes an entry of `archive`, if that is set. Other bodies,
+struct Entry {
+  Archive* archive;
+  std::string name;
+  bool is_folder_marker;  // without data, it becomes the directory of `name`
+};
+
+// A GET whose successful response becomes `entry`, if that is set. Other bodies,
 // which are listings and errors, are collected.
 class ArchiveRequest final : public GatewayExchange {
  public:
-  ArchiveRequest(http::Exchange& connection, http::RequestHead head, Archive* archive,
-                 std::string_view name)
-      : GatewayExchange(connection, std::move(head), Buffer{}), archive_(archive), name_(name) {}
+  ArchiveRequest(http::Exchange& connection, http::RequestHead head, const Entry* entry)
+      : GatewayExchange(connection, std::move(head), Buffer{}), entry_(entry) {}
 
   unsigned status() const { return status_; }
   bool is_complete() const { return is_finished_ && !is_aborted_; }
@@ -93,13 +92,13 @@ class ArchiveRequest final : public GatewayExchange {
   }
   void begin(http::ResponseHead head, std::optional<std::uint64_t> content_length) override {
     status_ = head.status;
-    if (status_ != 200 || archive_ == nullptr) return;
+    if (status_ != 200 || entry_ == nullptr) return;
     PREDA_ASSERT(content_length.has_value());
     pending_ = {*content_length,
                 s3::parse_http_date(head.headers.get("last-modified")).value_or(0)};
   }
   Task<Result<void>> write(BufferChain chain) override {
-    if (start_entry()) co_return co_await archive_->write(std::move(chain));
+    if (start_entry()) co_return co_await entry_->archive->write(std::move(chain));
     for (const Buffer& buffer : chain.buffers()) text_ += buffer.text();
     co_return Result<void>{};
   }
@@ -120,15 +119,19 @@ class ArchiveRequest final : public GatewayExchange {
 
   // Until its first write, the gateway may replace the response with an error.
   bool start_entry() {
-    const bool is_entry = status_ == 200 && archive_ != nullptr;
-    if (is_entry && !has_sent_head_)
-      archive_->begin_entry(name_, pending_.size_bytes, pending_.modified_s);
+    const bool is_entry = status_ == 200 && entry_ != nullptr;
+    if (is_entry && !has_sent_head_) {
+      std::string name = entry_->name;
+      if (entry_->is_folder_marker && pending_.size_bytes == 0 &&
+          name.find('/') != std::string::npos)
+        name.resize(name.rfind('/') + 1);
+      entry_->archive->begin_entry(std::move(name), pending_.size_bytes, pending_.modified_s);
+    }
     has_sent_head_ = true;
     return is_entry;
   }
 
-  Archive* archive_;
-  std::string_view name_;
+  const Entry* entry_;
   EntryHead pending_{};
   unsigned status_ = 0;
   std::string text_;
@@ -146,11 +149,18 @@ class FolderDownload {
         archive_(access.browser, file_name()) {}
 
   Task<Result<void>> run() {
-    for (const std::string& key : selection_.keys) {
-      PREDA_CO_CHECK(co_await add_object(key));
-    }
+    // The name of an entry depends on later keys, so the listing comes first.
+    keys_ = selection_.keys;
     for (const std::string& prefix : selection_.prefixes) {
       PREDA_CO_CHECK(co_await add_folder(prefix));
+    }
+    std::vector<std::string_view> relative;
+    for (const std::string_view key : keys_) relative.push_back(key.substr(selection_.base.size()));
+    const std::vector<std::string> names = unique_entry_names(relative);
+    auto name = names.begin();
+    for (const std::string& key : keys_) {
+      PREDA_CO_CHECK(co_await add_object(key, *name));
+      ++name;
     }
     co_return co_await archive_.finish();
   }
@@ -166,26 +176,34 @@ class FolderDownload {
     const std::string first_page =
         path_ + "?list-type=2&encoding-type=url&prefix=" + s3::encode_uri(prefix, false);
     for (std::string target = first_page;;) {
-      PREDA_CO_TRY(const std::string page, co_await get(target, prefix, nullptr));
+      PREDA_CO_TRY(auto body, co_await get(target, prefix, nullptr));
+      const std::string page = std::move(body).value_or("");
       for (const std::string& encoded : element_texts(page, "Key")) {
         std::string key = s3::decode_query(encoded).value_or(encoded);
         if (key == selection_.base) continue;  // the marker of the folder itself
-        PREDA_CO_CHECK(co_await add_object(std::move(key)));
+        directory_bytes_ += kDirectoryEntryBytes + key.size();
+        keys_.insert(std::move(key));
       }
+      if (directory_bytes_ > kDirectoryMaxBytes)
+        co_return make_error(ErrorCode::InvalidArgument,
+                             "the folder has too many objects for one archive");
       const std::string next = element_text(page, "NextContinuationToken");
       if (next.empty()) co_return Result<void>{};
       target = first_page + "&continuation-token=" + s3::encode_uri(next, false);
     }
   }
 
-  Task<Result<void>> add_object(std::string key) {
+  Task<Result<void>> add_object(std::string key, std::string name) {
     const std::string target = path_ + "/" + s3::encode_uri(key, true);
-    PREDA_CO_CHECK(co_await get(target, key, &archive_));
+    const Entry entry{&archive_, std::move(name), key.ends_with('/')};
+    PREDA_CO_TRY(const auto body, co_await get(target, key, &entry));
+    if (!body) co_return Result<void>{};
     co_return co_await archive_.end_entry();
   }
 
-  Task<Result<std::string>> get(std::string target, std::string key, Archive* archive) {
-    const std::string_view name = std::string_view{key}.substr(selection_.base.size());
+  // Returns nullopt for a listed object that has been deleted since.
+  Task<Result<std::optional<std::string>>> get(std::string target, std::string key,
+                                               const Entry* entry) {
     for (int attempt = 1;; ++attempt) {
       http::RequestHead head{.target = target, .headers = {}};
       for (const http::Header& header : access_.browser.request().headers.entries()) {
@@ -193,10 +211,14 @@ class FolderDownload {
       }
       PREDA_CO_CHECK(
           sign_request(head, access_.session, {access_.region, access_.clock.wall_now()}));
-      ArchiveRequest request{access_.browser, std::move(head), archive, name};
+      ArchiveRequest request{access_.browser, std::move(head), entry};
       co_await request.send_to(access_.gateway);
       std::string text = request.take_text();
-      if (request.status() == 200 && request.is_complete()) co_return text;
+      if (request.status() == 200 && request.is_complete())
+        co_return std::optional{std::move(text)};
+      if (entry != nullptr && element_text(text, "Code") == "NoSuchKey" &&
+          !selection_.keys.contains(key))
+        co_return std::optional<std::string>{};
       if (attempt == kThrottledAttemptsMax || element_text(text, "Code") != "SlowDown")
         co_return read_error(key, request.status(), text);
       co_await sleep_for(access_.clock, 200ms);
@@ -223,6 +245,8 @@ class FolderDownload {
   GatewayAccess access_;
   Selection selection_;
   std::string path_;
+  std::set<std::string> keys_;
+  std::size_t directory_bytes_ = 0;
   Archive archive_;
 };
 

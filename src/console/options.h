@@ -28,6 +28,7 @@ struct Options {
   std::string region{};
   std::string s3_url{};  // empty: the page's host with `s3_port`
   std::uint16_t s3_port = 0;
+  std::string advertised_s3_address{};  // HOST:PORT, for pages on a loopback host; may be empty
   std::vector<access::policy::IpRange> trusted_proxies{};
   std::optional<OidcOptions> oidc{};
 };

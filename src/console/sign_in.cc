@@ -108,7 +108,8 @@ Task<Result<Reply>> Backend::finish_oidc(const Request& request) {
     co_return reject_sign_in(
         request, subjects,
         "this sign-in has expired, or started in another browser. Sign in again");
-  const auto grants = co_await single_sign_on_->redeem(*attempt, body.code, request.client);
+  const access::RequestContext context = context_of(request);
+  const auto grants = co_await single_sign_on_->redeem(*attempt, body.code, context);
   if (!grants && grants.error().code == ErrorCode::Unauthorized)
     co_return reject_sign_in(request, subjects, grants.error().detail);
   if (!grants) co_return grants.error();
@@ -125,7 +126,7 @@ Task<Result<Reply>> Backend::finish_oidc(const Request& request) {
 Task<Result<Reply>> Backend::sign_out(const Request& request, const Session& session) {
   PREDA_CO_CHECK(co_await sessions_.end(session));
   audit(request, {.action = "predastore:SignOut",
-                  .principal = session.identity->arn,
+                  .identity = session.identity.get(),
                   .is_allowed = true,
                   .status = 204});
   Reply reply{{.status = 204}};
@@ -183,7 +184,10 @@ Task<Result<Reply>> Backend::open_session(const Request& request,
   if (!session) co_return make_error(ErrorCode::Conflict, "the credentials have just been revoked");
   const std::string& arn = session->identity->arn;
   telemetry::log_info("opened a console session", {{"by", arn}, {"remote", request.client.ip}});
-  audit(request, {.action = kSignInAction, .principal = arn, .is_allowed = true, .status = 200});
+  audit(request, {.action = kSignInAction,
+                  .identity = session->identity.get(),
+                  .is_allowed = true,
+                  .status = 200});
   Reply reply = json_reply(describe(request, &*session));
   const std::chrono::seconds lifetime{(session->expires_ms - now_ms()) / 1000};
   reply.headers.add("Set-Cookie",

@@ -104,9 +104,8 @@ Task<Result<std::string>> SingleSignOn::authorization_url(OidcAttempt attempt) {
   co_return endpoints.authorization + (has_query ? "&" : "?") + query;
 }
 
-Task<Result<std::vector<SingleSignOn::Grant>>> SingleSignOn::redeem(OidcAttempt attempt,
-                                                                    std::string code,
-                                                                    s3::Client client) {
+Task<Result<std::vector<SingleSignOn::Grant>>> SingleSignOn::redeem(
+    OidcAttempt attempt, std::string code, access::RequestContext context) {
   PREDA_CO_TRY(const std::string text, co_await fetch_id_token(attempt, std::move(code)));
   const auto token = oidc::parse_jwt(text);
   if (!token) co_return rejected_sign_in("invalid ID token: " + token.error().detail);
@@ -117,7 +116,7 @@ Task<Result<std::vector<SingleSignOn::Grant>>> SingleSignOn::redeem(OidcAttempt 
   PREDA_CO_TRY(const auto state, co_await identities_.latest(env_.clock.now() + kIdentityTimeout));
   PREDA_CO_TRY(const auto roles, find_roles(*state));
   const std::string user = session_name_of(*token);
-  s3::QueryRequest request{.client = std::move(client)};
+  s3::QueryRequest request{.context = std::move(context)};
   request.body = form_encoded({{"Action", "AssumeRoleWithWebIdentity"},
                                {"RoleSessionName", user},
                                {"WebIdentityToken", text}});

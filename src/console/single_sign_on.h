@@ -38,7 +38,8 @@ class SingleSignOn {
   // Where the browser signs in.
   Task<Result<std::string>> authorization_url(OidcAttempt attempt);
   // The roles that the user may assume, at least one. Unauthorized if the sign-in is invalid.
-  Task<Result<std::vector<Grant>>> redeem(OidcAttempt attempt, std::string code, s3::Client client);
+  Task<Result<std::vector<Grant>>> redeem(OidcAttempt attempt, std::string code,
+                                          access::RequestContext context);
 
  private:
   struct Endpoints {

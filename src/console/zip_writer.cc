@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <utility>
 
 #include "digest/crc.h"
@@ -141,6 +142,35 @@ std::string safe_entry_name(std::string_view key) {
     if (!is_last) name += '/';
   }
   return name;
+}
+
+std::vector<std::string> unique_entry_names(const std::vector<std::string_view>& keys) {
+  std::vector<std::string> names;
+  std::map<std::string, std::size_t> owners;  // the index of the key that keeps each name
+  for (const std::string_view key : keys) {
+    std::string name = safe_entry_name(key);
+    if (name.ends_with('/')) name += '_';
+    const auto owner = owners.emplace(name, names.size()).first;
+    if (name == key) owner->second = names.size();
+    names.push_back(std::move(name));
+  }
+  const auto is_directory = [&owners](const std::string& name) {
+    const auto next = owners.lower_bound(name + '/');
+    return next != owners.end() && next->first.starts_with(name + '/');
+  };
+  std::uint64_t number = 0;
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    const std::string wanted = names[i];
+    if (owners.at(wanted) == i && !is_directory(wanted)) continue;
+    const std::size_t dot = wanted.rfind('.');
+    const bool has_extension = dot != std::string::npos && dot > wanted.rfind('/') + 1;
+    const std::size_t end = has_extension ? dot : wanted.size();
+    do {
+      names[i] = wanted.substr(0, end);
+      names[i].append(1, '~').append(std::to_string(++number)).append(wanted, end);
+    } while (is_directory(names[i]) || !owners.emplace(names[i], i).second);
+  }
+  return names;
 }
 
 }  // namespace predastore::console

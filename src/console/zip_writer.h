@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/buffer.h"
 #include "base/codec.h"
@@ -18,8 +19,6 @@ class ZipWriter {
   void add_data(ByteSpan bytes);
   std::string end_entry();  // after exactly `size_bytes` of data
   std::string finish() &&;
-
-  std::size_t directory_bytes() const { return directory_.size(); }
 
  private:
   struct Entry {
@@ -40,5 +39,9 @@ class ZipWriter {
 
 // A relative name that stays inside the extraction directory on Unix and Windows.
 std::string safe_entry_name(std::string_view key);
+// A safe file name for each of the distinct `keys`. A name that would collide with another file or
+// with a directory gets ~N before its extension. A key that ends with '/' gets the file `_` in that
+// directory.
+std::vector<std::string> unique_entry_names(const std::vector<std::string_view>& keys);
 
 }  // namespace predastore::console

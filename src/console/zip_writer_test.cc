@@ -50,5 +50,13 @@ TEST(ZipWriter, entry_names_cannot_leave_the_folder) {
     EXPECT_EQ(safe_entry_name(key), name);
 }
 
+TEST(ZipWriter, entry_names_get_a_suffix_only_on_a_collision) {
+  const std::vector<std::string> expected{"T10_00.log", "a~2", "a.txt",     "a/b",
+                                          "a~1",        "d/_", "x_1~3.log", "x_1.log"};
+  EXPECT_EQ(
+      unique_entry_names({"T10:00.log", "a", "a.txt", "a/b", "a~1", "d/", "x:1.log", "x_1.log"}),
+      expected);
+}
+
 }  // namespace
 }  // namespace predastore::console

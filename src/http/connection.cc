@@ -1,6 +1,7 @@
 #include "http/connection.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "telemetry/log.h"
 
@@ -36,12 +37,14 @@ ErrorPage plain_page(const ParseFailure& failure) {
 }  // namespace
 
 Connection::Connection(ServerShared& shared, std::unique_ptr<ByteStream> stream,
-                       std::string remote_address, bool is_tls)
+                       std::string remote_address, bool is_tls, std::unique_ptr<ClientLease> lease)
     : shared_(shared),
       stream_(std::move(stream)),
       input_(*stream_),
       context_{shared.clock, input_, shared.options,     std::move(remote_address), is_tls,
-               {},           {},     shared.is_draining, shared.standstill} {
+               {},           {},     shared.is_draining, shared.standstill},
+      lease_(std::move(lease)),
+      sampler_(shared.clock, [this] { sample_progress(); }) {
   place_ = shared_.connections.insert(shared_.connections.end(), this);
 }
 
@@ -62,6 +65,20 @@ void Connection::set_waits(Waits waits) {
   target.splice(target.end(), list_of(waits_), entry_);
   waits_ = waits;
   waits_since_ = shared_.clock.now();
+}
+
+// Runs during requests, and once more after the last one.
+void Connection::sample_progress() {
+  const Instant now = shared_.clock.now();
+  const bool is_serving = waits_ == Waits::no;
+  is_sampling_ = is_serving;
+  if (lease_->sample(is_serving && stream_->is_waiting_for_peer(), stream_->transferred_bytes(),
+                     now)) {
+    if (is_serving) sampler_.set(now + ClientLease::kSampleInterval);
+    return;
+  }
+  ++shared_.stats.timeouts;
+  stream_->reset();
 }
 
 void Connection::close_if_idle() {
@@ -171,6 +188,8 @@ Task<bool> Connection::serve_one(std::size_t head_size_bytes) {
     co_return false;
   }
   ++shared_.stats.requests;
+  if (lease_ != nullptr && !std::exchange(is_sampling_, true))
+    sampler_.set(shared_.clock.now() + ClientLease::kSampleInterval);
   context_.is_reserved = shared_.stats.serving >= shared_.slow_requests_max;
   ServerExchange exchange(context_, std::move(head), framing);
   ++shared_.stats.serving;

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "http/client_limiter.h"
 #include "http/exchange.h"
 
 // Inside http only: one connection of the server.
@@ -53,7 +54,7 @@ struct ServerShared {
 class Connection {
  public:
   Connection(ServerShared& shared, std::unique_ptr<ByteStream> stream, std::string remote_address,
-             bool is_tls);
+             bool is_tls, std::unique_ptr<ClientLease> lease);
   ~Connection();
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
@@ -72,6 +73,7 @@ class Connection {
   Task<bool> serve_one(std::size_t head_size_bytes);
   Task<void> refuse(ParseFailure failure);
   Task<void> close_gently();
+  void sample_progress();
   enum class Waits { no, idle, unfinished };
   void set_waits(Waits waits);
 
@@ -86,6 +88,9 @@ class Connection {
   Waits waits_ = Waits::no;
   Instant waits_since_{};
   bool is_first_ = true;
+  std::unique_ptr<ClientLease> lease_;  // null: the client has no limits
+  Watchdog sampler_;
+  bool is_sampling_ = false;
 };
 
 }  // namespace predastore::http

@@ -34,13 +34,16 @@ class Counted {
  public:
   Counted() = default;
   explicit Counted(ServerCounts& counts) : counts_(&counts) { ++counts.connections; }
-  Counted(Counted&& other) noexcept : counts_(std::exchange(other.counts_, nullptr)) {}
+  Counted(Counted&& other) noexcept
+      : lease(std::move(other.lease)), counts_(std::exchange(other.counts_, nullptr)) {}
   Counted& operator=(Counted&&) = delete;
   ~Counted() { end(); }
   void end() {
     if (counts_ != nullptr) --counts_->connections;
     counts_ = nullptr;
   }
+
+  std::unique_ptr<ClientLease> lease;  // until the Connection takes it
 
  private:
   ServerCounts* counts_ = nullptr;
@@ -92,6 +95,8 @@ class AsioServer final : public Server {
                                            std::to_string(shared_.options.port) + ": " +
                                            error.message());
     }
+    if (const auto& limits = shared_.options.client_limits)
+      limiter_ = std::make_shared<ClientLimiter>(*limits);
     port_ = acceptor_.local_endpoint(error).port();
     return {};
   }
@@ -213,11 +218,23 @@ class AsioServer final : public Server {
     asio::post(from.env_.executor, [&from] { (void)from.make_room(); });
   }
 
+  // This comes first, so that a client at its limit evicts no connection of another one.
+  Result<std::unique_ptr<ClientLease>> admit_client(const tcp::socket& socket) {
+    if (limiter_ == nullptr) return std::unique_ptr<ClientLease>{};
+    boost::system::error_code error;
+    const auto endpoint = socket.remote_endpoint(error);
+    if (error) return std::unique_ptr<ClientLease>{};  // admit() drops the connection
+    return limiter_->admit(endpoint.address().to_string(), env_.clock.now());
+  }
+
   // The certificates go with the connection, so that all loops have new ones at the same time.
   void hand_out(tcp::socket socket) {
+    Result<std::unique_ptr<ClientLease>> lease = admit_client(socket);
+    if (!lease) return refuse(std::move(socket), tls_ != nullptr);
     const bool is_crowded = is_full();
     AsioServer& to = choose(is_crowded);
     Counted counted{to.shared_.stats};
+    counted.lease = *std::move(lease);
     if (&to == this) return admit(std::move(socket), std::move(counted), tls_, is_crowded);
     boost::system::error_code error;
     const tcp protocol = socket.local_endpoint(error).protocol();
@@ -249,8 +266,8 @@ class AsioServer final : public Server {
     const bool is_tls = tls != nullptr;
     auto stream = is_tls ? make_tls_server_stream(env_.clock, std::move(socket), std::move(tls))
                          : make_plain_stream(env_.clock, std::move(socket));
-    auto connection =
-        std::make_unique<Connection>(shared_, std::move(stream), std::move(address), is_tls);
+    auto connection = std::make_unique<Connection>(shared_, std::move(stream), std::move(address),
+                                                   is_tls, std::move(counted.lease));
     group_.spawn(serve(std::move(connection), std::move(counted)));
   }
 
@@ -306,7 +323,8 @@ class AsioServer final : public Server {
   ServerShared shared_;
   tcp::acceptor acceptor_;
   TlsContext tls_;
-  std::vector<AsioServer*> team_{this};  // that connections are given to
+  std::shared_ptr<ClientLimiter> limiter_;  // of a server with a port and limits
+  std::vector<AsioServer*> team_{this};     // that connections are given to
   TaskGroup group_;
   Signal changed_;
   std::uint16_t port_ = 0;

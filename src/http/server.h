@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "env/environment.h"
@@ -72,10 +73,18 @@ struct ErrorPage {
 };
 using ErrorPageMaker = std::function<ErrorPage(const ParseFailure& failure)>;
 
+// What one IP address may use of a port. Both limits are at least 1.
+struct ClientLimits {
+  std::size_t connections_max = 1;
+  std::size_t slow_transfers_max = 1;
+  std::function<bool(std::string_view ip)> applies_to{};  // empty: to every address
+};
+
 struct ServerOptions {
   std::string address = "127.0.0.1";
   std::uint16_t port = 0;  // 0: any free one
   std::size_t connections_max = 10'000;
+  std::optional<ClientLimits> client_limits;
   HeadLimits head_limits;
   Duration head_timeout = 30s;        // from the first wait or byte of a request to its whole head
   Duration keep_alive_timeout = 60s;  // between requests
@@ -93,7 +102,7 @@ struct ServerOptions {
 struct ServerStats {
   std::size_t connections = 0;
   std::uint64_t accepted = 0;
-  std::uint64_t refused = 0;  // above connections_max
+  std::uint64_t refused = 0;  // above connections_max, or the limit of their client
   std::uint64_t requests = 0;
   std::uint64_t bad_requests = 0;  // refused by the parser
   std::uint64_t timeouts = 0;

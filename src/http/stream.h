@@ -44,12 +44,17 @@ class ByteStream {
   // Since the last bytes of the peer came here, whether they were read or not.
   virtual Duration silent_for() const = 0;
 
+  bool is_waiting_for_peer() const { return wait_count_ > 0; }
+  std::uint64_t transferred_bytes() const { return transferred_bytes_; }  // in both directions
+
   void tell_waits(OnPeerWait on_wait) {  // empty: nobody
     PREDA_ASSERT(wait_count_ == 0);
     on_wait_ = std::move(on_wait);
   }
 
  protected:
+  void count_transfer(std::size_t size_bytes) { transferred_bytes_ += size_bytes; }
+
   // Lives while an operation waits for the peer.
   class PeerWait {
    public:
@@ -69,6 +74,7 @@ class ByteStream {
  private:
   OnPeerWait on_wait_;
   int wait_count_ = 0;
+  std::uint64_t transferred_bytes_ = 0;
 };
 
 using TcpSocket = boost::asio::ip::tcp::socket;

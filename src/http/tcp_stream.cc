@@ -69,6 +69,7 @@ Task<Result<std::size_t>> TcpStream::receive(MutableByteSpan into, Instant deadl
   read_watchdog_.clear();
   if (error == asio::error::eof) co_return std::size_t{0};
   if (error) co_return failure(error, read_watchdog_);
+  count_transfer(count);
   co_return count;
 }
 
@@ -76,14 +77,18 @@ std::size_t TcpStream::receive_at_once(MutableByteSpan into) {
   if (is_closed_) return 0;
   boost::system::error_code error;
   const std::size_t count = socket_.read_some(asio::buffer(into.data(), into.size()), error);
-  return error ? 0 : count;
+  if (error) return 0;
+  count_transfer(count);
+  return count;
 }
 
 Task<Result<void>> TcpStream::send(Pieces pieces, Duration idle) {
   if (asio::buffer_size(pieces) <= kAtOnceBytes && !is_closed_) {
     boost::system::error_code error;
     const std::span<const asio::const_buffer> sequence(pieces);
-    take_off(socket_.write_some(sequence, error), pieces);
+    const std::size_t count = socket_.write_some(sequence, error);
+    count_transfer(count);
+    take_off(count, pieces);
     if (error && error != asio::error::would_block) co_return failure(error, write_watchdog_);
   }
   while (!pieces.empty()) {
@@ -96,6 +101,7 @@ Task<Result<void>> TcpStream::send(Pieces pieces, Duration idle) {
     const auto [error, count] = co_await socket_.async_write_some(sequence, kAwait);
     write_watchdog_.clear();
     if (error) co_return failure(error, write_watchdog_);
+    count_transfer(count);
     take_off(count, pieces);
   }
   co_return Result<void>{};

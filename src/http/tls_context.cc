@@ -97,6 +97,11 @@ Result<TlsContext> make_client_context(const TlsClientOptions& options) {
   }
   if (error) return tls_error("failed to load the CA certificate: " + error.message());
   context->set_verify_mode(asio::ssl::verify_peer, error);
+  // Without a name or a node id, `ca_pem` alone identifies the server. It may then be the server's
+  // own certificate, whose issuer is unknown.
+  if (!options.node && !options.verify_name && !options.ca_pem.empty())
+    X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context->native_handle()),
+                                X509_V_FLAG_PARTIAL_CHAIN);
   if (options.node && !options.verify_name) crypto::accept_self_renewed(context->native_handle());
   if (!options.identity.cert_pem.empty()) {
     PREDA_CHECK(use_pair(*context, options.identity));

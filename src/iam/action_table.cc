@@ -39,6 +39,15 @@ constexpr auto kRows = std::to_array<Action>({
     {"DeleteAccessKey", delete_access_key, write_self, kUser, "AccessKeyId"},
     {"ListAccessKeys", list_access_keys, read_self, kUser, "PAGE"},
 
+    {"GetLoginProfile", find_login_profile, read_self, kUser},
+    {"DeleteLoginProfile", find_login_profile, read_self, kUser},
+    {"ListMFADevices", list_absent_credentials, read_self, kUser, "PAGE"},
+    {"ListVirtualMFADevices", list_absent_credentials, list, kUser, "AssignmentStatus PAGE"},
+    {"ListSSHPublicKeys", list_absent_credentials, read_self, kUser, "PAGE"},
+    {"ListSigningCertificates", list_absent_credentials, read_self, kUser, "PAGE"},
+    {"ListServiceSpecificCredentials", list_absent_credentials, read_self, kUser,
+     "ServiceName PAGE"},
+
     {"CreateGroup", create_entity, create, kGroup, "Path"},
     {"GetGroup", get_group, read, kGroup, "PAGE"},
     {"UpdateGroup", rename_entity, edit, kGroup, "NewGroupName NewPath"},

@@ -7,21 +7,19 @@
 namespace predastore::iam {
 
 Result<void> Call::authorize(std::string_view name, const std::string& resource) const {
-  const std::string full_name = fmt::format("iam:{}", name);
-  return authorize(policy::Request{caller.caller(), full_name, resource, account(), context},
-                   caller.policies());
+  return authorize_on(fmt::format("iam:{}", name), {resource, account()});
 }
 
 // The message names no policy, because the deciding one can belong to another account.
-Result<void> Call::authorize(const policy::Request& request,
-                             const policy::Policies& policies) const {
-  const policy::Decision decision = policy::evaluate(request, policies);
-  outcome.checks.push_back({std::string{request.action}, std::string{request.resource},
+Result<void> Call::authorize_on(std::string_view full_name,
+                                const access::Resource& resource) const {
+  const policy::Decision decision = access::decide(caller, full_name, resource, context);
+  outcome.checks.push_back({std::string{full_name}, std::string{resource.arn},
                             decision.is_allowed(), decision.explain()});
   if (decision.is_allowed()) return {};
   return make_error(ErrorCode::Unauthorized,
                     fmt::format("User: {} is not authorized to perform: {} on resource: {}",
-                                request.caller.arn, request.action, request.resource));
+                                caller.arn, full_name, resource.arn));
 }
 
 Error Call::fail(std::string_view code, std::string message) const {

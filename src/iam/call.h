@@ -4,7 +4,7 @@
 #include <string_view>
 #include <vector>
 
-#include "access/identity/identity.h"
+#include "access/decision.h"
 #include "access/identity/transaction.h"
 #include "iam/parameters.h"
 #include "s3/authorization/decided_request.h"
@@ -27,6 +27,7 @@ struct Outcome {
   s3::XmlWriter xml{};            // inside <ActionResult>
   std::string_view error_code{};  // overrides the default code for InvalidArgument
   std::vector<s3::AccessCheck> checks{};
+  s3::IdentityChange::Fields result{};  // for the audit log
 };
 
 // One execution of an action against one state.
@@ -36,7 +37,7 @@ struct Call {
   const access::Identity& caller;
   const access::AccessState& state;
   std::int64_t now_ms;
-  policy::MapContext context;
+  policy::MapContext context;  // in front of the request's global keys
   Outcome& outcome;
   access::Transaction* transaction = nullptr;  // for actions that write
   const oidc::WebIdentity* web_identity = nullptr;
@@ -49,7 +50,8 @@ struct Call {
 
   // Unauthorized unless the caller's policies allow "iam:NAME" on a resource of its account.
   Result<void> authorize(std::string_view name, const std::string& resource) const;
-  Result<void> authorize(const policy::Request& request, const policy::Policies& policies) const;
+  // `full_name` includes the service.
+  Result<void> authorize_on(std::string_view full_name, const access::Resource& resource) const;
   // Status 400 with this error code, which must be a literal.
   Error fail(std::string_view code, std::string message) const;
 

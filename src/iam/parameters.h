@@ -26,6 +26,7 @@ class Parameters {
   // In `names`, N stands for an index: "Tags.member.N.Key".
   Result<void> accept_only(std::string_view names) const;
 
+  const auto& all() const { return values_; }
   const std::string* find(std::string_view name) const;
   std::string get(std::string_view name, std::string_view fallback = {}) const;
   Result<std::string> require(std::string_view name) const;  // not empty

@@ -86,6 +86,8 @@ class RequestRun {
     s3::XmlWriter& xml = outcome_.xml;
     if (result) {
       xml.close().open("ResponseMetadata").element("RequestId", request_.request_id).close();
+      if (action_->writes() || action_->mode >= Action::Mode::session)
+        reply.change = {audited_parameters(), std::move(outcome_.result)};
     } else {
       std::tie(reply.status, reply.error_code) = status_and_code(result.error());
       if (!outcome_.error_code.empty()) reply.error_code = outcome_.error_code;
@@ -104,6 +106,16 @@ class RequestRun {
 
  private:
   std::int64_t now_ms() const { return parts_.env.clock.wall_now().time_since_epoch().count(); }
+
+  // The action has accepted all parameters, so their names are known.
+  s3::IdentityChange::Fields audited_parameters() const {
+    s3::IdentityChange::Fields fields;
+    for (const auto& [name, value] : parameters_.all()) {
+      const bool is_secret = name == "WebIdentityToken" || name == "ExternalId";
+      if (!is_secret && name != "Action" && name != "Version") fields.emplace_back(name, value);
+    }
+    return fields;
+  }
 
   Error fail(std::string_view code, std::string message,
              ErrorCode kind = ErrorCode::InvalidArgument) {
@@ -162,20 +174,16 @@ class RequestRun {
   }
 
   Result<void> execute(access::Transaction* transaction) {
-    const access::Identity anonymous;
-    const access::Identity& caller = web_identity_ ? anonymous : *request_.identity;
+    access::Identity federated{.type = access::Identity::Type::federated};
+    if (web_identity_) federated.arn = web_identity_->provider_arn;
+    const access::Identity& caller = web_identity_ ? federated : *request_.identity;
     const access::AccessState& state = transaction == nullptr ? *state_ : transaction->state();
     outcome_ = Outcome{};
     outcome_.xml.open(fmt::format("{}Response", action_->name), api_.xmlns())
         .open(fmt::format("{}Result", action_->name));
-    Call call{*action_, parameters_, caller, state, now_ms(), policy::MapContext{&caller.context},
+    Call call{*action_, parameters_, caller, state, now_ms(), policy::MapContext{&request_.context},
               outcome_, transaction};
     if (web_identity_) call.web_identity = &*web_identity_;
-    call.context.add("aws:CurrentTime", access::policy_date(call.now_ms));
-    call.context.add("aws:EpochTime", std::to_string(call.now_ms / 1000));
-    call.context.add("aws:SecureTransport", request_.client.is_secure ? "true" : "false");
-    if (!request_.client.ip.empty()) call.context.add("aws:SourceIp", request_.client.ip);
-    if (!request_.user_agent.empty()) call.context.add("aws:UserAgent", request_.user_agent);
     return action_->writes() && transaction == nullptr ? prepare_action(call) : run_action(call);
   }
 

@@ -21,11 +21,12 @@ Error client_error(Error error) {
   return error;
 }
 
-Instant limit_after(Instant start, Duration limit) {
-  return limit == Duration{} ? kNever : start + limit;
-}
-
 }  // namespace
+
+CachedKeyService::CachedKeyService(Environment env, KeyManager& manager)
+    : env_(env), manager_(manager), loaded_(env.clock) {
+  manager_.set_cache([this](const std::string& id) { return unexpired_key(id); });
+}
 
 Task<Result<DataKey>> CachedKeyService::wrap(KeyScope scope, crypto::Secret data_key,
                                              Instant deadline) {
@@ -58,6 +59,13 @@ Task<Result<void>> CachedKeyService::check_key(std::string master_key, Instant d
   co_return Result<void>{};
 }
 
+std::optional<crypto::Secret> CachedKeyService::unexpired_key(const std::string& id) {
+  const std::lock_guard lock{mutex_};
+  const auto found = keys_.find(id);
+  if (found == keys_.end() || env_.clock.now() >= found->second.expires_at) return std::nullopt;
+  return found->second.key;
+}
+
 std::optional<std::string> CachedKeyService::cached_id(const KeyScope& scope) {
   const Instant now = env_.clock.now();
   const std::lock_guard lock{mutex_};
@@ -87,7 +95,7 @@ Task<Result<std::string>> CachedKeyService::fetch_id(KeyScope scope, Instant dea
 }
 
 Task<Result<crypto::Secret>> CachedKeyService::fetch_key(std::string id, Instant deadline) {
-  auto call = [&] { return load_key(id, deadline); };
+  auto call = [&] { return load_key_once(id, deadline); };
   co_return co_await call_on(env_.executor, std::move(call));
 }
 
@@ -103,20 +111,34 @@ Task<Result<std::string>> CachedKeyService::load_id(KeyScope scope, Instant dead
   co_return *id;
 }
 
+Task<Result<crypto::Secret>> CachedKeyService::load_key_once(std::string id, Instant deadline) {
+  const auto [running, is_first] = loads_.try_emplace(id);
+  if (is_first) running->second = std::make_shared<SharedLoad::element_type>();
+  const SharedLoad load = running->second;
+  if (is_first) {
+    Result<crypto::Secret> key = co_await load_key(id, deadline);
+    load->emplace(std::move(key));
+    loads_.erase(id);
+    loaded_.notify_all();
+  }
+  while (!load->has_value() && env_.clock.now() < deadline)
+    (void)co_await loaded_.wait_until(deadline);
+  if (load->has_value()) co_return **load;
+  co_return make_error(ErrorCode::Unavailable, "timed out waiting for the key of the bucket");
+}
+
 Task<Result<crypto::Secret>> CachedKeyService::load_key(std::string id, Instant deadline) {
   const Instant start = env_.clock.now();
   const Result<OpenBucketKey> opened =
       co_await manager_.open_bucket_key(to_hex(as_bytes(id)), deadline);
-  const std::lock_guard lock{mutex_};
   if (!opened) {
-    const auto cached = keys_.find(id);
-    if (cached != keys_.end() && env_.clock.now() < cached->second.expires_at)
-      co_return cached->second.key;
+    if (auto cached = unexpired_key(id)) co_return *std::move(cached);
     co_return client_error(opened.error());
   }
+  const std::lock_guard lock{mutex_};
   if (keys_.size() >= kCachedKeysMax) keys_.erase(keys_.begin());
-  keys_[id] = {opened->key, limit_after(start, opened->cache.refresh_after),
-               limit_after(start, opened->cache.expire_after)};
+  keys_[id] = {opened->key, start + opened->cache.refresh_after,
+               start + opened->cache.expire_after};
   co_return opened->key;
 }
 

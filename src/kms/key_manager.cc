@@ -153,7 +153,7 @@ Task<Result<MasterKey>> KeyManager::append_version(MasterKey key, NewKeyVersion 
 }
 
 // The version is not current before the count starts, so the count cannot miss a bucket key.
-Task<Result<void>> KeyManager::retire(VersionName version, Instant deadline) {
+Task<Result<void>> KeyManager::retire(VersionName version, Instant deadline, bool is_lost) {
   PREDA_CO_TRY(const MasterKey key, co_await require_key(version.key, deadline));
   const std::string what =
       fmt::format("version {} of the master key {}", version.version, key.name);
@@ -163,7 +163,7 @@ Task<Result<void>> KeyManager::retire(VersionName version, Instant deadline) {
     co_return make_error(ErrorCode::Conflict,
                          what + " is the current one. Run `predastore kms rotate` first");
   PREDA_CO_TRY(auto counts, co_await catalog_.count_bucket_keys(deadline));
-  if (const std::uint64_t count = counts[{key.name, version.version}]; count > 0)
+  if (const std::uint64_t count = counts[{key.name, version.version}]; count > 0 && !is_lost)
     co_return make_error(ErrorCode::Conflict,
                          fmt::format("{} still wraps {} bucket keys. Wait for the rotation job; "
                                      "see `predastore job ls`",
@@ -294,14 +294,31 @@ Task<Result<bool>> KeyManager::rewrap(BucketKey key, Instant deadline) {
     if (!stored) co_return false;
     PREDA_CO_TRY(const MasterKey master, co_await require_key(stored->master_key, deadline));
     if (stored->master_version == master.current().number) co_return false;
-    PREDA_CO_TRY(OpenBucketKey opened, co_await unwrap_with(master, *stored, deadline));
+    std::optional<crypto::Secret> plaintext = find_cached_key(*stored);
+    if (!plaintext) {
+      PREDA_CO_TRY(OpenBucketKey opened, co_await unwrap_with(master, *stored, deadline));
+      plaintext = std::move(opened.key);
+    }
     const Result<void> replaced =
-        co_await store_wrapped(master, *stored, std::move(opened.key), stored, deadline);
+        co_await store_wrapped(master, *stored, *std::move(plaintext), stored, deadline);
     if (replaced) co_return true;
     if (replaced.error().code != ErrorCode::Conflict) co_return replaced.error();
   }
   co_return make_error(ErrorCode::Unavailable,
                        "the key of bucket " + key.bucket + " keeps changing");
+}
+
+std::optional<crypto::Secret> KeyManager::find_cached_key(const BucketKey& key) const {
+  return cache_ ? cache_(from_hex(key.id).value_or("")) : std::nullopt;
+}
+
+Task<Result<void>> KeyManager::verify(MasterKey master, BucketKey key, Instant deadline) {
+  const KeyVersion* const version = master.find(key.master_version);
+  const std::optional<std::string> wrapped = from_base64(key.wrapped);
+  if (version == nullptr || !wrapped)
+    co_return make_error(ErrorCode::Corruption, "the bucket key " + key.id + " is invalid");
+  PREDA_CO_TRY(KeyProvider* const provider, provider_named(version->provider));
+  co_return co_await provider->verify(*version, *wrapped, wrapping_context(key), deadline);
 }
 
 Task<Result<OpenBucketKey>> KeyManager::unwrap_with(MasterKey master, BucketKey key,
@@ -315,7 +332,9 @@ Task<Result<OpenBucketKey>> KeyManager::unwrap_with(MasterKey master, BucketKey 
   auto plaintext =
       co_await (*provider)->unwrap(*version, *wrapped, wrapping_context(key), deadline);
   if (!plaintext) co_return provider_failure(master.name, *version, plaintext.error());
-  co_return OpenBucketKey{*std::move(plaintext), (*provider)->cache_policy()};
+  // A key from the keyring can move to the external provider while it is cached.
+  co_return OpenBucketKey{*std::move(plaintext),
+                          external_ ? external_->cache_policy() : (*provider)->cache_policy()};
 }
 
 // The record may become the only copy of the bucket key, so it must unwrap before it is stored.
@@ -443,9 +462,14 @@ Task<void> KeyManager::answer(rpc::Call call) {
 KeyringStatus KeyManager::local_status() const {
   KeyringStatus status = parts_.keyring.local().status();
   if (!first_key_error_.empty()) status.problems.push_back(first_key_error_);
+  if (parts_.provider_warnings) status.provider_warnings = parts_.provider_warnings();
   if (!external_) return status;
   status.provider = external_->name();
   status.provider_error = external_->last_error();
+  status.access_error = external_->access_error();
+  status.unusable_versions = unusable_versions_;
+  if (std::string warning = external_->warning(); !warning.empty())
+    status.provider_warnings.push_back(std::move(warning));
   return status;
 }
 

@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "env/environment.h"
@@ -58,10 +59,14 @@ class KeyManager final : public PeriodicTask {
     rpc::Client& client;
     KeyringProvider& keyring;
     std::function<bool()> is_leader;
+    std::function<std::vector<std::string>()> provider_warnings{};  // about its configuration
   };
   KeyManager(Environment env, Parts parts);
   // Before run().
   void set_external_provider(std::unique_ptr<KeyProvider> provider);
+  // `cache` finds an unwrapped bucket key by its raw id.
+  using KeyCache = std::function<std::optional<crypto::Secret>(const std::string& id)>;
+  void set_cache(KeyCache cache) { cache_ = std::move(cache); }
 
   // `kms init` creates the key kDefaultKeyName. AlreadyExists. Unavailable if too few nodes could
   // store the key.
@@ -70,11 +75,13 @@ class KeyManager final : public PeriodicTask {
   Task<Result<MasterKey>> add_version(NewKeyVersion request, Instant deadline);
   // All nodes then erase the version from their keyrings. Conflict while it is current or wraps a
   // bucket key. Can be repeated.
-  Task<Result<void>> retire(VersionName version, Instant deadline);
+  // `is_lost`: the external provider has lost the version, which may then still wrap bucket keys.
+  Task<Result<void>> retire(VersionName version, Instant deadline, bool is_lost = false);
 
   // Lists master keys and bucket keys.
   KeyCatalog& catalog() { return catalog_; }
-  // Wraps the bucket key with the current version of its master key. False if it already was.
+  // Wraps the bucket key with the current version of its master key. False if it already was. A
+  // cached key is used if there is one, so this can succeed after the old version was lost.
   Task<Result<bool>> rewrap(BucketKey key, Instant deadline);
 
   // Unavailable unless it contains every keyring version that is not retired.
@@ -87,6 +94,13 @@ class KeyManager final : public PeriodicTask {
   // Which node holds which key. Waits at most a second for nodes that are down.
   Task<Result<KeyReport>> fetch_report(Instant deadline);
   Task<void> answer(rpc::Call call);  // kKeyringStatus
+
+  // For VersionCheck. verify() returns the provider's own error.
+  Task<Result<void>> verify(MasterKey master, BucketKey key, Instant deadline);
+  std::optional<crypto::Secret> find_cached_key(const BucketKey& key) const;
+  void set_unusable_versions(std::vector<std::string> versions) {
+    unusable_versions_ = std::move(versions);
+  }
 
   // For CachedKeyService.
   Task<Result<MasterKey>> require_key(std::string name, Instant deadline);
@@ -111,6 +125,8 @@ class KeyManager final : public PeriodicTask {
   Parts parts_;
   KeyCatalog catalog_;
   std::unique_ptr<KeyProvider> external_;
+  KeyCache cache_;
+  std::vector<std::string> unusable_versions_;
   Semaphore first_key_lock_;
   bool is_initialized_ = false;  // the task has nothing left to do
   std::string first_key_error_;

@@ -20,16 +20,24 @@ struct KeyringStatus {
   std::string provider_error{};            // of an external provider
   std::vector<std::string> usable_ids{};   // keys in memory
   std::vector<std::string> durable_ids{};  // keys that the node has stored
+  std::vector<std::string> provider_warnings{};  // as sentences
+  std::vector<std::string> unusable_versions{};  // of the external provider, as sentences
+  std::string access_error{};  // the provider is unreachable, or rejects the node's token
 };
 BOOST_DESCRIBE_STRUCT(KeyringStatus, (),
                       (path, is_read_only, is_on_drive, problems, provider, provider_error,
-                       usable_ids, durable_ids))
+                       usable_ids, durable_ids, provider_warnings, unusable_versions, access_error))
 
 struct VersionName {
   std::string key;
   std::uint32_t version = 0;
   friend auto operator<=>(const VersionName&, const VersionName&) = default;
 };
+
+// Starts an entry of KeyringStatus::unusable_versions. The cause follows in parentheses.
+inline std::string unusable_version_prefix(const VersionName& name) {
+  return "master key " + name.key + ":" + std::to_string(name.version) + " ";
+}
 
 struct NodeKeys {
   NodeId node;

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <filesystem>
 
 #include "base/text.h"
@@ -9,6 +10,17 @@
 namespace predastore::kms {
 
 Task<void> KeyringCopy::load() {
+  co_await read();
+  std::erase_if(state_->durable_ids,
+                [this](const std::string& id) { return stored_.find(id) == nullptr; });
+  const auto is_known = [this](const KeyringEntry& entry) { return is_durable(entry.id); };
+  if (state_->has_failed || std::ranges::all_of(stored_.entries, is_known)) co_return;
+  Result<void> synced;
+  if (location_.role == KeyringLocation::Role::writable) synced = co_await sync();
+  record_sync(synced);
+}
+
+Task<void> KeyringCopy::read() {
   const std::string& path = location_.path;
   const Result<Buffer> text = co_await read_file(*location_.files, path, kKeyringMaxBytes);
   if (!text) {
@@ -29,8 +41,39 @@ Task<void> KeyringCopy::load() {
   }
 }
 
+Task<Result<void>> KeyringCopy::sync() {
+  const FileMode read_only;
+  PREDA_CO_TRY(const std::shared_ptr<File> file,
+               co_await location_.files->open(location_.path, read_only));
+  PREDA_CO_CHECK(co_await file->sync());
+  co_return co_await location_.files->sync_directory(directory());
+}
+
+void KeyringCopy::record_sync(const Result<void>& synced) {
+  state_->has_failed = !synced;
+  if (!synced) {
+    problem_ =
+        fmt::format("failed to write the keyring {}: {}", location_.path, synced.error().detail);
+    return;
+  }
+  state_->durable_ids.clear();
+  for (const KeyringEntry& entry : stored_.entries) state_->durable_ids.insert(entry.id);
+}
+
+bool KeyringCopy::is_active() const {
+  return location_.role == KeyringLocation::Role::writable ||
+         location_.role == KeyringLocation::Role::read_only;
+}
+
+std::string KeyringCopy::directory() const {
+  const std::string parent = std::filesystem::path{location_.path}.parent_path().string();
+  return parent.empty() ? "." : parent;
+}
+
 Task<void> KeyringCopy::update(Keyring keys, std::set<std::string> retired, NodeId writer) {
-  if (!problem_.empty() || location_.role == KeyringLocation::Role::read_only) co_return;
+  if (!problem_.empty() || location_.role == KeyringLocation::Role::read_only ||
+      location_.role == KeyringLocation::Role::source)
+    co_return;
   Keyring next{cluster_, stored_.entries};
   bool is_changed = std::erase_if(next.entries, [&retired](const KeyringEntry& entry) {
                       return retired.contains(entry.id);
@@ -38,27 +81,21 @@ Task<void> KeyringCopy::update(Keyring keys, std::set<std::string> retired, Node
   if (location_.role == KeyringLocation::Role::writable) {
     for (const KeyringEntry& entry : keys.entries) is_changed |= next.add(entry);
   }
-  if (!is_changed) co_return;
+  if (!is_changed && (!state_->has_failed || next.entries.empty())) co_return;
   Result<void> written = make_error(ErrorCode::NoSpace, "too many keys");
   if (next.entries.size() <= kKeyringKeysMax)
     written = co_await write(encode_keyring(next), writer);
-  if (written) {
-    stored_ = std::move(next);
-  } else {
-    problem_ =
-        fmt::format("failed to write the keyring {}: {}", location_.path, written.error().detail);
-  }
+  if (written) stored_ = std::move(next);
+  record_sync(written);
 }
 
 // Order of writes: the temporary file is synced and renamed, then the directory is synced. It is
 // always a new file, so it has mode 0600.
 Task<Result<void>> KeyringCopy::write(crypto::Secret text, NodeId writer) {
   FileSystem& files = *location_.files;
-  std::string directory = std::filesystem::path{location_.path}.parent_path().string();
-  if (directory.empty()) directory = ".";
   if (!location_.anchor.empty()) {
     PREDA_CO_CHECK(co_await files.open(location_.anchor, FileMode{}));
-    PREDA_CO_CHECK(co_await files.create_directories(directory));
+    PREDA_CO_CHECK(co_await files.create_directories(directory()));
   }
   const std::string temporary = fmt::format("{}.{:016x}.new", location_.path, writer.value());
   (void)co_await files.remove(temporary);
@@ -73,7 +110,7 @@ Task<Result<void>> KeyringCopy::write(crypto::Secret text, NodeId writer) {
     (void)co_await files.remove(temporary);
     co_return written;
   }
-  co_return co_await files.sync_directory(directory);
+  co_return co_await files.sync_directory(directory());
 }
 
 }  // namespace predastore::kms

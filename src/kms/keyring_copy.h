@@ -17,6 +17,7 @@ struct KeyringLocation {
     writable,
     read_only,
     former,  // gets no new keys, but retired keys are erased
+    source,  // an earlier keyring, which the operator may maintain; it is only read
   };
   std::string path;
   Role role = Role::writable;
@@ -28,27 +29,43 @@ struct KeyringLocation {
   std::shared_ptr<DriveAccess> access{};  // owns `files`; may be null
 };
 
+// What a process knows about the durability of one file. Reading the file does not show it: after a
+// failed sync, or a restart, the contents may be only in the page cache.
+struct SyncState {
+  std::set<std::string> durable_ids{};
+  bool has_failed = false;  // the kernel may have dropped the error, so only a rewrite helps
+};
+
 // One keyring file of a node. A file that cannot be read, is damaged, or belongs to another cluster
 // is never written.
 class KeyringCopy {
  public:
-  KeyringCopy(KeyringLocation location, ClusterId cluster)
-      : location_(std::move(location)), cluster_(cluster) {}
+  // `state` outlives this.
+  KeyringCopy(KeyringLocation location, ClusterId cluster, SyncState& state)
+      : location_(std::move(location)), cluster_(cluster), state_(&state) {}
 
+  // Also syncs a file with keys that are not known to be durable.
   Task<void> load();
   // After load(). Adds `keys` and erases the keys with the `retired` ids, as far as the role
   // allows. All other keys stay. `writer` separates the temporary files of nodes that share a path.
   Task<void> update(Keyring keys, std::set<std::string> retired, NodeId writer);
 
+  bool is_active() const;  // not a former file
   const KeyringLocation& location() const { return location_; }
   const Keyring& stored() const { return stored_; }
+  bool is_durable(const std::string& id) const { return state_->durable_ids.contains(id); }
   const std::string& problem() const { return problem_; }  // a sentence; empty if there is none
 
  private:
+  Task<void> read();
   Task<Result<void>> write(crypto::Secret text, NodeId writer);
+  Task<Result<void>> sync();
+  void record_sync(const Result<void>& synced);
+  std::string directory() const;
 
   KeyringLocation location_;
   ClusterId cluster_;
+  SyncState* state_;
   Keyring stored_;
   std::string problem_;
 };

@@ -14,9 +14,11 @@ std::set<std::string> ids_in_majority(const std::vector<KeyringCopy>& copies) {
   std::size_t total = 0;
   std::map<std::string, std::size_t> counts;
   for (const KeyringCopy& copy : copies) {
-    if (copy.location().role == KeyringLocation::Role::former) continue;
+    if (!copy.is_active()) continue;
     ++total;
-    for (const KeyringEntry& entry : copy.stored().entries) ++counts[entry.id];
+    for (const KeyringEntry& entry : copy.stored().entries) {
+      if (copy.is_durable(entry.id)) ++counts[entry.id];
+    }
   }
   std::set<std::string> ids;
   for (const auto& [id, count] : counts) {
@@ -72,8 +74,10 @@ Task<Result<void>> LocalKeyring::visit_files(bool writes, Instant deadline) {
     co_return make_error(ErrorCode::Unavailable, "timed out waiting for the keyring file");
   const SemaphoreHold hold{lock_, 1};
   std::vector<KeyringCopy> copies;
-  for (KeyringLocation& location : options_.locations())
-    copies.emplace_back(std::move(location), options_.cluster);
+  for (KeyringLocation& location : options_.locations()) {
+    SyncState& state = sync_states_[location.path];
+    copies.emplace_back(std::move(location), options_.cluster, state);
+  }
   for (KeyringCopy& copy : copies) {
     co_await copy.load();
     for (const KeyringEntry& entry : copy.stored().entries) add(entry);

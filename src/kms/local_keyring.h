@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -36,7 +37,7 @@ class LocalKeyring {
 
   const Keyring& keys() const { return keys_; }
   bool is_retired(const std::string& id) const { return retired_.contains(id); }
-  // In more than half of the node's files, as of the last store().
+  // Synced in more than half of the node's files, as of the last store().
   bool is_durable(const std::string& id) const { return durable_.contains(id); }
   bool is_loaded() const { return is_loaded_; }
   bool is_read_only() const { return status_.is_read_only; }
@@ -54,7 +55,8 @@ class LocalKeyring {
   Keyring keys_;
   std::set<std::string> retired_;
   std::set<std::string> durable_;
-  KeyringStatus status_;  // without the ids
+  std::map<std::string, SyncState> sync_states_;  // by path
+  KeyringStatus status_;                          // without the ids
   bool is_loaded_ = false;
 };
 

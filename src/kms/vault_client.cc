@@ -24,6 +24,8 @@ constexpr std::size_t kVaultResponseMaxBytes = 1 << 20;
 constexpr std::size_t kVaultFileMaxBytes = 1 << 20;
 constexpr std::size_t kVaultErrorMaxBytes = 200;
 constexpr std::uint64_t kVaultConnectionsMax = 16;
+constexpr Duration kVaultFirstRetry = 100ms;
+constexpr std::int64_t kTokenWarningSeconds = 7L * 86'400;
 
 struct TransitData {
   std::optional<std::string> plaintext{};
@@ -48,13 +50,20 @@ struct TokenLifetime {
   bool renewable = false;
   std::int64_t ttl = 0;
   std::int64_t creation_ttl = 0;
+  std::int64_t explicit_max_ttl = 0;  // no renewal extends a token beyond it
 };
-BOOST_DESCRIBE_STRUCT(TokenLifetime, (), (renewable, ttl, creation_ttl))
+BOOST_DESCRIBE_STRUCT(TokenLifetime, (), (renewable, ttl, creation_ttl, explicit_max_ttl))
+
+struct TokenRenewal {
+  std::int64_t lease_duration = 0;
+};
+BOOST_DESCRIBE_STRUCT(TokenRenewal, (), (lease_duration))
 
 struct TokenResponse {
   TokenLifetime data{};
+  TokenRenewal auth{};
 };
-BOOST_DESCRIBE_STRUCT(TokenResponse, (), (data))
+BOOST_DESCRIBE_STRUCT(TokenResponse, (), (data, auth))
 
 Error malformed_response(const VaultOptions& options) {
   return make_error(ErrorCode::Unavailable,
@@ -77,6 +86,15 @@ Error error_of_response(unsigned status, std::string_view body) {
                                          : ErrorCode::Unavailable;
   return make_error(
       code, fmt::format("HTTP status {}{}{}", status, message.empty() ? "" : ": ", message));
+}
+
+// The request has the token, so a redirect must not lead it out of TLS.
+Result<VaultEndpoint> redirect_target(const VaultEndpoint& from, std::string_view location) {
+  auto target = parse_vault_address(location.substr(0, location.find("/v1/")));
+  if (target && (target->uses_tls || !from.uses_tls)) return target;
+  return make_error(
+      ErrorCode::Unavailable,
+      "the server redirected to an invalid or unencrypted address. Check its api_addr");
 }
 
 }  // namespace
@@ -115,8 +133,8 @@ Task<Result<std::string>> VaultClient::encrypt(std::string name, std::uint32_t v
 
 Task<Result<crypto::Secret>> VaultClient::decrypt(std::string name, std::string ciphertext,
                                                   std::string associated_data, Instant deadline) {
-  const TransitData data{.ciphertext = std::move(ciphertext),
-                         .associated_data = to_base64(as_bytes(associated_data))};
+  TransitData data{.ciphertext = std::move(ciphertext)};
+  if (!associated_data.empty()) data.associated_data = to_base64(as_bytes(associated_data));
   auto request = call(transit_path("decrypt", name), crypto::Secret{encode_json(data)}, deadline);
   PREDA_CO_TRY(const crypto::Secret body, co_await std::move(request));
   TransitResponse response;
@@ -128,33 +146,59 @@ Task<Result<crypto::Secret>> VaultClient::decrypt(std::string name, std::string 
   co_return crypto::Secret{*std::move(plaintext)};
 }
 
-Task<Result<void>> VaultClient::keep_token_alive(Instant deadline) {
+// A token without an expiry has a TTL of 0.
+Task<Result<std::optional<std::chrono::seconds>>> VaultClient::keep_token_alive(Instant deadline) {
   auto lookup = call("auth/token/lookup-self", {}, deadline);
   PREDA_CO_TRY(const crypto::Secret body, co_await std::move(lookup));
   TokenResponse token;
   if (!decode_json(body.reveal(), token)) co_return malformed_response(options_);
-  if (!token.data.renewable || token.data.ttl > token.data.creation_ttl / 2)
-    co_return Result<void>{};
-  auto request = call("auth/token/renew-self", crypto::Secret{"{}"}, deadline);
-  PREDA_CO_CHECK(co_await std::move(request));
-  co_return Result<void>{};
+  std::int64_t ttl = token.data.ttl;
+  if (token.data.renewable && ttl <= token.data.creation_ttl / 2) {
+    auto request = call("auth/token/renew-self", crypto::Secret{"{}"}, deadline);
+    PREDA_CO_TRY(const crypto::Secret renewed, co_await std::move(request));
+    if (!decode_json(renewed.reveal(), token)) co_return malformed_response(options_);
+    ttl = token.auth.lease_duration;
+  }
+  std::optional<std::chrono::seconds> remaining;
+  if (ttl > 0 && ttl <= std::min(token.data.creation_ttl / 4, kTokenWarningSeconds))
+    remaining.emplace(ttl);
+  else if (token.data.explicit_max_ttl > 0 && token.data.explicit_max_ttl <= kTokenWarningSeconds)
+    remaining.emplace(token.data.explicit_max_ttl);
+  co_return remaining;
 }
 
 Task<Result<crypto::Secret>> VaultClient::call(std::string path, crypto::Secret body,
                                                Instant deadline) {
-  auto response = co_await exchange(path, std::move(body), deadline);
+  deadline = std::min(deadline, env_.clock.now() + std::chrono::seconds{options_.timeout_seconds});
+  auto response = co_await call_active_server(path, std::move(body), deadline);
   if (!response)
     response.error().detail.insert(
         0, fmt::format("Vault request {}/v1/{} failed: ", options_.address, path));
   co_return response;
 }
 
+// A standby server redirects to the active one. A rate limit is retried until the deadline.
+Task<Result<crypto::Secret>> VaultClient::call_active_server(std::string path, crypto::Secret body,
+                                                             Instant deadline) {
+  PREDA_CO_TRY(VaultEndpoint endpoint, parse_vault_address(options_.address));
+  bool is_redirected = false;
+  for (Duration pause = kVaultFirstRetry;; pause *= 2) {
+    PREDA_CO_TRY(Response response, co_await exchange(endpoint, path, body, deadline));
+    if (response.status == 200 || response.status == 204) co_return std::move(response.body);
+    if (response.status == 307 && !std::exchange(is_redirected, true)) {
+      PREDA_CO_TRY(endpoint, redirect_target(endpoint, response.location));
+    } else if (response.status == 429 && env_.clock.now() + pause < deadline) {
+      co_await sleep_for(env_.clock, pause);
+    } else {
+      co_return error_of_response(response.status, response.body.reveal());
+    }
+  }
+}
+
 // Requests are rare, because bucket keys are cached. Each one therefore has its own connection.
-Task<Result<crypto::Secret>> VaultClient::exchange(std::string path, crypto::Secret body,
-                                                   Instant deadline) {
-  deadline = std::min(deadline, env_.clock.now() + std::chrono::seconds{options_.timeout_seconds});
+Task<Result<VaultClient::Response>> VaultClient::exchange(VaultEndpoint endpoint, std::string path,
+                                                          crypto::Secret body, Instant deadline) {
   const Error timed_out = make_error(ErrorCode::Unavailable, "timed out");
-  PREDA_CO_TRY(const VaultEndpoint endpoint, parse_vault_address(options_.address));
   const Result<void> admitted = co_await connections_.acquire(1, deadline);
   if (!admitted) co_return timed_out;
   const SemaphoreHold connection{connections_, 1};
@@ -191,10 +235,9 @@ Task<Result<crypto::Secret>> VaultClient::exchange(std::string path, crypto::Sec
       co_await (*client)->fetch(std::move(head), std::move(content), kVaultResponseMaxBytes);
   if (!response && env_.clock.now() >= deadline) co_return timed_out;
   if (!response) co_return make_error(ErrorCode::Unavailable, response.error().detail);
-  crypto::Secret text{std::string{response->body.text()}};
-  const unsigned status = response->head.status;
-  if (status != 200 && status != 204) co_return error_of_response(status, text.reveal());
-  co_return text;
+  Response result{response->head.status, crypto::Secret{std::string{response->body.text()}},
+                  std::string{response->head.headers.get("location")}};
+  co_return result;
 }
 
 Task<Result<crypto::Secret>> VaultClient::load_file(std::string path, const char* what) {

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "crypto/secret.h"
@@ -33,15 +35,25 @@ class VaultClient {
                                     Instant deadline);
   Task<Result<crypto::Secret>> decrypt(std::string name, std::string ciphertext,
                                        std::string associated_data, Instant deadline);
-  // Verifies the token, and renews it after half of its lifetime.
-  Task<Result<void>> keep_token_alive(Instant deadline);
+  // Verifies the token, and renews it after half of its lifetime. Returns its remaining lifetime if
+  // that is short and cannot be extended.
+  Task<Result<std::optional<std::chrono::seconds>>> keep_token_alive(Instant deadline);
 
   const VaultOptions& options() const { return options_; }
 
  private:
+  struct Response {
+    unsigned status = 0;
+    crypto::Secret body{};
+    std::string location{};
+  };
+
   // A request with a body is a POST. Returns the body of a successful response.
   Task<Result<crypto::Secret>> call(std::string path, crypto::Secret body, Instant deadline);
-  Task<Result<crypto::Secret>> exchange(std::string path, crypto::Secret body, Instant deadline);
+  Task<Result<crypto::Secret>> call_active_server(std::string path, crypto::Secret body,
+                                                  Instant deadline);
+  Task<Result<Response>> exchange(VaultEndpoint endpoint, std::string path, crypto::Secret body,
+                                  Instant deadline);
   Task<Result<crypto::Secret>> load_file(std::string path, const char* what);
   std::string transit_path(std::string_view operation, std::string_view name) const;
 

@@ -64,6 +64,12 @@ CachePolicy VaultProvider::cache_policy() const {
           .expire_after = lifetime};
 }
 
+std::string VaultProvider::warning() const {
+  if (!token_warning_.empty() || !ignores_associated_data_.value_or(false)) return token_warning_;
+  return "its Vault ignores associated data, which binds a key to its bucket. Upgrade to Vault "
+         "1.13 or later, and run `predastore kms rotate`";
+}
+
 // Vault may already have a newer version, because it can rotate keys on its own schedule.
 Task<Result<std::string>> VaultProvider::create_version(MasterKey key, std::string external_name,
                                                         Instant deadline) {
@@ -83,15 +89,29 @@ Task<Result<std::string>> VaultProvider::create_version(MasterKey key, std::stri
     PREDA_CO_TRY(transit, co_await fetch_usable_key(external_name, deadline));
   }
 
-  // A token that can encrypt but not decrypt would accept objects that cannot be read.
-  const crypto::Secret probe{"predastore"};
-  const char* const advice = "The token's policy must allow encrypt and decrypt with this key";
-  const auto ciphertext =
-      co_await client_.encrypt(external_name, transit.latest_version, probe, key.name, deadline);
-  if (!ciphertext) co_return rejected_by_vault(ciphertext.error(), advice);
-  const auto plaintext = co_await client_.decrypt(external_name, *ciphertext, key.name, deadline);
-  if (!plaintext) co_return rejected_by_vault(plaintext.error(), advice);
+  PREDA_CO_CHECK(co_await probe(external_name, transit.latest_version, deadline));
   co_return fmt::format("{}:{}", external_name, transit.latest_version);
+}
+
+// A token that can encrypt but not decrypt would accept objects that cannot be read.
+Task<Result<void>> VaultProvider::probe(std::string transit_name, std::uint32_t version,
+                                        Instant deadline) {
+  const crypto::Secret text{"predastore"};
+  const std::string context = "probe";
+  const std::string wrong_context = "another probe";
+  const char* const advice = "The token's policy must allow encrypt and decrypt with this key";
+  const auto ciphertext = co_await client_.encrypt(transit_name, version, text, context, deadline);
+  if (!ciphertext) co_return rejected_by_vault(ciphertext.error(), advice);
+  const auto plaintext = co_await client_.decrypt(transit_name, *ciphertext, context, deadline);
+  if (!plaintext) co_return rejected_by_vault(plaintext.error(), advice);
+  const auto forged = co_await client_.decrypt(transit_name, *ciphertext, wrong_context, deadline);
+  if (forged)
+    co_return make_error(ErrorCode::Conflict,
+                         "Vault ignores associated data, which binds a key to its bucket. Upgrade "
+                         "to Vault 1.13 or later");
+  if (forged.error().code != ErrorCode::InvalidArgument)
+    co_return rejected_by_vault(forged.error(), advice);
+  co_return Result<void>{};
 }
 
 Task<Result<std::string>> VaultProvider::wrap(KeyVersion version, crypto::Secret bucket_key,
@@ -107,25 +127,63 @@ Task<Result<std::string>> VaultProvider::wrap(KeyVersion version, crypto::Secret
 // first two can be undone in Vault, so none is reported as corruption.
 Task<Result<crypto::Secret>> VaultProvider::unwrap(KeyVersion version, std::string wrapped,
                                                    std::string context, Instant deadline) {
-  const TransitVersion transit = transit_version_of(version.reference);
   auto plaintext =
-      co_await client_.decrypt(transit.name, std::move(wrapped), std::move(context), deadline);
-  if (!plaintext) co_return record_failure(plaintext.error());
+      co_await decrypt(version.reference, std::move(wrapped), std::move(context), deadline);
+  // VersionCheck reports a lasting failure, so the next valid token check may clear this one.
+  if (!plaintext)
+    co_return record_failure(make_error(ErrorCode::Unavailable, plaintext.error().detail));
   record_success();
   co_return plaintext;
 }
 
-// A valid token does not prove that a rejected key works again.
+Task<Result<void>> VaultProvider::verify(KeyVersion version, std::string wrapped,
+                                         std::string context, Instant deadline) {
+  const auto plaintext = co_await decrypt(version.reference, wrapped, std::move(context), deadline);
+  if (!plaintext) {
+    // A rejected token or an outage must not look like a lost key until the next periodic check.
+    if (plaintext.error().code != ErrorCode::InvalidArgument) (void)co_await run_once();
+    co_return plaintext.error();
+  }
+  // Vault logs each rejected request, so the test ends with its first success.
+  if (!ignores_associated_data_.value_or(true)) co_return Result<void>{};
+  const std::string name = transit_version_of(version.reference).name;
+  const std::string wrong_context = "probe";
+  const auto forged = co_await client_.decrypt(name, std::move(wrapped), wrong_context, deadline);
+  if (forged || forged.error().code == ErrorCode::InvalidArgument)
+    ignores_associated_data_ = forged.has_value();
+  co_return Result<void>{};
+}
+
+// Earlier releases accepted a Vault before 1.13, whose ciphertexts have no associated data. Any
+// other ciphertext fails to authenticate without it.
+Task<Result<crypto::Secret>> VaultProvider::decrypt(std::string reference, std::string wrapped,
+                                                    std::string context, Instant deadline) {
+  const std::string name = transit_version_of(reference).name;
+  auto plaintext = co_await client_.decrypt(name, wrapped, std::move(context), deadline);
+  if (plaintext || plaintext.error().code != ErrorCode::InvalidArgument) co_return plaintext;
+  const std::string no_context;
+  co_return co_await client_.decrypt(name, std::move(wrapped), no_context, deadline);
+}
+
+// A valid token does not prove that a key can encrypt again.
 Task<Result<void>> VaultProvider::run_once() {
   const Instant deadline = node_clock_.now() + kVaultCheckInterval;
-  Result<void> checked = co_await client_.keep_token_alive(deadline);
-  if (!checked) {
-    checked.error().code = ErrorCode::Unavailable;
-    (void)record_failure(checked.error());
-  } else if (failure_ && failure_->code == ErrorCode::Unavailable) {
-    record_success();
+  auto remaining = co_await client_.keep_token_alive(deadline);
+  token_warning_.clear();
+  access_error_ = remaining ? "" : remaining.error().detail;
+  if (!remaining) {
+    remaining.error().code = ErrorCode::Unavailable;
+    (void)record_failure(remaining.error());
+    co_return remaining.error();
   }
-  co_return checked;
+  if (*remaining) {
+    token_warning_ = fmt::format(
+        "its Vault token expires within {} h and cannot be renewed. Replace {} with a periodic "
+        "token",
+        std::chrono::ceil<std::chrono::hours>(**remaining).count(), client_.options().token_file);
+  }
+  if (failure_ && failure_->code == ErrorCode::Unavailable) record_success();
+  co_return Result<void>{};
 }
 
 Task<Result<TransitKey>> VaultProvider::fetch_usable_key(std::string transit_name,
@@ -165,6 +223,7 @@ Error VaultProvider::record_failure(Error error) {
 void VaultProvider::record_success() {
   if (failure_) telemetry::log_info("regained access to Vault");
   failure_.reset();
+  access_error_.clear();
 }
 
 }  // namespace predastore::kms

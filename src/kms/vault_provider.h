@@ -23,6 +23,8 @@ class VaultProvider final : public KeyProvider, public PeriodicTask {
   std::string_view name() const override { return kVaultProvider; }
   CachePolicy cache_policy() const override;
   std::string last_error() const override { return failure_ ? failure_->detail : std::string{}; }
+  std::string access_error() const override { return access_error_; }
+  std::string warning() const override;
 
   Task<Result<std::string>> create_version(MasterKey key, std::string external_name,
                                            Instant deadline) override;
@@ -30,8 +32,13 @@ class VaultProvider final : public KeyProvider, public PeriodicTask {
                                  Instant deadline) override;
   Task<Result<crypto::Secret>> unwrap(KeyVersion version, std::string wrapped, std::string context,
                                       Instant deadline) override;
+  Task<Result<void>> verify(KeyVersion version, std::string wrapped, std::string context,
+                            Instant deadline) override;
 
  private:
+  Task<Result<void>> probe(std::string transit_name, std::uint32_t version, Instant deadline);
+  Task<Result<crypto::Secret>> decrypt(std::string reference, std::string wrapped,
+                                       std::string context, Instant deadline);
   Task<Result<void>> run_once() override;
   Task<Result<TransitKey>> fetch_usable_key(std::string transit_name, Instant deadline);
   Task<Result<std::string>> encrypt(std::string reference, crypto::Secret bucket_key,
@@ -43,6 +50,9 @@ class VaultProvider final : public KeyProvider, public PeriodicTask {
   Clock& node_clock_;
   VaultClient client_;
   std::optional<Error> failure_;
+  std::string access_error_;
+  std::string token_warning_;
+  std::optional<bool> ignores_associated_data_;  // unknown before the first verify()
 };
 
 }  // namespace predastore::kms

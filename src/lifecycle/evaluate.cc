@@ -137,8 +137,7 @@ std::optional<Action> KeyEvaluator::action_by(const Rule& rule, const Step& step
     return std::nullopt;
   Action action;
   action.kind = kind;
-  action.due_ms = due_time(step, survivor_ ? survivor_->created_ms : version.last_modified_ms,
-                           situation_.calendar);
+  action.due_ms = due_time(step, age_start_ms(version), situation_.calendar);
   action.version = meta::facts_of(version);
   if (survivor_) action.successor = survivor_->facts;
   action.newer_count = step.newer_versions.value_or(0);
@@ -146,6 +145,12 @@ std::optional<Action> KeyEvaluator::action_by(const Rule& rule, const Step& step
   action.size_bytes = version.size_bytes;
   action.storage_class = step.storage_class;
   return action;
+}
+
+// Without a recorded time, the next newer version that stays gives a time that is never too early.
+std::int64_t KeyEvaluator::age_start_ms(const ObjectRecord& version) const {
+  if (!survivor_) return version.last_modified_ms;
+  return version.noncurrent_since_ms != 0 ? version.noncurrent_since_ms : survivor_->created_ms;
 }
 
 void KeyEvaluator::add_upload(const meta::PendingUpload& upload) {

@@ -61,6 +61,7 @@ class KeyEvaluator {
   std::optional<Action> removal_of(const ObjectRecord& version) const;
   std::optional<Action> action_by(const Rule& rule, const Step& step, const ObjectRecord& version,
                                   meta::LifecycleActionKind kind) const;
+  std::int64_t age_start_ms(const ObjectRecord& version) const;
   // False for an action of the future, whose time is remembered.
   bool is_due(const Action& action);
 

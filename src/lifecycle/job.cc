@@ -12,6 +12,14 @@
 #include "repair/jobs/class_transition.h"
 
 namespace predastore::lifecycle {
+
+// What the transitions of one claim could not do.
+struct Setbacks {
+  repair::JobPass pass;
+  std::optional<std::int64_t> waiting_since_ms;  // safe times
+  std::int64_t waits_until_ms = 0;
+};
+
 namespace {
 
 constexpr Duration kJobCallTimeout = 10s;
@@ -19,6 +27,7 @@ constexpr int kPagesPerTurn = 16;  // then other buckets get their turn
 constexpr std::size_t kBatchActions = 400;
 constexpr std::size_t kConcurrentTransitionsMin = 4;
 constexpr std::int64_t kTransitionRetriesPerDay = 24;
+constexpr std::int64_t kWaitMinMs = 2000;
 // What the job's rate limit charges for a key or an action, which cost metadata work but no data.
 constexpr std::uint64_t kMetadataCostBytes = 4096;
 
@@ -32,13 +41,14 @@ class PageRun {
  public:
   PageRun(Environment env, meta::MetaService& meta, repair::JobControl& control,
           const Transitioner& transitioner, std::size_t concurrency,
-          const meta::LifecyclePage& page)
+          const meta::LifecyclePage& page, Setbacks& setbacks)
       : env_(std::move(env)),
         meta_(meta),
         control_(control),
         transitioner_(transitioner),
         concurrency_(concurrency),
         page_(page),
+        setbacks_(setbacks),
         batch_{page.basis} {}
 
   Task<Result<void>> run(const Configuration& configuration) {
@@ -129,21 +139,27 @@ class PageRun {
     }
   }
 
-  // One unreadable object must not stop the others.
+  // One object must not stop the others, and expirations may be what frees a full node. The delay
+  // of a transition that waits for a node grows with the time that the job has waited.
   void postpone(const PendingTransition& pending, const Error& error) {
-    const std::int64_t retry_ms =
-        page_.safe_time_ms + 1 + page_.basis.calendar.day_ms / kTransitionRetriesPerDay;
+    const repair::Setback setback = repair::setback_of(error);
+    std::int64_t delay_ms = page_.basis.calendar.day_ms / kTransitionRetriesPerDay;
+    if (setback == repair::Setback::waiting) {
+      if (!setbacks_.waiting_since_ms) setbacks_.waiting_since_ms = page_.safe_time_ms;
+      delay_ms = std::min(delay_ms, (page_.safe_time_ms - *setbacks_.waiting_since_ms) / 4);
+    }
+    if (setback != repair::Setback::overtaken) delay_ms = std::max(delay_ms, kWaitMinMs);
+    const std::int64_t retry_ms = page_.safe_time_ms + 1 + delay_ms;
     std::optional<std::int64_t>& next_due_ms = batch_.keys[pending.update_index].next_due_ms;
     next_due_ms = std::min(retry_ms, next_due_ms.value_or(retry_ms));
-    if (is_obsolete(error)) {
+    setbacks_.pass.note(control_.progress(), page_.basis.bucket + "/" + pending.order.key, error);
+    if (setback == repair::Setback::overtaken) {
       ++batch_.reported.actions_skipped;
-      return;
+    } else if (setback == repair::Setback::waiting) {
+      setbacks_.waits_until_ms = std::max(setbacks_.waits_until_ms, retry_ms);
+    } else {
+      ++batch_.reported.transitions_failed;
     }
-    ++batch_.reported.transitions_failed;
-    ++control_.progress().errors;
-    control_.progress().detail =
-        fmt::format("failed to move {}/{} to {}: {}", page_.basis.bucket, pending.order.key,
-                    pending.order.storage_class, error.to_string());
   }
 
   Environment env_;
@@ -152,11 +168,18 @@ class PageRun {
   const Transitioner& transitioner_;
   std::size_t concurrency_;  // of transitions
   const meta::LifecyclePage& page_;
+  Setbacks& setbacks_;
   meta::LifecycleBatch batch_;
   std::size_t action_count_ = 0;  // of the batch, with transitions
   std::vector<PendingTransition> transitions_;
   std::optional<Error> cancellation_;
 };
+
+Result<void> result_of(Result<void> outcome, const Setbacks& setbacks, JobProgress& progress) {
+  if (repair::is_waiting(progress)) progress.detail.clear();
+  if (!outcome || setbacks.pass.damaged == 0) return outcome;
+  return setbacks.pass.summary(progress, "transitions failed");
+}
 
 }  // namespace
 
@@ -176,6 +199,7 @@ Task<Result<void>> LifecycleJob::run(repair::JobControl* control) {
   RulesCache cache{meta_};
   std::set<std::string> failed_buckets;
   Result<void> outcome;
+  Setbacks setbacks;
   for (auto detail = meta::LifecycleDetail::keys_due;; detail = meta::LifecycleDetail::buckets) {
     PREDA_CO_CHECK(co_await control->step(0));
     PREDA_CO_TRY(meta::LifecycleStatus status,
@@ -193,10 +217,14 @@ Task<Result<void>> LifecycleJob::run(repair::JobControl* control) {
         due.push_back(std::move(bucket.name));
     }
     progress.items_total = std::max(progress.items_total, total);
-    if (due.empty() || status.safe_time_ms == 0) co_return outcome;
+    if (due.empty() && status.safe_time_ms < setbacks.waits_until_ms) {
+      PREDA_CO_CHECK(co_await control->wait(1s));
+      continue;
+    }
+    if (due.empty() || status.safe_time_ms == 0) co_return result_of(outcome, setbacks, progress);
 
     for (const std::string& bucket : due) {
-      const Result<void> turn = co_await run_turn(control, &cache, bucket);
+      const Result<void> turn = co_await run_turn(control, &cache, &setbacks, bucket);
       if (turn || is_obsolete(turn.error())) continue;
       if (turn.error().code == ErrorCode::Cancelled) co_return turn;
       // The other buckets continue. The runner retries the job afterwards.
@@ -208,7 +236,7 @@ Task<Result<void>> LifecycleJob::run(repair::JobControl* control) {
 }
 
 Task<Result<void>> LifecycleJob::run_turn(repair::JobControl* control, RulesCache* cache,
-                                          std::string bucket) {
+                                          Setbacks* setbacks, std::string bucket) {
   meta::LifecycleClient client{meta_};
   for (int count = 0; count < kPagesPerTurn; ++count) {
     const Instant deadline = env_.clock.now() + kJobCallTimeout;
@@ -221,7 +249,7 @@ Task<Result<void>> LifecycleJob::run_turn(repair::JobControl* control, RulesCach
     if (!rules.configuration) break;
     const std::size_t slots = workers_ == nullptr ? 0 : workers_->slot_count();
     const std::size_t concurrency = std::max(kConcurrentTransitionsMin, slots);
-    PageRun page_run{env_, meta_, *control, transitioner_, concurrency, page};
+    PageRun page_run{env_, meta_, *control, transitioner_, concurrency, page, *setbacks};
     PREDA_CO_CHECK(co_await page_run.run(*rules.configuration));
   }
   co_return Result<void>{};

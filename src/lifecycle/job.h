@@ -14,6 +14,8 @@
 
 namespace predastore::lifecycle {
 
+struct Setbacks;
+
 struct TransitionOrder {
   meta::LifecycleBasis basis;
   std::string key;
@@ -28,7 +30,8 @@ Transitioner class_transitioner(Environment env, meta::MetaService& meta,
                                 chunk::ChunkService& chunks, repair::CopyWorkers& workers);
 
 // The work of a JobKind::lifecycle: processes due keys until none is left. All progress is in the
-// metadata's due rows, so any leader can continue. Used on one loop.
+// metadata's due rows, so any leader can continue. The job keeps running while a transition waits
+// for a node, and fails at its end if it has met a damaged object. Used on one loop.
 class LifecycleJob {
  public:
   // `meta` and `workers` outlive this. Transitions run concurrently on the slots of `workers`,
@@ -44,7 +47,8 @@ class LifecycleJob {
   Task<Result<void>> run(repair::JobControl* control);
 
  private:
-  Task<Result<void>> run_turn(repair::JobControl* control, RulesCache* cache, std::string bucket);
+  Task<Result<void>> run_turn(repair::JobControl* control, RulesCache* cache, Setbacks* setbacks,
+                              std::string bucket);
 
   Environment env_;
   meta::MetaService& meta_;

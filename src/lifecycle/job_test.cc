@@ -29,6 +29,28 @@ TEST_F(LifecycleTest, a_day_examines_only_the_keys_that_are_due) {
   EXPECT_EQ(meta_->stored_count(meta::kCompleted), 2U) << "only the schedule and the totals";
 }
 
+TEST_F(LifecycleTest, removing_its_successors_does_not_restart_the_age_of_a_version) {
+  for (const FeatureLevel level : {feature::kCompleteMoves, feature::kNoncurrentTime}) {
+    restart(level);
+    enable_versioning();
+    ASSERT_TRUE(put("k", 1));
+    const std::string first = versions_of("k").front().version_id;
+    ASSERT_TRUE(put("k", 2));
+    if (level != feature::kNoncurrentTime) {
+      ASSERT_TRUE(run(service().raise_feature_level(level, feature::kNoncurrentTime, soon())));
+    }
+    Rule daily = noncurrent_rule(1);
+    daily.id = "daily";
+    daily.filter.size_greater_than = 1;
+    set_rules({daily, noncurrent_rule(7)});
+    for (int day = 1; day <= 8; ++day) {
+      run_day();
+      EXPECT_EQ(versions_of("k").back().version_id == first, day < 8) << day;
+      ASSERT_TRUE(put("k", 2));
+    }
+  }
+}
+
 TEST_F(LifecycleTest, a_key_with_more_versions_and_uploads_than_a_page_is_cleared) {
   enable_versioning();
   for (std::uint32_t i = 0; i < meta::kLifecyclePageVersions + 50; ++i) ASSERT_TRUE(put("k", 1));
@@ -151,10 +173,11 @@ TEST_F(LifecycleTest, a_failed_transition_is_retried_and_blocks_no_expiration) {
                   .transitions = {{.days = 1U, .storage_class = "STANDARD_IA"}}};
   set_rules({cold, expiration_rule(1, "logs/")});
   advance_days(2);
-  run_job();
+  EXPECT_EQ(try_job().error().detail, "1 transitions failed; damaged: b/cold/k");
   EXPECT_FALSE(get("logs/k"));
   EXPECT_EQ(status().totals.transitions_failed, 1U);
-  run_day();
+  advance_days(1);
+  EXPECT_FALSE(try_job());
   EXPECT_EQ(status().totals.transitions_failed, 2U);
 }
 

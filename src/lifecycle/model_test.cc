@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <map>
+#include <utility>
 
 #include "env/testing/fakes.h"
 #include "lifecycle/testing/lifecycle_fixture.h"
@@ -43,6 +44,7 @@ class LifecycleModel : public LifecycleTest {
 
   void change_randomly(const std::string& key) {
     ++now_ms_;
+    observe(key);
     const History history = versions_of(key);
     const std::uint32_t choice = history.empty() ? 0 : pick(11);
     if (choice < 4) {
@@ -68,6 +70,23 @@ class LifecycleModel : public LifecycleTest {
     return now_ms_ / meta::kDayMs > since_ms / meta::kDayMs + days;
   }
 
+  // The model's own record of when each version was replaced. Call it after every change.
+  void observe(const std::string& key) {
+    const History history = versions_of(key);
+    for (std::size_t i = 0; i < history.size(); ++i) {
+      const auto name = std::pair{key, history[i].position};
+      if (i == 0)
+        replaced_ms_.erase(name);
+      else
+        replaced_ms_.try_emplace(name, history[i - 1].last_modified_ms);
+    }
+  }
+  std::int64_t noncurrent_since_ms(const std::string& key, const History& history,
+                                   std::size_t index) const {
+    const auto found = replaced_ms_.find({key, history[index].position});
+    return found != replaced_ms_.end() ? found->second : history[index - 1].last_modified_ms;
+  }
+
   bool is_removable(const std::string& key, const History& history, std::size_t index) const {
     const ObjectRecord& version = history[index];
     const bool is_locked =
@@ -81,7 +100,7 @@ class LifecycleModel : public LifecycleTest {
       if (index > 0) {
         const std::optional<Step>& step = rule.noncurrent_expiration;
         return step && !is_locked && index > step->newer_versions.value_or(0) &&
-               has_aged(history[index - 1].last_modified_ms, step->days.value_or(0));
+               has_aged(noncurrent_since_ms(key, history, index), step->days.value_or(0));
       }
       if (version.is_delete_marker && rule.expires_delete_markers == true)
         return has_aged(version.last_modified_ms, 0);
@@ -93,7 +112,10 @@ class LifecycleModel : public LifecycleTest {
 
   std::map<std::string, History> snapshot() {
     std::map<std::string, History> histories;
-    for (const char* key : kModelKeys) histories[key] = versions_of(key);
+    for (const char* key : kModelKeys) {
+      observe(key);
+      histories[key] = versions_of(key);
+    }
     return histories;
   }
 
@@ -101,7 +123,7 @@ class LifecycleModel : public LifecycleTest {
     for (const auto& [key, history] : before) {
       const History after = versions_of(key);
       const auto has = [](const History& versions, const ObjectRecord& wanted) {
-        return std::ranges::count(versions, wanted) > 0;
+        return std::ranges::count(versions, wanted.position, &ObjectRecord::position) > 0;
       };
       const bool has_new_marker = !after.empty() && !has(history, after.front());
       if (has_new_marker) {
@@ -161,6 +183,7 @@ class LifecycleModel : public LifecycleTest {
   }
 
   std::optional<fakes::TestRandom> random_;
+  std::map<std::pair<std::string, std::string>, std::int64_t> replaced_ms_;  // by key and position
 };
 
 TEST_F(LifecycleModel, only_due_versions_are_removed_and_none_is_forgotten) {
@@ -170,6 +193,7 @@ TEST_F(LifecycleModel, only_due_versions_are_removed_and_none_is_forgotten) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     random_.emplace(seed);
     restart();
+    replaced_ms_.clear();
     const bool has_lock = seed % 3 != 0;
     if (has_lock) {
       enable_versioning();

@@ -71,6 +71,8 @@
   ROW(ReportDrives, report_drives, apply_report_drives, void, kBase, internal)                     \
   ROW(HoldGarbage, hold_garbage, apply_hold_garbage, void, kStrictRepair, internal)                \
   ROW(GarbageDone, garbage_done, apply_garbage_done, void, kBase, internal)                        \
+  ROW(FinishConversion, finish_conversion, apply_finish_conversion, void, kConversion, internal)   \
+  ROW(CheckPlacement, check_placement, apply_check_placement, void, kPlacementCheck, internal)     \
   /* Topology */                                                                                   \
   ROW(PutNode, put_node, apply_put_node, void, kBase, internal)                                    \
   ROW(SetNodeState, set_node_state, apply_set_node_state, void, kBase, internal)                   \

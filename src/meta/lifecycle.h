@@ -62,7 +62,7 @@ struct LifecycleAction {
   std::int64_t due_ms = 0;
   VersionFacts version{};
   std::string upload_id{};
-  std::optional<VersionFacts> successor{};  // its creation made `version` noncurrent
+  std::optional<VersionFacts> successor{};  // a newer version that stays
   std::uint32_t newer_count = 0;            // how many of LifecycleKeyUpdate::newer must remain
 };
 

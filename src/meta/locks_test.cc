@@ -173,7 +173,7 @@ TEST_F(MetaLocks, no_kind_of_command_destroys_a_locked_version) {
       "ChangeShape",       "StartJob",          "ClaimJob",          "ReportJob",
       "SetJobState",       "SetStorageClass",   "SetLifecycleRules", "SetLifecycleOptions",
       "PurgeLifecycle",    "StartLifecycle",    "BeginImport",       "UpdateImport",
-      "EndImport"};
+      "EndImport",         "FinishConversion",  "CheckPlacement"};
 
   const auto& kinds = *pb::Command::descriptor()->FindOneofByName("body");
   for (int i = 0; i < kinds.field_count(); ++i) {

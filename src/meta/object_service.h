@@ -10,6 +10,7 @@
 #include "meta/client/client.h"
 #include "meta/layout_reader.h"
 #include "meta/versions.h"
+#include "model/degraded_writes.h"
 #include "model/feature_level.h"
 #include "model/layout.h"
 
@@ -165,6 +166,7 @@ struct WriteContext {
   FeatureLevel feature_level = FeatureLevel::first;  // of the cluster
   std::vector<Class> classes{};                      // the storage classes that have settings
   bool encrypts_by_default = false;                  // the cluster's setting
+  DegradedWrites degraded_writes = DegradedWrites::protect;
 };
 // The context with the scheme, compression and inline limit of a storage class. Apply it only once.
 WriteContext in_storage_class(WriteContext context, std::string_view name);
@@ -183,6 +185,8 @@ class ObjectService : public virtual LayoutReader {
   Task<Result<WriteContext>> write_context(std::string bucket, Instant deadline);
   // Bypasses the cache, which can still describe a bucket that was deleted through another node.
   Task<Result<WriteContext>> fetch_write_context(std::string bucket, Instant deadline);
+  // Below feature::kConversion: asks the leader to migrate a bucket that has narrowed chunks.
+  Task<Result<void>> request_migration(std::string bucket, Instant deadline);
 
   Task<Result<ObjectRecord>> put_object(PutObject command,
                                         WriteDeadline deadline);  // as stored, with its time

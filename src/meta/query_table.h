@@ -46,6 +46,10 @@
   ROW(GetOldRings, old_rings, answer_old_rings, OldRings, old_rings, kOldRingQuery, scan)          \
   ROW(GetRingSettlement, ring_settlement, answer_ring_settlement, RingSettlement, ring_settlement, \
       kDistributedRepair, lookup)                                                                  \
+  /* queries/redundancy_queries.cc */                                                              \
+  ROW(ListConversions, list_conversions, answer_conversions, Conversions, conversions,             \
+      kConversion, scan)                                                                           \
+  ROW(ListMisplaced, list_misplaced, answer_misplaced, LayoutList, layouts, kPlacementCheck, scan) \
   /* queries/access_queries.cc */                                                                  \
   ROW(ListAccess, list_access, answer_access_page, AccessPage, access_page, kAccessControl, scan)  \
   ROW(GetAccessChanges, access_changes, answer_access_changes, AccessPage, access_page,            \

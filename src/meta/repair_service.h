@@ -85,6 +85,11 @@ struct ClusterState {
   // Of the last entry, so up to a write epoch old in an idle cluster. 0 before the first agreement.
   std::int64_t safe_time_ms = 0;
   bool is_time_agreed = false;
+  // See meta/redundancy.h.
+  std::uint64_t conversion_pending = 0;   // keys
+  std::uint64_t conversion_sequence = 0;  // of the last one that was queued
+  std::uint64_t misplaced_count = 0;      // chunks
+  bool is_placement_checked = false;      // that count includes all stored layouts
 
   // Commits of an earlier write epoch are refused from now on.
   WriteEpoch oldest_accepted() const {

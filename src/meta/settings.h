@@ -19,6 +19,7 @@ inline constexpr Setting<std::string> kAccessKey{"access_key/"};
 inline constexpr Setting<std::string> kAdministeredBy{"admin.by"};
 inline constexpr Setting<std::string> kRevokedBy{"admin.revoked."};  // by certificate serial
 inline constexpr Setting<std::string> kBulkTransport{"cluster/bulk_transport"};
+inline constexpr Setting<std::string> kDegradedWrites{"cluster/degraded_writes"};
 // Change it with SettingsService::set_default_encryption().
 inline constexpr Setting<int> kEncryptsByDefault{"cluster/encryption"};
 inline constexpr Setting<std::int64_t> kEndedSessionMs{"console/ended_session/"};  // by session id
@@ -34,6 +35,7 @@ inline constexpr Setting<std::uint32_t> kImportRequests{"import/requests_per_nod
 inline constexpr Setting<std::uint64_t> kJobRate{"jobs.bytes_per_second"};
 // Set in a cluster that was created with feature::kEncryption. It needs no `kms init`.
 inline constexpr Setting<int> kCreatesFirstKey{"kms/creates_first_key"};
+inline constexpr Setting<int> kMigrationRequest{"migrate/"};  // by bucket
 inline constexpr Setting<std::uint64_t> kDriveSpeed{"repair/drive_bytes_per_second"};
 inline constexpr Setting<int> kMaintenance{"repair/maintenance/"};  // by node
 inline constexpr Setting<std::uint32_t> kRebuildAfter{"repair/rebuild_after_seconds"};
@@ -42,6 +44,7 @@ inline constexpr Setting<std::uint32_t> kVoterCount{"meta/voters"};
 inline constexpr Setting<int> kIsVoterCountChosen{"meta/voters_chosen"};  // by an operator
 inline constexpr Setting<std::uint64_t> kStagedRingVersion{"ring.staged.version"};
 inline constexpr Setting<std::int64_t> kRestoredFromMs{"restore/from"};
+inline constexpr Setting<int> kIsRecovered{"restore/recovered"};  // by a restore or a recovery
 inline constexpr Setting<std::string> kDeclaredRootKey{"startup/root_key_id"};
 
 // Names of settings whose Setting<T> is declared next to its value type.

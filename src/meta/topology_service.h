@@ -40,6 +40,8 @@ struct MoveParts {
   WriteEpoch write_epoch;            // taken before the first of their shards was written
   std::string version_id{};          // of the object; empty: its current version
   std::optional<ClassChange> class_change{};
+  // From feature::kCompleteMoves: the old parts are unreadable, so K shards of each chunk suffice.
+  bool is_relink = false;
 };
 
 struct StorageClassChange {
@@ -117,6 +119,7 @@ class TopologyService : public virtual Client {
   // An operator's word: running, paused or cancelled. NotFound; Conflict: it has ended.
   Task<Result<JobRecord>> set_job_state(JobId id, JobState state, Instant deadline);
 
+  // StaleEpoch: a chunk lacks a shard, because its node was drained meanwhile.
   Task<Result<void>> move_parts(MoveParts command, Instant deadline);
   // Conflict: the ring is too small for the scheme.
   Task<Result<void>> set_storage_class(StorageClassChange change, Instant deadline);

@@ -21,9 +21,11 @@ enum class FeatureLevel : std::uint32_t {
   ninth = 9,
   tenth = 10,
   eleventh = 11,
+  twelfth = 12,
+  thirteenth = 13,
 };
 
-inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::eleventh;  // the highest known
+inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::thirteenth;  // the highest known
 
 // The level that each feature requires. Code compares with these names, not with numbers.
 namespace feature {
@@ -66,6 +68,13 @@ inline constexpr FeatureLevel kLiveActivity = FeatureLevel::ninth;
 inline constexpr FeatureLevel kTcpLane = FeatureLevel::ninth;
 inline constexpr FeatureLevel kEncryption = FeatureLevel::tenth;
 inline constexpr FeatureLevel kImport = FeatureLevel::eleventh;
+inline constexpr FeatureLevel kCompleteMoves = FeatureLevel::twelfth;
+inline constexpr FeatureLevel kConversion = FeatureLevel::twelfth;
+inline constexpr FeatureLevel kPlacementCheck = FeatureLevel::twelfth;
+inline constexpr FeatureLevel kAccountQuotas = FeatureLevel::thirteenth;
+inline constexpr FeatureLevel kNoncurrentTime = FeatureLevel::thirteenth;
+inline constexpr FeatureLevel kDefaultPartChecksum = FeatureLevel::thirteenth;
+inline constexpr FeatureLevel kRecoveryMark = FeatureLevel::thirteenth;
 }  // namespace feature
 
 }  // namespace predastore

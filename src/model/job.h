@@ -9,6 +9,7 @@ namespace predastore {
 
 using JobId = Strong<std::uint64_t, struct JobIdTag>;  // counted from 1
 
+// Each kind has a row in model/job_kinds.h.
 enum class JobKind : std::uint8_t {
   rs_migrate = 1,
   rebalance = 2,
@@ -16,6 +17,7 @@ enum class JobKind : std::uint8_t {
   bucket_restore = 4,
   key_rotation = 5,
   bucket_import = 6,
+  conversion = 7,
 };
 enum class JobState : std::uint8_t { running = 1, paused = 2, done = 3, failed = 4, cancelled = 5 };
 

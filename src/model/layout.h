@@ -84,6 +84,8 @@ struct ObjectPart {
   std::string etag_md5;                // 16 raw bytes; keyed if the encryption hides digests
   ObjectChecksum checksum;
   std::string salt{};  // of the part's key; empty if the part is not encrypted
+  // The CRC64NVME of a part of a multipart upload whose `checksum` has another algorithm.
+  ObjectChecksum default_checksum{};
 
   bool is_encrypted() const { return !salt.empty(); }
   // The size in chunks, or inline.
@@ -121,6 +123,8 @@ struct ObjectRecord {
   bool is_delete_marker = false;
   ObjectLock lock{};
   ObjectEncryption encryption{};
+  // When the version became noncurrent. Set by the metadata; 0 if it is current or unknown.
+  std::int64_t noncurrent_since_ms = 0;
 
   bool is_null_version() const { return version_id.empty() || version_id == kNullVersionId; }
   // Selects this version in any later state of the bucket.

@@ -124,6 +124,7 @@ void Node::start_tasks() {
   parts.tasks.start(*parts.backups);
   parts.tasks.start(*parts.keyring, !options_.keyring_path.empty());
   if (parts.vault_check != nullptr) parts.tasks.start(*parts.vault_check);
+  if (parts.version_check != nullptr) parts.tasks.start(*parts.version_check);
   parts.tasks.start(*parts.key_manager, !options_.keyring_path.empty());
   parts.duties.spawn(store_root_key());
   parts.duties.spawn(watch_room());

@@ -85,6 +85,7 @@ struct NodeOptions {
   std::optional<access::AccessKey> root_key;
   std::string keyring_path;  // empty: the node stores no master keys
   bool is_keyring_read_only = false;
+  std::vector<std::string> former_keyring_paths;  // earlier values of kms.keyring
   bool direct_io = true;
   bool run_repair = true;
   // Told who is not to be let in any more; may be empty.
@@ -203,6 +204,7 @@ class Node {
   void open_keys();
   void open_import();
   std::vector<kms::KeyringLocation> keyring_locations() const;
+  std::vector<std::string> key_file_warnings() const;
   void open_view();
   void start_tasks();
   Task<Result<void>> open_services();

@@ -152,7 +152,8 @@ TEST_F(NodeCluster, with_one_node_gone_objects_read_and_write_and_repair_makes_i
     cluster::ClusterReport report = co_await view.look(test->now() + 2s);
     cluster::Verdict verdict = cluster::judge(report);
     EXPECT_EQ(verdict.state, cluster::State::degraded);
-    EXPECT_EQ(verdict.repair_pending, 1U);
+    EXPECT_EQ(verdict.repair_pending, 0U);
+    EXPECT_TRUE(report.state && report.state->conversion_pending == 1);
     EXPECT_EQ(verdict.failures_left, 0U);
     test->network_->up(NodeId{3});
     co_await test->start(2);
@@ -161,8 +162,10 @@ TEST_F(NodeCluster, with_one_node_gone_objects_read_and_write_and_repair_makes_i
       co_await sleep_for(test->host_.environment().clock, 100ms);
       report = co_await view.look(test->now() + 2s);
       verdict = cluster::judge(report);
-    } while (verdict.state != cluster::State::healthy && test->now() < deadline);
+    } while ((verdict.state != cluster::State::healthy || report.state->conversion_pending > 0) &&
+             test->now() < deadline);
     EXPECT_EQ(verdict.state, cluster::State::healthy);
+    EXPECT_TRUE(report.state && report.state->conversion_pending == 0);
     EXPECT_EQ(verdict.failures_left, 1U);
     const auto through_it = co_await test->get(*test->nodes_[2], "during");
     EXPECT_TRUE(through_it.has_value() && *through_it == during);

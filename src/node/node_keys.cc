@@ -1,10 +1,13 @@
 // Connects a node to the key hierarchy in kms/.
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <filesystem>
 
 #include "kms/cached_key_service.h"
 #include "kms/keyring_provider.h"
 #include "kms/vault_provider.h"
+#include "kms/version_check.h"
 #include "node/drives/mount_points.h"
 #include "node/node.h"
 #include "node/node_parts.h"
@@ -16,13 +19,18 @@ void Node::open_keys() {
   const kms::KeyringOptions options{config().cluster_id, config().node_id,
                                     [this] { return keyring_locations(); }};
   parts.keyring = std::make_unique<kms::KeyringProvider>(env_, options, meta(), parts.client);
-  const kms::KeyManager::Parts manager{config().node_id, meta(), parts.client, *parts.keyring,
-                                       [this] { return is_leader(); }};
+  const kms::KeyManager::Parts manager{config().node_id,
+                                       meta(),
+                                       parts.client,
+                                       *parts.keyring,
+                                       [this] { return is_leader(); },
+                                       [this] { return key_file_warnings(); }};
   parts.key_manager = std::make_unique<kms::KeyManager>(env_, manager);
   if (const kms::VaultOptions& vault = vault_options_of(config()); !vault.address.empty()) {
     auto provider = std::make_unique<kms::VaultProvider>(env_, vault);
     parts.vault_check = provider.get();
     parts.key_manager->set_external_provider(std::move(provider));
+    parts.version_check = std::make_unique<kms::VersionCheck>(env_.clock, *parts.key_manager);
   }
   parts.key_service = std::make_unique<kms::CachedKeyService>(env_, *parts.key_manager);
   parts.saver->on_drive_change = [this] { parts_->keyring->wake(); };
@@ -47,6 +55,9 @@ std::vector<kms::KeyringLocation> Node::keyring_locations() const {
                        &env_.files, is_default ? config().path : std::string{}});
   if (absolute_path(keyring_path_of(config())) != default_path)
     locations.push_back({default_path, Role::former, &env_.files});
+  for (const std::string& path : options_.former_keyring_paths) {
+    if (path != default_path) locations.push_back({path, Role::source, &env_.files});
+  }
 
   const std::vector<shard::DriveInfo> drives = parts_->drives->drives();
   const bool has_copies = is_default && !options_.is_keyring_read_only && drives.size() > 1;
@@ -69,6 +80,38 @@ std::vector<kms::KeyringLocation> Node::keyring_locations() const {
     locations.push_back(std::move(copy));
   }
   return locations;
+}
+
+// These files are not copied to the other drives, because a stolen drive must not give access to
+// the keys.
+std::vector<std::string> Node::key_file_warnings() const {
+  const kms::VaultOptions& vault = vault_options_of(config());
+  const std::string home =
+      std::filesystem::path{absolute_path(config().path)}.parent_path().string();
+  const std::vector<shard::DriveInfo> drives = parts_->drives->drives();
+  const bool is_home_a_drive = std::ranges::any_of(drives, [&home](const shard::DriveInfo& drive) {
+    return is_beneath(absolute_path(drive.directory), home);
+  });
+  std::vector<std::string> warnings;
+  if (!config().is_saved_on_drives || drives.size() < 2 || !is_home_a_drive) return warnings;
+  for (const std::string& file : {vault.token_file, vault.ca_file}) {
+    if (file.empty() || !is_beneath(absolute_path(file), home)) continue;
+    warnings.push_back(fmt::format(
+        "{} is on a data drive, and encrypted objects get 503 if that drive fails. Move the file "
+        "to the system disk, and update the [vault] section",
+        file));
+  }
+  const std::string keyring = absolute_path(keyring_path_of(config()));
+  const auto holds_keyring = [&keyring](const shard::DriveInfo& drive) {
+    return is_beneath(keyring, absolute_path(drive.directory));
+  };
+  if (!config().keyring_file.empty() &&
+      (is_beneath(keyring, home) || std::ranges::any_of(drives, holds_keyring)))
+    warnings.push_back(fmt::format(
+        "its only keyring {} is on a data drive, and is lost if that drive fails. Set --keyring to "
+        "a path on the system disk",
+        keyring));
+  return warnings;
 }
 
 kms::KeyService& Node::key_service() { return *parts_->key_service; }

@@ -114,7 +114,8 @@ struct Node::Parts {
   std::unique_ptr<access::AccessKeys> keys;
   std::unique_ptr<kms::KeyringProvider> keyring;
   std::unique_ptr<kms::KeyManager> key_manager;
-  PeriodicTask* vault_check = nullptr;  // owned by key_manager; null without Vault
+  PeriodicTask* vault_check = nullptr;          // owned by key_manager; null without Vault
+  std::unique_ptr<PeriodicTask> version_check;  // null without Vault
   std::unique_ptr<kms::CachedKeyService> key_service;
   std::unique_ptr<importer::Worker> import_worker;
   std::unique_ptr<importer::ImportJob> import_job;

@@ -81,6 +81,17 @@ void set_keyring(NodeOptions& options, const std::string& path) {
   options.keyring_path = options.is_keyring_read_only ? absolute_path(path) : target;
 }
 
+// A node that is started with another kms.keyring must still find the keys at the earlier paths.
+std::vector<std::string> remember_keyring(const Config& config) {
+  const std::string list = absolute_path(default_keyring_path(config.path)) + ".paths";
+  auto former =
+      remember_path(list, config.keyring_file.empty() ? "" : absolute_path(config.keyring_file));
+  if (former) return *std::move(former);
+  telemetry::log_warn("failed to record the keyring's path; copy the keyring before you change it",
+                      {{"error", former.error().detail}});
+  return {};
+}
+
 // Says what held up the event loop, and with it all other requests.
 class LongWork {
  public:
@@ -180,6 +191,7 @@ Result<NodeOptions> production_options(Environment env, const Config& config) {
   options.care.sweep.interval = std::chrono::seconds{config.repair.sweep_seconds};
   options.care.reconcile.interval = std::chrono::seconds{config.repair.reconcile_seconds};
   set_keyring(options, keyring_path_of(config));
+  options.former_keyring_paths = remember_keyring(config);
   PREDA_TRY(options.root_key, root_key_of(config));
   return options;
 }

@@ -96,9 +96,16 @@ Task<Result<Uploaded>> ChunkedObjectStore::upload(std::string bucket, std::strin
                                                   PartNumber part_number,
                                                   meta::WriteContext context, BodySource& body,
                                                   const NewEncryption& encryption) {
-  Upload upload{*this, std::move(bucket), std::move(key), part_number, std::move(context),
-                body,  encryption};
-  co_return co_await upload.run();
+  const RsConfig rs = context.bucket.rs;
+  const bool is_queued_by_apply = context.feature_level >= feature::kConversion;
+  Upload upload{*this, bucket, std::move(key), part_number, std::move(context), body, encryption};
+  Result<Uploaded> uploaded = co_await upload.run();
+  if (!uploaded || is_queued_by_apply) co_return uploaded;
+  // If the request is lost, the chunks keep their spare shard and only use more space.
+  const auto is_narrowed = [rs](const ChunkLayout& layout) { return layout.rs != rs; };
+  if (std::ranges::any_of(uploaded->layouts, is_narrowed))
+    (void)co_await meta_.request_migration(std::move(bucket), meta_deadline());
+  co_return uploaded;
 }
 
 // Before gigabytes are read, and stored, for an object that may not be. Apply decides again.

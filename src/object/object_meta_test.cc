@@ -110,7 +110,7 @@ TEST_F(ObjectMeta, objects_of_all_sizes_go_through_the_state_machine_and_back) {
   }
 }
 
-TEST_F(ObjectMeta, substitutes_and_missing_roles_are_kept_in_the_layouts) {
+TEST_F(ObjectMeta, substitutes_and_narrowed_schemes_are_kept_in_the_layouts) {
   cluster_.node(2).faults.is_down = true;
   const std::string bytes = bytes_of(2'000'000, 1);
   ASSERT_TRUE(put(bytes));
@@ -125,11 +125,11 @@ TEST_F(ObjectMeta, substitutes_and_missing_roles_are_kept_in_the_layouts) {
   const std::string two_down = bytes_of(2'000'000, 2);
   ASSERT_TRUE(put(two_down));
   for (const ChunkLayout& layout : layouts()) {
-    for (const ShardPlace& place : layout.places)
-      EXPECT_NE(place.is_missing, place.write_id.value() != 0);
+    EXPECT_EQ(layout.rs, (RsConfig{1, 1}));
+    for (const ShardPlace& place : layout.places) EXPECT_FALSE(place.is_missing);
   }
   EXPECT_TRUE(get() == two_down);
-  EXPECT_GT(cluster_.run(meta_.service().cluster_state(cluster_.in(1s)))->repair_pending, 0U);
+  EXPECT_EQ(cluster_.run(meta_.service().cluster_state(cluster_.in(1s)))->conversion_pending, 1U);
   cluster_.heal();
   cluster_.run(sleep_for(cluster_.clock(), 10s));
   cluster_.node(4).faults.dies_after = 4;

@@ -69,6 +69,8 @@ class Model {
     body.random = &test_.cluster.random();
     body.is_announced = below(2) == 0;
     const auto record = test_.put(key, body);
+    const bool is_full = test_.cluster.node(bad_node_).faults.is_full;
+    if (is_full && !record && record.error().code == ErrorCode::NoSpace) return;
     ASSERT_TRUE(record.has_value()) << record.error().to_string() << " seed " << seed_;
     expected_[key] = bytes;
   }

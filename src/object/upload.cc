@@ -214,6 +214,7 @@ Result<void> Upload::begin_chunk() {
   target.write_epoch = context_.write_epoch;
   target.incarnation = context_.bucket.incarnation;
   target.compression = context_.compression;
+  target.degraded_writes = context_.degraded_writes;
   if (!in_flight_) in_flight_ = store_.uploads_->add(store_.env_.clock.now());
   target.on_shard_skipped = [tracker = store_.uploads_, upload = in_flight_](NodeId node) {
     tracker->mark_skipped(upload, node);
@@ -270,22 +271,31 @@ Task<Result<Uploaded>> Upload::finish() {
   uploaded.part.salt = salt_;
   std::string md5 = co_await hash_->finish();
   uploaded.part.etag_md5 = etag_of_part(encryption_.record, encryption_.data_key, std::move(md5));
-  auto sum = checksum(uploaded.layouts);
-  if (sum) {
-    uploaded.open_checksum = *sum;
-    sum = seal_checksum(encryption_.record, encryption_.data_key, std::move(*sum));
-  }
-  if (!sum) {
+  const Result<void> summed = add_checksums(uploaded);
+  if (!summed) {
     finishing_->layouts = std::move(uploaded.layouts);  // to be given up
-    co_return sum.error();
+    co_return summed.error();
   }
-  uploaded.part.checksum = std::move(*sum);
   co_return uploaded;
 }
 
-// The client's own checksum, which the body verified, or CRC64NVME, which chunks of plaintext have
-// anyway.
-Result<ObjectChecksum> Upload::checksum(const std::vector<ChunkLayout>& layouts) const {
+// The parts of one upload can have different algorithms. The object then gets the default one.
+Result<void> Upload::add_checksums(Uploaded& uploaded) const {
+  const auto seal = [this](const ObjectChecksum& open) {
+    return seal_checksum(encryption_.record, encryption_.data_key, open);
+  };
+  const ObjectChecksum own = default_checksum(uploaded.layouts);
+  PREDA_TRY(uploaded.open_checksum, checksum(own));
+  PREDA_TRY(uploaded.part.checksum, seal(uploaded.open_checksum));
+  if (part_number_.value() != 0 && uploaded.open_checksum.algorithm != own.algorithm &&
+      context_.feature_level >= feature::kDefaultPartChecksum) {
+    PREDA_TRY(uploaded.part.default_checksum, seal(own));
+  }
+  return {};
+}
+
+// CRC64NVME, which chunks of plaintext have anyway.
+ObjectChecksum Upload::default_checksum(const std::vector<ChunkLayout>& layouts) const {
   std::uint64_t crc = plaintext_crc64nvme_;
   if (!encoder_) {
     crc = digest::crc64nvme(inline_bytes_, 0);
@@ -294,8 +304,11 @@ Result<ObjectChecksum> Upload::checksum(const std::vector<ChunkLayout>& layouts)
   }
   Encoder value;
   value.be(crc);
-  ObjectChecksum own{ChecksumAlgorithm::crc64nvme, ChecksumType::full_object,
-                     std::move(value).take()};
+  return {ChecksumAlgorithm::crc64nvme, ChecksumType::full_object, std::move(value).take()};
+}
+
+// The client's checksum, which the body verified, or else `own`.
+Result<ObjectChecksum> Upload::checksum(const ObjectChecksum& own) const {
   ObjectChecksum theirs = body_.checksum();
   if (theirs.algorithm == ChecksumAlgorithm::none) return own;
   // Verified, but older nodes could not read it.

@@ -58,7 +58,9 @@ class Upload {
   void give_up();
   bool needs_budget() const;
   bool goes_inline(std::size_t size) const;
-  Result<ObjectChecksum> checksum(const std::vector<ChunkLayout>& layouts) const;
+  Result<void> add_checksums(Uploaded& uploaded) const;
+  ObjectChecksum default_checksum(const std::vector<ChunkLayout>& layouts) const;
+  Result<ObjectChecksum> checksum(const ObjectChecksum& own) const;
   static Task<void> finish_chunk(chunk::ChunkService& chunks,
                                  std::unique_ptr<chunk::ChunkWriter> writer,
                                  std::shared_ptr<Finishing> finishing, std::size_t number);

@@ -2,8 +2,6 @@
 // is in production; and an orderly stop.
 #include <gtest/gtest.h>
 
-#include <utility>
-
 #include "raft/testing/test_cluster.h"
 
 namespace predastore::raft {
@@ -41,22 +39,6 @@ TEST(Replica, a_leader_whose_state_machine_hangs_does_not_hold_up_the_group) {
   cluster.at(leader).machine.apply_time = std::chrono::minutes{2};
   EXPECT_TRUE(is_written_within(cluster, 15s));
   EXPECT_NE(cluster.leader(), leader);
-}
-
-TEST(Replica, a_voter_on_a_full_disk_can_be_reopened_and_loses_nothing) {
-  TestCluster cluster(1);
-  cluster.start_all();
-  const NodeId voter = cluster.await_leader();
-  ASSERT_TRUE(cluster.propose(voter, "before"));
-  const auto capacity_bytes = std::exchange(cluster.at(voter).disk.capacity_bytes, 0U);
-  EXPECT_FALSE(cluster.propose(voter, "while full"));
-  cluster.world.run_for(2s);
-  EXPECT_TRUE(cluster.at(voter).replica->status().can_be_reopened);
-  cluster.at(voter).disk.capacity_bytes = capacity_bytes;
-  cluster.stop(voter);
-  ASSERT_TRUE(cluster.start(voter));
-  EXPECT_TRUE(is_written_within(cluster, 15s));
-  EXPECT_TRUE(cluster.at(voter).machine.has("before"));
 }
 
 // What a disk holds that said that it had synced, and had not.

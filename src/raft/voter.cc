@@ -121,11 +121,15 @@ Task<void> Voter::run() {
   idle_.notify_all();
 }
 
-// Where three or more vote the metadata survives this node, and copies here would only cost.
+// Where three or more vote the metadata survives this node, and copies here would only cost. An
+// empty replica has no configuration, and nothing to copy.
 Task<void> Voter::keep_copies() {
   constexpr std::size_t kVotersEnough = 3;
   Copies::Source source{state_machine_, [this](StatePoint point) { return describe(point); },
-                        [this] { return core_.configuration().voter_count() < kVotersEnough; },
+                        [this] {
+                          const std::size_t voters = core_.configuration().voter_count();
+                          return voters > 0 && voters < kVotersEnough;
+                        },
                         [this] {
                           trim_at_ = env_.clock.now();
                           save_queued_.notify_all();
@@ -208,6 +212,8 @@ ReplicaStatus Voter::status() const {
     status.failure = failure_->to_string();
     status.is_damaged = failure_->code == ErrorCode::Corruption;
     status.can_be_reopened = can_be_reopened_;
+  } else if (space_wait_.has_value()) {
+    status.failure = space_wait_->error.to_string();
   }
   status.is_voter = core_.configuration().is_voter(options_.id);
   if (is_stopping_) return status;
@@ -406,6 +412,8 @@ Task<Result<std::uint64_t>> Voter::append_change(MemberChange change, Instant de
   pump();
   const Instant answered_by = std::min(deadline, env_.clock.now() + options_.election_timeout);
   for (;;) {
+    // An uncommitted configuration would keep the next leader from serving reads.
+    if (space_wait_) co_return make_error(ErrorCode::NoSpace, space_wait_->error.detail);
     auto index = core_.change_members(change, env_.clock.now(), asked);
     if (index.has_value() || index.error().code != ErrorCode::Unavailable || is_stopping_ ||
         env_.clock.now() >= answered_by)
@@ -449,6 +457,12 @@ Result<void> Voter::admit(std::size_t command_bytes) const {
   if (core_.role() != ReplicaRole::leader) return make_error(ErrorCode::NotLeader);
   if (command_bytes == 0 || command_bytes > kCommandMaxBytes)
     return make_error(ErrorCode::InvalidArgument, "the command is empty or exceeds the size limit");
+  if (is_log_blocked()) {
+    // If the others have space, one of them leads before this time has passed.
+    const bool is_lasting = env_.clock.now() - space_wait_->since >= options_.election_timeout;
+    return make_error(is_lasting ? ErrorCode::NoSpace : ErrorCode::Unavailable,
+                      "the file system of the metadata is full");
+  }
   // What is in the log and not applied counts too, whether or not its proposer still waits.
   const std::uint64_t unapplied = core_.log().last_index() - applied_;
   if (queued_proposals_.size() + unapplied >= options_.pending_max ||
@@ -515,11 +529,15 @@ Task<Result<std::uint64_t>> Voter::read_barrier(Instant deadline) {
   ++calls_;
   ++read_count_;
   const Result<std::uint64_t> index = co_await reads_.find_index(deadline);
-  bool is_in_time = true;
+  // A replica applies only what it has stored. If it has no space, the caller queries another one.
+  const bool is_blocked = index.has_value() && space_wait_ && *index > core_.durable_index();
+  bool is_in_time = !is_blocked;
   while (index.has_value() && applied_ < *index && !is_stopping_ && is_in_time)
     is_in_time = co_await applied_changed_.wait_until(deadline);
   --read_count_;
   if (--calls_ == 0) idle_.notify_all();
+  if (is_blocked)
+    co_return make_error(ErrorCode::Unavailable, "the file system of this replica is full");
   if (index.has_value() && applied_ < *index)
     co_return make_error(is_stopping_ ? ErrorCode::Unavailable : ErrorCode::TimedOut,
                          "timed out applying the log");

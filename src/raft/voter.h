@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -87,6 +88,10 @@ class Voter final : public LinkOwner {
     std::vector<Entry> entries;
     std::size_t size_bytes = 0;
   };
+  struct SpaceWait {
+    Error error;
+    Instant since;
+  };
   struct Inbound {
     NodeId peer;
     net::Stream* stream;
@@ -116,6 +121,9 @@ class Voter final : public LinkOwner {
   Task<void> write_loop();
   Task<Result<void>> write_saves();
   Task<Result<void>> finish_copies();
+  Task<Result<void>> store(const std::function<Task<Result<void>>()>& write);
+  Task<bool> wait_for_space(Error error);
+  bool is_log_blocked() const;
   Save take_saves();
   Task<Result<void>> tidy_log();
   Task<void> apply_loop();
@@ -156,6 +164,7 @@ class Voter final : public LinkOwner {
 
   std::deque<Save> saves_;
   std::size_t unsaved_bytes_ = 0;
+  std::optional<SpaceWait> space_wait_;  // of the log writer
   Instant settle_at_ = kNever;
   Instant trim_at_{};
   std::uint64_t apply_target_ = 0;

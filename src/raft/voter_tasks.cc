@@ -109,14 +109,16 @@ Task<Result<void>> Voter::tidy_log() {
   if (now >= settle_at_) {
     settle_at_ = kNever;
     if (options_.copies != nullptr) options_.copies->begin_settle();
-    PREDA_CO_CHECK(co_await log_->settle());
+    const std::function settle = [this] { return log_->settle(); };
+    PREDA_CO_CHECK(co_await store(settle));
     PREDA_CO_CHECK(co_await finish_copies());
   }
   if (now < trim_at_ || is_stopping_) co_return Result<void>{};
   trim_at_ = now + 10 * options_.heartbeat_interval;
   co_await source_.tidy();
   if (options_.copies != nullptr) {
-    PREDA_CO_CHECK(co_await options_.copies->tidy(vote_->state()));
+    const std::function tidy = [this] { return options_.copies->tidy(vote_->state()); };
+    PREDA_CO_CHECK(co_await store(tidy));
   }
   if (source_.needed_log().has_value()) {
     const auto space = co_await env_.files.space(options_.directory);
@@ -150,7 +152,8 @@ Task<Result<void>> Voter::write_saves() {
   }
   if (!save.entries.empty()) {
     if (copies != nullptr) copies->begin_append(save.entries);
-    PREDA_CO_CHECK(co_await log_->append(std::move(save.entries)));
+    const std::function append = [this, &save] { return log_->append(save.entries); };
+    PREDA_CO_CHECK(co_await store(append));
     settle_at_ = env_.clock.now() + options_.heartbeat_interval;
     if (log_->wants_spare()) tasks_.spawn(log_->prepare_spare());
     PREDA_CO_CHECK(co_await finish_copies());
@@ -164,7 +167,58 @@ Task<Result<void>> Voter::write_saves() {
 
 Task<Result<void>> Voter::finish_copies() {
   if (options_.copies == nullptr) co_return Result<void>{};
-  co_return co_await options_.copies->finish();
+  const std::function finish = [this] { return options_.copies->finish(); };
+  co_return co_await store(finish);
+}
+
+// Repeats a write until the file system has space. To the core this is a slow disk: it acknowledges
+// nothing that is not durable, and it still sends and confirms heartbeats, so reads continue. Each
+// attempt writes and syncs the same bytes again, so nothing depends on what a failed one has left.
+Task<Result<void>> Voter::store(const std::function<Task<Result<void>>()>& write) {
+  Result<void> written = co_await write();
+  while (!written && written.error().code == ErrorCode::NoSpace) {
+    const bool may_retry = co_await wait_for_space(written.error());
+    if (!may_retry) break;
+    written = co_await write();
+  }
+  if (written && space_wait_)
+    telemetry::log_info("resumed writing the Raft log",
+                        {{"node", telemetry::node_name(options_.self)}});
+  space_wait_.reset();
+  co_return written;
+}
+
+// False: the replica must stop instead. A standby copy with space takes over. An election needs the
+// term and vote stored, and they are queued behind the blocked write; reopening the replica drops
+// that write.
+Task<bool> Voter::wait_for_space(Error error) {
+  if (options_.copies != nullptr) {
+    // Drives that fill up together do so within moments, and a start on a full one fails.
+    bool can_fail_over = false;
+    if (space_wait_ && env_.clock.now() - space_wait_->since >= options_.election_timeout)
+      can_fail_over = co_await options_.copies->has_standby_with_space();
+    const auto finished = co_await options_.copies->finish();
+    if (!finished && finished.error().code != ErrorCode::NoSpace) co_return false;
+    if (finished && can_fail_over && options_.copies->has_standby()) co_return false;
+  }
+  if (is_stopping_) co_return false;
+  if (!space_wait_) {
+    telemetry::log_error(
+        "failed to write the Raft log; serving reads until space is freed",
+        {{"node", telemetry::node_name(options_.self)}, {"error", error.to_string()}});
+    space_wait_ = SpaceWait{std::move(error), env_.clock.now()};
+  }
+  core_.resign_if_behind(env_.clock.now());
+  pump();
+  if (is_stopping_) co_return false;
+  (void)co_await stopping_.wait_until(env_.clock.now() + options_.heartbeat_interval);
+  co_return !is_stopping_ && core_.leader().has_value() && core_.term() == vote_->state().term;
+}
+
+// A leader learns from its unstored entries whether the others have space, so it needs at least
+// one.
+bool Voter::is_log_blocked() const {
+  return space_wait_.has_value() && core_.log().last_index() > core_.durable_index();
 }
 
 Task<void> Voter::apply_loop() {

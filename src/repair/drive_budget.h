@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <limits>
 #include <map>
 #include <utility>
 #include <vector>
@@ -16,6 +17,9 @@ struct NodeCapacity {
   std::uint32_t drives = 1;
   std::uint64_t live_bytes = 0;
   std::uint64_t room_bytes = 0;  // what moves may fill; see shard::room_for_moves()
+  std::uint32_t open_drives = std::numeric_limits<std::uint32_t>::max();  // that accept new shards
+  bool is_near_full = false;
+  std::uint64_t swept_bytes = 0;  // that its sweep has freed since it started
 };
 using NodeCapacities = std::map<NodeId, NodeCapacity>;
 

@@ -73,7 +73,8 @@ Result<Ring> Ring::make(const RingRecord& record) {
       if (!slot.zone.empty())
         zone_index = zone_indexes.emplace(slot.zone, ring.zone_count_).first->second;
       if (zone_index == ring.zone_count_) ++ring.zone_count_;
-      ring.nodes_.push_back({slot.node, zone_index, slot.drives});
+      const Zone zone = slot.zone.empty() ? 0 : zone_index + 1;
+      ring.nodes_.push_back({slot.node, zone_index, slot.drives, zone});
     }
     Node& node_of_slot = ring.nodes_[node->second];
     node_of_slot.drives = std::max(node_of_slot.drives, slot.drives);
@@ -83,7 +84,9 @@ Result<Ring> Ring::make(const RingRecord& record) {
   std::sort(ring.tokens_.begin(), ring.tokens_.end(), [](const Token& a, const Token& b) {
     return a.position != b.position ? a.position < b.position : a.slot < b.slot;
   });
-  for (const Node& node : ring.nodes_) ring.place_count_ += node.drives;
+  for (const Node& node : ring.nodes_)
+    ring.drives_.insert(ring.drives_.end(), node.drives, Candidate{node.id, node.zone});
+  ring.place_count_ = ring.drives_.size();
   return ring;
 }
 
@@ -96,11 +99,10 @@ std::size_t Ring::shards_on_one_node(std::size_t width) const {
   }
 }
 
-std::vector<NodeId> Ring::candidates(std::uint64_t hash, std::size_t count_max) const {
+template <class Visit>
+void Ring::walk(std::uint64_t hash, std::size_t count_max, Visit visit) const {
   count_max = std::min(count_max, place_count_);
-  std::vector<NodeId> chosen;
-  chosen.reserve(count_max);
-  if (count_max == 0) return chosen;
+  if (count_max == 0) return;
   // With as many zones as nodes every node is the first of its own.
   const std::size_t walk_max =
       zone_count_ == nodes_.size() ? std::min(count_max, nodes_.size()) : nodes_.size();
@@ -122,15 +124,40 @@ std::vector<NodeId> Ring::candidates(std::uint64_t hash, std::size_t count_max) 
     if (rank == by_rank.size()) by_rank.emplace_back();
     by_rank[rank].push_back(index);
   }
-  for (std::uint32_t drive = 1; chosen.size() < count_max; ++drive) {
+  std::size_t visited = 0;
+  for (std::uint32_t drive = 1; visited < count_max; ++drive) {
     for (const auto& indexes : by_rank) {
       for (const std::uint32_t index : indexes) {
-        if (chosen.size() < count_max && nodes_[index].drives >= drive)
-          chosen.push_back(nodes_[index].id);
+        if (visited == count_max || nodes_[index].drives < drive) continue;
+        visit(nodes_[index]);
+        ++visited;
       }
     }
   }
+}
+
+std::vector<NodeId> Ring::candidates(std::uint64_t hash, std::size_t count_max) const {
+  std::vector<NodeId> chosen;
+  chosen.reserve(std::min(count_max, place_count_));
+  walk(hash, count_max, [&chosen](const Node& node) { chosen.push_back(node.id); });
   return chosen;
+}
+
+std::vector<Candidate> Ring::candidate_drives(std::uint64_t hash) const {
+  std::vector<Candidate> chosen;
+  chosen.reserve(place_count_);
+  walk(hash, place_count_, [&chosen](const Node& node) { chosen.push_back({node.id, node.zone}); });
+  return chosen;
+}
+
+bool Ring::is_misplaced(const ChunkLayout& layout) const {
+  if (!has_shared_zones()) return false;
+  std::vector<NodeId> holders;
+  for (const ShardPlace& place : layout.places) {
+    if (place.is_stored && !place.is_missing) holders.push_back(place.node);
+  }
+  const std::size_t fullest = shards_in_fullest_zone(drives_, holders);
+  return fullest > layout.rs.parity_shards && fullest > zone_limit(drives_, layout.rs);
 }
 
 std::vector<NodeId> assign_roles(const std::vector<NodeId>& current,

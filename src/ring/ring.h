@@ -6,6 +6,7 @@
 
 #include "base/result.h"
 #include "model/layout.h"
+#include "ring/placement.h"
 
 namespace predastore::ring {
 
@@ -45,6 +46,15 @@ class Ring {
   // in the same order, then those with a third one, and so on.
   std::vector<NodeId> candidates(std::uint64_t hash, std::size_t count_max) const;
 
+  // All candidates in that order, with their zones, for ring::place_shard().
+  std::vector<Candidate> candidate_drives(std::uint64_t hash) const;
+  // The same in no particular order.
+  Candidates drives() const { return drives_; }
+  // Whether a chunk can have several shards in a zone without having several on a node.
+  bool has_shared_zones() const { return !is_by_drive_ && zone_count_ < nodes_.size(); }
+  // Whether one zone holds more of the chunk's shards than zone_limit().
+  bool is_misplaced(const ChunkLayout& layout) const;
+
   std::size_t node_count() const { return nodes_.size(); }  // those that have vnodes
   // All candidates: nodes, or their drives in a ring by drive. A chunk can have so many shards.
   std::size_t place_count() const { return place_count_; }
@@ -63,11 +73,17 @@ class Ring {
     NodeId id;
     std::uint32_t zone_index;
     std::uint32_t drives;
+    Zone zone;
   };
+
+  // Calls `visit` with the node of each of the first candidates.
+  template <class Visit>
+  void walk(std::uint64_t hash, std::size_t count_max, Visit visit) const;
 
   RingEpoch epoch_;
   std::vector<Token> tokens_;  // by position, then slot
   std::vector<Node> nodes_;
+  std::vector<Candidate> drives_;
   std::uint32_t zone_count_ = 0;
   std::size_t place_count_ = 0;
   bool is_by_drive_ = false;

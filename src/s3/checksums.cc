@@ -125,6 +125,10 @@ ObjectChecksum combine_parts(UploadChecksum wanted, const std::vector<ObjectPart
   ChecksumType type = wanted.type;
   if (algorithm == ChecksumAlgorithm::none) {
     algorithm = parts.front().checksum.algorithm;
+    const auto differs = [&](const ObjectPart& part) {
+      return part.checksum.algorithm != algorithm;
+    };
+    if (std::ranges::any_of(parts, differs)) algorithm = ChecksumAlgorithm::crc64nvme;
     if (algorithm == ChecksumAlgorithm::none) return {};
     type =
         info_of(algorithm).may_be_full_object ? ChecksumType::full_object : ChecksumType::composite;
@@ -132,11 +136,13 @@ ObjectChecksum combine_parts(UploadChecksum wanted, const std::vector<ObjectPart
   std::string concatenated;
   std::uint64_t combined = 0;
   for (const ObjectPart& part : parts) {
-    if (part.checksum.algorithm != algorithm) return {};
+    const ObjectChecksum& sum =
+        part.checksum.algorithm == algorithm ? part.checksum : part.default_checksum;
+    if (sum.algorithm != algorithm) return {};
     if (type == ChecksumType::composite) {
-      concatenated += part.checksum.value;
+      concatenated += sum.value;
     } else {
-      combined = combine_two(algorithm, combined, number_of(part.checksum.value), part.size_bytes);
+      combined = combine_two(algorithm, combined, number_of(sum.value), part.size_bytes);
     }
   }
   ObjectChecksum whole{algorithm, type, {}};

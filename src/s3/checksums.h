@@ -34,9 +34,8 @@ struct UploadChecksum {
 };
 S3Result<UploadChecksum> upload_checksum(const http::Headers& headers);
 
-// The checksum of the whole from those of the parts, in order. None of it when the parts have
-// different algorithms or none (which only an upload without an algorithm of its own allows). When
-// `wanted` names no algorithm, the parts' one is taken, of the full object where it can be.
+// The checksum of an object from those of its parts, in order. If `wanted` names no algorithm, the
+// parts' common algorithm is used, or else CRC64NVME. Empty if a part lacks that checksum.
 ObjectChecksum combine_parts(UploadChecksum wanted, const std::vector<ObjectPart>& parts);
 
 // The one x-amz-checksum-* header with a value, if any; InvalidRequest for two of them or a value

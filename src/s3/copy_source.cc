@@ -18,6 +18,12 @@ S3Error no_source(std::string_view header) {
       "x-amz-copy-source", header);
 }
 
+Task<S3Result<bool>> source_exists(object::ObjectStore& objects, object::ObjectName name) {
+  const auto found = as_s3(co_await objects.find(std::move(name), object::PartList::omitted));
+  if (!found && found.error().status() >= 500) co_return found.error();
+  co_return found.has_value();
+}
+
 }  // namespace
 
 S3Result<CopySource> parse_copy_source(std::string_view header) {
@@ -31,7 +37,7 @@ S3Result<CopySource> parse_copy_source(std::string_view header) {
     version_id = *std::move(id);
     path = path.substr(0, version);
   }
-  const std::optional<std::string> decoded = decode_path(path);
+  const std::optional<std::string> decoded = decode_query(path);
   if (!decoded) return no_source(header);
   std::string_view rest = *decoded;
   if (rest.starts_with("arn:"))
@@ -42,9 +48,22 @@ S3Result<CopySource> parse_copy_source(std::string_view header) {
     return no_source(header);
   CopySource source{std::string(rest.substr(0, slash)), std::string(rest.substr(slash + 1))};
   source.version_id = std::move(version_id);
+  if (path.find('+') != std::string_view::npos)
+    source.literal_key =
+        decode_path(path).value_or(*decoded).substr(decoded->size() - source.key.size());
   PREDA_CHECK(check_bucket_name(source.bucket));
   PREDA_CHECK(check_key(source.key));
   return source;
+}
+
+Task<S3Result<void>> resolve_copy_source(object::ObjectStore& objects, CopySource& source) {
+  object::ObjectName name{source.bucket, source.key, source.version_id};
+  PREDA_CO_TRY(const bool has_key, co_await source_exists(objects, name));
+  if (has_key) co_return S3Result<void>{};
+  name.key = source.literal_key;
+  PREDA_CO_TRY(const bool has_literal_key, co_await source_exists(objects, name));
+  if (has_literal_key) source.key = source.literal_key;
+  co_return S3Result<void>{};
 }
 
 S3Error about_source(S3Error error, const CopySource& source) {
@@ -54,6 +73,8 @@ S3Error about_source(S3Error error, const CopySource& source) {
                    "version id."};
   }
   error.delete_marker.reset();  // its headers would describe the target
+  // The message would reveal which of the two keys exists.
+  if (error.code == S3Code::AccessDenied && !source.literal_key.empty()) error.message.clear();
   if (error.code == S3Code::NoSuchVersion)
     error.with("Key", source.key).with("VersionId", source.version_id);
   if (error.code == S3Code::NoSuchBucket) error.with("BucketName", source.bucket);

@@ -6,6 +6,7 @@
 
 #include "http/message.h"
 #include "model/layout.h"
+#include "object/object_store.h"
 #include "s3/error_table.h"
 
 namespace predastore::s3 {
@@ -14,12 +15,19 @@ struct CopySource {
   std::string bucket;
   std::string key;
   std::string version_id{};  // empty: the current version
+  // If the header has a "+": the key in which that is not a space. See resolve_copy_source().
+  std::string literal_key{};
 };
 
 // x-amz-copy-source: "BUCKET/KEY" or "/BUCKET/KEY", percent-encoded as one, with "?versionId=ID"
-// after it or nothing. The key is taken as it is decoded: no segment of it means anything.
+// after it or nothing. "+" is a space. The key is taken as it is decoded: no segment of it means
+// anything.
 // InvalidArgument for what has no bucket and key in it; NotImplemented for access points.
 S3Result<CopySource> parse_copy_source(std::string_view header);
+
+// Clients that do not escape "+" mean the literal key. Selects it if only that key exists. This
+// must precede the access decision.
+Task<S3Result<void>> resolve_copy_source(object::ObjectStore& objects, CopySource& source);
 
 // `error` of looking for the source, with the name of what was not found.
 S3Error about_source(S3Error error, const CopySource& source);

@@ -168,13 +168,16 @@ Task<S3Result<Reply>> Gateway::serve(http::Exchange& exchange, Trace& trace) {
     co_return from_auth_error(*refused);
   auto& request = *std::get<std::unique_ptr<AuthenticatedRequest>>(outcome);
   trace.caller = request.signer().credential;
-  const S3Result<Route> routed = find_route(parsed, trace);
+  S3Result<Route> routed = find_route(parsed, trace);
   if (request.signer().is_anonymous()) {
     trace.key = redact_credentials(trace.key);
     if (!routed) co_return S3Code::AccessDenied;
   }
   PREDA_CO_CHECK(throttle(trace));
   if (!routed) co_return routed.error();
+  if (auto& source = routed->targets.source; source && !source->literal_key.empty()) {
+    PREDA_CO_CHECK(co_await resolve_copy_source(services_.objects, *source));
+  }
   co_return co_await operate(exchange, request, *routed, parsed.query(), trace);
 }
 
@@ -198,13 +201,14 @@ Task<S3Result<Reply>> Gateway::serve_query(http::Exchange& exchange, const Parse
   QueryResponse response;
   if (const Signer* signer = std::get_if<Signer>(&outcome)) {
     trace.caller = signer->credential;
-    QueryRequest request{std::string{body.text()},
-                         std::string{parsed.head().query()},
-                         signer->service,
-                         signer->credential.identity,
-                         client_of(exchange, options_.trusted_proxies),
-                         std::string{parsed.headers().get("user-agent")},
-                         trace.request_id};
+    QueryRequest request{
+        std::string{body.text()},
+        std::string{parsed.head().query()},
+        signer->service,
+        signer->credential.identity,
+        context_of(client_of(exchange, options_.trusted_proxies), exchange.request().headers,
+                   services_.env.clock.wall_now(), options_.region),
+        trace.request_id};
     if (const S3Result<void> admitted = throttle(trace); admitted)
       response = co_await options_.query_service(std::move(request));
     else
@@ -214,6 +218,7 @@ Task<S3Result<Reply>> Gateway::serve_query(http::Exchange& exchange, const Parse
   }
   trace.api = response.api;
   trace.web_identity = std::move(response.web_identity);
+  trace.change = std::move(response.change);
   trace.operation = response.action;
   trace.code = response.error_code;
   trace.checks = std::move(response.checks);

@@ -100,7 +100,7 @@ void Gateway::audit(const http::Exchange& exchange, const Trace& trace) const {
   options_.on_decided({trace.request_id, trace.operation, caller, client.ip, trace.checks,
                        trace.status, trace.code, trace.api, exchange.request(),
                        caller != nullptr ? caller->access_key_id : trace.rejected_key_id,
-                       trace.web_identity, trace.version_id});
+                       trace.web_identity, trace.version_id, &trace.change});
 }
 
 }  // namespace predastore::s3

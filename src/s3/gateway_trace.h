@@ -36,6 +36,7 @@ struct Gateway::Trace {
   std::string_view api = "s3";
   std::string rejected_key_id;  // an existing key with a wrong signature
   std::string web_identity;
+  IdentityChange change;
   PacedExchange* exchange = nullptr;
   const PageRead* page = nullptr;  // while a website reads an object
 

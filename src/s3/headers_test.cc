@@ -29,12 +29,15 @@ TEST(Range, reads_every_form_of_one_range) {
   EXPECT_EQ(ranged("bytes=-99999999999999999999999", 10), "0-9");
 }
 
+TEST(Range, a_suffix_of_an_empty_object_is_the_whole_object) {
+  EXPECT_EQ(ranged("bytes=-1", 0), "whole");
+}
+
 TEST(Range, refuses_what_holds_no_byte) {
   EXPECT_EQ(ranged("bytes=10-", 10), "InvalidRange");
   EXPECT_EQ(ranged("bytes=10-11", 10), "InvalidRange");
   EXPECT_EQ(ranged("bytes=-0", 10), "InvalidRange");
   EXPECT_EQ(ranged("bytes=0-", 0), "InvalidRange");
-  EXPECT_EQ(ranged("bytes=-1", 0), "InvalidRange");
   EXPECT_EQ(ranged("bytes=99999999999999999999999-", 10), "InvalidRange");
 }
 

@@ -103,8 +103,17 @@ S3Result<bool> parse_encoding_type(const Query& query) {
   return invalid_argument("Invalid Encoding Method specified in Request", "encoding-type", *text);
 }
 
-std::string NameEncoding::operator()(std::string_view name) const {
-  return is_url_ ? encode_uri(name, true) : std::string(name);
+ExactText NameEncoding::operator()(std::string_view name) const {
+  if (is_url_) return {encode_uri(name, true)};
+  if (!is_strict_xml_) return {std::string(name)};
+  ExactText text;
+  while (!name.empty()) {
+    const std::string_view next =
+        name.substr(0, std::max<std::size_t>(first_utf8_char(name).size, 1));
+    text.bytes += xml_can_carry(next) ? next : "\uFFFD";
+    name.remove_prefix(next.size());
+  }
+  return text;
 }
 
 std::string make_token(std::string_view start_after) {
@@ -163,13 +172,7 @@ S3Result<ObjectListing> parse_object_listing(std::string bucket, const Query& qu
 
 std::string object_listing_xml(const ObjectListing& listing, const meta::ListPage& page,
                                const Owners& owners) {
-  NameEncoding encoded{listing.is_url_encoded};
-  encoded.must_carry(listing.prefix);
-  encoded.must_carry(listing.delimiter);
-  encoded.must_carry(listing.marker);
-  encoded.must_carry(listing.start_after);
-  for (const meta::ListedObject& object : page.objects) encoded.must_carry(object.key);
-  for (const std::string& prefix : page.common_prefixes) encoded.must_carry(prefix);
+  const NameEncoding encoded{listing.is_url_encoded, listing.is_strict_xml};
 
   XmlWriter xml;
   xml.open_root("ListBucketResult")

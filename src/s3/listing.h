@@ -42,17 +42,18 @@ inline std::uint64_t page_memory_bytes(std::uint32_t entries) {
   return std::uint64_t{entries} * 4096;
 }
 
-// How names are written in one listing: as they are, or as encoding-type=url has them, because the
-// client asked for it or because XML cannot carry one of them (the answer then says so).
+// Writes the names of one listing. They are URL-encoded only on request, because other clients
+// would take the encoded names for those of other objects.
 class NameEncoding {
  public:
-  explicit NameEncoding(bool is_url) : is_url_(is_url) {}
-  void must_carry(std::string_view name) { is_url_ = is_url_ || !xml_can_carry(name); }
+  explicit NameEncoding(bool is_url, bool is_strict_xml = false)
+      : is_url_(is_url), is_strict_xml_(is_strict_xml) {}
   bool is_url() const { return is_url_; }
-  std::string operator()(std::string_view name) const;
+  ExactText operator()(std::string_view name) const;
 
  private:
   bool is_url_;
+  bool is_strict_xml_;  // U+FFFD replaces the characters that XML 1.0 does not allow
 };
 
 // An opaque continuation token: no promise to clients, checked when it comes back.
@@ -67,6 +68,7 @@ struct ObjectListing {
   std::string delimiter;
   std::uint32_t max_keys = 1000;
   bool is_url_encoded = false;
+  bool is_strict_xml = false;                     // see NameEncoding
   bool fetches_owner = false;                     // V1 always
   std::string marker;                             // V1
   std::string start_after;                        // V2

@@ -136,7 +136,7 @@ TEST(Listing, v1_names_the_next_marker_only_with_a_delimiter) {
   EXPECT_EQ(text_of(xml.child("ListBucketResult"), "NextMarker"), "a");
 }
 
-TEST(Listing, encodes_names_on_request_and_when_xml_cannot_carry_one) {
+TEST(Listing, encodes_names_only_on_request) {
   auto asked = *parse_object_listing(
       "bucket", *Query::parse("encoding-type=url&prefix=a+b&delimiter=%2F&list-type=2"), true);
   auto xml = parsed(object_listing_xml(asked, page_of({"a b/+"}, {"a b/c d/"}), {kOwner}));
@@ -146,10 +146,10 @@ TEST(Listing, encodes_names_on_request_and_when_xml_cannot_carry_one) {
   EXPECT_EQ(text_of(root, "Contents/Key"), "a%20b/%2B");
   EXPECT_EQ(text_of(root, "CommonPrefixes/Prefix"), "a%20b/c%20d/");
   auto plain = *parse_object_listing("bucket", *Query::parse("list-type=2"), true);
-  xml = parsed(object_listing_xml(plain, page_of({"a\x01"}), {kOwner}));
-  root = xml.child("ListBucketResult");
-  EXPECT_EQ(text_of(root, "EncodingType"), "url");
-  EXPECT_EQ(text_of(root, "Contents/Key"), "a%01");
+  const std::string text = object_listing_xml(plain, page_of({"a\x01<", "a b"}), {kOwner});
+  EXPECT_EQ(text.find("EncodingType"), std::string::npos);
+  EXPECT_NE(text.find("<Key>a&#x1;&lt;</Key>"), std::string::npos);
+  EXPECT_NE(text.find("<Key>a b</Key>"), std::string::npos);
 }
 
 TEST(Listing, of_buckets_filters_and_pages) {

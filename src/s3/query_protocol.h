@@ -20,8 +20,7 @@ struct QueryRequest {
   std::string query{};             // of the URL, still encoded
   std::string service{};           // of the signature's scope: "iam" or "sts"; empty if unsigned
   access::IdentityPtr identity{};  // null if unsigned
-  Client client{};
-  std::string user_agent{};
+  access::RequestContext context{};
   std::string request_id{};
 };
 
@@ -34,6 +33,7 @@ struct QueryResponse {
   std::vector<AccessCheck> checks{};
   std::string_view api = "iam";
   std::string web_identity{};  // the provider and subject of a verified token
+  IdentityChange change{};
 };
 
 using QueryService = std::function<Task<QueryResponse>(QueryRequest request)>;

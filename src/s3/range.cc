@@ -56,8 +56,9 @@ S3Result<std::optional<object::ByteRange>> parse_range(std::string_view header,
   if (first.empty() && last.empty()) return whole;
 
   if (first.empty()) {
+    if (saturated(last) == 0) return unsatisfiable(header, size_bytes);
+    if (size_bytes == 0) return whole;  // satisfiable, but Content-Range cannot describe it
     const std::uint64_t suffix = std::min(saturated(last), size_bytes);
-    if (suffix == 0) return unsatisfiable(header, size_bytes);
     return std::optional{object::ByteRange{size_bytes - suffix, size_bytes - 1}};
   }
   const std::uint64_t from = saturated(first);

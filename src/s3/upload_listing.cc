@@ -79,13 +79,7 @@ S3Result<UploadListing> parse_upload_listing(std::string bucket, const Query& qu
 
 std::string upload_listing_xml(const UploadListing& listing, const meta::ListUploadsPage& page,
                                const Owners& owners) {
-  NameEncoding encoded{listing.is_url_encoded};
-  encoded.must_carry(listing.prefix);
-  encoded.must_carry(listing.delimiter);
-  encoded.must_carry(listing.key_marker);
-  encoded.must_carry(page.next_key_marker);
-  for (const meta::UploadRecord& upload : page.uploads) encoded.must_carry(upload.key);
-  for (const std::string& prefix : page.common_prefixes) encoded.must_carry(prefix);
+  const NameEncoding encoded{listing.is_url_encoded};
 
   XmlWriter xml;
   xml.open_root("ListMultipartUploadsResult")
@@ -127,14 +121,13 @@ S3Result<PartListing> parse_part_listing(const Query& query) {
 
 std::string part_listing_xml(const PartListing& listing, const meta::ListPartsPage& page,
                              const Owners& owners) {
-  NameEncoding encoded{listing.is_url_encoded};
-  encoded.must_carry(page.upload.key);
+  const NameEncoding encoded{listing.is_url_encoded};
   const std::uint32_t last =
       page.parts.empty() ? listing.after_part : page.parts.back().part.part_number.value();
   XmlWriter xml;
   xml.open_root("ListPartsResult")
       .element("Bucket", page.upload.bucket)
-      .element("Key", encoded(page.upload.key))
+      .element("Key", encoded(page.upload.key).bytes)  // SDKs cannot request URL encoding here
       .element("UploadId", page.upload.upload_id);
   const Owner owner = owners.of(page.upload.headers);
   write_owner(xml, "Initiator", owner);

@@ -68,12 +68,7 @@ S3Result<VersionListing> parse_version_listing(std::string bucket, const Query& 
 std::string version_listing_xml(const VersionListing& listing, const meta::VersionPage& page,
                                 const Owners& owners) {
   const ObjectListing& asked = listing.objects;
-  NameEncoding encoded{asked.is_url_encoded};
-  encoded.must_carry(asked.prefix);
-  encoded.must_carry(asked.delimiter);
-  encoded.must_carry(asked.marker);
-  for (const meta::ListedVersion& version : page.versions) encoded.must_carry(version.key);
-  for (const std::string& prefix : page.common_prefixes) encoded.must_carry(prefix);
+  const NameEncoding encoded{asked.is_url_encoded};
 
   XmlWriter xml;
   xml.open_root("ListVersionsResult")

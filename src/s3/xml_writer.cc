@@ -1,5 +1,7 @@
 #include "s3/xml_writer.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -112,6 +114,21 @@ XmlWriter& XmlWriter::element(std::string_view name, std::string_view value) {
   out_ += name;
   out_ += '>';
   return *this;
+}
+
+XmlWriter& XmlWriter::element(std::string_view name, const ExactText& value) {
+  if (xml_can_carry(value.bytes)) return element(name, std::string_view{value.bytes});
+  open(name);
+  for (std::string_view rest = value.bytes; !rest.empty();) {
+    const Utf8Char next = first_utf8_char(rest);
+    const std::size_t size = next.size == 0 ? 1 : next.size;
+    if (next.size == 0 || is_xml_char(next.code))
+      text(rest.substr(0, size));
+    else
+      out_ += fmt::format("&#x{:x};", next.code);
+    rest.remove_prefix(size);
+  }
+  return close();
 }
 
 XmlWriter& XmlWriter::element(std::string_view name, std::uint64_t number) {

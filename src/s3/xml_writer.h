@@ -15,6 +15,12 @@ inline constexpr std::string_view kControlNamespace =  // as an attribute
 // even a character reference cannot name.
 bool xml_can_carry(std::string_view bytes);
 
+// A name that must not change. As at AWS, its control characters become character references,
+// which strict XML 1.0 parsers reject.
+struct ExactText {
+  std::string bytes;
+};
+
 // Writes one XML document, element by element. What XML cannot carry becomes U+FFFD, so that the
 // document is always well-formed.
 class XmlWriter {
@@ -28,6 +34,7 @@ class XmlWriter {
   XmlWriter& raw(std::string_view xml);
   XmlWriter& close();
   XmlWriter& text(std::string_view bytes);  // inside the element that is open
+  XmlWriter& element(std::string_view name, const ExactText& value);
   XmlWriter& element(std::string_view name, std::string_view text);
   XmlWriter& element(std::string_view name, const std::string& text) {
     return element(name, std::string_view(text));

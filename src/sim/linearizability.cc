@@ -37,6 +37,9 @@ class Search {
  public:
   explicit Search(std::vector<RegisterOperation> history) : history_(std::move(history)) {
     possible_.insert(Possible{});
+    for (const RegisterOperation& operation : history_) {
+      if (operation.kind == Kind::read) read_values_.insert(operation.value);
+    }
   }
 
   std::optional<std::string> run(bool* is_inconclusive) {
@@ -106,7 +109,7 @@ class Search {
       for (const std::uint32_t other : open_) {
         if (history_[other].kind == Kind::read) continue;
         if (std::ranges::binary_search(world.taken, other)) continue;
-        if (is_pointless(other, world)) continue;
+        if (is_pointless(other, world) || has_earlier_equivalent(other, world)) continue;
         // Of deletes without an answer one is as good as another.
         if (is_open_for_ever(other) && history_[other].kind == Kind::erase &&
             std::exchange(has_erased, true))
@@ -136,6 +139,19 @@ class Search {
              !std::ranges::binary_search(world.taken, other);
     });
   }
+  // Writes whose values are never read can be exchanged, so they take effect in the order of their
+  // ends. Otherwise the writes that a hanging drive holds up cost 2^n states.
+  bool has_earlier_equivalent(std::uint32_t index, const Possible& world) const {
+    const auto is_unread = [this](std::uint32_t each) {
+      const RegisterOperation& operation = history_[each];
+      return operation.kind == Kind::write && !operation.only_if_absent &&
+             !is_open_for_ever(each) && !read_values_.contains(operation.value);
+    };
+    return is_unread(index) && std::ranges::any_of(open_, [&](std::uint32_t other) {
+             return std::pair{history_[other].end, other} < std::pair{history_[index].end, index} &&
+                    is_unread(other) && !std::ranges::binary_search(world.taken, other);
+           });
+  }
   bool is_open_for_ever(std::uint32_t index) const {
     return history_[index].end == RegisterOperation::kUnknown;
   }
@@ -162,6 +178,7 @@ class Search {
 
   std::vector<RegisterOperation> history_;
   std::set<std::uint32_t> open_;
+  std::set<std::uint64_t> read_values_;
   std::set<Possible> possible_;
   bool has_given_up_ = false;  // there were too many worlds to look at
 };

@@ -25,6 +25,7 @@ struct Tunables {
   Duration write_epoch_interval = 5s;
   Duration repair_interval = 500ms;
   bool run_repair = true;
+  bool has_keyring = false;
   std::uint32_t drive_count = 1;  // of each node
   std::uint32_t loop_count = 1;   // event loops of each node
   bool loops_call_others = true;  // over connections of their own; else through the first loop

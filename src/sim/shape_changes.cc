@@ -313,7 +313,8 @@ Task<Result<void>> ShapeChanges::settle(Instant deadline) {
     auto now = co_await look();
     if (now) {
       const JobRecord* job = now->last_job();
-      const bool is_busy = job != nullptr && job->state != JobState::done;
+      const bool is_busy = (job != nullptr && job->state != JobState::done) ||
+                           std::ranges::count(now->jobs, JobState::paused, &JobRecord::state) > 0;
       health = co_await ask_health();
       if (health && !lost_ && away_.empty() && !is_busy && now->topology.draining.empty())
         co_return health;
@@ -326,9 +327,10 @@ Task<Result<void>> ShapeChanges::settle(Instant deadline) {
 }
 
 Task<void> ShapeChanges::settle_nodes(Look now) {
-  const JobRecord* job = now.last_job();
-  if (job != nullptr && (job->state == JobState::paused || job->state == JobState::failed))
-    co_await set_job_state(job->id, JobState::running);
+  for (const JobRecord& job : now.jobs) {
+    if (job.state == JobState::paused || (job.state == JobState::failed && &job == now.last_job()))
+      co_await set_job_state(job.id, JobState::running);
+  }
   for (std::size_t machine = 0; machine < cluster_.size(); ++machine) {
     if (!cluster_.is_in_play(machine)) continue;
     const NodeId node = cluster_.node_of(machine);

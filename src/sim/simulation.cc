@@ -405,6 +405,9 @@ Task<Result<void>> Simulation::check_chunks(Instant deadline) {
   if (state.repair_pending > 0)
     co_return make_error(ErrorCode::Unavailable,
                          std::to_string(state.repair_pending) + " chunks wait for repair");
+  if (state.conversion_pending > 0)
+    co_return make_error(ErrorCode::Unavailable,
+                         std::to_string(state.conversion_pending) + " keys wait for conversion");
   for (;;) {
     PREDA_CO_TRY(const auto layouts, co_await meta.layouts_after(after, 100, deadline));
     if (layouts.empty()) break;

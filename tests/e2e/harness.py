@@ -43,6 +43,13 @@ def log(*words):
     print(time.strftime("%H:%M:%S"), *words, file=sys.stderr, flush=True)
 
 
+def may_fail_on_separate_disks(status: dict[str, object]) -> str:
+    """The `may_fail` of a status, for tests whose drives are directories of one file system."""
+    text = str(status.get("may_fail", ""))
+    _, marker, rest = text.partition("(on separate disks: ")
+    return rest.removesuffix(")") if marker else text
+
+
 def wait_for(what, condition, seconds):
     """Polls until `condition` gives something true, and returns it. The time is a bound for a cluster that hangs, never a measure."""
     end = time.monotonic() + seconds

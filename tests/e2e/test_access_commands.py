@@ -111,13 +111,15 @@ class AccessCommands(DeclaredServerTest):
         self.assertIn("logs/KEY", self.cli("policy explain s3:GetObject logs --key old", code=2))
 
         store = "policy set keep p.json --output json"
-        (self.base / "p.json").write_text(allow("s3:DeleteObjects", Effect="Deny"))
+        (self.base / "p.json").write_text(allow("s3:DeleteObjects"))
         self.assertIn("unknown action s3:deleteobjects", self.cli(store))
+        (self.base / "p.json").write_text(allow("s3:DeleteObjects", Effect="Deny"))
+        self.assertIn("the Deny can never match", self.cli(store, code=2))
         (self.base / "p.json").write_text(allow("s3:DeleteObject", Effect="Deny"))
         self.assertNotIn("unknown action", self.cli(store))
 
         (self.base / "p.json").write_text(
-            allow("s3:DeleteObject", Resource="arn:aws:s3:::logs", Effect="Deny"))
+            allow("s3:DeleteObject", Resource="arn:aws:s3:::logs"))
         (self.base / "a.toml").write_text('[users.app]\npolicy_file = "p.json"')
         for words, note in (
                 ("apply a.toml", "[users.app]: line 1: s3:deleteobject applies to objects"),

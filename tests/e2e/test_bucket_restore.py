@@ -112,8 +112,10 @@ class BucketRestore(JoinedClusterTest):
         self.cluster.kill(leader)
         wait_for("a new leader lifts the rate limit",
                  lambda: self.command("job", "rate", 0).returncode == 0, 120)
-        self.assertEqual(self.command("job", "watch", number).returncode, 0)
+        wait_for("the job waits for the node",
+                 lambda: f"node n{leader}" in self.job(number)["detail"], 120)
         self.cluster.start(leader)
+        self.assertEqual(self.command("job", "watch", number).returncode, 0)
         self.cluster.wait_healthy()
         self.assertGreater(self.job(number)["claims"], 1)
         self.assertEqual(self.contents(bucket), expected)

@@ -157,7 +157,12 @@ class FullDrives(WithDrives):
         harness.wait_for("there is room again", has_room, 240)
         harness.log(f"three drives took {taken} objects, the fourth brought room for {more}")
         self.ledger.verify(self.s3, "on four drives")
-        self.cluster.wait_healthy()
+
+        def is_only_full():
+            status = self.cluster.status()[1]
+            return status["drive_failures_left"] == 1 and all(
+                reason.startswith("new objects are rejected") for reason in status["reasons"])
+        harness.wait_for("all data is redundant", is_only_full, 180)
 
 
 class DyingDrive(DrivesThatObey, WithDrives):

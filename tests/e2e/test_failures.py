@@ -54,12 +54,14 @@ class OneNodeDown(JoinedClusterTest):
         self.assertTrue(status["readable"])
         self.assertEqual(status["failures_left"], 0)
         self.assertEqual([n["state"] for n in status["nodes"] if n["name"] == f"n{number}"], ["down"])
-        self.assertGreater(status["repair_pending"], 0)
+        self.assertGreater(status["conversion_pending"], 0)
         self.assertIsNotNone(status["leader"])
 
     def after_it_is_back(self, number):
         status = self.cluster.wait_healthy()
         self.assertEqual((status["failures_left"], status["repair_pending"]), (1, 0))
+        wait_for("all objects are converted",
+                 lambda: self.cluster.status()[1]["conversion_pending"] == 0, 120)
         self.ledger.verify(self.client(number), f"through node {number}, which is back")
 
     def test_each_node_killed_in_turn(self):

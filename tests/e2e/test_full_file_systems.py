@@ -3,10 +3,13 @@
 after there is room, without a restart. Needs root, for a file system in a file. Full for some seconds; for ten minutes in scripts/soak
 (PREDASTORE_SOAK)."""
 import collections
+import contextlib
 import os
 import pathlib
+import re
 import subprocess
 import tempfile
+import threading
 import time
 import unittest
 
@@ -15,7 +18,7 @@ import botocore.exceptions
 import disks
 import harness
 from harness import KIB, Ledger, Pattern
-from joined_cluster import JoinedClusterTest
+from joined_cluster import JoinedCluster, JoinedClusterTest
 
 BUCKET = "full"
 FULL_SECONDS = 600 if os.environ.get("PREDASTORE_SOAK") else 5
@@ -98,6 +101,109 @@ class FullFileSystems(JoinedClusterTest):
         harness.wait_for("writes work again", takes_data, 30)
         self.cluster.wait_healthy()
         ledger.verify(self.cluster.boto3(3), "with room again")
+
+
+class ClusterOnTmpfs(JoinedCluster):
+    """Each data directory is a tmpfs. That has no reserve, as if another program had taken it."""
+
+    def data_dir(self, number):
+        return self.dir / f"n{number}" / "data"
+
+    def _configure_next_node(self):
+        super()._configure_next_node()
+        disks.mount_tmpfs(self.data_dir(self.nodes), "size=150m")
+
+    def close(self, failed=False):
+        self.demo("stop", timeout=120, check=False)
+        for number in range(1, self.nodes + 1):
+            disks.unmount(self.data_dir(number))
+        super().close(failed)
+
+    @contextlib.contextmanager
+    def kept_full(self):
+        """Takes every block that becomes free."""
+        paths = [self.data_dir(number) / "other" for number in range(1, self.nodes + 1)]
+        is_done = threading.Event()
+
+        def fill():
+            for path in paths:
+                with contextlib.suppress(OSError), open(path, "ab", buffering=0) as other:
+                    while other.write(bytes(256 * KIB)):
+                        pass
+
+        def keep_filling():
+            while not is_done.wait(0.01):
+                fill()
+
+        fill()
+        thread = threading.Thread(target=keep_filling)
+        thread.start()
+        try:
+            yield
+        finally:
+            is_done.set()
+            thread.join()
+            for path in paths:
+                path.unlink()
+
+
+@unittest.skipUnless(os.geteuid() == 0, "only root may mount")
+class ThreeNodesKeptFull(JoinedClusterTest):
+    cluster_class = ClusterOnTmpfs
+    cluster_options = {"settings": "[epochs]\nwrite_epoch_seconds = 1"}
+
+    def put_status(self, client, ledger, size):
+        key = f"new{time.monotonic_ns()}"
+        try:
+            ledger.put(client, BUCKET, key, Pattern(key, size))
+        except botocore.exceptions.ClientError as error:
+            return error.response["ResponseMetadata"]["HTTPStatusCode"]
+        return 200
+
+    def check_reads(self, client, ledger):
+        ledger.verify(client, "while the file systems are kept full")
+        listed = client.list_objects_v2(Bucket=BUCKET)["Contents"]
+        self.assertEqual({(BUCKET, entry["Key"]) for entry in listed}, set(ledger.objects))
+        for (bucket, key), (_, size) in ledger.objects.items():
+            self.assertEqual(client.head_object(Bucket=bucket, Key=key)["ContentLength"], size)
+
+    def test_reads_continue_and_writes_resume(self):
+        self.s3.create_bucket(Bucket=BUCKET)
+        ledger, pids, sizes = Ledger(), self.cluster.pids(), (2 * KIB, 200 * KIB)
+        no_retries = {"retries": {"total_max_attempts": 1}}
+        clients = [self.cluster.boto3(number, config=no_retries) for number in pids]
+        for client in clients:
+            self.assertEqual([self.put_status(client, ledger, size) for size in sizes], [200, 200])
+
+        def is_log_full():
+            logs = [self.cluster.log_file(number).read_text() for number in pids]
+            full = [log for log in logs if re.search(r"NoSpace: write \S+/raft", log)]
+            return len(full) > len(logs) / 2
+
+        def rejects_all():
+            statuses = set()
+            for client in clients:
+                self.check_reads(client, ledger)
+                statuses |= {self.put_status(client, ledger, size) for size in sizes}
+            # A write that finds the leader's log full first has an unknown outcome.
+            self.assertLessEqual(statuses, {500, 503, 507})
+            return statuses == {507}
+
+        with self.cluster.kept_full():
+            harness.wait_for("a write epoch finds no space", is_log_full, 60)
+            end = time.monotonic() + FULL_SECONDS / 4
+            harness.wait_for("only 507", lambda: rejects_all() and time.monotonic() > end,
+                             FULL_SECONDS + 60)
+        for client in clients:
+            harness.wait_for("writes succeed again", lambda client=client: all(
+                self.put_status(client, ledger, size) == 200 for size in sizes), 60)
+        self.cluster.wait_healthy()
+        ledger.verify(self.s3, "after the space was freed")
+        self.assertEqual(self.cluster.pids(), pids)
+
+
+class OneNodeKeptFull(ThreeNodesKeptFull):
+    cluster_options = {**ThreeNodesKeptFull.cluster_options, "nodes": 1, "rs": "1+0"}
 
 
 if __name__ == "__main__":

@@ -35,8 +35,8 @@ def enter_own_network():
 
 
 class StoredCluster(harness.Cluster):
-    def __init__(self, archive, certificates_expire):
-        self.nodes, self.tls, self.s3_port = 3, False, golden.S3_PORT
+    def __init__(self, archive, certificates_expire, nodes):
+        self.nodes, self.tls, self.s3_port = nodes, False, golden.S3_PORT
         self.base = harness.pathlib.Path(harness.tempfile.mkdtemp(prefix="predastore-e2e-"))
         self.dir = self.base / "cluster"
         self.manifest = golden.unpack(archive, self.base)
@@ -48,14 +48,15 @@ class StoredCluster(harness.Cluster):
 
 class GoldenCluster(unittest.TestCase):
     archive, stored_level, certificates_expire = "cluster_1a3e147.tar.xz", 1, False
+    nodes = 3
 
     def setUp(self):
-        self.cluster = StoredCluster(self.archive, self.certificates_expire)
+        self.cluster = StoredCluster(self.archive, self.certificates_expire, self.nodes)
         self.is_done = False
         self.addCleanup(lambda: self.cluster.close(failed=not self.is_done))
 
     def read_everything(self, when):
-        for number in (1, 2, 3):
+        for number in range(1, self.nodes + 1):
             s3 = self.cluster.boto3(number)
             for name, (sha256, size) in self.cluster.manifest["objects"].items():
                 bucket, key = name.split("\n")
@@ -129,6 +130,69 @@ class GoldenCluster(unittest.TestCase):
 
 class SecondRelease(GoldenCluster):
     archive, stored_level, certificates_expire = "cluster_fc19f5f.tar.xz", 5, True
+
+
+class FifthRelease(GoldenCluster):
+    """Stored by `golden.py cluster`, while two nodes were down."""
+    archive, stored_level, certificates_expire = "cluster_61c0a12.tar.xz", 11, True
+    nodes = len(golden.ZONES)
+
+    def query(self, *words):
+        done = self.cluster.run(*words, "--output", "json", "--dir", self.cluster.dir)
+        return json.loads(done.stdout)
+
+    def check_versions(self, s3):
+        bucket, versions = golden.VERSIONED_BUCKET, self.cluster.manifest["versions"]
+        self.assertEqual(golden.list_versions(s3), versions)
+        self.assertEqual(outcome(s3.get_object, Bucket=bucket, Key="deleted"), "404 NoSuchKey")
+        self.assertEqual(s3.get_object_retention(Bucket=bucket, Key="locked")["Retention"],
+                         {"Mode": "COMPLIANCE", "RetainUntilDate": golden.RETAIN_UNTIL})
+        (locked,) = [version for key, version, *_ in versions if key == "locked"]
+        self.assertEqual(outcome(s3.delete_object, Bucket=bucket, Key="locked", VersionId=locked),
+                         "403 AccessDenied")
+        self.assertEqual(s3.get_bucket_lifecycle_configuration(Bucket=bucket)["Rules"],
+                         golden.LIFECYCLE_RULES)
+
+    def check_everything(self, when):
+        self.read_everything(when)
+        s3, manifest = self.cluster.boto3(2), self.cluster.manifest
+        self.check_versions(s3)
+        for key in ("encrypted-100", "encrypted-5000", "encrypted-multipart"):
+            head = s3.head_object(Bucket=golden.BUCKET, Key=key)
+            self.assertEqual(head["ServerSideEncryption"], "AES256")
+        user = client(self.cluster, "s3", manifest["user"])
+        self.assertEqual([outcome(call, Bucket=golden.BUCKET, Key="size-0")
+                          for call in (user.get_object, user.delete_object)],
+                         ["ok", "403 AccessDenied"])
+        (imported,) = self.query("import", "status")["imports"]
+        self.assertEqual(imported["phase"], manifest["import"])
+        nodes = self.cluster.wait_healthy()["nodes"]
+        self.assertEqual({node["name"]: node["zone"] for node in nodes}, golden.ZONES)
+
+    def newest_level(self):
+        new = harness.Cluster(nodes=1, rs="1+0")
+        try:
+            return new.status()[1]["feature_level"]
+        finally:
+            new.close()
+
+    def test_this_build_opens_it_and_reads_everything(self):
+        self.assertEqual(self.level(), self.stored_level)
+        self.check_everything("at its own level")
+        newest = self.newest_level()
+        self.query("cluster", "set", "--upgrade", "now")
+        wait_for("the feature level rises", lambda: self.level() == newest, 60)
+        self.complete_the_upload()
+        self.cluster.stop()
+        self.cluster.start_all()
+        self.check_everything("at the newest level, after a restart")
+        # One object was stored on n1 and n3 only, so this needs the repaired shard.
+        self.cluster.kill(1)
+        ledger = harness.Ledger()
+        for name, (sha256, size) in self.cluster.manifest["objects"].items():
+            ledger.note(*name.split("\n"), sha256, size)
+        ledger.verify(self.cluster.boto3(4), "without n1")
+        self.is_done = True
 
 
 if __name__ == "__main__":

@@ -33,6 +33,7 @@ class HealTest(JoinedClusterTest):
 class Heal(HealTest):
     def test_what_a_node_missed_is_healed_by_all_and_no_more_than_that(self):
         bucket, ledger = self.bucket("missed"), Ledger()
+        self.cluster.run("cluster", "set", "--degraded-writes", "allow", "--dir", self.cluster.dir)
         self.put_all(ledger, bucket, 0, 20)
         self.cluster.kill(3)
         self.put_all(ledger, bucket, 20, 40)

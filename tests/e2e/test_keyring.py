@@ -41,7 +41,7 @@ class OneMachine(DeclaredServerTest):
         """Unlike rglob(), os.walk() skips a directory that the server has just deleted."""
         return {os.path.relpath(os.path.join(directory, name), self.base)
                 for directory, _, names in os.walk(self.base)
-                for name in names if name.startswith("keyring")}
+                for name in names if name.startswith("keyring") and name != "keyring.paths"}
 
     def test_the_keyring_survives_the_loss_of_each_drive_in_turn(self) -> None:
         self.start("a", "b", "c")

@@ -131,7 +131,7 @@ class ManyNodes(JoinedClusterTest):
         return victims
 
     def heal(self, dead: list[int]) -> None:
-        """The cluster rebuilds the dead nodes unattended. Removing them replaces their votes."""
+        """The cluster rebuilds the dead nodes and replaces their votes unattended."""
         total = sum(self.shards().values())
         self.cluster.query("cluster", "set", "--rebuild-after", "1s")
         harness.wait_for("the dead nodes are rebuilt", lambda: sum(

@@ -34,7 +34,7 @@ class Directories(unittest.TestCase):
     def wait_safe(self):
         def is_safe():
             status = self.status()
-            return status.get("state") == "healthy" and status["may_fail"] == "any 1 drive; no node"
+            return status.get("state") == "healthy" and harness.may_fail_on_separate_disks(status) == "any 1 drive; no node"
         harness.wait_for("any drive may fail", is_safe, 240)
 
     def start_again(self, where):
@@ -97,7 +97,7 @@ class Demo(harness.ClusterTest):
                 ledger.put(self.s3, BUCKET, f"{what}-{index}", Pattern(f"{what} {index}", SIZES[index % len(SIZES)]))
 
         def wait_safe():
-            harness.wait_for("any drive may fail", lambda: re.match("any 1 drive; no node", self.cluster.status()[1]["may_fail"]), 240)
+            harness.wait_for("any drive may fail", lambda: re.match("any 1 drive; no node", harness.may_fail_on_separate_disks(self.cluster.status()[1])), 240)
         write("before")
         wait_safe()
         write("later")
@@ -139,7 +139,7 @@ class Demo(harness.ClusterTest):
                 self.cluster.boto3().put_object(Bucket="names", Key=key, Body=b"x")
 
         def has_copy():
-            return re.match("any 1 drive; no node", self.cluster.status()[1]["may_fail"])
+            return re.match("any 1 drive; no node", harness.may_fail_on_separate_disks(self.cluster.status()[1]))
         self.s3.create_bucket(Bucket="names")
         put("a")
         self.cluster.run("meta", "backup", backup, "--config", config)
@@ -200,7 +200,7 @@ class DriveFails(DrivesThatObey):
         cls.s3.create_bucket(Bucket=BUCKET)
         for index in range(8):
             cls.ledger.put(cls.s3, BUCKET, f"k{index}", Pattern(index, SIZES[index % len(SIZES)]))
-        harness.wait_for("any drive may fail", lambda: cls.cluster.status()[1]["may_fail"] == "any 1 drive; no node", 60)
+        harness.wait_for("any drive may fail", lambda: harness.may_fail_on_separate_disks(cls.cluster.status()[1]) == "any 1 drive; no node", 60)
         cls.ledger.put(cls.s3, BUCKET, "last", Pattern("last", 100))
         cls.order_drive(cls.kind, cls.kind)
 

@@ -28,7 +28,8 @@ class GrownNode(unittest.TestCase):
 
     def wait_redundant(self):
         harness.wait_for("any drive may fail",
-                         lambda: self.status().get("may_fail") == "any 1 drive; no node", 120)
+                         lambda: harness.may_fail_on_separate_disks(self.status())
+                         == "any 1 drive; no node", 120)
 
     def start(self):
         self.process = self.serve()

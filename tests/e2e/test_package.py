@@ -147,8 +147,9 @@ class Package(unittest.TestCase):
     def test_the_manual_and_the_completion_know_the_commands(self):
         self.need_it()
         pages = {path.name for path in (self.root / "usr/share/man/man1").glob("predastore*")}
-        commands = re.search(r"Subcommands:\n(.*?)\n\n", run(harness.BINARY, "--help"), re.S)[1]
+        commands = "".join(re.findall(r"commands:\n((?:  .*\n)+)", run(harness.BINARY, "--help")))
         names = re.findall(r"(?m)^  (\w+)", commands)
+        self.assertTrue((self.root / "usr/share/predastore/openapi.yaml").exists())
         self.assertEqual(pages, {"predastore.1.gz", *(f"predastore-{name}.1.gz" for name in names)})
 
         def complete(*words):

@@ -114,7 +114,7 @@ class Peers(DeclaredServerTest):
         self.wait_probe("/-/health", 1, 3)
         self.ledger.verify(s3_client(self.address(1)))
 
-    def test_one_replica_scales_to_four(self):
+    def scale_from_one_to_four(self):
         self.replicas = 1
         self.start(1)
         self.wait_probe("/-/ready", 1)
@@ -125,6 +125,21 @@ class Peers(DeclaredServerTest):
             self.query("ring", "show")["current"]["slots"]) == 4)
         self.wait_probe("/-/health", 4)
         self.ledger.verify(s3_client(self.address(4)))
+
+    def test_one_replica_scales_to_four_and_rejoins_with_an_empty_volume_and_its_old_list(self):
+        self.scale_from_one_to_four()
+        self.wait_for("three nodes vote", lambda: sum(
+            member["votes"] for member in self.query("meta", "ls").get("members", [])) == 3)
+        ids = self.node_ids()
+        self.wipe(1)
+        self.replicas = 1
+        self.start(1)
+        config = self.base / "volume-1" / "predastore.toml"
+        self.wait_for("pod-1 has chosen its role", config.exists)
+        self.assertIn("pod-2", config.read_text())
+        self.wait_probe("/-/health", 1)
+        self.assertEqual(self.node_ids(), ids)
+        self.ledger.verify(s3_client(self.address(1)))
 
     def test_a_node_with_another_secret_neither_joins_nor_starts(self):
         self.replicas = 1
@@ -139,7 +154,7 @@ class Peers(DeclaredServerTest):
 
     @unittest.skipUnless(os.environ.get("PREDASTORE_SOAK"), "slow; scripts/soak runs it")
     def test_scales_up_and_down_and_survives_the_loss_of_each_volume(self):
-        self.test_one_replica_scales_to_four()
+        self.scale_from_one_to_four()
         self.wait_holds_data(4)
         removed = self.node_ids()["pod-4"]
         job = self.query("node", "drain", "pod-4")["job"]

@@ -196,6 +196,7 @@ class ThreeNodes(unittest.TestCase):
     def test_4_a_node_is_ready_only_with_the_shards_that_it_missed(self):
         machines = self.machines
         machines.wait_for_probe(1, "ready")
+        machines.admin("cluster", "set", "--degraded-writes", "allow")
         machines.admin("heal", "pause")
         machines.kill(3)
         machines.wait_for_probe(1, "ready")  # another node's failure does not revoke readiness

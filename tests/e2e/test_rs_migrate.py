@@ -52,8 +52,10 @@ class RsMigrate(harness.ClusterTest):
     def cluster_run(self, *words, **options):
         return self.cluster.run(*words, "--dir", self.cluster.dir, **options)
 
-    def jobs(self):
-        return json.loads(self.cluster_run("job", "ls", "--output", "json").stdout)["jobs"]
+    def last_migration(self):
+        """The leader also starts jobs of other kinds after an outage."""
+        jobs = json.loads(self.cluster_run("job", "ls", "--output", "json").stdout)["jobs"]
+        return [job for job in jobs if job["kind"] == "rs-migrate"][-1]
 
     def put_multipart(self, bucket, key, ledger):
         """Three parts; what is known of each by partNumber."""
@@ -75,24 +77,31 @@ class RsMigrate(harness.ClusterTest):
             found[key] = {name: head[name] for name in ("ETag", "LastModified", "ContentLength", "Metadata")}
         return found
 
-    def migrate(self, bucket, victim):
+    def migrate(self, bucket, victim, needs_victim):
         """The job from its start to its end, with a node killed in the middle and started again."""
         self.cluster_run("rs", "migrate", bucket)
         again = self.cluster_run("rs", "migrate", bucket, check=False)
         self.assertNotEqual(again.returncode, 0, "the same job twice")
 
         def is_under_way():
-            job = self.jobs()[-1]
+            job = self.last_migration()
             return job["state"] != "running" or job["items_done"] >= 5
         harness.wait_for("the job has begun", is_under_way, 120)
         self.cluster.kill(victim)
-        job = self.jobs()[-1]
+        job = self.last_migration()
         harness.log(f"node {victim} killed with the job at {job['items_done']} objects")
-        harness.wait_for("the job goes on without the node",
-                         lambda: self.jobs()[-1]["items_done"] > job["items_done"] or self.jobs()[-1]["state"] != "running", 120)
+
+        def has_reacted():
+            now = self.last_migration()
+            if now["state"] != "running":
+                return True
+            if needs_victim:
+                return now["detail"].startswith(f"waiting: node n{victim} ")
+            return now["items_done"] > job["items_done"]
+        harness.wait_for("the job waits for the node" if needs_victim else "the job continues without the node", has_reacted, 120)
         self.cluster.start(victim)
         self.cluster_run("job", "watch", job["id"], timeout=240)
-        ended = self.jobs()[-1]
+        ended = self.last_migration()
         self.assertEqual(ended["state"], "done", ended)
         return ended
 
@@ -118,11 +127,11 @@ class RsMigrate(harness.ClusterTest):
                 self.cluster_run("bucket", "set", bucket, "--rs", rs)
                 shown = json.loads(self.cluster_run("bucket", "show", bucket, "--output", "json").stdout)
                 self.assertEqual(shown["rs"], rs)
-                job = self.migrate(bucket, victim)
+                job = self.migrate(bucket, victim, needs_victim=rs == "3+2")
                 # What a worker did after its last report is not counted when it dies; that nothing is left, another job says.
                 self.assertGreater(job["items_done"], 0)
                 self.cluster_run("rs", "migrate", bucket, "--watch", timeout=240)
-                self.assertEqual(self.jobs()[-1]["items_done"], 0, "objects of the old scheme were left")
+                self.assertEqual(self.last_migration()["items_done"], 0, "objects of the old scheme were left")
                 ledger.verify(self.s3, f"after the change to {rs}")
                 self.assertEqual(self.heads(ledger), before)
                 for number, pattern in enumerate(parts, 1):

@@ -81,7 +81,7 @@ class SmallCluster(DrivesThatObey):
         status = self.cluster.wait_healthy()
         self.assertEqual((status["failures_left"], status["drive_failures_left"]), (0, 1))
         harness.wait_for("the metadata is as safe as the objects",
-                         lambda: re.match(self.may_fail, self.cluster.status()[1]["may_fail"]), 60)
+                         lambda: re.match(self.may_fail, harness.may_fail_on_separate_disks(self.cluster.status()[1])), 60)
         drives, kinds = sorted(self.drives()), ("eio", "hang", "gone")
         for (node, place), kind in itertools.product(drives, kinds) if IS_SOAK else zip(drives, itertools.cycle(kinds)):
             self.check_loss(kind, node, place)

@@ -49,7 +49,17 @@ class Vault(KmsTest):
         cls.cluster.start_all()
 
     def setUp(self) -> None:
+        self.wait_for_vault()
+
+    def wait_for_vault(self) -> None:
+        """After an outage, a rotation is rejected until every node has reached Vault again."""
+
+        def is_reached() -> bool:
+            problems = self.cluster.status()[1]["problems"]
+            return not any("cannot use Vault" in each["text"] for each in problems)
+
         self.cluster.wait_healthy()
+        harness.wait_for("all nodes can use Vault", is_reached, 120)
 
     def wait_for_get(self, number: int, status: int) -> None:
         harness.wait_for(
@@ -102,6 +112,7 @@ class Vault(KmsTest):
     def test_a_version_is_kept_until_an_interrupted_rotation_is_resumed(self) -> None:
         retire = ("kms", "retire", "default", self.versions()[-1]["version"], "--yes", "--force")
         with self.vault.sealed():
+            self.restart()  # A cached bucket key would be rewrapped without Vault.
             job = self.cluster.query("kms", "rotate", "--provider", "keyring")["id"]
             harness.wait_for(
                 "the job reports its bucket",
@@ -113,7 +124,7 @@ class Vault(KmsTest):
         self.cli("kms", "rotate", "--resume", "--watch")
         self.cli(*retire)
         self.cli("kms", "export", self.cluster.base / "resumed")
-        self.cluster.wait_healthy()
+        self.wait_for_vault()
         self.cli("kms", "rotate", "--provider", "vault", "--watch")
 
     def test_cached_keys_serve_for_a_limited_time(self) -> None:

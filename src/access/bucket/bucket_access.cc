@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "access/identity/principals.h"
 #include "access/policy/parse.h"
 
 namespace predastore::access {
@@ -23,7 +24,8 @@ policy::PolicyPtr deny_everything() {
 }
 
 void compile_bucket_policy(std::string_view stored, BucketAccess& bucket) {
-  std::map<std::string_view, std::string_view> ids;  // by ARN
+  BoundPrincipals& ids = bucket.principal_ids;
+  ids.clear();
   while (!stored.empty()) {
     const std::string_view line = stored.substr(0, stored.find('\n'));
     stored.remove_prefix(std::min(line.size() + 1, stored.size()));
@@ -35,7 +37,7 @@ void compile_bucket_policy(std::string_view stored, BucketAccess& bucket) {
   options.bind_principal = [&ids](const std::string& arn) -> std::optional<std::string> {
     const auto found = ids.find(arn);
     if (found == ids.end()) return std::nullopt;
-    return std::string{found->second};
+    return found->second;
   };
   const auto compiled = policy::parse_policy(stored, options);
   bucket.bucket_policy = compiled ? *compiled : deny_everything();
@@ -66,6 +68,10 @@ void BucketAccess::set_document(std::string_view document_name, std::string_view
     block = {};
     block.add(value);
   }
+}
+
+std::string BucketAccess::current_policy_text(const AccessState& state) const {
+  return with_current_principals(policy_text, principal_ids, state);
 }
 
 const std::string& owning_account(const AccessState& state, const std::string& owner) {
@@ -109,6 +115,17 @@ Task<Result<BucketAccessPtr>> load_bucket_access(meta::BucketService& buckets, s
 
 Result<std::string> encode_bucket_policy(std::string_view text, const BucketAccess& bucket,
                                          const AccessState& state) {
+  PREDA_TRY(std::string stored, encode_imported_bucket_policy(text, bucket, state));
+  if (text == bucket.policy_text) return stored;
+  BucketAccess changed{bucket.name};
+  changed.set_document(kPolicyDocument, stored);
+  if (auto problem = find_ineffective_denial(*changed.bucket_policy, state))
+    return make_error(ErrorCode::InvalidArgument, *std::move(problem));
+  return stored;
+}
+
+Result<std::string> encode_imported_bucket_policy(std::string_view text, const BucketAccess& bucket,
+                                                  const AccessState& state) {
   std::string stored;
   policy::ParseOptions options{policy::PolicyKind::bucket, {}, bucket.name};
   options.bind_principal = [&](const std::string& arn) -> std::optional<std::string> {

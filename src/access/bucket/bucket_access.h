@@ -1,6 +1,8 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -46,7 +48,8 @@ struct BucketAccess {
   std::string owner{};        // as in BucketRecord
   std::uint64_t changes = 0;  // of the bucket's documents
   policy::PolicyPtr bucket_policy{};
-  std::string policy_text{};  // as the client sent it
+  std::string policy_text{};                                        // as the client sent it
+  std::map<std::string, std::string, std::less<>> principal_ids{};  // of its ARNs
   bool is_policy_public = false;
   std::optional<Acl> acl{};  // none: private
   Ownership ownership = Ownership::bucket_owner_enforced;
@@ -57,6 +60,9 @@ struct BucketAccess {
   std::uint64_t lifecycle_generation = 0;  // as in BucketRecord; 0: no lifecycle rules
 
   void set_document(std::string_view document_name, std::string_view value);
+
+  // The policy as GetBucketPolicy returns it; see with_current_principals().
+  std::string current_policy_text(const AccessState& state) const;
 
   bool was_versioned() const { return versioning != Versioning::never_enabled; }
   bool has_acls() const { return ownership != Ownership::bucket_owner_enforced; }
@@ -76,9 +82,13 @@ Task<Result<BucketAccessPtr>> load_bucket_access(meta::BucketService& buckets, s
 
 // Validates a bucket policy and returns its document: one line "ID ARN" for each user or role that
 // it names, an empty line, and the text. Errors are those of parse_policy(), and Unauthorized if
-// the public access block rejects the policy.
+// the public access block rejects the policy. A changed policy must have no Deny that can never
+// match.
 Result<std::string> encode_bucket_policy(std::string_view text, const BucketAccess& bucket,
                                          const AccessState& state);
+// Accepts such a Deny, because rejecting it would drop the policy's other statements too.
+Result<std::string> encode_imported_bucket_policy(std::string_view text, const BucketAccess& bucket,
+                                                  const AccessState& state);
 
 // The BucketRecord::owner and the initial documents of a new bucket.
 std::string bucket_owner_name(const AccessState& state, const std::string& account);

@@ -51,28 +51,6 @@ std::optional<policy::Policy> acl_policy_of(const AccessState& state, const Buck
   return std::nullopt;
 }
 
-class ResourceContext final : public policy::Context {
- public:
-  ResourceContext(const Identity& identity, const std::string& account, const Context& request)
-      : identity_(identity), account_(account), request_(request) {}
-
-  Values find(std::string_view key) const override {
-    if (key == "aws:resourceaccount" || key == "s3:resourceaccount") return {account_};
-    if (identity_.type == Identity::Type::anonymous) {
-      if (key == "aws:principaltype") return {"Anonymous"};
-      if (key == "aws:userid" || key == "aws:principalaccount") return {"anonymous"};
-    }
-    Values values = identity_.context.find(key);
-    if (values.empty()) values = request_.find(key);
-    return values;
-  }
-
- private:
-  const Identity& identity_;
-  const std::string& account_;
-  const Context& request_;
-};
-
 }  // namespace
 
 std::string BucketAction::resource() const {
@@ -100,15 +78,14 @@ policy::Decision decide(const AccessState& state, const Identity& identity,
   const bool is_restricted = bucket.is_policy_public && identity.account.id != account &&
                              bucket.effective_block(state).restricts_buckets;
   const std::optional<policy::Policy> acl = acl_policy_of(state, request);
-  policy::Policies policies = identity.policies();
-  policies.resource = bucket.bucket_policy.get();
-  policies.resource_only_denies = is_restricted || owner != account;
-  if (acl) policies.acl = &*acl;
-
-  const ResourceContext keys{identity, account, context};
-  const std::string resource = request.resource();
-  const policy::Decision decision =
-      policy::evaluate({identity.caller(), request.action, resource, owner, keys}, policies);
+  const std::string arn = request.resource();
+  const Resource resource{.arn = arn,
+                          .account = account,
+                          .owner = owner,
+                          .policy = bucket.bucket_policy.get(),
+                          .acl = acl ? &*acl : nullptr,
+                          .policy_only_denies = is_restricted || owner != account};
+  const policy::Decision decision = decide(identity, request.action, resource, context);
   if (!acl || decision.policy != &*acl) return decision;
   // The compiled ACL does not outlive this call.
   static const policy::Policy kAnyAcl = Acl{}.to_policy(Permission::read, false);

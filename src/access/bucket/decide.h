@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "access/bucket/bucket_access.h"
-#include "access/identity/identity.h"
+#include "access/decision.h"
 
 namespace predastore::access {
 

@@ -1,6 +1,7 @@
 #include "access/identity/access_store.h"
 
 #include "access/identity/transaction.h"
+#include "access/rules/quota.h"
 #include "meta/client/requests.h"
 #include "meta/meta_service.h"
 #include "meta/settings.h"
@@ -159,7 +160,11 @@ Task<Result<void>> AccessStore::change(Edit edit, Instant deadline) {
     PREDA_CO_TRY(const AccessStatePtr base, co_await latest(deadline));
     const WallTime now = env_.clock.wall_now();
     std::optional<Transaction> transaction;
-    const auto prepare = [&] { return edit(transaction.emplace(base, now, env_.random)); };
+    // The commit fails if the state has changed, so the quotas cannot be exceeded concurrently.
+    const auto prepare = [&]() -> Result<void> {
+      PREDA_CHECK(edit(transaction.emplace(base, now, env_.random)));
+      return check_quotas(*transaction);
+    };
     PREDA_CO_CHECK(co_await run_blocking(env_.blocking, prepare));
     Result<void> committed = co_await commit(*transaction, deadline);
     ++local_changes_;  // also after a failure, whose outcome may be unknown
@@ -183,7 +188,12 @@ Task<Result<void>> AccessStore::commit(const Transaction& transaction, Instant d
     co_return make_error(ErrorCode::NoSpace,
                          "the change exceeds 4 MiB. Split it into smaller ones");
   if (!state.is_enabled()) co_return co_await commit_key_setting(transaction, deadline);
-  co_return co_await meta_.submit(std::move(command), deadline);
+  Result<void> stored = co_await meta_.submit(std::move(command), deadline);
+  // Apply has no limit from this level on, so the file system of the metadata is full.
+  if (!stored && stored.error().code == ErrorCode::NoSpace &&
+      state.feature_level() >= feature::kAccountQuotas)
+    stored.error().code = ErrorCode::Unavailable;
+  co_return stored;
 }
 
 Task<Result<void>> AccessStore::commit_key_setting(const Transaction& transaction,

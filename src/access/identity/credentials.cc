@@ -53,6 +53,22 @@ std::optional<Identity> key_identity(const AccessState& state, const Record& rec
   return identity;
 }
 
+// A session keeps the policy and the expiry of its access key, also in a role.
+void add_source(const AccessState& state, const pb::SessionToken& session, const Record* key,
+                Identity& identity) {
+  identity.expires_ms = session.expires_ms();
+  if (key == nullptr) {
+    identity.source_principal = state.find_by_id(session.provider())->arn + ":" + session.subject();
+    return;
+  }
+  const Record* user = state.find_by_id(key->key().user());
+  identity.source_principal = user != nullptr ? user->arn : root_arn(key->key().account());
+  identity.source_key_id = key->key().id();
+  identity.key_policy = key->document;
+  if (key->key().expires_ms() != 0)
+    identity.expires_ms = std::min(identity.expires_ms, key->key().expires_ms());
+}
+
 // Nullopt once the role, provider or access key behind the session is gone.
 std::optional<Identity> session_identity(const AccessState& state, OpenedToken opened,
                                          std::int64_t now_ms) {
@@ -80,9 +96,7 @@ std::optional<Identity> session_identity(const AccessState& state, OpenedToken o
   identity->context.add("aws:TokenIssueTime", policy_date(session.issued_ms()));
   identity->context.add("aws:MultiFactorAuthPresent", "false");
   identity->secret = std::move(opened.secret);
-  identity->expires_ms = session.expires_ms();
-  if (key != nullptr && key->key().expires_ms() != 0)
-    identity->expires_ms = std::min(identity->expires_ms, key->key().expires_ms());
+  add_source(state, session, key, *identity);
   identity->session = std::make_shared<const pb::SessionToken>(std::move(opened.session));
   return identity;
 }
@@ -151,6 +165,7 @@ Identity principal_identity(const AccessState& state, const Record& principal,
     }
   }
   for (const pb::NamedText& claim : session.claims()) context.add(claim.name(), claim.text());
+  identity.omitted_claims.assign(session.omitted_claims().begin(), session.omitted_claims().end());
   if (!session.source_identity().empty())
     context.add("aws:SourceIdentity", session.source_identity());
   return identity;

@@ -45,10 +45,14 @@ struct Identity {
   policy::PolicyPtr key_policy{};
   std::vector<policy::PolicyPtr> session_policies{};
   std::shared_ptr<const meta::pb::SessionToken> session{};  // null for a long-term key
+  // Of a session: the user, or the provider and subject, at the start of its chain.
+  std::string source_principal{};
+  std::string source_key_id{};
+  std::vector<std::uint32_t> omitted_claims{};
 
   // The results refer to this object.
   policy::Caller caller() const {
-    return {type, account.id, account.canonical_id, arn, role_arn, unique_id};
+    return {type, account.id, account.canonical_id, arn, role_arn, unique_id, omitted_claims};
   }
   policy::Policies policies() const {
     return {identity_policies, boundary.get(), key_policy.get(), session_policies};

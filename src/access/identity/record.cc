@@ -4,6 +4,8 @@
 
 #include <utility>
 
+#include "access/policy/denials.h"
+
 namespace predastore::access {
 namespace {
 
@@ -14,9 +16,14 @@ constexpr std::string_view kDenyAll =
 policy::PolicyPtr compile_or_deny(Record& record, std::string_view text,
                                   const policy::ParseOptions& options) {
   auto compiled = compile_policy(text, options);
-  if (compiled) return *std::move(compiled);
-  record.policy_error = std::move(compiled).error();
-  return *compile_policy(kDenyAll, {.name = options.name + " (unreadable)"});
+  if (!compiled) {
+    record.policy_error = std::move(compiled).error();
+    return *compile_policy(kDenyAll, {.name = options.name + " (unreadable)"});
+  }
+  const auto problem = policy::find_ineffective_denial(**compiled);
+  if (problem && !record.ineffective_denial)
+    record.ineffective_denial = fmt::format("{}, {}", options.name, *problem);
+  return *std::move(compiled);
 }
 
 void compile_entity(Record& record) {

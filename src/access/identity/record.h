@@ -28,6 +28,8 @@ struct Record {
   policy::PolicyPtr document{};
   // Set if a policy does not compile. That policy then denies everything.
   std::optional<Error> policy_error{};
+  // Names the first policy with a Deny that can never match, and the reason.
+  std::optional<std::string> ineffective_denial{};
 
   const Entity& entity() const { return stored.entity(); }
   const pb::AccessKey& key() const { return stored.key(); }

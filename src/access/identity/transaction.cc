@@ -1,8 +1,32 @@
 #include "access/identity/transaction.h"
 
+#include <fmt/format.h>
+
+#include <algorithm>
 #include <utility>
 
+#include "access/identity/principals.h"
+
 namespace predastore::access {
+namespace {
+
+using PolicyText = std::pair<policy::PolicyKind, std::string_view>;
+
+std::vector<PolicyText> policy_texts_of(const Record* record) {
+  using policy::PolicyKind;
+  if (record == nullptr) return {};
+  const Entity& entity = record->entity();
+  std::vector<PolicyText> texts{{PolicyKind::identity, record->key().policy()},
+                                {PolicyKind::trust, entity.trust_policy()}};
+  for (const pb::NamedText& each : entity.inline_policies())
+    texts.emplace_back(PolicyKind::identity, each.text());
+  for (const pb::PolicyVersion& version : entity.versions())
+    texts.emplace_back(PolicyKind::identity, version.document());
+  std::erase_if(texts, [](const PolicyText& each) { return each.second.empty(); });
+  return texts;
+}
+
+}  // namespace
 
 Transaction::Transaction(AccessStatePtr base, WallTime now, Random& generator)
     : base_(std::move(base)),
@@ -13,10 +37,28 @@ Transaction::Transaction(AccessStatePtr base, WallTime now, Random& generator)
 Result<const Record*> Transaction::put(pb::AccessRecord stored) {
   const RecordPtr record = compile_record(std::move(stored));
   if (record->policy_error) return *record->policy_error;
+  if (checks_denials_) {
+    PREDA_CHECK(check_denials(*record));
+  }
   touched_.insert(record->name);
   written_.push_back(record);
   state_.put(record);
   return record.get();
+}
+
+// Stored policies stay valid, so that their holders can still be changed.
+Result<void> Transaction::check_denials(const Record& record) const {
+  const std::vector<PolicyText> stored =
+      policy_texts_of(record.stored.has_entity() ? base_->find_by_id(record.entity().id())
+                                                 : base_->find(record.name));
+  for (const PolicyText& text : policy_texts_of(&record)) {
+    if (std::ranges::count(stored, text) > 0) continue;
+    PREDA_TRY(const auto compiled, compile_policy(text.second, {.kind = text.first}));
+    if (const auto problem = find_ineffective_denial(*compiled, state_))
+      return make_error(ErrorCode::InvalidArgument,
+                        fmt::format("{}{}", kMalformedPolicy, *problem));
+  }
+  return {};
 }
 
 void Transaction::erase(const Record& record) {

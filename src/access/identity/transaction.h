@@ -27,19 +27,24 @@ class Transaction {
   std::int64_t now_ms() const { return now_ms_; }
   Random& generator() const { return generator_; }
 
-  // Fails if a policy in the record does not compile.
+  // Fails if a policy in the record does not compile, or a new one has a Deny that can never match.
   Result<const Record*> put(pb::AccessRecord stored);
+  // For policies that are already in force elsewhere, such as imported ones.
+  void accept_ineffective_denials() { checks_denials_ = false; }
   void erase(const Record& record);
   // Omits records that were rewritten with the same content.
   std::vector<Change> changes() const;
 
  private:
+  Result<void> check_denials(const Record& record) const;
+
   AccessStatePtr base_;
   AccessState state_;
   std::int64_t now_ms_;
   Random& generator_;
   std::set<std::string> touched_;
   std::vector<RecordPtr> written_;
+  bool checks_denials_ = true;
 };
 
 // Unsupported, for requests that need feature::kAccessControl.

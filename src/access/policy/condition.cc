@@ -99,6 +99,17 @@ Error expected_value(std::string_view kind) {
   return make_error(ErrorCode::InvalidArgument, std::string{"expected "}.append(kind));
 }
 
+// A request has the name of its master key, whereas policies for AWS have an ARN.
+constexpr std::string_view kKmsKeyIdKey = "s3:x-amz-server-side-encryption-aws-kms-key-id";
+
+std::string_view kms_key_name(std::string_view value) {
+  constexpr std::string_view kResource = ":key/";
+  if (!value.starts_with("arn:aws:kms:")) return value;
+  const std::size_t at = value.find(kResource);
+  if (at != std::string_view::npos) return value.substr(at + kResource.size());
+  return value.ends_with('*') ? "*" : value;
+}
+
 }  // namespace
 
 std::vector<std::string> operator_names() {
@@ -138,6 +149,10 @@ Result<void> Condition::add_value(std::string_view text, bool has_variables) {
     return {};
   }
   if (op.type == Type::binary && !from_base64(text)) return expected_value("base64");
+  if (key == kKmsKeyIdKey) {
+    text = kms_key_name(text);
+    if (op.type == Type::arn) op.type = Type::glob;
+  }
   const Pattern::Syntax syntax{op.type == Type::glob || op.type == Type::arn,
                                has_variables && op.type != Type::null};
   PREDA_TRY(Pattern pattern, Pattern::parse(text, syntax));

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "digest/crc.h"
+
 namespace predastore::access::policy {
 
 std::string fold_case(std::string_view text) {
@@ -9,6 +11,8 @@ std::string fold_case(std::string_view text) {
   for (char& c : folded) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
   return folded;
 }
+
+std::uint32_t key_digest(std::string_view key) { return digest::crc32(as_bytes(key)); }
 
 void MapContext::add(std::string_view key, std::string value) {
   values_[fold_case(key)].push_back(std::move(value));

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <string>
@@ -10,6 +11,9 @@ namespace predastore::access::policy {
 
 // Lower case for ASCII letters. Actions and condition keys are compared in this form.
 std::string fold_case(std::string_view text);
+
+// Identifies a condition key, in lower case, whose values a session token omits.
+std::uint32_t key_digest(std::string_view key);
 
 // The condition keys of one request. A key is computed only if a policy tests it.
 class Context {

@@ -4,6 +4,9 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
+
+#include "access/policy/admin_actions.h"
 
 namespace predastore::access::policy {
 namespace {
@@ -48,13 +51,26 @@ Reference reference_of(const Principal& principal, const Caller& caller, bool is
   return Reference::none;
 }
 
+// A policy that was written for S3 or IAM must not grant cluster administration by accident. The
+// statement has to name the service, or allow every action on every resource.
+bool grants_administration(const Statement& statement, std::string_view action, MatchState& state) {
+  if (statement.actions.is_negated) return false;
+  const bool has_all_resources =
+      !statement.resources.is_negated &&
+      std::ranges::any_of(statement.resources.values, &Pattern::matches_everything);
+  return std::ranges::any_of(statement.actions.values, [&](const Pattern& pattern) {
+    return (has_all_resources || pattern.literal_prefix().starts_with(kAdminService)) &&
+           pattern.matches(action, state);
+  });
+}
+
 class Evaluation {
  public:
   Evaluation(const Request& request, const Policies& policies)
       : request_(request),
         policies_(policies),
         action_(fold_case(request.action)),
-        state_{request.context} {}
+        state_{.context = request.context, .omitted_keys = request.caller.omitted_keys} {}
 
   Decision decide() {
     const Grant identity = scan(policies_.identity);
@@ -127,10 +143,17 @@ class Evaluation {
   }
 
   bool applies(const Statement& statement, PolicyKind kind) {
-    return match(statement.actions, action_) &&
-           (kind == PolicyKind::trust || match(statement.resources, request_.resource)) &&
-           std::ranges::all_of(statement.conditions,
-                               [&](const Condition& condition) { return condition.holds(state_); });
+    const bool has_action = !statement.is_deny && action_.starts_with(kAdminService)
+                                ? grants_administration(statement, action_, state_)
+                                : match(statement.actions, action_);
+    const auto holds = [&](bool result) {
+      return std::exchange(state_.has_read_omitted_key, false) ? statement.is_deny : result;
+    };
+    return has_action &&
+           (kind == PolicyKind::trust || holds(match(statement.resources, request_.resource))) &&
+           std::ranges::all_of(statement.conditions, [&](const Condition& condition) {
+             return holds(condition.holds(state_));
+           });
   }
 
   bool match(const Element<Pattern>& element, std::string_view text) {

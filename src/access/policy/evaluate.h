@@ -19,6 +19,9 @@ struct Caller {
   std::string_view arn{};           // of the user, session or OIDC provider; a service's name
   std::string_view role_arn{};
   std::string_view unique_id{};  // of the user or role
+  // The key_digest() of each claim that did not fit into the session. A test of such a key matches
+  // in a Deny, and never in an Allow.
+  std::span<const std::uint32_t> omitted_keys{};
 };
 
 struct Request {
@@ -65,7 +68,7 @@ struct Decision {
   std::string explain() const;
 };
 
-// AWS's policy evaluation logic. Pure, and safe on any thread.
+// AWS's policy evaluation logic. Pure, and safe on any thread. Requests use access::decide().
 Decision evaluate(const Request& request, const Policies& policies);
 
 }  // namespace predastore::access::policy

@@ -158,6 +158,24 @@ TEST_F(PolicyEvaluation, a_web_identity_is_allowed_only_through_its_provider) {
   EXPECT_EQ(reason(web, {.resource = trust("Deny", "AWS", "*")}), Reason::explicit_deny);
 }
 
+TEST_F(PolicyEvaluation, an_omitted_claim_satisfies_a_deny_and_no_allow) {
+  const auto with_condition = [this](std::string_view effect, std::string_view op) {
+    compile(fmt::format(R"("Effect": "{}", "Action": "*", "Resource": "*", )"
+                        R"("Condition": {{"{}": {{"idp.test:groups": "guests"}}}})",
+                        effect, op));
+    return compiled_.back();
+  };
+  const std::vector denying{allow_.front(), with_condition("Deny", "StringEquals")};
+  const std::vector allowing{with_condition("Allow", "StringNotEquals")};
+  Caller caller = kSession;
+  EXPECT_EQ(reason(caller, {denying}), Reason::allowed);
+  EXPECT_EQ(reason(caller, {allowing}), Reason::allowed);
+  const std::vector omitted{key_digest("idp.test:groups")};
+  caller.omitted_keys = omitted;
+  EXPECT_EQ(reason(caller, {denying}), Reason::explicit_deny);
+  EXPECT_EQ(reason(caller, {allowing}), Reason::no_identity_policy);
+}
+
 TEST_F(PolicyEvaluation, an_expensive_deny_fails_closed) {
   resource_ = "arn:aws:s3:::" + std::string(16000, 'a');
   compile(fmt::format(R"("Effect": "Deny", "Action": "*", "Resource": "arn:aws:s3:::*{}b")",

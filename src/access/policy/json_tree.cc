@@ -7,6 +7,8 @@
 #include <set>
 #include <utility>
 
+#include "base/json/codec.h"
+
 namespace predastore::access::policy {
 namespace {
 
@@ -138,6 +140,20 @@ Result<JsonNode> parse_json_tree(std::string_view text) {
   JsonNode root = parser.handler().take_root();
   PREDA_CHECK(reject_duplicates(root));
   return root;
+}
+
+std::string json_text(const JsonNode& node) {
+  if (node.type == JsonNode::Type::string) return encode_json(node.text);
+  if (node.type == JsonNode::Type::literal) return node.text;
+  if (node.type == JsonNode::Type::null) return "null";
+  const bool is_object = node.type == JsonNode::Type::object;
+  std::string items;
+  for (const JsonNode& child : node.children) {
+    if (!items.empty()) items += ',';
+    if (is_object) items += encode_json(child.name) + ':';
+    items += json_text(child);
+  }
+  return is_object ? fmt::format("{{{}}}", items) : fmt::format("[{}]", items);
 }
 
 }  // namespace predastore::access::policy

@@ -33,5 +33,8 @@ struct JsonNode {
 
 // Rejects invalid UTF-8, duplicate names and more than eight levels of nesting.
 Result<JsonNode> parse_json_tree(std::string_view text);
+// Without white space. Keeps numbers as they were written, because conditions can compare them as
+// strings.
+std::string json_text(const JsonNode& node);
 
 }  // namespace predastore::access::policy

@@ -161,6 +161,10 @@ class StatementParser {
         return invalid(node, "principal", "the user or role does not exist");
       }
     }
+    if (name.starts_with("AIDA") || name.starts_with("AROA"))
+      return invalid(node, "principal",
+                     "a policy shows this id after its user or role was deleted. Remove it, or "
+                     "replace it with an ARN");
     return invalid(node, "principal", "expected an account id or the ARN of a user or role");
   }
 

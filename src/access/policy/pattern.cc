@@ -127,6 +127,10 @@ bool Pattern::matches(std::string_view text, MatchState& state) const {
   return expanded && match_wildcards(*expanded, text, state);
 }
 
+bool Pattern::matches_everything() const {
+  return variables_.empty() && !text_.empty() && text_.find_first_not_of(kAnyString) == kNone;
+}
+
 bool Pattern::matches_ignoring_case(std::string_view text, MatchState& state) const {
   const auto expanded = expand(state);
   return expanded && state.spend(text.size()) &&

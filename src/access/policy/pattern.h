@@ -1,7 +1,9 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,11 +18,15 @@ namespace predastore::access::policy {
 struct MatchState {
   const Context& context;
   std::int64_t budget = 4'000'000;
+  std::span<const std::uint32_t> omitted_keys{};  // see Caller
+  bool has_read_omitted_key = false;
 
   bool spend(std::size_t steps) { return (budget -= static_cast<std::int64_t>(steps)) >= 0; }
   Context::Values find(std::string_view key) {
     constexpr std::size_t kLookupSteps = 256;
-    return spend(kLookupSteps) ? context.find(key) : Context::Values{};
+    if (!omitted_keys.empty() && std::ranges::count(omitted_keys, key_digest(key)) > 0)
+      has_read_omitted_key = true;
+    return spend(kLookupSteps + omitted_keys.size()) ? context.find(key) : Context::Values{};
   }
   bool is_exhausted() const { return budget < 0; }
 };
@@ -45,6 +51,9 @@ class Pattern {
   bool matches_arn(std::string_view arn, MatchState& state) const;
 
   bool is_literal() const { return variables_.empty() && prefix_size_ == text_.size(); }
+  bool matches_everything() const;
+  // Whether every matching text contains this ASCII character.
+  bool requires_character(char c) const { return text_.find(c) != std::string::npos; }
   // The text before the first wildcard or variable.
   std::string_view literal_prefix() const { return {text_.data(), prefix_size_}; }
   // The text before the first wildcard, with variables replaced. Nullopt if a variable is absent.

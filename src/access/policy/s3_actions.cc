@@ -58,6 +58,12 @@ std::vector<std::string> s3_action_names() {
   return actions;
 }
 
+bool applies_to_objects(std::string_view action) {
+  const auto has = [action](std::string_view part) { return action.find(part) != action.npos; };
+  if (has("Replicate") || has("InitiateReplication") || has("OwnerOverride")) return true;
+  return !has("Bucket") && (has("Object") || has("MultipartUpload") || has("Governance"));
+}
+
 bool matches_s3_action(std::string_view action) {
   static const std::vector<std::string> kActions = folded_s3_actions();
   const Pattern pattern = Pattern::glob(fold_case(action));

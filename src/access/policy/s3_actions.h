@@ -11,5 +11,7 @@ namespace predastore::access::policy {
 bool matches_s3_action(std::string_view action);
 // Those actions, such as "s3:GetObject".
 std::vector<std::string> s3_action_names();
+// For one of those names: whether its resource is an object, and not a bucket.
+bool applies_to_objects(std::string_view action);
 
 }  // namespace predastore::access::policy

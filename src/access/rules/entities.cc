@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "access/rules/keys.h"
+#include "access/rules/policies.h"
 
 namespace predastore::access {
 namespace {
@@ -49,7 +50,8 @@ Result<void> check_permissions(const AccessState& state, const Entity& entity, L
   std::ptrdiff_t inline_bytes = 0;
   for (const pb::NamedText& each : entity.inline_policies()) {
     PREDA_CHECK(kInlinePolicyName.check("policy name", each.name()));
-    inline_bytes += std::ssize(each.name()) + std::ssize(each.text());
+    if (!is_session_revocation(each))
+      inline_bytes += std::ssize(each.name()) + std::ssize(each.text());
   }
   PREDA_CHECK(check_limit("bytes of inline policies", inline_bytes, 64 * 1024));
   PREDA_CHECK(check_limit("attached policies", entity.attached_policies_size(), limits.policies));
@@ -215,6 +217,7 @@ Result<const Record*> save_entity(Transaction& transaction, Entity entity) {
 
 Result<const Record*> import_entity(Transaction& transaction, Entity entity) {
   const AccessState& state = transaction.state();
+  transaction.accept_ineffective_denials();
   PREDA_CHECK(check_entity(state, entity, kImportedLinkLimits));
   if (get_entity(state, entity.kind(), entity.account(), entity.name()) ||
       state.find_by_id(entity.id()) != nullptr)

@@ -93,6 +93,7 @@ Result<const Record*> import_key(Transaction& transaction, pb::AccessKey key) {
                       "invalid access key id: use at least 3 characters and no comma");
   PREDA_CHECK(prepare_new_key(transaction, key));
   PREDA_CHECK(check_key_user(transaction.state(), key));
+  transaction.accept_ineffective_denials();
   return put_key(transaction, std::move(key));
 }
 

@@ -7,6 +7,12 @@
 #include "access/rules/validation.h"
 
 namespace predastore::access {
+namespace {
+
+constexpr const char* kRevocationName = "AWSRevokeOlderSessions";  // as in AWS's console
+constexpr std::size_t kRevocationMaxBytes = 512;
+
+}  // namespace
 
 Result<std::uint32_t> add_policy_version(Entity& managed, const std::string& document,
                                          std::int64_t now_ms) {
@@ -53,8 +59,13 @@ Result<void> set_trust_policy(const AccessState& state, Entity& role, const std:
   return {};
 }
 
+bool is_session_revocation(const pb::NamedText& inline_policy) {
+  return policy::fold_case(inline_policy.name()) == policy::fold_case(kRevocationName) &&
+         inline_policy.text().size() <= kRevocationMaxBytes;
+}
+
 void revoke_sessions(Entity& role, std::int64_t now_ms) {
-  set_named(*role.mutable_inline_policies(), "AWSRevokeOlderSessions",
+  set_named(*role.mutable_inline_policies(), kRevocationName,
             R"({"Version": "2012-10-17", "Statement": [{"Effect": "Deny", "Action": "*", )"
             R"("Resource": "*", "Condition": {"DateLessThanEquals": {"aws:TokenIssueTime": ")" +
                 policy_date(now_ms) + R"("}}}]})");

@@ -19,5 +19,7 @@ Result<void> delete_policy_version(Entity& managed, std::uint32_t number);
 Result<void> set_trust_policy(const AccessState& state, Entity& role, const std::string& document);
 // Adds an inline policy that denies everything to the sessions issued until now.
 void revoke_sessions(Entity& role, std::int64_t now_ms);
+// Whether an inline policy has the name and size of that one. It counts against no limit.
+bool is_session_revocation(const pb::NamedText& inline_policy);
 
 }  // namespace predastore::access

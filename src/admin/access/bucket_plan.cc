@@ -14,21 +14,6 @@ using access::policy::JsonNode;
 
 constexpr std::string_view kPublicSid = "PredastorePublicRead";
 
-// Keeps numbers as they were written, because conditions can compare them as strings.
-std::string json_text(const JsonNode& node) {
-  if (node.type == JsonNode::Type::string) return encode_json(node.text);
-  if (node.type == JsonNode::Type::literal) return node.text;
-  if (node.type == JsonNode::Type::null) return "null";
-  const bool is_object = node.type == JsonNode::Type::object;
-  std::string items;
-  for (const JsonNode& child : node.children) {
-    if (!items.empty()) items += ',';
-    if (is_object) items += encode_json(child.name) + ':';
-    items += json_text(child);
-  }
-  return is_object ? fmt::format("{{{}}}", items) : fmt::format("[{}]", items);
-}
-
 // Adds or removes the public statement, and keeps all others. An empty text is no policy.
 Result<std::string> with_public_read(const std::string& text, const std::string& bucket,
                                      bool is_public) {
@@ -53,7 +38,7 @@ Result<std::string> with_public_read(const std::string& text, const std::string&
                               kPublicSid, bucket)));
     list->children.push_back(std::move(statement));
   }
-  return list->children.empty() ? std::string{} : json_text(root);
+  return list->children.empty() ? std::string{} : access::policy::json_text(root);
 }
 
 Result<bool> is_public_policy(const std::string& text) {

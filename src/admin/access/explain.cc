@@ -154,6 +154,7 @@ Task<Result<api::Explanation>> explain_access(const Call& call, api::Explain req
   keys.add_default("aws:currenttime", access::policy_date(now_ms));
   keys.add_default("aws:epochtime", std::to_string(now_ms / 1000));
   keys.add_default("aws:requestedregion", call.region);
+  keys.add_default("aws:viaawsservice", "false");
   if (!request.role.empty()) keys.add_default("aws:tokenissuetime", access::policy_date(now_ms));
 
   PREDA_CO_TRY(const auto state, co_await call.identities.latest(call.deadline()));

@@ -13,11 +13,6 @@ namespace policy = access::policy;
 constexpr std::string_view kS3Arn = "arn:aws:s3:::";
 constexpr std::size_t kPrefixCandidatesMax = 200;  // for each bucket
 
-bool applies_to_objects(std::string_view action) {
-  const auto has = [action](std::string_view part) { return action.find(part) != action.npos; };
-  return !has("Bucket") && (has("Object") || has("MultipartUpload") || has("Governance"));
-}
-
 }  // namespace
 
 bool PermissionProbe::may_list_all_buckets() const {
@@ -73,7 +68,8 @@ std::vector<std::string> PermissionProbe::allowed_actions(const access::BucketAc
   std::vector<std::string> allowed;
   for (const std::string& action : policy::s3_action_names()) {
     if (action == "s3:CreateBucket" || action == "s3:ListAllMyBuckets") continue;
-    const std::string_view target = applies_to_objects(action) ? object : std::string_view{};
+    const std::string_view target =
+        policy::applies_to_objects(action) ? object : std::string_view{};
     if (is_allowed({action, bucket, target}, key)) allowed.push_back(action);
   }
   return allowed;

@@ -8,6 +8,7 @@
 #include <numeric>
 #include <tuple>
 
+#include "access/policy/denials.h"
 #include "access/policy/json_tree.h"
 #include "access/policy/parse.h"
 #include "access/policy/s3_actions.h"
@@ -108,7 +109,7 @@ std::optional<std::string> suggest_at(const JsonNode& node, std::string_view fie
   return std::nullopt;
 }
 
-// The parser's errors have the form "line L, column C: MESSAGE", except for the size limit.
+// Errors have the form "line L[, column C]: MESSAGE", except for the size limit.
 api::PolicyFinding finding_of(const Error& error) {
   api::PolicyFinding finding{.severity = "error", .message = error.detail};
   const std::string_view text = error.detail;
@@ -118,7 +119,7 @@ api::PolicyFinding finding_of(const Error& error) {
                     number);
   };
   read_after("line ", finding.line);
-  read_after("column ", finding.column);
+  if (text.find(", column ") < text.find(": ")) read_after("column ", finding.column);
   finding.message = text.substr(text.find(": ") + 2);
   return finding;
 }
@@ -224,6 +225,12 @@ Result<api::PolicyValidation> lint_policy(const api::PolicyDraft& draft,
     result.findings = find_warnings(*root, **compiled, actions);
   else
     result.findings[0].suggestion = suggest_at(*root, "", result.findings[0], actions);
+  if (auto problem =
+          compiled ? access::policy::find_ineffective_denial(**compiled) : std::nullopt) {
+    result.valid = false;
+    result.findings.insert(result.findings.begin(),
+                           finding_of(make_error(ErrorCode::InvalidArgument, *std::move(problem))));
+  }
   return result;
 }
 

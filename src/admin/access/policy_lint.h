@@ -10,7 +10,7 @@
 namespace predastore::admin {
 
 // Why the action can match no request. As at AWS, an identity policy with such an action is valid,
-// but its Allow grants nothing and its Deny protects nothing.
+// unless a complete Deny can never match.
 std::optional<std::string> action_warning(const access::policy::Statement& statement,
                                           const access::policy::Pattern& action);
 

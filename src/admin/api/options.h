@@ -73,11 +73,14 @@ struct Cluster {
   std::uint64_t drive_bytes_per_second = 0;  // The speed that repair and rebalance assume.
   std::string bulk_transport{};              // One of: quic, tcp. For shard data between nodes.
   bool encryption = false;                   // Whether new objects are encrypted in all buckets.
+  // One of: protect, allow, reject. What a write does if only K nodes can store it.
+  std::string degraded_writes{};
 };
 BOOST_DESCRIBE_STRUCT(Cluster, (),
                       (admin, compression, sweep, inline_max_bytes, write_epoch, commit_epochs,
                        garbage_epochs, feature_level, new_buckets, minio_clients,
-                       rebuild_after_seconds, drive_bytes_per_second, bulk_transport, encryption))
+                       rebuild_after_seconds, drive_bytes_per_second, bulk_transport, encryption,
+                       degraded_writes))
 
 // At least one field must be present.
 struct SetCluster {
@@ -94,13 +97,14 @@ struct SetCluster {
   std::optional<bool> minio_clients{};
   std::optional<std::uint32_t> rebuild_after_seconds{};   // 0 is never. From feature level 8.
   std::optional<std::uint64_t> drive_bytes_per_second{};  // At least 1 MiB. From feature level 8.
-  std::optional<std::string> bulk_transport{};  // One of: quic, tcp. From feature level 9.
-  std::optional<bool> encryption{};             // Requires a master key. From feature level 10.
+  std::optional<std::string> bulk_transport{};   // One of: quic, tcp. From feature level 9.
+  std::optional<bool> encryption{};              // Requires a master key. From feature level 10.
+  std::optional<std::string> degraded_writes{};  // One of: protect, allow, reject.
 };
 BOOST_DESCRIBE_STRUCT(SetCluster, (),
                       (compression, reconcile, inline_max_bytes, sweep, upgrade, admin, new_buckets,
                        minio_clients, rebuild_after_seconds, drive_bytes_per_second, bulk_transport,
-                       encryption))
+                       encryption, degraded_writes))
 
 bool has_no_fields(const auto& request) { return encode_json(request) == "{}"; }
 

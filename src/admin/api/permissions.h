@@ -13,10 +13,16 @@ struct BrowsableBucket {
   std::optional<std::uint64_t> objects{};  // Usage is absent without `can_list`.
   std::optional<std::uint64_t> object_bytes{};
   bool is_importing = false;  // The bucket is read-only until its import ends.
+  // Whether a policy or ACL grants anything to everyone. Absent for buckets of other accounts.
+  std::optional<bool> is_public{};
+  std::optional<std::uint64_t> noncurrent_versions{};  // Without delete markers.
+  std::optional<std::uint64_t> noncurrent_bytes{};
+  std::optional<std::uint64_t> delete_markers{};
 };
 BOOST_DESCRIBE_STRUCT(BrowsableBucket, (),
                       (name, created_ms, can_list, prefixes, versioning, objects, object_bytes,
-                       is_importing))
+                       is_importing, is_public, noncurrent_versions, noncurrent_bytes,
+                       delete_markers))
 
 struct BrowsableBuckets {
   // Those that ListBuckets returns to the caller, and those that it may list. Sorted by name.

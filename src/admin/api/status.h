@@ -117,7 +117,7 @@ struct Problem {
 };
 BOOST_DESCRIBE_STRUCT(Problem, (), (code, severity, text, next_step, command, node, drive))
 
-// Of the nodes that are up and store data.
+// Of the nodes that are up and store data. Drives on one file system count its free space once.
 struct Capacity {
   std::uint64_t raw_bytes = 0;
   std::uint64_t raw_used_bytes = 0;
@@ -143,7 +143,7 @@ struct Status {
   std::string may_fail{};            // The same in words, such as "any 1 node".
   std::uint64_t repair_pending = 0;  // Chunks with a missing shard.
   std::uint64_t garbage_pending = 0;
-  std::uint64_t objects = 0;
+  std::uint64_t objects = 0;  // Unknown, and 0, without a metadata quorum.
   std::uint64_t ring_epoch = 0;
   std::uint64_t write_epoch = 0;
   std::optional<std::uint32_t> feature_level{};
@@ -164,13 +164,21 @@ struct Status {
   std::vector<Problem> problems{};  // The most severe first.
   Capacity capacity{};
   std::string node{};  // The name of the responding node.
+  // How many whole zones may fail, whichever they are. Absent if the ring names no zone.
+  std::optional<std::uint32_t> zone_failures_left{};
+  std::uint64_t conversion_pending = 0;  // Keys that were written with a narrower scheme.
+  std::uint64_t misplaced_chunks = 0;    // Chunks with too many shards in one zone.
+  // How many file systems may fail. Present only if that is less than `drive_failures_left`,
+  // because drives share a file system.
+  std::optional<std::uint32_t> file_system_failures_left{};
 };
 BOOST_DESCRIBE_STRUCT(Status, (),
                       (cluster_id, state, reasons, warnings, readable, failures_left,
                        drive_failures_left, may_fail, repair_pending, garbage_pending, objects,
                        ring_epoch, write_epoch, feature_level, upgrade, lifecycle, rs, leader, term,
                        nodes_up, nodes, tasks, certificate_renewal_problem, s3_certificate_ends_ms,
-                       drive_rebuild_seconds, problems, capacity, node))
+                       drive_rebuild_seconds, problems, capacity, node, zone_failures_left,
+                       conversion_pending, misplaced_chunks, file_system_failures_left))
 
 struct Health {
   bool serving = false;

@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include "access/identity/principals.h"
 #include "access/rules/accounts.h"
 #include "access/rules/keys.h"
 #include "access/rules/policies.h"
@@ -40,7 +41,7 @@ api::EntityDetails entity_details(const access::AccessState& state, const std::s
   body.requests_per_second = entity.requests_per_second();
   body.bytes_per_second = entity.bytes_per_second();
   const auto version = access::get_policy_version(entity, entity.default_version());
-  body.document = version ? (*version)->document() : entity.trust_policy();
+  body.document = version ? (*version)->document() : access::current_trust_policy(entity, state);
   return body;
 }
 

@@ -10,6 +10,8 @@
 #include "admin/route.h"
 #include "env/utc.h"
 #include "meta/settings.h"
+#include "model/job_kinds.h"
+#include "repair/jobs/job_pass.h"
 #include "repair/restore/restore_plan.h"
 #include "telemetry/log.h"
 
@@ -44,18 +46,6 @@ struct JobStarters {
   }
 };
 constexpr meta::Setting<JobStarters> kJobStarters{meta::settings::kJobStartersName};
-
-const char* job_kind_name(JobKind kind) {
-  switch (kind) {
-    case JobKind::rs_migrate: return "rs-migrate";
-    case JobKind::rebalance: return "rebalance";
-    case JobKind::lifecycle: return "lifecycle";
-    case JobKind::bucket_restore: return "bucket-restore";
-    case JobKind::key_rotation: return "key-rotation";
-    case JobKind::bucket_import: return "import";
-  }
-  return "unknown";
-}
 
 const char* job_state_name(JobState state) {
   switch (state) {
@@ -92,7 +82,8 @@ Task<Result<api::JobList>> list_jobs(const Call& call) {
 
 Task<Result<api::Job>> create_job(const Call& call, api::StartJob request) {
   const std::array kinds{JobKind::rs_migrate, JobKind::rebalance};
-  const auto kind = std::ranges::find(kinds, request.kind, job_kind_name);
+  const auto kind =
+      std::ranges::find(kinds, request.kind, [](JobKind each) { return name_of(each); });
   if (kind == kinds.end())
     co_return make_error(ErrorCode::InvalidArgument,
                          "\"kind\" is not a job type that can be started");
@@ -141,7 +132,7 @@ Task<Result<api::RateLimit>> set_heal_rate(const Call& call, api::RateLimit requ
 api::Job job_body(const JobRecord& job) {
   const JobProgress& progress = job.progress;
   api::Job body{.id = job.id.value(),
-                .kind = job_kind_name(job.kind),
+                .kind = name_of(job.kind),
                 .argument = job_target(job),
                 .state = job_state_name(job.state),
                 .worker = meta::settings::id_of(job.worker),
@@ -160,9 +151,11 @@ api::Job job_body(const JobRecord& job) {
     share = std::min(
         1.0, static_cast<double>(progress.items_seen) / static_cast<double>(progress.items_total));
   body.percent = share * 100.0;
+  if (job.state != JobState::running && repair::is_waiting(progress)) body.detail.clear();
   const double seconds = static_cast<double>(job.updated_ms - job.started_ms) / 1000.0;
   if (seconds > 0) body.bytes_per_second = static_cast<double>(progress.bytes_done) / seconds;
-  if (is_active(job.state) && share > 0) body.seconds_left = seconds * (1 - share) / share;
+  if (is_active(job.state) && share > 0 && !repair::is_waiting(progress))
+    body.seconds_left = seconds * (1 - share) / share;
   return body;
 }
 

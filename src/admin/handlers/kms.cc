@@ -52,6 +52,8 @@ api::KmsNode kms_node_body(const kms::NodeKeys& node) {
     body.not_stored.push_back(cluster::version_list_text({name}));
   if (!keyring.provider.empty())
     body.vault = keyring.provider_error.empty() ? "ok" : keyring.provider_error;
+  if (!keyring.unusable_versions.empty())
+    body.vault = "cannot decrypt with " + keyring.unusable_versions.front();
   return body;
 }
 
@@ -93,7 +95,8 @@ Task<Result<api::KmsStatus>> show_kms_status(const Call& call) {
   co_return status;
 }
 
-// A node without access to Vault would return 503 for every object under the new version.
+// A node without access to Vault would return 503 for every object under the new version. The
+// failure of one key is no obstacle, because a rotation may be its repair.
 Task<Result<void>> check_vault_on_all_nodes(const Call& call) {
   PREDA_CO_TRY(const auto report, co_await call.key_manager->fetch_report(call.deadline()));
   for (const kms::NodeKeys& node : report.nodes) {
@@ -103,6 +106,11 @@ Task<Result<void>> check_vault_on_all_nodes(const Call& call) {
           fmt::format("Vault is not configured on node {}. Add the [vault] section to the "
                       "configuration of every node, and restart them one at a time",
                       node.name));
+    if (!node.keyring.access_error.empty())
+      co_return kms_conflict(
+          fmt::format("node {} cannot use Vault: {}. Correct this first, and "
+                      "wait 15 s for its next check",
+                      node.name, node.keyring.access_error));
   }
   co_return Result<void>{};
 }
@@ -140,6 +148,8 @@ Task<Result<api::Job>> rotate_master_key(const Call& call, api::RotateMasterKey 
     co_return make_error(ErrorCode::InvalidArgument, "\"resume\" cannot change the provider");
   PREDA_CO_TRY(kms::MasterKey key, co_await fetch_master_key(call, request.name));
   if (!request.resume) {
+    if (!request.provider && key.current().provider == kms::kVaultProvider)
+      request.provider = kms::kVaultProvider;
     PREDA_CO_TRY(const kms::NewKeyVersion wanted,
                  co_await new_key_version(call, key.name, request.provider, request.vault_key));
     PREDA_CO_TRY(key, co_await call.key_manager->add_version(wanted, call.deadline(kKmsTimeout)));
@@ -177,9 +187,10 @@ std::int64_t last_needed_ms(const kms::MasterKey& key, std::uint32_t version,
 
 Task<Result<void>> check_backups_survive(const Call& call, kms::MasterKey key,
                                          kms::KeyVersion version) {
-  if (!key.is_used || version.provider != kms::kKeyringProvider) co_return Result<void>{};
+  if (!key.is_used) co_return Result<void>{};
+  const bool is_in_keyring = version.provider == kms::kKeyringProvider;
   const std::string name = cluster::version_list_text({{key.name, version.number}});
-  if (!version.is_exported)
+  if (is_in_keyring && !version.is_exported)
     co_return kms_conflict(
         fmt::format("master key {} was never exported, and older metadata backups need it. Run "
                     "`predastore kms export FILE` first, or pass --force to destroy the key",
@@ -188,11 +199,24 @@ Task<Result<void>> check_backups_survive(const Call& call, kms::MasterKey key,
   PREDA_CO_TRY(const auto jobs, co_await call.meta.jobs(call.deadline()));
   if (backups.schedule && backups.last.made_ms != 0 &&
       std::cmp_less(backups.last.made_ms, last_needed_ms(key, version.number, jobs)))
-    co_return kms_conflict(
-        fmt::format("the last scheduled metadata backup needs master key {}. Wait for the next "
-                    "backup, or pass --force if you have the exported keyring",
-                    name));
+    co_return kms_conflict(fmt::format(
+        "the last scheduled metadata backup needs master key {}. Wait for the next "
+        "backup, or pass --force if you {}",
+        name, is_in_keyring ? "have the exported keyring" : "keep this version in Vault"));
   co_return Result<void>{};
+}
+
+// Whether a node can reach Vault, but cannot decrypt with the version.
+Task<Result<bool>> is_lost_in_vault(const Call& call, kms::VersionName name) {
+  PREDA_CO_TRY(const auto report, co_await call.key_manager->fetch_report(call.deadline()));
+  const std::string prefix = kms::unusable_version_prefix(name);
+  for (const kms::NodeKeys& node : report.nodes) {
+    if (!node.keyring.access_error.empty()) continue;
+    for (const std::string& text : node.keyring.unusable_versions) {
+      if (text.starts_with(prefix)) co_return true;
+    }
+  }
+  co_return false;
 }
 
 Task<Result<api::MasterKey>> retire_master_key(const Call& call, api::RetireMasterKey request) {
@@ -210,16 +234,21 @@ Task<Result<api::MasterKey>> retire_master_key(const Call& call, api::RetireMast
                     text, key.name));
   PREDA_CO_TRY(const auto counts,
                co_await call.key_manager->catalog().count_bucket_keys(call.deadline()));
-  if (const auto count = counts.find(name); count != counts.end() && count->second > 0)
-    co_return kms_conflict(
-        fmt::format("master key {} still wraps {} bucket keys. Wait for the rotation job, or "
-                    "restart it with `predastore kms rotate {} --resume`",
-                    text, count->second, key.name));
+  bool is_lost = false;
+  if (const auto count = counts.find(name); count != counts.end() && count->second > 0) {
+    PREDA_CO_TRY(is_lost, co_await is_lost_in_vault(call, name));
+    if (!is_lost || !request.force)
+      co_return kms_conflict(fmt::format(
+          "master key {} still wraps {} bucket keys. Wait for the rotation job, or restart it with "
+          "`predastore kms rotate {} --resume`{}",
+          text, count->second, key.name,
+          is_lost ? ". If Vault has lost the version for good, pass --force" : ""));
+  }
   if (!request.force && !version->is_retired) {
     PREDA_CO_CHECK(co_await check_backups_survive(call, key, *version));
   }
   if (request.dry_run) co_return master_key_body(key, counts);
-  PREDA_CO_CHECK(co_await call.key_manager->retire(name, call.deadline(kKmsTimeout)));
+  PREDA_CO_CHECK(co_await call.key_manager->retire(name, call.deadline(kKmsTimeout), is_lost));
   PREDA_CO_TRY(key, co_await fetch_master_key(call, request.name));
   co_return master_key_body(key, counts);
 }

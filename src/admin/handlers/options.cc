@@ -14,6 +14,7 @@
 #include "meta/service/upgrade.h"
 #include "meta/settings.h"
 #include "model/compression.h"
+#include "model/degraded_writes.h"
 #include "model/limits.h"
 #include "model/rs_scheme.h"
 #include "repair/healing/repair_settings.h"
@@ -25,6 +26,7 @@ namespace {
 
 using meta::settings::kAdministeredBy;
 using meta::settings::kBulkTransport;
+using meta::settings::kDegradedWrites;
 using meta::settings::kEncryptsByDefault;
 
 Error invalid_option(std::string why) {
@@ -170,6 +172,8 @@ Task<Result<api::Cluster>> show_cluster(const Call& call) {
   body.bulk_transport = transport.value_or(std::string{cluster::kBulkOverQuic});
   PREDA_CO_TRY(const auto encrypts, co_await kEncryptsByDefault.get(call.meta, call.deadline()));
   body.encryption = encrypts == 1;
+  PREDA_CO_TRY(const auto policy, co_await kDegradedWrites.get(call.meta, call.deadline()));
+  body.degraded_writes = policy.value_or(std::string{name_of(DegradedWrites::protect)});
   co_return body;
 }
 
@@ -276,6 +280,8 @@ Task<Result<api::Cluster>> change_cluster(const Call& call, api::SetCluster requ
   if (transport && transport != cluster::kBulkOverQuic && transport != cluster::kBulkOverTcp)
     co_return invalid_option("\"bulk_transport\" must be quic or tcp");
 
+  if (request.degraded_writes && !parse_degraded_writes(*request.degraded_writes))
+    co_return invalid_option("\"degraded_writes\" must be protect, allow or reject");
   if (request.encryption.has_value()) {
     PREDA_CO_CHECK(co_await set_encryption(call, *request.encryption));
   }
@@ -283,6 +289,9 @@ Task<Result<api::Cluster>> change_cluster(const Call& call, api::SetCluster requ
     PREDA_CO_CHECK(co_await set_bulk_transport(call, *transport));
   }
   PREDA_CO_CHECK(co_await set_repair_options(call, request));
+  if (const auto& policy = request.degraded_writes) {
+    PREDA_CO_CHECK(co_await kDegradedWrites.put(call.meta, *policy, call.deadline()));
+  }
   if (request.new_buckets || request.minio_clients.has_value()) {
     PREDA_CO_CHECK(co_await set_access_options(call, request));
   }

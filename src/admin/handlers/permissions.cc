@@ -4,6 +4,7 @@
 #include <set>
 
 #include "access/identity/credentials.h"
+#include "admin/access/bucket_plan.h"
 #include "admin/access/permissions.h"
 #include "admin/access/policy_lint.h"
 #include "admin/access/requests.h"
@@ -44,6 +45,9 @@ void add_usage(api::BrowsableBuckets& list, const std::vector<meta::BucketUse>& 
       continue;
     bucket.objects = use->objects;
     bucket.object_bytes = use->object_bytes;
+    bucket.noncurrent_versions = use->noncurrent_versions;
+    bucket.noncurrent_bytes = use->noncurrent_bytes;
+    bucket.delete_markers = use->delete_markers;
   }
 }
 
@@ -69,6 +73,7 @@ Task<Result<api::BrowsableBuckets>> browse(const Call& call) {
                                   .is_importing = buckets[first + i].is_importing()};
       const bool is_own = batch[i]->account(*state) == caller.identity->account.id;
       if (bucket.prefixes.empty() && !(is_own && sees_own_buckets)) continue;
+      if (is_own) bucket.is_public = is_bucket_public(*state, *batch[i]);
       bucket.can_list = std::erase(bucket.prefixes, std::string{}) > 0;
       list.buckets.push_back(std::move(bucket));
     }
@@ -79,11 +84,12 @@ Task<Result<api::BrowsableBuckets>> browse(const Call& call) {
 }
 
 bool may_use(const Route& row, const Call& call, const std::string& bucket,
-             const access::AccessState& state) {
+             const access::BucketAccess* existing, const access::AccessState& state) {
   if (call.caller.identity == nullptr) return true;
   std::vector<std::string> parameters;
-  if (!bucket.empty() && row.path.starts_with("/v1/buckets/{")) parameters.push_back(bucket);
-  return authorize_session(row, parameters, call.caller, state).has_value();
+  if (!bucket.empty() && is_bucket_route(row)) parameters.push_back(bucket);
+  const std::string account = existing != nullptr ? existing->account(state) : "";
+  return authorize_session(row, parameters, account, call.caller, state).has_value();
 }
 
 // A bucket that does not exist looks like one to which the caller has no access.
@@ -105,7 +111,7 @@ Task<Result<api::Permissions>> get_permissions(const Call& call, api::Permission
   if (query.bucket.empty() && probe.may_list_all_buckets()) actions.emplace("s3:ListAllMyBuckets");
   if (probe.may_create_bucket(query.bucket)) actions.emplace("s3:CreateBucket");
   for (const Route& row : routes()) {
-    if (may_use(row, call, query.bucket, *state)) actions.emplace(row.action);
+    if (may_use(row, call, query.bucket, bucket.get(), *state)) actions.emplace(row.action);
   }
   api::Permissions body{{actions.begin(), actions.end()}};
   co_return body;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "admin/access/policy_survey.h"
 #include "admin/handlers/imports.h"
 #include "admin/route.h"
 #include "admin/status.h"
@@ -42,6 +43,10 @@ Task<void> poll_imports(const Call* call, std::optional<importer::ImportHealth>*
   if (imports) *health = *std::move(imports);
 }
 
+Task<void> poll_policies(const Call* call, std::vector<std::string>* warnings) {
+  *warnings = co_await call->policy_survey.fetch_warnings(call->deadline(1500ms));
+}
+
 Task<ClusterHealth> poll_health(const Call& call) {
   ClusterHealth health;
   TaskGroup polls{call.env.executor, call.env.clock};
@@ -62,7 +67,13 @@ Task<ClusterHealth> poll_health(const Call& call) {
 }
 
 Task<Result<api::Status>> get_status(const Call& call) {
-  const ClusterHealth health = co_await poll_health(call);
+  std::vector<std::string> policy_warnings;
+  TaskGroup polls{call.env.executor, call.env.clock};
+  polls.spawn(poll_policies(&call, &policy_warnings));
+  ClusterHealth health = co_await poll_health(call);
+  (void)co_await polls.join();
+  for (const std::string& warning : policy_warnings)
+    health.verdict.add_warning({cluster::ProblemKind::ineffective_policy}, warning);
   const cluster::ClusterReport& report = health.report;
   api::Status body = status_body(report, health.verdict);
   body.node = call.node_name;

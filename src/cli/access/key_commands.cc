@@ -13,13 +13,17 @@ void print_keys(const api::KeyList& list) {
   constexpr const char* kLine = "{:<20}  {:<8}  {:<19}  {:<19}  {:<19}  {:<34}  {}\n";
   fmt::print(kLine, "ID", "STATE", "CREATED (UTC)", "SECRET SINCE (UTC)", "EXPIRES (UTC)", "OWNER",
              "DESCRIPTION");
+  const std::int64_t now_ms =
+      ProductionHost{1}.environment().clock.wall_now().time_since_epoch().count();
   for (const api::Key& key : list.keys) {
+    const std::int64_t expires_ms = key.expires_ms.value_or(0);
+    const char* state = key.enabled ? "enabled" : "disabled";
+    if (expires_ms != 0 && expires_ms <= now_ms) state = "expired";
     std::string owner = key.user.value_or(key.account ? "(root)" : "-");
     if (key.account && key.account != api::kFirstAccount) owner.insert(0, *key.account + "/");
     if (key.has_policy == true) owner += " (limited)";
-    fmt::print(kLine, key.access_key_id, key.enabled ? "enabled" : "disabled",
-               time_text(key.created_ms), time_text(key.secret_changed_ms),
-               time_text(key.expires_ms.value_or(0)), owner, key.description);
+    fmt::print(kLine, key.access_key_id, state, time_text(key.created_ms),
+               time_text(key.secret_changed_ms), time_text(expires_ms), owner, key.description);
   }
 }
 
@@ -124,7 +128,8 @@ void add_key_commands(CLI::App& root, const AccessArgumentsPtr& arguments) {
   CLI::App& keys = add_access_family(
       root, "key", "Manage S3 access keys",
       "Without options, a new key has full access to all buckets. To replace the key of a\n"
-      "running application, create a second key, deploy it, and then disable the first.\n\n"
+      "running application, create a second key with the same options, deploy it, and then\n"
+      "disable the first.\n\n"
       "EXAMPLES\n"
       "    predastore key create --read-write backups --description restic\n"
       "    predastore key create --read '*' --expires 30d\n"

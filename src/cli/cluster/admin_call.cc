@@ -64,7 +64,7 @@ RawReply call_cluster(const ClusterChoice& cluster, std::string_view method, std
     const bool is_unreachable = response.error().code == ErrorCode::Unavailable;
     return {fail(is_unreachable ? kExitUnreachable : kExitFailed, response.error().detail)};
   }
-  if (response->status >= 400) return {fail(exit_code_of(response->status), response->error())};
+  if (response->status >= 400) return {fail(exit_code_of(response->status), response->message())};
   std::string json = printable_json(response->body);
   if (api::Empty any; response->status != 204 && !decode_json(json, any))
     return {fail(kExitFailed, "the admin API returned invalid JSON. Check the server's log")};

@@ -142,7 +142,10 @@ Task<Attempt> try_node(Environment env, http::ClientOptions options, std::string
   auto response = co_await (*client)->fetch(std::move(head), std::move(bytes), kAnswerMaxBytes);
   if (!response) co_return Attempt{std::move(response).error(), !is_read};
   AdminAnswer answer{response->head.status, std::string{response->body.text()}};
-  if (answer.status == 503) co_return Attempt{make_error(ErrorCode::Unavailable, answer.error())};
+  // The message is often about another node, as in "connection refused at the peer's address".
+  if (answer.status == 503)
+    co_return Attempt{make_error(ErrorCode::Unavailable,
+                                 "running, but cannot serve the request: " + answer.message())};
   co_return Attempt{std::move(answer)};
 }
 
@@ -184,7 +187,7 @@ Task<Result<void>> fetch_file(Environment env, http::ClientOptions options, std:
     const auto text = co_await client->body().read(kAnswerMaxBytes);
     const AdminAnswer refusal{answer.status, text ? std::string{text->text()} : std::string{}};
     co_return make_error(answer.status == 503 ? ErrorCode::Unavailable : ErrorCode::Internal,
-                         refusal.error());
+                         refusal.message());
   }
   const std::string part = path + ".part";
   (void)co_await env.files.remove(part);
@@ -253,6 +256,19 @@ Result<StatusAnswer> ask_status(ProductionHost& host, const node::Config& config
 std::string AdminAnswer::error() const {
   const std::string message = decode_response<api::ErrorBody>(body).error;
   return message.empty() ? fmt::format("the admin API returned HTTP {}", status) : message;
+}
+
+std::string AdminAnswer::message() const {
+  using enum ErrorCode;
+  std::string text = error();
+  for (const ErrorCode code : {NotFound, AlreadyExists, InvalidArgument, Conflict, Unavailable,
+                               Unauthorized, Unsupported}) {
+    const std::string prefix = fmt::format("{}: ", name_of(code));
+    // A single word, as in "NotFound: key", needs its code.
+    if (text.starts_with(prefix) && text.find(' ', prefix.size()) != std::string::npos)
+      return text.substr(prefix.size());
+  }
+  return text;
 }
 
 Result<AdminAnswer> call_admin(ProductionHost& host, const node::Config& config, std::string method,

@@ -35,7 +35,8 @@ std::string status_json(const node::Config& config, const StatusAnswer& answer);
 struct AdminAnswer {
   unsigned status = 0;
   std::string body;
-  std::string error() const;  // what an answer above 399 says
+  std::string error() const;    // what an answer above 399 says
+  std::string message() const;  // the same for people, without the name of the error code
 };
 
 // One request to the administration of the cluster: of the node of `config` first, then of the

@@ -10,6 +10,7 @@
 #include <system_error>
 
 #include "admin/api/metadata.h"
+#include "backup/notes.h"
 #include "backup/restore.h"
 #include "cli/cluster/admin_call.h"
 #include "cli/cluster/admin_client.h"
@@ -133,14 +134,13 @@ int restore(const Parsed& parsed) {
       "votes automatically; check with `predastore meta ls`.\n"
       "`status` reports data written after the backup; `heal status` lists objects deleted after "
       "it.\n"
-      "Access keys that were disabled or removed after the backup are valid again: check `key "
-      "ls`.\n"
       "Users and policies are those of the backup, and all temporary credentials are invalid.\n"
       "The sweep is off: orphaned shards are kept until `predastore cluster set --sweep on`.\n"
       "Lifecycle rules, if any, are paused until `predastore lifecycle enable`.\n"
       "Imports, if any, are paused. Cancel those that finished after the backup, and only then "
-      "resume the others.\n{}",
-      summary_of(restored->backup), needed_keys_text(restored->backup, keyring));
+      "resume the others.\n{}{}",
+      summary_of(restored->backup), backup::kRevertedProtections,
+      needed_keys_text(restored->backup, keyring));
   return kExitOk;
 }
 

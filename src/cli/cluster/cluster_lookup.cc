@@ -85,13 +85,31 @@ Result<ClusterLocation> locate_running(bool is_installation_unreadable) {
   return location;
 }
 
+// The container image sets PREDASTORE_DIR, but the server's arguments override it. Only a server
+// with the same variable is selected, so a mistyped directory never leads to another cluster.
+std::optional<std::string> configured_node() {
+  std::optional<std::string> file = config_from_environment();
+  const char* const directory = std::getenv("PREDASTORE_DIR");
+  std::error_code error;
+  if (!file || directory == nullptr || std::getenv("PREDASTORE_CONFIG") != nullptr ||
+      std::filesystem::exists(*file, error) || error)
+    return file;
+  RunningServers servers = find_running_servers();
+  std::erase_if(servers.own, [directory](const RunningServer& server) {
+    return server.directory_variable != directory;
+  });
+  if (servers.own.size() == 1 && !servers.own.front().config_file.empty())
+    file = servers.own.front().config_file;
+  return file;
+}
+
 }  // namespace
 
 Result<ClusterLocation> locate_cluster(const std::string& config_file, const std::string& directory,
                                        LookupOrder order) {
   if (!config_file.empty()) return ClusterLocation{config_file};
   if (!directory.empty()) return locate_in(directory);
-  const std::optional<std::string> configured = config_from_environment();
+  const std::optional<std::string> configured = configured_node();
   std::error_code error;
   const bool is_installed = std::filesystem::exists(kInstalledConfig, error);
   if (order == LookupOrder::node_first && (configured || is_installed))

@@ -1,6 +1,7 @@
 #include "cli/cluster/growth_commands.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -180,8 +181,15 @@ int set_rate_limit(const ClusterChoice& cluster,
         fmt::format(
             "\"{}\" is not a valid rate. Specify bytes per second, such as 67108864 or 64MiB",
             rate));
-  // JSON in every output mode: scripts written for earlier releases parse it.
-  return call_cluster(cluster, endpoint, {}, {static_cast<std::int64_t>(*bytes)}).print_json();
+  const auto reply = call_cluster(cluster, endpoint, {}, {static_cast<std::int64_t>(*bytes)});
+  // Scripts written for earlier releases parse JSON in every output mode.
+  if (::isatty(STDOUT_FILENO) == 0) return reply.print_json();
+  return reply.print(cluster, [&bytes](const api::RateLimit&) {
+    if (*bytes == 0)
+      fmt::print("removed the rate limit\n");
+    else
+      fmt::print("set the rate limit to {} per second\n", size_text(static_cast<double>(*bytes)));
+  });
 }
 
 void add_growth_commands(CLI::App& root, std::function<int()>* command) {

@@ -11,6 +11,7 @@
 #include <thread>
 
 #include "admin/api/metadata.h"
+#include "backup/notes.h"
 #include "cli/cluster/admin_call.h"
 #include "cli/cluster/backup_commands.h"
 #include "cli/cluster/cluster_options.h"
@@ -117,11 +118,12 @@ int recover_here(const Parsed& parsed) {
   if (!recovered) return fail(kExitFailed, recovered.error().detail);
   fmt::print(
       "replica {:016x} is the only voter of the new group {:016x}; its log ends at {}\n"
-      "next: remove the meta directory of every other node and start all nodes. The leader assigns "
-      "replicas and votes automatically\n"
-      "recently revoked keys and permissions may be valid again; temporary credentials are not\n"
-      "the sweep is off until `predastore cluster set --sweep on`\n",
-      recovered->identity.id.value(), recovered->identity.group, recovered->last_index);
+      "next: move away the meta directory of every other node and start all nodes. The leader "
+      "assigns replicas and votes automatically\n"
+      "temporary credentials are invalid\n"
+      "the sweep is off until `predastore cluster set --sweep on`\n{}",
+      recovered->identity.id.value(), recovered->identity.group, recovered->last_index,
+      backup::kRevertedProtections);
   return kExitOk;
 }
 

@@ -8,6 +8,7 @@
 
 #include "cli/server/ranges.h"
 #include "cli/server/server_commands.h"
+#include "cli/server/variables.h"
 #include "env/text_file.h"
 #include "node/drives/saved_files.h"
 #include "shard/drives/drive_identity.h"
@@ -23,12 +24,19 @@ fs::path link_target(const fs::path& link) {
   return fs::read_symlink(link, ignored);
 }
 
-std::vector<std::string> load_command_line(const fs::path& process) {
-  const auto text = load_text(process / "cmdline");
+std::vector<std::string> load_words(const fs::path& file) {
+  const auto text = load_text(file);
   std::istringstream stream{text ? *text : std::string{}};
   std::vector<std::string> words;
   for (std::string word; std::getline(stream, word, '\0');) words.push_back(word);
   return words;
+}
+
+std::string variable_in(const std::vector<std::string>& environment, const std::string& name) {
+  for (const std::string& entry : environment) {
+    if (entry.starts_with(name + '=')) return entry.substr(name.size() + 1);
+  }
+  return {};
 }
 
 // Includes the real uid, because any user can choose the arguments of a setuid program.
@@ -69,7 +77,7 @@ RunningServers find_running_servers() {
     const fs::path& process = entry->path();
     RunningServer server{.pid = process.filename()};
     if (server.pid.find_first_not_of("0123456789") != std::string::npos) continue;
-    const std::vector<std::string> words = load_command_line(process);
+    const std::vector<std::string> words = load_words(process / "cmdline");
     if (words.size() < 2 || words[1] != "server" ||
         !fs::path{words[0]}.filename().string().starts_with("predastore"))
       continue;
@@ -78,8 +86,13 @@ RunningServers find_running_servers() {
       continue;
     }
     if (!shares_root_and_network(process)) continue;
-    if (const auto flags = parse_server_flags({words.begin() + 2, words.end()}))
+    const std::vector<std::string> environment = load_words(process / "environ");
+    server.directory_variable = variable_in(environment, "PREDASTORE_DIR");
+    if (auto flags = parse_server_flags({words.begin() + 2, words.end()})) {
+      if (flags->directories.empty())
+        flags->directories = NamedValue{.text = variable_in(environment, "MINIO_VOLUMES")}.items();
       server.config_file = config_file_of(*flags, link_target(process / "cwd"));
+    }
     // --log-file redirects standard error too.
     if (std::error_code ignored; fs::is_regular_file(process / "fd/2", ignored))
       server.log_file = link_target(process / "fd/2");

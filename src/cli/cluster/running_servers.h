@@ -7,8 +7,9 @@ namespace predastore::cli {
 
 struct RunningServer {
   std::string pid{};
-  std::string config_file{};  // empty if the command line does not lead to one
-  std::string log_file{};     // empty unless standard error is a regular file
+  std::string config_file{};         // empty if the command line does not lead to one
+  std::string log_file{};            // empty unless standard error is a regular file
+  std::string directory_variable{};  // its PREDASTORE_DIR
 };
 
 struct RunningServers {

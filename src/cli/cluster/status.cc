@@ -149,7 +149,9 @@ std::string status_text(const std::string& text) {
     out += fmt::format(" ({}, can lose {} more)", all.rs, all.failures_left.value_or(0));
   if (!all.may_fail.empty()) out += fmt::format("\nmay fail {}", all.may_fail);
   out += fmt::format("\nraft     leader {}, term {}\n", all.leader.value_or("none"), all.term);
-  if (!is_silent)
+  if (!is_silent && !all.readable && all.ring_epoch == 0)
+    out += "data     unknown until the metadata has a quorum\n";
+  else if (!is_silent)
     out += fmt::format("data     {} objects, {} chunks pending repair\n", all.objects,
                        all.repair_pending);
   if (all.lifecycle)

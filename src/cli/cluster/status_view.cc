@@ -171,7 +171,7 @@ std::string failing_task_lines(const std::vector<NodeView>& views) {
     if (!decode_json(view.json, status, {.filter = printable})) continue;
     for (const api::TaskStatus& task : status.tasks) {
       if (task.enabled && task.last_error)
-        lines.insert(fmt::format("task     \"{}\" is failing on node {}: {}\n", task.name,
+        lines.insert(fmt::format("task     \"{}\" failed its last run on node {}: {}\n", task.name,
                                  responder_of(view).name, *task.last_error));
     }
   }

@@ -80,7 +80,8 @@ TEST(StatusText, failing_tasks_of_any_node_are_listed) {
   views[1].json.insert(1, R"("tasks":[{"name":"sweep","enabled":true},
       {"name":"backup","enabled":true,"last_error":"timed out"},
       {"name":"growth","enabled":false,"last_error":"not the leader"}],)");
-  EXPECT_EQ(failing_task_lines(views), "task     \"backup\" is failing on node n2: timed out\n");
+  EXPECT_EQ(failing_task_lines(views),
+            "task     \"backup\" failed its last run on node n2: timed out\n");
 }
 
 TEST(StatusView, the_lowest_redundancy_of_any_node_is_shown_with_its_reason) {
@@ -96,6 +97,13 @@ TEST(StatusView, the_lowest_redundancy_of_any_node_is_shown_with_its_reason) {
   const CombinedView all = combine_views(views);
   EXPECT_THAT(all.json, HasSubstr(R"("failures_left":0,"may_fail":"nothing more")"));
   EXPECT_THAT(all.json, HasSubstr("a drive has failed"));
+}
+
+TEST(StatusText, the_number_of_objects_is_unknown_without_a_quorum) {
+  EXPECT_THAT(status_text(R"({"state":"unavailable","readable":false,"ring_epoch":0})"),
+              HasSubstr("data     unknown"));
+  EXPECT_THAT(status_text(R"({"state":"unavailable","ring_epoch":1,"objects":5})"),
+              HasSubstr("data     5 objects"));
 }
 
 }  // namespace

@@ -3,9 +3,11 @@
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
+#include <cctype>
 #include <filesystem>
 #include <memory>
 
+#include "base/text.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_options.h"
 #include "cli/drives/drive_client.h"
@@ -163,9 +165,16 @@ void add_drive_commands(CLI::App& root, std::function<int()>* command) {
                   "Add an empty directory as a drive, or cancel a removal", DriveVerb::add);
   adding->add_option("PATH", parsed->path, "Directory on the new disk")->required();
   adding
-      ->add_option("--capacity", parsed->capacity_bytes,
-                   "Limit the drive to this size; 0 uses the file system's size")
-      ->transform(CLI::AsSizeValue(false));
+      ->add_option(
+          "--capacity", parsed->capacity_bytes,
+          "Limit the drive to this size, such as 2TB or 1.5TiB; 0 uses the file system's size")
+      ->transform(CLI::AsSizeValue(false).description(""))  // runs last, for "GIB" and "EB"
+      ->transform([](std::string size) {
+        for (char& c : size) c = c == 'i' ? c : static_cast<char>(std::toupper(c));
+        const auto bytes = parse_size(size);
+        return bytes ? std::to_string(*bytes) : size;
+      })
+      ->type_name("SIZE");
   CLI::App* replacing =
       add_command(*drive, parsed, command, "replace",
                   "Use the disk that is mounted in place of a failed drive", DriveVerb::replace);

@@ -121,7 +121,6 @@ void add_import_iam_command(CLI::App& group, std::function<int()>* command) {
   app->add_option("--root-user", given->root_user,
                   "Import the service accounts of MinIO's root user, which has this name");
   app->add_flag("--dry-run", given->is_dry_run, "Print the result without changing anything");
-  add_json_flag(*app, given->cluster);
   app->footer(
       "Access keys keep their ids and secrets. Policies are translated, and never grant more than\n"
       "in MinIO. Existing identities are not changed. The exit code is 1 if an entry is skipped,\n"

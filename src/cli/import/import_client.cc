@@ -15,12 +15,8 @@ constexpr Duration kImportOutageMax = 5min;
 constexpr Duration kImportPollMin = 100ms;
 constexpr Duration kImportPollMax = 1s;
 
-// The admin API prefixes its messages with the name of an ErrorCode.
 CommandError import_error_of(const AdminAnswer& response) {
-  std::string text = response.error();
-  for (const std::string_view code : {"Conflict: ", "InvalidArgument: ", "NotFound: "}) {
-    if (text.starts_with(code)) text.erase(0, code.size());
-  }
+  const std::string text = response.message();
   if (response.status == 404) return {kExitNotFound, text};
   return {response.status == 400 ? kExitUsage : kExitFailed, text};
 }

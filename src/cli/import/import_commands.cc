@@ -148,7 +148,6 @@ class ImportCommandTree {
     CLI::App* app = add_asking_command(
         group_, parsed_, name, help,
         [run](const ImportArguments& arguments) { return exit_code_for(run(arguments)); });
-    add_json_flag(*app, parsed_->cluster);
     return app;
   }
 
@@ -187,11 +186,6 @@ class ImportCommandTree {
 };
 
 }  // namespace
-
-void add_json_flag(CLI::App& app, ClusterChoice& cluster) {
-  app.add_flag_callback(
-      "--json", [&cluster] { cluster.output = "json"; }, "Print JSON, as --output json");
-}
 
 void add_import_commands(CLI::App& root, std::function<int()>* command) {
   CLI::App* group =

@@ -18,6 +18,7 @@
 #include "env/host.h"
 #include "model/rs_scheme.h"
 #include "node/config/console_config.h"
+#include "node/drives/new_drive.h"
 
 namespace predastore::cli {
 namespace {
@@ -38,7 +39,8 @@ Result<void> prepare(const std::string& directory) {
   }
   if (!is_unused(directory))
     return make_error(ErrorCode::AlreadyExists,
-                      fmt::format("{} is not empty. Use an empty or new directory", directory));
+                      fmt::format("{} is not empty: it has files{}. Use an empty or new directory",
+                                  directory, node::example_of_other_files(directory)));
   if (!fs::exists(directory, error)) {
     fs::create_directories(directory, error);
     if (!error) fs::permissions(directory, fs::perms::owner_all, error);
@@ -53,7 +55,7 @@ Result<void> check(const FirstNode& wanted) {
   if (!wanted.rs || wanted.rs->width() == 1) return {};
   return make_error(ErrorCode::InvalidArgument,
                     fmt::format("{} needs {} nodes, but a new cluster has one. Omit --rs: the "
-                                "scheme then grows with the cluster, up to 2+1 with three nodes",
+                                "scheme then grows with the cluster, to 2+1 with three nodes",
                                 to_text(*wanted.rs), wanted.rs->width()));
 }
 
@@ -101,9 +103,10 @@ Result<node::RootKey> make_first_node(const FirstNode& wanted) {
 
 std::string client_environment(const node::Config& config, const node::RootKey& key) {
   return fmt::format(
-      "export AWS_ENDPOINT_URL=http://{} AWS_ACCESS_KEY_ID={} AWS_SECRET_ACCESS_KEY={} "
+      "export AWS_ENDPOINT_URL={}://{} AWS_ACCESS_KEY_ID={} AWS_SECRET_ACCESS_KEY={} "
       "AWS_DEFAULT_REGION={}",
-      config.s3_address, key.access_key_id, key.secret_access_key, config.region);
+      config.s3_tls_certificate_file.empty() ? "http" : "https", config.s3_address,
+      key.access_key_id, key.secret_access_key, config.region);
 }
 
 int cluster_init(const ClusterInitOptions& options) {

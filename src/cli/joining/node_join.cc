@@ -391,7 +391,8 @@ int finish_join(const JoinToken& token, const std::string& directory, bool is_st
   if (!started) return fail(kExitFailed, started.error().detail);
   if (is_taken_in(token)) {
     fmt::print(
-        "the cluster assigns data to the running node automatically. Check `predastore status`\n");
+        "the cluster assigns data to the running node automatically. Check `predastore status{}`\n",
+        config == kInstalledConfig ? "" : " --config " + config);
   } else {
     fmt::print(
         "      when the node is up, run on the node where `cluster init` ran, or elsewhere with\n"

@@ -96,8 +96,15 @@ int list_master_keys(const KmsArguments& arguments) {
 
 void remind_of_export(const std::vector<api::MasterKey>& keys, const std::string& name) {
   const auto key = std::ranges::find(keys, name, &api::MasterKey::name);
-  if (key != keys.end() && !key->versions.empty() && key->versions.back().exported == false)
+  if (key == keys.end() || key->versions.empty()) return;
+  const api::MasterKeyVersion& current = key->versions.back();
+  if (current.exported == false)
     fmt::print(stderr, "note: the keyring has a new key. Run `predastore kms export FILE`\n");
+  if (current.provider == "vault")
+    fmt::print(stderr,
+               "note: back up Vault now. Its earlier snapshots may lack {}, and objects cannot be "
+               "read without that key\n",
+               current.reference);
 }
 
 int create_master_key(const KmsArguments& arguments) {
@@ -185,8 +192,8 @@ void add_rotation_commands(CLI::App& kms, const SharedKmsArguments& arguments) {
   retire->add_flag("--yes", arguments->is_confirmed, "Confirm; otherwise only run the checks");
   retire->add_flag(
       "--force", arguments->is_forced,
-      "Proceed even if the version was never exported, or if the last scheduled backup "
-      "needs it");
+      "Proceed even if the version was never exported, if the last scheduled backup needs it, or "
+      "if Vault has lost it");
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -13,7 +14,9 @@
 #include "env/host.h"
 #include "env/run_task.h"
 #include "http/client.h"
+#include "net/quic_transport.h"
 #include "node/gateway/health.h"
+#include "node/listen_address.h"
 #include "node/startup/side_server.h"
 #include "telemetry/log.h"
 
@@ -22,6 +25,8 @@ namespace {
 
 constexpr Duration kDiscoveryInterval = 500ms;
 constexpr Duration kDiscoveryLogInterval = 10s;
+constexpr Duration kMemberWait = 5s;  // members dial a node that is down every second
+constexpr Duration kMemberPollInterval = 20ms;
 constexpr std::size_t kNodeListMaxBytes = std::size_t{4} << 20U;
 constexpr unsigned kUninitializedStatus = 503;
 
@@ -70,12 +75,15 @@ Task<void> report_uninitialized(http::Exchange* exchange, std::string body) {
 
 class Discovery {
  public:
-  Discovery(Environment env, const ServerSettings& settings, node::NodeEntry candidate,
-            http::TlsClientOptions tls)
-      : env_(env),
+  // `founder` has the credentials of the node that founds the cluster.
+  Discovery(ProductionHost& host, const ServerSettings& settings, node::NodeEntry candidate,
+            http::TlsClientOptions tls, net::QuicOptions founder)
+      : env_(host.environment()),
+        io_(host.loop.io()),
         settings_(settings),
         candidate_(std::move(candidate)),
-        admin_port_(parse_host_port(candidate_.admin_address).value().port) {
+        admin_port_(parse_host_port(candidate_.admin_address).value().port),
+        founder_(std::move(founder)) {
     client_.connect_timeout = 3s;
     client_.idle_timeout = 5s;
     client_.tls = std::move(tls);
@@ -89,10 +97,16 @@ class Discovery {
     node::SideServer admin{env_, [body = uninitialized_body()](http::Exchange& exchange) {
                              return report_uninitialized(&exchange, body);
                            }};
-    Result<void> started = co_await probes.start(s3_at.to_string(), std::nullopt);
+    std::optional<http::TlsServerOptions> s3_tls;
+    if (const node::StartupOptions& startup = settings_.startup; !startup.s3_tls_key_file.empty()) {
+      crypto::CertificatePair& pair = s3_tls.emplace().certificate;
+      PREDA_CO_TRY(pair.cert_pem, node::load_text(startup.s3_tls_certificate_file));
+      PREDA_CO_TRY(pair.key_pem, node::load_text(startup.s3_tls_key_file));
+    }
+    Result<void> started = co_await probes.start(s3_at.to_string(), std::move(s3_tls));
     if (started) started = co_await admin.start(admin_at.to_string(), std::move(tls));
-    DiscoveredRole role;
-    if (started) role = co_await wait_for_role();
+    Result<DiscoveredRole> role = DiscoveredRole{};
+    if (started) role = co_await wait_for_role(s3_at.host);
     co_await admin.stop();
     co_await probes.stop();
     PREDA_CO_CHECK(started);
@@ -111,10 +125,39 @@ class Discovery {
         UninitializedPeer{fmt::format("peer {} has not joined a cluster yet", claim), claim});
   }
 
-  Task<DiscoveredRole> wait_for_role() {
+  // A list of one peer may predate the growth of the cluster. Its members then dial the founder at
+  // this address.
+  Task<Result<void>> listen_for_members(std::string host) {
+    const HostPort own{std::move(host), parse_host_port(candidate_.cluster_address).value().port};
+    const node::ListenAddress at = co_await node::find_listen_address(env_, own.to_string());
+    co_await node::wait_for_port(env_, at, node::PortKind::Udp);
+    net::QuicOptions options = founder_;
+    options.listen_host = at.host;
+    options.listen_port = at.port;
+    options.on_accepted = [this](const net::SocketAddress& member) {
+      callers_.insert(url_host(host_part(member.to_string())));
+    };
+    PREDA_CO_TRY(const auto transport,
+                 co_await net::open_quic_transport(env_, io_, std::move(options)));
+    // Nothing serves the requests of a member, so close the port as soon as one has connected.
+    const std::size_t known = callers_.size();
+    const Instant deadline = env_.clock.now() + kMemberWait;
+    while (callers_.size() == known && env_.clock.now() < deadline)
+      co_await sleep_for(env_.clock, kMemberPollInterval);
+    co_await transport->stop();
+    co_return Result<void>{};
+  }
+
+  Task<Result<DiscoveredRole>> wait_for_role(std::string listen_host) {
+    if (settings_.peers.size() == 1)
+      telemetry::log_info("started listening for members of an existing cluster",
+                          {{"seconds", kMemberWait / 1s}});
     for (Instant log_at = env_.clock.now();;) {
+      if (settings_.peers.size() == 1) {
+        PREDA_CO_CHECK(co_await listen_for_members(listen_host));
+      }
       auto role = co_await query_peers();
-      if (role) co_return *std::move(role);
+      if (role) co_return role;
       if (env_.clock.now() >= log_at) {
         telemetry::log_info("waiting for peers", {{"reason", role.error().detail}});
         log_at = env_.clock.now() + kDiscoveryLogInterval;
@@ -126,7 +169,9 @@ class Discovery {
   // A peer that does not respond may hold the cluster's data, so it prevents a founding.
   Task<Result<DiscoveredRole>> query_peers() {
     std::vector<std::string> problems;
-    for (const std::string& peer : settings_.peers) {
+    std::vector<std::string> peers = settings_.peers;
+    peers.insert(peers.end(), callers_.begin(), callers_.end());
+    for (const std::string& peer : peers) {
       if (peer == settings_.host) continue;
       auto role = co_await join_through(peer);
       if (!role) {
@@ -140,7 +185,7 @@ class Discovery {
     if (!problems.empty())
       co_return make_error(ErrorCode::Unavailable, fmt::format("{}", fmt::join(problems, "; ")));
     DiscoveredRole founder{candidate_, {}};
-    founder.self.id = derive_founder_id(settings_.cluster_secret);
+    founder.self.id = founder_.self;
     co_return founder;
   }
 
@@ -200,10 +245,13 @@ class Discovery {
   }
 
   Environment env_;
+  boost::asio::io_context& io_;
   const ServerSettings& settings_;
   node::NodeEntry candidate_;
   std::uint16_t admin_port_;
+  net::QuicOptions founder_;
   http::ClientOptions client_;
+  std::set<std::string> callers_;  // hosts of the members that have connected
 };
 
 }  // namespace
@@ -218,8 +266,14 @@ Result<DiscoveredRole> discover_role(const ServerSettings& settings,
   http::TlsServerOptions server;
   server.client_ca_pem = authority.cert_pem();
   PREDA_TRY(server.certificate, authority.issue(candidate.id, {"localhost"}));
+  net::QuicOptions founder;
+  founder.self = derive_founder_id(settings.cluster_secret);
+  PREDA_TRY(const crypto::CertificatePair pair, authority.issue(founder.self, {"localhost"}));
+  founder.ca_pem = authority.cert_pem();
+  founder.cert_pem = pair.cert_pem;
+  founder.key_pem = pair.key_pem;
   ProductionHost host{1};
-  Discovery discovery{host.environment(), settings, candidate, std::move(client)};
+  Discovery discovery{host, settings, candidate, std::move(client), std::move(founder)};
   return run_until_done(host.loop, discovery.run(std::move(server)));
 }
 

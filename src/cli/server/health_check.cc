@@ -10,6 +10,7 @@
 #include "cli/demo/demo_layout.h"
 #include "cli/exit_codes.h"
 #include "cli/joining/host_check.h"
+#include "cli/server/https_settings.h"
 #include "cli/server/server_settings.h"
 #include "env/host.h"
 #include "env/run_task.h"
@@ -25,21 +26,32 @@ struct HealthProbe {
   http::ClientOptions client;
 };
 
-Result<std::string> local_s3_url(const HealthOptions& options) {
+struct LocalNode {
+  std::string address;
+  std::string certificate_file;  // empty without HTTPS
+};
+
+Result<LocalNode> find_local_node(const HealthOptions& options) {
+  Variables variables = Variables::of_process();
+  std::string certificate_file = variables.get(kTlsCertificateVariable);
   const auto config = config_of_cluster(options.config_file, options.directory);
-  if (config)
-    return (config->s3_tls_certificate_file.empty() ? "" : "https://") + config->s3_address;
+  if (config) {
+    if (certificate_file.empty()) certificate_file = config->s3_tls_certificate_file;
+    return LocalNode{config->s3_address, certificate_file};
+  }
   if (!options.config_file.empty() || !options.directory.empty()) return config.error();
   // A node that is waiting for its peers has no configuration yet.
-  Variables variables = Variables::of_process();
   PREDA_TRY(const auto listen, load_listen_address({}, variables));
-  return listen ? listen->to_string() : std::string{"127.0.0.1"};
+  return LocalNode{listen ? listen->to_string() : std::string{"127.0.0.1"}, certificate_file};
 }
 
 Result<HealthProbe> plan_probe(const HealthOptions& options) {
   std::string url = options.address;
+  std::string own_certificate_file;
   if (url.empty()) {
-    PREDA_TRY(url, local_s3_url(options));
+    PREDA_TRY(const LocalNode local, find_local_node(options));
+    url = (local.certificate_file.empty() ? "" : "https://") + local.address;
+    own_certificate_file = local.certificate_file;
   }
   HealthProbe probe;
   std::uint16_t default_port = kDefaultS3Port;
@@ -67,6 +79,9 @@ Result<HealthProbe> plan_probe(const HealthOptions& options) {
   tls.verify_name = !options.address.empty();  // a certificate rarely names the listen address
   if (!options.ca_file.empty()) {
     PREDA_TRY(tls.ca_pem, node::load_text(options.ca_file));
+  } else if (!own_certificate_file.empty()) {
+    // If this user cannot read the node's certificate, the system's CAs apply.
+    if (const auto own = node::load_text(own_certificate_file)) tls.ca_pem = *own;
   }
   return probe;
 }

@@ -13,8 +13,8 @@
 #include "cli/server/cluster_secret.h"
 #include "cli/server/config_update.h"
 #include "cli/server/discovery.h"
+#include "cli/server/https_settings.h"
 #include "model/rs_scheme.h"
-#include "node/config/console_config.h"
 #include "node/drives/new_drive.h"
 
 namespace predastore::cli {
@@ -47,8 +47,8 @@ Result<void> check_empty(DriveSurvey& survey, const std::string& directory, bool
   if (!is_resumable && !is_unused(directory))
     return make_error(
         ErrorCode::AlreadyExists,
-        fmt::format("{} has other files and no predastore.toml. Use an empty or new directory",
-                    directory));
+        fmt::format("{} has other files{}, and no predastore.toml. Use an empty or new directory",
+                    directory, node::example_of_other_files(directory)));
   return check_writable(directory);
 }
 
@@ -101,11 +101,8 @@ void print_new_node(const FirstNode& created, node::Config config, const node::R
   }
   config.s3_address = config.nodes.front().s3_address;  // clients cannot use a wildcard address
   const std::size_t drives = created.more_drives.size() + 1;
-  fmt::print("created a new cluster of one node in {}{}, S3 at http://{}\n", created.directory,
-             drives == 1 ? "" : fmt::format(" with {} drives ({})", drives, to_text(config.rs)),
-             config.s3_address);
-  if (const std::string url = node::console_url_of(config); !url.empty())
-    fmt::print("console: {}\n", url);
+  fmt::print("created a new cluster of one node in {}{}\n", created.directory,
+             drives == 1 ? "" : fmt::format(" with {} drives ({})", drives, to_text(config.rs)));
   if (created.generates_key)
     fmt::print("credentials for S3 clients (shown once, and saved in {}/root_key.toml):\n  {}\n",
                created.directory, client_environment(config, key));
@@ -129,6 +126,7 @@ Result<node::Config> create_node(const ServerSettings& settings, DriveSurvey& su
   PREDA_TRY(const node::RootKey key, make_first_node(wanted));
   PREDA_TRY(node::Config config, store_settings(settings, wanted.directory + "/predastore.toml"));
   config.startup = settings.startup;
+  apply_https_settings(config);
   print_new_node(wanted, config, key);
   return config;
 }

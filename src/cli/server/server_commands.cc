@@ -79,11 +79,13 @@ void add_server_command(CLI::App& root, std::function<int()>* command) {
   app->get_option("--config")->envname("PREDASTORE_CONFIG");
   app->footer(
       "ENVIRONMENT\n"
-      "  Each variable can also be given as NAME_FILE.\n"
+      "  Each variable that is not a file name can also be given as NAME_FILE.\n"
       "    PREDASTORE_ROOT_ACCESS_KEY, PREDASTORE_ROOT_SECRET_KEY   the root key\n"
       "    PREDASTORE_BUCKETS                                       buckets: NAME[:public],...\n"
       "    PREDASTORE_REGION, PREDASTORE_DOMAINS                    s3.region, s3.domains\n"
       "    PREDASTORE_DIR, PREDASTORE_LISTEN, PREDASTORE_HOST       DIR, --listen, --host\n"
+      "    PREDASTORE_TLS_CERTIFICATE_FILE, PREDASTORE_TLS_KEY_FILE serve HTTPS\n"
+      "    PREDASTORE_TRUSTED_PROXIES                               s3.trusted_proxies\n"
       "    PREDASTORE_ENCRYPTION                                    on or off, for all buckets\n"
       "    PREDASTORE_KEYRING                                       --keyring\n"
       "    PREDASTORE_PEERS, PREDASTORE_CLUSTER_SECRET              form a cluster\n"

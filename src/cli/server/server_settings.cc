@@ -14,6 +14,7 @@
 #include "cli/joining/host_check.h"
 #include "cli/server/console_settings.h"
 #include "cli/server/encryption_settings.h"
+#include "cli/server/https_settings.h"
 #include "cli/server/ranges.h"
 #include "model/bucket_name.h"
 #include "node/audit/audit_sink.h"
@@ -131,6 +132,7 @@ Result<node::StartupOptions> load_startup_options(const ServerFlags& flags, Vari
   PREDA_TRY(const auto website_at, parse_listen(website));
   if (website_at) startup.website_address = website_at->to_string();
   PREDA_CHECK(load_audit_options(variables, startup));
+  PREDA_CHECK(load_https_settings(variables, startup));
   PREDA_CHECK(load_encryption_settings(variables, startup));
   PREDA_TRY(startup.console, load_console_settings(flags, variables));
   return startup;

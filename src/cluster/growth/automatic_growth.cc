@@ -27,6 +27,7 @@ constexpr int kLooksAtBuckets = 5;
 constexpr Duration kMigrateAgain = 60s;
 constexpr Duration kMigrateAgainMax = 3600s;
 constexpr Duration kRefusedAgain = 60s;
+constexpr Duration kAfterConversion = 10min;
 
 void say_nothing_may_fail() { telemetry::log_warn("nothing may fail: 1+0 has no redundancy"); }
 
@@ -178,6 +179,9 @@ Task<Result<void>> AutomaticGrowth::raise_buckets(meta::Topology topology, Insta
     looks_left_ = kLooksAtBuckets;
   const bool has_outgrown = std::ranges::any_of(
       topology.schemes, [this](RsConfig rs) { return is_outgrown(rs, target_rs()); });
+  if (has_outgrown && env_.clock.now() >= migrate_again_at_) {
+    PREDA_CO_CHECK(co_await yield_to_conversion(deadline));
+  }
   const bool is_due = has_outgrown && env_.clock.now() >= migrate_again_at_;
   if (looks_left_ == 0 && !is_due) co_return Result<void>{};
   PREDA_CO_TRY(const std::vector<BucketRecord> buckets, co_await meta_.list_buckets(deadline));
@@ -198,6 +202,23 @@ Task<Result<void>> AutomaticGrowth::raise_buckets(meta::Topology topology, Insta
   if (!is_raised && !(is_due && has_outgrown_chunks(topology, buckets, target_rs())))
     co_return Result<void>{};
   co_return co_await migrate(is_raised, deadline);
+}
+
+// A narrowed 2+1 looks like an outgrown 1+1, but is converted without a scan of all buckets. Its
+// chunks are counted until garbage collection, so the migration waits for a quiet interval.
+Task<Result<void>> AutomaticGrowth::yield_to_conversion(Instant deadline) {
+  PREDA_CO_TRY(const meta::ClusterState state, co_await meta_.cluster_state(deadline));
+  const std::pair seen{state.conversion_sequence, state.conversion_pending};
+  bool is_busy = std::exchange(conversions_seen_, seen) != seen;
+  if (!is_busy && state.conversion_pending > 0) {
+    // A damaged object stays in the queue.
+    PREDA_CO_TRY(const std::vector<JobRecord> jobs, co_await meta_.jobs(deadline));
+    const auto last =
+        std::ranges::find(jobs.rbegin(), jobs.rend(), JobKind::conversion, &JobRecord::kind);
+    is_busy = last == jobs.rend() || last->state != JobState::failed;
+  }
+  if (is_busy) migrate_again_at_ = env_.clock.now() + kAfterConversion;
+  co_return Result<void>{};
 }
 
 // With 1+1 objects take twice the room of 1+0. On drives that are too full for that, a migration

@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <map>
+#include <utility>
 
 #include "cluster/growth/automatic_growth_plan.h"
 #include "cluster/health/peers.h"
@@ -52,6 +53,7 @@ class AutomaticGrowth final : public PeriodicTask {
                                    Instant deadline);
   Task<NodeStatuses> ask_all(const std::vector<NodeRecord>& nodes);
   Task<Result<void>> raise_buckets(meta::Topology topology, Instant deadline);
+  Task<Result<void>> yield_to_conversion(Instant deadline);
   Task<Result<bool>> has_room_for(meta::Topology topology, std::vector<BucketRecord> buckets);
   Task<Result<bool>> raise_bucket(BucketRecord bucket, Instant deadline);
   Task<Result<void>> migrate(bool is_raised, Instant deadline);
@@ -77,6 +79,7 @@ class AutomaticGrowth final : public PeriodicTask {
   Instant drives_again_at_{};
   RingEpoch refused_at_{};      // for which there was no room for a wider scheme
   Instant migrate_again_at_{};  // for chunks that a migration has left
+  std::pair<std::uint64_t, std::uint64_t> conversions_seen_{};  // sequence, and pending keys
   Duration migrate_interval_{};
 };
 

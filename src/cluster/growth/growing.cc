@@ -33,6 +33,8 @@ Growing::Growing(Environment env, const Peers& peers, Services services)
       rebalancer_(env, repair::RebalanceOptions{}, services.meta, services.chunks, services.shards,
                   services.nodes, std::move(services.on_damage), std::move(services.load)),
       bucket_restore_(env, repair::BucketRestoreOptions{}, services.meta, services.chunks),
+      conversion_(env, migration_options(copy_workers_).moves, services.meta, services.chunks),
+      conversion_scheduler_(env, services.meta, services.nodes, peers.self().is_leader),
       lifecycle_job_(
           env, services.meta,
           lifecycle::class_transitioner(env, services.meta, services.chunks, copy_workers_),
@@ -44,6 +46,8 @@ Growing::Growing(Environment env, const Peers& peers, Services services)
                  [this](repair::JobControl* control) { return lifecycle_job_.run(control); });
   runner_.handle(JobKind::rebalance,
                  [this](repair::JobControl* control) { return rebalancer_.run(control); });
+  runner_.handle(JobKind::conversion,
+                 [this](repair::JobControl* control) { return conversion_.run(control); });
   runner_.handle(JobKind::bucket_restore,
                  [this](repair::JobControl* control) { return bucket_restore_.run(control); });
 }
@@ -53,6 +57,7 @@ void Growing::start(TaskList& tasks) {
   tasks.start(ring_cleanup_);
   tasks.start(late_chunks_);
   tasks.start(lifecycle_scheduler_);
+  tasks.start(conversion_scheduler_);
 }
 
 // What may go is decided when the command is applied.

@@ -7,6 +7,7 @@
 #include "lifecycle/job.h"
 #include "lifecycle/scheduler.h"
 #include "meta/meta_service.h"
+#include "repair/jobs/conversion.h"
 #include "repair/jobs/copy_workers.h"
 #include "repair/jobs/job_runner.h"
 #include "repair/jobs/rebalancer.h"
@@ -87,6 +88,8 @@ class Growing {
   repair::RsMigration migration_;
   repair::Rebalancer rebalancer_;
   repair::BucketRestore bucket_restore_;
+  repair::ConversionJob conversion_;
+  repair::ConversionScheduler conversion_scheduler_;
   lifecycle::LifecycleJob lifecycle_job_;
   lifecycle::Scheduler lifecycle_scheduler_;
 };

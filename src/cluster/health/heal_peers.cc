@@ -16,15 +16,23 @@ constexpr Duration kBelievedFor = 3s;
 repair::NodeCapacity capacity_of(const NodeStatus& status, const HealPeers::Access& access) {
   repair::NodeCapacity capacity;
   std::uint32_t working = 0;
+  std::uint32_t open = 0;
+  bool has_ample_space = false;
   for (const shard::DriveInfo& drive : status.drives) {
     if (drive.state == shard::DriveState::failed || drive.state == shard::DriveState::rebuilding)
       continue;
     ++working;
     capacity.live_bytes += drive.status.live_bytes;
-    if (!drive.is_leaving)
-      capacity.room_bytes +=
-          shard::room_for_moves(drive, access.near_full_share, access.full_share);
+    if (drive.is_leaving) continue;
+    capacity.room_bytes += shard::room_for_moves(drive, access.near_full_share, access.full_share);
+    if (drive.state != shard::DriveState::full) ++open;
+    has_ample_space = has_ample_space || drive.state == shard::DriveState::ok;
   }
+  if (!status.drives.empty()) {
+    capacity.open_drives = open;
+    capacity.is_near_full = !has_ample_space;
+  }
+  capacity.swept_bytes = status.upkeep.sweep.removed_bytes;
   capacity.drives = std::max(working, 1U);
   return capacity;
 }
@@ -50,10 +58,11 @@ Task<void> HealPeers::look(Instant deadline) {
   capacities_.clear();
   load_ = {};
   for (const auto& [node, status] : statuses) {
-    up_.insert(node);
-    capacities_[node] = capacity_of(status, access_);
     load_.in_flight += status.heal.clients.in_flight;
     load_.late += status.heal.clients.late;
+    if (has_only_failed_drives(status.drives)) continue;
+    up_.insert(node);
+    capacities_[node] = capacity_of(status, access_);
   }
   looked_ = env_.clock.now();
 }

@@ -8,6 +8,7 @@
 
 #include "base/codec.h"
 #include "cluster/health/repair_outlook.h"
+#include "ring/ring.h"
 
 namespace predastore::cluster {
 namespace {
@@ -38,6 +39,31 @@ int shards_away(const ClusterReport& report, const NodeReport& node, int shards_
   return node.is_up && drives > 0 ? std::min(drives, shards_on_it) : shards_on_it;
 }
 
+// The same for all nodes, given that a zone holds no more shards than the placement rule allows.
+int shards_away_in_zones(const ClusterReport& report, RsConfig rs, const ring::Ring& ring) {
+  const std::vector<RingSlot>& slots = report.state->ring.slots;
+  std::map<std::string, int> by_zone;
+  int away = 0;
+  for (const NodeReport& node : report.nodes) {
+    const auto slot = std::ranges::find(slots, node.id, &RingSlot::node);
+    const bool has_zone = slot != slots.end() && !slot->zone.empty();
+    (has_zone ? by_zone[slot->zone] : away) += shards_away(report, node, 1);
+  }
+  const auto limit = static_cast<int>(ring::zone_limit(ring.drives(), rs));
+  for (const auto& [zone, count] : by_zone) away += std::min(count, limit);
+  return away;
+}
+
+// Substitutes can overfill a zone. Until apply has found none, no tolerance is claimed for the
+// zones, and judge_zones() reports that the data may be unreadable.
+int spare_with_zones(const ClusterReport& report, RsConfig rs, int spare_by_node) {
+  const auto ring = ring::Ring::make(report.state->ring);
+  if (!ring || !ring->has_shared_zones()) return spare_by_node;
+  const int spare = rs.parity_shards - shards_away_in_zones(report, rs, *ring);
+  const bool is_verified = report.state->is_placement_checked && report.state->misplaced_count == 0;
+  return std::max(spare_by_node, is_verified ? spare : std::min(spare, 0));
+}
+
 // Of chunks that are not in the repair queue: all their shards were made durable. Departed nodes
 // have them still, as long as nobody has looked.
 Tolerance whole_chunks(const ClusterReport& report, const Spread& spread) {
@@ -46,6 +72,8 @@ Tolerance whole_chunks(const ClusterReport& report, const Spread& spread) {
     away += shards_away(report, node, spread.shards_on_one_node);
   int spare = static_cast<int>(spread.rs.parity_shards) -
               std::min(away, static_cast<int>(spread.rs.width()));
+  if (away > 1 && spread.shards_on_one_node == 1 && report.state)
+    spare = spare_with_zones(report, spread.rs, spare);
   // Whether a chunk with shards on nodes that are gone is still readable is not for a guess to
   // deny: reads find out.
   const int gone = report.state ? static_cast<int>(report.state->unsettled_nodes.size()) : 0;
@@ -227,9 +255,11 @@ std::string may_fail(const ClusterReport& report, const Verdict& verdict) {
   }
   const bool is_shared =
       report.state && (report.shards_on_one_node > 1 || !report.state->shared_nodes.empty());
-  if (nodes > 0 && !is_shared) return count_of(nodes, "node");
+  const auto zones = static_cast<int>(verdict.zone_failures_left.value_or(0));
+  const std::string or_zones = zones > 0 ? ", or " + count_of(zones, "zone") : "";
+  if (nodes > 0 && !is_shared) return count_of(nodes, "node") + or_zones;
   std::string text = count_of(drives, "drive") + excluded_drives(report, drives);
-  if (nodes > 0) return text + ", or " + count_of(nodes, "node");
+  if (nodes > 0) return text + ", or " + count_of(nodes, "node") + or_zones;
   return text + "; " + (is_shared ? shared_text(report) : "no node");
 }
 

@@ -212,6 +212,12 @@ bool has_upload_without(const NodeStatus& gateway, const NodeStatus& holder) {
          (holder.uptime > Duration::zero() && gateway.uploads.oldest_age > holder.uptime);
 }
 
+bool has_only_failed_drives(const std::vector<shard::DriveInfo>& drives) {
+  return !drives.empty() && std::ranges::all_of(drives, [](const shard::DriveInfo& drive) {
+    return drive.state == shard::DriveState::failed;
+  });
+}
+
 bool is_verifying_shards(const NodeStatus& status) {
   return status.is_adopting ||
          (status.upkeep.reconcile.passes == 0 && status.upkeep.reconcile.is_running);

@@ -38,6 +38,8 @@ struct NodeStatus {
 
 // No drive is known to lack shards, except those that are queued for repair.
 bool are_drives_good(const NodeStatus& status);
+// The node responds, but can neither serve nor store a shard. Repair treats it as down.
+bool has_only_failed_drives(const std::vector<shard::DriveInfo>& drives);
 // The node is comparing its shards with the metadata for the first time since it started.
 bool is_verifying_shards(const NodeStatus& status);
 // An upload through `gateway` may be committed without its shard on `holder`.

@@ -38,6 +38,10 @@ enum class ProblemKind : std::uint8_t {
   key_missing,
   key_provider,
   bucket_import,
+  conversion_pending,
+  zone_layout,
+  zone_placement,
+  ineffective_policy,
 };
 
 // What a reason or warning of the verdict is about.

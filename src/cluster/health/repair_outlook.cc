@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
+#include "cluster/health/node_status.h"
 #include "cluster/members/large_cluster.h"
 #include "model/limits.h"
 #include "model/rs_scheme.h"
@@ -24,8 +26,15 @@ std::string outage_text(const ClusterReport& report, const NodeReport& node,
                         const repair::Outage& outage) {
   using repair::OutageState;
   const std::string shards = "the shards of node " + node.name;
+  const std::string remedy = node.is_up ? "Replace its drives" : "Start or replace it";
   const std::string blocked = shards + " are not rebuilt on other nodes: ";
-  switch (outage.state) {
+  // Narrowed chunks fit on the remaining nodes, so the leader waits although the others do not.
+  const auto holders = std::ranges::count_if(report.nodes, [&node](const NodeReport& each) {
+    return each.may_hold_data && each.is_up && each.id != node.id;
+  });
+  const bool is_short = outage.state == OutageState::waiting && report.shards_on_one_node == 1 &&
+                        std::cmp_less(holders, report.rs.width());
+  switch (is_short ? OutageState::too_few_nodes : outage.state) {
     case OutageState::waiting:
       return fmt::format(
           "{} will be rebuilt on other nodes in {}, unless it returns. To prevent this, run "
@@ -38,9 +47,9 @@ std::string outage_text(const ClusterReport& report, const NodeReport& node,
     case OutageState::too_many_down:
       return blocked + "more nodes are down than the parity covers. Start them";
     case OutageState::too_few_nodes:
-      return blocked + "too few nodes are up for the erasure coding scheme. Start or replace it";
+      return blocked + "too few nodes are up for the erasure coding scheme. " + remedy;
     case OutageState::no_space:
-      return blocked + "they have too little free space. Start or replace it, or add capacity";
+      return blocked + "they have too little free space. " + remedy + ", or add capacity";
     case OutageState::rebuilding:
       return report.state && report.state->is_heal_paused
                  ? blocked + "repair is paused. Run `predastore heal resume`"
@@ -48,18 +57,14 @@ std::string outage_text(const ClusterReport& report, const NodeReport& node,
     case OutageState::incomplete:
       return fmt::format(
           "{} chunks with a shard on node {} were not rebuilt: they have too few reachable shards, "
-          "or no other node could store one. Start or replace it",
-          outage.chunks_left, node.name);
+          "or no other node could store one. {}",
+          outage.chunks_left, node.name, remedy);
     case OutageState::rebuilt: break;
   }
+  if (node.is_up) return shards + " were rebuilt on other nodes. Replace its drives";
   return fmt::format(
       "{} were rebuilt on other nodes. Start it, or run `predastore node remove {} --dead`", shards,
       node.name);
-}
-
-std::size_t working_drives(const NodeReport& node) {
-  return static_cast<std::size_t>(std::ranges::count_if(
-      node.drives, [](const auto& drive) { return drive.state != shard::DriveState::failed; }));
 }
 
 double average_shard_bytes(const ClusterReport& report, RsConfig rs) {
@@ -85,8 +90,14 @@ double refill_seconds(double bytes, double shard_bytes, std::size_t drives, doub
 
 }  // namespace
 
+std::size_t working_drives(const NodeReport& node) {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      node.drives, [](const auto& drive) { return drive.state != shard::DriveState::failed; }));
+}
+
 const repair::Outage* outage_of(const ClusterReport& report, const NodeReport& node) {
-  if (node.is_up || !report.repair_settings) return nullptr;
+  if ((node.is_up && !has_only_failed_drives(node.drives)) || !report.repair_settings)
+    return nullptr;
   const auto& outages = report.repair_settings->outages.nodes;
   const auto found = outages.find(node.id);
   return found == outages.end() ? nullptr : &found->second;
@@ -145,7 +156,8 @@ std::optional<double> drive_rebuild_seconds(const ClusterReport& report) {
 }
 
 std::optional<std::string> migration_advice(const ClusterReport& report) {
-  if (!report.state || report.rs.parity_shards < 2) return std::nullopt;
+  if (!report.state || report.rs.parity_shards < 2 || report.state->conversion_pending > 0)
+    return std::nullopt;
   const auto nodes = static_cast<std::size_t>(std::ranges::count_if(
       report.state->ring.slots, [](const RingSlot& slot) { return slot.weight > 0; }));
   const auto weak =

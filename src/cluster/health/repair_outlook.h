@@ -9,7 +9,9 @@
 // What repair is going to do, for `status`.
 namespace predastore::cluster {
 
-// Null unless the node is down and the leader has recorded that.
+std::size_t working_drives(const NodeReport& node);
+
+// Null unless the node is down or without drives, and the leader has recorded that.
 const repair::Outage* outage_of(const ClusterReport& report, const NodeReport& node);
 // Until the shards of the node are rebuilt elsewhere, if only the delay has to pass.
 std::optional<std::uint64_t> seconds_until_rebuild(const ClusterReport& report,

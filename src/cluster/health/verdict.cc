@@ -7,6 +7,7 @@
 
 #include "cluster/health/may_fail.h"
 #include "cluster/health/repair_outlook.h"
+#include "cluster/health/zones.h"
 #include "lifecycle/warnings.h"
 
 namespace predastore::cluster {
@@ -81,6 +82,37 @@ std::size_t places_with_room(const ClusterReport& report) {
     places += node.drives.empty() ? 1 : std::min<std::size_t>(drives, report.shards_on_one_node);
   }
   return places;
+}
+
+std::size_t ring_node_count(const ClusterReport& report) {
+  return static_cast<std::size_t>(std::ranges::count_if(report.nodes, &NodeReport::may_hold_data));
+}
+
+// Existing buckets may have a wider scheme than new ones.
+std::size_t widest_write(const ClusterReport& report) {
+  std::size_t width = report.rs.width();
+  for (const RsConfig rs : report.stored_schemes) {
+    if (report.shards_on_one_node == 1 && rs.width() <= ring_node_count(report))
+      width = std::max<std::size_t>(width, rs.width());
+  }
+  return width;
+}
+
+// A write may omit the shards of nodes and drives that are down, but not those of full ones.
+std::size_t places_required(const ClusterReport& report) {
+  std::size_t down = 0;
+  for (const NodeReport& node : report.nodes) {
+    if (!node.may_hold_data) continue;
+    const std::size_t places = report.shards_on_one_node;
+    const std::size_t working = std::min(places, working_drives(node));
+    if (!node.is_up) {
+      down += places;
+    } else if (!node.drives.empty()) {
+      down += std::min(places, node.drives.size()) - working;
+    }
+  }
+  const std::size_t width = widest_write(report);
+  return std::max(report.write_quorum, width - std::min(width, down));
 }
 
 std::size_t drive_count(const ClusterReport& report) {
@@ -197,10 +229,13 @@ void explain(const ClusterReport& report, int data_spare, Verdict& verdict) {
     verdict.add_reason(
         {ProblemKind::no_space},
         fmt::format("new objects are rejected: {} of {} {} have free space, and {} are required. "
-                    "Delete objects, or add drives or nodes",
+                    "Delete objects, or add drives or nodes{}",
                     places_with_room(report),
-                    report.shards_on_one_node > 1 ? drive_count(report) : report.nodes.size(),
-                    report.shards_on_one_node > 1 ? "drives" : "nodes", report.write_quorum));
+                    report.shards_on_one_node > 1 ? drive_count(report) : ring_node_count(report),
+                    report.shards_on_one_node > 1 ? "drives" : "nodes", places_required(report),
+                    ring_node_count(report) < report.nodes.size()
+                        ? ". Nodes outside the ring need `ring assign`"
+                        : ""));
   if (!report.state)
     verdict.add_reason({ProblemKind::no_quorum}, "the metadata has no leader with a quorum");
   if (data_spare < 0)
@@ -243,6 +278,11 @@ void explain(const ClusterReport& report, int data_spare, Verdict& verdict) {
                          fmt::format("node {} has found {} damaged shards and is reporting them",
                                      node.name, node.heal.reports_waiting));
   }
+  if (report.state->conversion_pending > 0)
+    verdict.add_warning({ProblemKind::conversion_pending},
+                        fmt::format("objects that were written during an outage have a narrower "
+                                    "scheme and use more space until they are converted: {} left",
+                                    report.state->conversion_pending));
   if (verdict.repair_pending > 0) {
     verdict.add_reason({ProblemKind::repair_pending},
                        fmt::format("{} chunks are waiting for repair", verdict.repair_pending));
@@ -316,7 +356,7 @@ Verdict judge(const ClusterReport& report) {
     verdict.drive_failures_left =
         static_cast<std::uint32_t>(spare > 0 ? std::min(data.shards, spare) : data.shards);
   }
-  verdict.is_writable = !is_any_full(report) || places_with_room(report) >= report.write_quorum;
+  verdict.is_writable = !is_any_full(report) || places_with_room(report) >= places_required(report);
   verdict.state = verdict.is_readable ? State::healthy : State::unavailable;
   warn_of_tcp_fallbacks(report, verdict);
   explain(report, data.shards, verdict);
@@ -325,6 +365,7 @@ Verdict judge(const ClusterReport& report) {
   for (const std::string& check : report.unverified)
     verdict.add_reason({ProblemKind::redundancy_unverified},
                        "redundancy is not verified: " + check);
+  judge_zones(report, verdict);
   verdict.may_fail = may_fail(report, verdict);
   verdict.reasons.insert(verdict.reasons.end(), report.alerts.begin(), report.alerts.end());
   if (verdict.state == State::healthy && !verdict.reasons.empty()) verdict.state = State::degraded;

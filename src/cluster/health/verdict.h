@@ -131,7 +131,8 @@ struct Verdict {
   bool is_writable = true;                // there is room for new data
   std::uint32_t failures_left = 0;        // more nodes that may fail and all data is still readable
   std::uint32_t drive_failures_left = 0;  // likewise drives; what `may_fail` excepts is not counted
-  std::string may_fail;                   // the same for people
+  std::optional<std::uint32_t> zone_failures_left;  // likewise; none if the ring names no zone
+  std::string may_fail;                             // the same for people
   std::uint64_t repair_pending = 0;
   std::uint32_t nodes_up = 0;
   std::vector<std::string> reasons;  // empty when healthy

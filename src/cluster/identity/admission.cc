@@ -96,7 +96,8 @@ Result<void> Admission::admit(const Holder& holder, Audience audience,
   return refused(
       "this request requires an operator certificate, but used the certificate of " +
       holder.to_text() +
-      ". Create one with `predastore cert operator NAME` and select it with PREDASTORE_OPERATOR");
+      ". Run the command on the cluster's first machine. Or create a certificate there with "
+      "`predastore cert operator NAME`, copy it here, and select it with PREDASTORE_OPERATOR");
 }
 
 }  // namespace predastore::cluster

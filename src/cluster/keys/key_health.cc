@@ -57,13 +57,29 @@ void judge_keyring(const kms::NodeKeys& node, const KeysInUse& used, KeyHealth& 
 }
 
 void judge_provider(const kms::NodeKeys& node, const KeysInUse& used, KeyHealth& health) {
+  const ProblemCause cause{ProblemKind::key_provider, node.name};
+  for (const std::string& warning : node.keyring.provider_warnings)
+    health.findings.push_back(
+        {{ProblemKind::other, node.name}, fmt::format("node {}: {}", node.name, warning)});
+  const auto& versions = node.keyring.unusable_versions;
+  if (!versions.empty() && node.keyring.access_error.empty()) {
+    health.nodes_without_provider += 1;
+    health.findings.push_back(
+        {{ProblemKind::other, node.name},
+         fmt::format(
+             "node {} cannot use Vault to decrypt with {}. If Vault has lost the version, "
+             "restart no node, and run `predastore kms rotate NAME --provider keyring` before the "
+             "cached keys expire. See \"Failures\" in the encryption guide",
+             node.name, fmt::join(versions, "; ")),
+         false});
+    return;
+  }
   std::string problem = node.keyring.provider_error;
   if (!used.external_provider.empty() && node.keyring.provider != used.external_provider)
     problem = fmt::format("its configuration has no [{}] section", used.external_provider);
   if (problem.empty()) return;
   health.nodes_without_provider += 1;
-  health.findings.push_back({{ProblemKind::key_provider, node.name},
-                             fmt::format("node {} cannot use Vault: {}", node.name, problem),
+  health.findings.push_back({cause, fmt::format("node {} cannot use Vault: {}", node.name, problem),
                              used.external_provider.empty()});
 }
 
@@ -87,6 +103,14 @@ KeyHealth judge_keys(const kms::KeyReport& report) {
                      "Run `predastore kms export FILE`",
                      version_list_text(used.unexported))});
   }
+  const auto fails_to_decrypt = [](const kms::NodeKeys& node) {
+    return !node.keyring.unusable_versions.empty();
+  };
+  const auto can_decrypt = [&](const kms::NodeKeys& node) {
+    return node.is_up && !fails_to_decrypt(node);
+  };
+  health.has_unusable_version = std::ranges::any_of(report.nodes, fails_to_decrypt) &&
+                                std::ranges::none_of(report.nodes, can_decrypt);
   std::vector<std::string> sharing;
   for (const kms::NodeKeys& node : report.nodes) {
     if (!node.is_up) continue;
@@ -122,7 +146,7 @@ Verdict judge_with_keys(ClusterReport report, const KeyHealth& keys) {
       if (text.ends_with(shortage)) cause.kind = ProblemKind::key_missing;
     }
   }
-  if (keys.fewest_copies == 0U) verdict.is_readable = false;
+  if (keys.fewest_copies == 0U || keys.has_unusable_version) verdict.is_readable = false;
   for (const KeyFinding& finding : keys.findings) verdict.causes[finding.text] = finding.cause;
   return verdict;
 }

@@ -23,6 +23,7 @@ struct KeyHealth {
   std::uint32_t unexported_versions = 0;
   std::uint32_t nodes_missing_keys = 0;
   std::uint32_t nodes_without_provider = 0;
+  bool has_unusable_version = false;  // on every running node
   // The fewest running nodes that store one keyring version. None if no such version is in use.
   std::optional<std::uint32_t> fewest_copies{};
 };

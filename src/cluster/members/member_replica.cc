@@ -20,6 +20,23 @@ constexpr int kLostTimeouts = 5;  // election timeouts
 constexpr const char* kIdentityFile = "/replica";
 constexpr const char* kRaftDirectory = "raft";
 
+// Whether the group has committed a configuration without `node`. The leader also lists an
+// uncommitted configuration, which another leader can undo. So a second response must show that a
+// majority has stored the log of the first.
+Task<bool> is_removal_committed(MemberReplica* replica, NodeId node, Instant deadline) {
+  const std::uint64_t group = replica->group_id();
+  const auto first = co_await replica->list(deadline);
+  if (!first || first->group != group) co_return false;
+  const auto second = co_await replica->list(deadline);
+  if (!second || second->self != first->self) co_return false;
+  std::size_t stored = 0;
+  for (const raft::MemberStatus& each : second->members) {
+    if (each.member.node == node) co_return false;
+    if (each.member.is_voter && each.stored_index >= first->last_index) ++stored;
+  }
+  co_return stored > count_voters(*second) / 2;
+}
+
 }  // namespace
 
 MemberReplica::MemberReplica(Environment env, MemberReplicaOptions options, Parts parts,
@@ -207,6 +224,7 @@ bool MemberReplica::is_new() const {
 // One that does not vote yet, or whose predecessor may still be a member: the leader may have died
 // between the two steps. A founder has no predecessor, but a start without its disk may have left a
 // successor. That is then a second member, or has replaced the founder, which hears no leader.
+// Neither does a voter that was removed.
 bool MemberReplica::is_to_announce() const {
   if (!inner_->status().is_voter) return true;
   const raft::GroupStatus known = group();
@@ -214,7 +232,7 @@ bool MemberReplica::is_to_announce() const {
     return each.member.node == options_.self;
   };
   if (std::ranges::count_if(known.members, is_own) > 1) return true;
-  return !is_settled_ && (identity_->first.empty() || needs_remote());
+  return needs_remote() || (!is_settled_ && identity_->first.empty());
 }
 
 // Damage that was met while it ran. One that differs from the others is for people to look at.
@@ -385,7 +403,10 @@ Task<Result<void>> MemberReplica::remove_old_logs(std::string kept) {
 }
 
 // The leader decides what comes of it: a new replica of a node that is a member takes the place of
-// the old one; one that an operator has taken out, or never added, stays out.
+// the old one; one that was removed, or never added, stays out.
+//
+// A removed replica is replaced by an empty one, which has no configuration and starts no
+// elections. Its identity file keeps a founder from ever using its first replica id again.
 Task<void> MemberReplica::announce() {
   MemberRequest request;
   request.kind = MemberRequestKind::join;
@@ -394,6 +415,24 @@ Task<void> MemberReplica::announce() {
   const bool is_voter = inner_->status().is_voter;
   const auto answer = co_await ask_leader(request, env_.clock.now() + 10s);
   is_settled_ = is_voter && answer && answer->text() == std::string_view{&kSettled, 1};
+  if (answer || answer.error().code != ErrorCode::NotFound || group().members.empty()) co_return;
+  const bool is_removed =
+      co_await is_removal_committed(this, options_.self, env_.clock.now() + kAskTimeout);
+  const auto removed = inner_;
+  if (!is_removed || removed->status().leader || stopping_.is_stopping()) co_return;
+  co_await removed->stop();
+  if (stopping_.is_stopping()) co_return;
+  inner_.reset();
+  identity_.reset();
+  const auto became = co_await become_another(request.group);
+  if (became) {
+    telemetry::log_info("discarded a metadata replica that was removed from its Raft group",
+                        {{"node", telemetry::node_name(options_.self)}});
+  } else if (!stopping_.is_stopping()) {
+    problem_ = became.error().to_string();
+    telemetry::log_error("failed to discard a removed metadata replica",
+                         {{"node", telemetry::node_name(options_.self)}, {"error", problem_}});
+  }
 }
 
 }  // namespace predastore::cluster

@@ -51,6 +51,10 @@ Task<Result<std::uint64_t>> begin_group(Environment env, std::string directory,
   PREDA_CO_TRY(const auto vote, co_await raft::VoteFile::open(env.files, directory));
   if (log->terms().last_index() < applied_index || log->terms().base_index() > applied_index)
     co_return make_error(ErrorCode::Corruption, directory + ": the log does not match the state");
+  if (log->terms().last_index() == 0)
+    co_return make_error(ErrorCode::NotFound,
+                         "the metadata replica of this node is empty. Run `predastore meta "
+                         "recover` on a node that was a voter");
   const std::uint64_t term = std::max(vote->state().term, log->terms().last_term()) + 1;
   PREDA_CO_CHECK(co_await vote->write({term, std::nullopt}));
   PREDA_CO_CHECK(co_await log->force_configuration(std::move(configuration)));

@@ -11,13 +11,23 @@ namespace predastore::cluster {
 // A node as the leader sees it, when it decides who votes for the metadata.
 struct VoteNode {
   NodeId node;
-  std::string zone;
-  bool is_up = false;
+  std::string zone;  // empty: the node is a separate zone
+  bool is_in_ring = false;
+  bool is_up = false;       // its replica responds, or it can create a replica
+  bool has_failed = false;  // a voter that is not up, and is not expected to return soon
+  bool is_in_maintenance = false;
   bool is_draining = false;
   bool has_departed = false;
   bool has_replica = false;
+  bool is_caught_up = false;
   bool votes = false;
+  bool leads = false;
   bool is_replaced = false;  // its replica was lost, and a new one takes the place
+  bool awaits_vote = false;  // its learner inherits a vote (promotions.h)
+};
+struct VoteGoal {
+  std::size_t voters = 0;
+  bool spreads_zones = true;
 };
 struct VoteStep {
   raft::MemberChange::Kind kind = raft::MemberChange::Kind::add_learner;
@@ -26,14 +36,12 @@ struct VoteStep {
 };
 inline constexpr std::size_t kVotersMin = 3;
 
-// The next change towards `wanted` voters, none of which is leaving; none: there is nothing to do.
-// A voter that is down keeps its vote, for it comes back. A draining one keeps it until another one
-// has taken its place. With fewer nodes than wanted the number stays odd, since an even one
-// survives no more failures. Beside a single voter a second node learns, so that there are two
-// copies.
-std::optional<VoteStep> next_vote_step(const std::vector<VoteNode>& nodes, std::size_t wanted);
+// The next membership change towards `goal`, or none if there is nothing to do now. The result
+// depends only on the arguments, so a new leader completes an exchange. The rules and the reasons
+// for the order of steps are in docs/internals/raft.md.
+std::optional<VoteStep> next_vote_step(const std::vector<VoteNode>& nodes, VoteGoal goal);
 
-// How many voters there are that stay.
+// The number of voters that are neither draining nor removed.
 std::size_t staying_voters(const std::vector<VoteNode>& nodes);
 
 }  // namespace predastore::cluster

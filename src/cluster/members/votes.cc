@@ -1,9 +1,11 @@
 #include "cluster/members/votes.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "cluster/members/large_cluster.h"
 #include "meta/settings.h"
+#include "repair/healing/repair_settings.h"
 #include "telemetry/log.h"
 #include "telemetry/node_names.h"
 
@@ -13,6 +15,15 @@ namespace {
 constexpr Duration kInterval = 1s;
 constexpr Duration kAskTimeout = 1s;
 constexpr Duration kTimeout = 10s;
+// A leader acts only on a silence that it has observed itself for this long.
+constexpr Duration kSilenceMin = 3s;
+// A replica that is damaged or short of resources gets this long to recover on its own node.
+constexpr Duration kStoppedGrace = 15s;
+// An operator's command stores the number of voters before it changes the voters.
+constexpr Duration kOperatorGrace = 5s;
+// `node replace` can have a surplus voter for a moment, and a new leader has not heard everyone.
+constexpr Duration kSurplusGrace = 2s;
+constexpr std::uint64_t kCaughtUpLagMax = 128;  // entries
 
 std::string_view name_of(raft::MemberChange::Kind kind) {
   switch (kind) {
@@ -24,7 +35,8 @@ std::string_view name_of(raft::MemberChange::Kind kind) {
   return "removed";
 }
 
-std::vector<VoteNode> nodes_of(const meta::Topology& topology, const raft::GroupStatus& group) {
+std::vector<VoteNode> nodes_of(const meta::Topology& topology, const raft::GroupStatus& group,
+                               std::uint64_t commit_index) {
   std::vector<VoteNode> nodes;
   for (const NodeRecord& record : topology.nodes) {
     VoteNode node;
@@ -32,17 +44,32 @@ std::vector<VoteNode> nodes_of(const meta::Topology& topology, const raft::Group
     node.is_draining = topology.draining.contains(record.node);
     node.has_departed = record.is_departed;
     const auto slot = std::ranges::find(topology.ring.slots, record.node, &RingSlot::node);
-    if (slot != topology.ring.slots.end()) node.zone = slot->zone;
+    node.is_in_ring = slot != topology.ring.slots.end();
+    if (node.is_in_ring) node.zone = slot->zone;
     for (const raft::MemberStatus& each : group.members) {
       if (each.member.node != record.node) continue;
       node.is_replaced = node.has_replica;
       node.has_replica = true;
       node.votes = node.votes || each.member.is_voter;
       node.is_up = node.is_up || each.is_heard;
+      node.leads = node.leads || each.member.id == group.self;
+      node.is_caught_up = !each.needs_snapshot && each.stored_index > 0 &&
+                          each.stored_index + kCaughtUpLagMax >= commit_index;
     }
     nodes.push_back(std::move(node));
   }
   return nodes;
+}
+
+// The next step if all nodes without a replica were up.
+std::optional<VoteStep> step_with_all_spares(std::vector<VoteNode> nodes, VoteGoal goal) {
+  for (VoteNode& node : nodes) node.is_up = node.is_up || !node.has_replica;
+  return next_vote_step(nodes, goal);
+}
+
+bool has_same_members(const raft::GroupStatus& left, const raft::GroupStatus& right) {
+  return std::ranges::equal(left.members, right.members, {}, &raft::MemberStatus::member,
+                            &raft::MemberStatus::member);
 }
 
 }  // namespace
@@ -57,20 +84,97 @@ Votes::Votes(Environment env, meta::MetaService& meta, MemberReplica& members, P
 Task<Result<void>> Votes::run_once() {
   const Instant deadline = env_.clock.now() + kTimeout;
   PREDA_CO_TRY(const auto topology, co_await meta_.topology(deadline));
-  if (is_stopping()) co_return Result<void>{};
-  std::vector<VoteNode> nodes = nodes_of(topology, members_.group());
+  if (is_stopping() || !members_.leads()) co_return Result<void>{};
+  const raft::GroupStatus group = members_.group();
+  std::vector<VoteNode> nodes = nodes_of(topology, group, members_.status().commit_index);
   const auto voters = static_cast<std::size_t>(std::ranges::count_if(nodes, &VoteNode::votes));
-  if (voters == 0) co_return Result<void>{};  // it leads no more
+  if (voters == 0) co_return Result<void>{};
   const bool is_large = is_large_cluster(topology);
   PREDA_CO_TRY(const std::size_t aim, co_await wanted(voters, is_large, deadline));
   if (aim == 0 || is_stopping()) co_return Result<void>{};
-  if (staying_voters(nodes) < aim) co_await ask_nodes(&nodes, env_.clock.now() + kAskTimeout);
-  const auto step = next_vote_step(nodes, aim);
-  if (!step || is_stopping()) co_return Result<void>{};
+  observe(nodes, aim);
+  const bool has_all_voters = staying_voters(nodes) == aim;
+  PREDA_CO_TRY(const std::optional<VoteStep> step, co_await plan(std::move(nodes), deadline));
+  if (is_stopping() || !has_same_members(group, members_.group())) co_return Result<void>{};
+  if (!step) {
+    co_await ping_silent_voters();
+    co_return Result<void>{};
+  }
   PREDA_CO_CHECK(co_await members_.change_node(step->kind, step->node, deadline));
   telemetry::log_info("changed the metadata voters", {{"node", telemetry::node_name(step->node)},
                                                       {"now", name_of(step->kind)},
                                                       {"voters_wanted", aim}});
+  // The second half of an exchange follows immediately.
+  if (has_all_voters && step->kind == raft::MemberChange::Kind::promote)
+    seen_.trims_at = env_.clock.now();
+  if (has_all_voters && step->kind != raft::MemberChange::Kind::add_learner) wake();
+  co_return Result<void>{};
+}
+
+void Votes::observe(const std::vector<VoteNode>& nodes, std::size_t voter_count) {
+  const Instant now = env_.clock.now();
+  const std::uint64_t term = members_.status().term;
+  if (seen_.term != term) {
+    seen_ = {};
+    seen_.term = term;
+  }
+  if (std::exchange(seen_.voter_count, voter_count) != voter_count) seen_.voter_count_since = now;
+  for (const VoteNode& node : nodes) {
+    if (node.is_up) seen_.heard.insert(node.node);
+    if (node.votes && !node.is_up) {
+      seen_.silent.try_emplace(node.node, Silence{now});
+    } else {
+      seen_.silent.erase(node.node);
+    }
+  }
+  if (staying_voters(nodes) <= voter_count) {
+    seen_.trims_at.reset();
+  } else if (!seen_.trims_at) {
+    seen_.trims_at = now + kSurplusGrace;
+  }
+}
+
+// Reads settings and pings nodes only if the step can depend on them.
+Task<Result<std::optional<VoteStep>>> Votes::plan(std::vector<VoteNode> nodes, Instant deadline) {
+  std::optional<VoteStep> step;
+  VoteGoal goal{seen_.voter_count, true};
+  if (seen_.silent.empty() && !step_with_all_spares(nodes, goal)) co_return step;
+  if (seen_.trims_at && env_.clock.now() < *seen_.trims_at) co_return step;
+  PREDA_CO_TRY(const auto is_chosen,
+               co_await meta::settings::kIsVoterCountChosen.get(meta_, deadline));
+  if (is_chosen && env_.clock.now() < seen_.voter_count_since + kOperatorGrace) co_return step;
+  // The commands that choose the number also name the nodes.
+  goal.spreads_zones = !is_chosen;
+  PREDA_CO_CHECK(co_await apply_settings(&nodes, deadline));
+  if (next_vote_step(nodes, goal) != step_with_all_spares(nodes, goal))
+    co_await ping_spares(&nodes);
+  co_return next_vote_step(nodes, goal);
+}
+
+// `nodes` is the caller's, which waits.
+Task<Result<void>> Votes::apply_settings(std::vector<VoteNode>* nodes, Instant deadline) {
+  PREDA_CO_TRY(const auto promotions, co_await meta::settings::kPromotion.list(meta_, deadline));
+  PREDA_CO_TRY(const repair::RepairSettings settings,
+               co_await repair::fetch_repair_settings(&meta_, deadline));
+  const Duration delay = std::chrono::seconds{settings.rebuild_after_seconds};
+  for (VoteNode& node : *nodes) {
+    const std::string id = meta::settings::id_of(node.node);
+    node.awaits_vote =
+        std::ranges::any_of(promotions, [&id](const auto& each) { return each.first == id; });
+    node.is_in_maintenance = settings.maintenance.contains(node.node);
+    const auto silence = seen_.silent.find(node.node);
+    if (silence == seen_.silent.end()) continue;
+    const Duration silent_for = env_.clock.now() - silence->second.since;
+    if (silent_for < kSilenceMin) continue;
+    // The stored outage carries the downtime across leaders. It concerns the node's shards, so it
+    // does not count if this leader has heard the replica.
+    const auto outage = settings.outages.nodes.find(node.node);
+    const bool is_overdue = outage != settings.outages.nodes.end() &&
+                            !seen_.heard.contains(node.node) &&
+                            outage->second.down_seconds >= settings.rebuild_after_seconds;
+    node.has_failed = silence->second.is_stopped ||
+                      (settings.rebuild_after_seconds != 0 && (silent_for >= delay || is_overdue));
+  }
   co_return Result<void>{};
 }
 
@@ -102,16 +206,32 @@ Task<Result<std::size_t>> Votes::wanted(std::size_t voters, bool is_large, Insta
   co_return std::size_t{kLargeClusterVoters};
 }
 
-// Of those without a replica the group says nothing.
-Task<void> Votes::ask_nodes(std::vector<VoteNode>* nodes, Instant deadline) {
-  std::vector<NodeId> candidates;
+// The Raft group reports nothing about nodes without a replica. `nodes` is the caller's.
+Task<void> Votes::ping_spares(std::vector<VoteNode>* nodes) {
+  std::vector<NodeId> spares;
   for (const VoteNode& node : *nodes) {
-    if (!node.has_replica && !node.is_draining && !node.has_departed)
-      candidates.push_back(node.node);
+    if (!node.has_replica && !node.is_draining && !node.has_departed) spares.push_back(node.node);
   }
-  const NodeStatuses statuses = co_await peers_.ping_all(std::move(candidates), deadline);
-  for (const auto& [node, status] : statuses)
-    std::ranges::find(*nodes, node, &VoteNode::node)->is_up = status.drive.is_available;
+  const NodeStatuses statuses =
+      co_await peers_.ping_all(std::move(spares), env_.clock.now() + kAskTimeout);
+  for (const auto& [node, status] : statuses) {
+    std::ranges::find(*nodes, node, &VoteNode::node)->is_up =
+        status.drive.is_available && status.replica.failure.empty();
+  }
+}
+
+Task<void> Votes::ping_silent_voters() {
+  std::vector<NodeId> silent;
+  for (const auto& [node, silence] : seen_.silent) {
+    if (env_.clock.now() - silence.since >= kStoppedGrace) silent.push_back(node);
+  }
+  if (silent.empty()) co_return;
+  const NodeStatuses statuses =
+      co_await peers_.ping_all(std::move(silent), env_.clock.now() + kAskTimeout);
+  for (auto& [node, silence] : seen_.silent) {
+    const auto status = statuses.find(node);
+    silence.is_stopped = status != statuses.end() && !status->second.replica.failure.empty();
+  }
 }
 
 }  // namespace predastore::cluster

@@ -23,19 +23,33 @@ Result<const Record*> named_key(const Call& call) {
   return record;
 }
 
+// A restricted key must not escape its policy or expiry through a key for any user, also not by way
+// of a role.
+Result<void> inherit_limits(const Call& call, pb::AccessKey& key) {
+  const access::Identity& caller = call.caller;
+  if (!caller.session_policies.empty())
+    return make_error(ErrorCode::Unauthorized,
+                      "a session with a session policy cannot create access keys, because the "
+                      "policy would not limit them. Assume the role without a session policy");
+  const std::string& id = caller.session != nullptr ? caller.source_key_id : caller.access_key_id;
+  if (id.empty()) return {};  // a web identity
+  PREDA_TRY(const Record* own, access::get_key(call.state, id));
+  key.set_policy(own->key().policy());
+  key.set_expires_ms(own->key().expires_ms());
+  call.transaction->accept_ineffective_denials();
+  return {};
+}
+
 }  // namespace
 
 Result<void> create_access_key(Call& call) {
   PREDA_TRY(pb::AccessKey key, access::generate_key());
   key.set_account(call.account());
   key.set_user(call.entity.id());
-  // A restricted key must not escape its policy or expiry by creating another key for its owner.
-  if (call.target == nullptr || call.entity.id() == call.caller.unique_id) {
-    PREDA_TRY(const Record* own, access::get_key(call.state, call.caller.access_key_id));
-    key.set_policy(own->key().policy());
-    key.set_expires_ms(own->key().expires_ms());
-  }
+  PREDA_CHECK(inherit_limits(call, key));
   PREDA_TRY(const Record* record, access::create_key(*call.transaction, key));
+  call.outcome.result = {{"access_key_id", key.id()},
+                         {"arn", call.target != nullptr ? call.target->arn : call.caller.arn}};
   call.xml().open("AccessKey").element("SecretAccessKey", key.secret());
   write_key(call, record->key());
   call.xml().close();

@@ -16,7 +16,9 @@ Result<const Record*> save_new_entity(Call& call) {
   if (call.parameters.find("PermissionsBoundary") != nullptr) {
     PREDA_CHECK(put_boundary(call));
   }
-  return access::save_entity(*call.transaction, entity);
+  PREDA_TRY(const Record* record, access::save_entity(*call.transaction, entity));
+  call.outcome.result = {{"arn", record->arn}};
+  return record;
 }
 
 Result<void> create_entity(Call& call) {

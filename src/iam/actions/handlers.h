@@ -29,6 +29,10 @@ Result<void> update_access_key(Call& call);
 Result<void> delete_access_key(Call& call);
 Result<void> list_access_keys(Call& call);
 
+// absent_credentials.cc
+Result<void> find_login_profile(Call& call);
+Result<void> list_absent_credentials(Call& call);
+
 // groups.cc
 Result<void> get_group(Call& call);
 Result<void> add_user_to_group(Call& call);

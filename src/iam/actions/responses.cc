@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "access/identity/principals.h"
 #include "access/rules/entities.h"
 #include "s3/dates.h"
 #include "s3/query.h"
@@ -37,7 +38,8 @@ void write_summary(Call& call, const Entity& entity) {
   if (!entity.description().empty()) xml.element("Description", entity.description());
   if (entity.kind() == Entity::POLICY) write_policy_fields(call, entity);
   if (entity.kind() == Entity::ROLE)
-    xml.element("AssumeRolePolicyDocument", encode_document(entity.trust_policy()))
+    xml.element("AssumeRolePolicyDocument",
+                encode_document(access::current_trust_policy(entity, call.state)))
         .element("MaxSessionDuration", std::uint64_t{entity.session_max_s()});
 }
 

@@ -17,9 +17,13 @@ constexpr std::uint32_t kHourS = 3600;
 constexpr std::uint32_t kSessionMinS = 900;
 constexpr std::uint32_t kUserSessionMaxS = access::kSessionMax.count();
 constexpr std::size_t kSessionPolicyMaxBytes = 2048;
+constexpr std::size_t kSubjectMaxBytes = 255;
+// Before encryption and Base64. Claims that no policy of the session tests must fit into this.
+constexpr std::size_t kSessionWithAllClaimsBytes = 2048;
 constexpr access::NameRule kSessionName{2, 64};
 
-// A session depends on the key or provider at the start of its chain.
+// A session depends on the key or provider at the start of its chain. It keeps the session policies
+// and claims of its parent, so that it cannot escape a restriction.
 pb::SessionToken session_from(const access::Identity& caller) {
   pb::SessionToken session;
   if (caller.session == nullptr) {
@@ -31,7 +35,12 @@ pb::SessionToken session_from(const access::Identity& caller) {
   session.set_key(parent.key());
   session.set_key_fingerprint(parent.key_fingerprint());
   session.set_provider(parent.provider());
+  session.set_subject(parent.subject());
   session.set_source_identity(parent.source_identity());
+  session.set_policy(parent.policy());
+  *session.mutable_managed_policies() = parent.managed_policies();
+  *session.mutable_claims() = parent.claims();
+  *session.mutable_omitted_claims() = parent.omitted_claims();
   *session.mutable_transitive_tags() = parent.transitive_tags();
   for (const pb::NamedText& tag : parent.tags()) {
     if (access::contains(parent.transitive_tags(), tag.name())) *session.add_tags() = tag;
@@ -58,13 +67,16 @@ Result<void> add_session_tags(Call& call, pb::SessionToken& session, const acces
 
 Result<void> add_session_policies(const Call& call, pb::SessionToken& session,
                                   const std::string& account) {
-  if (const std::string* document = call.parameters.find("Policy")) {
+  const std::string* document = call.parameters.find("Policy");
+  const std::vector<std::string> arns = call.parameters.list("PolicyArns", ".arn");
+  if (!call.caller.session_policies.empty() && (document != nullptr || !arns.empty()))
+    return invalid("a session inherits the session policies of its parent, and cannot add others");
+  if (document != nullptr) {
     if (document->size() > kSessionPolicyMaxBytes)
       return invalid("the session policy exceeds 2048 bytes. Use PolicyArns for larger policies");
     PREDA_CHECK(access::compile_policy(*document));
     session.set_policy(*document);
   }
-  const std::vector<std::string> arns = call.parameters.list("PolicyArns", ".arn");
   if (arns.size() > 10) return invalid("a session can have at most 10 managed policies");
   for (const std::string& arn : arns) {
     const auto managed = access::get_entity_by_arn(call.state, Entity::POLICY, account, arn);
@@ -77,12 +89,14 @@ Result<void> add_session_policies(const Call& call, pb::SessionToken& session,
 Result<void> write_credentials(Call& call, pb::SessionToken& session, std::uint32_t duration_s) {
   session.set_issued_ms(call.now_ms);
   session.set_expires_ms((call.now_ms / 1000 + duration_s) * 1000);
-  if (call.caller.session == nullptr && call.caller.expires_ms != 0)
+  if (call.caller.expires_ms != 0)
     session.set_expires_ms(std::min(session.expires_ms(), call.caller.expires_ms));
   const auto issued = access::issue_token(call.state, session);
   if (!issued && issued.error().code == ErrorCode::NoSpace)
     return call.fail("PackedPolicyTooLarge", issued.error().detail);
   if (!issued) return issued.error();
+  call.outcome.result = {{"access_key_id", issued->key_id},
+                         {"expiration", s3::iso8601(session.expires_ms())}};
   call.xml()
       .open("Credentials")
       .element("AccessKeyId", issued->key_id)
@@ -106,8 +120,7 @@ Result<void> open_user_session(Call& call, std::uint32_t default_s) {
 }
 
 // A missing role is denied like a role that trusts nobody, so callers cannot probe for names.
-Result<const Record*> authorize_role(Call& call, const policy::Caller& caller,
-                                     policy::Policies policies, pb::SessionToken& session) {
+Result<const Record*> authorize_role(Call& call, pb::SessionToken& session) {
   PREDA_TRY(const std::string arn, call.parameters.require("RoleArn"));
   session.set_name(call.parameters.get("RoleSessionName"));
   PREDA_CHECK(kSessionName.check("RoleSessionName", session.name()));
@@ -116,7 +129,8 @@ Result<const Record*> authorize_role(Call& call, const policy::Caller& caller,
   const std::string_view account = access::account_of_arn(arn);
   auto role = access::get_entity_by_arn(call.state, Entity::ROLE, account, arn);
   const policy::Policy trusts_nobody{.kind = policy::PolicyKind::trust};
-  policies.resource = role ? (*role)->document.get() : &trusts_nobody;
+  const access::Resource resource{
+      .arn = arn, .account = account, .policy = role ? (*role)->document.get() : &trusts_nobody};
   if (role) call.add_resource_tags((*role)->entity());
 
   std::vector<std::string> needs{"sts:" + std::string{call.action.name}};
@@ -126,8 +140,7 @@ Result<const Record*> authorize_role(Call& call, const policy::Caller& caller,
     call.context.add("sts:SourceIdentity", session.source_identity());
   }
   for (const std::string& need : needs) {
-    PREDA_CHECK(
-        call.authorize(policy::Request{caller, need, arn, account, call.context}, policies));
+    PREDA_CHECK(call.authorize_on(need, resource));
   }
   return role;
 }
@@ -140,9 +153,11 @@ Result<void> open_role_session(Call& call, const Record& role, pb::SessionToken&
                                    {kSessionMinS, is_chained ? kHourS : entity.session_max_s()}));
   session.set_role(entity.id());
   PREDA_CHECK(write_credentials(call, session, duration_s));
+  const std::string arn = access::principal_identity(call.state, role, session).arn;
+  call.outcome.result.emplace_back("arn", arn);
   call.xml()
       .open("AssumedRoleUser")
-      .element("Arn", access::principal_identity(call.state, role, session).arn)
+      .element("Arn", arn)
       .element("AssumedRoleId", entity.id() + ":" + session.name())
       .close();
   if (!session.source_identity().empty())
@@ -150,7 +165,24 @@ Result<void> open_role_session(Call& call, const Record& role, pb::SessionToken&
   return {};
 }
 
-// The token has room for the standard claims and those that the session's policies test.
+void add_claim(const oidc::Claim& claim, pb::SessionToken& session) {
+  for (const std::string& value : claim.values) {
+    pb::NamedText& kept = *session.add_claims();
+    kept.set_name(claim.key);
+    kept.set_text(value);
+  }
+}
+
+std::size_t claim_bytes(const oidc::Claim* claim) {
+  constexpr std::size_t kFramingBytes = 8;
+  std::size_t bytes = 0;
+  for (const std::string& value : claim->values)
+    bytes += kFramingBytes + claim->key.size() + value.size();
+  return bytes;
+}
+
+// The token keeps the standard claims and those that the session's policies test. Bucket policies
+// and later changes can test the others, so it keeps as many as fit and lists the rest as omitted.
 void keep_claims(const Call& call, const Record& role, pb::SessionToken& session) {
   const access::Identity identity = access::principal_identity(call.state, role);
   std::vector<policy::PolicyPtr> policies = identity.identity_policies;
@@ -158,12 +190,22 @@ void keep_claims(const Call& call, const Record& role, pb::SessionToken& session
   if (auto compiled = access::compile_policy(session.policy())) policies.push_back(*compiled);
   for (const Record* managed : records_of(call, session.managed_policies()))
     policies.push_back(managed->document);
+  std::vector<const oidc::Claim*> others;
   for (const oidc::Claim& claim : call.web_identity->claims) {
     const auto tests_it = [&](const policy::PolicyPtr& each) { return each->uses_key(claim.key); };
-    if (!claim.is_standard && std::ranges::none_of(policies, tests_it)) continue;
-    pb::NamedText& kept = *session.add_claims();
-    kept.set_name(claim.key);
-    kept.set_text(claim.value);
+    if (claim.is_standard || std::ranges::any_of(policies, tests_it))
+      add_claim(claim, session);
+    else
+      others.push_back(&claim);
+  }
+  std::ranges::stable_sort(others, {}, claim_bytes);
+  std::size_t bytes = session.ByteSizeLong();
+  for (const oidc::Claim* claim : others) {
+    bytes += claim_bytes(claim);
+    if (bytes <= kSessionWithAllClaimsBytes)
+      add_claim(*claim, session);
+    else
+      session.add_omitted_claims(policy::key_digest(claim->key));
   }
 }
 
@@ -203,8 +245,7 @@ Result<void> assume_role(Call& call) {
   }
   if (const std::string* id = parameters.find("ExternalId"))
     call.context.add("sts:ExternalId", *id);
-  PREDA_TRY(const Record* role,
-            authorize_role(call, call.caller.caller(), call.caller.policies(), session));
+  PREDA_TRY(const Record* role, authorize_role(call, session));
   PREDA_CHECK(add_session_policies(call, session, role->entity().account()));
   return open_role_session(call, *role, session);
 }
@@ -213,10 +254,12 @@ Result<void> assume_role_with_web_identity(Call& call) {
   const oidc::WebIdentity& web = *call.web_identity;
   pb::SessionToken session;
   session.set_provider(web.provider_id);
+  session.set_subject(web.subject.substr(0, kSubjectMaxBytes));
   PREDA_CHECK(add_session_tags(call, session, web.tags, web.transitive_tags));
-  for (const oidc::Claim& claim : web.claims) call.context.add(claim.key, claim.value);
-  const policy::Caller caller{.type = policy::Caller::Type::federated, .arn = web.provider_arn};
-  PREDA_TRY(const Record* role, authorize_role(call, caller, {}, session));
+  for (const oidc::Claim& claim : web.claims) {
+    for (const std::string& value : claim.values) call.context.add(claim.key, value);
+  }
+  PREDA_TRY(const Record* role, authorize_role(call, session));
   PREDA_CHECK(add_session_policies(call, session, role->entity().account()));
   keep_claims(call, *role, session);
   call.xml()

@@ -24,7 +24,8 @@ Result<std::string> call_provider(s3client::HttpRequest request, bool allows_loo
   options.allows_address = [allows_loopback](std::string_view address) {
     return is_allowed_address(address, allows_loopback);
   };
-  request.headers["accept"] = "application/json";
+  // Kubernetes serves its keys only with the second type.
+  request.headers["accept"] = "application/json, application/jwk-set+json";
   auto response = s3client::make_curl_transport(std::move(options))->send(request);
   const unsigned status = response ? response->status : 0;
   if (status == 200 || (request.method == "POST" && (status == 400 || status == 401)))

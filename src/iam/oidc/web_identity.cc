@@ -2,6 +2,8 @@
 
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
+#include <map>
+#include <utility>
 
 #include "access/rules/entities.h"
 #include "iam/parameters.h"
@@ -13,6 +15,7 @@ namespace json = boost::json;
 using access::policy::fold_case;
 
 constexpr double kClockSkewS = 60;
+constexpr std::string_view kTagsClaim = "https://aws.amazon.com/tags";
 
 // A scalar, or the scalars of an array.
 std::vector<std::string> values_of(const json::value* value) {
@@ -58,36 +61,71 @@ Result<std::string> audience_of(const json::object& claims, const access::Record
   return invalid("the token's audience is not a client id of " + provider.arn);
 }
 
+using ClaimValues = std::map<std::string, std::vector<std::string>>;  // by name, in lower case
+
+// Condition keys ignore case, so a custom claim "Sub" must not add a value to "sub". For the same
+// reason, a claim with a dot in its name hides the nested claim of that name.
+void collect_claims(const json::object& claims, const std::string& parent, ClaimValues& all) {
+  ClaimValues own;
+  std::vector<std::pair<std::string, const json::object*>> nested;
+  for (const json::key_value_pair& member : claims) {
+    const std::string_view original = member.key();
+    const std::string name = fold_case(original);
+    if ((name != original && claims.contains(name)) || original.starts_with(kTagsClaim)) continue;
+    if (member.value().is_object())
+      nested.emplace_back(parent + name + ".", &member.value().get_object());
+    for (std::string& value : values_of(&member.value()))
+      own[parent + name].push_back(std::move(value));
+  }
+  all.merge(own);
+  for (const auto& [prefix, object] : nested) collect_claims(*object, prefix, all);
+}
+
 void add_claims(const json::object& claims, const access::Record& provider, WebIdentity& identity) {
   const std::string prefix = fold_case(provider.entity().name()) + ":";
   // aws:FederatedProvider; condition keys are stored in lower case.
-  identity.claims.push_back({"aws:federatedprovider", provider.arn, true});
-  identity.claims.push_back({prefix + "aud", identity.audience, true});
-  for (const json::key_value_pair& member : claims) {
-    const std::string_view original = member.key();
-    std::string name = fold_case(original);
-    // Condition keys ignore case, so a custom claim "Sub" must not add a value to "sub".
-    if ((name != original && claims.contains(name)) || name == "oaud") continue;
-    if (name == "aud") name = "oaud";
-    for (const std::string& value : values_of(&member.value()))
-      identity.claims.push_back({prefix + name, value, name == "sub" || name == "amr"});
+  identity.claims.push_back({"aws:federatedprovider", {provider.arn}, true});
+  identity.claims.push_back({prefix + "aud", {identity.audience}, true});
+  ClaimValues all;
+  collect_claims(claims, {}, all);
+  all.erase("oaud");
+  for (auto& [name, values] : all) {
+    identity.claims.push_back({prefix + (name == "aud" ? "oaud" : name), std::move(values),
+                               name == "sub" || name == "amr"});
   }
 }
 
+Result<void> add_tag(std::string_view name, const json::value& value, WebIdentity& identity) {
+  const std::vector<std::string> values = values_of(&value);
+  if (values.size() != 1) return invalid("a session tag in the token must have exactly one value");
+  access::set_named(identity.tags, std::string{name}, values.front());
+  return access::check_limit("session tags", identity.tags.size(), 50);
+}
+
+// Providers that cannot nest claims, such as Entra ID, send one claim for each tag.
+Result<void> add_flattened_tags(const json::object& claims, WebIdentity& identity) {
+  const std::string prefix = std::string{kTagsClaim} + "/principal_tags/";
+  for (const json::key_value_pair& member : claims) {
+    const std::string_view name = member.key();
+    if (!name.starts_with(prefix)) continue;
+    PREDA_CHECK(add_tag(name.substr(prefix.size()), member.value(), identity));
+  }
+  identity.transitive_tags =
+      values_of(claims.if_contains(std::string{kTagsClaim} + "/transitive_tag_keys"));
+  return {};
+}
+
 Result<void> add_tags(const json::object& claims, WebIdentity& identity) {
-  constexpr std::string_view kTagsClaim = "https://aws.amazon.com/tags";
+  PREDA_CHECK(add_flattened_tags(claims, identity));
   if (!claims.contains(kTagsClaim)) return {};
   const json::object* outer = object_member(claims, kTagsClaim);
   const json::object* tags = outer == nullptr ? nullptr : object_member(*outer, "principal_tags");
-  if (tags == nullptr || tags->size() > 50)
-    return invalid("the token's principal_tags must be an object with at most 50 tags");
+  if (tags == nullptr) return invalid("the token's principal_tags must be an object");
   for (const json::key_value_pair& tag : *tags) {
-    const std::vector<std::string> values = values_of(&tag.value());
-    if (values.size() != 1)
-      return invalid("a session tag in the token must have exactly one value");
-    access::set_named(identity.tags, std::string{tag.key()}, values.front());
+    PREDA_CHECK(add_tag(tag.key(), tag.value(), identity));
   }
-  identity.transitive_tags = values_of(outer->if_contains("transitive_tag_keys"));
+  for (std::string& key : values_of(outer->if_contains("transitive_tag_keys")))
+    identity.transitive_tags.push_back(std::move(key));
   return {};
 }
 

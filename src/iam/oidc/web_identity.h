@@ -10,10 +10,10 @@
 
 namespace predastore::iam::oidc {
 
-// One value of a condition key, such as "login.example.com:groups".
+// A condition key, such as "login.example.com:groups". The names of nested claims have dots.
 struct Claim {
   std::string key;  // in lower case
-  std::string value;
+  std::vector<std::string> values;
   bool is_standard;  // kept in every session
 };
 

@@ -124,7 +124,7 @@ class AccessSettingsTranslator {
   }
 
   Result<std::string> encode_policy(std::string_view text) const {
-    return access::encode_bucket_policy(text, bucket_, identities_);
+    return access::encode_imported_bucket_policy(text, bucket_, identities_);
   }
 
   // Returns whether the imported policy is public.

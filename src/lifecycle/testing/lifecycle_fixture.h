@@ -23,8 +23,9 @@ class LifecycleTest : public meta::MetaTest {
  protected:
   LifecycleTest() { restart(); }
 
-  void restart() {
+  void restart(FeatureLevel level = kBuildFeatureLevel) {
     meta::TestMetaOptions options;
+    options.feature_level = level;
     options.stamp_time = [this] { return WallTime{std::chrono::milliseconds{now_ms_}}; };
     start(std::move(options));
   }

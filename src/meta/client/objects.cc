@@ -7,6 +7,7 @@
 #include "meta/client/write_contexts.h"
 #include "meta/object_service.h"
 #include "meta/service/answers.h"
+#include "meta/settings.h"
 #include "model/checksum.h"
 
 namespace predastore::meta {
@@ -73,6 +74,8 @@ Task<Result<WriteContext>> ObjectService::fetch_write_context(std::string bucket
   context.inline_max_bytes = found.inline_max_bytes();
   context.feature_level = feature_level_from(found.feature_level());
   context.encrypts_by_default = found.encrypts_by_default();
+  if (found.degraded_writes() <= static_cast<std::uint32_t>(DegradedWrites::reject))
+    context.degraded_writes = static_cast<DegradedWrites>(found.degraded_writes());
   for (const pb::ClassContext& each : found.classes()) {
     PREDA_CO_TRY(const StorageClass settings, from_message(each.settings()));
     context.classes.push_back({settings.name, settings.rs.value_or(context.bucket.rs),
@@ -80,6 +83,13 @@ Task<Result<WriteContext>> ObjectService::fetch_write_context(std::string bucket
   }
   contexts_->put(bucket, context, begin);
   co_return context;
+}
+
+Task<Result<void>> ObjectService::request_migration(std::string bucket, Instant deadline) {
+  pb::PutSetting request;
+  request.set_name(settings::kMigrationRequest.key(bucket));
+  request.set_value("1");
+  return submit(std::move(request), deadline);
 }
 
 Task<Result<ObjectRecord>> ObjectService::put_object(PutObject put, WriteDeadline deadline) {

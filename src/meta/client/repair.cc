@@ -45,6 +45,10 @@ Task<Result<ClusterState>> RepairService::cluster_state(Instant deadline) {
   state.garbage_pending = found.garbage_pending();
   for (const std::uint64_t id : found.unsettled_nodes()) state.unsettled_nodes.insert(NodeId{id});
   state.layout_count = found.layout_count();
+  state.conversion_pending = found.conversion_pending();
+  state.conversion_sequence = found.conversion_sequence();
+  state.misplaced_count = found.misplaced_count();
+  state.is_placement_checked = found.is_placement_checked();
   for (const pb::SharedNodeCount& count : found.shared_nodes()) {
     const RsConfig rs{static_cast<std::uint8_t>(count.data_shards()),
                       static_cast<std::uint8_t>(count.parity_shards())};

@@ -5,6 +5,7 @@
 #include "meta/bootstrap.h"
 #include "meta/client/requests.h"
 #include "meta/client/version_ids.h"
+#include "meta/client/write_contexts.h"
 #include "meta/service/answers.h"
 #include "meta/topology_service.h"
 
@@ -79,7 +80,13 @@ Task<Result<void>> TopologyService::move_parts(MoveParts move, Instant deadline)
     change->set_expected_modified_ms(move.class_change->expected_modified_ms);
     change->set_lifecycle_generation(move.class_change->lifecycle_generation);
   }
-  co_return co_await submit(std::move(request), deadline);
+  if (move.is_relink) {
+    PREDA_CO_CHECK(co_await require_level(feature::kCompleteMoves, "a relink", deadline));
+    request.set_is_relink(true);
+  }
+  Result<void> moved = co_await submit(std::move(request), deadline);
+  if (moved) co_return moved;
+  co_return contexts_->after_refusal(move.bucket, std::move(moved).error());
 }
 
 // ---- nodes and rings

@@ -3,7 +3,9 @@
 #include <vector>
 
 #include "meta/queries/queries.h"
+#include "meta/settings.h"
 #include "meta/state/storage_classes.h"
+#include "model/degraded_writes.h"
 
 namespace predastore::meta {
 namespace {
@@ -93,6 +95,9 @@ Result<void> answer_write_context(State& state, const pb::GetWriteContext& query
   }
   out.set_feature_level(system.feature_level());
   out.set_encrypts_by_default(encrypts_by_default(state));
+  const auto policy = state.view().get(kTopology, keys::setting(settings::kDegradedWrites.name));
+  if (const auto parsed = parse_degraded_writes(policy.value_or("")))
+    out.set_degraded_writes(static_cast<std::uint32_t>(*parsed));
   return {};
 }
 

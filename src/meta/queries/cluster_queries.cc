@@ -60,6 +60,10 @@ Result<void> answer_cluster_state(State& state, const pb::GetClusterState& /*que
   out.set_feature_level(system.feature_level());
   out.set_safe_time_ms(safe_time_ms_of(system));
   out.set_is_time_agreed(system.is_time_agreed());
+  out.set_conversion_pending(system.conversion_pending());
+  out.set_conversion_sequence(system.conversion_sequence());
+  out.set_misplaced_count(system.misplaced_count());
+  out.set_is_placement_checked(is_placement_checked(state, system));
   for (const std::uint64_t id : unsettled_nodes(state, system, state.nodes()))
     out.add_unsettled_nodes(id);
   *out.mutable_shared_nodes() = system.layout_counts().shared_nodes();

@@ -109,7 +109,8 @@ Task<void> Packer::propose(Waiters waiters) {
           ProposeOutcome::open(make_error(ErrorCode::Internal, "malformed metadata response"));
     } else {
       const ErrorCode code = result.error().code;
-      const bool is_refused = code == ErrorCode::NotLeader || code == ErrorCode::Unavailable;
+      const bool is_refused = code == ErrorCode::NotLeader || code == ErrorCode::Unavailable ||
+                              code == ErrorCode::NoSpace;
       outcome.kind = is_refused ? ProposeOutcome::Kind::refused : ProposeOutcome::Kind::open;
       outcome.error = result.error();
     }

@@ -88,6 +88,8 @@ Task<Result<pb::Answer>> Proposer::execute(std::shared_ptr<Session> session, pb:
       is_open = is_open || outcome.kind == ProposeOutcome::Kind::open;
       last = std::move(outcome.error);
       if (outcome.is_busy && !is_open) break;
+      if (last.code == ErrorCode::NoSpace && !is_open) co_return last;
+      if (last.code == ErrorCode::NoSpace) break;
     }
     if (!co_await backoff.wait(deadline.at)) break;
   }
@@ -124,6 +126,7 @@ Task<Result<std::shared_ptr<Proposer::Session>>> Proposer::session(Instant deadl
     auto opened = co_await open_session(deadline);
     is_opening_ = false;
     opened_.notify_all();
+    if (!opened && opened.error().code == ErrorCode::NoSpace) co_return opened.error();
     // Nothing was proposed yet that anyone waits for.
     if (!opened) co_return make_error(ErrorCode::Unavailable, opened.error().detail);
     session_ = std::make_shared<Session>();

@@ -9,6 +9,7 @@
 namespace predastore::meta {
 namespace {
 
+// From feature::kAccountQuotas on, only the limits of access/rules/quota.h apply.
 constexpr std::uint64_t kAccessMaxBytes = 32 << 20;
 constexpr std::uint64_t kAccessChangesKept = 1024;
 constexpr std::size_t kAccessChangeMaxBytes = 16 << 10;
@@ -45,7 +46,8 @@ Result<void> apply_change_access(Transaction& txn, pb::ChangeAccess& command) {
     write_access_row(txn, row.key(), std::move(*row.mutable_value()));
     change.add_names(row.key());
   }
-  if (txn.system.access_bytes() > std::max(bytes_before, kAccessMaxBytes))
+  if (!txn.has_reached(feature::kAccountQuotas) &&
+      txn.system.access_bytes() > std::max(bytes_before, kAccessMaxBytes))
     return make_error(ErrorCode::NoSpace,
                       "the cluster's identities and policies exceed 32 MiB. Delete unused ones");
 

@@ -16,9 +16,10 @@ bool has_missing(const ChunkLayout& layout) {
                      [](const ShardPlace& place) { return place.is_missing; });
 }
 
-// K durable roles, K+1 where there are at least two parities. A role without bytes is known.
-std::size_t write_quorum(const RsConfig& rs) {
-  return rs.data_shards + (rs.parity_shards >= 2 ? 1U : 0U);
+// The write quorum is K, or K + 1 if M is at least 2. A role without bytes counts as durable.
+std::size_t required_shards(Required required, const RsConfig& rs) {
+  if (required == Required::all_shards) return rs.width();
+  return rs.data_shards + (required == Required::write_quorum && rs.parity_shards >= 2 ? 1U : 0U);
 }
 
 Result<void> check_layout(Transaction& txn, const ChunkLayout& layout, std::uint64_t epoch) {
@@ -135,7 +136,8 @@ Result<void> check_write_epoch(const Transaction& txn, std::uint64_t epoch) {
 
 Result<std::vector<ChunkLayout>> new_layouts(
     Transaction& txn, const std::vector<ObjectPart>& parts,
-    const google::protobuf::RepeatedPtrField<pb::Layout>& messages, std::uint64_t epoch) {
+    const google::protobuf::RepeatedPtrField<pb::Layout>& messages, std::uint64_t epoch,
+    Required required) {
   std::vector<ChunkLayout> layouts;
   int next_message = 0;
   for (const ObjectPart& part : parts) {
@@ -156,7 +158,8 @@ Result<std::vector<ChunkLayout>> new_layouts(
       PREDA_CHECK(settle_drives(txn, layout));
       const auto missing = std::count_if(layout.places.begin(), layout.places.end(),
                                          [](const ShardPlace& place) { return place.is_missing; });
-      if (layout.places.size() - static_cast<std::size_t>(missing) < write_quorum(layout.rs))
+      if (layout.places.size() - static_cast<std::size_t>(missing) <
+          required_shards(required, layout.rs))
         return refused(kBelowWriteQuorum);
       if (txn.state.view().has(kLayouts, chunk_key(layout.object_id, layout.chunk_index)))
         return refused("an ObjectID that was used before");
@@ -174,6 +177,7 @@ void put_new_layouts(Transaction& txn, const std::vector<ChunkLayout>& layouts) 
     count_layout(txn, layout, true);
     if (layout.ring_epoch.value() != txn.system.ring_epoch()) unsettle_ring(txn);
     if (has_missing(layout)) update_repair(txn, layout, {});
+    note_placement(txn, layout);
   }
 }
 
@@ -191,6 +195,7 @@ void release(Transaction& txn, const std::vector<ObjectPart>& parts) {
     txn.state.view().put(kGarbage, keys::released(part.object_id), {});
     for (const std::string& key : txn.state.chunk_keys(kRepair, part.object_id, kChunksPerPartMax))
       erase_repair(txn, key);
+    forget_placement(txn, part);
   }
   if (entry.object_ids_size() > 0) add_garbage(txn, std::move(entry));
 }
@@ -234,6 +239,7 @@ Result<void> apply_swap_layout(Transaction& txn, pb::SwapLayout& command) {
     unsettle_ring(txn);
   txn.state.put_layout(after);
   release_replaced(txn, *before, after);
+  note_placement(txn, after);
   if (txn.has_reached(feature::kStrictRepair)) {
     settle_reports(txn, *before, after, command);
   } else if (has_missing(after)) {

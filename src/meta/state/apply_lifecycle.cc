@@ -57,8 +57,12 @@ class LifecycleExecutor {
     const std::optional<VersionRow> row = find_unchanged(key, action.version());
     if (!row) return false;
     if (kind == LifecycleActionKind::expire_current) return expire_current(key, *row);
-    if (kind == LifecycleActionKind::remove_noncurrent)
-      return !row->is_current && find_unchanged(key, action.successor()) && remove(key, *row);
+    if (kind == LifecycleActionKind::remove_noncurrent) {
+      if (row->is_current || !find_unchanged(key, action.successor()) || !remove(key, *row))
+        return false;
+      preserve_age_of_predecessor(key, *row);
+      return true;
+    }
     // Removing a marker above other versions would bring a deleted object back.
     return kind == LifecycleActionKind::remove_marker && row->is_current &&
            row->object.is_delete_marker() && !rows_.find_older(key, row->object.position()) &&
@@ -92,6 +96,15 @@ class LifecycleExecutor {
       counts_.set_versions_removed(counts_.versions_removed() + 1);
     counts_.set_bytes_removed(counts_.bytes_removed() + row.object.size_bytes());
     return true;
+  }
+
+  // An imported version, or one from an earlier feature level, has no noncurrent time. Its age
+  // counts from its successor, so removing that must not restart it.
+  void preserve_age_of_predecessor(const std::string& key, const VersionRow& removed) {
+    if (!txn_.has_reached(feature::kNoncurrentTime)) return;
+    auto older = rows_.find_older(key, removed.object.position());
+    if (older && older->object.noncurrent_since_ms() == 0)
+      rows_.set_noncurrent_since(key, *std::move(older), removed.object.last_modified_ms());
   }
 
   bool abort_upload(const std::string& key, const std::string& upload_id) {

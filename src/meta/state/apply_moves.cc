@@ -26,6 +26,12 @@ Result<void> change_class(const BucketRecord& bucket, const pb::ClassChange& cha
   return {};
 }
 
+// The move releases the old chunks, so the new ones must not have less redundancy (rule 38).
+Required required_for(const Transaction& txn, const pb::MoveParts& command) {
+  if (!txn.has_reached(feature::kCompleteMoves)) return Required::write_quorum;
+  return command.is_relink() ? Required::data_shards : Required::all_shards;
+}
+
 }  // namespace
 
 // The bytes of some parts lie under other ObjectIDs now. What is compared is the very parts that
@@ -67,7 +73,8 @@ Result<void> apply_move_parts(Transaction& txn, pb::MoveParts& command) {
     changed.insert(found->second);
     by_id.erase(found);
   }
-  PREDA_TRY(const auto layouts, new_layouts(txn, after, command.layouts(), command.write_epoch()));
+  PREDA_TRY(const auto layouts, new_layouts(txn, after, command.layouts(), command.write_epoch(),
+                                            required_for(txn, command)));
   if (object) {
     versions.update(command.key(), *object);
   } else {

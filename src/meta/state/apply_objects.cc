@@ -4,6 +4,7 @@
 #include "meta/precondition.h"
 #include "meta/state/versions.h"
 #include "model/limits.h"
+#include "model/storage_class.h"
 
 namespace predastore::meta {
 namespace {
@@ -104,6 +105,7 @@ Result<pb::Object> put_with_data(Transaction& txn, const BucketRecord& bucket,
             new_layouts(txn, record.parts, command.layouts(), command.write_epoch()));
   PREDA_TRY(const ObjectRecord stored, store(versions, std::move(record)));
   put_new_layouts(txn, layouts);
+  queue_conversion(txn, bucket, command.key(), storage_class_of(stored.headers), layouts);
   return to_message(stored);
 }
 
@@ -225,6 +227,7 @@ Result<void> apply_rename_object(Transaction& txn, pb::RenameObject& command) {
       PREDA_CHECK(versions.remove(command.key(), *target));
     }
     versions.rename(command.source(), command.key(), moved);
+    rename_conversion(txn, bucket, command.source(), command.key());
   }
   if (!command.client_token().empty()) {
     pb::CompletedUpload done;

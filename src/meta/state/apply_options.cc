@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "meta/settings.h"
 #include "meta/state/transaction.h"
 #include "model/compression.h"
 #include "model/limits.h"
@@ -116,6 +117,8 @@ Result<void> apply_set_cluster_options(Transaction& txn, pb::SetClusterOptions& 
     txn.system.set_compression(command.compression());
   }
   if (command.has_sweep()) txn.system.set_is_sweep_off(command.is_sweep_off());
+  if (command.has_sweep() && !command.is_sweep_off() && txn.has_reached(feature::kRecoveryMark))
+    txn.state.view().erase(kTopology, keys::setting(settings::kIsRecovered.name));
   if (command.has_heal()) txn.system.set_is_heal_paused(command.is_heal_paused());
   if (command.has_inline()) {
     if (command.inline_max_bytes() > kInlineMaxBytes)

@@ -134,6 +134,8 @@ Result<void> apply_recover(Transaction& txn, pb::Recover& /*command*/) {
     if (pause_import_after_recovery(job)) txn.state.put_job(job);
   }
   reset_access_after_recovery(txn);
+  if (txn.has_reached(feature::kRecoveryMark))
+    txn.state.view().put(kTopology, keys::setting(settings::kIsRecovered.name), "1");
   return {};
 }
 

@@ -5,6 +5,7 @@
 #include "digest/hash.h"
 #include "meta/state/locks.h"
 #include "meta/state/versions.h"
+#include "model/storage_class.h"
 
 namespace predastore::meta {
 namespace {
@@ -121,6 +122,7 @@ Result<pb::StoredPart> apply_put_part(Transaction& txn, pb::PutPart& command) {
              record.part);
   txn.state.put_part(bucket.incarnation, command.upload_id(), record);
   put_new_layouts(txn, layouts);
+  queue_conversion(txn, bucket, command.key(), storage_class_of(upload->headers), layouts);
   return to_message(record);
 }
 

@@ -1,4 +1,5 @@
 #include "meta/state/records.h"
+#include "model/job_kinds.h"
 
 namespace predastore::meta {
 
@@ -42,10 +43,8 @@ pb::Job to_message(const JobRecord& record) {
   return message;
 }
 Result<JobRecord> from_message(const pb::Job& message) {
-  const auto kind = static_cast<std::uint32_t>(JobKind::bucket_import);
   const auto state = static_cast<std::uint32_t>(JobState::cancelled);
-  if (message.kind() == 0 || message.kind() > kind || message.state() == 0 ||
-      message.state() > state)
+  if (find_job_kind(message.kind()) == nullptr || message.state() == 0 || message.state() > state)
     return make_error(ErrorCode::Corruption, "an unknown job");
   JobRecord record;
   record.id = JobId{message.id()};

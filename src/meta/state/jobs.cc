@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "meta/state/transaction.h"
+#include "model/job_kinds.h"
 
 namespace predastore::meta {
 namespace {
@@ -51,14 +52,11 @@ Result<pb::Job> add_job(Transaction& txn, JobKind kind, const std::string& argum
 }  // namespace
 
 Result<pb::Job> apply_start_job(Transaction& txn, pb::StartJob& command) {
-  JobKind last_kind = JobKind::rebalance;
-  if (txn.has_reached(feature::kBucketRestore)) last_kind = JobKind::bucket_restore;
-  if (txn.has_reached(feature::kEncryption)) last_kind = JobKind::key_rotation;
-  if (txn.has_reached(feature::kImport)) last_kind = JobKind::bucket_import;
-  if (command.kind() == 0 || command.kind() > static_cast<std::uint32_t>(last_kind) ||
+  const JobKindInfo* info = find_job_kind(command.kind());
+  if (info == nullptr || !txn.has_reached(info->required_level) ||
       command.argument().size() > kArgumentMaxBytes)
     return refused("a job that this build does not know");
-  return add_job(txn, static_cast<JobKind>(command.kind()), command.argument(), kJobsActiveMax);
+  return add_job(txn, info->kind, command.argument(), kJobsActiveMax);
 }
 
 // A resumed job gets a new worker, because the current one may have just finished its last scan.

@@ -137,6 +137,10 @@ std::string session_answer(std::uint64_t id, std::uint64_t number) {
 std::string ring(RingEpoch epoch) { return "r" + Encoder{}.be(epoch.value()).str(); }
 std::string node(NodeId id) { return "n" + be64(id.value()); }
 std::string job(std::uint64_t id) { return "j" + be64(id); }
+std::string conversion(Incarnation incarnation, std::string_view key) {
+  return kConversionPrefix + be64(incarnation.value()) + std::string{key};
+}
+std::string misplaced(std::string_view chunk_key) { return "m" + std::string{chunk_key}; }
 std::string setting(std::string_view name) { return "s" + std::string{name}; }
 std::string access_record(std::string_view name) { return "ir" + std::string{name}; }
 std::string access_change(std::uint64_t generation) { return kAccessChanges + be64(generation); }

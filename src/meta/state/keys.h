@@ -86,6 +86,9 @@ std::string bucket_document(Incarnation incarnation, std::string_view name);
 std::string bucket_use(Incarnation incarnation);
 std::string deleted_bucket(Incarnation incarnation);  // while there are uploads of it
 std::string job(std::uint64_t id);
+inline constexpr const char* kConversionPrefix = "e";
+std::string conversion(Incarnation incarnation, std::string_view key);
+std::string misplaced(std::string_view chunk_key);
 
 std::string access_record(std::string_view name);
 inline constexpr const char* kAccessChanges = "ic";

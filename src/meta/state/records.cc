@@ -101,6 +101,8 @@ pb::Part to_message(const ObjectPart& part) {
   message.set_etag_md5(part.etag_md5);
   *message.mutable_checksum() = to_message(part.checksum);
   if (part.is_encrypted()) message.set_salt(part.salt);
+  if (part.default_checksum.algorithm != ChecksumAlgorithm::none)
+    *message.mutable_default_checksum() = to_message(part.default_checksum);
   return message;
 }
 Result<ObjectPart> from_message(const pb::Part& message) {
@@ -113,6 +115,9 @@ Result<ObjectPart> from_message(const pb::Part& message) {
   part.chunk_size_bytes = message.chunk_size_bytes();
   part.etag_md5 = message.etag_md5();
   PREDA_TRY(part.checksum, from_message(message.checksum()));
+  if (message.has_default_checksum()) {
+    PREDA_TRY(part.default_checksum, from_message(message.default_checksum()));
+  }
   part.salt = message.salt();
   if (part.is_encrypted() &&
       (part.salt.size() != kEncryptionSaltBytes || part.chunk_size_bytes % kPackageBytes != 0))
@@ -168,6 +173,7 @@ pb::Object to_message(const ObjectRecord& record) {
   for (const ObjectPart& part : record.parts) *message.add_parts() = to_message(part);
   *message.mutable_checksum() = to_message(record.checksum);
   set_version_fields(record, message);
+  message.set_noncurrent_since_ms(record.noncurrent_since_ms);
   if (record.lock != ObjectLock{}) *message.mutable_lock() = to_message(record.lock);
   if (record.encryption.is_encrypted())
     *message.mutable_encryption() = to_message(record.encryption);
@@ -193,6 +199,7 @@ Result<ObjectRecord> from_message(const pb::Object& message) {
   record.version_id =
       message.version_id().empty() ? position::to_id(record.position) : message.version_id();
   record.is_delete_marker = message.is_delete_marker();
+  record.noncurrent_since_ms = message.noncurrent_since_ms();
   PREDA_TRY(record.lock, from_message(message.lock()));
   if (message.has_encryption()) {
     PREDA_TRY(record.encryption, from_message(message.encryption()));

@@ -104,6 +104,9 @@ Result<BucketRecord> find_bucket(State& state, const std::string& name,
 // The value of settings::kEncryptsByDefault.
 bool encrypts_by_default(State& state);
 
+// Whether System.misplaced_count covers every layout, under the current ring.
+bool is_placement_checked(State& state, const pb::System& system);
+
 // Layouts as they are stored: what the ring says is left out.
 pb::StoredLayout compact(const ChunkLayout& layout, const ring::Ring& ring);
 Result<ChunkLayout> expand(const pb::StoredLayout& stored, std::string_view chunk_key,

@@ -131,12 +131,29 @@ Result<void> check_algorithm(const RingRecord& ring, FeatureLevel level);
 
 // ---- apply_chunks.cc
 Result<void> check_write_epoch(const Transaction& txn, std::uint64_t epoch);
-// The layouts of `parts`, in order. They must be complete, new, of `epoch`, and reach the quorum.
+// How many shards each new chunk needs.
+enum class Required : std::uint8_t { data_shards, write_quorum, all_shards };
+// The layouts of `parts`, in order. They must be complete, new, and of `epoch`.
 Result<std::vector<ChunkLayout>> new_layouts(
     Transaction& txn, const std::vector<ObjectPart>& parts,
-    const google::protobuf::RepeatedPtrField<pb::Layout>& messages, std::uint64_t epoch);
+    const google::protobuf::RepeatedPtrField<pb::Layout>& messages, std::uint64_t epoch,
+    Required required = Required::write_quorum);
 void put_new_layouts(Transaction& txn, const std::vector<ChunkLayout>& layouts);
 void release(Transaction& txn, const std::vector<ObjectPart>& parts);
+
+// ---- apply_conversions.cc
+
+// Queues the key if one of its new layouts has the narrowed scheme of its class.
+void queue_conversion(Transaction& txn, const BucketRecord& bucket, const std::string& key,
+                      const std::string& storage_class, const std::vector<ChunkLayout>& layouts);
+void rename_conversion(Transaction& txn, const BucketRecord& bucket, const std::string& from,
+                       const std::string& to);
+
+// ---- apply_placement.cc
+
+// Keep the list of misplaced chunks current when a layout is stored or released.
+void note_placement(Transaction& txn, const ChunkLayout& layout);
+void forget_placement(Transaction& txn, const ObjectPart& part);
 
 // ---- jobs.cc
 // Starts the job without an argument, or resumes the active one.

@@ -163,6 +163,12 @@ void VersionRows::flip(const std::string& key, VersionRow row) {
   put_row(key, std::move(row.object), !row.is_current);
 }
 
+void VersionRows::set_noncurrent_since(const std::string& key, VersionRow row,
+                                       std::int64_t time_ms) {
+  row.object.set_noncurrent_since_ms(time_ms);
+  put_row(key, std::move(row.object), false);
+}
+
 std::optional<VersionRow> VersionRows::read(std::string row_key, bool is_current) {
   auto value = view_.get(kObjects, row_key);
   if (!value) return std::nullopt;

@@ -49,6 +49,8 @@ class VersionRows {
   void erase(const std::string& key, const StoredVersion& version);
   // Makes a current version noncurrent, or the reverse. Its part list stays in place.
   void flip(const std::string& key, VersionRow row);
+  // `row` is noncurrent.
+  void set_noncurrent_since(const std::string& key, VersionRow row, std::int64_t time_ms);
 
  private:
   std::optional<VersionRow> read(std::string row_key, bool is_current);

@@ -75,7 +75,8 @@ Result<ObjectRecord> Versions::add(const std::string& key, ObjectRecord record,
   if (record.is_null_version()) {
     PREDA_CHECK(replace_null_version(key, current));
   }
-  if (current) flip(key, *std::move(current));
+  if (current) flip(key, *std::move(current), record.last_modified_ms);
+  record.noncurrent_since_ms = 0;  // a restore adds a copy of an older version
   StoredVersion added{std::move(record), true};
   store(key, added);
   finish(key);
@@ -213,7 +214,9 @@ void Versions::store(const std::string& key, const StoredVersion& version) {
   count(version.record.is_delete_marker, version.is_current, version.record.size_bytes, 1);
 }
 
-void Versions::flip(const std::string& key, VersionRow row) {
+void Versions::flip(const std::string& key, VersionRow row, std::int64_t noncurrent_since_ms) {
+  if (txn_.has_reached(feature::kNoncurrentTime))
+    row.object.set_noncurrent_since_ms(noncurrent_since_ms);
   count(row.object.is_delete_marker(), row.is_current, row.object.size_bytes(), -1);
   count(row.object.is_delete_marker(), !row.is_current, row.object.size_bytes(), 1);
   rows_.flip(key, std::move(row));

@@ -51,7 +51,7 @@ class Versions {
                        bool bypasses_governance);
   Result<void> replace_null_version(const std::string& key, std::optional<VersionRow>& current);
   void store(const std::string& key, const StoredVersion& version);
-  void flip(const std::string& key, VersionRow row);
+  void flip(const std::string& key, VersionRow row, std::int64_t noncurrent_since_ms = 0);
   void promote(const std::string& key, const std::string& removed_position);
   std::string next_position(const std::string& key, const std::optional<VersionRow>& current);
   void count(bool is_delete_marker, bool is_current, std::uint64_t size_bytes, std::int64_t sign);

@@ -27,6 +27,21 @@ void append_if_known(std::string& line, std::string_view name, std::string_view 
   if (!text.empty()) append_fields(line, {{name, text}});
 }
 
+void append_object(std::string& line, std::string_view name,
+                   const s3::IdentityChange::Fields& fields) {
+  if (fields.empty()) return;
+  line.append(",\"").append(name).append("\":{");
+  for (const auto& [field, text] : fields) append_fields(line, {{field, text}});
+  line += '}';
+}
+
+void append_identity(std::string& line, const access::Identity* caller) {
+  if (caller == nullptr) return;
+  append_if_known(line, "principal", caller->access_key_id.empty() ? "anonymous" : caller->arn);
+  append_if_known(line, "source_principal", caller->source_principal);
+  append_if_known(line, "source_access_key_id", caller->source_key_id);
+}
+
 // The limit keeps an unauthenticated client from filling the queue with a few requests.
 std::string client_text(std::string_view text, std::size_t max_bytes = kAuditedHeaderBytes) {
   return s3::redact_credentials(text.substr(0, max_bytes));
@@ -60,10 +75,7 @@ std::string describe_request(std::string line, const s3::DecidedRequest& request
                        {"request_id", request.request_id},
                        {"operation", request.operation},
                        {"address", request.source_ip}});
-  if (const access::Identity* caller = request.identity) {
-    const bool is_anonymous = caller->access_key_id.empty();
-    append_if_known(line, "principal", is_anonymous ? "anonymous" : caller->arn);
-  }
+  append_identity(line, request.identity);
   append_if_known(line, "access_key_id", request.access_key_id);
   append_if_known(line, "web_identity", request.web_identity);
   const http::RequestHead& head = request.head;
@@ -73,6 +85,10 @@ std::string describe_request(std::string line, const s3::DecidedRequest& request
   append_if_known(line, "version_id", request.version_id);
   append_if_known(line, "user_agent", client_text(head.headers.get("user-agent")));
   append_if_known(line, "error", request.error_code);
+  if (request.change != nullptr) {
+    append_object(line, "parameters", request.change->parameters);
+    append_object(line, "result", request.change->result);
+  }
   finish_line(line, request.checks, request.status);
   return line;
 }
@@ -83,7 +99,7 @@ std::string describe_request(std::string line, const admin::AuditedRequest& requ
     append_fields(
         line, {{"principal", request.holder->to_text()}, {"certificate", request.holder->serial}});
   }
-  if (!request.principal.empty()) append_fields(line, {{"principal", request.principal}});
+  append_identity(line, request.identity);
   const std::string path = client_text(request.path, kAuditedPathBytes);
   append_fields(line, {{"method", client_text(request.method)}, {"path", path}});
   std::vector<s3::AccessCheck> checks;

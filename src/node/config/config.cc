@@ -373,9 +373,10 @@ class Checker : private ConfigReader {
   }
 
   void read_limits(const toml::table& root) {
-    const toml::table& limits = section(root, "limits",
-                                        {"put_memory_bytes", "get_memory_bytes", "connections",
-                                         "requests", "peer_streams", "stripes_in_flight"});
+    const toml::table& limits =
+        section(root, "limits",
+                {"put_memory_bytes", "get_memory_bytes", "connections", "connections_per_client",
+                 "slow_transfers_per_client", "requests", "peer_streams", "stripes_in_flight"});
     constexpr std::uint64_t kMebi = 1 << 20;
     config_.limits.put_memory_bytes =
         number(limits, "limits", "put_memory_bytes", 64 * kMebi, 16 * kMebi, 1024 * 1024 * kMebi);
@@ -383,6 +384,10 @@ class Checker : private ConfigReader {
         number(limits, "limits", "get_memory_bytes", 64 * kMebi, 16 * kMebi, 1024 * 1024 * kMebi);
     config_.limits.connections_max =
         static_cast<std::uint32_t>(number(limits, "limits", "connections", 1024, 1, 65536));
+    config_.limits.client_connections_max =
+        static_cast<std::uint32_t>(number(limits, "limits", "connections_per_client", 0, 0, 65536));
+    config_.limits.client_slow_transfers_max = static_cast<std::uint32_t>(
+        number(limits, "limits", "slow_transfers_per_client", 0, 0, 65536));
     config_.limits.requests_max =
         static_cast<std::uint32_t>(number(limits, "limits", "requests", 4096, 1, 65536));
     config_.tunables.peer_streams_max =

@@ -39,7 +39,9 @@ struct Limits {
   std::uint64_t put_memory_bytes = 0;
   std::uint64_t get_memory_bytes = 0;
   std::uint32_t connections_max = 0;
-  std::uint32_t requests_max = 0;  // of S3 at once; more are told to slow down
+  std::uint32_t client_connections_max = 0;     // 0: half of a port's connections
+  std::uint32_t client_slow_transfers_max = 0;  // 0: a quarter of them
+  std::uint32_t requests_max = 0;               // of S3 at once; more are told to slow down
 };
 
 // Sizes and limits that a cluster may choose.
@@ -115,6 +117,9 @@ struct StartupOptions {
   std::string audit_file{};
   std::string audit_webhook{};
   std::string audit_webhook_token{};
+  std::string s3_tls_certificate_file{};
+  std::string s3_tls_key_file{};
+  std::vector<access::policy::IpRange> s3_trusted_proxies{};
   ConsoleOptions console{};  // the address "off" disables the console
   std::optional<bool> encrypts_by_default{};
   kms::VaultOptions vault{};  // with an address, it replaces the section of the file

@@ -127,7 +127,11 @@ class ConfigReader {
     std::optional<std::uint64_t> value;
     if (node->is_integer() && node->as_integer()->get() >= 0)
       value = static_cast<std::uint64_t>(node->as_integer()->get());
-    if (node->is_string()) value = parse_size(node->as_string()->get());
+    if (node->is_string()) {
+      // In a duration, "5M" is more likely five minutes than a size.
+      const std::string& written = node->as_string()->get();
+      if (!key.ends_with("seconds") || !written.ends_with('M')) value = parse_size(written);
+    }
     if (!value) {
       problem(node->source(),
               fmt::format("{}.{} must be an integer, or a string such as \"64MiB\"", section, key));

@@ -44,6 +44,21 @@ std::string console_url_of(const Config& config) {
                      at->to_string());
 }
 
+std::string advertised_s3_address(const Config& config) {
+  const auto own = std::ranges::find(config.nodes, config.node_id, &NodeEntry::id);
+  const std::string& address = own == config.nodes.end() ? config.s3_address : own->s3_address;
+  const std::string_view host = host_part(address);
+  return host == "0.0.0.0" || host == "::" ? std::string{} : address;
+}
+
+std::string s3_url_of(const Config& config) {
+  if (std::string url = console_options_of(config).s3_url; !url.empty()) return url;
+  std::string address = advertised_s3_address(config);
+  if (address.empty())
+    address = fmt::format("localhost:{}", parse_host_port(config.s3_address).value().port);
+  return fmt::format("{}://{}", config.s3_tls_certificate_file.empty() ? "http" : "https", address);
+}
+
 bool is_http_url(std::string_view text, UrlPath path) {
   if (std::ranges::any_of(text, [](unsigned char c) { return c <= ' ' || c == '?' || c == '#'; }))
     return false;

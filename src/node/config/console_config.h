@@ -19,6 +19,10 @@ std::string default_console_address(const std::string& s3_address);
 ConsoleOptions console_options_of(const Config& config);
 // For people to open. Empty if the console is off.
 std::string console_url_of(const Config& config);
+// The HOST:PORT at which other machines reach this node's S3 port. Empty if that is a wildcard.
+std::string advertised_s3_address(const Config& config);
+// For clients: s3.url, or else the advertised address.
+std::string s3_url_of(const Config& config);
 
 enum class UrlPath : std::uint8_t { allowed, forbidden };
 // Accepts http(s)://HOST[:PORT][/PATH], without a query.

@@ -4,6 +4,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
@@ -49,17 +51,31 @@ Result<void> give_to_node(const Config& config, const std::string& path) {
                                                path, config.data_dir, std::strerror(errno)));
 }
 
+// Empty if the directory has only ignored entries.
+std::string find_other_file(const std::string& directory, std::error_code& error) {
+  constexpr auto kIgnored = std::to_array<std::string_view>(
+      {"lost+found", ".gitkeep", ".keep", "@eaDir", "#recycle", "#snapshot", "@Recycle",
+       "@Recently-Snapshot", ".snapshot", ".snapshots", ".zfs", ".DS_Store"});
+  for (fs::directory_iterator entry{directory, error}, end; !error && entry != end;
+       entry.increment(error)) {
+    std::string name = entry->path().filename().string();
+    if (std::ranges::count(kIgnored, std::string_view{name}) == 0) return name;
+  }
+  return {};
+}
+
 }  // namespace
 
 bool is_unused(const std::string& directory) {
   std::error_code error;
   if (!fs::exists(directory, error)) return !error;
-  for (fs::directory_iterator entry{directory, error}, end; !error && entry != end;
-       entry.increment(error)) {
-    const fs::path name = entry->path().filename();
-    if (name != "lost+found" && name != ".gitkeep" && name != ".keep") return false;
-  }
-  return !error;
+  return find_other_file(directory, error).empty() && !error;
+}
+
+std::string example_of_other_files(const std::string& directory) {
+  std::error_code error;
+  const std::string name = find_other_file(directory, error);
+  return name.empty() ? name : fmt::format(", such as \"{}\"", name);
 }
 
 bool is_same_place(const std::string& left, const std::string& right) {
@@ -89,7 +105,9 @@ Result<void> check_new_drive(const Config& config, const std::string& path) {
   if (fs::exists(place, error) && !fs::is_directory(place, error))
     return make_error(ErrorCode::Conflict, path + " is not a directory");
   if (!is_unused(place.string()))
-    return make_error(ErrorCode::Conflict, path + " has other files. Use an empty directory");
+    return make_error(ErrorCode::Conflict,
+                      fmt::format("{} has other files{}. Use an empty directory", path,
+                                  example_of_other_files(place.string())));
   return {};
 }
 

@@ -17,8 +17,11 @@ Result<void> check_new_drive(const Config& config, const std::string& path);
 // Conflict if the absolute `path` is beneath a mount point of /etc/fstab where nothing is mounted.
 Result<void> check_fstab(const std::string& path);
 
-// Not there, or empty: what a file system has in its root by itself does not count.
+// Missing or empty. Entries that file systems, NAS systems and desktops create are ignored.
 bool is_unused(const std::string& directory);
+// For the error about a directory that is not unused: ", such as NAME", or empty if it is
+// unreadable.
+std::string example_of_other_files(const std::string& directory);
 // Whether both are the same directory, however they are written.
 bool is_same_place(const std::string& left, const std::string& right);
 

@@ -15,15 +15,22 @@ namespace {
 constexpr Duration kRoomInterval = 5s;
 constexpr Duration kRoomTimeout = 2s;
 
-// All drives that work are above their low watermark.
-bool is_near_full(const cluster::NodeStatus& status) {
-  bool is_any_filling = false;
+chunk::NodeHealth::Drives drives_for_writes(const cluster::NodeStatus& status) {
+  chunk::NodeHealth::Drives drives;
+  std::optional<ring::Space> best;
+  std::uint32_t working = 0;
   for (const shard::DriveInfo& drive : status.drives) {
-    if (drive.state == shard::DriveState::ok) return false;
-    is_any_filling = is_any_filling || drive.state == shard::DriveState::near_full ||
-                     drive.state == shard::DriveState::full;
+    if (drive.state == shard::DriveState::failed || drive.state == shard::DriveState::rebuilding)
+      continue;
+    ++working;
+    ring::Space space = ring::Space::ample;
+    if (drive.state == shard::DriveState::near_full) space = ring::Space::low;
+    if (drive.state == shard::DriveState::full) space = ring::Space::none;
+    best = std::min(space, best.value_or(space));
   }
-  return is_any_filling;
+  drives.space = best.value_or(ring::Space::ample);
+  if (working < status.drives.size()) drives.working = working;
+  return drives;
 }
 
 // None where nothing is known of drives that work.
@@ -108,7 +115,7 @@ void Node::open_drive_tasks() {
 const repair::DriveBalance& Node::balance() const { return *parts_->balance; }
 DriveRouter& Node::drive_router() { return *parts_->drive_router; }
 
-// Nodes that are near full get no new shards while others have room (ChunkWriter).
+// Tells the chunk writers which nodes are short of space or drives.
 Task<void> Node::watch_room() {
   while (!parts_->stopping.is_stopping()) {
     const std::vector<NodeRecord> nodes = parts_->registry->nodes();
@@ -116,8 +123,10 @@ Task<void> Node::watch_room() {
       if (parts_->stopping.is_stopping()) co_return;
       const NodeId id = node.node;
       const auto status = co_await ping(id, env_.clock.now() + kRoomTimeout);
+      // Writes find out that a node is down, and what it reports when it returns may differ.
+      if (!status) parts_->chunks->health().set_drives(id, {});
       if (!status) continue;
-      parts_->chunks->health().set_near_full(id, is_near_full(*status));
+      parts_->chunks->health().set_drives(id, drives_for_writes(*status));
       tell_loops(node);
       const auto room = room_for_moves(*status, config());
       if (room) parts_->chunks->health().set_room_for_moves(id, *room);

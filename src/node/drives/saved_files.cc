@@ -8,6 +8,7 @@
 #include <array>
 #include <cerrno>
 #include <filesystem>
+#include <sstream>
 #include <string_view>
 #include <system_error>
 #include <utility>
@@ -89,9 +90,10 @@ Result<void> write_and_rename(const std::string& path, std::string_view text,
 Result<void> store_private_file(const std::string& directory, const std::string& name,
                                 std::string_view text) {
   const std::string path = directory + "/" + name;
-  if (const auto stored = read_exactly(path); stored && *stored == text) return {};
-  PREDA_CHECK(write_and_rename(path, text));
-  return sync_names(directory);
+  if (const auto stored = read_exactly(path); !stored || *stored != text) {
+    PREDA_CHECK(write_and_rename(path, text));
+  }
+  return sync_names(directory);  // an earlier attempt may have failed here
 }
 
 // Order of writes: the keys, then the configuration, whose presence marks the set as complete.
@@ -105,6 +107,22 @@ Result<void> store_startup_files(const StartupFiles& files, const std::string& d
 }
 
 }  // namespace
+
+Result<std::vector<std::string>> remember_path(const std::string& list, const std::string& path) {
+  const Result<std::string> stored = read_exactly(list);
+  if (!stored && stored.error().code != ErrorCode::NotFound) return stored.error();
+  const std::string text = stored ? *stored : "";
+  std::vector<std::string> others;
+  std::istringstream lines{text};
+  for (std::string line; std::getline(lines, line);) {
+    if (!line.empty()) others.push_back(line);
+  }
+  if (path.empty() || std::erase(others, path) > 0) return others;
+  const std::filesystem::path file{list};
+  PREDA_CHECK(store_private_file(file.parent_path().string(), file.filename().string(),
+                                 text + path + "\n"));
+  return others;
+}
 
 bool is_saved_config(const std::string& path) {
   return path.ends_with(fmt::format("{}/{}", kSavedDirectory, kHomeConfigFile));

@@ -3,6 +3,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/result.h"
 #include "shard/drives/drive_identity.h"
@@ -38,6 +39,10 @@ Result<void> delete_withdrawn_secrets(const StartupFiles& files, const std::stri
 // no longer contains `expected`. Unsupported if this process cannot replace it.
 Result<void> rewrite_file(const std::string& path, const std::string& expected,
                           const std::string& text);
+
+// Durably adds `path`, unless it is empty, to the lines of the file `list`. Returns the other
+// lines.
+Result<std::vector<std::string>> remember_path(const std::string& list, const std::string& path);
 
 // None if the file is missing, unreadable or damaged.
 std::optional<shard::DriveIdentity> load_drive_identity(const std::string& directory);

@@ -24,7 +24,13 @@ S3Loop::S3Loop(Parts& parts)
 
 Result<std::unique_ptr<S3Loop>> S3Loop::make(Parts parts, bool has_port) {
   std::unique_ptr<S3Loop> loop{new S3Loop{parts}};
-  http::Handler handler = answer_health(std::move(parts.problem), loop->gateway_.handler());
+  http::Handler serve = [self = loop.get(), redirect = std::move(parts.redirect),
+                         next = loop->gateway_.handler()](http::Exchange& exchange) -> Task<void> {
+    std::string location = redirect.location_for(exchange.request());
+    if (location.empty() || self->console_server() == nullptr) return next(exchange);
+    return ConsoleRedirect::respond(&exchange, std::move(location));
+  };
+  http::Handler handler = answer_health(std::move(parts.problem), std::move(serve));
   PREDA_TRY(loop->server_,
             loop->open_server(std::move(parts.server), std::move(handler), has_port));
   if (parts.website) {

@@ -7,6 +7,7 @@
 #include "env/environment.h"
 #include "env/sync.h"
 #include "http/server.h"
+#include "node/gateway/console_redirect.h"
 #include "node/gateway/health.h"
 #include "s3/gateway.h"
 #include "s3/logging/access_log.h"
@@ -29,6 +30,7 @@ class S3Loop {
     http::ServerOptions server;
     ProbeCheck problem;
     std::optional<http::ServerOptions> website{};
+    ConsoleRedirect redirect{};  // applies after open_console()
   };
 
   // With a port: of `server`. Without: behind another one, see http::Server::share().

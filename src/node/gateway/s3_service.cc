@@ -29,6 +29,19 @@ std::uint32_t share_of(std::uint32_t all, std::size_t loops) {
   return static_cast<std::uint32_t>((all + loops - 1) / loops);
 }
 
+void limit_connections(http::ServerOptions& server, std::size_t connections_max,
+                       const Config& config) {
+  const auto or_share = [connections_max](std::size_t configured, std::size_t divisor) {
+    return configured != 0 ? configured : std::max<std::size_t>(connections_max / divisor, 1);
+  };
+  server.connections_max = connections_max;
+  server.client_limits = {or_share(config.limits.client_connections_max, 2),
+                          or_share(config.limits.client_slow_transfers_max, 4),
+                          [proxies = config.s3_trusted_proxies](std::string_view ip) {
+                            return s3::is_limited_peer(ip, proxies);
+                          }};
+}
+
 }  // namespace
 
 S3Service::S3Service(Environment env, Node& node)
@@ -88,10 +101,10 @@ S3Loop::Parts S3Service::parts(const Options& options, s3::Services services,
   http::ServerOptions server;
   server.address = options.at.host;
   server.port = options.at.port;
-  server.connections_max = options.connections_max;
+  limit_connections(server, options.connections_max, config());
   server.error_page = s3::refusal_pages(env_.random, config().node_name, count);
-  return {services, identities, std::move(gateway), std::move(log), std::move(server),
-          {},       website_};
+  return {services,          identities, std::move(gateway), std::move(log),
+          std::move(server), {},         website_,           ConsoleRedirect{config()}};
 }
 
 Task<Result<void>> S3Service::open(Options options) {
@@ -102,7 +115,7 @@ Task<Result<void>> S3Service::open(Options options) {
     website_.emplace();
     website_->address = at.host;
     website_->port = at.port;
-    website_->connections_max = options.connections_max;
+    limit_connections(*website_, options.connections_max, config());
   }
   rate_limiter_ = std::make_shared<s3::RateLimiter>(
       std::clamp<std::size_t>(options.connections_max / 4, 1, kPacedTransfersMax));
@@ -141,7 +154,7 @@ Task<Result<void>> S3Service::open_console(const Options* options) {
   http::ServerOptions server;
   server.address = at.host;
   server.port = at.port;
-  server.connections_max = options->console_connections_max;
+  limit_connections(server, options->console_connections_max, config());
   http::ServerOptions listener = server;
   listener.tls = options->tls;
   PREDA_CO_CHECK(own_->open_console(*options->console_backend, std::move(listener), true));

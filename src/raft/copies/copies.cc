@@ -11,6 +11,7 @@ namespace predastore::raft {
 namespace {
 
 constexpr std::uint64_t kCloseEntries = 100'000;  // that a new copy may lack in the writer's turn
+constexpr std::uint64_t kFailoverFreeBytes = 1u << 20;
 
 // Tasks of one copy, which hold it.
 Task<Result<void>> write_vote(std::shared_ptr<LogCopy> copy, HardState state) {
@@ -252,6 +253,26 @@ Task<Result<void>> Copies::complete(std::shared_ptr<LogCopy> copy, HardState sta
   co_return co_await copy->drive->in_time(
       write_file_durably(copy->drive->files(), copy->directory + kCopyIdFile, std::move(id)),
       within);
+}
+
+// The next start may choose any standby that is in sync, so full ones are marked to be dropped.
+Task<bool> Copies::has_standby_with_space() {
+  const std::vector<std::shared_ptr<LogCopy>> standbys = others_;
+  std::vector<std::shared_ptr<LogCopy>> full;
+  bool has_any = false;
+  for (const auto& copy : standbys) {
+    if (copy->is_to_drop()) continue;
+    const auto space = co_await copy->drive->in_time(copy->drive->files().space(copy->directory),
+                                                     options_.answers_within);
+    if (space && space->free_bytes >= kFailoverFreeBytes) {
+      has_any = true;
+    } else {
+      full.push_back(copy);
+    }
+  }
+  if (!has_any) co_return false;
+  for (const auto& copy : full) mark_faulty(*copy, "its file system is full");
+  co_return true;
 }
 
 Task<bool> Copies::leave(std::string reason) {

@@ -104,6 +104,8 @@ class Copies {
   void follow(std::function<CopyPlan()> planner);
   // Applies the current plan immediately. On success nothing depends on a removed drive any more.
   Task<Result<void>> apply_drive_changes();
+  // Whether failing over would help a replica whose own file system is full.
+  Task<bool> has_standby_with_space();
   // The replica here has failed for good. True: another copy is in order and takes its place.
   Task<bool> leave(std::string reason);
   Task<void> close();

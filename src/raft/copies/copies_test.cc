@@ -152,6 +152,32 @@ TEST(Copies, a_replica_whose_drive_fails_leaves_to_its_copy) {
   EXPECT_EQ(node.data_dir, kOnThird);
 }
 
+TEST(Copies, a_replica_does_not_fail_over_to_a_standby_that_is_full_too) {
+  OneNode node;
+  ASSERT_NO_FATAL_FAILURE(begin_with_copy(node));
+  node.drives.at('a').disk.capacity_bytes = 0;
+  fakes::TestDisk& standby = node.drives.at('c').disk;
+  standby.capacity_bytes = standby.used_bytes() + 65536;  // enough for the next entry
+  EXPECT_FALSE(node.propose("unknown"));
+  EXPECT_FALSE(node.world.run_until([&] { return node.has_left; }, 60s));
+  node.drives.at('a').disk.capacity_bytes = standby.capacity_bytes = 1ULL << 40;
+  node.world.run_for(1s);
+  node.propose_some(1);
+}
+
+TEST(Copies, a_replica_waits_for_space_if_all_drives_are_full) {
+  OneNode node;
+  ASSERT_NO_FATAL_FAILURE(begin_with_copy(node));
+  for (const char name : {'a', 'b', 'c'}) node.drives.at(name).disk.capacity_bytes = 0;
+  EXPECT_FALSE(node.propose("unknown"));
+  node.world.run_for(60s);
+  EXPECT_TRUE(node.world.run(node.replica->read_barrier(node.world.clock.now() + 1s)));
+  for (const char name : {'a', 'b', 'c'}) node.drives.at(name).disk.capacity_bytes = 1ULL << 40;
+  node.world.run_for(1s);
+  node.propose_some(1);
+  EXPECT_TRUE(node.await_copies(2));
+}
+
 // As after a want of descriptors, which passes. The copy may have more than the log here, or less.
 TEST(Copies, a_replica_that_is_opened_again_goes_on_with_its_copies) {
   for (const char slow : {'a', 'c'}) {

@@ -302,8 +302,15 @@ Task<Result<void>> CopyRecords::commit(CopyAgreement next) {
   next.step = ++step_;
   proposed_ = next;
   co_await store(next);
-  if (!is_majority(next.witnesses) || !is_majority(agreed_.witnesses))
-    co_return too_few("failed to record which metadata copies are in sync");
+  if (!is_majority(next.witnesses) || !is_majority(agreed_.witnesses)) {
+    Error error = too_few("failed to record which metadata copies are in sync");
+    // The voter waits for space, and serves reads meanwhile.
+    const auto is_full = [](const Slot& slot) {
+      return slot.problem.starts_with(name_of(ErrorCode::NoSpace));
+    };
+    if (std::ranges::any_of(slots_, is_full)) error.code = ErrorCode::NoSpace;
+    co_return error;
+  }
   agreed_ = std::move(next);
   proposed_.reset();
   co_return Result<void>{};

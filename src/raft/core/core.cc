@@ -160,6 +160,7 @@ void Core::tick(Instant now) {
   if (role_ == Role::leader) {
     if (transfer_to_.has_value() && now >= transfer_until_) transfer_to_.reset();
     check_quorum(now);
+    if (role_ == Role::leader && now >= next_heartbeat_) deduce_commit(now);
     if (role_ == Role::leader && now >= next_heartbeat_) send_heartbeats(now);
     return;
   }
@@ -252,6 +253,7 @@ void Core::become_leader(Instant now) {
   // figure 3.7).
   append_own({});
   term_start_index_ = log_.last_index();
+  is_commit_deduced_ = false;
   send_heartbeats(now);
   send_appends_to_all(now);
 }

@@ -64,6 +64,7 @@ struct Message {
   std::uint64_t hint = 0;        // rejected append: from where to try next · heartbeat: up to where
                                  // all voters have stored the log · its answer: what is applied
                                  // there (0: not known) · vote: 1 if the leader wants it
+                                 // · accepted append: 1 if the entry after `index` is not stored
   bool is_rejected = false;      // answers
   std::uint64_t count = 0;  // append, going out: entries index+1 .. index+count are to be filled in
   std::vector<Entry> entries;  // append, coming in
@@ -155,6 +156,8 @@ class Core {
   // Hands the leadership to a voter as soon as it has the whole log; takes no proposals meanwhile,
   // and gives it up after an election timeout. False when not the leader, or when it is the target.
   bool transfer(VoterId to, Instant now);
+  // For a leader that cannot write its log: resigns if a majority has stored what it has not.
+  void resign_if_behind(Instant now);
   bool is_transferring() const { return transfer_to_.has_value(); }
   // Leader: one change of members, into the log. The index of its entry: it is done when that is
   // committed. Refused with the reason: NotLeader; Unavailable: not now (another change is under
@@ -218,6 +221,7 @@ class Core {
     std::deque<std::uint64_t> in_flight;  // the last index of each append
     Instant last_answer;                  // of any kind: it is alive and follows
     Instant last_progress;
+    std::uint64_t unstored = 0;   // the lowest entry that it reported as not stored; zero: none
     std::uint64_t applied = 0;    // there, as far as is known
     std::uint64_t round = 0;      // the latest heartbeat round it answered
     bool has_answered = false;    // in this term
@@ -237,7 +241,7 @@ class Core {
   struct PendingRead {
     std::uint64_t id = 0;
     std::uint64_t index = 0;
-    std::uint64_t round = 0;  // zero: waits for the first commit of this term
+    std::uint64_t round = 0;  // zero: waits until the leader knows the commit index
   };
 
   // core.cc: roles and elections
@@ -280,6 +284,8 @@ class Core {
   void release_reads();
   void refuse_reads();
   void advance_commit(Instant now);
+  void deduce_commit(Instant now);
+  void resume_reads(Instant now);
   void commit_to(std::uint64_t index);
   void check_quorum(Instant now);
   bool holds_up_others(Instant now);
@@ -326,6 +332,7 @@ class Core {
   std::uint64_t round_ = 0;
   std::deque<PendingRead> reads_;
   std::uint64_t term_start_index_ = 0;  // leader: its first entry
+  bool is_commit_deduced_ = false;      // leader: see deduce_commit()
   std::uint64_t next_save_number_ = 1;
   std::deque<PendingSave> saves_;
   std::vector<Message> after_save_;  // go with the save that is being staged

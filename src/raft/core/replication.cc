@@ -102,6 +102,8 @@ void Core::answer_append() {
   if (!leader_.has_value() || verified_index_ == 0 || durable_term_ != hard_state_.term) return;
   Message answer = message_to(*leader_, MessageKind::append_answer);
   answer.index = std::min(verified_index_, durable_index_);
+  // While a snapshot replaces the log, the durable index does not describe the disk.
+  answer.hint = verified_index_ > durable_index_ && durable_index_ >= log_.base_index() ? 1 : 0;
   output_.messages.push_back(std::move(answer));
 }
 
@@ -124,6 +126,8 @@ void Core::receive_append_answer(const Message& message, Instant now) {
   if (message.index > log_.last_index()) return;  // no follower of ours says this
   if (progress.needs_snapshot && message.index < log_.base_index()) return;
   progress.needs_snapshot = false;
+  if (message.hint == 1 && (progress.unstored == 0 || message.index < progress.unstored))
+    progress.unstored = message.index + 1;
   if (message.index > progress.match) {
     progress.match = message.index;
     progress.last_progress = now;
@@ -274,7 +278,7 @@ void Core::receive_heartbeat_answer(const Message& message, Instant now) {
 bool Core::read(std::uint64_t id, Instant now, const std::optional<Asker>& asker) {
   if (role_ != Role::leader) return false;
   // Before an entry of its own term is committed a leader does not know what is (thesis, 6.4).
-  const bool is_ready = commit_index_ >= term_start_index_;
+  const bool is_ready = commit_index_ >= term_start_index_ || is_commit_deduced_;
   if (is_ready && asker.has_value() && is_majority_with(*asker)) {
     output_.reads.push_back({id, commit_index_});
     return true;
@@ -337,7 +341,39 @@ void Core::advance_commit(Instant now) {
   const bool was_ready = commit_index_ >= term_start_index_;
   commit_to(index);
   step_down_if_removed(now);
-  if (was_ready || commit_index_ < term_start_index_ || reads_.empty()) return;
+  if (!was_ready && commit_index_ >= term_start_index_) resume_reads(now);
+}
+
+// On full file systems a new leader cannot commit its first entry, so it cannot learn the commit
+// index in the usual way. The responses of its term can prove two things instead:
+//
+// 1. An entry that every member stores is committed: no possible leader lacks it, so none replaces
+//    it. Learners count, because a configuration that this leader lacks may have promoted one.
+// 2. Nothing after the commit index is committed if the next entry is this leader's first, or if a
+//    majority does not store it. A voter never loses a committed entry that it has acknowledged,
+//    and in this term it acknowledges nothing to an earlier leader. So no earlier leader has a
+//    majority for that entry, now or later.
+//
+// After 2, the commit index covers every acknowledged write. Each read still needs its round, which
+// excludes a later leader. Both rules need a committed configuration: then any other configuration
+// in use differs by one member, and its majorities overlap with those counted here.
+void Core::deduce_commit(Instant now) {
+  if (commit_index_ >= term_start_index_ || !is_configuration_committed()) return;
+  std::uint64_t everywhere = std::min(durable_index_, term_start_index_ - 1);
+  for (const auto& [peer, progress] : progress_) everywhere = std::min(everywhere, progress.match);
+  commit_to(everywhere);
+  const auto lacks_next = [this](VoterId voter) {
+    const std::uint64_t unstored = progress_.at(voter).unstored;
+    return unstored != 0 && unstored <= commit_index_ + 1;
+  };
+  const auto lacking = static_cast<std::size_t>(std::ranges::count_if(other_voters(), lacks_next));
+  if (is_commit_deduced_ || (commit_index_ + 1 < term_start_index_ && lacking < majority())) return;
+  is_commit_deduced_ = true;
+  resume_reads(now);
+}
+
+void Core::resume_reads(Instant now) {
+  if (reads_.empty()) return;
   for (PendingRead& read : reads_) {
     read.index = commit_index_;
     read.round = round_ + 1;
@@ -360,6 +396,12 @@ void Core::check_quorum(Instant now) {
   if (!holds_up_others(now)) return;
   resign(now);
   election_deadline_ += 2 * options_.election_timeout;  // the others first
+}
+
+void Core::resign_if_behind(Instant now) {
+  if (role_ != Role::leader || commit_index_ <= durable_index_) return;
+  resign(now);
+  election_deadline_ += 2 * options_.election_timeout;
 }
 
 // Heartbeats go on while a disk or a state machine hangs, so nobody else would notice. That it is

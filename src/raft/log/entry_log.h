@@ -18,6 +18,7 @@ struct EntryLogOptions {
 // The entries of one replica, in append-only files (docs/internals/formats/raft_log.md). One
 // append(), settle() or trim_to() at a time; reads may go beside it, of entries that were appended
 // before. After an error of any of them the log must not be used any more, but opened anew.
+// Only an append() or settle() that failed with NoSpace may be repeated, with the same arguments.
 class EntryLog {
  public:
   // Corruption when what may have been acknowledged is damaged. A torn end is cut. Everything that

@@ -61,6 +61,7 @@ void CoreInspector::describe(const Core& core, std::string& out) {
     add(progress.in_flight.size());
     for (const std::uint64_t last : progress.in_flight) add(last);
     add(progress.round);
+    if (core.commit_index_ < core.term_start_index_) add(progress.unstored);
   }
   add_node(core.transfer_to_);
   add(core.stored_everywhere_);
@@ -73,6 +74,7 @@ void CoreInspector::describe(const Core& core, std::string& out) {
     add(read.round);
   }
   add(core.term_start_index_);
+  add(core.is_commit_deduced_ && core.commit_index_ < core.term_start_index_ ? 1 : 0);
   // The numbers of saves only grow; what matters is what waits for them.
   for (const auto& save : core.saves_) {
     add(save.last_index);

@@ -28,10 +28,10 @@ bool is_still_valid(const Relocation& relocation, const ChunkLayout& layout,
                     const meta::ClusterState& cluster) {
   if (relocation.role.value() >= layout.places.size()) return false;
   const ShardPlace& place = layout.places[relocation.role.value()];
+  const auto slot = std::ranges::find(cluster.ring.slots, relocation.to, &RingSlot::node);
   return place.is_stored && place.node == relocation.from &&
-         std::ranges::count(layout.places, relocation.to, &ShardPlace::node) == 0 &&
-         layout.ring_epoch <= cluster.ring.epoch &&
-         std::ranges::count(cluster.ring.slots, relocation.to, &RingSlot::node) > 0;
+         layout.ring_epoch <= cluster.ring.epoch && slot != cluster.ring.slots.end() &&
+         std::ranges::count(layout.places, relocation.to, &ShardPlace::node) < slot->drives;
 }
 
 RepairAnswer answer_of(RepairOutcome outcome) {

@@ -10,6 +10,14 @@ constexpr Duration kSettingsFor = 1s;  // they are believed
 constexpr Duration kLately = 10s;      // what the rate is measured over
 constexpr std::size_t kReceivingMin = 6;
 
+std::set<NodeId> full_nodes(const NodeCapacities& capacities) {
+  std::set<NodeId> full;
+  for (const auto& [node, capacity] : capacities) {
+    if (capacity.open_drives == 0) full.insert(node);
+  }
+  return full;
+}
+
 }  // namespace
 
 Healer::Healer(Environment env, HealOptions options, meta::MetaService& meta, HealNodes& nodes,
@@ -29,6 +37,7 @@ Healer::Healer(Environment env, HealOptions options, meta::MetaService& meta, He
       settings_read_(env.clock.now() - kSettingsFor),
       backlog_(env.clock, options_, meta, planner_, *this, progress_),
       evacuation_(env.clock, options_, meta, planner_),
+      misplacements_(env.clock, options_, meta, planner_),
       outages_(env.clock, options_, meta, planner_, evacuation_) {}
 
 Task<Result<void>> Healer::run_once() {
@@ -41,6 +50,7 @@ Task<Result<void>> Healer::run_once() {
     began_.reset();
     backlog_.clear();
     evacuation_.clear();
+    misplacements_.clear();
     outages_.clear();
     lately_.clear();
   }
@@ -61,9 +71,12 @@ Task<Result<std::size_t>> Healer::round() {
   if (std::exchange(have_nodes_changed_, false)) {
     backlog_.invalidate();  // what had to wait for a node may have it now
     evacuation_.retry_now();
+    misplacements_.retry_now();
   }
   PREDA_CO_CHECK(co_await backlog_.update(cluster_.repair_pending, cluster_.feature_level));
   PREDA_CO_CHECK(co_await evacuation_.update());
+  // This is the least urgent work, and its failure must not hold up the rest.
+  (void)co_await misplacements_.update(cluster_);
   if (progress_.chunks_left == 0 && !evacuation_.is_busy()) {
     began_.reset();
   } else if (!began_) {
@@ -85,7 +98,12 @@ Task<Result<void>> Healer::refresh() {
   std::set<NodeId> up = co_await nodes_.up(call_deadline());
   if (up != planner_.up) have_nodes_changed_ = true;
   planner_.up = std::move(up);
-  planner_.capacities = nodes_.capacities();
+  NodeCapacities capacities = nodes_.capacities();
+  if (full_nodes(capacities) != full_nodes(planner_.capacities)) have_nodes_changed_ = true;
+  planner_.capacities = std::move(capacities);
+  if (cluster_.feature_level >= feature::kNodeMaintenance) {
+    PREDA_CO_CHECK(planner_.set_ring(cluster_.ring));
+  }
   budget_.configure(planner_.capacities, settings.drive_bytes_per_second);
   const std::set<NodeId> out = planner_.out;
   const Result<void> updated = co_await outages_.update(cluster_, std::move(settings));
@@ -107,7 +125,11 @@ std::optional<PendingChunk> Healer::next_chunk() {
     // The nodes may have changed since the scan.
     if (!planner_.order_for(chunk->item).relocations.empty()) return chunk;
   }
-  return backlog_.pop();
+  if (std::optional<PendingChunk> chunk = backlog_.pop()) return chunk;
+  while (std::optional<PendingChunk> chunk = misplacements_.pop()) {
+    if (!planner_.order_for(chunk->item).relocations.empty()) return chunk;
+  }
+  return std::nullopt;
 }
 
 // A node that has something of the chunk, if one has time: one shard less goes over the network.
@@ -213,6 +235,7 @@ Task<void> Healer::work_on(PendingChunk chunk, RepairOrder order, NodeId worker,
     lately_.emplace_back(now, chunk.item.layout.size_bytes);
     while (now - lately_.front().first > kLately) lately_.pop_front();
     evacuation_.note_repaired(chunk);
+    if (!chunk.is_queued) misplacements_.retry_now();
   }
   if (chunk.is_queued) backlog_.note(std::move(chunk), worker, answer);
 }

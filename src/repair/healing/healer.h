@@ -15,6 +15,7 @@
 #include "repair/healing/evacuation.h"
 #include "repair/healing/heal_options.h"
 #include "repair/healing/heal_status.h"
+#include "repair/healing/misplacements.h"
 #include "repair/healing/outages.h"
 #include "repair/healing/repair_backlog.h"
 #include "repair/healing/repair_order.h"
@@ -27,7 +28,7 @@ namespace predastore::repair {
 class HealNodes {
  public:
   virtual ~HealNodes() = default;
-  // Those that answer now, or did a moment ago.
+  // Those that respond and have a working drive.
   virtual Task<std::set<NodeId>> up(Instant deadline) = 0;
   virtual NodeCapacities capacities() const = 0;  // of the same nodes
   // Has a node repair a chunk. An error: it did not, or its answer was lost.
@@ -43,8 +44,8 @@ class HealNodes {
 // Heals the cluster, on the node for which `is_active` says so (the leader of the metadata). It
 // works in rounds, takes the chunks with the least redundancy first, and has all nodes repair them
 // within the DriveBudget and an optional rate limit. A round ends early when nodes fail or return.
-// It also rebuilds the shards of nodes that stay down (Outages). Nothing is deleted here. On one
-// loop.
+// It also rebuilds the shards of nodes that stay down (Outages), and last of all spreads chunks
+// over the zones (Misplacements). Nothing is deleted here. On one loop.
 class Healer final : public PeriodicTask {
  public:
   // Everything given by reference outlives this. `load`: what clients want of the whole cluster.
@@ -91,6 +92,7 @@ class Healer final : public PeriodicTask {
   RepairPlanner planner_;
   RepairBacklog backlog_;
   Evacuation evacuation_;
+  Misplacements misplacements_;
   Outages outages_;
   bool have_nodes_changed_ = false;                       // since the round began
   std::deque<std::pair<Instant, std::uint64_t>> lately_;  // bytes by the time of their repair

@@ -47,16 +47,9 @@ std::optional<OutageState> obstacle_to_rebuild(const OutageFacts& facts, NodeId 
   std::size_t up_count = 0;
   for (const auto& [other, weight] : weights_of(facts.topology.ring))
     up_count += facts.nodes.up.count(other);
-  // With several schemes, those that can be rebuilt are.
-  bool is_covered = false;
-  bool fits = false;
-  for (const RsConfig rs : facts.topology.schemes) {
-    if (rs.parity_shards < facts.down_count) continue;
-    is_covered = true;
-    fits = fits || rs.width() <= up_count;
-  }
-  if (!is_covered) return OutageState::too_many_down;
-  if (!fits) return OutageState::too_few_nodes;
+  // Each chunk that has K shards and a destination is rebuilt, however many nodes are down.
+  const auto fits = [up_count](RsConfig rs) { return rs.width() <= up_count; };
+  if (std::ranges::none_of(facts.topology.schemes, fits)) return OutageState::too_few_nodes;
   if (!outage.has_started && !has_room_for(facts, node)) return OutageState::no_space;
   return std::nullopt;
 }
@@ -64,6 +57,7 @@ std::optional<OutageState> obstacle_to_rebuild(const OutageFacts& facts, NodeId 
 void Outages::clear() {
   down_.clear();
   planner_.out.clear();
+  awaiting_sweep_.clear();
 }
 
 Task<Result<void>> Outages::update(meta::ClusterState cluster, RepairSettings settings) {
@@ -73,12 +67,13 @@ Task<Result<void>> Outages::update(meta::ClusterState cluster, RepairSettings se
   planner_.out.clear();
   if (!list.nodes.empty()) {
     PREDA_CO_TRY(const meta::Topology topology, co_await meta_.topology(deadline));
-    PREDA_CO_CHECK(planner_.set_ring(topology.ring));
     if (topology.schemes.empty()) list.nodes.clear();  // there are no shards
     decide(settings, topology, list);
   }
+  if (needs_rebalance(cluster, settings.outages)) {
+    PREDA_CO_CHECK(co_await start_rebalance(deadline));
+  }
   if (!must_store(settings.outages, list)) co_return Result<void>{};
-  PREDA_CO_CHECK(co_await refill_returned(settings.outages, deadline));
   PREDA_CO_CHECK(co_await kOutages.put(meta_, list, deadline));
   stored_at_ = clock_.now();
   for (const auto& [node, outage] : list.nodes) {
@@ -90,12 +85,30 @@ Task<Result<void>> Outages::update(meta::ClusterState cluster, RepairSettings se
   co_return Result<void>{};
 }
 
-// Starts a rebalance for nodes whose shards were moved away. `stored` is the caller's.
-Task<Result<void>> Outages::refill_returned(const OutageList& stored, Instant deadline) {
-  const bool has_returned = std::ranges::any_of(stored.nodes, [this](const auto& each) {
-    return each.second.has_started && planner_.up.contains(each.first);
-  });
-  if (!has_returned) co_return Result<void>{};
+// A node that was rebuilt elsewhere is refilled when it returns, and again when its sweep has freed
+// the space of the replaced shards. Below feature::kPlacementCheck, and on a ring by drive, only a
+// rebalance moves substitutes back to their failure domain.
+bool Outages::needs_rebalance(const meta::ClusterState& cluster, const OutageList& stored) {
+  const ring::Ring& ring = planner_.ring();
+  const bool has_unchecked_zones =
+      ring.is_by_drive()
+          ? ring.node_count() > 1
+          : cluster.feature_level < feature::kPlacementCheck && ring.has_shared_zones();
+  const auto swept_bytes = [this](NodeId node) {
+    const auto capacity = planner_.capacities.find(node);
+    return capacity == planner_.capacities.end() ? 0 : capacity->second.swept_bytes;
+  };
+  bool is_needed = false;
+  for (const auto& [node, outage] : stored.nodes) {
+    if (!planner_.up.contains(node)) continue;
+    if (outage.has_started) awaiting_sweep_[node] = swept_bytes(node);
+    is_needed = is_needed || outage.has_started || has_unchecked_zones;
+  }
+  const auto has_swept = [&](const auto& each) { return swept_bytes(each.first) > each.second; };
+  return std::erase_if(awaiting_sweep_, has_swept) > 0 || is_needed;
+}
+
+Task<Result<void>> Outages::start_rebalance(Instant deadline) {
   const auto job = co_await meta_.start_job(JobKind::rebalance, std::string{}, deadline);
   // A rebalance is active, or too many jobs are. Neither must stop repair.
   if (job || job.error().code == ErrorCode::AlreadyExists ||
@@ -128,10 +141,7 @@ OutageList Outages::observe(const RingRecord& ring, const OutageList& stored) {
 
 void Outages::decide(const RepairSettings& settings, const meta::Topology& topology,
                      OutageList& list) {
-  OutageFacts facts{settings, topology, planner_, down_.size()};
-  for (const auto& [node, outage] : list.nodes) {
-    if (outage.state == OutageState::rebuilt) --facts.down_count;
-  }
+  const OutageFacts facts{settings, topology, planner_};
   for (auto& [node, outage] : list.nodes) {
     if (clock_.now() - down_.at(node).since < kOutageGrace) continue;
     const std::optional<OutageState> obstacle = obstacle_to_rebuild(facts, node, outage);

@@ -15,18 +15,17 @@ struct OutageFacts {
   const RepairSettings& settings;
   const meta::Topology& topology;
   const RepairPlanner& nodes;
-  std::size_t down_count = 0;  // nodes of the ring, without those that were rebuilt
 };
 // Why the shards of `node` must not be rebuilt elsewhere, whether or not the delay has passed.
 std::optional<OutageState> obstacle_to_rebuild(const OutageFacts& facts, NodeId node,
                                                const Outage& outage);
 
-// Tracks on the leader how long each node of the ring has been down, and decides which of them are
-// rebuilt elsewhere. It stores the result for `status` and for the next leader. Neither the ring
-// nor the membership changes, so a node can return at any time. On one loop.
+// Tracks on the leader how long each node of the ring has been down or without drives, and decides
+// which of them are rebuilt elsewhere. It stores the result for `status` and for the next leader.
+// Neither the ring nor the membership changes, so a node can return at any time. On one loop.
 class Outages {
  public:
-  // All outlive this. Maintains `planner.out` and the ring of the planner.
+  // All outlive this. Maintains `planner.out`.
   Outages(Clock& clock, const HealOptions& options, meta::MetaService& meta, RepairPlanner& planner,
           const Evacuation& evacuation)
       : clock_(clock), options_(options), meta_(meta), planner_(planner), evacuation_(evacuation) {}
@@ -43,7 +42,8 @@ class Outages {
 
   OutageList observe(const RingRecord& ring, const OutageList& stored);
   void decide(const RepairSettings& settings, const meta::Topology& topology, OutageList& list);
-  Task<Result<void>> refill_returned(const OutageList& stored, Instant deadline);
+  bool needs_rebalance(const meta::ClusterState& cluster, const OutageList& stored);
+  Task<Result<void>> start_rebalance(Instant deadline);
   bool must_store(const OutageList& stored, const OutageList& list) const;
 
   Clock& clock_;
@@ -52,6 +52,7 @@ class Outages {
   RepairPlanner& planner_;
   const Evacuation& evacuation_;
   std::map<NodeId, Observation> down_;
+  std::map<NodeId, std::uint64_t> awaiting_sweep_;  // NodeCapacity::swept_bytes at the return
   Instant stored_at_{};
 };
 

@@ -104,16 +104,34 @@ TEST_F(OutageTest, maintenance_mode_and_the_setting_suspend_the_rebuild) {
   EXPECT_EQ(shards_on(2), 0U);
 }
 
-TEST_F(OutageTest, nothing_moves_while_more_nodes_are_down_than_the_parity_covers) {
-  const std::vector<ChunkLayout> before = layouts();
+TEST_F(OutageTest, every_readable_chunk_is_rebuilt_however_many_nodes_are_down) {
   stop(2);
   stop(3);
   heal_after(2h);
-  EXPECT_EQ(state_of(2), OutageState::too_many_down);
-  EXPECT_EQ(layouts(), before);
+  heal_after(1s);
+  EXPECT_EQ(state_of(2), OutageState::incomplete);
+  for (const ChunkLayout& layout : layouts()) {
+    const auto lost = std::ranges::count_if(layout.places, [](const ShardPlace& place) {
+      return place.node == NodeId{2} || place.node == NodeId{3};
+    });
+    EXPECT_NE(lost, 1);
+  }
   cluster_.node(3).faults.is_down = false;
   heal_after(10s);
   EXPECT_EQ(state_of(2), OutageState::rebuilt);
+}
+
+TEST_F(OutageTest, a_returned_node_is_refilled_again_after_its_sweep) {
+  stop(2);
+  heal_after(1h);
+  cluster_.heal();
+  heal_after(10s);
+  ASSERT_TRUE(run(meta().set_job_state(JobId{1}, JobState::cancelled, soon())));
+  heal_after(10s);
+  EXPECT_EQ(run(meta().jobs(soon())).value().size(), 1U);
+  nodes_.capacity_of[NodeId{2}].swept_bytes = 1000;
+  heal_after(10s);
+  EXPECT_EQ(run(meta().jobs(soon())).value().size(), 2U);
 }
 
 TEST_F(OutageTest, nothing_moves_without_space_for_the_node) {

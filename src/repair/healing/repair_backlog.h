@@ -18,7 +18,7 @@ namespace predastore::repair {
 struct PendingChunk {
   meta::RepairItem item;
   int redundancy = 0;
-  bool is_queued = true;  // false: found by the Evacuation
+  bool is_queued = true;  // false: found by Evacuation or Misplacements
 };
 
 // The leader's view of the repair queue: the most urgent chunks that can be repaired now, the retry

@@ -10,7 +10,7 @@
 
 namespace predastore::repair {
 
-// A shard of a node that is down, to be rebuilt on another node.
+// A shard to be rebuilt on another node, because its own is down, full, or in a crowded zone.
 struct Relocation {
   ShardRole role;
   NodeId from;

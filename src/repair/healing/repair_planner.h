@@ -4,7 +4,6 @@
 #include <map>
 #include <optional>
 #include <set>
-#include <string>
 
 #include "meta/repair_service.h"
 #include "repair/drive_budget.h"
@@ -16,12 +15,13 @@ namespace predastore::repair {
 // Decides what can be done for a chunk with the nodes that are up. No I/O.
 class RepairPlanner {
  public:
-  std::set<NodeId> up;
+  std::set<NodeId> up;        // can serve their shards
   std::set<NodeId> out;       // down, and their shards are rebuilt on other nodes
   NodeCapacities capacities;  // a node without an entry has room
 
-  // Required before `out` is used.
+  // Without a ring, no shard is relocated.
   Result<void> set_ring(const RingRecord& ring);
+  const ring::Ring& ring() const { return ring_; }
 
   // How many more shards the chunk may lose. Unreachable and reported shards do not count.
   int redundancy_of(const meta::RepairItem& item) const;
@@ -32,11 +32,13 @@ class RepairPlanner {
   std::vector<DriveUse> uses_of(const meta::RepairItem& item, const RepairOrder& order) const;
 
  private:
-  std::optional<NodeId> substitute(const ChunkLayout& layout, const RepairOrder& order) const;
-  std::string zone_of(NodeId node) const;
+  ring::Space space_of(NodeId node, std::uint32_t drive, std::uint64_t bytes) const;
+  std::optional<NodeId> best_node(const meta::RepairItem& item, const RepairOrder& order,
+                                  std::uint8_t role) const;
+  bool must_leave(const meta::RepairItem& item, std::uint8_t role) const;
+  void improve_zones(const meta::RepairItem& item, RepairOrder& order) const;
 
   ring::Ring ring_;
-  std::map<NodeId, std::string> zones_;
 };
 
 }  // namespace predastore::repair

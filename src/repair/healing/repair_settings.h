@@ -17,7 +17,7 @@ enum class OutageState : std::uint8_t {
   waiting = 1,  // for the delay to pass
   disabled = 2,
   maintenance = 3,
-  too_many_down = 4,  // more than the parity covers
+  too_many_down = 4,  // stored only by leaders of release 0.5.0 and earlier
   too_few_nodes = 5,
   no_space = 6,
   rebuilding = 7,

@@ -1,7 +1,6 @@
 #include "repair/jobs/chunk_copy.h"
 
 #include <algorithm>
-#include <cstring>
 #include <memory>
 #include <utility>
 
@@ -35,7 +34,7 @@ Task<Result<CopiedChunk>> ChunkCopy::run_inline(Buffer bytes) {
   std::vector<Buffer> pieces{bytes};
   co_await hash(std::move(pieces));
   PREDA_CO_TRY(const std::unique_ptr<chunk::ChunkWriter> writer, chunks_.create(order_.target));
-  Result<void> written = co_await put(std::move(bytes), size, *writer);
+  Result<void> written = co_await writer->write(std::move(bytes), chunk::Hold{});
   if (written) written = co_await pace(size);
   co_return co_await finish(std::move(written), *writer);
 }
@@ -69,30 +68,10 @@ Task<Result<void>> ChunkCopy::copy_bytes(const ChunkLayout& source, chunk::Chunk
       // Verify before the last bytes are handed over.
       if (piece_size == left && crc64nvme != source.crc64nvme)
         co_return make_error(ErrorCode::Corruption, "chunk checksum mismatch");
-      PREDA_CO_CHECK(co_await put(std::move(piece), left, writer));
+      PREDA_CO_CHECK(co_await writer.write(std::move(piece), chunk::Hold{}));
       left -= piece_size;
     }
     PREDA_CO_CHECK(co_await pace(size));
-  }
-  co_return Result<void>{};
-}
-
-// Fills stripes of the new scheme. `left` bytes of the chunk, these included, are still to come.
-Task<Result<void>> ChunkCopy::put(Buffer bytes, std::uint64_t left, chunk::ChunkWriter& writer) {
-  const std::size_t stripe_size = chunk::stripe_size_bytes(order_.target.rs);
-  while (!bytes.empty()) {
-    if (filled_ == 0)
-      stripe_ = chunks_.stripe_memory(
-          static_cast<std::size_t>(std::min<std::uint64_t>(stripe_size, left)));
-    const std::size_t count = std::min(stripe_.size() - filled_, bytes.size());
-    std::memcpy(stripe_.data() + filled_, bytes.data(), count);
-    filled_ += count;
-    left -= count;
-    bytes = bytes.slice(count);
-    if (filled_ < stripe_.size()) continue;
-    Buffer full = std::move(stripe_).freeze(filled_);
-    filled_ = 0;
-    PREDA_CO_CHECK(co_await writer.write(std::move(full), chunk::Hold{}));
   }
   co_return Result<void>{};
 }

@@ -18,12 +18,15 @@ inline std::uint64_t bytes_with_parity(std::uint64_t size_bytes, RsConfig rs) {
 }
 
 // Rewrites one chunk on this node, with a few stripes in memory. The source is verified by its
-// checksum before the copy is committed. Corruption: the checksum does not match. Used once.
+// checksum before the copy is committed. Corruption: the checksum does not match. The copy has all
+// its shards, or the error names the node that it waits for. Used once.
 class ChunkCopy {
  public:
   // `control` paces and cancels the copy, and may be null. It and `chunks` outlive this.
   ChunkCopy(Environment env, chunk::ChunkService& chunks, JobControl* control, CopyOrder order)
-      : env_(env), chunks_(chunks), control_(control), order_(std::move(order)) {}
+      : env_(env), chunks_(chunks), control_(control), order_(std::move(order)) {
+    order_.target.needs_all_shards = true;
+  }
 
   Task<Result<CopiedChunk>> run(ChunkLayout source);
   Task<Result<CopiedChunk>> run_inline(Buffer bytes);
@@ -31,7 +34,6 @@ class ChunkCopy {
  private:
   Task<Result<CopiedChunk>> finish(Result<void> written, chunk::ChunkWriter& writer);
   Task<Result<void>> copy_bytes(const ChunkLayout& source, chunk::ChunkWriter& writer);
-  Task<Result<void>> put(Buffer bytes, std::uint64_t left, chunk::ChunkWriter& writer);
   Task<Result<void>> pace(std::uint64_t size_bytes);
   Task<void> hash(std::vector<Buffer> pieces);
 
@@ -39,8 +41,6 @@ class ChunkCopy {
   chunk::ChunkService& chunks_;
   JobControl* control_;
   CopyOrder order_;
-  MutableBuffer stripe_;
-  std::size_t filled_ = 0;
 };
 
 // Executes an order of the leader, without pacing. NotFound: the source was deleted. The pointers

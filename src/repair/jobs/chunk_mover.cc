@@ -169,13 +169,16 @@ Task<Result<std::uint64_t>> ChunkMover::report_lost(ChunkLayout layout, std::vec
 
 // Any shard's stamp tells the incarnation of the bucket.
 Task<Result<shard::ShardStamp>> ChunkMover::stamp_of(ChunkLayout layout, Instant deadline) {
+  bool is_lost = true;
   for (std::uint8_t role = 0; role < layout.rs.width(); ++role) {
     const ShardPlace& place = layout.places[role];
     if (!place.is_stored || place.is_missing) continue;
     const auto info = co_await shards_.stat(place.node, key_of(layout, ShardRole{role}),
                                             std::min(deadline, call_deadline()));
     if (info) co_return info->stamp;
+    is_lost = is_lost && info.error().code == ErrorCode::NotFound;
   }
+  if (is_lost) co_return make_error(ErrorCode::NotFound, "no shard of the chunk was found");
   co_return make_error(ErrorCode::Unavailable, "no node with a shard of the chunk is reachable");
 }
 

@@ -46,6 +46,7 @@ std::string encode_copy_order(const CopyOrder& order) {
   out.le(static_cast<std::uint32_t>(target.candidates.size()));
   for (const NodeId node : target.candidates) out.le(node.value());
   out.string(order.md5.save());
+  for (const ring::Zone zone : target.zones) out.le(zone);
   return std::move(out).take();
 }
 
@@ -61,6 +62,9 @@ Result<CopyOrder> decode_copy_order(ByteSpan bytes) {
   for (std::uint32_t i = 0; i < count && in.ok(); ++i)
     target.candidates.emplace_back(in.le<std::uint64_t>());
   const bool has_md5 = order.md5.restore(in.string());
+  const bool has_zones = in.ok() && !in.finished();
+  for (std::uint32_t i = 0; has_zones && i < count && in.ok(); ++i)
+    target.zones.push_back(in.le<ring::Zone>());
   if (!in.ok() || !has_md5 || target.compression > Compression::zstd)
     return make_error(ErrorCode::Corruption, "malformed copy request");
   return order;

@@ -171,7 +171,7 @@ TEST_F(CopyWorkersTest, objects_of_a_worker_that_stops_are_migrated_by_others) {
   put_many(24, 1000);
   stopping_ = NodeId{3};
   ASSERT_TRUE(migrate_to({3, 2}));
-  EXPECT_GT(progress_.errors, 0U);
+  EXPECT_EQ(progress_.errors, 0U);
   EXPECT_EQ(progress_.items_done, 24U);
   for (unsigned i = 0; i < 24; ++i) expect_scheme("k" + std::to_string(i), {3, 2});
 }

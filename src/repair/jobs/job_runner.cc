@@ -16,6 +16,9 @@ bool is_passing(ErrorCode code) {
 }
 
 constexpr std::size_t kDetailMaxBytes = 500;
+// Passes in a row that only met concurrent changes, before the job slows down.
+constexpr std::uint32_t kQuickPassesMax = 8;
+constexpr Duration kOvertakenDelay = 1s;
 
 }  // namespace
 
@@ -54,20 +57,35 @@ Task<Result<void>> JobControl::wait(Duration duration) {
 Task<Result<void>> JobControl::repeat(JobPassOptions options,
                                       std::function<Task<Result<JobPass>>()> pass) {
   std::uint32_t futile = 0;
+  std::uint32_t overtaken_passes = 0;
+  Duration wait_delay = options.delay;
   for (;;) {
     // A pass that goes on from a cursor has not seen what lies before it.
     const bool is_whole = progress().cursor.empty();
     if (is_whole) progress().items_seen = 0;
     PREDA_CO_TRY(const JobPass done, co_await pass());
     progress().cursor.clear();
-    if (done.failed == 0 && done.changed == 0 && is_whole) co_return Result<void>{};
-    if (done.failed == 0) continue;
-    futile = done.changed == 0 ? futile + 1 : 0;
-    if (futile == options.futile_max)
-      co_return make_error(ErrorCode::Internal, std::to_string(done.failed) + " " +
-                                                    options.failure +
-                                                    "; last error: " + progress().detail);
-    PREDA_CO_CHECK(co_await wait(options.delay));
+    if (done.waiting == 0 && is_waiting(progress())) progress().detail.clear();
+    if (done.changed > 0) futile = overtaken_passes = 0;
+    if (done.changed > 0 || done.waiting == 0) wait_delay = options.delay;
+    if (done.waiting > 0) {
+      // Items that are still to do do not count as progress.
+      progress().items_seen -= std::min(progress().items_seen, done.waiting);
+      PREDA_CO_CHECK(co_await wait(wait_delay));
+      wait_delay = std::min(2 * wait_delay, std::max(options.delay, options.delay_max));
+    } else if (done.failed > 0) {
+      if (done.changed == 0 && ++futile == options.futile_max)
+        co_return done.summary(progress(), options.failure);
+      PREDA_CO_CHECK(co_await wait(options.delay));
+    } else if (done.changed == 0 && done.overtaken > 0) {
+      if (++overtaken_passes <= kQuickPassesMax) continue;
+      progress().detail = waiting_text(std::to_string(done.overtaken) + " items keep changing");
+      PREDA_CO_CHECK(co_await wait(kOvertakenDelay));
+    } else if (done.changed == 0 && is_whole) {
+      if (done.damaged > 0) co_return done.summary(progress(), options.failure);
+      progress().detail.clear();
+      co_return Result<void>{};
+    }
   }
 }
 

@@ -9,6 +9,7 @@
 #include "env/periodic_task.h"
 #include "env/sync.h"
 #include "meta/meta_service.h"
+#include "repair/jobs/job_pass.h"
 #include "repair/throttle.h"
 
 namespace predastore::repair {
@@ -24,15 +25,11 @@ struct JobRunnerOptions {
   Duration again_max = 1h;
 };
 
-// What one pass over all items of a job did.
-struct JobPass {
-  std::uint64_t changed = 0;  // items, those that somebody else changed meanwhile included
-  std::uint64_t failed = 0;
-};
 struct JobPassOptions {
   Duration delay = 5s;             // before a pass over what could not be done in the last
+  Duration delay_max = 30s;        // which doubles up to this while items wait for a node
   std::uint32_t futile_max = 24;   // passes in a row that changed nothing and failed somewhere
-  const char* failure = "failed";  // what is said of the items: "7 FAILURE; the last: ..."
+  const char* failure = "failed";  // what is said of the items: "7 FAILURE; ..."
 };
 
 class JobRunner;
@@ -54,7 +51,8 @@ class JobControl {
   Task<Result<void>> wait(Duration duration);
   // Makes passes until one that began at the beginning finds nothing to do, so that what came
   // behind the cursor is found as well. A pass goes on from the cursor of the progress and leaves
-  // it at its end; an error of it ends the work. Internal: passes bring nothing more.
+  // it at its end; an error of it ends the work. Items that wait are retried without limit.
+  // Internal: only damaged items are left, or others keep failing.
   Task<Result<void>> repeat(JobPassOptions options, std::function<Task<Result<JobPass>>()> pass);
 
  private:

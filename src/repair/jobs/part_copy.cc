@@ -1,18 +1,34 @@
 #include "repair/jobs/part_copy.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "chunk/write_plan.h"
 #include "repair/jobs/chunk_copy.h"
 #include "repair/jobs/copy_workers.h"
+#include "repair/jobs/damage_check.h"
 
 namespace predastore::repair {
+namespace {
+
+constexpr Duration kDamageCheckTimeout = 10s;
+
+}  // namespace
+
+PartCopy::~PartCopy() {
+  for (const ChunkLayout& layout : copied_) chunks_.discard(layout);
+}
 
 Task<Result<std::vector<ChunkLayout>>> PartCopy::run(ObjectPart part,
                                                      std::vector<ChunkLayout> layouts) {
   if (part.is_encrypted()) target_.context.compression = Compression::none;
-  for (ChunkLayout& layout : layouts) {
-    PREDA_CO_TRY(CopiedChunk copied, co_await copy_chunk(std::move(layout)));
-    keep(std::move(copied));
+  for (const ChunkLayout& layout : layouts) {
+    Result<CopiedChunk> copied = co_await copy_chunk(layout);
+    if (!copied) {
+      const Instant deadline = env_.clock.now() + kDamageCheckTimeout;
+      co_return co_await check_for_damage(&meta_, layout, copied.error(), deadline);
+    }
+    PREDA_CO_CHECK(keep(*std::move(copied)));
   }
   co_return verified_layouts(part);
 }
@@ -23,7 +39,7 @@ Task<Result<std::vector<ChunkLayout>>> PartCopy::run_inline(ObjectPart part, Buf
   PREDA_CO_TRY(CopyOrder order, order_for(part.object_id, index));
   ChunkCopy copy{env_, chunks_, &control_, std::move(order)};
   PREDA_CO_TRY(CopiedChunk copied, co_await copy.run_inline(std::move(bytes)));
-  keep(std::move(copied));
+  PREDA_CO_CHECK(keep(std::move(copied)));
   co_return verified_layouts(part);
 }
 
@@ -50,15 +66,19 @@ Result<CopyOrder> PartCopy::order_for(const ObjectId& source, ChunkIndex chunk_i
   return CopyOrder{source, std::move(wanted), md5_};
 }
 
-void PartCopy::keep(CopiedChunk copied) {
+// A worker of an older release accepts the write quorum of clients.
+Result<void> PartCopy::keep(CopiedChunk copied) {
   md5_ = copied.md5;
-  copied_.push_back(std::move(copied.layout));
+  const std::vector<ShardPlace>& places = copied_.emplace_back(std::move(copied.layout)).places;
+  const auto missing = std::ranges::find(places, true, &ShardPlace::is_missing);
+  if (missing == places.end()) return {};
+  return chunk::node_obstacle(missing->node, make_error(ErrorCode::Unavailable));
 }
 
 Result<std::vector<ChunkLayout>> PartCopy::verified_layouts(const ObjectPart& part) {
   if (!part.is_encrypted() && part.etag_md5.size() == 16 && md5_.finish() != part.etag_md5)
     return make_error(ErrorCode::Corruption, "part MD5 mismatch");
-  return std::move(copied_);
+  return std::exchange(copied_, {});
 }
 
 }  // namespace predastore::repair

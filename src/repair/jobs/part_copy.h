@@ -33,15 +33,21 @@ struct PartTarget {
 class PartCopy {
  public:
   // All outlive this.
-  PartCopy(Environment env, PartCopyOptions options, chunk::ChunkService& chunks,
-           JobControl& control, PartTarget target)
+  PartCopy(Environment env, PartCopyOptions options, meta::MetaService& meta,
+           chunk::ChunkService& chunks, JobControl& control, PartTarget target)
       : env_(env),
         options_(options),
+        meta_(meta),
         chunks_(chunks),
         control_(control),
         target_(std::move(target)) {}
+  // Deletes the chunks of an incomplete copy.
+  ~PartCopy();
+  PartCopy(const PartCopy&) = delete;
+  PartCopy& operator=(const PartCopy&) = delete;
 
-  // The layouts of the copy. Corruption: the bytes are not what the checksums say.
+  // The layouts of the copy, each with all its shards. Corruption: the source is damaged. NotFound
+  // or Conflict: it was deleted or changed. Unavailable or NoSpace: the copy has to wait.
   Task<Result<std::vector<ChunkLayout>>> run(ObjectPart part, std::vector<ChunkLayout> layouts);
   // The same of a part that is inline: its bytes into one chunk, on this node.
   Task<Result<std::vector<ChunkLayout>>> run_inline(ObjectPart part, Buffer bytes);
@@ -49,11 +55,12 @@ class PartCopy {
  private:
   Result<CopyOrder> order_for(const ObjectId& source, ChunkIndex chunk_index);
   Task<Result<CopiedChunk>> copy_chunk(ChunkLayout source);
-  void keep(CopiedChunk copied);
+  Result<void> keep(CopiedChunk copied);
   Result<std::vector<ChunkLayout>> verified_layouts(const ObjectPart& part);
 
   Environment env_;
   PartCopyOptions options_;
+  meta::MetaService& meta_;
   chunk::ChunkService& chunks_;
   JobControl& control_;
   PartTarget target_;

@@ -6,9 +6,40 @@
 #include <utility>
 
 #include "chunk/new_object_id.h"
+#include "model/storage_class.h"
 #include "repair/jobs/migrated_id.h"
 
 namespace predastore::repair {
+namespace {
+
+constexpr std::uint32_t kPartsPage = 1000;
+
+}  // namespace
+
+meta::MoveParts owner_of(std::string bucket, const meta::ListedVersion& version) {
+  meta::MoveParts owner;
+  owner.bucket = std::move(bucket);
+  owner.key = version.key;
+  owner.version_id = version.record.version_id;
+  return owner;
+}
+
+meta::MoveParts owner_of(const meta::UploadRecord& upload) {
+  meta::MoveParts owner;
+  owner.bucket = upload.bucket;
+  owner.key = upload.key;
+  owner.upload_id = upload.upload_id;
+  return owner;
+}
+
+void discard_if_rejected(chunk::ChunkService& chunks, const Error& error,
+                         const std::vector<ChunkLayout>& layouts) {
+  const bool is_rejected = error.code == ErrorCode::Conflict || error.code == ErrorCode::NotFound ||
+                           error.code == ErrorCode::StaleEpoch ||
+                           (error.code == ErrorCode::NoSpace && error.detail == meta::kQuotaDetail);
+  if (!is_rejected) return;
+  for (const ChunkLayout& layout : layouts) chunks.discard(layout);
+}
 
 Task<Result<std::vector<ChunkLayout>>> fetch_part_layouts(meta::MetaService* meta, ObjectPart part,
                                                           const std::vector<ChunkLayout>* known,
@@ -27,6 +58,36 @@ Task<Result<std::vector<ChunkLayout>>> fetch_part_layouts(meta::MetaService* met
     index = next(index);
   }
   co_return layouts;
+}
+
+PartMover::~PartMover() {
+  for (const ChunkLayout& layout : command_.layouts) chunks_.discard(layout);
+}
+
+Task<Result<std::uint64_t>> PartMover::migrate_version() {
+  PREDA_CO_TRY(meta::ObjectAndLayouts found, co_await fetch_version());
+  const std::string storage_class = storage_class_of(found.record.headers);
+  PREDA_CO_CHECK(co_await open(storage_class, storage_class));
+  PREDA_CO_CHECK(co_await move_version(std::move(found)));
+  co_return co_await finish(std::nullopt);
+}
+
+Task<Result<std::uint64_t>> PartMover::migrate_upload(meta::UploadRecord upload) {
+  const std::string storage_class = storage_class_of(upload.headers);
+  PREDA_CO_CHECK(co_await open(storage_class, storage_class));
+  const std::vector<ChunkLayout> no_layouts;
+  std::uint32_t after = 0;
+  for (bool is_truncated = true; is_truncated;) {
+    PREDA_CO_TRY(const meta::ListPartsPage page,
+                 co_await meta_.list_parts(upload.bucket, upload.key, upload.upload_id, after,
+                                           kPartsPage, call_deadline()));
+    is_truncated = page.is_truncated && !page.parts.empty();
+    for (const meta::PartRecord& record : page.parts) {
+      after = record.part.part_number.value();
+      PREDA_CO_CHECK(co_await move_part(record.part, &no_layouts));
+    }
+  }
+  co_return co_await finish(std::nullopt);
 }
 
 Task<Result<meta::ObjectAndLayouts>> PartMover::fetch_version() {
@@ -55,19 +116,24 @@ Task<Result<void>> PartMover::move_version(meta::ObjectAndLayouts version) {
   co_return Result<void>{};
 }
 
+// A narrowed scheme has one parity shard. Nobody has asked a conversion to change any other.
+bool PartMover::is_outdated(const ObjectPart& part, const ChunkLayout& layout) const {
+  const RsConfig wanted = context_.bucket.rs;
+  if (options_.is_conversion)
+    return layout.rs != wanted && layout.rs.parity_shards == 1 && wanted.parity_shards >= 1;
+  return layout.rs != wanted || (recompresses_ && !part.is_encrypted());
+}
+
 Task<Result<void>> PartMover::move_part(ObjectPart part, const std::vector<ChunkLayout>* known) {
   PREDA_CO_TRY(std::vector<ChunkLayout> layouts,
                co_await fetch_part_layouts(&meta_, part, known, call_deadline()));
-  const bool recompresses = recompresses_ && !part.is_encrypted();
-  const auto is_outdated = [this, recompresses](const ChunkLayout& layout) {
-    return recompresses || layout.rs != context_.bucket.rs;
-  };
-  if (std::ranges::none_of(layouts, is_outdated)) co_return Result<void>{};
+  const auto must_move = [this, &part](const ChunkLayout& each) { return is_outdated(part, each); };
+  if (std::ranges::none_of(layouts, must_move)) co_return Result<void>{};
   PartTarget target = new_target();
   target.object_id = migrated_id(part.object_id, context_.bucket, target.object_id);
   const meta::MoveParts::Move move{part.object_id, target.object_id, 0};
   const std::uint64_t size_bytes = part.size_bytes;
-  PartCopy copy{env_, options_.copy, chunks_, control_, std::move(target)};
+  PartCopy copy{env_, options_.copy, meta_, chunks_, control_, std::move(target)};
   PREDA_CO_TRY(std::vector<ChunkLayout> copied,
                co_await copy.run(std::move(part), std::move(layouts)));
   co_return co_await add_move(move, size_bytes, std::move(copied));
@@ -76,14 +142,15 @@ Task<Result<void>> PartMover::move_part(ObjectPart part, const std::vector<Chunk
 // Inline data moves into a chunk only if it exceeds the limit of its class, which is 0 if the
 // scheme tolerates more failures than the voters do.
 Task<Result<void>> PartMover::move_inline(ObjectPart part, Buffer bytes) {
-  if (part.stored_size_bytes() <= context_.inline_max_bytes) co_return Result<void>{};
+  if (options_.is_conversion || part.stored_size_bytes() <= context_.inline_max_bytes)
+    co_return Result<void>{};
   if (bytes.size() != part.stored_size_bytes())
     co_return make_error(ErrorCode::Conflict, "the object has changed");
   PartTarget target = new_target();
   const meta::MoveParts::Move move{part.object_id, target.object_id,
                                    static_cast<std::uint32_t>(kChunkSizeBytes)};
   const std::uint64_t size_bytes = part.size_bytes;
-  PartCopy copy{env_, options_.copy, chunks_, control_, std::move(target)};
+  PartCopy copy{env_, options_.copy, meta_, chunks_, control_, std::move(target)};
   PREDA_CO_TRY(std::vector<ChunkLayout> copied,
                co_await copy.run_inline(std::move(part), std::move(bytes)));
   co_return co_await add_move(move, size_bytes, std::move(copied));
@@ -120,8 +187,10 @@ Task<Result<void>> PartMover::commit() {
   command.incarnation = context_.bucket.incarnation;
   command.write_epoch = context_.write_epoch;
   command_.moves.clear();
-  command_.layouts.clear();
-  return meta_.move_parts(std::move(command), call_deadline());
+  const std::vector<ChunkLayout> layouts = std::exchange(command_.layouts, {});
+  Result<void> moved = co_await meta_.move_parts(std::move(command), call_deadline());
+  if (!moved) discard_if_rejected(chunks_, moved.error(), layouts);
+  co_return moved;
 }
 
 }  // namespace predastore::repair

@@ -17,7 +17,16 @@ struct PartMoverOptions {
   std::size_t batch_layouts = 256;  // of one command
   PartCopyOptions copy{};
   Duration call_timeout = 10s;
+  bool is_conversion = false;  // leaves the parts alone that no outage can have narrowed
 };
+
+meta::MoveParts owner_of(std::string bucket, const meta::ListedVersion& version);
+meta::MoveParts owner_of(const meta::UploadRecord& upload);
+
+// Deletes the chunks of a command that was certainly not applied. After any other error, only the
+// sweep may delete (rule 4).
+void discard_if_rejected(chunk::ChunkService& chunks, const Error& error,
+                         const std::vector<ChunkLayout>& layouts);
 
 // All layouts of a part. `known` is a page of its object's layouts, and saves queries.
 Task<Result<std::vector<ChunkLayout>>> fetch_part_layouts(meta::MetaService* meta, ObjectPart part,
@@ -40,6 +49,15 @@ class PartMover {
         chunks_(chunks),
         control_(control),
         command_(std::move(owner)) {}
+  // Deletes the copies that were never submitted.
+  ~PartMover();
+  PartMover(const PartMover&) = delete;
+  PartMover& operator=(const PartMover&) = delete;
+
+  // Convert a version or upload to the scheme of its storage class, using the steps below. Both
+  // return the number of bytes moved.
+  Task<Result<std::uint64_t>> migrate_version();
+  Task<Result<std::uint64_t>> migrate_upload(meta::UploadRecord upload);
 
   Task<Result<meta::ObjectAndLayouts>> fetch_version();
   // Call before the first move. If the data was stored in class `from` and that has another
@@ -51,6 +69,7 @@ class PartMover {
   Task<Result<std::uint64_t>> finish(std::optional<meta::MoveParts::ClassChange> change);
 
  private:
+  bool is_outdated(const ObjectPart& part, const ChunkLayout& layout) const;
   Task<Result<void>> move_inline(ObjectPart part, Buffer bytes);
   PartTarget new_target();
   Task<Result<void>> add_move(meta::MoveParts::Move move, std::uint64_t size_bytes,

@@ -1,38 +1,43 @@
 #include "repair/jobs/placement.h"
 
 #include <algorithm>
-#include <optional>
-#include <utility>
 
 namespace predastore::repair {
 namespace {
 
-std::ptrdiff_t shards_in_zone_of(NodeId node, const std::vector<NodeId>& wanted,
-                                 const Detour& detour) {
-  const auto zone = detour.zones.find(node);
-  if (zone == detour.zones.end() || zone->second.empty()) return 0;
-  return std::ranges::count_if(wanted, [&](NodeId other) {
-    const auto found = detour.zones.find(other);
-    return !detour.out.contains(other) && found != detour.zones.end() &&
-           found->second == zone->second;
-  });
-}
-
-// Prefers the zone with the fewest shards, as repair does, and then a node that already holds one.
-std::optional<NodeId> substitute_for_out_node(const ChunkLayout& layout, const ring::Ring& ring,
-                                              const std::vector<NodeId>& wanted,
-                                              const Detour& detour) {
-  std::optional<NodeId> best;
-  std::pair<std::ptrdiff_t, bool> best_cost;
-  for (const NodeId node : ring.candidates(layout.placement_hash, ring.node_count())) {
-    if (!detour.open.contains(node) || std::ranges::count(wanted, node) > 0) continue;
-    const std::pair cost{shards_in_zone_of(node, wanted, detour),
-                         std::ranges::count(layout.places, node, &ShardPlace::node) == 0};
-    if (best && cost >= best_cost) continue;
-    best = node;
-    best_cost = cost;
+// The ring's choice, with substitutes for the nodes that `detour` avoids. A substitute must not
+// make the loss of a zone worse for the chunk, unless the chunk has lost a shard anyway.
+void take_detour(const ChunkLayout& layout, const ring::Ring& ring, const Detour& detour,
+                 const std::vector<NodeId>& current, std::vector<NodeId>& wanted) {
+  std::vector<ring::Candidate> candidates = ring.candidate_drives(layout.placement_hash);
+  for (ring::Candidate& candidate : candidates) {
+    const bool holds_shard = std::ranges::count(current, candidate.node) > 0;
+    if (!detour.open.contains(candidate.node) ||
+        (detour.full.contains(candidate.node) && !holds_shard))
+      candidate.space = ring::Space::none;
   }
-  return best;
+  const bool is_leaving = std::ranges::any_of(current, [&candidates](NodeId node) {
+    return std::ranges::count(candidates, node, &ring::Candidate::node) == 0;
+  });
+  const bool has_lost_shard = std::ranges::any_of(layout.places, [&](const ShardPlace& place) {
+    return place.is_stored && (place.is_missing || detour.departed.contains(place.node));
+  });
+  const std::size_t limit = std::max(ring::zone_limit(candidates, layout.rs),
+                                     ring::shards_in_fullest_zone(candidates, current));
+  // Repair relocates the shards that a node still has. A full node is avoided only for a shard
+  // that must move: otherwise the job fails, and tells the operator about the node.
+  const auto is_avoided = [&](NodeId node) {
+    return std::ranges::count(current, node) == 0 &&
+           (detour.out.contains(node) || (is_leaving && detour.full.contains(node)));
+  };
+  for (NodeId& node : wanted) {
+    if (!is_avoided(node)) continue;
+    std::vector<NodeId> others = wanted;
+    std::erase_if(others, is_avoided);
+    const auto best = ring::place_shard(candidates, {others, current});
+    if (best && (has_lost_shard || ring::shards_in_zone_of(candidates, others, *best) < limit))
+      node = *best;
+  }
 }
 
 }  // namespace
@@ -43,11 +48,10 @@ std::vector<NodeId> wanted_nodes(const ChunkLayout& layout, const ring::Ring& ri
   if (wanted.size() < layout.places.size()) return {};
   std::vector<NodeId> current;
   for (const ShardPlace& place : layout.places) current.push_back(place.node);
-  for (NodeId& node : wanted) {
-    // Repair relocates the shards that the node still has.
-    if (!detour.out.contains(node) || std::ranges::count(current, node) > 0) continue;
-    node = substitute_for_out_node(layout, ring, wanted, detour).value_or(node);
-  }
+  const auto is_blocked = [&detour](NodeId node) {
+    return detour.out.contains(node) || detour.full.contains(node);
+  };
+  if (std::ranges::any_of(wanted, is_blocked)) take_detour(layout, ring, detour, current, wanted);
   return ring::assign_roles(current, wanted);
 }
 

@@ -20,11 +20,12 @@ struct ShardMove {
   friend bool operator==(const ShardMove&, const ShardMove&) = default;
 };
 
-// Nodes of the ring that must get no shards, and what the choice of their substitutes needs.
+// The states of the nodes, for the choice of substitutes.
 struct Detour {
   std::set<NodeId> out;   // down, and being rebuilt elsewhere
   std::set<NodeId> open;  // up, and accepting shards
-  std::map<NodeId, std::string> zones;
+  std::set<NodeId> full;  // without space for moves
+  std::set<NodeId> departed;
 };
 
 // The node of every role of a chunk by `ring`: a node that stays keeps its role, newcomers take the

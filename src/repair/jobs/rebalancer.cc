@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "base/text.h"
+#include "chunk/write_plan.h"
 #include "repair/healing/repair_settings.h"
+#include "repair/jobs/damage_check.h"
 #include "telemetry/node_names.h"
 
 namespace predastore::repair {
@@ -14,11 +16,14 @@ namespace {
 constexpr std::uint32_t kRingEpochsKeptMax = 32;
 constexpr std::uint64_t kRateStepBytes = 1U << 20;
 constexpr Duration kSlotPollInterval = 500ms;
+constexpr std::size_t kNamedDamageMax = 100;
 
 std::uint64_t shard_bytes_of(const ChunkLayout& layout) {
   const std::uint64_t k = layout.rs.data_shards;
   return (layout.size_bytes + k - 1) / k;
 }
+
+std::string chunk_name(const ObjectId& id) { return "chunk of " + to_hex(id.span().last(8)); }
 
 Detour detour_of(const meta::Topology& topology, const std::set<NodeId>& up,
                  const OutageList& outages) {
@@ -28,7 +33,9 @@ Detour detour_of(const meta::Topology& topology, const std::set<NodeId>& up,
   }
   detour.open = up;
   for (const NodeId node : topology.closed()) detour.open.erase(node);
-  for (const RingSlot& slot : topology.ring.slots) detour.zones[slot.node] = slot.zone;
+  for (const NodeRecord& node : topology.nodes) {
+    if (node.is_departed) detour.departed.insert(node.node);
+  }
   return detour;
 }
 
@@ -43,6 +50,7 @@ Rebalancer::Rebalancer(Environment env, RebalanceOptions options, meta::MetaServ
       chunks_(chunks),
       nodes_(nodes),
       mover_(env, MoveOptions{}, meta, chunks, shards, std::move(on_damage)),
+      names_(env, meta),
       budget_(env.clock, std::move(load)),
       move_ended_(env.clock) {}
 
@@ -81,7 +89,22 @@ Task<Result<JobPass>> Rebalancer::one_pass(JobControl* control,
   const Result<void> scanned = co_await scan(&pass, &tasks);
   (void)co_await tasks.join();
   PREDA_CO_CHECK(scanned);
-  co_return JobPass{pass.changed, pass.failed};
+  co_await report_damage(&pass);
+  co_return static_cast<const JobPass&>(pass);
+}
+
+// A layout does not name its object, so the names are searched for.
+Task<void> Rebalancer::report_damage(Pass* pass) {
+  if (pass->damaged_ids.empty()) co_return;
+  std::set<ObjectId> ids;
+  for (const auto& [id, error] : pass->damaged_ids) ids.insert(id);
+  const auto names = co_await names_.find(std::move(ids), call_deadline());
+  for (const auto& [id, error] : pass->damaged_ids) {
+    const auto found = names.find(id);
+    const std::string name =
+        found == names.end() ? chunk_name(id) : found->second.bucket + "/" + found->second.key;
+    pass->note(pass->control->progress(), name, error);
+  }
 }
 
 Task<Result<void>> Rebalancer::refresh(Pass* pass) {
@@ -122,6 +145,7 @@ Task<Result<void>> Rebalancer::scan(Pass* pass, TaskGroup* tasks) {
     std::string cursor = chunk_key(layouts.back().object_id, layouts.back().chunk_index);
     for (ChunkLayout& layout : layouts) {
       ++progress.items_seen;
+      note_full_nodes(layout, *pass);
       std::optional<Plan> planned = plan(std::move(layout), *pass);
       if (!planned) continue;
       PREDA_CO_CHECK(co_await wait_for_turn(pass, &*planned));
@@ -133,6 +157,19 @@ Task<Result<void>> Rebalancer::scan(Pass* pass, TaskGroup* tasks) {
     PREDA_CO_CHECK(co_await refresh(pass));
   }
   co_return Result<void>{};
+}
+
+// Only a chunk that leaves a closed node goes to a substitute for lack of space.
+void Rebalancer::note_full_nodes(const ChunkLayout& layout, Pass& pass) const {
+  pass.detour.full.clear();
+  const auto is_closed = [&pass](const ShardPlace& place) {
+    return pass.closed.contains(place.node);
+  };
+  if (std::ranges::none_of(layout.places, is_closed)) return;
+  for (const NodeId node : pass.detour.open) {
+    if (!chunks_.health().has_room_for_moves(node, shard_bytes_of(layout)))
+      pass.detour.full.insert(node);
+  }
 }
 
 // None if the chunk stays as it is.
@@ -165,7 +202,7 @@ std::optional<Rebalancer::Plan> Rebalancer::plan(ChunkLayout layout, const Pass&
 bool Rebalancer::can_return_home(const std::vector<ShardMove>& moves, const Pass& pass) const {
   return !moves.empty() && std::ranges::all_of(moves, [&](const ShardMove& move) {
     return !move.is_missing && pass.up.contains(move.from) && pass.up.contains(move.to) &&
-           !chunks_.health().is_near_full(move.to);
+           chunks_.health().space_of(move.to) == ring::Space::ample;
   });
 }
 
@@ -210,23 +247,29 @@ Task<Result<void>> Rebalancer::wait_for_turn(Pass* pass, const Plan* plan) {
 }
 
 Task<void> Rebalancer::run_move(Pass* pass, Plan plan) {
-  const auto moved = co_await try_move(pass, &plan);
+  Result<void> moved = co_await try_move(pass, &plan);
+  if (!moved)
+    moved = co_await check_for_damage(&meta_, plan.layout, moved.error(), call_deadline());
   for (const NodeId node : plan.nodes) pass->busy.erase(pass->busy.find(node));
   move_ended_.notify_all();
   JobProgress& progress = pass->control->progress();
   if (moved) progress.items_done += plan.moves.size();
   if (plan.is_optional) co_return;
-  // Deleted or changed meanwhile, or cancelled: the next pass sees what it is now.
-  if (moved || moved.error().code == ErrorCode::NotFound ||
-      moved.error().code == ErrorCode::Conflict ||
-      (moved.error().code == ErrorCode::Cancelled && !plan.worker)) {
+  if (moved) {
     ++pass->changed;
     co_return;
   }
-  ++pass->failed;
-  ++progress.errors;
-  progress.detail =
-      "chunk of " + to_hex(plan.layout.object_id.span().last(8)) + ": " + moved.error().to_string();
+  // A worker that is stopping has not moved the chunk. A full node needs the operator.
+  if (plan.worker && moved.error().code == ErrorCode::Cancelled)
+    moved = chunk::node_obstacle(*plan.worker, moved.error());
+  Setback setback = setback_of(moved.error());
+  if (setback == Setback::cancelled) setback = Setback::overtaken;
+  if (moved.error().code == ErrorCode::NoSpace) setback = Setback::failed;
+  if (setback == Setback::damaged && pass->damaged_ids.size() < kNamedDamageMax) {
+    pass->damaged_ids.emplace(plan.layout.object_id, moved.error());
+  } else {
+    pass->note(progress, chunk_name(plan.layout.object_id), moved.error(), setback);
+  }
 }
 
 // `plan` is the caller's.
@@ -235,6 +278,11 @@ Task<Result<void>> Rebalancer::try_move(Pass* pass, const Plan* plan) {
   if (plan->wanted.empty())
     co_return make_error(ErrorCode::Unsupported,
                          "the ring has too few nodes for the chunk's scheme");
+  for (const ShardMove& move : plan->moves) {
+    if (plan->worker && !move.is_missing && !pass->context.departed.contains(move.from) &&
+        !pass->up.contains(move.to))
+      co_return chunk::node_obstacle(move.to, make_error(ErrorCode::Unavailable));
+  }
   PREDA_CO_CHECK(take_room(layout, plan->moves));
   if (plan->worker) {
     MoveOrder order{layout.object_id, layout.chunk_index, layout.generation, plan->ring_epoch,

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <vector>
@@ -9,6 +10,7 @@
 #include "meta/ring_settlement.h"
 #include "repair/drive_budget.h"
 #include "repair/healing/healer.h"
+#include "repair/healing/object_names.h"
 #include "repair/jobs/chunk_mover.h"
 
 namespace predastore::repair {
@@ -53,6 +55,7 @@ class Rebalancer {
     ChunkMover::Context context;
     bool is_distributed = false;
     bool has_rate_limit = false;
+    std::map<ObjectId, Error> damaged_ids;
     std::multiset<NodeId> busy;  // Plan::nodes of the moves in flight
   };
   struct Plan {
@@ -69,6 +72,8 @@ class Rebalancer {
   Task<Result<JobPass>> one_pass(JobControl* control, std::optional<meta::RingSettlement>* seen);
   Task<Result<void>> scan(Pass* pass, TaskGroup* tasks);
   Task<Result<void>> refresh(Pass* pass);
+  Task<void> report_damage(Pass* pass);
+  void note_full_nodes(const ChunkLayout& layout, Pass& pass) const;
   std::optional<Plan> plan(ChunkLayout layout, const Pass& pass) const;
   bool can_return_home(const std::vector<ShardMove>& moves, const Pass& pass) const;
   static void assign(Plan& plan, const Pass& pass);
@@ -84,6 +89,7 @@ class Rebalancer {
   chunk::ChunkService& chunks_;
   HealNodes& nodes_;
   ChunkMover mover_;
+  ObjectNames names_;
   DriveBudget budget_;
   Signal move_ended_;
 };

@@ -326,7 +326,9 @@ TEST_F(RebalanceTest, a_pass_with_a_cancelled_move_does_not_declare_a_node_empty
   apply(*with_replaced(topology().ring, NodeId{3}, NodeId{6}));
   ASSERT_TRUE(run(meta().set_node_state(NodeId{3}, meta::NodeState::draining, soon())));
   nodes_.dead_workers = {NodeId{6}};
+  (void)cluster_.clock().call_at(cluster_.in(5min), [this] { is_active_ = false; });
   EXPECT_FALSE(rebalance());
+  EXPECT_TRUE(progress_.detail.starts_with("waiting: node ")) << progress_.detail;
   ASSERT_TRUE(run(meta().set_node_state(NodeId{3}, meta::NodeState::departed, soon())));
   EXPECT_EQ(run(meta().cluster_state(soon()))->unsettled_nodes, (std::set<NodeId>{NodeId{3}}));
 }
@@ -425,14 +427,45 @@ TEST_F(RebalanceTest, what_cannot_be_moved_stays_readable_and_is_said) {
   put_all(10);
   apply(with(4));
   cluster_.node(4).faults.is_down = true;
-  const auto done = rebalance();
-  ASSERT_FALSE(done);
-  EXPECT_EQ(done.error().code, ErrorCode::Internal);
-  EXPECT_GT(progress_.errors, 0U);
+  JobControl control = claimed();
+  TaskGroup tasks{cluster_.env().executor, cluster_.clock()};
+  tasks.spawn(rebalancer_.run(&control));
+  for (int i = 0; i < 600; ++i) cluster_.advance(1s);
+  EXPECT_EQ(tasks.running(), 1U);
+  EXPECT_TRUE(control.progress().detail.starts_with("waiting: node ")) << control.progress().detail;
   expect_all(10);
   cluster_.heal();
-  ASSERT_TRUE(rebalance());
+  ASSERT_TRUE(run(tasks.join()));
+  EXPECT_EQ(control.progress().detail, "");
   expect_placed(10);
+}
+
+TEST_F(RebalanceTest, a_lost_chunk_is_named_after_the_others_have_moved) {
+  put_all(10);
+  const ChunkLayout lost = layout_of("k9");
+  for (std::uint8_t role = 0; role < 3; ++role) {
+    const ShardKey key{lost.object_id, lost.chunk_index, ShardRole{role}};
+    ASSERT_TRUE(run(cluster_.remove(lost.places[role].node, {{key, lost.generation}}, soon())));
+  }
+  apply(with(4));
+  apply(without(1));
+  const auto done = rebalance();
+  ASSERT_FALSE(done);
+  EXPECT_EQ(done.error().detail, "1 chunks could not be moved; damaged: b/k9");
+  EXPECT_EQ(cluster_.shard_count(NodeId{4}), 9U);
+}
+
+TEST_F(RebalanceTest, a_drain_goes_around_a_node_that_is_full) {
+  put_all(12);
+  apply(with(4));
+  apply(with(5));
+  apply(without(2));
+  ASSERT_TRUE(run(meta().set_node_state(NodeId{2}, meta::NodeState::draining, soon())));
+  chunks_.health().set_room_for_moves(NodeId{4}, 0);
+  ASSERT_TRUE(rebalance());
+  EXPECT_EQ(cluster_.shard_count(NodeId{4}), 0U);
+  EXPECT_EQ(cluster_.shard_count(NodeId{5}), 12U);
+  expect_all(12);
 }
 
 TEST_F(RebalanceTest, the_next_worker_goes_on_after_a_crash_at_any_step) {
@@ -482,8 +515,7 @@ TEST(Placement, a_substitute_keeps_the_zones_apart) {
   record.epoch = RingEpoch{1};
   Detour detour;
   for (std::uint64_t id = 1; id <= 6; ++id) {
-    detour.zones[NodeId{id}] = "zone" + std::to_string(id % 3);
-    record = *with_node(record, NodeId{id}, 100, detour.zones[NodeId{id}]);
+    record = *with_node(record, NodeId{id}, 100, "zone" + std::to_string(id % 3));
     (id == 1 ? detour.out : detour.open).insert(NodeId{id});
   }
   const ring::Ring ring = ring::Ring::make(record).value();

@@ -2,16 +2,13 @@
 
 #include <algorithm>
 
-#include "model/storage_class.h"
 #include "repair/jobs/copy_workers.h"
 #include "repair/version_scan.h"
-#include "telemetry/log.h"
 
 namespace predastore::repair {
 namespace {
 
 constexpr std::uint32_t kUploadsPage = 100;
-constexpr std::uint32_t kPartsPage = 1000;
 constexpr std::uint32_t kCountPage = 1000;
 constexpr std::size_t kObjectsPerSlot = 8;  // in a page, at whose end the workers run idle
 
@@ -29,11 +26,6 @@ Place place_of(const std::string& cursor) {
   const std::size_t slash = cursor.find('/');
   if (slash == std::string::npos) return {};
   return {cursor.substr(0, slash), cursor.substr(slash + 1)};
-}
-
-// Gone, or replaced by a newer one: nothing is left to be done about it in this pass.
-bool is_overtaken(ErrorCode code) {
-  return code == ErrorCode::NotFound || code == ErrorCode::Conflict;
 }
 
 }  // namespace
@@ -136,8 +128,8 @@ Task<void> RsMigration::move_object(JobControl* control, JobPass* pass,
                                     meta::ListedVersion version) {
   std::string name = bucket + "/" + version.key;
   if (!version.record.version_id.empty()) name += " (version " + version.record.version_id + ")";
-  const auto moved = co_await move_parts_of_object(control, std::move(bucket), version.key,
-                                                   version.record.version_id);
+  PartMover mover{env_, options_.moves, meta_, chunks_, *control, owner_of(bucket, version)};
+  const auto moved = co_await mover.migrate_version();
   note(control, pass, name, moved);
 }
 
@@ -152,31 +144,7 @@ void RsMigration::note(JobControl* control, JobPass* pass, const std::string& na
     progress.bytes_done += *moved;
     return;
   }
-  if (moved.error().code == ErrorCode::Cancelled) return;
-  if (is_overtaken(moved.error().code)) {
-    ++pass->changed;  // something happens here: another pass will see what
-    return;
-  }
-  ++pass->failed;
-  ++progress.errors;
-  progress.detail = name + ": " + moved.error().to_string();
-  telemetry::log_warn("failed to migrate an object to the new scheme",
-                      {{"object", name}, {"detail", moved.error().to_string()}});
-}
-
-Task<Result<std::uint64_t>> RsMigration::move_parts_of_object(JobControl* control,
-                                                              std::string bucket, std::string key,
-                                                              std::string version_id) {
-  meta::MoveParts owner;
-  owner.bucket = std::move(bucket);
-  owner.key = std::move(key);
-  owner.version_id = std::move(version_id);
-  PartMover mover{env_, options_.moves, meta_, chunks_, *control, std::move(owner)};
-  PREDA_CO_TRY(meta::ObjectAndLayouts found, co_await mover.fetch_version());
-  const std::string storage_class = storage_class_of(found.record.headers);
-  PREDA_CO_CHECK(co_await mover.open(storage_class, storage_class));
-  PREDA_CO_CHECK(co_await mover.move_version(std::move(found)));
-  co_return co_await mover.finish(std::nullopt);
+  pass->note(progress, name, moved.error());
 }
 
 // ---- uploads in progress
@@ -201,32 +169,9 @@ Task<Result<void>> RsMigration::run_uploads(JobControl* control, JobPass* pass,
 
 Task<void> RsMigration::move_upload(JobControl* control, JobPass* pass, meta::UploadRecord upload) {
   const std::string name = upload.bucket + "/" + upload.key + " (upload)";
-  const auto moved = co_await move_parts_of_upload(control, std::move(upload));
+  PartMover mover{env_, options_.moves, meta_, chunks_, *control, owner_of(upload)};
+  const auto moved = co_await mover.migrate_upload(std::move(upload));
   note(control, pass, name, moved);
-}
-
-Task<Result<std::uint64_t>> RsMigration::move_parts_of_upload(JobControl* control,
-                                                              meta::UploadRecord upload) {
-  meta::MoveParts owner;
-  owner.bucket = upload.bucket;
-  owner.key = upload.key;
-  owner.upload_id = upload.upload_id;
-  PartMover mover{env_, options_.moves, meta_, chunks_, *control, std::move(owner)};
-  const std::string storage_class = storage_class_of(upload.headers);
-  PREDA_CO_CHECK(co_await mover.open(storage_class, storage_class));
-  const std::vector<ChunkLayout> no_layouts;
-  std::uint32_t after = 0;
-  for (bool is_truncated = true; is_truncated;) {
-    PREDA_CO_TRY(const meta::ListPartsPage page,
-                 co_await meta_.list_parts(upload.bucket, upload.key, upload.upload_id, after,
-                                           kPartsPage, call_deadline()));
-    is_truncated = page.is_truncated && !page.parts.empty();
-    for (const meta::PartRecord& record : page.parts) {
-      after = record.part.part_number.value();
-      PREDA_CO_CHECK(co_await mover.move_part(record.part, &no_layouts));
-    }
-  }
-  co_return co_await mover.finish(std::nullopt);
 }
 
 }  // namespace predastore::repair

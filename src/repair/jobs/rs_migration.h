@@ -45,9 +45,6 @@ class RsMigration {
   Task<Result<std::size_t>> fetch_worker_slots() const;
   Task<Result<void>> count(JobControl* control);
   Task<void> move_upload(JobControl* control, JobPass* pass, meta::UploadRecord upload);
-  Task<Result<std::uint64_t>> move_parts_of_object(JobControl* control, std::string bucket,
-                                                   std::string key, std::string version_id);
-  Task<Result<std::uint64_t>> move_parts_of_upload(JobControl* control, meta::UploadRecord upload);
   void note(JobControl* control, JobPass* pass, const std::string& name,
             const Result<std::uint64_t>& moved);
   Instant call_deadline() const { return env_.clock.now() + options_.call_timeout; }

@@ -36,7 +36,7 @@ class RelinkTest : public RsMigrationTest, public OwnShards {
     target.object_id =
         migrated_id(layouts.front().object_id, target.context.bucket, target.object_id);
     JobControl control = claimed();
-    PartCopy copy{cluster_.env(), PartCopyOptions{}, chunks_, control, target};
+    PartCopy copy{cluster_.env(), PartCopyOptions{}, meta(), chunks_, control, target};
     return run(copy.run(ObjectPart{}, layouts)).value();
   }
   void erase(const std::vector<ChunkLayout>& layouts) {
@@ -118,6 +118,17 @@ TEST_F(RelinkTest, a_shard_on_a_failed_node_is_queued_for_repair) {
   EXPECT_TRUE(find("k").layouts.back().places[0].is_missing);
   EXPECT_EQ(run(meta().cluster_state(soon())).value().repair_pending, 1U);
   expect_bytes("k", bytes_of(5000, 2) + bytes_of(300'000, 3));
+}
+
+TEST_F(RelinkTest, k_shards_are_enough_whatever_the_parity) {
+  put("k", {300'000}, 1);
+  const ChunkLayout original = find("k").layouts.back();
+  const ChunkLayout migrated = rewrite({original}, {2, 2}).front();
+  erase({original});
+  for (const std::size_t role : {0U, 3U})
+    cluster_.node(migrated.places[role].node).faults.is_down = true;
+  EXPECT_EQ(relink_on_all_nodes(), 1U);
+  expect_bytes("k", bytes_of(300'000, 1));
 }
 
 TEST_F(RelinkTest, the_layout_reaches_the_generation_of_repaired_shards) {

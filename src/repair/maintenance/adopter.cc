@@ -11,6 +11,7 @@
 #include "repair/maintenance/reconciler.h"
 #include "repair/maintenance/relinker.h"
 #include "repair/maintenance/sweeper.h"
+#include "segment/geometry.h"
 #include "telemetry/log.h"
 
 namespace predastore::repair {
@@ -210,6 +211,9 @@ Task<Result<bool>> Adopter::look_at_one(shard::ShardInfo info, AdoptResult* resu
   if (info.key.role.value() >= layout->places.size()) co_return true;
   ShardPlace& place = layout->places[info.key.role.value()];
   if (!place.is_stored || is_named(*layout, options_.self, info)) co_return true;
+  // A shard of the attempt before a rewrite has the same key, but may have another scheme.
+  if (info.logical_size_bytes != segment::shard_size(layout->size_bytes, layout->rs, info.key.role))
+    co_return true;
   PREDA_CO_TRY(const meta::ClusterState cluster, co_await meta_.cluster_state(deadline));
   if (has_returned_ && !is_needed(*layout, info.key.role, options_.self, cluster)) co_return true;
   if (!place.is_missing && !has_returned_) {

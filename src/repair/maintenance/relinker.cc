@@ -21,9 +21,9 @@ constexpr std::uint32_t kRelinkPageVersions = 1000;
 // An earlier restore raises generations by 65,536, which is too far to follow in single steps.
 constexpr std::uint32_t kGenerationStepsMax = 1000;
 
-bool has_write_quorum(const ChunkLayout& layout) {
-  const auto present = std::ranges::count(layout.places, false, &ShardPlace::is_missing);
-  return static_cast<std::size_t>(present) >= chunk::write_quorum(layout.rs);
+std::size_t present_shards(const ChunkLayout& layout) {
+  return static_cast<std::size_t>(
+      std::ranges::count(layout.places, false, &ShardPlace::is_missing));
 }
 
 // Roles without a shard get the ring's unused positions, where the repair will rebuild them.
@@ -155,7 +155,7 @@ Task<Result<void>> Relinker::relink_part(meta::MoveParts owner, ObjectPart part)
     meta::MoveParts command = owner;
     for (const ChunkLayout& layout : layouts) {
       ChunkLayout found = co_await find_layout(layout, id);
-      if (!has_write_quorum(found)) break;
+      if (present_shards(found) < rs.data_shards) break;
       command.layouts.push_back(std::move(found));
     }
     if (command.layouts.size() < layouts.size()) continue;  // an interrupted migration attempt
@@ -243,7 +243,15 @@ Task<Result<void>> Relinker::commit(meta::MoveParts command) {
                co_await meta_.write_context(command.bucket, call_deadline()));
   command.incarnation = context.bucket.incarnation;
   command.write_epoch = context.write_epoch;
+  command.is_relink = context.feature_level >= feature::kCompleteMoves;
   const std::vector<ChunkLayout> stored = command.layouts;
+  const auto lacks_quorum = [](const ChunkLayout& layout) {
+    return present_shards(layout) < chunk::write_quorum(layout.rs);
+  };
+  if (!command.is_relink && std::ranges::any_of(stored, lacks_quorum))
+    co_return make_error(ErrorCode::Unavailable,
+                         "relinking an object without a spare shard requires feature level 12. "
+                         "Run `predastore cluster set --upgrade now`");
   for (ChunkLayout& layout : command.layouts) {
     layout.generation = Generation{1};
     layout.write_epoch = context.write_epoch;

@@ -457,6 +457,31 @@ TEST_F(UpkeepTest, drives_that_return_give_what_a_layout_misses_and_nothing_else
   EXPECT_EQ(run(meta().jobs(soon())).value().size(), 1U);  // moves them to where they belong
 }
 
+TEST_F(UpkeepTest, a_shard_of_another_scheme_is_not_adopted) {
+  const ChunkLayout layout = put("k", 1);
+  chunk::ChunkTarget target = chunk::testing::target_of(cluster_, {1, 2}, 1);
+  target.object_id = layout.object_id;
+  target.chunk_index = layout.chunk_index;
+  for (std::size_t role = 0; role < 3; ++role) target.candidates[role] = layout.places[role].node;
+  ASSERT_TRUE(run(chunk::testing::write_chunk(chunks_, target, bytes_of(kSize, 1))));
+  meta::SwapLayout swap;
+  swap.layout = layout;
+  swap.layout.generation = next(layout.generation);
+  for (ShardPlace& place : swap.layout.places) place.is_missing = place.node == NodeId{3};
+  swap.write_epoch = run(meta().cluster_state(soon())).value().write_epoch;
+  ASSERT_TRUE(run(meta().swap_layout(swap, soon())));
+  StoreShards shards{*cluster_.node(3).store};
+  AdoptOptions options;
+  options.self = NodeId{3};
+  const std::string setting = kReturnedNode.key(meta::settings::id_of(options.self));
+  ASSERT_TRUE(run(meta().put_setting(setting, "0000000000000009", soon())));
+  Adopter adopter{cluster_.env(), options, meta(), shards, cluster_};
+  run(adopter.run());
+  EXPECT_TRUE(adopter.is_done());
+  const auto now = run(meta().get_layout(layout.object_id, layout.chunk_index, soon()));
+  EXPECT_EQ(now->generation, swap.layout.generation);
+}
+
 TEST_F(UpkeepTest, an_unlisted_node_registers_itself_only_after_a_restore) {
   StoreShards shards{*cluster_.node(3).store};
   AdoptOptions options;

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "repair/restore/key_restorer.h"
-#include "telemetry/log.h"
 
 namespace predastore::repair {
 namespace {
@@ -15,6 +14,7 @@ namespace {
 // active.
 constexpr std::uint64_t kRestoreSlots = 32;
 constexpr std::uint64_t kSlotsPerCopy = 8;
+constexpr std::size_t kStagedKeysMax = 64;
 
 bool exceeds_quota(const Error& error) {
   return error.code == ErrorCode::NoSpace && error.detail == meta::kQuotaDetail;
@@ -30,6 +30,10 @@ Task<Result<void>> BucketRestore::run(JobControl* control) {
   if (control->progress().items_total == 0) done = co_await count(&pass);
   const auto one_pass = [this, &pass] { return run_pass(&pass); };
   if (done) done = co_await control->repeat(options_.passes, one_pass);
+  for (const auto& staged : pass.staged) {
+    KeyRestorer restorer{env_, meta_, chunks_, *control, pass.spec, staged.second};
+    co_await restorer.give_up();
+  }
   if (!done && done.error().code != ErrorCode::NotFound) co_return done;
   JobProgress& progress = control->progress();
   progress.detail = done ? "" : "the bucket was deleted";
@@ -67,7 +71,7 @@ Task<Result<void>> BucketRestore::count(Pass* pass) {
 }
 
 Task<Result<JobPass>> BucketRestore::run_pass(Pass* pass) {
-  *pass = Pass{pass->control, pass->spec};
+  *pass = Pass{.control = pass->control, .spec = pass->spec, .staged = std::move(pass->staged)};
   JobProgress& progress = pass->control->progress();
   for (;;) {
     PREDA_CO_TRY(const RestorePage page, co_await next_page(&pass->spec, progress.cursor));
@@ -109,26 +113,25 @@ Task<void> BucketRestore::restore_key(Pass* pass, [[maybe_unused]] SemaphoreHold
   Result<void> done = make_error(ErrorCode::NoSpace, meta::kQuotaDetail);
   if (change->copied_bytes() < pass->rejected_bytes) done = co_await restorer.run();
   if (done) {
+    pass->staged.erase(change->key);
     ++progress.items_done;
     progress.bytes_done += change->copied_bytes();
     co_return;
   }
   const Error& error = done.error();
-  if (error.code == ErrorCode::Conflict || error.code == ErrorCode::NotFound ||
-      error.code == ErrorCode::Cancelled) {
-    ++pass->result.changed;
-    co_return;
+  if (restorer.has_staged_parts()) {
+    const bool waits = setback_of(error) == Setback::waiting && !exceeds_quota(error);
+    if (waits && (pass->staged.size() < kStagedKeysMax || pass->staged.contains(change->key))) {
+      pass->staged.try_emplace(change->key, *change);
+    } else {
+      co_await restorer.give_up();
+    }
   }
-  ++progress.errors;
-  progress.detail = change->key + ": " + error.to_string();
-  if (exceeds_quota(error)) {
-    pass->rejected_bytes = std::min(pass->rejected_bytes, change->copied_bytes());
-    progress.detail = "the copies exceed the quota; raise it with `predastore bucket set --quota`";
-  }
-  if (++pass->result.failed > 1) co_return;
-  telemetry::log_warn(
-      "failed to restore a key",
-      {{"bucket", pass->spec.bucket}, {"key", change->key}, {"error", error.to_string()}});
+  const std::string name = pass->spec.bucket + "/" + change->key;
+  if (!exceeds_quota(error)) co_return pass->result.note(progress, name, error);
+  pass->result.note(progress, name, error, Setback::failed);
+  pass->rejected_bytes = std::min(pass->rejected_bytes, change->copied_bytes());
+  progress.detail = "the copies exceed the quota; raise it with `predastore bucket set --quota`";
 }
 
 }  // namespace predastore::repair

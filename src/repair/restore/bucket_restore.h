@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <limits>
+#include <map>
 
 #include "chunk/chunk_service.h"
 #include "env/environment.h"
@@ -35,10 +36,12 @@ class BucketRestore {
   struct Pass {
     JobControl* control = nullptr;
     RestoreSpec spec;
-    JobPass result{};  // `changed` counts only the keys that must be planned again
+    JobPass result{};  // `changed` stays 0, because a restored key needs no further pass
     std::uint64_t skipped_keys = 0;
     // The smallest copy that the quota has rejected. Larger ones are not attempted in this pass.
     std::uint64_t rejected_bytes = std::numeric_limits<std::uint64_t>::max();
+    // By key: multipart copies that wait for a node, and keep their parts from pass to pass.
+    std::map<std::string, KeyRestore> staged{};
   };
 
   Task<Result<void>> count(Pass* pass);

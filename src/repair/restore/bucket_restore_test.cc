@@ -46,7 +46,9 @@ class BucketRestoreTest : public JobTest {
   }
   Result<void> execute(JobControl& control, const RestoreSpec& spec, const KeyRestore& change) {
     KeyRestorer restorer{cluster_.env(), meta(), chunks_, control, spec, change};
-    return run(restorer.run());
+    Result<void> done = run(restorer.run());
+    if (!done && restorer.has_staged_parts()) run(restorer.give_up());
+    return done;
   }
   Contents contents() {
     meta::ListQuery query;
@@ -219,6 +221,10 @@ TEST_F(BucketRestoreTest, the_next_worker_continues_a_multipart_copy) {
   const ObjectPart staged =
       run(meta().list_parts("b", "k", upload_id, 0, 10, soon()))->parts.at(0).part;
 
+  // It also keeps the part while it waits for space.
+  for (std::uint64_t id = 1; id <= cluster_.node_count(); ++id)
+    cluster_.node(id).faults.is_full = true;
+  (void)cluster_.clock().call_at(cluster_.in(20s), [this] { cluster_.heal(); });
   JobControl second = claimed();
   ASSERT_TRUE(finish(second));
   EXPECT_EQ(find("k").record.parts.front(), staged);

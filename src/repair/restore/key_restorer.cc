@@ -46,11 +46,13 @@ Task<Result<void>> KeyRestorer::run() {
   const std::vector<ObjectPart>& parts = source->record.parts;
   if (parts.empty() || parts.front().part_number == PartNumber{0})
     co_return co_await copy_single_part(&*source);
-  const Result<void> done = co_await copy_multipart(&*source);
-  if (done) co_return done;
+  has_staged_parts_ = true;
+  co_return co_await copy_multipart(&*source);
+}
+
+Task<void> KeyRestorer::give_up() {
   const bool is_resumed = co_await will_resume();
   if (!is_resumed) co_await discard_staged_parts();
-  co_return done;
 }
 
 Task<Result<void>> KeyRestorer::copy_single_part(const meta::ObjectAndLayouts* source) {
@@ -65,7 +67,7 @@ Task<Result<void>> KeyRestorer::copy_single_part(const meta::ObjectAndLayouts* s
   command.set_inline_bytes(copied.inline_bytes);
   command.set_write_epoch(copied.write_epoch.value());
   const Result<void> done = co_await meta_.submit(std::move(command), call_deadline());
-  if (!done) discard_if_rejected(done.error(), copied);
+  if (!done) discard_if_rejected(chunks_, done.error(), copied.layouts);
   co_return done;
 }
 
@@ -78,7 +80,7 @@ Task<Result<void>> KeyRestorer::copy_multipart(const meta::ObjectAndLayouts* sou
                       copied.part,  copied.layouts, copied.write_epoch};
     const auto stored = co_await meta_.put_part(std::move(put), call_deadline());
     if (stored) continue;
-    discard_if_rejected(stored.error(), copied);
+    discard_if_rejected(chunks_, stored.error(), copied.layouts);
     co_return stored.error();
   }
   meta::pb::RestoreKey command = new_command();
@@ -129,7 +131,7 @@ Task<Result<KeyRestorer::CopiedPart>> KeyRestorer::copy_part(const meta::ObjectA
     co_return copied;
   }
   PartTarget target{spec_.bucket, change_.key, std::move(context), copied.part.object_id};
-  PartCopy copy{env_, PartCopyOptions{}, chunks_, control_, std::move(target)};
+  PartCopy copy{env_, PartCopyOptions{}, meta_, chunks_, control_, std::move(target)};
   if (part.is_inline()) {
     copied.part.chunk_size_bytes = static_cast<std::uint32_t>(kChunkSizeBytes);
     Buffer bytes = Buffer::take(std::string{source->inline_bytes});
@@ -140,14 +142,6 @@ Task<Result<KeyRestorer::CopiedPart>> KeyRestorer::copy_part(const meta::ObjectA
                co_await fetch_part_layouts(&meta_, part, &source->layouts, call_deadline()));
   PREDA_CO_TRY(copied.layouts, co_await copy.run(std::move(part), std::move(layouts)));
   co_return copied;
-}
-
-// After any other error the outcome may be unknown, and only the sweep may delete (rule 4).
-void KeyRestorer::discard_if_rejected(const Error& error, const CopiedPart& copied) {
-  const bool is_rejected = error.code == ErrorCode::Conflict || error.code == ErrorCode::NotFound ||
-                           (error.code == ErrorCode::NoSpace && error.detail == meta::kQuotaDetail);
-  if (!is_rejected) return;
-  for (const ChunkLayout& layout : copied.layouts) chunks_.discard(layout);
 }
 
 // Whether this worker was stopped by a pause or a failover.

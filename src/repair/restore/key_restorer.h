@@ -29,8 +29,13 @@ class KeyRestorer {
               JobControl& control, const RestoreSpec& spec, const KeyRestore& change)
       : env_(env), meta_(meta), chunks_(chunks), control_(control), spec_(spec), change_(change) {}
 
-  // Conflict or NotFound: the key or the bucket has changed since the plan. NoSpace: the quota.
+  // Conflict or NotFound: the key or the bucket has changed since the plan. NoSpace: the quota,
+  // or a full node. Corruption: the version is damaged.
   Task<Result<void>> run();
+  // Whether a failed run() may have left an upload. The next one continues it.
+  bool has_staged_parts() const { return has_staged_parts_; }
+  // Aborts that upload, unless the job is paused or another worker continues it.
+  Task<void> give_up();
   // Aborts the upload that an earlier worker may have left.
   Task<void> discard_staged_parts();
 
@@ -48,7 +53,6 @@ class KeyRestorer {
   Task<Result<std::uint32_t>> open_upload(const ObjectRecord* source);
   Task<Result<CopiedPart>> copy_part(const meta::ObjectAndLayouts* source, ObjectPart part);
   Task<bool> will_resume();
-  void discard_if_rejected(const Error& error, const CopiedPart& copied);
   std::string upload_id() const;
   Instant call_deadline() const;
 
@@ -58,6 +62,7 @@ class KeyRestorer {
   JobControl& control_;
   const RestoreSpec& spec_;
   const KeyRestore& change_;
+  bool has_staged_parts_ = false;
 };
 
 }  // namespace predastore::repair

@@ -173,9 +173,7 @@ Result<void> apply(const ShapeFacts& facts, const ShapeWish& wish, ShapePlan& pl
 
 // ---- what holds for all of them
 
-std::string text_of(RsConfig rs) {
-  return fmt::format("RS({},{})", rs.data_shards, rs.parity_shards);
-}
+std::string text_of(RsConfig rs) { return fmt::format("{}+{}", rs.data_shards, rs.parity_shards); }
 
 // The schemes of new objects, each with one bucket or storage class that uses it.
 std::map<RsConfig, std::string> write_schemes(const ShapeFacts& facts) {
@@ -188,17 +186,20 @@ std::map<RsConfig, std::string> write_schemes(const ShapeFacts& facts) {
 }
 
 Result<void> check_width(const ShapeFacts& facts, std::size_t count) {
-  for (const RsConfig rs : facts.topology.schemes) {
-    if (rs.width() > count)
-      return conflict(
-          fmt::format("existing chunks use {}, but the ring would have {} nodes. Migrated and "
-                      "deleted chunks count until garbage collection, normally 2 to 3 minutes",
-                      text_of(rs), count));
-  }
   for (const auto& [rs, user] : write_schemes(facts)) {
     if (rs.width() > count)
-      return conflict(
-          fmt::format("{} needs {} nodes, the ring would have {}", user, rs.width(), count));
+      return conflict(fmt::format(
+          "{} uses {}, which needs {} nodes, but the ring would have {}. Add a node first, or move "
+          "the data to a new node with `predastore node replace`",
+          user, text_of(rs), rs.width(), count));
+  }
+  for (const RsConfig rs : facts.topology.schemes) {
+    if (rs.width() > count)
+      return conflict(fmt::format(
+          "existing objects use {}, which needs {} nodes, but the ring would have {}. Run "
+          "`predastore rs migrate --all`. Migrated and deleted objects count for 2 to 3 more "
+          "minutes",
+          text_of(rs), rs.width(), count));
   }
   return {};
 }

@@ -77,8 +77,10 @@ TEST_F(ShapePlanTest, a_drain_respects_the_scheme_of_a_storage_class_without_obj
   start(5, {2, 1});
   EXPECT_EQ(why(plan(ShapeVerb::drain, 5)), "");
   facts_.topology.classes = {{"STANDARD_IA", RsConfig{3, 2}}};
-  EXPECT_EQ(why(plan(ShapeVerb::drain, 5)),
-            "the storage class STANDARD_IA needs 5 nodes, the ring would have 4");
+  EXPECT_EQ(
+      why(plan(ShapeVerb::drain, 5)),
+      "the storage class STANDARD_IA uses 3+2, which needs 5 nodes, but the ring would have 4. "
+      "Add a node first, or move the data to a new node with `predastore node replace`");
   facts_.topology.classes = {{"STANDARD_IA", RsConfig{3, 1}}};
   kill(3);
   kill(4);

@@ -87,10 +87,7 @@ bool parse_credential(std::string_view text, SigV4Claim& claim) {
                                        &claim.service, &claim.terminator};
   for (std::size_t i = 0; i < parts.size(); ++i) {
     const auto end = std::min(i == 0 ? key_end : text.find('/'), text.size());
-    // Clients written for Ceph sign IAM and STS requests with an empty region.
-    const bool may_be_empty =
-        parts[i] == &claim.region && (text.starts_with("/iam/") || text.starts_with("/sts/"));
-    if ((end == 0 && !may_be_empty) || (end == text.size()) != (i + 1 == parts.size()))
+    if ((end == 0 && parts[i] != &claim.region) || (end == text.size()) != (i + 1 == parts.size()))
       return false;
     *parts[i] = text.substr(0, end);
     text.remove_prefix(std::min(end + 1, text.size()));
@@ -227,7 +224,10 @@ std::optional<AuthError> check_scope(const SigV4Claim& claim, const ClaimRules& 
     return claim.is_presigned ? bad_query("Error parsing the X-Amz-Credential parameter; " + what)
                               : malformed_header(what);
   };
-  if (claim.region != rules.region && claim.region != "us-east-1") {
+  // Clients without a configured region sign for one of these.
+  const bool is_default =
+      claim.region == "us-east-1" || claim.region == "auto" || claim.region.empty();
+  if (claim.region != rules.region && !is_default) {
     AuthError error = refuse("the region '" + claim.region.substr(0, 64) +
                              "' is wrong; expecting '" + rules.region + "'");
     error.fields.emplace_back("Region", rules.region);

@@ -1,7 +1,9 @@
 #include "s3/authorization/client.h"
 
 #include <algorithm>
+#include <array>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/host_port.h"
@@ -33,15 +35,16 @@ std::string_view plain_ip(std::string_view address) {
   return is_valid ? address : std::string_view{};
 }
 
+bool is_in_ranges(std::string_view ip, std::span<const IpRange> ranges) {
+  const auto address = IpRange::parse(ip);
+  return address && std::ranges::any_of(
+                        ranges, [&](const IpRange& range) { return range.contains(*address); });
+}
+
 }  // namespace
 
 Client client_of(const http::Exchange& exchange, std::span<const IpRange> trusted_proxies) {
-  const auto is_trusted = [&](std::string_view ip) {
-    const auto address = IpRange::parse(ip);
-    return address && std::ranges::any_of(trusted_proxies, [&](const IpRange& range) {
-             return range.contains(*address);
-           });
-  };
+  const auto is_trusted = [&](std::string_view ip) { return is_in_ranges(ip, trusted_proxies); };
   Client client{std::string{plain_ip(exchange.remote_address())}, exchange.is_tls()};
   if (!is_trusted(client.ip)) return client;
   const http::Headers& headers = exchange.request().headers;
@@ -53,6 +56,24 @@ Client client_of(const http::Exchange& exchange, std::span<const IpRange> truste
   client.is_secure = std::ranges::all_of(
       schemes, [](std::string_view scheme) { return http::equal_ignoring_case(scheme, "https"); });
   return client;
+}
+
+access::RequestContext context_of(Client client, const http::Headers& headers, WallTime received,
+                                  std::string region) {
+  access::RequestContext context;
+  context.source_ip = std::move(client.ip);
+  context.is_secure = client.is_secure;
+  if (const std::string* agent = headers.find("user-agent")) context.user_agent = *agent;
+  if (const std::string* referer = headers.find("referer")) context.referer = *referer;
+  context.received = received;
+  context.region = std::move(region);
+  return context;
+}
+
+bool is_limited_peer(std::string_view ip, std::span<const IpRange> trusted_proxies) {
+  static const std::array kLoopback{*IpRange::parse("127.0.0.0/8"), *IpRange::parse("::1")};
+  ip = plain_ip(ip);
+  return !is_in_ranges(ip, kLoopback) && !is_in_ranges(ip, trusted_proxies);
 }
 
 }  // namespace predastore::s3

@@ -2,7 +2,9 @@
 
 #include <span>
 #include <string>
+#include <string_view>
 
+#include "access/decision.h"
 #include "access/policy/ip_range.h"
 #include "http/server.h"
 
@@ -19,5 +21,12 @@ struct Client {
 // then the rightmost address that is not a trusted proxy, because it can forge all before that.
 Client client_of(const http::Exchange& exchange,
                  std::span<const access::policy::IpRange> trusted_proxies);
+
+// The global condition keys of a request to any API.
+access::RequestContext context_of(Client client, const http::Headers& headers, WallTime received,
+                                  std::string region);
+
+// Whether limits per client address apply to a peer: not to loopback, nor to a trusted proxy.
+bool is_limited_peer(std::string_view ip, std::span<const access::policy::IpRange> trusted_proxies);
 
 }  // namespace predastore::s3

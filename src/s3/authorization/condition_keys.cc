@@ -60,27 +60,21 @@ KeyValues tag_names(const Tags& tags) {
 }  // namespace
 
 KeyValues ConditionKeys::find(std::string_view key) const {
-  if (strip_prefix(key, "aws:")) return global_key(key);
+  if (key.starts_with("aws:")) return global_key(key);
   if (strip_prefix(key, "s3:")) return s3_key(key);
   if (key == "predastore:bucketversioning" && versioning_ != Versioning::never_enabled)
     return {versioning_ == Versioning::enabled ? "Enabled" : "Suspended"};
   return {};
 }
 
-KeyValues ConditionKeys::global_key(std::string_view name) const {
-  const http::Exchange& exchange = request_.exchange;
-  if (name == "sourceip") return unless_empty(client().ip);
-  if (name == "securetransport") return truth_value(client().is_secure);
-  if (name == "referer") return if_present(exchange.request().headers.find("referer"));
-  if (name == "useragent") return if_present(exchange.request().headers.find("user-agent"));
-  if (name == "currenttime") return {iso8601(request_.received)};
-  if (name == "epochtime") return {std::to_string(request_.received.time_since_epoch() / 1s)};
-  if (name == "requestedregion") return {endpoint_.region};
-  if (name == "viaawsservice") return truth_value(false);
-  if (name == "principalisawsservice" && !request_.authenticated.signer().is_anonymous())
-    return truth_value(false);
-  if (strip_prefix(name, "requesttag/")) return tag_values(requested_bucket().tags, name);
-  if (name != "tagkeys") return {};
+KeyValues ConditionKeys::global_key(std::string_view key) const {
+  if (strip_prefix(key, "aws:requesttag/")) return tag_values(requested_bucket().tags, key);
+  if (key != "aws:tagkeys") {
+    if (!global_keys_)
+      global_keys_ = context_of(client(), request_.exchange.request().headers, request_.received,
+                                endpoint_.region);
+    return global_keys_->find(key);
+  }
   if (!request_.has_action("s3:UntagResource")) return tag_names(requested_bucket().tags);
   KeyValues removed;
   for (const Query::Parameter& parameter : request_.query.parameters()) {

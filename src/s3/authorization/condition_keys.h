@@ -41,7 +41,7 @@ class ConditionKeys final : public access::policy::Context {
   Values find(std::string_view key) const override;
 
  private:
-  Values global_key(std::string_view name) const;
+  Values global_key(std::string_view key) const;
   Values s3_key(std::string_view name) const;
   Values signature_key(std::string_view name) const;
   Values header_key(std::string_view name) const;
@@ -64,6 +64,7 @@ class ConditionKeys final : public access::policy::Context {
   mutable std::optional<CreateBucketDocument> requested_bucket_;
   mutable std::optional<ObjectLock> requested_lock_;
   mutable std::optional<Client> client_;
+  mutable std::optional<access::RequestContext> global_keys_;
 };
 
 }  // namespace predastore::s3

@@ -3,6 +3,8 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "access/identity/identity.h"
 #include "http/message.h"
@@ -16,6 +18,13 @@ struct AccessCheck {
   bool is_allowed = false;
   std::string reason{};  // names the deciding statement
   std::string version_id{};
+};
+
+// What a successful IAM or STS request changed or issued, without secrets.
+struct IdentityChange {
+  using Fields = std::vector<std::pair<std::string, std::string>>;
+  Fields parameters{};
+  Fields result{};
 };
 
 // A finished request to the gateway, for auditing. Valid during the call that receives it.
@@ -32,6 +41,7 @@ struct DecidedRequest {
   std::string_view access_key_id;  // also if the signature was wrong
   std::string_view web_identity;
   std::string_view version_id{};  // that the request named or created
+  const IdentityChange* change = nullptr;
 };
 
 }  // namespace predastore::s3

@@ -252,6 +252,7 @@ S3Result<void> open_part_checksums(const crypto::Secret& key,
                                    std::vector<meta::PartRecord>& parts) {
   for (meta::PartRecord& record : parts) {
     PREDA_CHECK(open_or_omit_checksum(key, record.part.checksum));
+    PREDA_CHECK(open_or_omit_checksum(key, record.part.default_checksum));
   }
   return {};
 }

@@ -10,9 +10,12 @@ namespace predastore::s3 {
 Task<S3Result<Reply>> get_bucket_policy(Call& call) {
   PREDA_CO_CHECK(co_await find_bucket(call));
   if (call.permit.bucket().bucket_policy == nullptr) co_return unset_setting(call);
+  // An older state would show a user that was just created as deleted.
+  PREDA_CO_TRY(const auto state,
+               as_s3(co_await call.authorizer.identities().latest(call.deadline())));
   Reply reply;
   reply.headers.add("Content-Type", "application/json");
-  reply.body = call.permit.bucket().policy_text;
+  reply.body = call.permit.bucket().current_policy_text(*state);
   co_return reply;
 }
 

@@ -38,7 +38,7 @@ TEST(CopySource, is_a_bucket_and_a_key_of_any_bytes) {
   EXPECT_EQ(parsed("bucket/key"), "bucket|key");
   EXPECT_EQ(parsed("/bucket/a/b"), "bucket|a/b");
   EXPECT_EQ(parsed("/bucket//a"), "bucket|/a");
-  EXPECT_EQ(parsed("bucket%2Fa%20b+c%3F"), "bucket|a b+c?");
+  EXPECT_EQ(parsed("bucket%2Fa%20b+c%2B%3F"), "bucket|a b c+?");
   EXPECT_EQ(parsed("bucket/key?versionId=null"), "bucket|key");
   EXPECT_EQ(parsed("bucket/key?versionId="), "InvalidArgument");
   EXPECT_EQ(parse_copy_source("bucket/key?versionId=a%2Bb")->version_id, "a+b");

@@ -26,6 +26,9 @@ Task<S3Result<meta::ListPage>> read_page(Call& call, meta::ListQuery query) {
 Task<S3Result<Reply>> list_objects(Call& call) {
   const bool is_v2 = call.operation.name == "ListObjectsV2";
   PREDA_CO_TRY(ObjectListing listing, parse_object_listing(call.bucket(), call.query, is_v2));
+  // This SDK cannot parse a reference to a control character, and `s5cmd sync --delete` treats the
+  // failed listing as an empty source. V1 needs exact names, because they are its markers.
+  listing.is_strict_xml = is_v2 && call.headers().get("user-agent").starts_with("aws-sdk-go/");
   PREDA_CO_TRY(const meta::ListPage page, co_await read_page(call, listing.query()));
   Reply reply = xml_reply(object_listing_xml(listing, page, call.permit.owners()));
   reply.headers.add("x-amz-bucket-region", call.region);

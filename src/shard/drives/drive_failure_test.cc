@@ -203,9 +203,9 @@ class FullDrive : public DriveFailure {
     machine_.indexes["/d1/kv"].write_fault = [] {
       return make_error(ErrorCode::NoSpace, "no space left");
     };
-    for (std::size_t i = 0; info(1).state != DriveState::failed && i < 100; ++i)
+    for (std::size_t i = 0; info(1).state == DriveState::ok && i < 100; ++i)
       (void)machine_.put(on_one_[1], 600 + i, 3000, ++generation_);
-    ASSERT_EQ(info(1).state, DriveState::failed);
+    ASSERT_EQ(info(1).state, DriveState::full);
   }
   bool recovers() {
     return machine_.run_until([this] { return info(1).state == DriveState::ok; }, 20s);
@@ -254,6 +254,41 @@ TEST_F(FullDrive, another_disk_in_its_place_is_not_opened) {
   EXPECT_FALSE(machine_.indexes.contains("/d1/kv"));
 }
 
+TEST_F(FullDrive, a_drive_whose_index_has_no_space_serves_reads_until_space_is_freed) {
+  fill();
+  machine_.write_text("/d1/kv/CURRENT", "kept");
+  machine_.indexes["/d1/kv"].write_fault = [] {
+    return make_error(ErrorCode::NoSpace, "no space left");
+  };
+  EXPECT_EQ(machine_.remove(on_one_[0]).error().code, ErrorCode::NoSpace);
+  machine_.disk.capacity_bytes = machine_.disk.used_bytes();
+  for (int minute = 0; minute < 3; ++minute) {
+    ASSERT_EQ(info(1).state, DriveState::full);
+    for (const std::uint32_t number : on_one_) machine_.expect_holds(number, 1 + number, 3000);
+    EXPECT_EQ(machine_.set->store(1)->create(key_of(99), stamp_of(1)).error().code,
+              ErrorCode::NoSpace);
+    machine_.run_for(60s);
+  }
+  EXPECT_THAT(machine_.failed, IsEmpty());
+  machine_.indexes["/d1/kv"].write_fault = {};
+  machine_.disk.capacity_bytes = 1ULL << 40;
+  ASSERT_TRUE(recovers());
+  EXPECT_EQ(machine_.read_text("/d1/kv/CURRENT"), "kept");
+  EXPECT_THAT(machine_.set->unreconciled(), IsEmpty());
+  EXPECT_TRUE(machine_.remove(on_one_[0]));
+  EXPECT_EQ(machine_.get(on_one_[0]).error().code, ErrorCode::NotFound);
+  machine_.expect_holds(on_one_[1], 1 + on_one_[1], 3000);
+}
+
+TEST_F(FullDrive, a_read_only_drive_that_is_erased_is_taken_offline) {
+  fill();
+  fill_up_in_use();
+  machine_.disk.live_names.erase("/d1/drive.id");
+  machine_.run_for(2 * kSpaceInterval);
+  EXPECT_EQ(info(1).state, DriveState::failed);
+  EXPECT_THAT(info(1).problem, HasSubstr("exchanged"));
+}
+
 TEST_F(FullDrive, a_drive_that_filled_up_in_use_returns_after_it_was_given_up) {
   fill();
   fill_up_in_use();
@@ -293,7 +328,7 @@ TEST_F(DriveFailure, a_drive_whose_index_ran_out_of_space_recovers_when_space_is
   fill();
   auto& index = machine_.indexes["/d1/kv"];
   index.write_fault = [] { return make_error(ErrorCode::NoSpace, "the file system is full"); };
-  for (std::size_t i = 0; info(1).state != DriveState::failed && i < 100; ++i)
+  for (std::size_t i = 0; info(1).state == DriveState::ok && i < 100; ++i)
     (void)machine_.put(on_one_[1], 600 + i, 3000, 2);
   const auto is_ok = [this] { return info(1).state == DriveState::ok; };
   ASSERT_FALSE(machine_.run_until(is_ok, 2 * kSpaceInterval));

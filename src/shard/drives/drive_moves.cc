@@ -48,6 +48,7 @@ Task<Result<void>> DriveSet::copy(ShardKey key, WriteId write_id, DriveId from, 
   PREDA_CO_TRY(const ShardInfo info, co_await source->store->stat(key, deadline));
   if (info.stamp.write_id != write_id)
     co_return make_error(ErrorCode::NotFound, "the stored shard has a different write id");
+  if (!takes_part(*target)) co_return make_error(ErrorCode::Unavailable, "a drive is offline");
   const auto held = co_await target->store->stat(key, deadline);
   if (held && held->stamp.write_id == write_id) co_return Result<void>{};
   PREDA_CO_TRY(const Begun begun, co_await begin_on(target, key, info.stamp, apart, deadline));
@@ -81,6 +82,7 @@ Task<Result<void>> DriveSet::drop(ShardKey key, WriteId write_id, DriveId from, 
   if (drive == nullptr || !takes_part(*drive))
     co_return make_error(ErrorCode::Unavailable, "the drive is offline");
   PREDA_CO_TRY(const ShardInfo info, co_await drive->store->stat(key, deadline));
+  if (!takes_part(*drive)) co_return make_error(ErrorCode::Unavailable, "the drive is offline");
   std::vector<ShardRemoval> removals{{key, info.stamp.generation, write_id}};
   ++drop_count_;  // before a reader can miss it
   co_return co_await drive->store->remove(std::move(removals), deadline);

@@ -13,6 +13,8 @@ namespace {
 
 constexpr std::size_t kDriveIdMaxBytes = 8192;
 constexpr Duration kFullRetryInterval = 10s;
+// A read-only drive is reopened only with this much free space: a failed attempt ends its reads.
+constexpr std::uint64_t kReopenFreeBytes = 16u << 20;
 
 std::string problem_of(const Error& error, std::string otherwise) {
   if (error.code != ErrorCode::NoSpace) return otherwise;
@@ -249,12 +251,14 @@ Task<void> DriveSet::look_after(Drive* drive) {
   if (drive->is_opening) co_return;
   if (takes_part(*drive)) {
     co_await drive->store->refresh_space();
+    if (!takes_part(*drive) || !drive->store->failure()) co_return;
+    const auto space = co_await env_of(*drive).files.space(drive->part.at.directory);
+    const bool has_space = space && space->free_bytes >= kReopenFreeBytes && !has_refused(*drive);
+    if (has_space && may_reopen(*drive)) co_await reopen(drive);
     co_return;
   }
-  if (drive->problem.empty() && drive->store != nullptr) {
-    const Error failure = *drive->store->failure();
-    drive->problem = problem_of(failure, failure.detail);
-  }
+  if (drive->problem.empty() && drive->store != nullptr)
+    drive->problem = drive->store->failure()->detail;
   note_failure(*drive);
   if (may_reopen(*drive)) co_await verify_identity(drive);
   if (may_reopen(*drive)) {
@@ -284,9 +288,14 @@ Task<void> DriveSet::reopen(Drive* drive) {
   drive->is_opening = true;
   std::unique_ptr<ShardStore> store = std::move(drive->store);
   if (store != nullptr) {
-    telemetry::log_warn("started reopening a drive to rebuild its index",
-                        {{"place", drive->part.at.place}, {"reason", drive->problem}});
-    drive->index_failed_at = env_.clock.now();
+    // An index that ran out of space is only behind the files, as after a power cut.
+    if (store->failure()->code == ErrorCode::NoSpace) {
+      telemetry::log_info("started reopening a read-only drive", {{"place", drive->part.at.place}});
+    } else {
+      telemetry::log_warn("started reopening a drive to rebuild its index",
+                          {{"place", drive->part.at.place}, {"reason", drive->problem}});
+      drive->index_failed_at = env_.clock.now();
+    }
     drive->next_attempt = env_.clock.now() + kFullRetryInterval;
     drive->problem.clear();
     (void)co_await store->close();

@@ -186,7 +186,7 @@ Task<Result<void>> DriveSet::verify(ShardKey key, Instant deadline) {
   for (Drive* const drive : order_of(key)) {
     if (!takes_part(*drive)) continue;
     const auto info = co_await drive->store->stat(key, deadline);
-    if (!info || info->stamp.write_id != newest.stamp.write_id) continue;
+    if (!info || info->stamp.write_id != newest.stamp.write_id || !takes_part(*drive)) continue;
     co_return co_await drive->store->verify(key, deadline);
   }
   co_return co_await not_found(key, "no such shard");

@@ -40,8 +40,11 @@ DriveSet::~DriveSet() {
 
 // ---- state
 
+// A store whose index ran out of space serves reads, and rejects writes as a full one does.
 bool DriveSet::takes_part(const Drive& drive) const {
-  return drive.store != nullptr && !drive.store->failure();
+  if (drive.store == nullptr) return false;
+  const std::optional<Error> failure = drive.store->failure();
+  return !failure || failure->code == ErrorCode::NoSpace;
 }
 
 // Where a quota is met, the file system has room, and only a write that fails tells.

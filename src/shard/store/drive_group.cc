@@ -286,7 +286,7 @@ Task<void> DriveWriter::note_failed_commits(const Group& group, KeyStates states
   if (batch.empty()) co_return;
   auto write = [index = index_, batch = std::move(batch)] { return index->write(batch); };
   const auto written = co_await run_blocking(env_.blocking, std::move(write));
-  if (!written) failed_ = written.error();
+  if (!written) fail_index(written.error());
 }
 
 // A record that was not written because of another one is as durable as that, which may be of the
@@ -404,6 +404,7 @@ Task<Result<void>> DriveWriter::refresh_capacity() {
     capacity_bytes_ = used_bytes_ + space->free_bytes;
     if (options_->capacity_bytes != 0)
       capacity_bytes_ = std::min(capacity_bytes_, options_->capacity_bytes);
+    if (has_room_for_rejected()) rejected_bytes_ = 0;
   } else if (capacity_bytes_ == 0) {
     co_return space.error();
   }

@@ -5,6 +5,7 @@
 
 #include "env/blocking.h"
 #include "segment/codec.h"
+#include "telemetry/log.h"
 
 namespace predastore::shard {
 namespace {
@@ -122,7 +123,7 @@ Task<void> DriveWriter::write_next() {
 Task<void> DriveWriter::write_group(Group& group) {
   auto states = co_await look_up(group);
   if (!states) {
-    failed_ = states.error();
+    fail_index(states.error());
     co_await doubt_index();
     answer(group, make_error(ErrorCode::Unavailable, "the drive's index cannot be read"));
     co_return;
@@ -138,13 +139,23 @@ Task<void> DriveWriter::write_group(Group& group) {
     co_return;
   }
   const auto updated = co_await update_index(group, std::move(*states));
-  if (!updated) failed_ = updated.error();
+  if (!updated) fail_index(updated.error());
   answer(group, updated);
 }
 
 // ---- what others ask for
 
+void DriveWriter::fail_index(Error error) {
+  if (failed_ && (!is_read_only() || error.code == ErrorCode::NoSpace)) return;
+  if (error.code == ErrorCode::NoSpace)
+    telemetry::log_error("failed to write the index of a drive; serving reads until space is freed",
+                         {{"directory", options_->directory}, {"error", error.to_string()}});
+  failed_ = std::move(error);
+}
+
 Result<void> DriveWriter::available() const {
+  if (is_read_only())
+    return make_error(ErrorCode::NoSpace, "the drive is read-only until its file system has space");
   if (failed_)
     return make_error(ErrorCode::Unavailable, "the drive has failed: " + failed_->to_string());
   return {};
@@ -164,10 +175,28 @@ std::uint64_t DriveWriter::full_at_bytes() const {
   return std::min(by_share, by_reserve);
 }
 
-Result<void> DriveWriter::has_room(std::uint64_t size_bytes) const {
-  if (bytes_used_with(size_bytes) > full_at_bytes())
-    return make_error(ErrorCode::NoSpace, "the drive is full");
-  return {};
+bool DriveWriter::has_room(std::uint64_t size_bytes) const {
+  return bytes_used_with(size_bytes) <= full_at_bytes();
+}
+
+// The size of a shard is unknown until its commit. A rejected one needed more than it had written,
+// in addition to the queue and the footer. The second record covers a footer that grows meanwhile.
+Result<void> DriveWriter::admit_record(const ShardTry* attempt) {
+  if (has_room(kRecordMaxBytes)) return {};
+  std::uint64_t needed_bytes = bytes_used_with(2 * kRecordMaxBytes) - used_bytes_;
+  if (attempt != nullptr) {
+    for (const Extent& extent : attempt->extents)
+      needed_bytes += extent.count * extent.record_size_bytes();
+  }
+  rejected_bytes_ = std::max(rejected_bytes_, needed_bytes);
+  return make_error(ErrorCode::NoSpace, "the drive is full");
+}
+
+// Ignores the queue, so that the state does not change with the load. A shard that is too large for
+// the empty drive must not mark it as full forever, so half of the drive always suffices.
+bool DriveWriter::has_room_for_rejected() const {
+  const std::uint64_t limit_bytes = full_at_bytes();
+  return used_bytes_ + std::min(rejected_bytes_, limit_bytes / 2) <= limit_bytes;
 }
 
 // A full disk is no fault of the drive.
@@ -177,7 +206,7 @@ void DriveWriter::note_error(const Error& error) {
   if (options_->on_drive_error) options_->on_drive_error(DriveErrorKind::write, error);
 }
 
-Result<void> DriveWriter::check_segment(const ShardTry& attempt, const Segment& segment) const {
+Result<void> DriveWriter::check_segment(const ShardTry& attempt, const Segment& segment) {
   if (attempt.is_closed || segment.index.value() != attempt.segment_count ||
       attempt.segment_count >= kShardSegmentsMax) {
     return make_error(ErrorCode::InvalidArgument, "segment out of sequence");
@@ -188,7 +217,7 @@ Result<void> DriveWriter::check_segment(const ShardTry& attempt, const Segment& 
                         (segment.codec != 0 || segment.stored.size() == segment.logical_size_bytes);
   if (!is_sized || !segment::is_known_codec(segment.codec))
     return make_error(ErrorCode::InvalidArgument, "invalid segment size or codec");
-  return has_room(kRecordMaxBytes);
+  return admit_record(&attempt);
 }
 
 Task<Result<void>> DriveWriter::append(std::shared_ptr<ShardTry> attempt, Segment segment,
@@ -373,14 +402,14 @@ Task<void> DriveWriter::doubt_index() {
 
 void DriveWriter::fill(DriveStatus& status) const {
   status = counters_;
-  status.is_available = !failed_;
+  status.is_available = !failed_ || is_read_only();
   status.capacity_bytes = capacity_bytes_;
   status.file_system = file_system_;
   status.used_bytes = used_bytes_;
   status.queued_bytes = queued_bytes_;
   status.durable_sequence = last_decision_.value();
   status.live_bytes = usage_.live_bytes();
-  status.is_full = !has_room(kRecordMaxBytes);
+  status.is_full = is_read_only() || !has_room(kRecordMaxBytes) || !has_room_for_rejected();
   // A drive whose reserve is large (it is small) is near full below its share as well.
   const auto near_full = static_cast<std::uint64_t>(
       options_->near_full_share / std::max(options_->full_share, options_->near_full_share) *

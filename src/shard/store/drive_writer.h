@@ -75,8 +75,10 @@ class DriveWriter {
 
   void release_index() { index_.reset(); }  // after finish()
 
-  Result<void> available() const;  // an error: why nothing goes any more
-  Result<void> has_room(std::uint64_t size_bytes) const;
+  Result<void> available() const;  // an error: why nothing is written any more
+  Result<void> readable() const { return is_read_only() ? Result<void>{} : available(); }
+  // NoSpace if another record does not fit. `attempt` is null before the first record of a shard.
+  Result<void> admit_record(const ShardTry* attempt);
   Task<Result<void>> refresh_capacity();  // from the file system
   Task<void> doubt_index();               // so that the next open rebuilds it
   void fill(DriveStatus& status) const;
@@ -92,10 +94,8 @@ class DriveWriter {
   std::set<ShardFileId> files_in_use() const;
   void file_added(ShardFileId id, std::uint64_t size_bytes);  // sealed
   void file_removed(ShardFileId id);
-  // The drive refuses everything from now on; the first reason stays.
-  void fail_index(Error error) {
-    if (!failed_) failed_ = std::move(error);
-  }
+  // The drive rejects writes from now on, and reads too unless the error is NoSpace.
+  void fail_index(Error error);
   const std::optional<Error>& failure() const { return failed_; }
   bool is_index_failed() const { return failed_.has_value() || is_index_doubtful_; }
 
@@ -121,11 +121,16 @@ class DriveWriter {
   };
   using Group = std::vector<Placed>;
 
+  // An index that ran out of space lacks only decisions that were not acknowledged, and compaction
+  // has stopped. So it still locates every acknowledged shard.
+  bool is_read_only() const { return failed_ && failed_->code == ErrorCode::NoSpace; }
+  bool has_room(std::uint64_t size_bytes) const;
+  bool has_room_for_rejected() const;
   std::set<ShardFileId> files_of_open_shards() const;
   std::uint64_t bytes_used_with(std::uint64_t size_bytes) const;
   std::uint64_t full_at_bytes() const;
   void note_error(const Error& error);
-  Result<void> check_segment(const ShardTry& attempt, const Segment& segment) const;
+  Result<void> check_segment(const ShardTry& attempt, const Segment& segment);
   Task<void> write_next();
   Task<Result<void>> ensure_room();
   Task<Result<void>> begin_file();
@@ -162,7 +167,8 @@ class DriveWriter {
   Signal file_sealed_;
   std::size_t unflushed_file_count_ = 0;  // sealed since the last flush of the index
   bool stopping_ = false;
-  std::optional<Error> failed_;  // the index is gone: nothing more until a restart
+  std::optional<Error>
+      failed_;  // the index is gone: nothing is written until the drive is reopened
   bool is_index_doubtful_ = false;
   std::shared_ptr<void> memory_;  // of the last group, used again unless somebody still holds it
   std::size_t memory_bytes_ = 0;
@@ -172,6 +178,7 @@ class DriveWriter {
   Sequence last_decision_;
   std::uint64_t used_bytes_;
   std::uint64_t capacity_bytes_ = 0;
+  std::uint64_t rejected_bytes_ = 0;  // the space that a rejected shard needed, until it is free
   std::uint64_t file_system_ = 0;
   Semaphore index_lock_;
   FileUsage usage_;

@@ -243,7 +243,7 @@ Result<std::unique_ptr<ShardWriter>> ShardStore::create(ShardKey key, ShardStamp
   PREDA_CHECK(writer_->available());
   if (key.role.value() >= kDataShardsMax + kParityShardsMax)
     return make_error(ErrorCode::InvalidArgument, "invalid shard role");
-  PREDA_CHECK(writer_->has_room(kRecordMaxBytes));
+  PREDA_CHECK(writer_->admit_record(nullptr));
   note_use();
   auto attempt = std::make_shared<ShardTry>(env_.clock, key, stamp, options_->shard_window_bytes);
   return make_shard_writer(writer_, std::move(attempt));
@@ -272,7 +272,7 @@ Task<Result<void>> ShardStore::remove(std::vector<ShardRemoval> removals, Instan
 
 Task<Result<IndexEntry>> ShardStore::find(ShardKey key) {
   if (closed_) co_return make_error(ErrorCode::Unavailable, "the drive is closed");
-  PREDA_CO_CHECK(writer_->available());
+  PREDA_CO_CHECK(writer_->readable());
   std::string encoded = encode_shard_key(key);
   auto value = index_->get_cached(kShardFamily, encoded);
   if (!value) {
@@ -444,7 +444,7 @@ Task<Result<std::vector<ShardInfo>>> ShardStore::inventory(std::optional<ShardKe
                                                            std::size_t count_max) {
   InFlight in_flight{*this};
   if (closed_) co_return make_error(ErrorCode::Unavailable, "the drive is closed");
-  PREDA_CO_CHECK(writer_->available());
+  PREDA_CO_CHECK(writer_->readable());
   auto collect = [index = index_, after, count_max]() -> Result<std::vector<ShardInfo>> {
     std::vector<ShardInfo> infos;
     auto iterator = index->iterate(kShardFamily);

@@ -446,6 +446,34 @@ TEST_F(ShardStoreTest, a_full_drive_refuses_writes_and_still_deletes) {
   for (std::uint32_t i = 2; i < count; ++i) expect_holds(i, 100 + i, 65536);
 }
 
+TEST_F(ShardStoreTest, a_drive_that_rejected_a_shard_is_full_until_such_a_shard_fits) {
+  constexpr std::uint64_t kFreeBytes = 200'000;  // more than a record, less than the shard
+  for (std::uint32_t i = 0; i < 10; ++i) ASSERT_TRUE(put(i, 100 + i, 65536));
+  const auto is_full_with = [this](std::uint64_t free_bytes) {
+    machine_.disk.capacity_bytes =
+        machine_.disk.used_bytes() + machine_.options.reserve_bytes + free_bytes;
+    const auto refresh = [](ShardStore* store) -> Task<bool> {
+      co_await store->refresh_space();
+      co_return store->status().is_full;
+    };
+    return machine_.run(refresh(machine_.store.get()));
+  };
+  ASSERT_FALSE(is_full_with(kFreeBytes));
+  EXPECT_EQ(put(50, 150, 400'000).error().code, ErrorCode::NoSpace);
+  EXPECT_TRUE(machine_.store->status().is_full);
+  EXPECT_TRUE(put(51, 151, 1000));
+  EXPECT_TRUE(is_full_with(kFreeBytes));
+  EXPECT_FALSE(is_full_with(1'000'000));
+  EXPECT_FALSE(is_full_with(kFreeBytes));  // until it rejects another shard
+}
+
+TEST_F(ShardStoreTest, a_shard_larger_than_an_empty_drive_does_not_mark_it_full) {
+  machine_.options.capacity_bytes = machine_.options.reserve_bytes + 200'000;
+  reopen();
+  EXPECT_EQ(put(1, 101, 400'000).error().code, ErrorCode::NoSpace);
+  EXPECT_FALSE(machine_.store->status().is_full);
+}
+
 TEST_F(ShardStoreTest, the_file_system_running_full_fails_cleanly) {
   for (std::uint32_t i = 0; i < 10; ++i) ASSERT_TRUE(put(i, 100 + i, 65536));
   machine_.disk.capacity_bytes = machine_.disk.used_bytes() + 100000;  // somebody else filled it

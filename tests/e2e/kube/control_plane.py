@@ -19,7 +19,7 @@ CONTROLLERS = "statefulset,endpoint,serviceaccount,pvc-protection,disruption,gar
 class ControlPlane:
     """Has one namespace, which enforces the `restricted` Pod Security level."""
 
-    def __init__(self, test, base):
+    def __init__(self, test, base, *api_server_options):
         self.test, self.base = test, base
         self.token = secrets.token_hex()
         self.config, certificate, key = base / "kubeconfig", base / "api.pem", base / "api.key"
@@ -43,7 +43,7 @@ class ControlPlane:
                    "--service-cluster-ip-range=10.96.0.0/24", f"--token-auth-file={base}/tokens",
                    f"--tls-cert-file={certificate}", f"--tls-private-key-file={key}",
                    f"--service-account-issuer={SERVER}", f"--service-account-key-file={key}",
-                   f"--service-account-signing-key-file={key}")
+                   f"--service-account-signing-key-file={key}", *api_server_options)
         with outcomes.setup("start the API server"):
             harness.wait_for("the API server is ready", self.is_ready, 300)
         self.start("kube-controller-manager", f"--kubeconfig={self.config}", "--secure-port=0",

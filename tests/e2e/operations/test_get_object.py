@@ -34,8 +34,10 @@ class GetObject(OperationTest):
         self.put(body=b"")
         answer = self.s3.get_object(Bucket=self.name, Key="k")
         self.assertEqual((self.status(answer), answer["ContentLength"], answer["Body"].read()), (200, 0, b""))
-        for asked in ("bytes=0-", "bytes=0-0", "bytes=-1"):
+        for asked in ("bytes=0-", "bytes=0-0"):
             self.refused("InvalidRange", self.s3.get_object, Bucket=self.name, Key="k", Range=asked)
+        suffix = self.s3.get_object(Bucket=self.name, Key="k", Range="bytes=-1")
+        self.assertEqual((self.status(suffix), suffix["Body"].read()), (200, b""))
 
     def test_parts(self):
         _, _, whole = self.upload((5 * MIB, 3))

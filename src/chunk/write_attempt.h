@@ -6,13 +6,14 @@
 #include <vector>
 
 #include "chunk/chunk_service.h"
+#include "chunk/stripe_cutter.h"
+#include "chunk/write_plan.h"
 
 namespace predastore::chunk {
 
-// What a ChunkWriter and the tasks that feed its stores share: one task a role, which opens the
-// shard on its node (or, as long as it has sent nothing, on a substitute), hands over segments, and
-// commits when no more come.
-struct WriterState : std::enable_shared_from_this<WriterState> {
+// One attempt of a ChunkWriter to store all shards. Each role has a task, which opens the shard on
+// its node or a substitute, hands over segments, and commits when no more come.
+struct WriteAttempt : std::enable_shared_from_this<WriteAttempt> {
   // A role is held when its node failed a moment ago and the quorum can be had without it: its
   // first segments are kept in case another node fails now.
   enum class Phase { idle, held, writing, durable, failed };
@@ -26,7 +27,6 @@ struct WriterState : std::enable_shared_from_this<WriterState> {
     WriteId write_id;
     ShortDriveId drive{};  // of a durable one, if the chunk is by drive
     Phase phase = Phase::idle;
-    bool is_spared = false;     // its own node is near full, another one takes it
     bool is_discarded = false;  // it was durable for nothing
     std::deque<Queued> queue;
     std::size_t in_append = 0;
@@ -34,12 +34,21 @@ struct WriterState : std::enable_shared_from_this<WriterState> {
     Signal wake;
   };
 
-  WriterState(ChunkService& chunk_service, ChunkTarget chunk_target);
+  WriteAttempt(ChunkService& chunk_service, ChunkTarget chunk_target, NodeFailures earlier);
 
-  void choose_nodes();
-  void spare_near_full();
+  static Task<Result<void>> write(std::shared_ptr<WriteAttempt> self, Buffer bytes, Hold hold);
+  // The layout has at least K shards, but check_result() may reject it.
+  static Task<Result<ChunkLayout>> finish(std::shared_ptr<WriteAttempt> self);
+  // After finish(): another attempt, if this one needs it and it can do better. Otherwise null.
+  std::shared_ptr<WriteAttempt> successor();
+  Result<void> check_result();
+
+  RsConfig rs() const { return plan.rs(); }
+  const Error* find_error(bool (*matches)(const Error&)) const;
+  Error too_few_shards() const;
+  std::size_t required_shards() const;
   std::size_t lost_count(bool with_held) const;
-  Result<void> still_possible() const;
+  Result<void> still_possible();
   void enqueue(const Buffer& stripe, const Hold& hold);
   bool has_room() const;
   bool is_settled() const;
@@ -52,21 +61,23 @@ struct WriterState : std::enable_shared_from_this<WriterState> {
   RoleSet apart_from(std::size_t role) const;
   void judge(std::size_t role, const Error* error);
   void give_up_misplaced();
-  bool substitute(std::size_t role);
+  void note_lost_drives();
   void fail(std::size_t role, Error error);
   void use_held();
   void start(std::size_t role);
   Task<Result<std::unique_ptr<shard::ShardWriter>>> open(std::size_t role);
   Task<Result<void>> feed(std::size_t role, shard::ShardWriter& writer);
-  static Task<void> run(std::shared_ptr<WriterState> self, std::size_t role);
+  static Task<void> run(std::shared_ptr<WriteAttempt> self, std::size_t role);
 
   ChunkService& service;
-  ChunkTarget target;
+  const ChunkTarget target;
+  const NodeFailures earlier_failures;
+  WritePlan plan;
   std::vector<std::unique_ptr<Role>> roles;
   // Of all roles (another one where a substitute takes over), so that a layout keeps it once.
   WriteId write_id;
-  // A node is a candidate several times: it stores each of its shards on another drive.
-  bool is_by_drive = false;
+  StripeCutter cutter;
+  Hold cutter_hold;  // of a last piece that is shorter than a stripe
   std::uint64_t size_bytes = 0;
   std::uint32_t stripe_count = 0;
   std::uint64_t crc64nvme = 0;

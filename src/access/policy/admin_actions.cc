@@ -1,0 +1,40 @@
+#include "access/policy/admin_actions.h"
+
+#include <array>
+
+namespace predastore::access::policy {
+namespace {
+
+// clang-format off
+constexpr auto kAdminActionsOnBuckets = std::to_array<std::string_view>({
+    "CancelImport", "FinishImport", "GetBucket", "GetImport", "GetObjectPlacement", "PlanRestore",
+    "RestoreBucket", "SetBucket",
+});
+constexpr auto kAdminActionsOnCluster = std::to_array<std::string_view>({
+    "Apply", "ApplyRing", "Browse", "ChangeDrives", "ChangeGroupMembers", "ChangeHeal",
+    "ChangeImports", "ChangeJob", "ChangeLifecycle", "ChangeMember", "ChangeNode",
+    "ChangePolicyHolders", "ChangeUserKey", "ConfirmExport", "CreateAccount", "CreateGroup",
+    "CreateKey", "CreateMasterKey", "CreateUser", "CreateUserKey", "DisableKey", "EnableKey",
+    "EndBackupSchedule", "Explain", "ExportKeyring", "GetActivity", "GetBackup",
+    "GetBackupSchedule", "GetCluster", "GetGroup", "GetHeal", "GetHealth", "GetKmsStatus",
+    "GetLifecycle", "GetMetrics", "GetPermissions", "GetPolicy", "GetRole", "GetStatus", "GetUser",
+    "ImportIam", "ImportKey", "ImportKeyring", "JoinNode", "ListAccounts", "ListBuckets",
+    "ListDrives", "ListGroups", "ListImports", "ListJobs", "ListKeys", "ListMasterKeys",
+    "ListMembers", "ListNodes", "ListPolicies", "ListRevokedCertificates", "ListRoles",
+    "ListStorageClasses", "ListUserKeys", "ListUsers", "PlanImport", "PlanLifecycle", "PutNode",
+    "RemoveAccount", "RemoveGroup", "RemoveKey", "RemovePolicy", "RemoveUser", "RemoveUserKey",
+    "ResetStorageClass", "RetireMasterKey", "RevertRing", "RevokeCertificate", "RevokeSessions",
+    "RotateKey", "RotateMasterKey", "SetBackupSchedule", "SetCluster", "SetGroup", "SetHealRate",
+    "SetImportLimits", "SetJobRate", "SetLifecycleDay", "SetMaintenance", "SetPolicy",
+    "SetStorageClass", "SetUser", "ShowRing", "StageRing", "StartImport", "StartJob",
+    "TraceRequests", "ValidatePolicy",
+});
+// clang-format on
+
+}  // namespace
+
+std::span<const std::string_view> admin_actions_on_buckets() { return kAdminActionsOnBuckets; }
+
+std::span<const std::string_view> admin_actions_on_cluster() { return kAdminActionsOnCluster; }
+
+}  // namespace predastore::access::policy

@@ -1,0 +1,14 @@
+#pragma once
+
+#include <span>
+#include <string_view>
+
+// The actions of the admin API, without their service. A test compares them with the route table.
+namespace predastore::access::policy {
+
+inline constexpr std::string_view kAdminService = "predastore:";
+
+std::span<const std::string_view> admin_actions_on_buckets();
+std::span<const std::string_view> admin_actions_on_cluster();  // their resource is "*"
+
+}  // namespace predastore::access::policy

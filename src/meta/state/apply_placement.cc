@@ -1,0 +1,84 @@
+// The chunks that have more shards in one zone than the current ring requires. Every new layout is
+// checked when it is stored. After a ring change, CheckPlacement reads the existing ones.
+#include <algorithm>
+#include <utility>
+
+#include "meta/state/transaction.h"
+
+namespace predastore::meta {
+namespace {
+
+constexpr std::uint32_t kCheckedLayoutsMax = 10'000;
+
+void set_misplaced(Transaction& txn, std::string_view chunk, bool is_misplaced) {
+  if (!is_misplaced && txn.system.misplaced_count() == 0) return;
+  std::string row = keys::misplaced(chunk);
+  if (txn.state.view().has(kTopology, row) == is_misplaced) return;
+  if (is_misplaced) {
+    txn.state.view().put(kTopology, std::move(row), {});
+    txn.system.set_misplaced_count(txn.system.misplaced_count() + 1);
+  } else {
+    txn.state.view().erase(kTopology, std::move(row));
+    txn.system.set_misplaced_count(txn.system.misplaced_count() - 1);
+  }
+}
+
+}  // namespace
+
+void note_placement(Transaction& txn, const ChunkLayout& layout) {
+  if (!txn.has_reached(feature::kPlacementCheck)) return;
+  const auto ring = txn.state.made_ring(RingEpoch{txn.system.ring_epoch()});
+  const bool is_misplaced = ring != nullptr && ring->is_misplaced(layout);
+  if (is_misplaced || txn.system.misplaced_count() > 0)
+    set_misplaced(txn, chunk_key(layout.object_id, layout.chunk_index), is_misplaced);
+}
+
+void forget_placement(Transaction& txn, const ObjectPart& part) {
+  if (txn.system.misplaced_count() == 0) return;
+  const std::uint32_t first = part.part_number.value() * kChunksPerPartMax;
+  for (std::uint32_t i = 0; i < part.chunk_count(); ++i)
+    set_misplaced(txn, chunk_key(part.object_id, ChunkIndex{first + i}), false);
+}
+
+bool is_placement_checked(State& state, const pb::System& system) {
+  if (feature_level_of(system) < feature::kPlacementCheck) return false;
+  const pb::PlacementCheck& check = system.placement_check();
+  if (check.ring_epoch() == system.ring_epoch() && check.is_complete()) return true;
+  const auto ring = state.made_ring(RingEpoch{system.ring_epoch()});
+  return ring != nullptr && !ring->has_shared_zones() && system.misplaced_count() == 0;
+}
+
+Result<void> apply_check_placement(Transaction& txn, pb::CheckPlacement& command) {
+  if (!txn.has_reached(feature::kPlacementCheck))
+    return make_error(ErrorCode::Unsupported, "the placement check requires feature level 12");
+  if (is_placement_checked(txn.state, txn.system))
+    return make_error(ErrorCode::AlreadyExists, "all layouts have been checked");
+  pb::PlacementCheck* check = txn.system.mutable_placement_check();
+  if (check->ring_epoch() != txn.system.ring_epoch()) check->Clear();
+  check->set_ring_epoch(txn.system.ring_epoch());
+  const std::size_t count_max = std::clamp(command.layouts_max(), 1U, kCheckedLayoutsMax);
+  std::vector<ChunkLayout> layouts;
+  {
+    Cursor cursor{txn.state.view(), kLayouts};
+    cursor.seek(check->cursor().empty() ? std::string{} : check->cursor() + '\0');
+    for (; cursor.valid() && layouts.size() < count_max; cursor.next()) {
+      auto layout = txn.state.decode_layout(cursor.key(), cursor.value());
+      if (!layout) break;
+      layouts.push_back(*std::move(layout));
+      check->set_cursor(std::string{cursor.key()});
+    }
+  }
+  const auto ring = txn.state.made_ring(RingEpoch{txn.system.ring_epoch()});
+  for (const ChunkLayout& layout : layouts) {
+    const bool is_misplaced =
+        ring != nullptr && ring->is_misplaced(layout) && !txn.state.is_released(layout.object_id);
+    set_misplaced(txn, chunk_key(layout.object_id, layout.chunk_index), is_misplaced);
+  }
+  if (layouts.size() < count_max) {
+    check->set_is_complete(true);
+    check->clear_cursor();
+  }
+  return {};
+}
+
+}  // namespace predastore::meta

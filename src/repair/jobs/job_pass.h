@@ -1,0 +1,43 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "model/job.h"
+
+namespace predastore::repair {
+
+// Why an item of a job was not completed.
+enum class Setback : std::uint8_t {
+  cancelled,  // the worker is stopping
+  overtaken,  // deleted or changed meanwhile: the next pass sees what it is now
+  waiting,    // for a node, or for space
+  damaged,    // a retry does not help
+  failed,
+};
+Setback setback_of(const Error& error);
+
+// What one pass over all items of a job did.
+struct JobPass {
+  std::uint64_t changed = 0;
+  std::uint64_t failed = 0;
+  std::uint64_t overtaken = 0;
+  std::uint64_t waiting = 0;
+  std::uint64_t damaged = 0;
+  std::vector<std::string> damaged_names{};  // the first few
+
+  // Counts an item that was not completed, and tells the operator about it in `progress`.
+  void note(JobProgress& progress, const std::string& name, const Error& error);
+  void note(JobProgress& progress, const std::string& name, const Error& error, Setback setback);
+  // The error of a job that gives up. `failure` describes the items: "7 FAILURE; ...".
+  Error summary(const JobProgress& progress, const char* failure) const;
+};
+
+// The detail of a job that waits, and whether `progress` has such a detail.
+std::string waiting_text(std::string_view reason);
+bool is_waiting(const JobProgress& progress);
+
+}  // namespace predastore::repair

@@ -1,0 +1,197 @@
+// Every kind of job in model/job_kinds.h, with every fault (rule 38 of docs/invariants.md).
+#include <gmock/gmock.h>
+
+#include "cluster/keys/key_rotation.h"
+#include "kms/key_manager.h"
+#include "lifecycle/rules.h"
+#include "meta/settings.h"
+#include "model/job_kinds.h"
+#include "repair/jobs/job_pass.h"
+#include "repair/restore/restore_plan.h"
+#include "sim/testing/object_cluster.h"
+
+namespace predastore::sim {
+namespace {
+
+enum class JobFault : std::uint8_t { node_down, node_full, damaged_object, leader_killed };
+constexpr std::array kJobFaultNames{"node_down", "node_full", "damaged_object", "leader_killed"};
+
+using JobCase = std::tuple<JobKindInfo, JobFault>;
+
+// Four nodes. Chunks of the bucket "wide" need all of them, and those of "narrow" need three.
+class JobFaults : public ObjectCluster, public ::testing::WithParamInterface<JobCase> {
+ protected:
+  static constexpr RsConfig kWide{3, 1};
+  static constexpr RsConfig kSafer{2, 2};
+
+  JobKind kind() const { return std::get<0>(GetParam()).kind; }
+  JobFault fault() const { return std::get<1>(GetParam()); }
+
+  void SetUp() override {
+    // Only what a crash leaves behind may need the sweep.
+    if (fault() == JobFault::node_down || fault() == JobFault::leader_killed) {
+      tunables_.sweep_interval = 5s;
+      tunables_.limits.write_epochs = 15;
+    }
+    start(4);
+    if (leader() == gateway_) ++gateway_;
+    ASSERT_TRUE(run(meta::LifecycleClient{meta()}.set_day_length(5000, soon())));
+    create_bucket("wide", kWide);
+    create_bucket("narrow", {2, 1});
+    put_each_form("narrow", "k");
+    if (kind() == JobKind::conversion) cluster_->kill(bystander(), Cluster::Death::process);
+    put_each_form("wide", "k");
+    ASSERT_TRUE(put("wide", "k0"));
+    ASSERT_TRUE(put("wide", "victim"));
+    // The job takes some seconds, so that a fault hits it at work.
+    ASSERT_TRUE(run(meta::settings::kJobRate.put(meta(), 500'000, soon())));
+  }
+
+  bool leads(std::size_t machine) {
+    return cluster_->is_up(machine) &&
+           node(machine).replica().status().role == raft::ReplicaRole::leader;
+  }
+  std::size_t leader() {
+    std::size_t machine = 0;
+    while (!leads(machine)) ++machine;
+    return machine;
+  }
+  // Neither the gateway nor the leader.
+  std::size_t bystander() {
+    std::size_t machine = cluster_->size() - 1;
+    while (machine == gateway_ || leads(machine)) --machine;
+    return machine;
+  }
+
+  // Removes two shards of the last chunk, so that a copy of the others is made first.
+  void damage_victim() {
+    const auto found = run(meta().get_object("wide", "victim", 0, 1U << 30, soon())).value();
+    const ChunkLayout& layout = found.layouts.back();
+    for (const int role : {0, layout.rs.width() - 1}) {
+      const ShardKey key{layout.object_id, layout.chunk_index,
+                         ShardRole{static_cast<std::uint8_t>(role)}};
+      const NodeId holder = layout.places[static_cast<std::size_t>(role)].node;
+      ASSERT_TRUE(run(node(gateway_).shards().remove(holder, {{key, layout.generation}}, soon())));
+    }
+    std::erase_if(stored_, [](const Stored& each) { return each.name.key == "victim"; });
+  }
+
+  void start_job(std::string argument) {
+    const auto job = run(meta().start_job(kind(), std::move(argument), soon()));
+    ASSERT_TRUE(job) << job.error().to_string();
+  }
+  void start_transitions() {
+    const meta::StorageClassChange change{{"STANDARD_IA", kSafer}, true, false};
+    ASSERT_TRUE(run(meta().set_storage_class(change, soon())));
+    pass(12s);  // all versions are due
+    const std::vector<lifecycle::Step> steps{{.days = 1U, .storage_class = "STANDARD_IA"}};
+    const lifecycle::Rule rule{.id = "cold", .transitions = steps, .noncurrent_transitions = steps};
+    const auto rules = lifecycle::rules_change("wide", {{rule}});
+    ASSERT_TRUE(run(meta::LifecycleClient{meta()}.set_rules(rules, soon())));
+  }
+  void start_restore() {
+    const auto last = run(meta().get_object("wide", "victim", 0, 0, soon())).value().record;
+    pass(2s);
+    put_each_form("wide", "k");
+    ASSERT_TRUE(put("wide", "victim"));
+    start_job(repair::RestoreSpec{"wide", last.incarnation, "", last.last_modified_ms}.encode());
+  }
+  void start_rebalance() {
+    RingRecord ring = state().ring;
+    for (RingSlot& slot : ring.slots) slot.slot = SlotId{slot.slot.value() + 10U};
+    ASSERT_TRUE(run(meta().new_ring(ring.epoch, ring, soon())));
+    start_job("");
+  }
+  // Gives the job work. Returns whether it has to read all of "wide/victim".
+  bool begin() {
+    switch (kind()) {
+      case JobKind::rs_migrate:
+        EXPECT_TRUE(run(meta().set_bucket_options({"wide", {}, kSafer, {}}, soon())));
+        start_job("wide");
+        return true;
+      case JobKind::lifecycle: start_transitions(); return true;
+      case JobKind::bucket_restore: start_restore(); return true;
+      case JobKind::conversion: cluster_->start(bystander()); return true;
+      case JobKind::rebalance: start_rebalance(); return false;
+      case JobKind::key_rotation:
+        EXPECT_TRUE(run(node(gateway_).key_manager().add_version({"default"}, soon())));
+        start_job(cluster::rotation_argument({"default", 2}));
+        return false;
+      // It writes as a client does, and its source needs HTTP: see tests/e2e/test_import_outage.py.
+      case JobKind::bucket_import: start_job(""); return false;
+    }
+    return false;
+  }
+
+  // Checks the layouts each time, which is several times a second while a test waits.
+  std::optional<JobRecord> job() {
+    for (const ChunkLayout& layout : layouts())
+      fewest_spare_ = std::min(fewest_spare_, spare_shards(layout));
+    const std::vector<JobRecord> jobs = run(meta().jobs(soon())).value();
+    const auto last = std::ranges::find(jobs.rbegin(), jobs.rend(), kind(), &JobRecord::kind);
+    return last == jobs.rend() ? std::nullopt : std::optional{*last};
+  }
+  bool has_ended() { return !is_active(job().value().state); }
+
+  void expect_end_or_reason(std::size_t machine) {
+    (void)holds_within(25s, [this] { return has_ended(); });
+    const JobRecord waiting = job().value();
+    if (waiting.state == JobState::done) return;
+    EXPECT_THAT(waiting.progress.detail,
+                ::testing::HasSubstr("node n" + std::to_string(machine + 1)));
+  }
+
+  int fewest_spare_ = 1;
+};
+
+TEST_P(JobFaults, no_part_loses_its_spare_shard_and_the_job_ends) {
+  if (fault() == JobFault::damaged_object) damage_victim();
+  const bool reads_victim = begin();
+  ASSERT_TRUE(holds_within(30s, [this] { return job().has_value(); }));
+  if (fault() == JobFault::node_down || fault() == JobFault::leader_killed) {
+    if (fault() == JobFault::leader_killed) pass(2s);
+    const std::size_t machine = fault() == JobFault::node_down ? bystander() : leader();
+    cluster_->kill(machine, Cluster::Death::power);
+    pass(3s);
+    expect_end_or_reason(machine);
+    cluster_->start(machine);
+    pass(3s);
+  } else if (fault() == JobFault::node_full) {
+    const std::size_t machine = bystander();
+    fill(machine);
+    expect_end_or_reason(machine);
+    make_room(machine);
+  }
+  const auto is_over = [this] {
+    return fault() == JobFault::damaged_object ? has_ended() : job()->state == JobState::done;
+  };
+  ASSERT_TRUE(holds_within(200s, is_over)) << job()->progress.detail;
+  const JobRecord ended = job().value();
+  if (fault() == JobFault::damaged_object && (reads_victim || ended.state != JobState::done)) {
+    EXPECT_EQ(ended.state, JobState::failed);
+    EXPECT_THAT(ended.progress.detail, ::testing::HasSubstr("damaged: wide/victim"));
+  }
+  if (reads_victim) {
+    EXPECT_GE(ended.progress.items_done, 1U);
+  }
+  EXPECT_TRUE(holds_within(55s, [this] { return count_unreferenced() == 0; }))
+      << count_unreferenced() << " shards were not reclaimed";
+  EXPECT_EQ(fewest_spare_, 1);
+  EXPECT_EQ(count_unreadable(), 0U);
+}
+
+std::string name_of_case(const ::testing::TestParamInfo<JobCase>& info) {
+  std::string kind = std::get<0>(info.param).name;
+  std::ranges::replace(kind, '-', '_');
+  return kind + "_" + kJobFaultNames.at(static_cast<std::size_t>(std::get<1>(info.param)));
+}
+
+INSTANTIATE_TEST_SUITE_P(
+    EveryKind, JobFaults,
+    ::testing::Combine(::testing::ValuesIn(kJobKinds),
+                       ::testing::Values(JobFault::node_down, JobFault::node_full,
+                                         JobFault::damaged_object, JobFault::leader_killed)),
+    name_of_case);
+
+}  // namespace
+}  // namespace predastore::sim

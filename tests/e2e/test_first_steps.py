@@ -1,0 +1,131 @@
+#!/usr/bin/env python3
+"""What a new user tries with one server: variables, URLs, and the first commands."""
+
+import io
+import json
+import subprocess
+import zipfile
+
+import botocore.exceptions
+
+import harness
+from console_client import Browser, fetch, query
+from declared_server import ACCESS_KEY, ROOT_KEY, SECRET_KEY, DeclaredServerTest, kill, s3_client
+
+S3, CONSOLE = "127.0.0.1:9000", "http://127.0.0.1:7979/"
+
+
+class FirstSteps(DeclaredServerTest):
+    def serve(self, *words: str, **variables: str) -> subprocess.Popen[bytes]:
+        """Starts a server with the variables of the container image."""
+        self.variables = {"PREDASTORE_DIR": str(self.base / "data")} | variables
+        process = self.spawn([harness.BINARY, "server", *words], ROOT_KEY | self.variables)
+        self.wait_for("the server serves", lambda: '"event":"serve"' in self.log())
+        return process
+
+    def cli(self, *words: str, code: int = 0) -> subprocess.CompletedProcess[str]:
+        done: subprocess.CompletedProcess[str] = self.execute(
+            [harness.BINARY, *words], self.variables
+        )
+        self.assertEqual(done.returncode, code, done.stderr)
+        return done
+
+    def test_commands_create_and_list_buckets_and_explain_errors(self) -> None:
+        self.serve()
+        self.assertEqual(self.cli("bucket", "create", "docs").stdout, "created bucket docs\n")
+        self.assertIn("already exists", self.cli("bucket", "create", "docs", code=1).stderr)
+        self.assertIn("IP address", self.cli("bucket", "create", "192.168.1.1", code=2).stderr)
+        with self.assertRaisesRegex(botocore.exceptions.ClientError, "adjacent dots"):
+            s3_client(S3).create_bucket(Bucket="a..b")
+        changed = self.cli("bucket", "set", "docs", "--quota", "1.5GB", "--rs", "1+0")
+        self.assertIn("1+0 has no redundancy", changed.stderr)
+        (bucket,) = json.loads(self.cli("bucket", "list", "--json").stdout)["buckets"]
+        self.assertEqual((bucket["name"], bucket["quota_bytes"]), ("docs", 1_500_000_000))
+        missing = self.cli("bucket", "show", "missing", code=4)
+        self.assertRegex(missing.stderr, "^predastore: no such bucket")
+        rate = json.loads(self.cli("job", "rate", "64MiB").stdout)
+        self.assertEqual(rate, {"bytes_per_second": 64 << 20})
+        on_terminal = ["script", "-qec", f"{harness.BINARY} job rate 64MiB", "/dev/null"]
+        self.assertIn("64.0 MiB per second", self.execute(on_terminal, self.variables).stdout)
+        self.assertIn("--read-write", self.cli("help", "key", "create").stdout)
+        self.assertIn('unknown command "crate"', self.cli("help", "key", "crate", code=2).stderr)
+        self.cli("key", "create", "--expires", "5s")
+        self.wait_for("the key expires", lambda: " expired " in self.cli("key", "list").stdout)
+
+    def test_commands_find_a_server_that_was_started_with_other_directories(self) -> None:
+        self.serve("data{1...2}", "--address", ":9005")
+        self.cli("health", "--wait", "60")
+        self.assertIn(ACCESS_KEY, self.cli("key", "ls").stdout)
+        mistyped = self.execute([harness.BINARY, "key", "ls"], {"PREDASTORE_DIR": "dtaa"})
+        self.assertNotEqual(mistyped.returncode, 0)
+
+    def test_the_entries_of_a_nas_are_ignored_and_any_other_is_named(self) -> None:
+        for name in ("@eaDir", "#recycle", ".zfs", ".DS_Store", "photos"):
+            (self.base / "data" / name).mkdir(parents=True)
+        self.assertIn('"photos"', self.execute([harness.BINARY, "server", "data"], {}).stderr)
+        (self.base / "data/photos").rmdir()
+        self.serve()
+
+    def test_a_variable_names_the_trusted_proxies(self) -> None:
+        self.serve(PREDASTORE_BUCKETS="docs:public", PREDASTORE_TRUSTED_PROXIES="::1,127.0.0.0/8")
+        client = s3_client(S3)
+        client.put_object(Bucket="docs", Key="a", Body=b"a")
+        policy = json.loads(client.get_bucket_policy(Bucket="docs")["Policy"])
+        policy["Statement"][0]["Condition"] = {"Bool": {"aws:SecureTransport": "true"}}
+        client.put_bucket_policy(Bucket="docs", Policy=json.dumps(policy))
+        url = f"http://{S3}/docs/a"
+        self.wait_for("HTTP is denied", lambda: fetch(url).status == 403)
+        forwarded = {"X-Forwarded-Proto": "https", "X-Forwarded-For": "10.0.0.77"}
+        self.assertEqual(fetch(url, headers=forwarded).status, 200)
+
+    def test_variables_enable_https_until_they_are_removed(self) -> None:
+        self.variables = {}
+        self.cli("cert", "init", "--dir", "ca")
+        self.cli("cert", "issue", "--dir", "ca", "--host", "s3.test", "--out", "s3")
+        self.cli("cert", "issue", "--dir", "ca", "--host", "other.test", "--out", "other")
+        for certificate, key in (("s3.key", "s3.pem"), ("s3.pem", "other.key")):
+            files = {"PREDASTORE_TLS_CERTIFICATE_FILE": certificate, "PREDASTORE_TLS_KEY_FILE": key}
+            refused = self.execute([harness.BINARY, "server", "data"], ROOT_KEY | files)
+            self.assertIn(f"cannot use {certificate} with the key {key}", refused.stderr)
+            self.assertFalse((self.base / "data").exists())
+        server = self.serve(
+            PREDASTORE_TLS_CERTIFICATE_FILE="s3.pem", PREDASTORE_TLS_KEY_FILE="s3.key"
+        )
+        self.assertIn(f"S3: https://{S3}\n", self.log())
+        self.cli("health", "--wait", "60")
+        self.cli("health", f"https://{S3}", code=1)  # the CA is unknown
+        kill(server)
+        self.serve()
+        self.assertIn(f"S3: http://{S3}\nconsole: http://127.0.0.1:7979\n", self.log())
+
+    def test_a_browser_is_sent_from_the_s3_port_to_the_console(self) -> None:
+        self.serve(PREDASTORE_BUCKETS="docs")
+        page = {"Accept": "text/html,*/*"}
+        response = fetch(f"http://{S3}/", headers=page)
+        self.assertEqual((response.status, response.headers["Location"]), (307, CONSOLE))
+        for headers in ({}, page | {"Host": "docs.localhost:9000"}, page | {"Host": "proxy"}):
+            self.assertEqual(fetch(f"http://{S3}/", headers=headers).status, 403, headers)
+
+    def test_links_through_a_tunnel_name_the_advertised_address(self) -> None:
+        subprocess.run(["ip", "address", "replace", "10.0.0.1/32", "dev", "lo"], check=True)
+        self.serve("--host", "10.0.0.1")
+        self.assertIn("ssh -L 7979:10.0.0.1:7979", self.log())
+        local = "http://localhost:7979"
+        tunnel = {"Host": "localhost:7979", "Origin": local, "Referer": local}
+        browser = Browser("http://10.0.0.1:7979/", headers=tunnel).sign_in(ACCESS_KEY, SECRET_KEY)
+        self.assertEqual(browser.user["s3_url"], "http://10.0.0.1:9000")
+
+    def test_the_console_reports_public_buckets_and_zips_colliding_names(self) -> None:
+        self.serve(PREDASTORE_BUCKETS="docs,open:public")
+        for key in ("10:00.log", "a", "a/b"):
+            s3_client(S3).put_object(Bucket="docs", Key=key, Body=b"x")
+        browser = Browser(CONSOLE).sign_in(ACCESS_KEY, SECRET_KEY)
+        buckets = browser.request("GET", "v1/browse").json()["buckets"]
+        self.assertEqual([each["is_public"] for each in buckets], [False, True])
+        self.assertEqual(buckets[0]["noncurrent_bytes"], 0)
+        body = browser.request("GET", "zip?" + query(bucket="docs")).body
+        self.assertEqual(zipfile.ZipFile(io.BytesIO(body)).namelist(), ["10_00.log", "a~1", "a/b"])
+
+
+if __name__ == "__main__":
+    harness.main()
