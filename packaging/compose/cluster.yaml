@@ -11,6 +11,7 @@ x-node: &node
     PREDASTORE_ROOT_ACCESS_KEY: admin
     PREDASTORE_ROOT_SECRET_KEY: ${PREDASTORE_ROOT_SECRET_KEY:?set it to 8 or more random characters}
     PREDASTORE_BUCKETS: uploads
+    PREDASTORE_S3_URL: http://localhost:9000  # for the console's links
     PREDASTORE_ENCRYPTION: ${PREDASTORE_ENCRYPTION:-}  # "on" encrypts new objects
   restart: unless-stopped
   read_only: true

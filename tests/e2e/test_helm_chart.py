@@ -117,6 +117,26 @@ class Chart(unittest.TestCase):
                          {found["PREDASTORE_VAULT_TOKEN_FILE"]: ("token", "token"),
                           found["PREDASTORE_VAULT_CA_FILE"]: ("tls", "ca.crt")})
 
+    def test_a_tls_secret_is_mounted_and_the_probes_use_https(self) -> None:
+        objects = render(tlsSecret="tls")
+        found = variables(objects)
+        self.assertEqual(secret_files(objects),
+                         {found["PREDASTORE_TLS_CERTIFICATE_FILE"]: ("tls", "tls.crt"),
+                          found["PREDASTORE_TLS_KEY_FILE"]: ("tls", "tls.key")})
+        container = pod_of(objects)["spec"]["containers"][0]
+        for probe in ("startupProbe", "livenessProbe", "readinessProbe"):
+            self.assertEqual(container[probe]["httpGet"]["scheme"], "HTTPS")
+
+    def test_the_ingress_example_sets_the_proxies_and_the_public_url(self) -> None:
+        values = yaml.safe_load((CHART.parent / "ingress-nginx.yaml").read_text())
+        found = variables(render(**values))
+        self.assertEqual(found["PREDASTORE_TRUSTED_PROXIES"], "10.244.0.0/16")
+        self.assertEqual(found["PREDASTORE_S3_URL"], "https://s3.example.com")
+        ingress = {"enabled": True, "hosts": ["*.s3.test", "s3.test", "b.test"]}
+        self.assertNotIn("PREDASTORE_S3_URL", variables(render(ingress=ingress)))
+        derived = render(ingress=ingress | {"tlsSecret": "tls"})
+        self.assertEqual(variables(derived)["PREDASTORE_S3_URL"], "https://s3.test")
+
     def test_invalid_values_are_rejected(self):
         for values, message in [
             ({"replicas": 2}, "/replicas"),

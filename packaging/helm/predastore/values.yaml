@@ -4,6 +4,9 @@
 replicas: 3
 # To scale down, first drain and remove the nodes. Then set this to the new replica count too.
 confirmScaleDown: 0
+# An upgrade is rejected if it would stop a healthy pod while another pod is down. To upgrade anyway,
+# set this to the revision that the error names.
+forceUpgradeRevision: 0
 
 image:
   # No public image exists. Push your build to a registry, or load it into the nodes under this name.
@@ -59,6 +62,12 @@ service:
   port: 9000
   annotations: {}
 
+# A Secret of type kubernetes.io/tls. With it, the pods serve S3 and the console over HTTPS only.
+tlsSecret: ""
+# Addresses or networks of proxies whose X-Forwarded-For and X-Forwarded-Proto are trusted.
+trustedProxies: []
+
+# packaging/helm/ingress-nginx.yaml has complete values.
 ingress:
   enabled: false
   className: ""
@@ -70,7 +79,7 @@ ingress:
 console:
   enabled: true
   url: ""    # as browsers reach the console, if it is behind an Ingress
-  s3Url: ""  # as clients reach S3, for share links
+  s3Url: ""  # as clients reach S3, for share links; default: the first Ingress host, if it has TLS
 
 # Serves /metrics on port 9100 of each pod, without authentication.
 metrics:

@@ -35,3 +35,24 @@ labelSelector:
   matchLabels:
     {{- include "predastore.selector" . | nindent 4 }}
 {{- end }}
+
+{{/* Takes a Pod, which may be empty. Renders nothing unless it is ready and not terminating. */}}
+{{- define "predastore.isReady" -}}
+{{- if not (dig "metadata" "deletionTimestamp" "" .) -}}
+{{- range dig "status" "conditions" list . -}}
+{{- if and (eq .type "Ready") (eq .status "True") }}true{{ end -}}
+{{- end -}}
+{{- end -}}
+{{- end }}
+
+{{/* console.s3Url, or else the first Ingress host without a wildcard. May be empty.
+Without ingress.tlsSecret, the scheme is unknown, because a load balancer may terminate TLS. */}}
+{{- define "predastore.s3Url" -}}
+{{- $url := (.Values.console).s3Url | default "" -}}
+{{- range ternary .Values.ingress.hosts list (and .Values.ingress.enabled (not (empty .Values.ingress.tlsSecret))) -}}
+{{- if not (or $url (contains "*" .)) -}}
+{{- $url = printf "https://%s" . -}}
+{{- end -}}
+{{- end -}}
+{{- $url -}}
+{{- end }}

@@ -9,6 +9,16 @@
       {{- fail (printf "scaling %s down to %d replicas stops nodes that may hold data. Drain and remove them first, then set confirmScaleDown=%d." $name $replicas $replicas) }}
     {{- end }}
   {{- end }}
+  {{- /* Kubernetes replaces pods from the highest ordinal down, and ignores the state of lower ones. */}}
+  {{- $down := "" }}
+  {{- range $ordinal := until (int (min $replicas .spec.replicas)) }}
+    {{- $pod := printf "%s-%d" $name $ordinal }}
+    {{- if not (include "predastore.isReady" (lookup "v1" "Pod" $.Release.Namespace $pod)) }}
+      {{- $down = $pod }}
+    {{- else if and $down (ne $.Release.Revision (int $.Values.forceUpgradeRevision)) }}
+      {{- fail (printf "pod %s is not ready, and an upgrade could stop a second pod. Wait until it is ready. To accept an outage instead, pass --set forceUpgradeRevision=%d." $down $.Release.Revision) }}
+    {{- end }}
+  {{- end }}
 {{- end }}
 {{- if .Values.auth.clusterSecret }}
   {{- with lookup "v1" "Secret" .Release.Namespace $name | dig "data" "cluster-secret" "" }}

@@ -4,6 +4,7 @@
 {{- $console := .Values.console | default dict }}
 {{- $encryption := .Values.encryption | default dict }}
 {{- $vault := $encryption.vault | default dict }}
+{{- $scheme := ternary "" ", scheme: HTTPS" (empty .Values.tlsSecret) }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -12,7 +13,7 @@ metadata:
 spec:
   replicas: {{ .Values.replicas }}
   serviceName: {{ $name }}-peers
-  # The first pod is never ready alone. Updates still replace one pod at a time.
+  # The first pod is never ready alone. checks.yaml rejects an update while a pod is down.
   podManagementPolicy: Parallel
   selector:
     matchLabels:
@@ -82,8 +83,15 @@ spec:
             {{- with $console.url }}
             - {name: PREDASTORE_CONSOLE_URL, value: {{ quote . }}}
             {{- end }}
-            {{- with $console.s3Url }}
+            {{- with include "predastore.s3Url" . }}
             - {name: PREDASTORE_S3_URL, value: {{ quote . }}}
+            {{- end }}
+            {{- if .Values.tlsSecret }}
+            - {name: PREDASTORE_TLS_CERTIFICATE_FILE, value: /run/predastore/tls.crt}
+            - {name: PREDASTORE_TLS_KEY_FILE, value: /run/predastore/tls.key}
+            {{- end }}
+            {{- with .Values.trustedProxies }}
+            - {name: PREDASTORE_TRUSTED_PROXIES, value: {{ join "," . | quote }}}
             {{- end }}
             {{- if $encryption.enabled }}
             - {name: PREDASTORE_ENCRYPTION, value: "on"}
@@ -116,16 +124,16 @@ spec:
             {{- end }}
           # Allows 30 minutes for the recovery of a large volume.
           startupProbe:
-            httpGet: {path: /-/live, port: s3}
+            httpGet: {path: /-/live, port: s3{{ $scheme }}}
             periodSeconds: 2
             failureThreshold: 900
           livenessProbe:
-            httpGet: {path: /-/live, port: s3}
+            httpGet: {path: /-/live, port: s3{{ $scheme }}}
             timeoutSeconds: 5
             failureThreshold: 6
           # Holds a rolling update until the node has the shards that it missed.
           readinessProbe:
-            httpGet: {path: /-/ready, port: s3}
+            httpGet: {path: /-/ready, port: s3{{ $scheme }}}
             periodSeconds: 3
             timeoutSeconds: 3
           lifecycle:
@@ -153,6 +161,9 @@ spec:
               - secret: {name: {{ include "predastore.secretName" . | quote }}}
               {{- if .Values.apply }}
               - secret: {name: {{ $name }}-apply}
+              {{- end }}
+              {{- with .Values.tlsSecret }}
+              - secret: {name: {{ quote . }}, items: [{key: tls.crt, path: tls.crt}, {key: tls.key, path: tls.key}]}
               {{- end }}
               {{- with $encryption.keyringSecret }}
               - secret: {name: {{ quote . }}, items: [{key: keyring, path: keyring}]}
