@@ -86,7 +86,7 @@ def capture(cluster, policy):
     save(page, "policy")
     cluster.kill(4)
     page.emulate_media(color_scheme="dark")
-    page.set_viewport_size(VIEWPORT | {"height": 620})
+    page.set_viewport_size(VIEWPORT | {"height": 700})
     go(page, "cluster")
     expect(page.locator(".node-tile.down")).to_be_visible()
     save(page, "cluster")

@@ -3,13 +3,15 @@
 A form is saved for one bucket, and its command runs in a shell for a twin. S3 must then return the
 same setting for both.
 """
+import email.utils
 import json
 import shlex
 import subprocess
+import time
 
 import harness
-from console_browser import PHONE, SOAK, button, expect, field, go, review
-from console_storage import StorageTest, names, unsigned
+from console_browser import PHONE, SOAK, button, confirm, expect, field, go, review
+from console_storage import StorageTest, names, route, unsigned
 from iam_clients import outcome
 
 # Text that a shell would interpret if the command did not quote it.
@@ -21,17 +23,20 @@ class Buckets(StorageTest):
         self.s3.create_bucket(Bucket=f"{name}-cli")
         return self.bucket(f"{name}-web")
 
-    def submit(self, form, label="Save"):
+    def submit(self, form, label="Save", confirmation=None):
         """Runs the form's command for the twin, and submits the form."""
         command = form.locator(".code-block pre").text_content().replace("-web", "-cli")
-        # Debian 12's AWS CLI ignores AWS_ENDPOINT_URL.
-        script = (f'aws() {{ command aws --endpoint-url {self.cluster.endpoint()} "$@"; }}\n'
-                  f'predastore() {{ {shlex.quote(str(harness.BINARY))} "$@"; }}\n{command}')
+        starts = f"aws --endpoint-url {self.cluster.endpoint()} ", "predastore "
+        for line in command.splitlines():
+            self.assertTrue(line.startswith(starts), line)
+        script = f'predastore() {{ {shlex.quote(str(harness.BINARY))} "$@"; }}\n{command}'
         environment = {**self.cluster.client_env(), "PREDASTORE_DEMO_DIR": str(self.cluster.dir)}
         done = subprocess.run(["bash", "-ec", script], env=environment, cwd=self.cluster.base,
                               capture_output=True, text=True, timeout=300)
         self.assertEqual(done.returncode, 0, f"{command}\n{done.stderr}")
         button(form, label).click()
+        if confirmation:
+            confirm(form.page, confirmation)
         if label == "Save":
             expect(button(form, label)).to_be_disabled()
         else:
@@ -57,11 +62,22 @@ class Buckets(StorageTest):
             field(dialog, "Bucket name").fill(name)
             expect(dialog.locator(".field-error")).to_contain_text(error)
             expect(button(dialog, "Create bucket")).to_be_disabled()
+        button(dialog, "Cancel").click()
+        button(page, "Create bucket").click()
+        field(dialog, "Bucket name").fill("ab")
+        button(dialog, "Create bucket").click()
+        for name, error in [("ab", "3 to 63"), ("photos-", "end with"), ("a..b", "adjacent dots"),
+                            ("192.168.1.1", "IP address"), ("xn--a", "reserved")]:
+            field(dialog, "Bucket name").fill(name)
+            expect(dialog.locator(".field-error")).to_contain_text(error)
+        review(page, "bucket-create-invalid")
         field(dialog, "Bucket name").fill("new-web")
         field(dialog, "Versioning").check()
         review(page, "bucket-create")
         self.submit(dialog, "Create bucket")
         expect(page.get_by_text("This bucket is empty")).to_be_visible()
+        expect(page.locator("main pre")).to_contain_text(
+            f"aws --endpoint-url {self.cluster.endpoint()} s3 cp")
         review(page, "objects-empty")
         self.assertEqual(self.setting("get_bucket_versioning", "new-web"), {"Status": "Enabled"})
 
@@ -79,6 +95,81 @@ class Buckets(StorageTest):
         for name in "new-web", "new-cli":
             self.assertEqual(outcome(self.s3.head_bucket, Bucket=name), "404 404")
 
+    def test_a_bucket_with_only_old_versions_shows_them_and_is_emptied(self) -> None:
+        bucket = self.versioned_bucket("leftovers")
+        for content in b"123", b"45":
+            self.put(bucket, {"d/a": content})
+        self.s3.delete_object(Bucket=bucket, Key="d/a")
+        contents = "2 noncurrent versions (5 B) and 1 delete marker"
+        page = self.open(f"buckets/{bucket}")
+        expect(page.get_by_text(f"This bucket still contains {contents}.")).to_be_visible()
+        review(page, "objects-noncurrent")
+        page.get_by_role("link", name="Show deleted").click()
+        expect(names(page)).to_have_text(["d/"])
+
+        page.get_by_role("link", name="Settings").click()
+        expect(page.get_by_role("heading", level=1)).to_have_text(f"{bucket}: settings")
+        button(page, "Delete bucket").click()
+        dialog = page.get_by_role("dialog")
+        button(dialog, "Empty bucket").click()
+        expect(dialog.get_by_role("status")).to_contain_text(f"The bucket contains {contents}.")
+        expect(button(dialog, "Empty bucket")).to_be_disabled()
+        dialog.get_by_role("textbox").fill(bucket)
+        review(page, "bucket-empty")
+        confirm(page, "Empty bucket")
+        self.s3.delete_bucket(Bucket=bucket)
+
+    def test_the_list_shows_public_buckets_and_noncurrent_versions(self) -> None:
+        bucket, key = self.versioned_bucket("website"), "a b/c+d"
+        self.bucket("webstore")
+        for content in b"old", b"page":
+            self.put(bucket, {key: content})
+        self.cluster.run("bucket", "set", bucket, "--public", "--dir", self.cluster.dir)
+        page = self.open("buckets")
+        field(page, "Filter by name").fill("webs")
+        rows = page.locator("tbody tr")
+        expect(rows.locator(".bucket-name")).to_have_text(["websitePublic", "webstore"])
+        review(page, "buckets-public")
+        page.get_by_role("link", name="3 B noncurrent").click()
+        expect(field(page, "Show deleted")).to_be_checked()
+        expect(page.locator(".page-header .badge")).to_have_text("Public")
+        go(page, route(bucket, key=key))
+        url = page.locator(".card", has_text="Public URL").locator(".name").text_content()
+        self.assertEqual(unsigned(url), (200, b"page"))
+        review(page, "object-public")
+
+    def test_the_page_of_a_bucket_offers_a_key_for_that_bucket(self) -> None:
+        bucket, other = self.bucket("keyed"), self.bucket("unkeyed")
+        page = self.open(f"buckets/{bucket}")
+        button(page, "Create access key").click()
+        expect(field(page.get_by_role("dialog"), bucket)).to_be_checked()
+        expect(field(page.get_by_role("dialog"), other)).not_to_be_checked()
+
+    def test_a_rule_that_deletes_objects_counts_them_and_needs_a_confirmation(self) -> None:
+        bucket = self.bucket("expiring")
+        self.put(bucket, {"logs/a": b"12", "logs/b": b"3", "other": b"4"})
+        page = self.open(f"buckets/{bucket}/settings?tab=lifecycle")
+        # The page reads the server's time from the response to HeadBucket.
+        in_three_days = email.utils.formatdate(time.time() + 3 * 86400, usegmt=True)
+        page.route(f"**/s3?bucket={bucket}",
+                   lambda head: head.fulfill(headers={"Date": in_three_days}))
+        dialog = page.get_by_role("dialog")
+        button(page, "Add rule").click()
+        field(dialog, "Rule name").fill("logs")
+        field(dialog, "Prefix").fill("logs/")
+        for days, due in ("4", "0 objects"), ("1", "2 objects (3 B)"):
+            field(dialog, "Delete objects after (days)").fill(days)
+            button(dialog, "Save rule").click()
+            expect(dialog).to_contain_text(f"Due now: {due}.")
+            expect(dialog).to_contain_text("deletes objects permanently")
+            review(page, "lifecycle-confirm")
+            button(dialog, "Back").click()
+        self.assertEqual(outcome(self.s3.get_bucket_lifecycle_configuration, Bucket=bucket),
+                         "404 NoSuchLifecycleConfiguration")
+        button(dialog, "Save rule").click()
+        confirm(page, "Save and delete")
+        expect(page.get_by_role("cell", name="Delete objects after 1 day")).to_be_visible()
+
     def test_quota_scheme_versioning_and_object_lock(self):
         bucket = self.twins("storage")
         page = self.open(f"buckets/{bucket}/settings")
@@ -91,12 +182,21 @@ class Buckets(StorageTest):
         button(scheme, "Save").click()
         expect(scheme.get_by_role("alert")).to_contain_text("needs 9 nodes")
         field(scheme, "Data shards").fill("1")
+        field(scheme, "Parity shards").fill("0")
+        button(scheme, "Save").click()
+        expect(page.get_by_role("dialog")).to_contain_text("new objects have no redundancy")
+        review(page, "scheme-confirm")
+        confirm(page, "Cancel")
+        self.assertEqual(self.command("bucket", "show", bucket)["rs"], "2+1")
         field(scheme, "Parity shards").fill("2")
         self.submit(scheme)
         review(page, "settings-storage")
         for name in bucket, "storage-cli":
             shown = self.command("bucket", "show", name)
             self.assertEqual((shown["quota_bytes"], shown["rs"]), (3 * harness.MIB, "1+2"))
+        field(scheme, "Parity shards").fill("1")
+        self.submit(scheme, confirmation="Save anyway")
+        self.assertEqual(self.command("bucket", "show", bucket)["rs"], "1+1")
 
         page.get_by_role("tab", name="Versioning and lock").click()
         expect(field(page, "Enable Object Lock")).to_be_disabled()
@@ -133,13 +233,13 @@ class Buckets(StorageTest):
 
         page = self.open(f"buckets/{bucket}/settings?tab=lifecycle")
         dialog = page.get_by_role("dialog")
-        expect(page.get_by_text("Expire on 2099-01-01")).to_be_visible()
+        expect(page.get_by_text("Delete objects on 2099-01-01")).to_be_visible()
         review(page, "settings-lifecycle")
         button(page, "Edit rule 1").click()
         field(dialog, "Prefix").fill(SHELL_TEXT)
         field(dialog, "Delete noncurrent versions after (days)").fill("14")
         review(page, "lifecycle-rule")
-        self.submit(dialog, "Save rule")
+        self.submit(dialog, "Save rule", "Save and delete")
         rules[0]["Filter"] = {"And": {"Prefix": SHELL_TEXT, "Tags": [tag]}}
         rules[0]["NoncurrentVersionExpiration"]["NoncurrentDays"] = 14
         self.assertEqual(self.setting("get_bucket_lifecycle_configuration", bucket)["Rules"], rules)

@@ -60,7 +60,7 @@ class Operations(ConsoleTest):
     def test_1_overview_shows_health_capacity_and_activity(self):
         page = self.open()
         expect(heading(page, "Healthy")).to_be_visible()
-        expect(page.get_by_text("Any 1 node")).to_be_visible()
+        expect(page.get_by_text("1 node", exact=True)).to_be_visible()
         expect(page.locator(".total", has_text="Objects")).to_contain_text("16")
         expect(page.get_by_role("progressbar", name="Used capacity")).to_be_visible()
         expect(page.locator(".plot canvas")).to_have_count(4)
@@ -87,7 +87,7 @@ class Operations(ConsoleTest):
         expect(command).to_contain_text("--errors")
         expect(page.get_by_text("Waiting for requests")).to_be_visible()
         script = 'predastore() { exec "$0" "$@" --count 1 --json --dir "$DIR"; }; DIR=$1\n'
-        trace = subprocess.Popen(["bash", "-c", script + command.inner_text(), harness.BINARY,
+        trace = subprocess.Popen(["bash", "-c", script + command.text_content(), harness.BINARY,
                                   self.cluster.dir], stdout=subprocess.PIPE)
         self.addCleanup(trace.communicate)
         self.addCleanup(trace.kill)
@@ -108,12 +108,18 @@ class Operations(ConsoleTest):
         review(page, "requests")
         button(rows.first, "GetObject").click()
         expect(fact(page, "Access key")).to_have_text(self.root_key()[0])
+        confirm(page, "Close")
+        page.set_viewport_size(PHONE)
+        expect(field(page, "Key prefix")).to_be_hidden()
+        button(page, "Show filters (2 set)").click()
+        expect(field(page, "Key prefix")).to_be_visible()
 
     def test_3_a_drain_is_previewed_and_paused_and_the_node_is_then_removed(self):
         self.command("job", "rate", "1024")
         page = self.open("cluster")
         expect(page.get_by_role("region", name="Zone rack-3")).to_contain_text("2 of 2 nodes up")
         expect(tile(page, "n1").get_by_role("progressbar")).to_have_count(2)
+        expect(tile(page, "n1")).to_contain_text("drives/1")
         expect(tile(page, "n5")).to_contain_text("Spare")
         review(page, "cluster")
         link(page, "n4").click()
@@ -178,14 +184,21 @@ class Operations(ConsoleTest):
         page = self.open()
         on_n3 = self.open(node=3, viewport=PHONE, dark=True)
         expect(on_n3.locator(".health")).to_be_visible()
+        expect(page.locator(".total", has_text="Drives")).to_contain_text("7 of 7 online")
+        elsewhere = self.open("buckets")
         self.cluster.kill(3)
         expect(on_n3.get_by_role("alert").first).to_contain_text("Node n3 has not reported since")
         expect(on_n3.get_by_text("Last known state")).to_be_visible()
 
         expect(heading(page, "Degraded")).to_be_visible()
-        expect(page.get_by_text("Nothing more", exact=True)).to_be_visible()
+        expect(page.locator(".health-tolerance")).to_contain_text("None")
+        expect(page.locator(".total", has_text="Used")).to_contain_text("As of")
+        expect(page.locator(".total", has_text="Drives")).to_contain_text("5 of 7 online")
+        expect(link(elsewhere, "Cluster degraded")).to_be_visible()
+        expect(elsewhere).to_have_title(re.compile("Degraded · Buckets"))
+        review(elsewhere, "status-mark")
         problems = page.get_by_role("list", name="Problems").first
-        expect(problems).to_contain_text("Start the node")
+        expect(problems).to_contain_text("systemctl status predastore")
         expect(problems).to_contain_text("predastore node replace n3")
         expect(problems).to_contain_text("Node n3 is down: ")
         expect(problems).not_to_contain_text(re.compile("`|Unavailable:|TimedOut"))
@@ -214,6 +227,7 @@ class Operations(ConsoleTest):
             self.cluster.kill(number)
         expect(heading(page, "Unavailable")).to_be_visible()
         expect(page.get_by_role("list", name="Problems").first).to_contain_text("Start the voters")
+        expect(page.get_by_text("The cluster serves no requests.")).to_be_visible()
         review(page, "overview-unavailable")
         go(page, "cluster/n1")
         expect(button(page, "Start maintenance")).to_be_disabled()

@@ -5,7 +5,7 @@ import json
 import shlex
 
 import harness
-from console_browser import ConsoleTest, button, confirm, expect, field, go, review
+from console_browser import ConsoleTest, button, confirm, expect, field, go, heading, review
 
 
 class Encryption(ConsoleTest):
@@ -29,7 +29,7 @@ class Encryption(ConsoleTest):
         review(page, "settings-encryption")
 
         twin = self.bucket("default-twin")
-        self.assertEqual(command[:3], ["aws", "s3api", "put-bucket-encryption"])
+        self.assertIn("put-bucket-encryption", command)
         self.s3.put_bucket_encryption(
             Bucket=twin, ServerSideEncryptionConfiguration=json.loads(command[-1])
         )
@@ -92,6 +92,7 @@ class Encryption(ConsoleTest):
         for label, is_on in ("Turn on", True), ("Turn off", False):
             button(page, label).click()
             confirm(page, label)
+            expect(heading(page, f"Cluster default {'On' if is_on else 'Off'}")).to_be_visible()
             self.assertEqual(
                 json.loads(self.cli("cluster", "show", "--output", "json"))["encryption"], is_on
             )

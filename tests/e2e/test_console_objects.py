@@ -1,8 +1,13 @@
 """The Objects pages of the web console: browsing, names, preview, tags, versions and deletion."""
 import base64
+import gzip
+import io
+import re
+import wave
+from typing import Any
 
 import harness
-from console_browser import PHONE, SOAK, button, expect, field, go, review
+from console_browser import PHONE, SOAK, button, confirm, expect, field, go, review
 from console_storage import StorageTest, downloaded, names, route
 
 MARKUP = "<img src=x onerror=alert(1)>"
@@ -29,7 +34,30 @@ def entry(page, name):
     return names(page).and_(page.get_by_title(name, exact=True))
 
 
+def choose(page: Any, name: str, action: str) -> Any:
+    """Selects an action in the menu of a row, and returns the dialog."""
+    button(page, f"Actions for {name}").click()
+    page.get_by_role("menuitem", name=action).click()
+    return page.get_by_role("dialog")
+
+
+def one_second_of_silence() -> bytes:
+    stored = io.BytesIO()
+    with wave.open(stored, "wb") as sound:
+        sound.setparams((1, 2, 8000, 0, "NONE", ""))
+        sound.writeframes(bytes(16000))
+    return stored.getvalue()
+
+
 class Objects(StorageTest):
+    def set_versioning(self, bucket: str, status: str) -> None:
+        self.s3.put_bucket_versioning(Bucket=bucket, VersioningConfiguration={"Status": status})
+
+    def versions(self, bucket: str) -> list[tuple[str, bytes]]:
+        listed = self.s3.list_object_versions(Bucket=bucket).get("Versions", [])
+        return [(each["Key"], self.get(bucket, each["Key"], VersionId=each["VersionId"]))
+                for each in listed]
+
     def test_c6_hostile_names_are_text_and_can_be_opened_downloaded_and_deleted(self):
         bucket = self.bucket("names")
         self.put(bucket, {key: key.encode() for key in HOSTILE_KEYS})
@@ -197,6 +225,7 @@ class Objects(StorageTest):
         rows, dialog = page.locator("tbody tr"), page.get_by_role("dialog")
         expect(rows).to_contain_text(["Delete marker", "6 B", "5 B"])
         expect(page.locator(".page-header .badge")).to_have_text("Deleted")
+        expect(rows.first.locator("time[title]")).to_have_text(re.compile(r" \d\d:\d\d:\d\d$"))
         review(page, "object-deleted")
         self.assertEqual(downloaded(page, button(rows.nth(1), "Download this version")), b"second")
 
@@ -226,6 +255,170 @@ class Objects(StorageTest):
         left = self.s3.list_object_versions(Bucket=bucket)
         self.assertEqual([version["Key"] for version in left["Versions"]], [f"{key}.bak"])
         self.assertNotIn("DeleteMarkers", left)
+
+    def test_the_delete_dialog_states_what_is_destroyed(self) -> None:
+        bucket = self.bucket("promises")
+        self.put(bucket, {"old": b"before versioning"})
+        page = self.open(route(bucket))
+        dialog = choose(page, "old", "Delete")
+        expect(dialog).to_contain_text("This permanently deletes 1 object (17 B).")
+        confirm(page, "Cancel")
+
+        self.set_versioning(bucket, "Enabled")
+        self.put(bucket, {"old": b"new"})
+        choose(page, "old", "Delete")
+        expect(dialog).to_contain_text("All versions are kept and can be restored")
+        review(page, "delete-versioned")
+        # The promise no longer holds when the user confirms it.
+        self.set_versioning(bucket, "Suspended")
+        button(dialog, "Delete").click()
+        expect(dialog.get_by_role("alert")).to_contain_text("versioning state")
+        expect(dialog).to_contain_text("1 version (17 B) with the ID null is deleted permanently")
+        review(page, "delete-suspended")
+        self.assertEqual(self.versions(bucket), [("old", b"new"), ("old", b"before versioning")])
+        confirm(page, "Delete")
+        self.assertEqual(self.versions(bucket), [("old", b"new")])
+
+        self.put(bucket, {"only": b"copy"})
+        page = self.open(route(bucket, key="only"), self.user(
+            "blind", {"Action": ["s3:GetObject", "s3:DeleteObject"], "Resource": "*"}))
+        button(page, "Delete").click()
+        expect(page.get_by_role("dialog")).to_contain_text(
+            "an unknown number of objects. The bucket's versioning state is unknown")
+
+    def test_the_row_menu_copies_and_renames_without_overwriting(self) -> None:
+        bucket, other = self.bucket("menu"), self.bucket("menu-other")
+        self.put(bucket, {"dump-10": b"ten", "dump-2": b"two"}, Metadata={"n": "1"},
+                 StorageClass="STANDARD_IA", Tagging="a=b")
+        page = self.open(route(bucket))
+        expect(names(page)).to_have_text(["dump-2", "dump-10"])
+        grid = page.get_by_role("grid")
+        grid.press("Shift+F10")
+        items = page.get_by_role("menuitem")
+        expect(items).to_have_text(["Download", "Share", "Copy", "Rename", "Delete"])
+        review(page, "objects-menu")
+        page.keyboard.press("ArrowUp")
+        expect(items.last).to_be_focused()
+        page.keyboard.press("Escape")
+        expect(grid).to_be_focused()
+        button(page, "Actions for dump-10").click()
+        self.assertEqual(downloaded(page, items.first), b"ten")
+
+        for action, label in ("Copy", "Destination key"), ("Rename", "New key"):
+            dialog = choose(page, "dump-2", action)
+            field(dialog, label).fill("dump-10")
+            button(dialog, action).click()
+            expect(dialog.get_by_role("alert")).to_contain_text("already exists")
+            review(page, f"object-{action.lower()}")
+            field(dialog, label).fill(f"{action} +é%2e?")
+            confirm(page, action)
+        expect(names(page)).to_have_text(["Copy +é%2e?", "Rename +é%2e?", "dump-10"])
+        choose(page, "Rename +é%2e?", "Rename")
+        field(dialog, "New key").fill("/moved")
+        confirm(page, "Rename")
+        self.assertEqual(self.versions(bucket),
+                         [("/moved", b"two"), ("Copy +é%2e?", b"two"), ("dump-10", b"ten")])
+
+        choose(page, "Copy +é%2e?", "Copy")
+        field(dialog, "Destination bucket").fill(other)
+        field(dialog, "Destination key").fill("a")
+        confirm(page, "Copy")
+        copy = self.s3.get_object(Bucket=other, Key="a")
+        self.assertEqual((copy["Body"].read(), copy["Metadata"], copy["StorageClass"],
+                          copy["TagCount"]), (b"two", {"n": "1"}, "STANDARD_IA", 1))
+
+    def test_a_rename_in_a_versioned_bucket_loses_no_version(self) -> None:
+        bucket = self.bucket("renames")
+        self.put(bucket, {"hidden": b"null"})
+        self.set_versioning(bucket, "Enabled")
+        self.s3.delete_object(Bucket=bucket, Key="hidden")
+        self.put(bucket, {"a": b"1"})
+        page = self.open(route(bucket))
+        dialog = choose(page, "a", "Rename")
+        field(dialog, "New key").fill("b")
+        review(page, "object-rename-versioned")
+        confirm(page, "Rename")
+        expect(names(page)).to_have_text(["b"])
+
+        self.set_versioning(bucket, "Suspended")
+        choose(page, "b", "Rename")
+        field(dialog, "New key").fill("hidden")
+        button(dialog, "Rename").click()
+        expect(dialog.get_by_role("alert")).to_contain_text("version null")
+
+        # Another client writes the destination before the copy, and the source before its deletion.
+        def write_first(relayed: Any) -> None:
+            if key := {"PUT": "c", "DELETE": "b"}.get(relayed.request.method):
+                self.put(bucket, {key: b"other"})
+            relayed.continue_()
+        page.route("**/s3?*key=*", write_first)
+        for key, error in ("c", "Nothing was copied"), ("d", "failed to delete the original"):
+            field(dialog, "New key").fill(key)
+            button(dialog, "Rename").click()
+            expect(dialog.get_by_role("alert")).to_contain_text(error)
+        self.assertEqual(self.versions(bucket), [
+            ("a", b"1"), ("b", b"other"), ("b", b"1"), ("c", b"other"), ("d", b"1"),
+            ("hidden", b"null")])
+
+    def test_a_copy_above_5_gib_uses_parts_and_does_not_overwrite(self) -> None:
+        bucket = self.bucket("huge")
+        self.put(bucket, {"film": b"x"}, Metadata={"n": "1"})
+        page, ranges = self.open(route(bucket)), []
+
+        # The page sees a huge source. The server copies its only byte as the first part.
+        def enlarge(relayed: Any) -> None:
+            request = relayed.request
+            if request.method == "HEAD":
+                headers = relayed.fetch().headers | {"content-length": str(5 * harness.GIB + 1)}
+                relayed.fulfill(headers=headers)
+            elif "partNumber" in request.url:
+                ranges.append(request.headers["x-amz-copy-source-range"])
+                relayed.continue_(
+                    headers=request.headers | {"x-amz-copy-source-range": "bytes=0-0"})
+            else:
+                relayed.continue_()
+        page.route("**/s3?*key=*", enlarge)
+        dialog = choose(page, "film", "Copy")
+        with page.expect_request(re.compile(r"uploadId=[^&]+$")) as end:
+            button(dialog, "Copy").click()
+        self.assertEqual(end.value.headers["if-none-match"], "*")
+        self.assertEqual((len(ranges), ranges[-1]), (6, f"bytes={5 << 30}-{5 << 30}"))
+        # The server rejects parts of one byte, and the page aborts the upload.
+        expect(dialog.get_by_role("alert")).to_be_visible()
+        self.assertNotIn("Uploads", self.s3.list_multipart_uploads(Bucket=bucket))
+        self.assertEqual(self.keys(bucket), ["film"])
+
+    def test_encoded_text_is_decoded(self) -> None:
+        bucket = self.bucket("encodings")
+        self.put(bucket, {name: f"\ufeffGrüße {name}".encode(name)
+                          for name in ("utf-16-le", "utf-16-be")})
+        self.put(bucket, {"small": gzip.compress("Grüße small".encode()), "wrong": b"plain",
+                          "large": gzip.compress(b"line\n" * 1_000_000)}, ContentEncoding="gzip")
+        page = self.open(route(bucket))
+        for key, text in [("utf-16-le", "Grüße utf-16-le"), ("utf-16-be", "Grüße utf-16-be"),
+                          ("small", "Grüße small"), ("wrong", "plain"),
+                          ("large", "Showing the start of the decompressed text.")]:
+            go(page, route(bucket, key=key))
+            expect(page.get_by_role("tabpanel")).to_contain_text(text)
+
+    def test_media_and_pdf_previews_ignore_the_stored_type(self) -> None:
+        bucket = self.bucket("media")
+        self.put(bucket, {"sound": one_second_of_silence(), "pdf": b"%PDF-1.4" + MARKUP.encode(),
+                          "film": b"\0\0\0\x18ftypisom" + MARKUP.encode()}, ContentType="text/html")
+        page = self.open(route(bucket, key="sound"))
+        expect(page.locator("audio")).to_have_js_property("duration", 1)
+        review(page, "object-audio")
+        for key, text in ("film", "cannot play this file"), ("pdf", "has no PDF viewer"):
+            go(page, route(bucket, key=key))
+            expect(page.get_by_role("tabpanel")).to_contain_text(text)
+
+        # The headless browser has no viewer, so it downloads the frame instead of displaying it.
+        go(page, route(bucket))
+        page.evaluate("Object.defineProperty(navigator, 'pdfViewerEnabled', {value: true}), 0")
+        with page.expect_download() as frame:
+            entry(page, "pdf").click()
+        self.assertRegex(frame.value.suggested_filename, r"\.pdf$")
+        self.assertRegex(page.locator("iframe").get_attribute("src"), "^blob:")
 
 
 if __name__ == "__main__":

@@ -2,11 +2,14 @@
 """The console on one machine: identities, Connect, drives, jobs, and every page on a phone and
 behind nginx."""
 import json
+import pathlib
 import re
+import shlex
 import shutil
 import subprocess
 import sys
 import time
+from typing import Any
 
 import harness
 from console_browser import (
@@ -15,6 +18,7 @@ from console_browser import (
     button,
     confirm,
     expect,
+    fact,
     field,
     go,
     heading,
@@ -38,7 +42,7 @@ PAGES = {
     "Encryption": "Master key default",
     "Users": "user/reader",
     "Policies": "AmazonS3FullAccess",
-    "My access keys": "Used by this session",
+    "Access keys": "This session",
     "Connect": "s3://reports",
 }
 
@@ -173,6 +177,9 @@ class Pages(ConsoleTest):
         expect(button(page, f"Enable {key['AccessKeyId']}")).to_be_visible()
         self.assertEqual(access()[1], "403 InvalidAccessKeyId")
         button(page, "Delete user").click()
+        for label in ("Keys to delete", "Inline policies to delete", "Groups to leave"):
+            expect(fact(page, label)).to_have_text("1")
+        review(page, "delete-user")
         confirm(page, "Delete user")
         self.assertEqual(outcome(self.iam.get_user, UserName="ann+1@example.com"),
                          "404 NoSuchEntity")
@@ -180,6 +187,7 @@ class Pages(ConsoleTest):
     def test_the_configurations_of_the_connect_page_work(self):
         page = self.open("connect", self.reader)
         expect(page.get_by_role("tabpanel")).to_contain_text("s3://reports")
+        expect(page.locator(".notice")).to_contain_text("set s3.url")
         review(page, "connect")
         env = {name: value for name, value in self.cluster.client_env().items()
                if name not in ("AWS_ENDPOINT_URL", *self.cluster.env)}
@@ -198,6 +206,7 @@ class Pages(ConsoleTest):
             with open(env[variable], "w") as file:
                 file.write(configuration)
             self.assertIn("a.csv", shell(command))
+        self.upload_with_rclone_and_the_template(configuration, env)
         exports, program = steps("Python")
         self.assertIn("a.csv", shell(f'{exports}\n"$0" -c "$1"', sys.executable, program))
 
@@ -208,6 +217,21 @@ class Pages(ConsoleTest):
         exports, commands = steps("restic", f"'{self.root_key()[1]}'")
         shell(f"{exports}\n{commands.removesuffix('restic backup .')}")
         self.s3.head_object(Bucket="vault", Key="restic/config")
+
+    def upload_with_rclone_and_the_template(self, configuration: str, env: dict[str, str]) -> None:
+        page = self.open("policies/new")
+        field(page, "Template").select_option(label="Read and write one bucket")
+        expect(field(page, "Policy document")).to_have_value(re.compile("s3:PutObject"))
+        bucket = self.bucket("template")
+        document = field(page, "Policy document").input_value().replace("my-bucket", bucket)
+        key = self.user("uploader", *json.loads(document)["Statement"])
+        path = pathlib.Path(env["RCLONE_CONFIG"])
+        path.write_text(
+            configuration.replace(self.reader[0], key[0]).replace(self.reader[1], key[1]))
+        # The template must also work with configurations that lack no_check_bucket.
+        subprocess.run(["rclone", "copy", "--s3-no-check-bucket=false", path,
+                        f"predastore:{bucket}"], env=env, check=True, timeout=120)
+        self.s3.head_object(Bucket=bucket, Key=path.name)
 
     def test_a_drive_is_added_and_removed(self):
         page = self.open("cluster")
@@ -248,6 +272,8 @@ class Pages(ConsoleTest):
         expect(row.locator(".badge")).to_have_text("OK")
         link(page, "Overview").click()
         expect(heading(page, "Healthy")).to_be_visible()
+        # The three drives are directories of one file system.
+        expect(page.locator(".health-tolerance")).to_contain_text(re.compile("None.*file system"))
         stored = self.s3.get_object(Bucket="reports", Key="a.csv")
         self.assertEqual(stored["Body"].read(), b"1,2\n")
 
@@ -302,6 +328,8 @@ class Pages(ConsoleTest):
 
     def test_a_hidden_tab_does_not_poll(self):
         page = self.open("connect")
+        requested = "performance.getEntries().some(({name}) => name.endsWith('v1/status'))"
+        harness.wait_for("the menu has requested the status", lambda: page.evaluate(requested), 90)
         page.clock.install()
         page.evaluate("Object.defineProperty(document, 'hidden', {get: () => window.isHidden})")
         page.evaluate("""() => {
@@ -316,6 +344,150 @@ class Pages(ConsoleTest):
         self.assertEqual(page.evaluate("polls"), 1)
         page.evaluate("isHidden = false; document.dispatchEvent(new Event('visibilitychange'))")
         self.assertGreater(page.evaluate("polls"), 1)
+
+
+class Keys(ConsoleTest):
+    cluster_class = Machine
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        super().setUpClass()
+        for bucket in ("backups", "payroll"):
+            cls.s3.create_bucket(Bucket=bucket)
+
+    def new_key(self, *options: str) -> dict[str, Any]:
+        key: dict[str, Any] = self.command("key", "create", *options)
+        return key
+
+    def stored(self, key_id: str) -> dict[str, Any]:
+        keys = self.command("key", "ls")["keys"]
+        return next(key for key in keys if key["access_key_id"] == key_id)
+
+    def rules(self, page: Any, key_id: str) -> set[str]:
+        """The policy of a key, regardless of its order."""
+        user = page.request.get(f"{self.url()}v1/accounts/root/users/{self.stored(key_id)['user']}")
+        statements = json.loads(user.json()["key_policies"][key_id])["Statement"]
+        return {json.dumps(each | {"Resource": resource}, sort_keys=True)
+                for each in statements for resource in each["Resource"]}
+
+    def take_key(self, page: Any) -> tuple[str, list[str]]:
+        """Returns the id of the new key, and the outcomes of its writes to both buckets."""
+        key = {"AccessKeyId": code(page, "Access key ID").inner_text(),
+               "SecretAccessKey": code(page, "Secret access key").inner_text()}
+        review(page, "key-created")
+        confirm(page, "Done")
+        s3 = client(self.cluster, "s3", key)
+        return key["AccessKeyId"], [outcome(s3.put_object, Bucket=bucket, Key="a")
+                                    for bucket in ("backups", "payroll")]
+
+    def test_the_dialog_creates_the_same_key_as_the_command(self) -> None:
+        page = self.open("keys")
+        button(page, "Create access key").click()
+        expect(button(page, "Create key")).to_be_disabled()
+        field(page, "Description").fill("<b>nightly</b>")
+        field(page, "Access").select_option("read-write")
+        field(page, "backups").check()
+        field(page, "Expires").select_option("date")
+        field(page, "Local time").fill("2020-01-01T00:00")
+        button(page, "Create key").click()
+        expect(page.get_by_role("alert")).to_contain_text("in the future")
+        field(page, "Expires").select_option("30")
+        command = page.get_by_role("dialog").locator("pre")
+        expect(command).to_contain_text("--read-write backups --expires 30d")
+        expect(command).to_be_hidden()
+        review(page, "create-key")
+        words = shlex.split(command.text_content())
+        button(page, "Create key").click()
+        key_id, writes = self.take_key(page)
+        self.assertEqual(writes, ["ok", "403 AccessDenied"])
+        twin = self.command(*words[1:])
+        self.assertEqual(self.rules(page, key_id), self.rules(page, twin["access_key_id"]))
+        self.assertAlmostEqual(self.stored(key_id)["expires_ms"], twin["expires_ms"], delta=600_000)
+        row = page.get_by_role("row").filter(has_text=key_id)
+        expect(row).to_contain_text("<b>nightly</b>")
+        button(row, "Read and write: backups").click()
+        expect(field(page, "Key policy")).to_have_value(re.compile("arn:aws:s3:::backups"))
+
+    def test_each_key_shows_its_limit_and_is_tested_with_it(self) -> None:
+        policy = self.cluster.base / "policy.json"
+        policy.write_text(allow("s3:GetObject"))
+        limits = {
+            "Read: all buckets": ["--read", "*"],
+            "Read: payroll/2030/*; Write: backups": ["--read=payroll/2030/", "--write=backups"],
+            "Custom policy": ["--policy", str(policy)],
+            "Limited by a key policy": ["--root", "--read", "backups"],
+            "No limit": ["--description", "legacy"],
+        }
+        ids = {text: self.new_key(*words)["access_key_id"] for text, words in limits.items()}
+        page = self.open("connect")
+        expired = self.new_key("--read", "backups", "--expires", "1s")
+        harness.wait_for("the key expires", lambda: time.time() * 1000 > expired["expires_ms"], 30)
+        go(page, "keys")
+        rows = page.get_by_role("row")
+        for text, key_id in ids.items():
+            expect(rows.filter(has_text=key_id).locator("[data-label=Limit]")).to_have_text(text)
+        expect(rows.filter(has_text=expired["access_key_id"])).to_contain_text("Expired")
+        review(page, "keys")
+        decision = page.get_by_role("status", name="Decision")
+        button(page, f"Test {expired['access_key_id']}").click()
+        field(page, "Resource").fill("backups/a")
+        expect(decision).to_contain_text("has expired")
+        confirm(page, "Close")
+
+        go(page, f"users/user/key-{ids['Read: all buckets']}")
+        field(page, "Action").fill("s3:PutObject")
+        expect(field(page, "Test as")).to_have_value(ids["Read: all buckets"])
+        field(page, "Resource").fill("payroll/a")
+        expect(decision).to_contain_text("Denied")
+        review(page, "key-user")
+        field(page, "Test as").select_option("")
+        expect(decision).to_contain_text("Allowed")
+
+    def test_a_replacement_keeps_the_limit(self) -> None:
+        first = self.new_key("--read-write", "backups", "--expires", "7d", "--description", "db")
+        page = self.open(f"users/user/{first['user']}")
+        button(page, "Create access key").click()
+        second, writes = self.take_key(page)
+        self.assertEqual(writes, ["ok", "403 AccessDenied"])
+
+        button(page, f"Replace {second}").click()
+        field(page, "Access").select_option("unlimited")
+        expect(page.get_by_role("dialog")).to_contain_text("does not keep the limit")
+        field(page, "Access").select_option("same")
+        expect(page.get_by_role("dialog")).to_contain_text("Read and write: backups")
+        review(page, "replace-key")
+        button(page, "Create key").click()
+        third, writes = self.take_key(page)
+        self.assertEqual(writes, ["ok", "403 AccessDenied"])
+        for key_id in (second, third):
+            for name in ("user", "description", "expires_ms"):
+                self.assertEqual(self.stored(key_id)[name], first[name])
+
+        for key_id in (first["access_key_id"], second):
+            button(page, f"Delete {key_id}").click()
+            expect(page.get_by_role("dialog").get_by_role("checkbox")).to_have_count(0)
+            confirm(page, "Delete access key")
+            expect(button(page, f"Delete {key_id}")).to_have_count(0)
+        button(page, f"Delete {third}").click()
+        expect(field(page, f"Also delete the user {first['user']}")).to_be_checked()
+        review(page, "delete-key")
+        confirm(page, "Delete access key")
+        expect(heading(page, "Users")).to_be_visible()
+        self.assertEqual(outcome(client(self.cluster, "iam").get_user, UserName=first["user"]),
+                         "404 NoSuchEntity")
+
+    def test_a_user_is_told_what_it_cannot_see_or_keep(self) -> None:
+        actions = ["iam:ListAccessKeys", "iam:CreateAccessKey", "s3:PutObject"]
+        credentials = self.user("ann", {"Action": actions, "Resource": "*"})
+        limited = self.new_key("--user", "ann", "--read", "backups")["access_key_id"]
+        page = self.open("keys", credentials)
+        row = page.get_by_role("row").filter(has_text=limited)
+        expect(row.locator("[data-label=Limit]")).to_have_text("Unknown")
+        button(page, f"Replace {limited}").click()
+        expect(page.get_by_role("dialog")).to_contain_text("does not keep any limit")
+        review(page, "replace-key-as-user")
+        button(page, "Create key").click()
+        self.assertEqual(self.take_key(page)[1], ["ok", "ok"])
 
 
 if __name__ == "__main__":

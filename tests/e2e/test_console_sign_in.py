@@ -51,7 +51,7 @@ class SignIn(ConsoleTest):
         type_key(page, self.root_key()[0], "wrong")
         expect(page.get_by_role("alert")).to_be_visible()
         review(page, "sign-in")
-        type_key(page, *self.root_key())
+        type_key(page, self.root_key()[0], f"{self.root_key()[1]} ")
 
         tab_to(page, page.get_by_role("tab", name="Users"))
         self.assertEqual(page.evaluate("document.cookie"), "")

@@ -151,6 +151,22 @@ class Transfers(StorageTest):
         harness.wait_for("the upload is aborted", lambda: not self.open_uploads(bucket), 90)
         self.assertEqual(self.get(bucket, "large"), b"other client")
 
+    def test_uploaded_utf8_text_is_shared_with_its_charset(self) -> None:
+        bucket = self.bucket("charset")
+        page = self.open(route(bucket), permissions=["clipboard-read", "clipboard-write"])
+        files = {f"{name}.txt": "Grüße".encode(name) for name in ("latin-1", "utf-16", "utf-8")}
+        tray = choose(page, "Upload files", self.write(files))
+        expect(tray.get_by_role("heading")).to_have_text("Uploaded 3 of 3 files")
+        types = [self.s3.head_object(Bucket=bucket, Key=key)["ContentType"] for key in files]
+        self.assertEqual(types, ["text/plain", "text/plain", "text/plain; charset=utf-8"])
+        button(page, "Actions for utf-8.txt").click()
+        page.get_by_role("menuitem", name="Share").click()
+        button(page, "Copy link").click()
+        expect(button(page, "Copied")).to_be_visible()
+        review(page, "share-copied")
+        self.assertEqual(unsigned(page.evaluate("navigator.clipboard.readText()")),
+                         (200, files["utf-8.txt"]))
+
     def test_c7_objects_and_folders_stream_to_disk(self):
         bucket = self.versioned_bucket("downloads")
         files = {"d/a": b"a", "d/b c+": b"b", "d/e/f": Pattern("f", MIB).bytes(), "d2/x": b"x"}
@@ -217,7 +233,7 @@ class Transfers(StorageTest):
         expect(field(page, "Contents")).to_have_text("shared")
         button(page, "Share").click()
         field(page, "Expires after").select_option("2 days")
-        button(page, "Create link").click()
+        expect(page.get_by_role("dialog").locator("pre")).to_contain_text(f"Expires={2 * 86400}")
         link = urllib.parse.urlsplit(page.get_by_role("dialog").locator("pre").text_content())
         review(page, "share")
         self.assertEqual(link.netloc, S3_HOST)

@@ -1,7 +1,8 @@
-import type { ComponentChildren } from "preact";
+import { Fragment, type ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { currentUser, signOut } from "../api/session";
-import { Button, Icon, Name, toastError, type IconName } from "../components";
+import { can, currentUser, signOut } from "../api/session";
+import { clusterAlert, useStatus } from "../api/status";
+import { Badge, Button, Icon, Name, stateTone, toastError, TONE_ICONS, type IconName } from "../components";
 import { href, useRoute } from "../lib/router";
 import { useStore } from "../lib/store";
 import { setTheme, theme, type Theme } from "../lib/theme";
@@ -39,6 +40,7 @@ export function Layout({ sections, current, children }: Props) {
             <img src={logo} alt="" width={26} height={26} />
             Predastore
           </a>
+          {can("predastore:GetStatus") && <StatusMark polls={!current?.pollsStatus} />}
           <button
             class="button ghost icon-only"
             aria-label="Menu"
@@ -49,19 +51,7 @@ export function Layout({ sections, current, children }: Props) {
           </button>
         </div>
         <div class="sidebar-menu">
-          <nav class="navigation" aria-label="Main">
-            {sections.map(({ id, icon, label }) => (
-              <a
-                key={id}
-                href={href([id])}
-                aria-current={id === current?.id ? "page" : undefined}
-                onClick={() => setMenuIsOpen(false)}
-              >
-                <Icon name={icon} size={18} />
-                {label}
-              </a>
-            ))}
-          </nav>
+          <Navigation sections={sections} current={current} onSelect={() => setMenuIsOpen(false)} />
           <div class="sidebar-footer">
             <ThemeSwitch />
             <Account />
@@ -72,6 +62,40 @@ export function Layout({ sections, current, children }: Props) {
         {children}
       </main>
     </div>
+  );
+}
+
+function Navigation({ sections, current, onSelect }: Omit<Props, "children"> & { onSelect: () => void }) {
+  return (
+    <nav class="navigation" aria-label="Main">
+      {sections.map(({ id, icon, label, group }, index) => (
+        <Fragment key={id}>
+          {group !== sections[index - 1]?.group && <p class="navigation-group">{group}</p>}
+          <a href={href([id])} aria-current={id === current?.id ? "page" : undefined} onClick={onSelect}>
+            <Icon name={icon} size={18} />
+            {label}
+          </a>
+        </Fragment>
+      ))}
+    </nav>
+  );
+}
+
+const STATUS_POLL_MS = 15_000;
+
+/** Shows on every page that the cluster is not healthy. */
+function StatusMark({ polls }: { polls: boolean }) {
+  const { error } = useStatus({ isEnabled: polls, pollMs: STATUS_POLL_MS });
+  const alert = useStore(clusterAlert);
+  useEffect(() => () => clusterAlert.set(undefined), []);
+  if (!alert && !error) return null;
+  const tone = alert && !error ? stateTone(alert) : "neutral";
+  return (
+    <a class="status-mark" href={href(["overview"])}>
+      <Badge tone={tone} icon={TONE_ICONS[tone]}>
+        Cluster {error ? "state unknown" : alert}
+      </Badge>
+    </a>
   );
 }
 

@@ -1,5 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
+import { ApiError } from "../api/http";
 import { signIn, startSingleSignOn, type RoleChoice, type Session } from "../api/session";
 import { Button, CodeBlock, Command, ErrorNotice, Message, Name, Notice, TextField } from "../components";
 import { useAction } from "../lib/hooks";
@@ -104,10 +105,21 @@ function PlainHttpHelp() {
   );
 }
 
+/** A pasted secret often has outer white space, but an imported secret may really contain it. */
+async function signInWithPastedKey(id: string, secret: string): Promise<void> {
+  try {
+    await signIn({ access_key_id: id, secret_access_key: secret });
+  } catch (error) {
+    const trimmed = secret.trim();
+    if (!(error instanceof ApiError && error.status === 401) || trimmed === secret || trimmed === "") throw error;
+    await signIn({ access_key_id: id, secret_access_key: trimmed });
+  }
+}
+
 function AccessKeyForm() {
   const [id, setId] = useState("");
   const [secret, setSecret] = useState("");
-  const action = useAction(() => signIn({ access_key_id: id.trim(), secret_access_key: secret }));
+  const action = useAction(() => signInWithPastedKey(id.trim(), secret));
   const submit = (event: Event): void => {
     event.preventDefault();
     action.run();

@@ -1,6 +1,7 @@
 import type { ComponentType } from "preact";
 import { can, currentUser } from "../api/session";
 import type { IconName } from "../components";
+import { canListAllKeys } from "../pages/access/accessKeys";
 import { KeysPage } from "../pages/access/Keys";
 import { PoliciesPage } from "../pages/access/PoliciesPage";
 import { UsersPage } from "../pages/access/UsersPage";
@@ -20,34 +21,56 @@ export interface Section {
   icon: IconName;
   Page: ComponentType;
   isOffered?: () => boolean;
+  /** The heading above its entry in the menu. */
+  group?: string;
+  /** The page calls `useStatus`, so the menu does not have to. */
+  pollsStatus?: boolean;
 }
 
 const needs = (action: string) => () => can(action);
-const hasKeys = () => currentUser().type !== "role" && can("iam:ListAccessKeys");
+const hasKeys = () => canListAllKeys() || (currentUser().type !== "role" && can("iam:ListAccessKeys"));
+const hasStatus = needs("predastore:GetStatus");
+
+const group = (name: string, ...sections: Section[]) => sections.map((section) => ({ ...section, group: name }));
 
 /** In the order of the menu. The first section that is offered is the start page. */
 export const SECTIONS: Section[] = [
-  { id: "overview", label: "Overview", icon: "overview", Page: OverviewPage, isOffered: needs("predastore:GetStatus") },
-  { id: "buckets", label: "Buckets", icon: "bucket", Page: BucketsPage },
-  { id: "cluster", label: "Cluster", icon: "server", Page: ClusterPage, isOffered: needs("predastore:GetStatus") },
-  { id: "jobs", label: "Jobs", icon: "jobs", Page: JobsPage, isOffered: needs("predastore:ListJobs") },
-  { id: "imports", label: "Imports", icon: "download", Page: ImportsPage, isOffered: needs("predastore:ListImports") },
-  {
-    id: "requests",
-    label: "Live requests",
-    icon: "activity",
-    Page: RequestsPage,
-    isOffered: needs("predastore:TraceRequests"),
-  },
-  {
-    id: "encryption",
-    label: "Encryption",
-    icon: "lock",
-    Page: EncryptionPage,
-    isOffered: needs("predastore:GetKmsStatus"),
-  },
-  { id: "users", label: "Users", icon: "users", Page: UsersPage, isOffered: needs("iam:ListUsers") },
-  { id: "policies", label: "Policies", icon: "policy", Page: PoliciesPage, isOffered: needs("iam:ListPolicies") },
-  { id: "keys", label: "My access keys", icon: "key", Page: KeysPage, isOffered: hasKeys },
-  { id: "connect", label: "Connect", icon: "plug", Page: ConnectPage },
+  { id: "overview", label: "Overview", icon: "overview", Page: OverviewPage, isOffered: hasStatus, pollsStatus: true },
+  ...group(
+    "Data",
+    { id: "buckets", label: "Buckets", icon: "bucket", Page: BucketsPage },
+    {
+      id: "imports",
+      label: "Imports",
+      icon: "download",
+      Page: ImportsPage,
+      isOffered: needs("predastore:ListImports"),
+    },
+    { id: "connect", label: "Connect", icon: "plug", Page: ConnectPage },
+  ),
+  ...group(
+    "Access",
+    { id: "keys", label: "Access keys", icon: "key", Page: KeysPage, isOffered: hasKeys },
+    { id: "users", label: "Users", icon: "users", Page: UsersPage, isOffered: needs("iam:ListUsers") },
+    { id: "policies", label: "Policies", icon: "policy", Page: PoliciesPage, isOffered: needs("iam:ListPolicies") },
+  ),
+  ...group(
+    "Cluster",
+    { id: "cluster", label: "Cluster", icon: "server", Page: ClusterPage, isOffered: hasStatus, pollsStatus: true },
+    { id: "jobs", label: "Jobs", icon: "jobs", Page: JobsPage, isOffered: needs("predastore:ListJobs") },
+    {
+      id: "requests",
+      label: "Live requests",
+      icon: "activity",
+      Page: RequestsPage,
+      isOffered: needs("predastore:TraceRequests"),
+    },
+    {
+      id: "encryption",
+      label: "Encryption",
+      icon: "lock",
+      Page: EncryptionPage,
+      isOffered: needs("predastore:GetKmsStatus"),
+    },
+  ),
 ];

@@ -15,7 +15,7 @@ export const TONE_ICONS: Record<Tone, IconName> = {
 const STATES: Record<Exclude<Tone, "neutral">, string[]> = {
   success: ["healthy", "up", "ok", "done", "active", "enabled"],
   warning: ["degraded", "draining", "near_full", "full", "paused", "waiting", "leaving", "maintenance", "suspended"],
-  danger: ["unavailable", "down", "failed", "missing", "damaged"],
+  danger: ["unavailable", "down", "failed", "missing", "damaged", "expired"],
   info: ["joining", "rebuilding", "running", "repairing"],
 };
 

@@ -36,8 +36,18 @@ export function CodeBlock({ text, title }: { text: string; title?: string }) {
 
 type CommandProps = { title?: string } & ({ words: Words } | { lines: Words[] });
 
-/** The shell command, or the commands, that do the same as a form. Each word is quoted. */
-export function Command({ title = "Equivalent command", ...props }: CommandProps) {
+/**
+ * A shell command, or several. Each word is quoted. Without a title, the commands do the same as a form, and are
+ * collapsed.
+ */
+export function Command({ title, ...props }: CommandProps) {
   const lines = "words" in props ? [props.words] : props.lines;
-  return <CodeBlock title={title} text={lines.map(shellCommand).filter(Boolean).join("\n")} />;
+  const block = <CodeBlock title={title} text={lines.map(shellCommand).filter(Boolean).join("\n")} />;
+  if (title !== undefined) return block;
+  return (
+    <details class="command">
+      <summary>Equivalent command</summary>
+      {block}
+    </details>
+  );
 }

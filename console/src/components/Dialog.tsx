@@ -41,7 +41,7 @@ export function Dialog(
   };
   return (
     <dialog ref={ref} class={props.wide ? "dialog wide" : "dialog"} aria-labelledby={titleId} onCancel={cancel}>
-      <form onSubmit={submit} onBeforeInput={props.onEdit}>
+      <form onSubmit={submit} onBeforeInput={props.onEdit} onChange={props.onEdit}>
         <h2 id={titleId}>{props.title}</h2>
         <div class="dialog-body stack">{props.children}</div>
         <div class="dialog-footer">{props.footer ?? <Button onClick={props.onClose}>Close</Button>}</div>

@@ -1,5 +1,8 @@
 import { Fragment, type ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
+import { clusterAlert } from "../api/status";
+import { capitalize } from "../lib/format";
+import { useStore } from "../lib/store";
 import { Icon } from "./Icon";
 import { Name, NameLink, visibleName } from "./Name";
 
@@ -16,9 +19,10 @@ interface PageProps {
 }
 
 export function Page({ title, description, parents, badges, actions, children }: PageProps) {
+  const alert = useStore(clusterAlert);
   useEffect(() => {
-    document.title = `${visibleName(title)} · Predastore`;
-  }, [title]);
+    document.title = `${alert ? `⚠ ${capitalize(alert)} · ` : ""}${visibleName(title)} · Predastore`;
+  }, [title, alert]);
   return (
     <div class="page">
       <div class="page-header">

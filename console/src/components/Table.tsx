@@ -9,19 +9,21 @@ export interface Column<Row> {
   kind?: "number" | "actions";
 }
 
-interface Props<Row> {
+export interface TableProps<Row> {
   /** The accessible name. */
   label: string;
   columns: Column<Row>[];
   rows: readonly Row[];
   rowKey: (row: Row) => string | number;
   dense?: boolean;
+  /** At phone width, this line replaces all columns except the first and the actions. */
+  summary?: (row: Row) => string;
 }
 
-/** At phone width, each row becomes a list of labelled values. */
-export function Table<Row>({ label, columns, rows, rowKey, dense }: Props<Row>) {
+/** At phone width, each row becomes a list of labelled values, unless it has a summary. */
+export function Table<Row>({ label, columns, rows, rowKey, dense, summary }: TableProps<Row>) {
   return (
-    <table class={dense ? "table dense" : "table"} aria-label={label}>
+    <table class={`table${dense ? " dense" : ""}${summary ? " summarized" : ""}`} aria-label={label}>
       <thead>
         <tr>
           {columns.map(({ header, kind }) => (
@@ -34,8 +36,8 @@ export function Table<Row>({ label, columns, rows, rowKey, dense }: Props<Row>) 
       <tbody>
         {rows.map((row) => (
           <tr key={rowKey(row)}>
-            {columns.map(({ header, kind, cell }) => (
-              <td key={header} class={kind} data-label={header}>
+            {columns.map(({ header, kind, cell }, index) => (
+              <td key={header} class={kind} data-label={header} data-summary={index === 0 ? summary?.(row) : undefined}>
                 <div>{cell(row)}</div>
               </td>
             ))}
@@ -46,7 +48,7 @@ export function Table<Row>({ label, columns, rows, rowKey, dense }: Props<Row>) 
   );
 }
 
-interface LoadedTableProps<Row> extends Omit<Props<Row>, "rows"> {
+interface LoadedTableProps<Row> extends Omit<TableProps<Row>, "rows"> {
   resource: Pick<Resource<readonly Row[]>, "data" | "error" | "reload">;
   /** Shown instead of a table without rows. A string becomes a one-line note. */
   empty: ComponentChildren;

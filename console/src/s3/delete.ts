@@ -1,7 +1,8 @@
 // Deletes objects and folders in batches.
 import { toError } from "../lib/hooks";
-import { type Cursor, type Entry, listPage, listVersionsOf } from "./listing";
+import { type Cursor, listPage, listVersionsOf } from "./listing";
 import { request, requestXml } from "./request";
+import type { Selection } from "./survey";
 import { childrenOf, isXmlText, textOf, toXml } from "./xml";
 
 const BATCH_KEYS = 1000;
@@ -17,8 +18,7 @@ export interface DeleteFailure extends Target {
 
 export interface BulkDelete {
   bucket: string;
-  /** A folder stands for every key that starts with its prefix, including the final slash. */
-  entries: Pick<Entry, "kind" | "key">[];
+  entries: Selection;
   /** Whether to delete all versions permanently instead of the current objects. */
   allVersions: boolean;
   signal: AbortSignal;

@@ -1,4 +1,5 @@
 // Requests for one object or version.
+import { currentUser } from "../api/session";
 import { type S3Request, hasStatus, request, requestXml, s3Url } from "./request";
 import type { Tag } from "./settings";
 import { childrenOf, textOf, toXml } from "./xml";
@@ -27,10 +28,8 @@ export interface ObjectInfo {
   metadata: [name: string, value: string][];
 }
 
-const COPY_BYTES_MAX = 5 * 2 ** 30;
-const COPY_PART_BYTES = 2 ** 30;
 const METADATA_PREFIX = "x-amz-meta-";
-const ENCRYPTION_HEADER = "x-amz-server-side-encryption";
+export const ENCRYPTION_HEADER = "x-amz-server-side-encryption";
 // The console moves headers that a browser would act on to this prefix.
 const MOVED_PREFIX = "x-predastore-";
 
@@ -40,6 +39,14 @@ function target({ bucket, key, versionId }: ObjectId, query?: S3Request["query"]
 
 export function downloadUrl(id: ObjectId): string {
   return s3Url(target(id));
+}
+
+/** The unsigned URL at the S3 endpoint. */
+export function publicUrl({ bucket, key }: ObjectId): string {
+  const segments = key.split("/").map(encodeURIComponent);
+  // Clients would resolve `a/../b` to another key.
+  const path = segments.join(segments.some((segment) => /^\.\.?$/.test(segment)) ? "%2F" : "/");
+  return `${currentUser().s3_url}/${bucket}/${path}`;
 }
 
 // S3 returns metadata beyond ASCII as the encoded words of RFC 2047.
@@ -106,57 +113,4 @@ export async function getTags(id: ObjectId): Promise<Tag[]> {
 
 export async function putTags(id: ObjectId, tags: Tag[]): Promise<void> {
   await request({ ...target(id, { tagging: "" }), method: "PUT", body: toXml("Tagging", { TagSet: { Tag: tags } }) });
-}
-
-/** Copies a version over its key, with its metadata, tags, storage class and encryption. */
-export async function restoreVersion(id: Required<ObjectId>, size: number, storageClass: string): Promise<void> {
-  const source = { "x-amz-copy-source": `${id.bucket}/${encodeURIComponent(id.key)}?versionId=${id.versionId}` };
-  const destination = { bucket: id.bucket, key: id.key };
-  const { headers: stored } = await request({ ...target(id), method: "HEAD" });
-  // No copy inherits the encryption of its source.
-  const encryption = Object.fromEntries([...stored].filter(([name]) => name.startsWith(ENCRYPTION_HEADER)));
-  if (size <= COPY_BYTES_MAX) {
-    const headers = { ...source, ...encryption, "x-amz-storage-class": storageClass };
-    await requestXml({ ...destination, method: "PUT", headers });
-    return;
-  }
-  const headers = { ...(await headersForCopy(id, stored)), ...encryption };
-  const uploadId = textOf(
-    await requestXml({ ...destination, method: "POST", query: { uploads: "" }, headers }),
-    "UploadId",
-  );
-  try {
-    const parts = [];
-    const partBytes = Math.max(COPY_PART_BYTES, Math.ceil(size / 10_000));
-    for (let start = 0; start < size; start += partBytes) {
-      const number: number = parts.length + 1;
-      const range = `bytes=${start}-${Math.min(start + partBytes, size) - 1}`;
-      const copied = await requestXml({
-        ...destination,
-        method: "PUT",
-        query: { uploadId, partNumber: String(number) },
-        headers: { ...source, "x-amz-copy-source-range": range },
-      });
-      parts.push({ PartNumber: number, ETag: textOf(copied, "ETag") });
-    }
-    const body = toXml("CompleteMultipartUpload", { Part: parts });
-    await requestXml({ ...destination, method: "POST", query: { uploadId }, body, omitChecksum: true });
-  } catch (error) {
-    await request({ ...destination, method: "DELETE", query: { uploadId } }).catch(() => undefined);
-    throw error;
-  }
-}
-
-// A multipart copy inherits nothing from its source.
-async function headersForCopy(id: ObjectId, headers: Headers): Promise<Record<string, string>> {
-  const kept =
-    /^(x-predastore-c|x-amz-meta-|(content-language|expires|x-amz-storage-class|x-amz-website-redirect-location)$)/;
-  const copied = [...headers]
-    .filter(([name]) => kept.test(name))
-    .map(([name, value]) => [name.replace(/^x-predastore-/, ""), value]);
-  if (headers.has("x-amz-tagging-count")) {
-    const tags = (await getTags(id)).map((tag) => `${encodeURIComponent(tag.Key)}=${encodeURIComponent(tag.Value)}`);
-    copied.push(["x-amz-tagging", tags.join("&")]);
-  }
-  return Object.fromEntries(copied) as Record<string, string>;
 }

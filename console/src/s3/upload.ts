@@ -43,6 +43,19 @@ async function withConnection<T>(signal: AbortSignal, work: () => Promise<T>): P
   }
 }
 
+/** Browsers display text without a charset as Latin-1. Of a large file, only the first part is checked. */
+async function contentTypeOf(content: Blob): Promise<string> {
+  const { type, size } = content;
+  if (!type.startsWith("text/") || type.includes("charset=")) return type || "application/octet-stream";
+  const start = await content.slice(0, PART_BYTES).arrayBuffer();
+  try {
+    const text = new TextDecoder("utf-8", { fatal: true }).decode(start, { stream: size > PART_BYTES });
+    return text.includes("\0") ? type : `${type}; charset=utf-8`;
+  } catch {
+    return type;
+  }
+}
+
 interface Part {
   PartNumber: number;
   ETag: string;
@@ -76,7 +89,7 @@ export class Upload {
   /** After a failure, another call sends only the missing parts. */
   async run(options: UploadOptions): Promise<void> {
     const condition: Record<string, string> = options.overwrite ? {} : { "If-None-Match": "*" };
-    const type = { "Content-Type": this.content.type || "application/octet-stream" };
+    const type = { "Content-Type": await contentTypeOf(this.content) };
     if (this.content.size <= PART_BYTES) {
       await this.send(1, this.content, { headers: { ...type, ...condition } }, options);
       return;

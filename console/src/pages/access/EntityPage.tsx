@@ -4,6 +4,7 @@ import {
   Button,
   Card,
   Command,
+  Facts,
   FormDialog,
   type Column,
   Loaded,
@@ -14,11 +15,23 @@ import {
   Page,
   Select,
   toast,
+  visibleName,
 } from "../../components";
+import { formatCount } from "../../lib/format";
 import { useLoad } from "../../lib/hooks";
 import { navigate } from "../../lib/router";
-import { accountOption, deleteEntity, getEntity, listEntities, listMemberships, membership, type Kind } from "./iam";
-import { Keys } from "./Keys";
+import { isExpired, listUserKeys } from "./accessKeys";
+import {
+  accountOption,
+  deleteEntity,
+  getEntity,
+  listEntities,
+  listEntityParts,
+  listMemberships,
+  membership,
+  type Kind,
+} from "./iam";
+import { UserKeys } from "./Keys";
 import { Permissions } from "./Permissions";
 import { PolicyTester, useDecision } from "./PolicyTester";
 import { entityHref, entityListHref, IamDialog, policyHref } from "./shared";
@@ -32,7 +45,6 @@ interface Props {
 export function EntityPage({ kind, name }: Props) {
   const entity = useLoad((signal) => getEntity(kind, name, signal), [kind, name]);
   const [isDeleting, setIsDeleting] = useState(false);
-  const decision = useDecision({ user: name });
   const noun = kind.toLowerCase();
   // Deleting the session's key would end the session before the user is deleted.
   const mayDelete = entity.data && entity.data.arn !== currentUser().arn && can(`iam:Delete${kind}`);
@@ -56,33 +68,70 @@ export function EntityPage({ kind, name }: Props) {
       }
     >
       <Loaded resource={entity}>
-        {({ boundary }) => (
-          <div class="split">
-            <div class="stack">
-              {boundary && (
-                <Notice>
-                  <p>
-                    A <a href={policyHref(boundary)}>permissions boundary</a> limits this user.
-                  </p>
-                </Notice>
-              )}
-              <Permissions kind={kind} name={name} onChange={decision.result.reload} />
-              {kind === "User" && <Keys user={name} />}
+        {({ boundary }) =>
+          kind === "User" ? (
+            <UserDetails name={name} boundary={boundary} />
+          ) : (
+            <div class="split">
+              <Permissions kind={kind} name={name} />
+              <Memberships kind={kind} name={name} />
             </div>
-            <div class="stack">
-              {kind === "User" && <PolicyTester decision={decision} />}
-              <Memberships kind={kind} name={name} onChange={decision.result.reload} />
-            </div>
-          </div>
-        )}
+          )
+        }
       </Loaded>
       {isDeleting && <DeleteEntityDialog kind={kind} name={name} onClose={() => setIsDeleting(false)} />}
     </Page>
   );
 }
 
+function UserDetails({ name, boundary }: { name: string; boundary: string | undefined }) {
+  const keys = useLoad((signal) => listUserKeys(name, signal), [name]);
+  const [choice, setChoice] = useState<string>();
+  const all = keys.data ?? [];
+  // A test of the user alone would allow what these keys cannot do.
+  const restricted = all.find((key) => key.details?.hasLimit !== false || isExpired(key));
+  const keyId = choice === "" ? "" : ((all.find(({ id }) => id === choice) ?? restricted)?.id ?? "");
+  const decision = useDecision(keyId ? { key: keyId } : { user: name });
+  const onChange = decision.result.reload;
+  const onKeyChange = (): void => {
+    keys.reload();
+    onChange();
+  };
+  const callers = [
+    ...all.map(({ id }) => ({ value: id, label: `Key ${visibleName(id)}` })),
+    { value: "", label: "The user, ignoring the limits of keys" },
+  ];
+  const hasLimits = all.some(({ details }) => details?.hasLimit);
+  return (
+    <>
+      <UserKeys user={name} keys={keys} onChange={onKeyChange} />
+      <div class="split">
+        <div class="stack">
+          {boundary && (
+            <Notice>
+              <p>
+                A <a href={policyHref(boundary)}>permissions boundary</a> limits this user.
+              </p>
+            </Notice>
+          )}
+          <Permissions
+            kind="User"
+            {...{ name, onChange }}
+            description={hasLimits ? "A key has these only within its limit." : undefined}
+          />
+          <Memberships kind="User" {...{ name, onChange }} />
+        </div>
+        <PolicyTester decision={decision}>
+          {all.length > 0 && <Select label="Test as" options={callers} value={keyId} onChange={setChoice} />}
+        </PolicyTester>
+      </div>
+    </>
+  );
+}
+
 function DeleteEntityDialog({ kind, name, onClose }: Props & { onClose: () => void }) {
   const noun = kind.toLowerCase();
+  const parts = useLoad((signal) => listEntityParts(kind, name, signal), [kind, name]);
   const remove = async (): Promise<void> => {
     await deleteEntity(kind, name);
     toast(`Deleted the ${noun} ${name}`);
@@ -93,20 +142,33 @@ function DeleteEntityDialog({ kind, name, onClose }: Props & { onClose: () => vo
       title={`Delete ${noun} ${name}`}
       submitLabel={`Delete ${noun}`}
       danger
+      disabled={!parts.data}
       onSubmit={remove}
       onClose={onClose}
     >
+      <Loaded resource={parts}>
+        {({ keys, policies, others }) => (
+          <Facts
+            items={[
+              kind === "User" && ["Keys to delete", formatCount(keys.length)],
+              ["Inline policies to delete", formatCount(policies.filter(({ arn }) => !arn).length)],
+              [kind === "User" ? "Groups to leave" : "Members to remove", formatCount(others.length)],
+            ]}
+          />
+        )}
+      </Loaded>
       <p>
         {kind === "User"
-          ? "The user's access keys stop working immediately, and its inline policies are deleted. Buckets and objects are kept."
-          : "The members lose the group's permissions, and its inline policies are deleted."}
+          ? "Clients, sessions and share links that use the user's keys stop working. Buckets, objects and managed policies are kept."
+          : "The members lose the group's permissions. Users and managed policies are kept."}{" "}
+        This cannot be undone.
       </p>
       {kind === "User" && <Command words={["predastore", "user", "rm", name, accountOption()]} />}
     </FormDialog>
   );
 }
 
-function Memberships({ kind, name, onChange }: Props & { onChange: () => void }) {
+function Memberships({ kind, name, onChange }: Props & { onChange?: () => void }) {
   const otherKind = kind === "User" ? "Group" : "User";
   const names = useLoad((signal) => listMemberships(kind, name, signal), [kind, name]);
   const [isAdding, setIsAdding] = useState(false);
@@ -115,7 +177,7 @@ function Memberships({ kind, name, onChange }: Props & { onChange: () => void })
     setIsAdding(false);
     setRemoving(undefined);
     names.reload();
-    onChange();
+    onChange?.();
   };
   const title = kind === "User" ? "Groups" : "Members";
   const addLabel = kind === "User" ? "Add to group" : "Add member";

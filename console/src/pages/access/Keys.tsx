@@ -4,75 +4,117 @@ import {
   Badge,
   Button,
   Card,
-  CodeBlock,
   Dialog,
+  formatPolicy,
+  Loaded,
   LoadedTable,
-  Notice,
+  Name,
+  NameLink,
   Page,
+  PolicyEditor,
   StateBadge,
   toast,
   toastError,
   type Column,
 } from "../../components";
 import { formatTime } from "../../lib/format";
-import { useAction, useLoad } from "../../lib/hooks";
-import { shellQuote } from "../../lib/shell";
-import { createKey, iam, listKeys, type AccessKey, type NewKey } from "./iam";
-import { IamDialog } from "./shared";
+import { useAction, useLoad, type Resource } from "../../lib/hooks";
+import {
+  canCreateLimitedKey,
+  canListAllKeys,
+  canReadLimit,
+  createKeyWith,
+  fetchLimit,
+  isExpired,
+  isKeyUser,
+  listAccountKeys,
+  listUserKeys,
+  ownUser,
+  type CreatedKey,
+  type Key,
+} from "./accessKeys";
+import { CreateKeyDialog } from "./CreateKeyDialog";
+import { DeleteKeyDialog } from "./DeleteKeyDialog";
+import { describeLimit } from "./grants";
+import { iam } from "./iam";
+import { NewKeyDialog } from "./NewKeyDialog";
+import { TestKeyDialog } from "./PolicyTester";
+import { entityHref, SearchableTable } from "./shared";
 
 export function KeysPage() {
+  const showsAll = canListAllKeys();
+  const keys = useLoad((signal) => (showsAll ? listAccountKeys(signal) : listUserKeys(ownUser(), signal)), [showsAll]);
+  const [isCreating, setIsCreating] = useState(false);
+  const { actions, dialogs } = useKeyActions(keys, keys.reload);
+  const close = (): void => {
+    setIsCreating(false);
+    keys.reload();
+  };
   return (
-    <Page title="My access keys" description="Credentials for S3 clients and for this console. Each key acts as you.">
-      <Keys user={undefined} />
+    <Page
+      title="Access keys"
+      description={`${showsAll ? "The credentials of all users" : "Your credentials"}, for S3 clients and this console.`}
+      actions={
+        currentUser().type !== "role" &&
+        can("iam:CreateAccessKey") && (
+          <Button variant="primary" icon="plus" onClick={() => setIsCreating(true)}>
+            Create access key
+          </Button>
+        )
+      }
+    >
+      <Loaded resource={keys}>
+        {(rows) => (
+          <SearchableTable
+            label="Access keys"
+            rows={rows}
+            columns={[KEY_COLUMN, ...(showsAll ? [OWNER_COLUMN] : []), ...DETAIL_COLUMNS, actions]}
+            rowKey={({ id }) => id}
+            searchText={({ id, user = "root", details }) => [id, user, details?.description].join("\n")}
+          />
+        )}
+      </Loaded>
+      {isCreating && <CreateKeyDialog onClose={close} />}
+      {dialogs}
     </Page>
   );
 }
 
-/** The keys of a user, or the caller's own. */
-export function Keys({ user }: { user: string | undefined }) {
-  const keys = useLoad((signal) => listKeys(user, signal), [user]);
-  const [created, setCreated] = useState<NewKey>();
-  const [deleting, setDeleting] = useState<string>();
-  const create = useAction(() => createKey(user).then(setCreated, toastError).then(keys.reload));
-  const toggle = useAction(({ id, isActive }: AccessKey) =>
-    iam("UpdateAccessKey", { UserName: user, AccessKeyId: id, Status: isActive ? "Inactive" : "Active" })
-      .then(() => toast(`${isActive ? "Disabled" : "Enabled"} ${id}`), toastError)
-      .then(keys.reload),
-  );
-  const actions = (key: AccessKey) => {
-    // Removing the session's key could lock the user out.
-    if (key.id === currentUser().access_key_id) return <Badge tone="info">Used by this session</Badge>;
-    const verb = key.isActive ? "Disable" : "Enable";
-    return (
-      <>
-        {can("iam:UpdateAccessKey") && (
-          <Button small label={`${verb} ${key.id}`} onClick={() => toggle.run(key)}>
-            {verb}
-          </Button>
-        )}
-        {can("iam:DeleteAccessKey") && (
-          <Button small icon="trash" label={`Delete ${key.id}`} onClick={() => setDeleting(key.id)} />
-        )}
-      </>
-    );
-  };
-  const columns: Column<AccessKey>[] = [
-    { header: "Access key ID", cell: ({ id }) => <code class="name">{id}</code> },
-    { header: "State", cell: ({ isActive }) => <StateBadge state={isActive ? "enabled" : "disabled"} /> },
-    { header: "Created", cell: ({ created }) => formatTime(created) },
-    { header: "Actions", kind: "actions", cell: actions },
-  ];
-  const closeDeletion = (): void => {
-    setDeleting(undefined);
-    keys.reload();
+interface UserKeysProps {
+  user: string;
+  keys: Resource<Key[]>;
+  onChange: () => void;
+}
+
+export function UserKeys({ user, keys, onChange }: UserKeysProps) {
+  const [isCreating, setIsCreating] = useState(false);
+  const [created, setCreated] = useState<CreatedKey>();
+  const { actions, dialogs } = useKeyActions(keys, onChange);
+  const model =
+    keys.data?.find(({ details }) => details?.hasLimit) ?? keys.data?.find(({ details }) => details?.expiresMs);
+  // A generated user stands for its one key, so a further key is a successor and needs no settings.
+  const isSole = isKeyUser(user) && keys.data?.length === 1 && canCreateLimitedKey();
+  const original = isSole && model?.details?.hasLimit && !isExpired(model) ? model : undefined;
+  const copy = useAction(async (key: Key) => {
+    const settings = { user, description: key.details?.description, expires_ms: key.details?.expiresMs };
+    await fetchLimit(key)
+      .then((policy) => createKeyWith({ ...settings, policy }))
+      .then(setCreated, toastError);
+  });
+  const close = (): void => {
+    setIsCreating(false);
+    setCreated(undefined);
+    onChange();
   };
   return (
     <Card
       title="Access keys"
+      description={original && "A new key gets the same limit, expiry and description."}
       flush
       actions={
+        (keys.data ?? keys.error) &&
         can("iam:CreateAccessKey") && (
-          <Button small busy={create.busy} onClick={create.run}>
+          <Button small busy={copy.busy} onClick={() => (original ? copy.run(original) : setIsCreating(true))}>
             Create access key
           </Button>
         )
@@ -81,57 +123,132 @@ export function Keys({ user }: { user: string | undefined }) {
       <LoadedTable
         label="Access keys"
         resource={keys}
-        columns={columns}
+        columns={[KEY_COLUMN, ...DETAIL_COLUMNS, actions]}
         rowKey={({ id }) => id}
         empty="The user has no access key."
       />
-      {created && <NewKeyDialog accessKey={created} onClose={() => setCreated(undefined)} />}
-      {deleting !== undefined && <DeleteKeyDialog user={user} id={deleting} onClose={closeDeletion} />}
+      {isCreating && <CreateKeyDialog user={user} model={model} onClose={close} />}
+      {created && <NewKeyDialog accessKey={created} onClose={close} />}
+      {dialogs}
     </Card>
   );
 }
 
-function DeleteKeyDialog({ user, id, onClose }: { user: string | undefined; id: string; onClose: () => void }) {
+const UNKNOWN = (
+  <span class="muted" title="Your policies do not allow predastore:ListUserKeys.">
+    Unknown
+  </span>
+);
+
+const KEY_COLUMN: Column<Key> = {
+  header: "Key",
+  cell: ({ id, createdMs, details }) => (
+    <div class="key-name">
+      {details?.description && (
+        <p class="strong">
+          <Name value={details.description} />
+        </p>
+      )}
+      <code>
+        <Name value={id} />
+      </code>
+      {createdMs > 0 && <p class="hint">Created {formatTime(createdMs).slice(0, 10)}</p>}
+    </div>
+  ),
+};
+
+const OWNER_COLUMN: Column<Key> = {
+  header: "Owner",
+  cell: ({ user }) => {
+    if (user === undefined) return "Root user";
+    // The generated name only repeats a key's id.
+    const name = isKeyUser(user) ? `${user.slice(0, 10)}…` : user;
+    return (
+      <div class="key-owner" title={user}>
+        {can("iam:ListUsers") ? <NameLink value={name} href={entityHref("User", user)} /> : <Name value={name} />}
+      </div>
+    );
+  },
+};
+
+const DETAIL_COLUMNS: Column<Key>[] = [
+  { header: "Limit", cell: (key) => <Limit accessKey={key} /> },
+  {
+    header: "Expires",
+    cell: ({ details }) => (!details ? UNKNOWN : details.expiresMs ? formatTime(details.expiresMs) : "Never"),
+  },
+  {
+    header: "State",
+    cell: (key) => <StateBadge state={isExpired(key) ? "expired" : key.isActive ? "enabled" : "disabled"} />,
+  },
+];
+
+function Limit({ accessKey: key }: { accessKey: Key }) {
+  const policy = useLoad(key.details?.hasLimit && canReadLimit(key) ? () => fetchLimit(key) : null, [key.id]).data;
+  const [isOpen, setIsOpen] = useState(false);
+  if (!key.details) return UNKNOWN;
+  if (!key.details.hasLimit) return <>No limit</>;
+  if (policy === undefined) return <>Limited by a key policy</>;
   return (
-    <IamDialog
-      title="Delete access key"
-      danger
-      action="DeleteAccessKey"
-      parameters={{ UserName: user, AccessKeyId: id }}
-      done={`Deleted ${id}`}
-      onClose={onClose}
-    >
-      <p>
-        Clients, sessions and share links that use <code>{id}</code> stop working. This cannot be undone.
-      </p>
-    </IamDialog>
+    <>
+      <button class="link-button" title="Show the key policy" onClick={() => setIsOpen(true)}>
+        <Name value={describeLimit(policy)} />
+      </button>
+      {isOpen && (
+        <Dialog wide title={`Limit of ${key.id}`} onClose={() => setIsOpen(false)}>
+          <p>The key may do only what both this policy and the permissions of its owner allow.</p>
+          <PolicyEditor label="Key policy" value={formatPolicy(policy)} />
+        </Dialog>
+      )}
+    </>
   );
 }
 
-export function NewKeyDialog({ accessKey: { id, secret }, onClose }: { accessKey: NewKey; onClose: () => void }) {
-  const { s3_url, region } = currentUser();
-  const variables = {
-    AWS_ACCESS_KEY_ID: id,
-    AWS_SECRET_ACCESS_KEY: secret,
-    AWS_ENDPOINT_URL: s3_url,
-    AWS_DEFAULT_REGION: region,
-  };
-  const exports = Object.entries(variables).map(([name, value]) => `export ${name}=${shellQuote(value)}`);
-  return (
-    <Dialog
-      wide
-      title="Access key created"
-      onClose={onClose}
-      footer={
-        <Button variant="primary" onClick={onClose}>
-          Done
-        </Button>
-      }
-    >
-      <Notice tone="warning">Copy the secret now. It cannot be shown again.</Notice>
-      <CodeBlock title="Access key ID" text={id} />
-      <CodeBlock title="Secret access key" text={secret} />
-      <CodeBlock title="Environment variables" text={exports.join("\n")} />
-    </Dialog>
+type Verb = "Test" | "Replace" | "Delete";
+
+/** The column with the buttons of each key, and the dialog that they have opened. */
+function useKeyActions(keys: Resource<Key[]>, onChange: () => void) {
+  const [open, setOpen] = useState<{ verb: Verb; key: Key }>();
+  const toggle = useAction(({ id, user, isActive }: Key) =>
+    iam("UpdateAccessKey", { UserName: user, AccessKeyId: id, Status: isActive ? "Inactive" : "Active" })
+      .then(() => toast(`${isActive ? "Disabled" : "Enabled"} ${id}`), toastError)
+      .then(onChange),
   );
+  const cell = (key: Key) => {
+    const button = (verb: string, onClick: () => void) => (
+      <Button small label={`${verb} ${key.id}`} onClick={onClick}>
+        {verb}
+      </Button>
+    );
+    const opener = (verb: Verb) => () => setOpen({ verb, key });
+    // Only the root user can change its keys.
+    const may = (action: string) => can(action) && (key.user !== undefined || currentUser().type === "root");
+    // Removing the session's key could lock the user out.
+    const isInUse = key.id === currentUser().access_key_id;
+    const mayToggle = !isInUse && !isExpired(key) && may("iam:UpdateAccessKey");
+    return (
+      <>
+        {isInUse && <Badge tone="info">This session</Badge>}
+        {mayToggle && button(key.isActive ? "Disable" : "Enable", () => toggle.run(key))}
+        {can("predastore:Explain") && button("Test", opener("Test"))}
+        {may("iam:CreateAccessKey") && button("Replace", opener("Replace"))}
+        {!isInUse && may("iam:DeleteAccessKey") && (
+          <Button small icon="trash" label={`Delete ${key.id}`} onClick={opener("Delete")} />
+        )}
+      </>
+    );
+  };
+  const onClose = (): void => {
+    setOpen(undefined);
+    onChange();
+  };
+  const isLast = keys.data?.filter(({ user }) => user === open?.key.user).length === 1;
+  const dialogs = (
+    <>
+      {open?.verb === "Test" && <TestKeyDialog id={open.key.id} onClose={onClose} />}
+      {open?.verb === "Replace" && <CreateKeyDialog user={open.key.user} model={open.key} onClose={onClose} />}
+      {open?.verb === "Delete" && <DeleteKeyDialog accessKey={open.key} isLast={isLast} onClose={onClose} />}
+    </>
+  );
+  return { actions: { header: "Actions", kind: "actions", cell } satisfies Column<Key>, dialogs };
 }

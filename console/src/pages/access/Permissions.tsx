@@ -34,6 +34,8 @@ interface Permission {
 
 type Open = { dialog: "attach" } | { dialog: "inline"; policy?: string } | { dialog: "remove"; permission: Permission };
 
+const typeOf = ({ arn }: Permission): string => (!arn ? "Inline" : isBuiltIn(arn) ? "Built-in" : "Custom");
+
 function columnsFor(kind: Kind, setOpen: (open: Open) => void): Column<Permission>[] {
   return [
     {
@@ -47,7 +49,7 @@ function columnsFor(kind: Kind, setOpen: (open: Open) => void): Column<Permissio
           </button>
         ),
     },
-    { header: "Type", cell: ({ arn }) => (!arn ? "Inline" : isBuiltIn(arn) ? "Built-in" : "Custom") },
+    { header: "Type", cell: typeOf },
     {
       header: "Actions",
       kind: "actions",
@@ -69,13 +71,18 @@ function columnsFor(kind: Kind, setOpen: (open: Open) => void): Column<Permissio
   ];
 }
 
-export function Permissions({ kind, name, onChange }: Owner & { onChange: () => void }) {
+export function Permissions({
+  kind,
+  name,
+  description,
+  onChange,
+}: Owner & { description?: string; onChange?: () => void }) {
   const permissions = useLoad((signal) => listPermissions(kind, name, signal), [kind, name]);
   const [open, setOpen] = useState<Open>();
   const onClose = (): void => {
     setOpen(undefined);
     permissions.reload();
-    onChange();
+    onChange?.();
   };
   const actions = (
     <>
@@ -94,12 +101,13 @@ export function Permissions({ kind, name, onChange }: Owner & { onChange: () => 
   const common = { kind, name, onClose };
   const existing: Permission[] = permissions.data ?? [];
   return (
-    <Card title="Permissions" flush actions={actions}>
+    <Card title="Permissions" description={description} flush actions={actions}>
       <LoadedTable
         label="Permissions"
         resource={permissions}
         columns={columnsFor(kind, setOpen)}
         rowKey={(row) => row.arn ?? row.name}
+        summary={typeOf}
         empty="No policy is attached."
       />
       {open?.dialog === "attach" && <AttachDialog {...common} existing={existing} />}
@@ -154,7 +162,8 @@ function RemoveDialog({ kind, name, permission, onClose }: DialogProps & { permi
       onClose={onClose}
     >
       <p>
-        The policy {permission.name} no longer applies to {name}.
+        The policy {permission.name} no longer applies to {name}.{" "}
+        {permission.arn ? "The policy itself is kept." : "Its document is deleted permanently."}
       </p>
     </IamDialog>
   );

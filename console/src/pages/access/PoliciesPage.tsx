@@ -20,7 +20,7 @@ import {
   TextField,
   toast,
 } from "../../components";
-import { formatCount, formatTime } from "../../lib/format";
+import { formatCount, formatTime, plural } from "../../lib/format";
 import { useAction, useLoad } from "../../lib/hooks";
 import { href, navigate, useRoute } from "../../lib/router";
 import {
@@ -35,7 +35,7 @@ import {
   type Policy,
 } from "./iam";
 import { PolicyTester, useDecision } from "./PolicyTester";
-import { entityHref, NAME_HINT, policyHref, SearchableTable } from "./shared";
+import { BY_NAME, entityHref, NAME_HINT, policyHref, SearchableTable } from "./shared";
 import { TEMPLATES } from "./templates";
 
 const PARENTS = [{ label: "Policies", href: href(["policies"]) }];
@@ -46,6 +46,9 @@ const COLUMNS: Column<Policy>[] = [
   { header: "Attachments", kind: "number", cell: ({ attachments }) => formatCount(attachments) },
   { header: "Created", cell: ({ created, isBuiltIn }) => (isBuiltIn ? "–" : formatTime(created)) },
 ];
+
+const summary = ({ isBuiltIn, attachments }: Policy): string =>
+  `${isBuiltIn ? "Built-in" : "Custom"} · ${plural(attachments, "attachment")}`;
 
 export function PoliciesPage() {
   const { path, query } = useRoute();
@@ -69,7 +72,7 @@ function PolicyList() {
       }
     >
       <Loaded resource={policies}>
-        {(rows) => <SearchableTable label="Policies" rows={rows} columns={COLUMNS} />}
+        {(rows) => <SearchableTable label="Policies" rows={rows} columns={COLUMNS} summary={summary} {...BY_NAME} />}
       </Loaded>
     </Page>
   );

@@ -1,10 +1,11 @@
+import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { api, type Schema } from "../../api/client";
 import { can, currentUser } from "../../api/session";
-import { bindFields, Card, Message, Notice, TextField } from "../../components";
+import { bindFields, Card, Dialog, Message, Notice, TextField } from "../../components";
 import { useDebounced, useLoad } from "../../lib/hooks";
 
-type Subject = Pick<Schema<"Explain">, "user" | "draft_policy" | "draft_replaces">;
+type Subject = Pick<Schema<"Explain">, "user" | "key" | "draft_policy" | "draft_replaces">;
 
 const ACTIONS = [
   "GetObject",
@@ -31,21 +32,42 @@ export function useDecision(subject: Subject) {
   const explain = (signal: AbortSignal) =>
     api.post("/v1/accounts/{account}/explain", { path: { account: currentUser().account_id }, body, signal });
   const result = useLoad(body.action && body.resource ? explain : null, [settled]);
-  return { form, setForm, result, isDraft: subject.user === undefined };
+  return { form, setForm, result, isDraft: subject.draft_policy !== undefined };
 }
 
-export function PolicyTester({ decision }: { decision: ReturnType<typeof useDecision> }) {
-  const { form, setForm, result, isDraft } = decision;
+type Decision = ReturnType<typeof useDecision>;
+
+/** `children` select the caller. */
+export function PolicyTester({ decision, children }: { decision: Decision; children?: ComponentChildren }) {
   if (!can("predastore:Explain")) return null;
-  const bind = bindFields(form, setForm);
-  const { data, error } = result;
   return (
     <Card
       title="Test access"
       description={
-        isDraft ? "Uses the document in the editor, saved or not." : "Uses all policies that apply to this user."
+        decision.isDraft ? "Uses the document in the editor, saved or not." : "Uses all policies that apply."
       }
     >
+      {children}
+      <TestFields decision={decision} />
+    </Card>
+  );
+}
+
+export function TestKeyDialog({ id, onClose }: { id: string; onClose: () => void }) {
+  const decision = useDecision({ key: id });
+  return (
+    <Dialog title={`Test access of ${id}`} onClose={onClose}>
+      <p class="muted">Uses the key's state, limit and expiry, and all policies that apply to its owner.</p>
+      <TestFields decision={decision} />
+    </Dialog>
+  );
+}
+
+function TestFields({ decision: { form, setForm, result, isDraft } }: { decision: Decision }) {
+  const bind = bindFields(form, setForm);
+  const { data, error } = result;
+  return (
+    <>
       <TextField label="Action" suggestions={ACTIONS.map((action) => `s3:${action}`)} {...bind("action")} />
       <TextField label="Resource" placeholder="bucket/key" {...bind("resource")} />
       {isDraft && <TextField label="As user" placeholder="A user with only this policy" {...bind("user")} />}
@@ -68,6 +90,6 @@ export function PolicyTester({ decision }: { decision: ReturnType<typeof useDeci
           </Notice>
         )}
       </div>
-    </Card>
+    </>
   );
 }

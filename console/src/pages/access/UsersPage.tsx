@@ -1,6 +1,7 @@
 import { useRef, useState } from "preact/hooks";
 import { can } from "../../api/session";
 import {
+  Badge,
   Button,
   Card,
   Checkbox,
@@ -20,10 +21,11 @@ import {
 import { formatTime } from "../../lib/format";
 import { useLoad } from "../../lib/hooks";
 import { navigate, useRoute } from "../../lib/router";
+import { isKeyUser } from "./accessKeys";
 import { EntityPage } from "./EntityPage";
 import { createKey, iam, iamCommand, listEntities, listPolicies, type Entity, type Kind, type NewKey } from "./iam";
-import { NewKeyDialog } from "./Keys";
-import { entityHref, entityListHref, NAME_HINT, SearchableTable, type Request } from "./shared";
+import { NewKeyDialog } from "./NewKeyDialog";
+import { BY_NAME, entityHref, entityListHref, NAME_HINT, SearchableTable, type Request } from "./shared";
 
 const TABS = [
   { id: "User", label: "Users" },
@@ -85,7 +87,15 @@ function EntityTable({ kind, rows }: { kind: Kind; rows: Entity[] }) {
     );
   }
   const columns: Column<Entity>[] = [
-    { header: "Name", cell: ({ name }) => <NameLink value={name} href={entityHref(kind, name)} /> },
+    {
+      header: "Name",
+      cell: ({ name }) => (
+        <div class="row">
+          <NameLink value={name} href={entityHref(kind, name)} />
+          {kind === "User" && isKeyUser(name) && <Badge icon="key">Created for a key</Badge>}
+        </div>
+      ),
+    },
     {
       header: "ARN",
       cell: ({ arn }) => (
@@ -96,7 +106,8 @@ function EntityTable({ kind, rows }: { kind: Kind; rows: Entity[] }) {
     },
     { header: "Created", cell: ({ created }) => formatTime(created) },
   ];
-  return <SearchableTable label={`${kind}s`} rows={rows} columns={columns} />;
+  const summary = ({ created }: Entity) => `Created ${formatTime(created)}`;
+  return <SearchableTable label={`${kind}s`} {...{ rows, columns, summary, ...BY_NAME }} />;
 }
 
 interface CreateProps {

@@ -22,7 +22,7 @@ export interface Policy extends Entity {
   version: string;
 }
 
-export interface AccessKey {
+interface AccessKey {
   id: string;
   isActive: boolean;
   created: string;
@@ -129,14 +129,20 @@ export async function createKey(user: string | undefined): Promise<NewKey> {
   return { id: textOf(key, "AccessKeyId"), secret: textOf(key, "SecretAccessKey") };
 }
 
+/** What `deleteEntity` deletes or detaches. */
+export async function listEntityParts(kind: Kind, name: string, signal?: AbortSignal) {
+  const [keys, policies, others] = await Promise.all([
+    kind === "User" ? listKeys(name, signal) : [],
+    listPermissions(kind, name, signal),
+    listMemberships(kind, name, signal),
+  ]);
+  return { keys, policies, others };
+}
+
 /** IAM deletes only users and groups that have no keys, policies or memberships. */
 export async function deleteEntity(kind: Kind, name: string): Promise<void> {
   const owner = { [`${kind}Name`]: name };
-  const [keys, policies, others] = await Promise.all([
-    kind === "User" ? listKeys(name) : [],
-    listPermissions(kind, name),
-    listMemberships(kind, name),
-  ]);
+  const { keys, policies, others } = await listEntityParts(kind, name);
   for (const key of keys) await iam("DeleteAccessKey", { ...owner, AccessKeyId: key.id });
   for (const policy of policies) {
     if (policy.arn) await iam(`Detach${kind}Policy`, { ...owner, PolicyArn: policy.arn });

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import { Card, Command, Empty, FormDialog, Table, toast, Toolbar, type Column } from "../../components";
+import { Card, Command, Empty, FormDialog, Table, toast, Toolbar, type TableProps } from "../../components";
 import { formatCount } from "../../lib/format";
 import { href } from "../../lib/router";
 import { iam, iamCommand, type Entity, type Kind } from "./iam";
@@ -38,10 +38,14 @@ export function IamDialog({ action, parameters, done, children, ...dialog }: Iam
 
 const ROWS_MAX = 200;
 
+interface SearchableProps<Row> extends TableProps<Row> {
+  searchText: (row: Row) => string;
+}
+
 /** An account can have 10,000 users, so the table shows the first matches of a search. */
-export function SearchableTable<Row extends Entity>(props: { label: string; rows: Row[]; columns: Column<Row>[] }) {
+export function SearchableTable<Row>({ searchText, ...props }: SearchableProps<Row>) {
   const [search, setSearch] = useState("");
-  const matches = props.rows.filter(({ name }) => name.toLowerCase().includes(search.trim().toLowerCase()));
+  const matches = props.rows.filter((row) => searchText(row).toLowerCase().includes(search.trim().toLowerCase()));
   return (
     <Card flush>
       <Toolbar label={`Search ${props.label.toLowerCase()}`} search={search} onSearch={setSearch}>
@@ -50,10 +54,13 @@ export function SearchableTable<Row extends Entity>(props: { label: string; rows
         </span>
       </Toolbar>
       {matches.length > 0 ? (
-        <Table {...props} rows={matches.slice(0, ROWS_MAX)} rowKey={(row) => row.arn} />
+        <Table {...props} rows={matches.slice(0, ROWS_MAX)} />
       ) : (
         <Empty icon="search" title="No matches" />
       )}
     </Card>
   );
 }
+
+/** The props of a `SearchableTable` of users, groups or policies. */
+export const BY_NAME = { rowKey: ({ arn }: Entity) => arn, searchText: ({ name }: Entity) => name };

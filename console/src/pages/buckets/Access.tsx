@@ -29,15 +29,19 @@ async function loadAccess(bucket: string): Promise<Stored> {
   return { policy, block };
 }
 
-export function PublicAccess({ bucket, can }: SettingProps) {
+export function PublicAccess({ bucket, can, onAccessChange }: SettingProps) {
   const access = useLoad(() => loadAccess(bucket), [bucket]);
+  const onSaved = (): void => {
+    access.reload();
+    onAccessChange?.();
+  };
   return (
     <SettingCard
       title="Public access"
       description="Choose what clients may do without signing their requests."
       resource={access}
     >
-      {(stored) => <PublicAccessForm {...{ bucket, can, stored }} onSaved={access.reload} />}
+      {(stored) => <PublicAccessForm {...{ bucket, can, stored, onSaved }} />}
     </SettingCard>
   );
 }
@@ -122,15 +126,19 @@ function PublicAccessForm({ bucket, can, stored, onSaved }: FormProps<Stored>) {
   );
 }
 
-export function BucketPolicy({ bucket, can }: SettingProps) {
+export function BucketPolicy({ bucket, can, onAccessChange }: SettingProps) {
   const policy = useLoad(() => getPolicy(bucket), [bucket]);
+  const onSaved = (): void => {
+    policy.reload();
+    onAccessChange?.();
+  };
   return (
     <SettingCard
       title="Bucket policy"
       description="Allow or deny access to this bucket, in addition to the policies of users and roles."
       resource={policy}
     >
-      {(stored) => <PolicyForm {...{ bucket, can, stored }} onSaved={policy.reload} />}
+      {(stored) => <PolicyForm {...{ bucket, can, stored, onSaved }} />}
     </SettingCard>
   );
 }

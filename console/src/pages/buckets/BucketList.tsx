@@ -19,32 +19,71 @@ import { formatBytes, formatCount, formatTime, plural } from "../../lib/format";
 import { useLoad } from "../../lib/hooks";
 import { listingHref } from "../objects/location";
 import { CreateBucketDialog } from "./CreateBucketDialog";
+import { PublicBadge } from "./PublicBadge";
 
 type Bucket = Schema<"BrowsableBucket">;
 
-const COLUMNS: Column<Bucket>[] = [
-  {
-    header: "Name",
-    cell: ({ name, prefixes, is_importing: isImporting }) => (
-      <div class="bucket-name">
-        <Icon name="bucket" size={18} />
-        {["", ...prefixes].map((prefix) => (
-          <NameLink
-            key={prefix}
-            value={prefix || name}
-            href={listingHref({ bucket: name, prefix, showsDeleted: false })}
-          />
-        ))}
-        {isImporting && <Badge tone="info">Importing</Badge>}
+const Unknown = () => <span class="muted">Unknown</span>;
+
+function BucketName({ bucket }: { bucket: Bucket }) {
+  const { name, prefixes } = bucket;
+  const link = (prefix: string) => (
+    <NameLink key={prefix} value={prefix || name} href={listingHref({ bucket: name, prefix, showsDeleted: false })} />
+  );
+  return (
+    <div class="bucket-name">
+      <Icon name="bucket" size={18} />
+      <div class="row">
+        {link("")}
+        {bucket.is_public && <PublicBadge />}
+        {bucket.is_importing && <Badge tone="info">Importing</Badge>}
       </div>
-    ),
-  },
-  { header: "Objects", kind: "number", cell: ({ objects }) => (objects === undefined ? "–" : formatCount(objects)) },
+      {prefixes.map(link)}
+    </div>
+  );
+}
+
+/** Replaces the other columns at phone width. */
+function summaryOf({ objects, object_bytes: bytes, versioning, ...bucket }: Bucket): string {
+  return [
+    objects === undefined || bytes === undefined
+      ? "Size unknown"
+      : `${plural(objects, "object")}, ${formatBytes(bytes)}`,
+    bucket.noncurrent_versions
+      ? `${formatBytes(bucket.noncurrent_bytes ?? 0)} noncurrent`
+      : versioning !== "off" && `versioning ${versioning}`,
+  ]
+    .filter(Boolean)
+    .join(" · ");
+}
+
+function BucketSize({ bucket }: { bucket: Bucket }) {
+  const { name, object_bytes: bytes, noncurrent_versions: versions = 0 } = bucket;
+  if (bytes === undefined) return <Unknown />;
+  return (
+    <>
+      {formatBytes(bytes)}
+      {versions > 0 && (
+        <a
+          class="noncurrent-size"
+          href={listingHref({ bucket: name, prefix: "", showsDeleted: true })}
+          title={`${plural(versions, "noncurrent version")}. Show deleted objects.`}
+        >
+          + {formatBytes(bucket.noncurrent_bytes ?? 0)} noncurrent
+        </a>
+      )}
+    </>
+  );
+}
+
+const COLUMNS: Column<Bucket>[] = [
+  { header: "Name", cell: (bucket) => <BucketName bucket={bucket} /> },
   {
-    header: "Size",
+    header: "Objects",
     kind: "number",
-    cell: ({ object_bytes: bytes }) => (bytes === undefined ? "–" : formatBytes(bytes)),
+    cell: ({ objects }) => (objects === undefined ? <Unknown /> : formatCount(objects)),
   },
+  { header: "Size", kind: "number", cell: (bucket) => <BucketSize bucket={bucket} /> },
   {
     header: "Versioning",
     cell: ({ versioning }) =>
@@ -100,7 +139,7 @@ function FilteredBuckets({ buckets, onReload }: { buckets: Bucket[]; onReload: (
         <Button icon="refresh" label="Refresh" onClick={onReload} />
       </Toolbar>
       {rows.length > 0 ? (
-        <Table label="Buckets" columns={COLUMNS} rows={rows} rowKey={({ name }) => name} />
+        <Table label="Buckets" columns={COLUMNS} rows={rows} rowKey={({ name }) => name} summary={summaryOf} />
       ) : (
         <Empty icon="search" title="No matching buckets" />
       )}

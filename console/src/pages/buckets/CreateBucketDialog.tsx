@@ -1,26 +1,28 @@
 import { useState } from "preact/hooks";
-import { Checkbox, Command, FormDialog, TextField, toast, toastError } from "../../components";
-import { toError } from "../../lib/hooks";
+import { Button, Checkbox, Command, Dialog, ErrorNotice, TextField, toast, toastError } from "../../components";
+import { toError, useAction } from "../../lib/hooks";
 import { href, navigate } from "../../lib/router";
 import { createBucket, putSetting } from "../../s3/settings";
+import { INVALID_START, nameProblem } from "./bucketName";
 import { s3api, versioningCommand } from "./commands";
 
 const NAME_RULE = "Use 3 to 63 lowercase letters, digits, dots and hyphens. Start and end with a letter or digit.";
 
 export function CreateBucketDialog({ existing, onClose }: { existing: string[]; onClose: () => void }) {
   const [name, setName] = useState("");
+  const [isSubmitted, setSubmitted] = useState(false);
   const [wantsVersioning, setVersioning] = useState(false);
   const [hasLock, setLock] = useState(false);
   // Object Lock enables versioning by itself.
   const enablesVersioning = wantsVersioning && !hasLock;
   // In us-east-1, S3 reports success for a bucket that the caller already has.
-  const error = existing.includes(name)
-    ? "A bucket with this name already exists."
-    : /[^a-z0-9.-]|^[.-]/.test(name)
-      ? NAME_RULE
-      : undefined;
+  const problem = existing.includes(name) ? "A bucket with this name already exists." : nameProblem(name);
+  // A name that further typing can make valid is not an error until it is submitted.
+  const error = isSubmitted || existing.includes(name) || INVALID_START.test(name) ? problem : undefined;
 
-  const create = async (): Promise<void> => {
+  const create = useAction(async () => {
+    setSubmitted(true);
+    if (problem) return;
     await createBucket(name, hasLock);
     try {
       if (enablesVersioning) await putSetting(name, "versioning", { Status: "Enabled" });
@@ -29,18 +31,20 @@ export function CreateBucketDialog({ existing, onClose }: { existing: string[]; 
       toastError(`Created bucket ${name}, but failed to enable versioning. ${toError(thrown).message}`);
     }
     navigate(href(["buckets", name]));
-  };
+  });
   const shown = name || "NAME";
   const commands = [s3api("create-bucket", shown, hasLock && "--object-lock-enabled-for-bucket")];
   if (enablesVersioning) commands.push(versioningCommand(shown, "Enabled"));
+  const footer = (
+    <>
+      <Button onClick={onClose}>Cancel</Button>
+      <Button type="submit" variant="primary" busy={create.busy} disabled={error !== undefined}>
+        Create bucket
+      </Button>
+    </>
+  );
   return (
-    <FormDialog
-      title="Create bucket"
-      submitLabel="Create bucket"
-      disabled={error !== undefined}
-      onSubmit={create}
-      onClose={onClose}
-    >
+    <Dialog title="Create bucket" footer={footer} onSubmit={create.run} onEdit={create.clearError} onClose={onClose}>
       <TextField
         label="Bucket name"
         required
@@ -65,6 +69,7 @@ export function CreateBucketDialog({ existing, onClose }: { existing: string[]; 
         onChange={setLock}
       />
       <Command lines={commands} />
-    </FormDialog>
+      <ErrorNotice error={create.error} />
+    </Dialog>
   );
 }

@@ -1,13 +1,15 @@
 import { bindFields, Checkbox, Name, Notice, NumberField, Select, StateBadge, TextField } from "../../components";
 import { type LifecycleRule, MINIMUM_SIZE_HEADER, getLifecycle, putSetting } from "../../s3/settings";
 import { s3api } from "./commands";
+import { ExpirationDialog } from "./ExpirationDialog";
 import {
   NEW_RULE,
   type RuleFields,
   TRANSITION_CLASSES,
   applyFields,
   describeActions,
-  describeConditions,
+  deletesData,
+  describeScope,
   fieldsOf,
 } from "./lifecycleRule";
 import { Lines, type RuleFormProps, type RuleKind, RuleList } from "./RuleList";
@@ -15,17 +17,11 @@ import type { SettingProps } from "./SettingForm";
 
 const DEFAULT_MINIMUM_SIZE = "all_storage_classes_128K";
 
-function describeScope(rule: LifecycleRule): string[] {
-  const { prefix } = fieldsOf(rule);
-  const conditions = [...(prefix ? [`Prefix ${prefix}`] : []), ...describeConditions(rule)];
-  return conditions.length > 0 ? conditions : ["All objects"];
-}
-
 const LIFECYCLE: RuleKind<LifecycleRule, RuleFields, Awaited<ReturnType<typeof getLifecycle>>> = {
   setting: "lifecycle",
   name: "lifecycle",
   title: "Lifecycle rules",
-  description: "Expire old objects, versions and incomplete uploads, or change their storage class.",
+  description: "Delete old objects, versions and incomplete uploads, or change their storage class.",
   icon: "clock",
   columns: [
     { header: "Name", cell: (rule) => <Name value={rule.ID ?? ""} /> },
@@ -39,6 +35,7 @@ const LIFECYCLE: RuleKind<LifecycleRule, RuleFields, Awaited<ReturnType<typeof g
   problemOf: (rule) =>
     describeActions(rule).length === 0 ? "Specify a number of days for at least one action." : undefined,
   Form: RuleForm,
+  confirmation: { isNeeded: deletesData, Dialog: ExpirationDialog },
   load: getLifecycle,
   store: (bucket, { rules, minimumSize = DEFAULT_MINIMUM_SIZE }) =>
     putSetting(bucket, "lifecycle", { Rules: rules }, { [MINIMUM_SIZE_HEADER]: minimumSize }),
@@ -73,7 +70,7 @@ function RuleForm({ rule, fields, onChange }: RuleFormProps<LifecycleRule, RuleF
         <TextField label="Prefix" placeholder="All objects" {...bind("prefix")} />
       </div>
       <div class="columns rule-fields">
-        {days("expireDays", "Expire objects after (days)")}
+        {days("expireDays", "Delete objects after (days)")}
         {days("noncurrentDays", "Delete noncurrent versions after (days)")}
         {days("transitionDays", "Change the storage class after (days)", 0)}
         <Select
@@ -90,7 +87,7 @@ function RuleForm({ rule, fields, onChange }: RuleFormProps<LifecycleRule, RuleF
         {...bind("isEnabled")}
       />
       {actions.length > 0 && (
-        <Notice>
+        <Notice tone={deletesData(rule) ? "warning" : "info"}>
           <p class="strong">
             <Name value={describeScope(rule).join(" · ")} />
           </p>

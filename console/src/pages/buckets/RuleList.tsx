@@ -6,15 +6,16 @@ import {
   Card,
   type Column,
   Command,
+  Dialog,
   Empty,
+  ErrorNotice,
   Facts,
-  FormDialog,
   type IconName,
   LoadedTable,
   Name,
   toast,
 } from "../../components";
-import { useLoad } from "../../lib/hooks";
+import { useAction, useLoad } from "../../lib/hooks";
 import type { Words } from "../../lib/shell";
 import { deleteSetting } from "../../s3/settings";
 import { s3api } from "./commands";
@@ -25,6 +26,14 @@ export interface RuleFormProps<Rule, Fields> {
   rule: Rule;
   fields: Fields;
   onChange: (fields: Fields) => void;
+}
+
+export interface ConfirmationProps<Rule> {
+  bucket: string;
+  rule: Rule;
+  onSave: () => Promise<void>;
+  /** Returns to the form. */
+  onClose: () => void;
 }
 
 /** How one kind of rule is stored, listed and edited. `Stored` is the setting, and `Fields` the state of the form. */
@@ -43,6 +52,8 @@ export interface RuleKind<Rule, Fields, Stored extends { rules: Rule[] }> {
   /** Explains an incomplete rule, which S3 would only call malformed. */
   problemOf: (rule: Rule) => string | undefined;
   Form: FunctionComponent<RuleFormProps<Rule, Fields>>;
+  /** A rule that `isNeeded` selects is saved only from this dialog. */
+  confirmation?: { isNeeded: (rule: Rule) => boolean; Dialog: FunctionComponent<ConfirmationProps<Rule>> };
   load: (bucket: string) => Promise<Stored>;
   /** `store` and `command` get at least one rule. A setting without rules is deleted. */
   store: (bucket: string, setting: Stored) => Promise<void>;
@@ -125,23 +136,39 @@ function RuleDialog<Rule, Fields, Stored extends { rules: Rule[] }>(
   };
   const hasRules = changed.rules.length > 0;
   const save = async (): Promise<void> => {
-    const problem = !isDeleting && kind.problemOf(rule);
-    if (problem) throw new Error(problem);
     await rejectIfChanged(() => kind.load(bucket), stored);
     await (hasRules ? kind.store(bucket, changed) : deleteSetting(bucket, kind.setting));
     toast(isDeleting ? "Rule deleted" : "Rule saved");
     props.onSaved();
+    props.onClose();
   };
+  const [isConfirming, setConfirming] = useState(false);
+  const submit = useAction(async () => {
+    const problem = !isDeleting && kind.problemOf(rule);
+    if (problem) throw new Error(problem);
+    if (!isDeleting && kind.confirmation?.isNeeded(rule)) setConfirming(true);
+    else await save();
+  });
+  if (isConfirming && kind.confirmation) {
+    return <kind.confirmation.Dialog {...{ bucket, rule }} onSave={save} onClose={() => setConfirming(false)} />;
+  }
   const title = isDeleting
     ? `Delete this ${kind.name} rule?`
     : `${index < stored.rules.length ? "Edit" : "Add"} ${kind.name} rule`;
+  const footer = (
+    <>
+      <Button onClick={props.onClose}>Cancel</Button>
+      <Button type="submit" variant={isDeleting ? "danger" : "primary"} busy={submit.busy}>
+        {isDeleting ? "Delete rule" : "Save rule"}
+      </Button>
+    </>
+  );
   return (
-    <FormDialog
-      title={title}
+    <Dialog
+      {...{ title, footer }}
       wide={!isDeleting}
-      danger={isDeleting}
-      submitLabel={isDeleting ? "Delete rule" : "Save rule"}
-      onSubmit={save}
+      onSubmit={submit.run}
+      onEdit={submit.clearError}
       onClose={props.onClose}
     >
       {isDeleting ? (
@@ -150,7 +177,8 @@ function RuleDialog<Rule, Fields, Stored extends { rules: Rule[] }>(
         <kind.Form rule={rule} fields={fields} onChange={setFields} />
       )}
       <Command words={hasRules ? kind.command(bucket, changed) : s3api(`delete-bucket-${kind.setting}`, bucket)} />
-    </FormDialog>
+      <ErrorNotice error={submit.error} />
+    </Dialog>
   );
 }
 

@@ -1,16 +1,17 @@
 import { useState } from "preact/hooks";
 import { api } from "../../api/client";
-import { Button, Card, Command, Empty, FormDialog, Loaded, Page, Tabs, TextField, toast } from "../../components";
+import { Button, Card, Empty, Loaded, Page, Tabs } from "../../components";
 import { useLoad } from "../../lib/hooks";
 import { href, navigate, useRoute } from "../../lib/router";
-import { deleteBucket } from "../../s3/settings";
 import { ReadOnlyNotice, withoutBlockedActions } from "../imports/ReadOnlyNotice";
 import { BucketPolicy, PublicAccess } from "./Access";
-import { s3api } from "./commands";
 import { Cors } from "./Cors";
+import { DeleteBucketDialog } from "./DeleteBucketDialog";
+import { EmptyBucketDialog, canEmpty } from "./EmptyBucketDialog";
 import { Encryption } from "./Encryption";
 import { Lifecycle } from "./Lifecycle";
 import { Protection } from "./Protection";
+import { PublicBadge } from "./PublicBadge";
 import type { SettingProps } from "./SettingForm";
 import { Storage } from "./Storage";
 import { type Can, CANNOT, usePermissions } from "./usePermissions";
@@ -38,28 +39,46 @@ export function hasSettings(can: Can): boolean {
 export function SettingsPage({ bucket }: { bucket: string }) {
   const permissions = usePermissions(bucket);
   const browse = useLoad((signal) => api.get("/v1/browse", { signal }), []);
-  const isImporting = browse.data?.buckets.find(({ name }) => name === bucket)?.is_importing ?? false;
+  const summary = browse.data?.buckets.find(({ name }) => name === bucket);
+  const isImporting = summary?.is_importing ?? false;
   const can = withoutBlockedActions(permissions.data ?? CANNOT, isImporting);
-  const [isDeleting, setDeleting] = useState(false);
+  const [dialog, setDialog] = useState<"delete" | "empty">();
+  const [emptied, setEmptied] = useState(0);
   const parents = [
     { label: "Buckets", href: href(["buckets"]) },
     { label: bucket, href: href(["buckets", bucket]) },
   ];
-  const actions = can("s3:DeleteBucket") && (
-    <Button icon="trash" onClick={() => setDeleting(true)}>
-      Delete bucket
-    </Button>
+  const onEmpty = canEmpty(can, summary?.versioning) ? () => setDialog("empty") : undefined;
+  const actions = (
+    <>
+      {onEmpty && <Button onClick={onEmpty}>Empty bucket</Button>}
+      {can("s3:DeleteBucket") && (
+        <Button icon="trash" onClick={() => setDialog("delete")}>
+          Delete bucket
+        </Button>
+      )}
+    </>
   );
+  const close = (): void => setDialog(undefined);
+  const onEmptied = (): void => setEmptied((count) => count + 1);
   return (
-    <Page title="Bucket settings" parents={parents} actions={actions}>
+    <Page
+      title={`${bucket}: settings`}
+      parents={parents}
+      badges={summary?.is_public && <PublicBadge />}
+      actions={actions}
+    >
       {isImporting && <ReadOnlyNotice />}
-      <Loaded resource={permissions}>{() => <SettingTabs bucket={bucket} can={can} />}</Loaded>
-      {isDeleting && <DeleteBucketDialog bucket={bucket} onClose={() => setDeleting(false)} />}
+      <Loaded resource={permissions}>
+        {() => <SettingTabs key={emptied} bucket={bucket} can={can} onAccessChange={browse.reload} />}
+      </Loaded>
+      {dialog === "delete" && <DeleteBucketDialog bucket={bucket} onEmpty={onEmpty} onClose={close} />}
+      {dialog === "empty" && <EmptyBucketDialog bucket={bucket} onChange={onEmptied} onClose={close} />}
     </Page>
   );
 }
 
-function SettingTabs({ bucket, can }: SettingProps) {
+function SettingTabs({ bucket, can, onAccessChange }: SettingProps) {
   const wanted = useRoute().query.get("tab");
   const tabs = TABS.filter(({ actions }) => actions.every(can));
   const current = tabs.find(({ id }) => id === wanted) ?? tabs[0];
@@ -80,34 +99,8 @@ function SettingTabs({ bucket, can }: SettingProps) {
       onChange={(tab) => navigate(href(["buckets", bucket, "settings"], { tab }), { replace: true })}
     >
       <div class="settings stack">
-        <current.Content bucket={bucket} can={can} />
+        <current.Content {...{ bucket, can, onAccessChange }} />
       </div>
     </Tabs>
-  );
-}
-
-function DeleteBucketDialog({ bucket, onClose }: { bucket: string; onClose: () => void }) {
-  const [typed, setTyped] = useState("");
-  const remove = async (): Promise<void> => {
-    await deleteBucket(bucket);
-    toast(`Bucket ${bucket} deleted`);
-    navigate(href(["buckets"]), { replace: true });
-  };
-  return (
-    <FormDialog
-      title={`Delete bucket ${bucket}?`}
-      submitLabel="Delete bucket"
-      danger
-      disabled={typed !== bucket}
-      onSubmit={remove}
-      onClose={onClose}
-    >
-      <p>
-        The bucket must have no objects, versions or delete markers. Its settings and incomplete uploads are deleted
-        with it.
-      </p>
-      <TextField label="Type the bucket name to confirm" autofocus value={typed} onChange={setTyped} />
-      <Command words={s3api("delete-bucket", bucket)} />
-    </FormDialog>
   );
 }

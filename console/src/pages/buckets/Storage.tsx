@@ -121,8 +121,21 @@ function SchemeForm(props: FormProps<Bucket>) {
   const bind = bindFields(fields, setFields);
   const rs = `${fields.data}+${fields.parity}`;
   const [data, parity] = [Number(fields.data), Number(fields.parity)];
+  const risk =
+    parity === 0
+      ? `With ${rs}, new objects have no redundancy: the failure of one drive destroys them permanently.`
+      : `With ${rs}, new objects tolerate the loss of only ${plural(parity, "shard")}.`;
+  const warning =
+    fields.parity !== "" && parity >= 0 && parity < Number(storedParity)
+      ? `${risk} The current scheme, ${props.stored.rs}, tolerates the loss of ${plural(Number(storedParity), "shard")}.`
+      : undefined;
   return (
-    <SettingForm name="Coding scheme" isChanged={rs !== props.stored.rs} {...optionForm(props, "rs", rs)}>
+    <SettingForm
+      name="Coding scheme"
+      isChanged={rs !== props.stored.rs}
+      warning={warning}
+      {...optionForm(props, "rs", rs)}
+    >
       <div class="columns">
         <NumberField label="Data shards" required min={1} {...bind("data")} />
         <NumberField label="Parity shards" required {...bind("parity")} />

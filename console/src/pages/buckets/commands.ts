@@ -1,7 +1,13 @@
+import { currentUser } from "../../api/session";
 import type { Words } from "../../lib/shell";
 
+/** Without the endpoint, the AWS CLI would send the request to AWS. */
+export function aws(...words: Words): Words {
+  return ["aws", "--endpoint-url", currentUser().s3_url, words];
+}
+
 export function s3api(operation: string, bucket: string, ...options: Words): Words {
-  return ["aws", "s3api", operation, "--bucket", bucket, options];
+  return aws("s3api", operation, "--bucket", bucket, options);
 }
 
 export function versioningCommand(bucket: string, status: string): Words {

@@ -18,7 +18,7 @@ export const TRANSITION_CLASSES = ["STANDARD_IA", "INTELLIGENT_TIERING", "ONEZON
 
 export const NEW_RULE: LifecycleRule = { Status: "Enabled", Filter: {} };
 
-function conditionsOf(rule: LifecycleRule): LifecycleConditions {
+export function conditionsOf(rule: LifecycleRule): LifecycleConditions {
   return rule.Filter?.And ?? rule.Filter ?? { Prefix: rule.Prefix };
 }
 
@@ -94,7 +94,7 @@ export function describeActions(rule: LifecycleRule): string[] {
   const kept = noncurrent?.NewerNoncurrentVersions;
   return [
     ...(rule.Transitions ?? []).map((step) => `Move to ${step.StorageClass} ${due(step)}`),
-    (expiration?.Days ?? expiration?.Date) && `Expire ${due(expiration ?? {})}`,
+    (expiration?.Days ?? expiration?.Date) && `Delete objects ${due(expiration ?? {})}`,
     expiration?.ExpiredObjectDeleteMarker && "Remove expired delete markers",
     ...(rule.NoncurrentVersionTransitions ?? []).map(
       (step) => `Move noncurrent versions to ${step.StorageClass} ${due(step)}`,
@@ -105,11 +105,25 @@ export function describeActions(rule: LifecycleRule): string[] {
 }
 
 /** The conditions of the filter other than its prefix. */
-export function describeConditions(rule: LifecycleRule): string[] {
+function describeConditions(rule: LifecycleRule): string[] {
   const { Tag: tag, Tags: tags = [], ObjectSizeGreaterThan: above, ObjectSizeLessThan: below } = conditionsOf(rule);
   return [
     ...(tag ? [tag] : tags).map(({ Key, Value }) => `Tagged ${Key}=${Value}`),
     above !== undefined && `Larger than ${plural(above, "byte")}`,
     below !== undefined && `Smaller than ${plural(below, "byte")}`,
   ].filter((condition) => typeof condition === "string");
+}
+
+export function describeScope(rule: LifecycleRule): string[] {
+  const { prefix } = fieldsOf(rule);
+  const conditions = [...(prefix ? [`Prefix ${prefix}`] : []), ...describeConditions(rule)];
+  return conditions.length > 0 ? conditions : ["All objects"];
+}
+
+export function expiresObjects({ Expiration: expiration }: LifecycleRule): boolean {
+  return (expiration?.Days ?? expiration?.Date) !== undefined;
+}
+
+export function deletesData(rule: LifecycleRule): boolean {
+  return rule.Status === "Enabled" && (expiresObjects(rule) || rule.NoncurrentVersionExpiration !== undefined);
 }

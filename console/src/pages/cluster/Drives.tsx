@@ -26,15 +26,23 @@ export function driveState(drive: Drive): string {
   return drive.leaving && drive.state !== "failed" ? "draining" : drive.state;
 }
 
+const isRelative = ({ place }: Drive): boolean => !place.startsWith("/");
+
+/** The status has the path of the node's configuration, but not the directory that a relative path starts in. */
+export function drivePath(drive: Drive): string {
+  return isRelative(drive) ? `…/${drive.place}` : drive.place;
+}
+
 const COLUMNS: Column<Drive>[] = [
   {
     header: "Path",
-    cell: ({ place, problem }) => (
+    cell: (drive) => (
       <>
-        <Name value={place} />
-        {problem && (
+        <Name value={drivePath(drive)} />
+        {isRelative(drive) && <p class="hint">In the node's directory</p>}
+        {drive.problem && (
           <p class="field-error">
-            <Name value={problem} />
+            <Name value={drive.problem} />
           </p>
         )}
       </>

@@ -1,13 +1,14 @@
 import { useState } from "preact/hooks";
 import { api } from "../../api/client";
 import { can } from "../../api/session";
+import type { Status } from "../../api/status";
 import { Button, Card, Command, Empty, Facts, FormDialog, Loaded, Page, StateBadge, toast } from "../../components";
 import { formatBytes } from "../../lib/format";
 import type { Resource } from "../../lib/hooks";
 import { href } from "../../lib/router";
 import { ChangeNodeDialog, type Verb } from "./ChangeNodeDialog";
 import { Drives } from "./Drives";
-import { Problems, StaleNotice, type Node, type Status } from "./status";
+import { Problems, StaleNotice, type Node } from "./status";
 
 export function NodeBadges({ node }: { node: Node }) {
   return (

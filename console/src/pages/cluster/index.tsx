@@ -1,4 +1,5 @@
 import { useState } from "preact/hooks";
+import { useStatus, type Status } from "../../api/status";
 import {
   Badge,
   Button,
@@ -18,9 +19,9 @@ import {
 } from "../../components";
 import { capitalize, formatBytes, formatPercent, plural } from "../../lib/format";
 import { href, useRoute } from "../../lib/router";
-import { driveState } from "./Drives";
+import { drivePath, driveState } from "./Drives";
 import { NodeBadges, NodePage } from "./NodePage";
-import { percentOf, Problems, StaleNotice, usageTone, useStatus, type Drive, type Node, type Status } from "./status";
+import { percentOf, Problems, StaleNotice, usageTone, type Drive, type Node } from "./status";
 
 export function ClusterPage() {
   const status = useStatus();
@@ -135,13 +136,14 @@ function DriveTile({ drive }: { drive: Drive }) {
   const state = driveState(drive);
   const tone = stateTone(state);
   const percent = percentOf(drive.used_bytes, drive.capacity_bytes);
-  const place = visibleName(drive.place);
+  const place = visibleName(drivePath(drive));
   return (
     <li class={`drive-tile tone-${tone}`} title={place}>
-      <span>
-        <Icon name={state === "ok" ? "drive" : TONE_ICONS[tone]} size={14} />{" "}
-        {state === "ok" ? formatPercent(percent) : capitalize(state)}
+      <Icon name={state === "ok" ? "drive" : TONE_ICONS[tone]} size={14} />
+      <span class="drive-path">
+        <bdi dir="ltr">{place}</bdi>
       </span>
+      <span>{state === "ok" ? `${formatPercent(percent)} used` : capitalize(state)}</span>
       <Progress label={`Usage of ${place}`} percent={percent} tone={state === "ok" ? usageTone(percent) : tone} />
     </li>
   );

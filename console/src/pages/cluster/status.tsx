@@ -1,17 +1,13 @@
-import { api, type Schema } from "../../api/client";
+import type { Schema } from "../../api/client";
+import type { Status } from "../../api/status";
 import { CodeBlock, Icon, Message, Notice, TONE_ICONS, type Tone } from "../../components";
 import { formatClock, plural, sentence } from "../../lib/format";
-import { POLL_MS, useLoad, type Resource } from "../../lib/hooks";
+import type { Resource } from "../../lib/hooks";
 import { href } from "../../lib/router";
 import "./cluster.css";
 
-export type Status = Schema<"Status">;
 export type Node = Schema<"NodeStatus">;
 export type Drive = Schema<"DriveStatus">;
-
-export function useStatus(): Resource<Status> {
-  return useLoad((signal) => api.get("/v1/status", { signal }), [], { pollMs: POLL_MS });
-}
 
 export function percentOf(part: number, total: number): number {
   return total > 0 ? (100 * part) / total : 0;
@@ -60,11 +56,14 @@ export function Problems({ problems, linkNodes }: ProblemsProps) {
   );
 }
 
+/** This warning means that one failure can destroy data. */
+const isRisk = (code: string): boolean => code === "shared_file_system";
+
 function ProblemList({ problems, linkNodes }: ProblemsProps) {
   return (
     <ul class="plain-list problems" aria-label="Problems">
-      {problems.map(({ severity, text, next_step, command, node }, index) => {
-        const tone = severity === "critical" ? "danger" : severity === "error" ? "warning" : "info";
+      {problems.map(({ code, severity, text, next_step, command, node }, index) => {
+        const tone = severity === "critical" ? "danger" : severity === "error" || isRisk(code) ? "warning" : "info";
         return (
           <li key={index} class={`tone-${tone}`}>
             <Icon name={TONE_ICONS[tone]} size={18} />
@@ -73,7 +72,8 @@ function ProblemList({ problems, linkNodes }: ProblemsProps) {
                 <Message text={text} />
               </p>
               <p class="muted">
-                {next_step} {linkNodes && node && <a href={href(["cluster", node])}>Open node {node}</a>}
+                <Message text={next_step.replace(/run: (predastore .*)$/, "run `$1`")} />{" "}
+                {linkNodes && node && <a href={href(["cluster", node])}>Open node {node}</a>}
               </p>
             </div>
             {command && <CodeBlock text={command} />}

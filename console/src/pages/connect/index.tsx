@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
 import { api } from "../../api/client";
 import { currentUser } from "../../api/session";
-import { Card, CodeBlock, CopyButton, Name, Page, Tabs, TextField } from "../../components";
+import { Card, CodeBlock, CopyButton, EndpointNote, Name, Page, Tabs, TextField } from "../../components";
 import { useLoad } from "../../lib/hooks";
 import { href, navigate, useRoute } from "../../lib/router";
 import { CLIENTS, SECRET_PLACEHOLDER, type Target } from "./snippets";
@@ -27,6 +27,7 @@ export function ConnectPage() {
         <Setting label="Region" value={target.region} />
         <Setting label="Access key ID" value={target.accessKeyId} />
       </div>
+      <EndpointNote />
       <Card>
         <Tabs
           label="Client"

@@ -104,7 +104,9 @@ provider = Other
 endpoint = ${endpoint}
 region = ${region}
 access_key_id = ${accessKeyId}
-secret_access_key = ${SECRET_PLACEHOLDER}`,
+secret_access_key = ${SECRET_PLACEHOLDER}
+# For keys that may not create buckets. Remove it to use rclone mkdir.
+no_check_bucket = true`,
   },
   { title: "List the bucket", text: shellCommand(["rclone", "ls", `predastore:${bucket}`]) },
 ];

@@ -119,7 +119,14 @@ function ClusterDefault({ isOn, onChange }: { isOn: boolean; onChange: () => voi
     </Button>
   );
   return (
-    <Card title="Cluster default" actions={actions}>
+    <Card
+      title={
+        <span class="row">
+          Cluster default <Badge tone={isOn ? "success" : "neutral"}>{isOn ? "On" : "Off"}</Badge>
+        </span>
+      }
+      actions={actions}
+    >
       <p>
         {isOn
           ? "New objects in all buckets are encrypted."
@@ -139,7 +146,18 @@ function MasterKey({ masterKey, onChange }: { masterKey: Schema<"MasterKey">; on
     </Button>
   );
   return (
-    <Card title={`Master key ${name}`} actions={actions} flush>
+    <Card
+      title={
+        <>
+          Master key{" "}
+          <code class="chip">
+            <Name value={name} />
+          </code>
+        </>
+      }
+      actions={actions}
+      flush
+    >
       <Table
         label={`Versions of ${name}`}
         columns={VERSION_COLUMNS}

@@ -4,13 +4,9 @@ import {
   Button,
   Card,
   Checkbox,
-  Command,
-  Empty,
   ErrorNotice,
-  ErrorState,
   FormDialog,
   Icon,
-  Loading,
   Message,
   Name,
   Page,
@@ -21,12 +17,16 @@ import { formatBytes, formatCount, plural } from "../../lib/format";
 import { href, navigate } from "../../lib/router";
 import type { Entry } from "../../s3/listing";
 import { createFolder } from "../../s3/object";
+import { canCreateLimitedKey } from "../access/accessKeys";
+import { CreateKeyDialog } from "../access/CreateKeyDialog";
+import { PublicBadge } from "../buckets/PublicBadge";
 import { hasSettings } from "../buckets/SettingsPage";
 import { type Can, CANNOT, usePermissions } from "../buckets/usePermissions";
 import { ReadOnlyNotice, withoutBlockedActions } from "../imports/ReadOnlyNotice";
-import { DeleteDialog } from "./DeleteDialog";
 import { downloadEntries, downloadPrefix } from "./download";
+import { ActionDialog, type EntryAction, canDelete, menuItems } from "./entryActions";
 import { type Location, baseName, folderOf, listingHref, parentsOf } from "./location";
+import { NoEntries } from "./NoEntries";
 import { ObjectGrid, type Position } from "./ObjectGrid";
 import { chooseFiles, useFileDrop } from "./pickedFiles";
 import type { Listing } from "./useListing";
@@ -35,29 +35,28 @@ interface Props {
   location: Location;
   listing: Listing;
   position: Position;
-  isVersioned: boolean;
+  mayHaveVersions: boolean;
+  isPublic: boolean;
   isImporting: boolean;
 }
 
-export function FolderPage({ location, listing, position, isVersioned, isImporting }: Props) {
+export function FolderPage({ location, listing, position, mayHaveVersions, isPublic, isImporting }: Props) {
   const { bucket } = location;
   const folder = folderOf(location.prefix);
   const permissions = usePermissions(bucket, folder);
   const can = withoutBlockedActions(permissions.data ?? CANNOT, isImporting);
   const { entries, loadMore, error } = listing;
   const { selected, selection, select } = useSelection(entries, folder);
-  const [deleting, setDeleting] = useState<Entry[]>();
+  const [action, setAction] = useState<EntryAction>();
   // A page of versions can consist of noncurrent ones only.
   useEffect(() => {
     if (entries?.length === 0 && !error) loadMore();
   }, [entries, error, loadMore]);
 
   const canUpload = can("s3:PutObject");
-  const canListVersions = isVersioned && can("s3:ListBucketVersions");
-  const canDeleteVersions = canListVersions && can("s3:DeleteObjectVersion");
-  const canDelete = can("s3:DeleteObject") && selected.some(({ kind }) => kind !== "marker" || canDeleteVersions);
-  const onDelete = canDelete ? () => setDeleting(selected) : undefined;
-  const onDeleted = (): void => {
+  const canListVersions = mayHaveVersions && can("s3:ListBucketVersions");
+  const onDelete = canDelete(can, selected) ? () => setAction({ name: "delete", entries: selected }) : undefined;
+  const onChange = (): void => {
     select(new Set());
     listing.reload();
   };
@@ -65,6 +64,7 @@ export function FolderPage({ location, listing, position, isVersioned, isImporti
     <Page
       title={baseName(folder) || bucket}
       parents={parentsOf(location, folder)}
+      badges={isPublic && <PublicBadge />}
       actions={<FolderActions location={location} can={can} />}
     >
       {isImporting && <ReadOnlyNotice />}
@@ -76,23 +76,17 @@ export function FolderPage({ location, listing, position, isVersioned, isImporti
             <>
               <ObjectGrid
                 {...{ location, listing, entries, position, selection, onDelete }}
+                menuOf={(entry) => menuItems(bucket, entry, can, setAction)}
                 onSelect={can("s3:GetObject") || can("s3:DeleteObject") ? select : undefined}
               />
               <Footer listing={listing} entries={entries} />
             </>
           ) : (
-            <NoEntries {...{ location, listing, canUpload }} />
+            <NoEntries {...{ location, listing, canUpload, mayHaveVersions }} />
           )}
         </Card>
       </DropArea>
-      {deleting && (
-        <DeleteDialog
-          {...{ bucket, isVersioned, canDeleteVersions }}
-          entries={deleting}
-          onChange={onDeleted}
-          onClose={() => setDeleting(undefined)}
-        />
-      )}
+      {action && <ActionDialog {...{ bucket, action, can, onChange }} onClose={() => setAction(undefined)} />}
     </Page>
   );
 }
@@ -109,9 +103,15 @@ function useSelection(entries: Entry[] | undefined, folder: string) {
 function FolderActions({ location, can }: { location: Location; can: Can }) {
   const { bucket } = location;
   const folder = folderOf(location.prefix);
-  const [isCreating, setCreating] = useState(false);
+  const [dialog, setDialog] = useState<"folder" | "key">();
+  const close = (): void => setDialog(undefined);
   return (
     <>
+      {folder === "" && can("s3:ListBucket") && canCreateLimitedKey() && (
+        <Button icon="key" onClick={() => setDialog("key")}>
+          Create access key
+        </Button>
+      )}
       {hasSettings(can) && (
         <Button icon="settings" href={href(["buckets", bucket, "settings"])}>
           Settings
@@ -119,7 +119,7 @@ function FolderActions({ location, can }: { location: Location; can: Can }) {
       )}
       {can("s3:PutObject") && (
         <>
-          <Button icon="plus" onClick={() => setCreating(true)}>
+          <Button icon="plus" onClick={() => setDialog("folder")}>
             New folder
           </Button>
           <Button icon="folder" onClick={() => chooseFiles(bucket, folder, true)}>
@@ -130,7 +130,8 @@ function FolderActions({ location, can }: { location: Location; can: Can }) {
           </Button>
         </>
       )}
-      {isCreating && <NewFolderDialog location={location} onClose={() => setCreating(false)} />}
+      {dialog === "folder" && <NewFolderDialog location={location} onClose={close} />}
+      {dialog === "key" && <CreateKeyDialog buckets={[bucket]} onClose={close} />}
     </>
   );
 }
@@ -227,29 +228,6 @@ function Footer({ listing, entries }: { listing: Listing; entries: Entry[] }) {
         </div>
       )}
     </div>
-  );
-}
-
-function NoEntries({ location, listing, canUpload }: { location: Location; listing: Listing; canUpload: boolean }) {
-  const { bucket, prefix } = location;
-  if (listing.error) return <ErrorState error={listing.error} onRetry={listing.reload} />;
-  if (!listing.isComplete || listing.entries?.length) return <Loading />;
-  if (prefix !== folderOf(prefix)) {
-    return (
-      <Empty icon="search" title="No matching objects">
-        No key starts with <Name value={prefix} />. The search is case-sensitive.
-      </Empty>
-    );
-  }
-  return (
-    <Empty icon={canUpload ? "upload" : "folder"} title={`This ${prefix ? "folder" : "bucket"} is empty`}>
-      {canUpload && (
-        <div class="stack">
-          <p>Drop files or folders here to upload them.</p>
-          <Command title="Or upload from a terminal" words={["aws", "s3", "cp", "FILE", `s3://${bucket}/${prefix}`]} />
-        </div>
-      )}
-    </Empty>
   );
 }
 

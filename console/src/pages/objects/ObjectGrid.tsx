@@ -1,7 +1,10 @@
 // The virtualized list of a folder. Focus stays on the grid, because rows leave the document as it scrolls.
+import type { RefObject } from "preact";
 import { useEffect, useId, useLayoutEffect, useMemo, useState } from "preact/hooks";
 import { Badge, Icon, Name, visibleName } from "../../components";
-import { formatBytes, formatTime } from "../../lib/format";
+import { Menu, MenuButton, type MenuItem } from "../../components/Menu";
+import { Timestamp } from "../../components/Timestamp";
+import { formatBytes } from "../../lib/format";
 import { navigate } from "../../lib/router";
 import { type Entry, compareKeys } from "../../s3/listing";
 import { type Location, baseName, folderOf, listingHref, objectHref } from "./location";
@@ -31,20 +34,28 @@ interface Props {
   entries: Entry[];
   position: Position;
   selection: ReadonlySet<string>;
+  menuOf: (entry: Entry) => MenuItem[];
   /** Absent if the user can do nothing with a selection. */
   onSelect?: (selection: Set<string>) => void;
   onDelete?: () => void;
 }
 
+/** Puts its length before each number, so that `dump-2` sorts before `dump-10`. */
+function sortKey(key: string): string {
+  return key.replace(/0*(\d+)/g, (_, digits: string) => `0${String.fromCharCode(digits.length)}${digits}`);
+}
+
 /** Folders come first. */
 function sorted(entries: Entry[], { column, isDescending }: Order): Entry[] {
-  return [...entries].sort((a, b) => {
+  const rows = entries.map((entry) => ({ entry, name: sortKey(entry.key) }));
+  rows.sort(({ entry: a, name: nameA }, { entry: b, name: nameB }) => {
     const byValue = a.kind === "folder" || b.kind === "folder" || column === "key" ? 0 : a[column] - b[column];
     return (
       Number(b.kind === "folder") - Number(a.kind === "folder") ||
-      (byValue || compareKeys(a.key, b.key)) * (isDescending ? -1 : 1)
+      (byValue || compareKeys(nameA, nameB) || compareKeys(a.key, b.key)) * (isDescending ? -1 : 1)
     );
   });
+  return rows.map(({ entry }) => entry);
 }
 
 function entryHref(location: Location, entry: Entry): string {
@@ -71,6 +82,7 @@ function toggled(selection: ReadonlySet<string>, rows: Entry[], anchor: number, 
 interface Commands {
   moveBy: (rows: number) => void;
   open: () => void;
+  showMenu: () => void;
   toggle: () => void;
   selectAll: (all: boolean) => void;
   remove?: () => void;
@@ -79,7 +91,7 @@ interface Commands {
 function handleKey(
   event: KeyboardEvent,
   pageRows: number,
-  { moveBy, open, toggle, selectAll, remove }: Commands,
+  { moveBy, open, showMenu, toggle, selectAll, remove }: Commands,
 ): void {
   const bindings: Record<string, (() => void) | false | undefined> = {
     ArrowUp: () => moveBy(-1),
@@ -89,6 +101,8 @@ function handleKey(
     Home: () => moveBy(-Infinity),
     End: () => moveBy(Infinity),
     Enter: open,
+    ContextMenu: showMenu,
+    F10: event.shiftKey && showMenu,
     " ": toggle,
     a: (event.ctrlKey || event.metaKey) && (() => selectAll(true)),
     Escape: () => selectAll(false),
@@ -129,61 +143,87 @@ function useGridRows({ listing, entries, position }: Props) {
 }
 
 export function ObjectGrid(props: Props) {
-  const { location, position, selection, onSelect, onDelete } = props;
+  const { location, position, selection, menuOf, onSelect, onDelete } = props;
   const { isComplete } = props.listing;
   const id = useId();
   const { viewport, first, end, rowHeight, pageRows, rows, order, setOrder, active, setActive, moveBy } =
     useGridRows(props);
+  const { menu, openMenu } = useRowMenu(viewport, menuOf);
   const toggle = (index: number, isRange = false): void => {
     setActive(index);
     onSelect?.(toggled(selection, rows, isRange ? active : index, index));
   };
   const selectAll = (all: boolean): void => onSelect?.(new Set(all ? rows.map(({ key }) => key) : []));
   const open = (): void => rows[active] && navigate(entryHref(location, rows[active]));
-  const commands = { moveBy, open, selectAll, toggle: () => toggle(active), remove: onDelete };
-  return (
+  const showMenu = (index = active): void => openMenu(rows[index], `${id}-${index}`);
+  const commands = { moveBy, open, selectAll, showMenu, toggle: () => toggle(active), remove: onDelete };
+  const row = (entry: Entry, index: number) => (
     <div
-      ref={viewport}
-      class={onSelect ? "object-grid selectable" : "object-grid"}
-      role="grid"
-      tabIndex={0}
-      aria-label="Objects"
-      aria-rowcount={isComplete ? rows.length + 1 : -1}
-      aria-multiselectable={Boolean(onSelect)}
-      aria-activedescendant={active >= first && active < end ? `${id}-${active}` : undefined}
-      onKeyDown={(event) => handleKey(event, pageRows, commands)}
-      onScroll={(event) => (position.scrollTop = event.currentTarget.scrollTop)}
+      key={entry.key}
+      id={`${id}-${index}`}
+      role="row"
+      class={index === active ? "active" : undefined}
+      aria-rowindex={index + 2}
+      aria-selected={onSelect && selection.has(entry.key)}
+      onClick={() => setActive((position.active = index))}
     >
-      <Header
-        order={order}
-        onSort={isComplete ? setOrder : undefined}
-        selected={selection.size / rows.length}
-        onSelectAll={onSelect && selectAll}
+      <Cells
+        {...{ location, entry }}
+        isSelected={selection.has(entry.key)}
+        onToggle={onSelect && ((isRange) => toggle(index, isRange))}
+        onMenu={menuOf(entry).length > 0 ? () => showMenu(index) : undefined}
       />
-      <div role="rowgroup" style={{ height: `${rows.length * rowHeight}px`, paddingTop: `${first * rowHeight}px` }}>
-        {rows.slice(first, end).map((entry, offset) => {
-          const index = first + offset;
-          return (
-            <div
-              key={entry.key}
-              id={`${id}-${index}`}
-              role="row"
-              class={index === active ? "active" : undefined}
-              aria-rowindex={index + 2}
-              aria-selected={onSelect && selection.has(entry.key)}
-              onClick={() => setActive((position.active = index))}
-            >
-              <Cells
-                {...{ location, entry }}
-                isSelected={selection.has(entry.key)}
-                onToggle={onSelect && ((isRange) => toggle(index, isRange))}
-              />
-            </div>
-          );
-        })}
-      </div>
     </div>
   );
+  return (
+    <>
+      <div
+        ref={viewport}
+        class={onSelect ? "object-grid selectable" : "object-grid"}
+        role="grid"
+        tabIndex={0}
+        aria-label="Objects"
+        aria-rowcount={isComplete ? rows.length + 1 : -1}
+        aria-multiselectable={Boolean(onSelect)}
+        aria-activedescendant={active >= first && active < end ? `${id}-${active}` : undefined}
+        onKeyDown={(event) => handleKey(event, pageRows, commands)}
+        onScroll={(event) => (position.scrollTop = event.currentTarget.scrollTop)}
+      >
+        <Header
+          order={order}
+          onSort={isComplete ? setOrder : undefined}
+          selected={selection.size / rows.length}
+          onSelectAll={onSelect && selectAll}
+        />
+        <div role="rowgroup" style={{ height: `${rows.length * rowHeight}px`, paddingTop: `${first * rowHeight}px` }}>
+          {rows.slice(first, end).map((entry, offset) => row(entry, first + offset))}
+        </div>
+      </div>
+      {menu}
+    </>
+  );
+}
+
+/** The menu is rendered outside the grid, which would clip it. It returns the focus to the grid. */
+function useRowMenu(grid: RefObject<HTMLElement>, menuOf: Props["menuOf"]) {
+  const [shown, setShown] = useState<{ entry: Entry; rowId: string }>();
+  const close = (): void => {
+    setShown(undefined);
+    grid.current?.focus({ preventScroll: true });
+  };
+  const openMenu = (entry: Entry | undefined, rowId: string): void => {
+    if (entry && menuOf(entry).length > 0) setShown({ entry, rowId });
+  };
+  const menu = shown && (
+    <Menu
+      key={shown.rowId}
+      label={`Actions for ${visibleName(baseName(shown.entry.key))}`}
+      anchor={() => document.getElementById(shown.rowId)?.lastElementChild}
+      items={menuOf(shown.entry)}
+      onClose={close}
+    />
+  );
+  return { menu, openMenu };
 }
 
 interface HeaderProps {
@@ -233,6 +273,9 @@ function Header({ order, onSort, selected, onSelectAll }: HeaderProps) {
       <div role="columnheader" class="storage-class">
         Storage class
       </div>
+      <div role="columnheader" class="row-actions">
+        <span class="visually-hidden">Actions</span>
+      </div>
     </div>
   );
 }
@@ -242,8 +285,9 @@ function Cells(props: {
   entry: Entry;
   isSelected: boolean;
   onToggle?: (isRange: boolean) => void;
+  onMenu?: () => void;
 }) {
-  const { location, entry, isSelected, onToggle } = props;
+  const { location, entry, isSelected, onToggle, onMenu } = props;
   const name = entry.key.slice(folderOf(location.prefix).length) || baseName(entry.key);
   return (
     <>
@@ -271,10 +315,13 @@ function Cells(props: {
         {entry.kind === "object" && formatBytes(entry.size)}
       </div>
       <div role="gridcell" class="modified">
-        {entry.kind !== "folder" && formatTime(entry.modifiedMs)}
+        {entry.kind !== "folder" && <Timestamp ms={entry.modifiedMs} />}
       </div>
       <div role="gridcell" class="storage-class">
         {entry.kind === "object" && entry.storageClass}
+      </div>
+      <div role="gridcell" class="row-actions">
+        {onMenu && <MenuButton label={`Actions for ${visibleName(name)}`} onClick={onMenu} />}
       </div>
     </>
   );

@@ -5,6 +5,7 @@ import {
   Card,
   CopyButton,
   Empty,
+  EndpointNote,
   ErrorNotice,
   Facts,
   Loaded,
@@ -13,14 +14,16 @@ import {
   Page,
   Tabs,
 } from "../../components";
+import { Timestamp } from "../../components/Timestamp";
 import { capitalize, formatBytes, formatCount, formatTime } from "../../lib/format";
 import { type Resource, useLoad } from "../../lib/hooks";
 import { navigate } from "../../lib/router";
-import { type ObjectId, type ObjectInfo, headObject } from "../../s3/object";
+import { type ObjectId, type ObjectInfo, headObject, publicUrl } from "../../s3/object";
 import { DELETE_MARKER, hasStatus } from "../../s3/request";
+import { PublicBadge } from "../buckets/PublicBadge";
 import { type Can, CANNOT, usePermissions } from "../buckets/usePermissions";
 import { ReadOnlyNotice, withoutBlockedActions } from "../imports/ReadOnlyNotice";
-import { DeleteDialog } from "./DeleteDialog";
+import { DeleteDialog, canDeleteVersions } from "./DeleteDialog";
 import { downloadObject } from "./download";
 import { type Location, baseName, listingHref, objectHref, parentsOf } from "./location";
 import { Placement } from "./Placement";
@@ -32,7 +35,8 @@ import { Versions } from "./Versions";
 interface Props {
   id: ObjectId;
   location: Location;
-  isVersioned: boolean;
+  mayHaveVersions: boolean;
+  isPublic: boolean;
   isImporting: boolean;
   tab: string | null;
   /** Called after a change that the listing shows. */
@@ -60,7 +64,12 @@ export function ObjectPage(props: Props) {
       title={baseName(key)}
       parents={parents}
       actions={!isMissing(head) && <ObjectActions {...props} can={can} />}
-      badges={hasStatus(head.error, 404) && head.error.code === DELETE_MARKER && <Badge>Deleted</Badge>}
+      badges={
+        <>
+          {props.isPublic && <PublicBadge label="Public bucket" />}
+          {hasStatus(head.error, 404) && head.error.code === DELETE_MARKER && <Badge>Deleted</Badge>}
+        </>
+      }
     >
       {isImporting && <ReadOnlyNotice />}
       {versionId && (
@@ -91,7 +100,7 @@ function isMissing(head: Resource<ObjectInfo>): boolean {
   return hasStatus(head.error, 404, 405);
 }
 
-function ObjectActions({ id, location, isVersioned, can, onChange }: Props & { can: Can }) {
+function ObjectActions({ id, location, can, onChange }: Props & { can: Can }) {
   const [dialog, setDialog] = useState<"share" | "delete">();
   const close = (): void => setDialog(undefined);
   return (
@@ -116,8 +125,7 @@ function ObjectActions({ id, location, isVersioned, can, onChange }: Props & { c
         <DeleteDialog
           bucket={id.bucket}
           entries={[{ kind: "object", key: id.key }]}
-          isVersioned={isVersioned}
-          canDeleteVersions={isVersioned && can("s3:ListBucketVersions") && can("s3:DeleteObjectVersion")}
+          canDeleteVersions={canDeleteVersions(can)}
           onChange={onChange}
           onDone={() => navigate(listingHref(location), { replace: true })}
           onClose={close}
@@ -133,7 +141,7 @@ function ObjectTabs(props: Props & { can: Can; head: Resource<ObjectInfo> }) {
   const canRead = exists && canOnObject(can, id, "s3:GetObject");
   const tabs = [
     canRead && { id: "preview", label: "Preview" },
-    props.isVersioned && can("s3:ListBucketVersions") && { id: "versions", label: "Versions" },
+    props.mayHaveVersions && can("s3:ListBucketVersions") && { id: "versions", label: "Versions" },
     exists && canOnObject(can, id, "s3:GetObjectTagging") && { id: "tags", label: "Tags" },
     exists && can("predastore:GetObjectPlacement") && { id: "placement", label: "Placement" },
   ].filter((each) => each !== false);
@@ -164,13 +172,13 @@ function ObjectTabs(props: Props & { can: Can; head: Resource<ObjectInfo> }) {
         )}
         {current === "placement" && <Placement key={id.versionId} id={id} />}
       </Tabs>
-      {head.data && <Details id={id} info={head.data} />}
+      {head.data && <Details id={id} info={head.data} isPublic={props.isPublic} />}
       {exists && current !== "preview" && <ErrorNotice error={head.error} />}
     </div>
   );
 }
 
-function Details({ id, info }: { id: ObjectId; info: ObjectInfo }) {
+function Details({ id, info, isPublic }: { id: ObjectId; info: ObjectInfo; isPublic: boolean }) {
   const { retention, metadata } = info;
   return (
     <div class="object-details stack">
@@ -188,7 +196,7 @@ function Details({ id, info }: { id: ObjectId; info: ObjectInfo }) {
               "Size",
               info.size < 1024 ? formatBytes(info.size) : `${formatBytes(info.size)} (${formatCount(info.size)} bytes)`,
             ],
-            ["Last modified", formatTime(info.modifiedMs)],
+            ["Last modified", <Timestamp ms={info.modifiedMs} hasSeconds />],
             ["Content type", <Name value={info.contentType} />],
             info.contentEncoding !== undefined && ["Content encoding", <Name value={info.contentEncoding} />],
             ["Storage class", info.storageClass],
@@ -205,6 +213,16 @@ function Details({ id, info }: { id: ObjectId; info: ObjectInfo }) {
           ]}
         />
       </Card>
+      {isPublic && !id.versionId && (
+        <Card title="Public URL">
+          <div class="copyable">
+            <Name value={publicUrl(id)} />
+            <CopyButton text={publicUrl(id)} label="Copy the public URL" />
+          </div>
+          <p class="hint">The URL works without signing in if a policy or ACL lets everyone read this object.</p>
+          <EndpointNote />
+        </Card>
+      )}
       {metadata.length > 0 && (
         <Card title="Metadata">
           <Facts items={metadata.map(([name, value]) => [name, <Name value={value} />])} />

@@ -1,66 +1,46 @@
-// Shows an object as a raster image or as plain text. Its first bytes decide, never its stored type, so that
-// HTML and SVG appear as their source.
+// Shows an object in an element that cannot run its scripts in the console's origin.
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { Empty, Loaded, visibleName } from "../../components";
 import { formatBytes } from "../../lib/format";
 import { useLoad } from "../../lib/hooks";
-import { type ObjectId, type ObjectInfo, readStart } from "../../s3/object";
-
-const TEXT_BYTES_MAX = 256 * 1024;
-const IMAGE_BYTES_MAX = 20 * 1024 * 1024;
-
-/** The type, and the bytes that identify it at an offset. */
-const SIGNATURES: [type: string, offset: number, bytes: string][] = [
-  ["image/png", 0, "\x89PNG\r\n\x1a\n"],
-  ["image/jpeg", 0, "\xff\xd8\xff"],
-  ["image/gif", 0, "GIF87a"],
-  ["image/gif", 0, "GIF89a"],
-  ["image/webp", 8, "WEBPVP8"],
-  ["image/avif", 4, "ftypavif"],
-];
-
-type Content = { image: Blob } | { text: string } | { reason: string };
-
-async function loadContent(id: ObjectId, size: number, signal: AbortSignal): Promise<Content> {
-  if (size === 0) return { reason: "The object is empty." };
-  const start = await readStart(id, TEXT_BYTES_MAX, signal);
-  const head = String.fromCharCode(...start.subarray(0, 16));
-  const [type] = SIGNATURES.find(([, offset, bytes]) => head.startsWith(bytes, offset)) ?? [];
-  if (type) {
-    if (size > IMAGE_BYTES_MAX)
-      return { reason: `The image is larger than ${formatBytes(IMAGE_BYTES_MAX)}. Download it to view it.` };
-    return { image: new Blob([size > start.length ? await readStart(id, size, signal) : start], { type }) };
-  }
-  // With `stream`, a character that the limit cuts in two is dropped.
-  const text = new TextDecoder().decode(start, { stream: size > start.length });
-  const isBinary = text.includes("\0") || text.split("\ufffd").length - 1 > text.length / 10;
-  return isBinary ? { reason: "The object is neither text nor a supported image. Download it to view it." } : { text };
-}
+import { type ObjectId, type ObjectInfo, downloadUrl } from "../../s3/object";
+import { type Content, TEXT_BYTES_MAX, loadContent } from "./previewContent";
 
 export function Preview({ id, info }: { id: ObjectId; info: ObjectInfo }) {
-  const content = useLoad((signal) => loadContent(id, info.size, signal), [id, info.etag]);
+  const content = useLoad((signal) => loadContent(id, info, signal), [id, info.etag]);
   return (
-    <Loaded resource={content}>
-      {(loaded) =>
-        "image" in loaded ? (
-          <Picture key={info.etag} image={loaded.image} name={visibleName(id.key)} />
-        ) : "text" in loaded ? (
-          <>
-            <pre class="preview-text" role="group" aria-label="Contents" tabIndex={0}>
-              {loaded.text}
-            </pre>
-            {info.size > TEXT_BYTES_MAX && (
-              <p class="object-footer hint">
-                Showing the first {formatBytes(TEXT_BYTES_MAX)} of {formatBytes(info.size)}.
-              </p>
-            )}
-          </>
-        ) : (
-          <NoPreview reason={loaded.reason} />
-        )
-      }
-    </Loaded>
+    <Loaded resource={content}>{(loaded) => <Viewer key={info.etag} {...{ id, info }} content={loaded} />}</Loaded>
   );
+}
+
+function Viewer({ id, info, content }: { id: ObjectId; info: ObjectInfo; content: Content }) {
+  const label = `Preview of ${visibleName(id.key)}`;
+  switch (content.kind) {
+    case "image":
+      return <Picture image={content.blob} label={label} />;
+    case "pdf":
+      return <Pdf pdf={content.blob} label={label} />;
+    case "audio":
+    case "video":
+      return <Player Element={content.kind} url={downloadUrl(id)} label={label} />;
+    case "none":
+      return <NoPreview reason={content.reason} />;
+    case "text":
+      return (
+        <>
+          <pre class="preview-text" role="group" aria-label="Contents" tabIndex={0}>
+            {content.text}
+          </pre>
+          {content.isPartial && (
+            <p class="object-footer hint">
+              {content.isDecompressed
+                ? "Showing the start of the decompressed text."
+                : `Showing the first ${formatBytes(TEXT_BYTES_MAX)} of ${formatBytes(info.size)}.`}
+            </p>
+          )}
+        </>
+      );
+  }
 }
 
 function NoPreview({ reason }: { reason: string }) {
@@ -71,14 +51,36 @@ function NoPreview({ reason }: { reason: string }) {
   );
 }
 
-function Picture({ image, name }: { image: Blob; name: string }) {
-  const url = useMemo(() => URL.createObjectURL(image), [image]);
+function useBlobUrl(blob: Blob): string {
+  const url = useMemo(() => URL.createObjectURL(blob), [blob]);
   useEffect(() => () => URL.revokeObjectURL(url), [url]);
+  return url;
+}
+
+function Picture({ image, label }: { image: Blob; label: string }) {
+  const url = useBlobUrl(image);
   const [isBroken, setBroken] = useState(false);
   if (isBroken) return <NoPreview reason="The browser failed to decode the image." />;
   return (
     <div class="preview-image">
-      <img src={url} alt={`Preview of ${name}`} onError={() => setBroken(true)} />
+      <img src={url} alt={label} onError={() => setBroken(true)} />
+    </div>
+  );
+}
+
+// The blob's type is always application/pdf, so the browser passes it to its PDF viewer, which has a separate origin,
+// and never parses it as HTML. The frame has no `sandbox` attribute, because that disables the viewer.
+function Pdf({ pdf, label }: { pdf: Blob; label: string }) {
+  return <iframe class="preview-document" src={`${useBlobUrl(pdf)}#navpanes=0`} title={label} />;
+}
+
+/** The browser streams the object with range requests. */
+function Player({ Element, url, label }: { Element: "audio" | "video"; url: string; label: string }) {
+  const [isBroken, setBroken] = useState(false);
+  if (isBroken) return <NoPreview reason="The browser cannot play this file. Download it to open it." />;
+  return (
+    <div class="preview-media">
+      <Element src={url} controls preload="metadata" aria-label={label} onError={() => setBroken(true)} />
     </div>
   );
 }

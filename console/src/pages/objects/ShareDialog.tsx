@@ -2,9 +2,10 @@ import { useState } from "preact/hooks";
 import type { Schema } from "../../api/client";
 import { sendJson } from "../../api/http";
 import { currentUser } from "../../api/session";
-import { Button, CodeBlock, Dialog, ErrorNotice, Name, Select } from "../../components";
+import { Button, CodeBlock, Dialog, EndpointNote, ErrorNotice, Name, Select } from "../../components";
+import { copyText } from "../../lib/clipboard";
 import { formatDuration, formatTime } from "../../lib/format";
-import { useAction } from "../../lib/hooks";
+import { useAction, useLoad } from "../../lib/hooks";
 import type { ObjectId } from "../../s3/object";
 
 const DURATIONS: [seconds: number, label: string][] = [
@@ -25,26 +26,37 @@ export function ShareDialog({ id, onClose }: { id: ObjectId; onClose: () => void
   }));
   if (options.length === 0) options.push({ value: String(secondsMax), label: formatDuration(secondsMax) });
   const [seconds, setSeconds] = useState(options.slice(0, 2).at(-1)?.value ?? "");
-  const [link, setLink] = useState<Schema<"ShareLink">>();
-  const create = useAction(async () => {
-    const body: Schema<"CreateShareLink"> = {
-      bucket: id.bucket,
-      key: id.key,
-      version_id: id.versionId,
-      seconds: Number(seconds),
-    };
-    setLink(await sendJson<Schema<"ShareLink">>("POST", "share", body));
+  const link = useLoad(
+    (signal) => {
+      const body: Schema<"CreateShareLink"> = {
+        bucket: id.bucket,
+        key: id.key,
+        version_id: id.versionId,
+        seconds: Number(seconds),
+      };
+      return sendJson<Schema<"ShareLink">>("POST", "share", body, signal);
+    },
+    [id, seconds],
+  );
+  const [copiedUrl, setCopiedUrl] = useState<string>();
+  const copy = useAction(async () => {
+    if (!link.data) return;
+    await copyText(link.data.url);
+    setCopiedUrl(link.data.url);
   });
+  const isCopied = link.data !== undefined && link.data.url === copiedUrl;
   const footer = (
     <>
       <Button onClick={onClose}>Close</Button>
-      <Button type="submit" variant={link ? "default" : "primary"} busy={create.busy}>
-        Create link
+      {/* The validity of a link starts when it is created, so an open dialog may need a new one. */}
+      <Button onClick={link.reload}>Create link</Button>
+      <Button type="submit" variant="primary" icon={isCopied ? "check" : "copy"} disabled={!link.data}>
+        {isCopied ? "Copied" : "Copy link"}
       </Button>
     </>
   );
   return (
-    <Dialog title="Share a link" footer={footer} onSubmit={create.run} onClose={onClose}>
+    <Dialog title="Share a link" footer={footer} onSubmit={copy.run} onClose={onClose}>
       <p>
         Anyone with the link can download {id.versionId && "this version of "}
         <span class="strong">
@@ -57,15 +69,15 @@ export function ShareDialog({ id, onClose }: { id: ObjectId; onClose: () => void
         hint="The link stops working earlier if you lose access to the object, or if your credentials expire or are disabled."
         options={options}
         value={seconds}
-        onChange={(value) => {
-          setSeconds(value);
-          setLink(undefined);
-        }}
+        onChange={setSeconds}
       />
       <div role="status">
-        {link && <CodeBlock title={`Link, valid until ${formatTime(link.expires_ms)}`} text={link.url} />}
+        {link.data && (
+          <CodeBlock title={`Link, valid until ${formatTime(link.data.expires_ms)}`} text={link.data.url} />
+        )}
       </div>
-      <ErrorNotice error={create.error} />
+      <EndpointNote />
+      <ErrorNotice error={link.error ?? copy.error} />
     </Dialog>
   );
 }

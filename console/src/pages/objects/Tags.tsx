@@ -14,6 +14,7 @@ import {
 import { useLoad } from "../../lib/hooks";
 import { type ObjectId, getTags, putTags } from "../../s3/object";
 import type { Tag } from "../../s3/settings";
+import { s3api } from "../buckets/commands";
 
 const TAGS_MAX = 10;
 
@@ -108,7 +109,7 @@ function TagsDialog({ id, stored, onSaved, onClose }: DialogProps) {
       </div>
       <Command
         words={[
-          ["aws", "s3api", "put-object-tagging", "--bucket", id.bucket],
+          s3api("put-object-tagging", id.bucket),
           // The AWS CLI takes a separate value that starts with a dash for an option.
           id.key.startsWith("-") ? `--key=${id.key}` : ["--key", id.key],
           id.versionId !== undefined && ["--version-id", id.versionId],

@@ -2,7 +2,9 @@
 import { useEffect, useState } from "preact/hooks";
 import { Button, Icon, Name, Notice, Progress, type Tone, TONE_ICONS, visibleName } from "../../components";
 import { formatBytes, formatCount, plural } from "../../lib/format";
+import { useLoad } from "../../lib/hooks";
 import { useStore } from "../../lib/store";
+import { fetchVersioning } from "../../s3/survey";
 import { type UploadItem, type UploadState, uploadQueue } from "./uploadQueue";
 import { useVirtualRows } from "./useVirtualRows";
 
@@ -101,11 +103,19 @@ export function UploadTray() {
 
 // The consent covers only the files that were listed when the user gave it.
 function OverwriteQuestion({ items }: { items: UploadItem[] }) {
+  const buckets = [...new Set(items.map(({ upload }) => upload.bucket))];
+  const states = useLoad(() => Promise.all(buckets.map(fetchVersioning)), [buckets]).data;
+  const effect = states?.every((state) => state === "enabled")
+    ? "Overwriting keeps the old contents as a version."
+    : states?.every((state) => state === "off")
+      ? "Overwriting deletes the old contents permanently."
+      : "Overwriting can delete the old contents permanently.";
   return (
     <Notice tone="warning">
       <div class="row spread">
         <p role="alert">
-          {items.length === 1 ? "1 object already exists." : `${formatCount(items.length)} objects already exist.`}
+          {items.length === 1 ? "1 object already exists." : `${formatCount(items.length)} objects already exist.`}{" "}
+          {effect}
         </p>
         <div class="row">
           <Button small onClick={() => uploadQueue.cancel(items)}>

@@ -1,10 +1,26 @@
 import { useCallback, useState } from "preact/hooks";
-import { Badge, Button, Card, type Column, Empty, ErrorNotice, FormDialog, LoadedTable, toast } from "../../components";
+import {
+  Badge,
+  Button,
+  Card,
+  type Column,
+  Empty,
+  ErrorNotice,
+  FormDialog,
+  LoadedTable,
+  Notice,
+  toast,
+} from "../../components";
+import { Timestamp } from "../../components/Timestamp";
 import { formatBytes, formatTime } from "../../lib/format";
+import { useLoad } from "../../lib/hooks";
+import { copyObject } from "../../s3/copy";
 import { deleteObject } from "../../s3/delete";
 import { type Cursor, type Version, listVersionsOf } from "../../s3/listing";
-import { type ObjectId, restoreVersion } from "../../s3/object";
+import type { ObjectId } from "../../s3/object";
+import { type Survey, isNullVersion, survey } from "../../s3/survey";
 import type { Can } from "../buckets/usePermissions";
+import { rejectIfVersioningChanged } from "./deletion";
 import { downloadObject } from "./download";
 import { type Location, objectHref } from "./location";
 import { useListing } from "./useListing";
@@ -37,7 +53,7 @@ export function Versions({ id: { bucket, key }, location, can, onChange }: Props
   const idOf = (version: Version) => ({ bucket, key, versionId: versionIdOf(version) });
   const columns: Column<Version>[] = [
     { header: "Version", cell: (version) => <VersionName {...{ version, location, can }} /> },
-    { header: "Modified", cell: ({ modifiedMs }) => <span class="nowrap">{formatTime(modifiedMs)}</span> },
+    { header: "Modified", cell: ({ modifiedMs }) => <Timestamp ms={modifiedMs} hasSeconds /> },
     { header: "Size", kind: "number", cell: ({ kind, size }) => (kind === "object" ? formatBytes(size) : "–") },
     {
       header: "Actions",
@@ -133,19 +149,43 @@ interface ConfirmationProps {
   onClose: () => void;
 }
 
+/** The restored copy becomes the version null unless versioning is enabled. */
+function restoreWarning({ versioning, found }: Survey, versionId: string) {
+  if (versioning === "enabled" || versionId === "null") return undefined;
+  const replaced = found?.find(isNullVersion);
+  const condition = versioning === "suspended" ? "Versioning is suspended, so" : "If versioning is suspended,";
+  const details = replaced
+    ? `(${formatBytes(replaced.size)}, from ${formatTime(replaced.modifiedMs)})`
+    : "if one exists by then";
+  return `${condition} the copy permanently replaces the version null ${details}.`;
+}
+
 function RestoreDialog({ id, version, onDone, onClose }: ConfirmationProps) {
+  const { data: state, reload } = useLoad((signal) => survey(id.bucket, [version], signal), [id]);
+  const warning = state && restoreWarning(state, id.versionId);
   const restore = async (): Promise<void> => {
-    await restoreVersion(id, version.size, version.storageClass);
+    await rejectIfVersioningChanged(id.bucket, state?.versioning).catch((error: unknown) => {
+      reload();
+      throw error;
+    });
+    await copyObject(id, { bucket: id.bucket, key: id.key }, { overwrite: true });
     toast("Version restored");
     onDone();
   };
   return (
-    <FormDialog title="Restore this version?" submitLabel="Restore" onSubmit={restore} onClose={onClose}>
+    <FormDialog
+      title="Restore this version?"
+      submitLabel="Restore"
+      danger={warning !== undefined}
+      disabled={!state}
+      onSubmit={restore}
+      onClose={onClose}
+    >
       <p>
-        A copy of version <code>{id.versionId}</code>, from {formatTime(version.modifiedMs)}, becomes the current
-        version. If versioning is suspended, the copy replaces the version <code>null</code>. All other versions are
-        kept.
+        A copy of version <code>{id.versionId}</code>, from <Timestamp ms={version.modifiedMs} hasSeconds />, becomes
+        the current version. {state && !warning && "All other versions are kept."}
       </p>
+      {warning && <Notice tone="warning">{warning}</Notice>}
     </FormDialog>
   );
 }
@@ -166,7 +206,8 @@ function DeleteVersionDialog({ id, version, onDone, onClose }: ConfirmationProps
       onClose={onClose}
     >
       <p>
-        {isMarker ? "The marker" : "Version"} <code>{id.versionId}</code>, from {formatTime(version.modifiedMs)}, is
+        {isMarker ? "The marker" : "Version"} <code>{id.versionId}</code>
+        {!isMarker && ` (${formatBytes(version.size)})`}, from <Timestamp ms={version.modifiedMs} hasSeconds />, is
         deleted permanently.
         {version.isLatest && " The next older version, if there is one, becomes the current version."}
       </p>

@@ -80,8 +80,9 @@ export function Objects({ bucket }: { bucket: string }) {
   useReloadAfterUploads(listing.reload);
 
   // A bucket of another account is not in the summary, and may be versioned.
-  const isVersioned = summary?.versioning !== "off";
-  const common = { location, isVersioned, isImporting: summary?.is_importing ?? false };
+  const mayHaveVersions = summary?.versioning !== "off";
+  const isPublic = summary?.is_public ?? false;
+  const common = { location, mayHaveVersions, isPublic, isImporting: summary?.is_importing ?? false };
   if (key === undefined) return <FolderPage {...common} {...{ listing, position }} />;
   const id = { bucket, key, versionId: query.get("version") ?? undefined };
   return <ObjectPage key={key} {...common} id={id} tab={query.get("tab")} onChange={listing.reload} />;

@@ -42,7 +42,7 @@ function plotOptions(metric: Metric, width: number, onCursor: (slot: number | nu
     width,
     height: HEIGHT,
     ms: 1,
-    padding: [8, 8, 0, 0],
+    padding: [8, 20, 0, 0],
     legend: { show: false },
     cursor: { y: false, drag: { x: false, y: false }, sync: { key: "activity" } },
     hooks: { setCursor: [(plot) => onCursor(plot.cursor.idx ?? null)] },

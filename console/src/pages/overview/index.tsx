@@ -1,12 +1,13 @@
-import type { ComponentChildren } from "preact";
 import { can } from "../../api/session";
-import { Button, Card, Icon, Loaded, Page, Progress, stateTone, TONE_ICONS, type IconName } from "../../components";
-import { capitalize, formatBytes, formatCount, formatDuration, plural } from "../../lib/format";
+import { useStatus, type Status } from "../../api/status";
+import { Button, Card, Icon, Loaded, Message, Page, stateTone, TONE_ICONS } from "../../components";
+import { capitalize } from "../../lib/format";
 import { href } from "../../lib/router";
-import { percentOf, Problems, StaleNotice, usageTone, useStatus, type Status } from "../cluster/status";
+import { Problems, StaleNotice } from "../cluster/status";
 import { RepairCard } from "../jobs/RepairCard";
 import { Activity } from "./Activity";
 import "./overview.css";
+import { Totals } from "./Totals";
 
 export function OverviewPage() {
   const status = useStatus();
@@ -30,7 +31,8 @@ export function OverviewPage() {
 
 function Health({ status, isStale }: { status: Status; isStale: boolean }) {
   const tone = isStale ? "neutral" : stateTone(status.state);
-  const isAtRisk = status.state !== "healthy" && status.failures_left === 0 && status.drive_failures_left === 0;
+  const hasQuorum = !status.problems.some(({ code }) => code === "no_quorum");
+  const reads = status.readable ? "All data is readable." : "Some data cannot be read.";
   return (
     <section class={`card health tone-${tone}`}>
       <div class="health-summary">
@@ -39,19 +41,35 @@ function Health({ status, isStale }: { status: Status; isStale: boolean }) {
         </span>
         <div class="grow" role="status">
           <h2>{isStale ? `Last known state: ${status.state}` : capitalize(status.state)}</h2>
-          <p class="muted">{status.readable ? "All data is readable." : "Some data cannot be read."}</p>
+          <p class="muted">{hasQuorum ? reads : "The cluster serves no requests."}</p>
         </div>
-        {status.state !== "unavailable" && (
-          <div class="health-tolerance">
-            <p class="hint">Can fail without data loss</p>
-            <p class={isAtRisk ? "strong field-error" : "strong"}>
-              {isAtRisk ? "Nothing more" : capitalize(status.may_fail)}
-            </p>
-          </div>
-        )}
+        {status.state !== "unavailable" && <FaultTolerance status={status} />}
       </div>
       {status.problems.length > 0 && <Problems problems={status.problems} linkNodes />}
     </section>
+  );
+}
+
+/** `may_fail` is a phrase such as "any 1 drive; no node" or "nothing: CAUSE". It also names the exceptions. */
+function FaultTolerance({ status: { may_fail: phrase, state } }: { status: Status }) {
+  const isNone = phrase.startsWith("nothing");
+  // The cause after "nothing more" is not shown, because it repeats the first problem.
+  const [, figure = phrase, cause] =
+    /^(nothing|any \d+ file systems?): (.*?)(?: \(on separate disks.*)?$/.exec(phrase) ?? [];
+  const tolerance = figure
+    .replace(/(^|or )any /g, "$1")
+    .replace(/; no node$/, "")
+    .replace(" but ", ", except ");
+  return (
+    <div class="health-tolerance">
+      <p class="hint">Fault tolerance</p>
+      <p class={isNone && state !== "healthy" ? "strong field-error" : "strong"}>{isNone ? "None" : tolerance}</p>
+      {cause && (
+        <p class="hint">
+          <Message text={cause} />
+        </p>
+      )}
+    </div>
   );
 }
 
@@ -73,52 +91,5 @@ function GetStarted() {
         </div>
       </div>
     </Card>
-  );
-}
-
-function Totals({ status }: { status: Status }) {
-  const { usable_bytes: usable, usable_free_bytes: free } = status.capacity;
-  const used = Math.max(usable - free, 0);
-  const percent = percentOf(used, usable);
-  const drives = status.nodes.flatMap((node) => (node.state === "up" ? node.drives : []));
-  const failed = drives.filter((drive) => drive.state === "failed").length;
-  const rebuild = status.drive_rebuild_seconds;
-  return (
-    <div class="totals">
-      <Total icon="overview" label="Capacity" value={formatBytes(used)} unit={`of ${formatBytes(usable)} usable`}>
-        <Progress label="Used capacity" percent={percent} tone={usageTone(percent)} />
-      </Total>
-      <Total icon="file" label="Objects" value={status.leader === null ? "Unknown" : formatCount(status.objects)}>
-        Default coding scheme {status.rs}
-      </Total>
-      <Total icon="server" label="Nodes" value={formatCount(status.nodes_up)} unit={`of ${status.nodes.length} up`}>
-        {status.nodes.length === 1
-          ? "Single machine"
-          : status.leader
-            ? `Metadata leader ${status.leader}`
-            : "No metadata leader"}
-      </Total>
-      <Total icon="drive" label="Drives" value={formatCount(drives.length - failed)} unit="online">
-        {failed > 0
-          ? `${plural(failed, "drive")} failed`
-          : rebuild
-            ? `A rebuild takes about ${formatDuration(rebuild)}`
-            : `${formatBytes(status.capacity.raw_bytes)} raw capacity`}
-      </Total>
-    </div>
-  );
-}
-
-function Total(props: { icon: IconName; label: string; value: string; unit?: string; children: ComponentChildren }) {
-  return (
-    <section class="card total">
-      <h2>
-        <Icon name={props.icon} /> {props.label}
-      </h2>
-      <p>
-        <span class="total-value">{props.value}</span> <span class="hint nowrap">{props.unit}</span>
-      </p>
-      <div class="hint">{props.children}</div>
-    </section>
   );
 }

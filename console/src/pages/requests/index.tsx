@@ -86,10 +86,7 @@ export function RequestsPage() {
         </>
       }
     >
-      <Card>
-        <Filters query={query} />
-        <Command words={traceCommand(filter)} />
-      </Card>
+      <FilterPanel query={query} filter={filter} />
       <ErrorNotice error={trace.error} />
       {trace.gaps.map(({ node, reason }) => (
         <Notice key={node} tone="warning">
@@ -120,6 +117,23 @@ export function RequestsPage() {
         </p>
       )}
     </Page>
+  );
+}
+
+/** On a phone, the filters would push the requests off the screen, so a button shows them. */
+function FilterPanel({ query, filter }: { query: URLSearchParams; filter: Filter }) {
+  const [isOpen, setIsOpen] = useState(false);
+  const count = Object.values(filter).filter(Boolean).length;
+  return (
+    <div class={isOpen ? "filter-panel open" : "filter-panel"}>
+      <button class="button" aria-expanded={isOpen} onClick={() => setIsOpen(!isOpen)}>
+        {isOpen ? "Hide" : "Show"} filters{count > 0 && ` (${count} set)`}
+      </button>
+      <Card>
+        <Filters query={query} />
+        <Command words={traceCommand(filter)} />
+      </Card>
+    </div>
   );
 }
 

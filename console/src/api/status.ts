@@ -1,0 +1,29 @@
+import { POLL_MS, useLoad, type Resource } from "../lib/hooks";
+import { Store } from "../lib/store";
+import { api, type Schema } from "./client";
+
+export type Status = Schema<"Status">;
+
+/** The state of the cluster if it is not healthy, for the menu and the tab title. */
+export const clusterAlert = new Store<Status["state"] | undefined>(undefined);
+
+/** The last status in which every node with data reported its drives. */
+export const lastCompleteStatus = new Store<{ status: Status; loadedMs: number } | undefined>(undefined);
+
+/** The names of the nodes whose drives and data the figures of a status omit. */
+export function missingNodes({ nodes }: Status): string[] {
+  return nodes.filter((node) => node.state === "down" && !node.unused).map(({ name }) => name);
+}
+
+async function fetchStatus(signal: AbortSignal): Promise<Status> {
+  const status = await api.get("/v1/status", { signal });
+  const alert = status.state === "healthy" ? undefined : status.state;
+  if (alert !== clusterAlert.get()) clusterAlert.set(alert);
+  if (status.leader !== null && missingNodes(status).length === 0)
+    lastCompleteStatus.set({ status, loadedMs: Date.now() });
+  return status;
+}
+
+export function useStatus({ isEnabled = true, pollMs = POLL_MS } = {}): Resource<Status> {
+  return useLoad(isEnabled ? fetchStatus : null, [], { pollMs });
+}

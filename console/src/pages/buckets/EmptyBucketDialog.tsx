@@ -1,0 +1,52 @@
+import { useState } from "preact/hooks";
+import { Dialog, Notice, TextField } from "../../components";
+import { useLoad } from "../../lib/hooks";
+import type { VersioningState } from "../../s3/survey";
+import { canDeleteVersions } from "../objects/DeleteDialog";
+import { DeletionButtons, DeletionStatus, useDeletion } from "../objects/deletion";
+import { type BucketContents, fetchContents } from "./bucketContents";
+import type { Can } from "./usePermissions";
+
+export function canEmpty(can: Can, versioning: VersioningState = "unknown"): boolean {
+  return versioning === "off" ? can("s3:ListBucket") && can("s3:DeleteObject") : canDeleteVersions(can);
+}
+
+function describe({ versioning, description }: BucketContents): string {
+  const everything = versioning === "off" ? "every object" : "every object, version and delete marker";
+  const amount = description ? `The bucket contains ${description}.` : "The amount of data is unknown.";
+  return `This permanently deletes ${everything} in the bucket. ${amount}`;
+}
+
+export function EmptyBucketDialog(props: { bucket: string; onChange: () => void; onClose: () => void }) {
+  const { bucket, onClose } = props;
+  const [typed, setTyped] = useState("");
+  const { data: contents, reload } = useLoad((signal) => fetchContents(bucket, signal), [bucket]);
+  const deletion = useDeletion({
+    ...props,
+    entries: [{ kind: "folder", key: "" }],
+    versioning: contents?.versioning,
+    allVersions: contents?.versioning !== "off",
+    onOutdated: reload,
+  });
+  const isConfirmed = typed === bucket && contents?.isEmpty === false;
+  const footer = <DeletionButtons deletion={deletion} label="Empty bucket" disabled={!isConfirmed} onClose={onClose} />;
+  return (
+    <Dialog title={`Empty bucket ${bucket}?`} footer={footer} onSubmit={deletion.run} onClose={onClose}>
+      <div role="status">
+        {!contents ? (
+          <p class="hint">Counting the contents…</p>
+        ) : contents.isEmpty ? (
+          <Notice>The bucket is already empty.</Notice>
+        ) : (
+          <Notice tone="warning">{describe(contents)}</Notice>
+        )}
+      </div>
+      <p>
+        The bucket keeps its settings, its incomplete uploads, and versions that Object Lock protects. Closing this
+        dialog stops the deletion.
+      </p>
+      <TextField label="Type the bucket name to confirm" autofocus value={typed} onChange={setTyped} />
+      <DeletionStatus deletion={deletion} />
+    </Dialog>
+  );
+}

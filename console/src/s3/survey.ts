@@ -1,0 +1,87 @@
+// Reads what an action would affect, so that its confirmation can state it.
+import { api } from "../api/client";
+import { type Cursor, type Entry, type ListQuery, type Version, compareKeys, listPage } from "./listing";
+import { getSetting } from "./settings";
+
+/** Bounds the wait for a confirmation. A page has up to 1,000 entries. */
+const PAGES_MAX = 10;
+
+export type VersioningState = "off" | "enabled" | "suspended" | "unknown";
+
+/** A folder stands for every key that starts with its prefix. The folder "" is the bucket. */
+export type Selection = Pick<Entry, "kind" | "key">[];
+
+export interface Survey {
+  versioning: VersioningState;
+  /** Undefined if the listing failed. The versions of a key are adjacent, newest first. */
+  found?: Version[];
+  /** False if `found` lacks noncurrent versions that may exist. */
+  hasAllVersions: boolean;
+  /** False if `found` covers only a part of the selection. */
+  isComplete: boolean;
+}
+
+export async function fetchVersioning(bucket: string): Promise<VersioningState> {
+  try {
+    const { Status: status } = await getSetting(bucket, "versioning");
+    return status === "Enabled" ? "enabled" : status === "Suspended" ? "suspended" : "off";
+  } catch {
+    // The bucket list needs no permission to read the setting.
+    const list = await api.get("/v1/browse").catch(() => undefined);
+    return list?.buckets.find(({ name }) => name === bucket)?.versioning ?? "unknown";
+  }
+}
+
+interface Scan extends Pick<ListQuery, "prefix" | "hasFolders"> {
+  /** Limits the scan to these sorted keys. */
+  keys?: string[];
+}
+
+/** One scan for each folder, and one for all objects, which must be in the same folder. */
+function scansOf(selection: Selection): Scan[] {
+  const scans: Scan[] = selection.flatMap(({ kind, key }) =>
+    kind === "folder" ? [{ prefix: key, hasFolders: false }] : [],
+  );
+  const keys = selection.flatMap(({ kind, key }) => (kind === "folder" ? [] : [key])).sort(compareKeys);
+  if (keys.length === 0) return scans;
+  const [first, last] = [Array.from(keys[0] ?? ""), Array.from(keys.at(-1) ?? "")];
+  const difference = first.findIndex((character, at) => character !== last[at]);
+  return [
+    { prefix: first.slice(0, difference < 0 ? undefined : difference).join(""), hasFolders: true, keys },
+    ...scans,
+  ];
+}
+
+async function listSelection(bucket: string, selection: Selection, hasVersions: boolean, signal?: AbortSignal) {
+  const found: Version[] = [];
+  let pages = 0;
+  for (const { keys, ...query } of scansOf(selection)) {
+    const wanted = keys && new Set(keys);
+    let cursor: Cursor | undefined;
+    do {
+      if (pages++ === PAGES_MAX) return { found, isComplete: false };
+      const { entries, next } = await listPage({ bucket, hasVersions, ...query }, cursor, signal);
+      for (const entry of entries) if (entry.kind !== "folder" && (wanted?.has(entry.key) ?? true)) found.push(entry);
+      const isPastKeys = keys && compareKeys(entries.at(-1)?.key ?? "", keys.at(-1) ?? "") > 0;
+      cursor = isPastKeys ? undefined : next;
+    } while (cursor);
+  }
+  return { found, isComplete: true };
+}
+
+/** Never fails: the result reports what the user may not read, or the server did not return, as unknown. */
+export async function survey(bucket: string, selection: Selection, signal?: AbortSignal): Promise<Survey> {
+  const versioning = await fetchVersioning(bucket);
+  for (const hasVersions of versioning === "off" ? [false] : [true, false]) {
+    const listed = await listSelection(bucket, selection, hasVersions, signal).catch(() => undefined);
+    if (listed) return { versioning, ...listed, hasAllVersions: hasVersions || versioning === "off" };
+  }
+  return { versioning, hasAllVersions: false, isComplete: false };
+}
+
+export const isCurrent = ({ kind, isLatest }: Version): boolean => kind === "object" && isLatest;
+export const isNoncurrent = ({ kind, isLatest }: Version): boolean => kind === "object" && !isLatest;
+export const isMarker = ({ kind }: Version): boolean => kind === "marker";
+
+/** With suspended versioning, any write or deletion of the key destroys this version, even if it is noncurrent. */
+export const isNullVersion = ({ kind, versionId }: Version): boolean => kind === "object" && versionId === "null";
