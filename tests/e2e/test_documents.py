@@ -1,12 +1,13 @@
 #!/usr/bin/env python3
 """The commands of README.md, docs/guides/install.md and clients.md, as they stand there, on machines that have only the package. A stand-in takes the place
-of systemd (systemctl.py)."""
+of systemd (systemctl.py). Also the commands of https.md, with a server in a directory."""
 import os
 import pathlib
 import re
 import shutil
 import signal
 import subprocess
+import tempfile
 import unittest
 
 import harness
@@ -118,6 +119,46 @@ class Documents(unittest.TestCase):
         program = re.search(r"(?ms)^```python\n(.*?)^```$", (harness.ROOT / page).read_text(encoding="utf-8"))[1]
         self.on("n1", f"{variables}/usr/bin/python3 - <<'END'\n{program}END")
         self.assertRegex(self.on("n1", f"unset AWS_CA_BUNDLE\n{variables}{blocks(page, 'rclone')[0]}"), r"5 cat\.txt\s+5 hello")
+
+
+@unittest.skipIf(shutil.which("aws") is None, "aws is missing")
+class Https(unittest.TestCase):
+    PAGE = "docs/guides/https.md"
+
+    def setUp(self) -> None:
+        self.base = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (self.base / "predastore").symlink_to(harness.BINARY.resolve())
+        self.env = {name: value for name, value in os.environ.items() if not name.startswith(("PREDASTORE_", "MINIO_", "AWS_"))}
+        self.env |= {"PATH": f"{self.base}:{os.environ['PATH']}", "PREDASTORE_DIR": str(self.base / "s3")}
+        self.port = harness.free_s3_port(1)
+
+    def shell(self, text: str) -> str:
+        return run("sh", "-e", "-c", text.replace(":9000", f":{self.port}"), cwd=self.base, env=self.env)
+
+    def start(self, url: str) -> subprocess.Popen[bytes]:
+        command = f"exec {blocks('README.md')[0].strip()} --s3-port {self.port} >>server.log 2>&1"
+        server = subprocess.Popen(["sh", "-c", command], cwd=self.base, env=self.env)
+        self.addCleanup(server.wait)
+        self.addCleanup(server.kill)
+        self.shell(f"predastore health --wait 120 --ca-file s3.pem {url}")
+        return server
+
+    def test_the_guide_leads_to_https_a_limited_key_and_a_working_client(self) -> None:
+        self.shell(blocks(self.PAGE, "Get a certificate")[0])
+        server = self.start("http://127.0.0.1:9000")
+        server.terminate()
+        server.wait(60)
+        self.shell(blocks(self.PAGE, "A server in a directory")[0])
+        settings = re.search(r"(?ms)^```toml\n(.*?)^```$", (harness.ROOT / self.PAGE).read_text(encoding="utf-8"))[1]
+        config = self.base / "s3" / "predastore.toml"
+        config.write_text(config.read_text().replace("[s3]\n", f"[s3]\n{settings}"))
+        self.start("https://127.0.0.1:9000")
+
+        create, client = blocks(self.PAGE, "Connect a client")
+        key = dict(re.findall(r"(?m)^(access_key_id|secret_access_key) +(\S+)", self.shell(create)))
+        client = client.replace("=KEY_ID", "=" + key["access_key_id"]).replace("=SECRET", "=" + key["secret_access_key"])
+        output = self.shell(f'{client}aws --endpoint-url "$AWS_ENDPOINT_URL" s3 mb s3://other 2>&1 || true')
+        self.assertRegex(output, r"(?s)^hello\n.*AccessDenied")
 
 
 if __name__ == "__main__":
