@@ -248,6 +248,13 @@ class Cluster:
         done = self.run("status", "--output", "json", "--dir", self.dir, check=False)
         return done.returncode, json.loads(done.stdout)
 
+    def query(self, *words):
+        return json.loads(self.run(*words, "--output", "json", "--dir", self.dir).stdout)
+
+    def jobs(self, kind):
+        """Oldest first. The cluster starts jobs of other kinds at any time."""
+        return [job for job in self.query("job", "ls")["jobs"] if job["kind"] == kind]
+
     def wait_healthy(self, seconds=180):
         last = [None]
 

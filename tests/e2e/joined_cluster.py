@@ -47,13 +47,6 @@ class JoinedCluster(harness.Cluster):
     def ca_dir(self):
         return self.dir / "n1"
 
-    def query(self, *words):
-        return json.loads(self.run(*words, "--output", "json", "--dir", self.dir).stdout)
-
-    def jobs(self, kind):
-        """Oldest first. The cluster starts jobs of other kinds at any time."""
-        return [job for job in self.query("job", "ls")["jobs"] if job["kind"] == kind]
-
     def join_node(self):
         """Joins and starts one more node, and returns its number."""
         number = self.nodes + 1

@@ -60,7 +60,7 @@ class Operations(ConsoleTest):
     def test_1_overview_shows_health_capacity_and_activity(self):
         page = self.open()
         expect(heading(page, "Healthy")).to_be_visible()
-        expect(page.get_by_text("1 node", exact=True)).to_be_visible()
+        expect(page.locator(".health-tolerance")).to_contain_text("1 node")
         expect(page.locator(".total", has_text="Objects")).to_contain_text("16")
         expect(page.get_by_role("progressbar", name="Used capacity")).to_be_visible()
         expect(page.locator(".plot canvas")).to_have_count(4)
@@ -133,7 +133,7 @@ class Operations(ConsoleTest):
         confirm(page, "Drain node")
         self.assertEqual(self.states()["n4"], "draining")
 
-        number = self.command("job", "ls")["jobs"][-1]["id"]
+        number = self.cluster.jobs("rebalance")[-1]["id"]
         link(page, "Jobs").click()
         job = job_card(page, f"Rebalance #{number}")
         button(job, "Pause").click()

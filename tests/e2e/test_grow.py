@@ -22,7 +22,7 @@ class Grow(harness.ClusterTest):
         harness.log(done.stdout.strip().replace("\n", " | "))
 
     def wait_for_job(self):
-        job = self.ask("job", "ls")["jobs"][-1]
+        job = self.cluster.jobs("rebalance")[-1]
         self.cluster.run("job", "watch", job["id"], "--dir", self.cluster.dir, timeout=300)
         ended = [each for each in self.ask("job", "ls")["jobs"] if each["id"] == job["id"]][0]
         self.assertEqual(ended["state"], "done", ended)
@@ -69,7 +69,7 @@ class Grow(harness.ClusterTest):
             self.assertEqual(self.ask("ring", "show")["current"], ring)
             # Taken back at once: the node has its place again. A job that somebody paused goes on.
             self.ask("node", "drain", "n4")
-            self.cluster.run("job", "pause", self.ask("job", "ls")["jobs"][-1]["id"], "--dir", self.cluster.dir, check=False)
+            self.cluster.run("job", "pause", self.cluster.jobs("rebalance")[-1]["id"], "--dir", self.cluster.dir, check=False)
             self.ask("node", "activate", "n4")
             self.assertEqual({slot["name"] for slot in self.ask("ring", "show")["current"]["slots"]}, {"n1", "n2", "n3", "n4", "n5"})
             self.wait_for_job()

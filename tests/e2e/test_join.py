@@ -19,7 +19,7 @@ class Growing(harness.ClusterTest):
         return {node["name"]: node["state"] for node in self.ask("node", "ls")["nodes"]}
 
     def wait_for_job(self):
-        job = self.ask("job", "ls")["jobs"][-1]
+        job = self.cluster.jobs("rebalance")[-1]
         self.cluster.run("job", "watch", job["id"], "--dir", self.cluster.dir, timeout=300)
         ended = [each for each in self.ask("job", "ls")["jobs"] if each["id"] == job["id"]][0]
         self.assertEqual(ended["state"], "done", ended)

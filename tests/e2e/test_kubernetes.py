@@ -135,7 +135,8 @@ class Kubernetes(unittest.TestCase):
         self.wait_for(text, lambda: re.search(f"(?s)HEALTHY.*{text}", self.status()))
 
     def wait_for_jobs(self):
-        for job in json.loads(self.predastore("job", "ls", "--output=json"))["jobs"][-1:]:
+        jobs = json.loads(self.predastore("job", "ls", "--output=json"))["jobs"]
+        for job in [job for job in jobs if job["kind"] == "rebalance"][-1:]:
             self.predastore("job", "watch", job["id"])
 
     def wait_for_shards(self, ordinal):

@@ -16,7 +16,7 @@ class LifecycleFailover(LifecycleTest):
         self.cluster.query("job", "rate", 1024)  # The job waits after its first batch.
         self.set_rules(bucket, rule(Expiration={"Date": "2020-01-01"}))
         wait_for("the job starts deleting", lambda: len(self.keys(bucket)) < count, TIMEOUT)
-        job = self.cluster.query("job", "ls")["jobs"][-1]
+        job = self.cluster.jobs("lifecycle")[-1]
         self.assertEqual((job["kind"], job["state"]), ("lifecycle", "running"))
         status = self.cluster.status()[1]
         self.assertGreater(status["lifecycle"]["buckets_due"], 0)

@@ -131,7 +131,7 @@ class Fourth(Members):
         self.ask("meta", "promote", "n4")
         self.assertEqual(self.names_of_voters(), ["n1", "n2", "n3", "n4"])
         self.ask("meta", "demote", "n4")  # three are to vote from now on
-        job = json.loads(self.ask("job", "ls", "--output", "json").stdout)["jobs"][-1]
+        job = self.cluster.jobs("rebalance")[-1]
         self.ask("job", "watch", job["id"], timeout=300)
         self.cluster.wait_healthy()
 

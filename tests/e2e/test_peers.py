@@ -88,6 +88,11 @@ class Peers(DeclaredServerTest):
                 job["state"] == "done" for job in self.query("job", "ls")["jobs"])
         self.wait_for(f"pod-{i} holds data", is_balanced)
 
+    def wait_has_spare_shard(self, bucket, key):
+        self.wait_for(f"{key} is migrated", lambda: any(
+            chunk["shards_to_spare"] > 0
+            for chunk in self.query("bucket", "placement", bucket, key).get("chunks", [])))
+
     def test_the_first_node_is_rebuilt_and_never_founds_a_second_cluster(self):
         self.start(1, 2)
         self.assert_waits(1)
@@ -130,6 +135,8 @@ class Peers(DeclaredServerTest):
         self.scale_from_one_to_four()
         self.wait_for("three nodes vote", lambda: sum(
             member["votes"] for member in self.query("meta", "ls").get("members", [])) == 3)
+        for bucket, key in self.ledger.objects:
+            self.wait_has_spare_shard(bucket, key)
         ids = self.node_ids()
         self.wipe(1)
         self.replicas = 1

@@ -58,6 +58,7 @@ class Redundancy(JoinedClusterTest):
     def test_writes_and_a_migration_during_an_outage_survive_a_disk_failure(self):
         bucket = self.bucket("outage")
         self.put_objects(bucket, "before")
+        self.wait_converted()  # The gateway may still have avoided a node that just started.
         self.stop_n3()
         self.put_objects(bucket, "during")
         status = self.wait_status("the writes are queued for conversion",

@@ -17,11 +17,13 @@ class Replace(JoinedClusterTest):
         return json.loads(self.cluster.run(*words, "--output", "json", "--dir", self.cluster.dir).stdout)
 
     def wait_for_job(self):
-        job = self.ask("job", "ls")["jobs"][-1]
+        job = self.cluster.jobs("rebalance")[-1]
         self.cluster.run("job", "watch", job["id"], "--dir", self.cluster.dir, timeout=300)
 
     def assert_whole(self, nodes):
         """Every shard is where the ring wants it, and none is missing."""
+        harness.wait_for("the writes of the outage are converted", lambda: self.cluster.status()[1]["conversion_pending"] == 0 and all(
+            job["state"] == "done" for job in self.ask("job", "ls")["jobs"]), 240)
         harness.wait_for("nothing waits for repair", lambda: self.ask("heal", "status")["chunks_left"] == 0, 240)
         preview = self.ask("ring", "show")["preview"]
         self.assertEqual(preview["shards_moving"], 0, preview)

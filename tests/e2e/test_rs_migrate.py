@@ -53,9 +53,7 @@ class RsMigrate(harness.ClusterTest):
         return self.cluster.run(*words, "--dir", self.cluster.dir, **options)
 
     def last_migration(self):
-        """The leader also starts jobs of other kinds after an outage."""
-        jobs = json.loads(self.cluster_run("job", "ls", "--output", "json").stdout)["jobs"]
-        return [job for job in jobs if job["kind"] == "rs-migrate"][-1]
+        return self.cluster.jobs("rs-migrate")[-1]
 
     def put_multipart(self, bucket, key, ledger):
         """Three parts; what is known of each by partNumber."""

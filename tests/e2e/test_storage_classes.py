@@ -48,7 +48,7 @@ class StorageClasses(JoinedClusterTest):
         before = s3.list_objects_v2(Bucket=bucket)["Contents"]
         self.cluster.query("class", "set", "STANDARD_IA", "--rs", "1+1")
         self.assertEqual(self.command("rs", "migrate", bucket, "--watch").returncode, 0)
-        self.assertEqual(self.cluster.query("job", "ls")["jobs"][-1]["items_done"], 3)
+        self.assertEqual(self.cluster.jobs("rs-migrate")[-1]["items_done"], 3)
         self.wait_stored("three objects with 1+1, and one compressed", 7.5)
         self.assertEqual(s3.list_objects_v2(Bucket=bucket)["Contents"], before)
         for key in ("put", "copy", "parts"):
@@ -94,7 +94,7 @@ class MigrationProgress(JoinedClusterTest):
         self.cluster.query("rs", "migrate", bucket)
 
         def job():
-            return self.cluster.query("job", "ls")["jobs"][-1]
+            return self.cluster.jobs("rs-migrate")[-1]
 
         running = wait_for("the job has made progress",
                            lambda: (found := job())["items_done"] > 0 and found, 120)
