@@ -17,7 +17,8 @@ PORTABLE_GLIBC = (2, 34)
 GLIBC_LIBRARY = re.compile(r"(ld-linux.*|lib(c|dl|m|pthread|resolv|rt))\.so\.\d+")
 CONDA_PACKAGES = {"libstdc++.so.6": "libstdcxx", "libgcc_s.so.1": "libgcc"}
 # Header-only or statically linked.
-COMPILED_IN = ("libboost1.83-dev", "libcli11-dev", "libjemalloc-dev", "libtomlplusplus-dev")
+COMPILED_IN = ("libboost1.83-dev", "libcli11-dev", "libjemalloc-dev", "libprotobuf-dev",
+               "libtomlplusplus-dev")
 # The npm packages in the console's bundle, and their files in licences/.
 CONSOLE_PACKAGES = {"preact": "preact", "uplot": "uplot", "@fontsource-variable/inter": "inter"}
 COMMON_LICENCES = Path("/usr/share/common-licenses")
