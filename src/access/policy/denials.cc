@@ -141,7 +141,7 @@ Requests requests_of_resource(const Pattern& resource) {
   if (can_start_with("arn:aws:iam::")) requests |= kIam | kSts;
   if (!can_start_with(kS3Prefix)) return requests;
   const std::string_view path = start.substr(std::min(start.size(), kS3Prefix.size()));
-  const auto is_invalid = [](char c) { return c == ' ' || (c >= 'A' && c <= 'Z'); };
+  const auto is_invalid = [](char c) { return c == ' ' || c == ':' || (c >= 'A' && c <= 'Z'); };
   if (std::ranges::any_of(path.substr(0, path.find('/')), is_invalid)) return requests;
   if (!resource.requires_character('/')) requests |= kS3Bucket | kAdminBucket;
   const bool has_key = start.find('/') < start.size() - 1;
@@ -154,10 +154,14 @@ Requests requests_of_resource(const Pattern& resource) {
 bool is_claim_key(std::string_view key) {
   const std::size_t colon = key.find(':');
   const std::string_view service = key.substr(0, colon);
-  constexpr auto kServices =
-      std::to_array<std::string_view>({"aws", "s3", "iam", "sts", "predastore"});
-  return std::ranges::count(kServices, service) == 0 &&
-         (service.find_first_of("./") != std::string_view::npos || key.rfind(':') != colon);
+  constexpr auto kServices = std::to_array<std::string_view>(
+      {"aws", "s3", "iam", "sts", "predastore", "jwt", "ldap", "saml"});
+  // A host without a domain looks like a misspelled service, so only common claims count there.
+  constexpr auto kClaims = std::to_array<std::string_view>(
+      {"sub", "aud", "azp", "amr", "email", "groups", "roles", "name", "preferred_username"});
+  if (colon == std::string_view::npos || std::ranges::count(kServices, service) > 0) return false;
+  return service.find_first_of("./") != std::string_view::npos || key.rfind(':') != colon ||
+         std::ranges::count(kClaims, key.substr(colon + 1)) > 0;
 }
 
 Requests requests_with_key(std::string_view key) {
@@ -198,8 +202,11 @@ std::string resource_problem(const Pattern& action, Requests requests) {
   const char* resource = "\"*\"";
   if ((requests & (kS3Bucket | kAdminBucket)) != 0) resource = "arn:aws:s3:::BUCKET";
   if ((requests & kS3Object) != 0) resource = "arn:aws:s3:::BUCKET/*";
-  return fmt::format("{} applies to none of its resources. Add a resource such as {}", name,
-                     resource);
+  return fmt::format("{} applies to none of its resources. Add a resource such as {}{}", name,
+                     resource,
+                     (requests & (kS3Bucket | kS3Object)) != 0
+                         ? ", with the bucket name in lower case and no region or account"
+                         : "");
 }
 
 std::optional<std::string> principal_problem(const Statement& statement, PolicyKind kind,
@@ -220,8 +227,17 @@ std::optional<std::string> principal_problem(const Statement& statement, PolicyK
 
 std::optional<std::string> statement_problem(const Statement& statement, PolicyKind kind) {
   Requests of_resources = statement.resources.is_negated ? kAllRequests : 0;
-  for (const Pattern& resource : statement.resources.values)
-    of_resources |= requests_of_resource(resource);
+  std::string_view unknown_variable;
+  for (const Pattern& resource : statement.resources.values) {
+    const std::vector<std::string_view> keys = resource.required_keys();
+    const auto unknown = std::ranges::find(keys, Requests{0}, requests_with_key);
+    if (unknown == keys.end())
+      of_resources |= requests_of_resource(resource);
+    else
+      unknown_variable = *unknown;
+  }
+  if (of_resources == 0 && !unknown_variable.empty())
+    return fmt::format("no request has the variable {:?} of its resource", unknown_variable);
   if (kind == PolicyKind::trust) of_resources = kSts;
   if (kind == PolicyKind::bucket) of_resources &= kS3Bucket | kS3Object;
   for (const auto* element : {&statement.actions, &statement.resources}) {

@@ -46,6 +46,9 @@ TEST(IneffectiveDenials, the_problem_names_the_mistake) {
   EXPECT_THAT(denial_problem(R"("s3:*")", "arn:aws:s3:::Data/*"), HasSubstr("none of its"));
   EXPECT_THAT(denial_problem(R"("*")", "*", R"({"StringEquals": {"aws:SourceIp": "10.0.0.0/8"}})"),
               HasSubstr("IpAddress"));
+  EXPECT_THAT(denial_problem(R"("s3:*")", "arn:aws:s3:::s3://data/*"), HasSubstr("none of its"));
+  EXPECT_THAT(denial_problem(R"("s3:*")", "arn:aws:s3:::b/${aws:usrname}"), HasSubstr("usrname"));
+  EXPECT_EQ(denial_problem(R"("s3:*")", "arn:aws:s3:::b/${aws:usrname, 'x'}"), "");
   EXPECT_EQ(denial_problem(R"("s3:*")", "arn:aws:s3:::data/My Files/*"), "");
   EXPECT_EQ(denial_problem(R"("predastore:SetBucket")", "arn:aws:s3:::b"), "");
   EXPECT_EQ(denial_problem(R"("s3:ListAllMyBuckets")", "arn:aws:s3:::*"), "");
@@ -78,7 +81,7 @@ TEST(IneffectiveDenials, a_condition_is_a_problem_only_if_it_needs_a_key_that_is
   }
   for (const char* key :
        {"aws:PrincipalTag/a", "s3:x-amz-acl", "s3:RequestObjectTag/a", "login.example.com:groups",
-        "localhost:8443:sub", "s3:x-amz-request-payer"})
+        "localhost:8443:sub", "dex:groups", "s3:x-amz-request-payer"})
     EXPECT_EQ(problem("StringEquals", key), "") << key;
 }
 

@@ -160,6 +160,14 @@ std::optional<std::string> Pattern::expanded_prefix(MatchState& state) const {
   return expanded->substr(0, expanded->find_first_of(kWildcards));
 }
 
+std::vector<std::string_view> Pattern::required_keys() const {
+  std::vector<std::string_view> keys;
+  for (const Variable& variable : variables_) {
+    if (!variable.fallback) keys.emplace_back(variable.key);
+  }
+  return keys;
+}
+
 bool Pattern::uses_key(std::string_view prefix) const {
   return std::ranges::any_of(variables_,
                              [&](const Variable& each) { return each.key.starts_with(prefix); });

@@ -60,6 +60,8 @@ class Pattern {
   std::optional<std::string> expanded_prefix(MatchState& state) const;
   // Whether a variable's key starts with `prefix`.
   bool uses_key(std::string_view prefix) const;
+  // The keys of the variables without a default. Nothing matches if one is absent.
+  std::vector<std::string_view> required_keys() const;
 
  private:
   struct Variable {

@@ -21,7 +21,10 @@ Task<std::vector<std::string>> PolicySurvey::fetch_warnings(Instant deadline) {
   std::vector<std::string> warnings;
   const auto state = co_await identities_.state(deadline);
   if (!state || !(*state)->is_enabled()) co_return warnings;
-  (void)co_await scan_buckets(*state, deadline);  // the next call continues after a failure
+  // The next call continues after a failure.
+  const Result<void> scanned = co_await scan_buckets(*state, deadline);
+  const bool is_scanning = scanned && !unscanned_.empty();
+  if (scanned && !is_scanning) has_scanned_all_ = true;
   for (const auto& [bucket, problem] : problems_)
     warnings.push_back(fmt::format("the policy of bucket {}, {}", bucket, problem));
   for (const access::Record* record : (*state)->list("")) {
@@ -37,6 +40,10 @@ Task<std::vector<std::string>> PolicySurvey::fetch_warnings(Instant deadline) {
     warnings.push_back(fmt::format("{} more policies have a Deny that can never match",
                                    count - kListedPoliciesMax));
   }
+  if (!has_scanned_all_ && is_scanning)
+    warnings.push_back(
+        fmt::format("the policies of {} buckets are not checked yet. Run `predastore status` again",
+                    unscanned_.size()));
   co_return warnings;
 }
 

@@ -32,6 +32,7 @@ class PolicySurvey {
   std::map<std::string, std::string> problems_;  // by bucket
   std::vector<std::string> unscanned_;
   Instant next_scan_at_{};
+  bool has_scanned_all_ = false;
 };
 
 }  // namespace predastore::admin
