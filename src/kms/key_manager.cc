@@ -468,6 +468,7 @@ KeyringStatus KeyManager::local_status() const {
   status.provider_error = external_->last_error();
   status.access_error = external_->access_error();
   status.unusable_versions = unusable_versions_;
+  status.lost_versions = lost_versions_;
   if (std::string warning = external_->warning(); !warning.empty())
     status.provider_warnings.push_back(std::move(warning));
   return status;

@@ -98,8 +98,9 @@ class KeyManager final : public PeriodicTask {
   // For VersionCheck. verify() returns the provider's own error.
   Task<Result<void>> verify(MasterKey master, BucketKey key, Instant deadline);
   std::optional<crypto::Secret> find_cached_key(const BucketKey& key) const;
-  void set_unusable_versions(std::vector<std::string> versions) {
+  void set_unusable_versions(std::vector<std::string> versions, std::vector<VersionName> lost) {
     unusable_versions_ = std::move(versions);
+    lost_versions_ = std::move(lost);
   }
 
   // For CachedKeyService.
@@ -127,6 +128,7 @@ class KeyManager final : public PeriodicTask {
   std::unique_ptr<KeyProvider> external_;
   KeyCache cache_;
   std::vector<std::string> unusable_versions_;
+  std::vector<VersionName> lost_versions_;
   Semaphore first_key_lock_;
   bool is_initialized_ = false;  // the task has nothing left to do
   std::string first_key_error_;

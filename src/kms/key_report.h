@@ -10,6 +10,13 @@
 
 namespace predastore::kms {
 
+struct VersionName {
+  std::string key;
+  std::uint32_t version = 0;
+  friend auto operator<=>(const VersionName&, const VersionName&) = default;
+};
+BOOST_DESCRIBE_STRUCT(VersionName, (), (key, version))
+
 // What one node reports about its keys. Sent between nodes as JSON.
 struct KeyringStatus {
   std::string path{};
@@ -22,22 +29,13 @@ struct KeyringStatus {
   std::vector<std::string> durable_ids{};  // keys that the node has stored
   std::vector<std::string> provider_warnings{};  // as sentences
   std::vector<std::string> unusable_versions{};  // of the external provider, as sentences
+  std::vector<VersionName> lost_versions{};  // those for which it has rejected a valid ciphertext
   std::string access_error{};  // the provider is unreachable, or rejects the node's token
 };
 BOOST_DESCRIBE_STRUCT(KeyringStatus, (),
                       (path, is_read_only, is_on_drive, problems, provider, provider_error,
-                       usable_ids, durable_ids, provider_warnings, unusable_versions, access_error))
-
-struct VersionName {
-  std::string key;
-  std::uint32_t version = 0;
-  friend auto operator<=>(const VersionName&, const VersionName&) = default;
-};
-
-// Starts an entry of KeyringStatus::unusable_versions. The cause follows in parentheses.
-inline std::string unusable_version_prefix(const VersionName& name) {
-  return "master key " + name.key + ":" + std::to_string(name.version) + " ";
-}
+                       usable_ids, durable_ids, provider_warnings, unusable_versions, lost_versions,
+                       access_error))
 
 struct NodeKeys {
   NodeId node;

@@ -45,6 +45,7 @@ Task<Result<void>> VersionCheck::check_versions() {
   PREDA_CO_TRY(const std::vector<MasterKey> keys, co_await catalog.list_keys(deadline()));
   PREDA_CO_CHECK(co_await load_samples(keys));
   std::vector<std::string> unusable;
+  std::vector<VersionName> lost;
   for (const auto& [name, id] : samples_) {
     if (is_stopping()) co_return Result<void>{};
     PREDA_CO_TRY(const auto sample, co_await catalog.find_bucket_key(id, deadline()));
@@ -55,13 +56,15 @@ Task<Result<void>> VersionCheck::check_versions() {
     const MasterKey& key = *std::ranges::find(keys, name.key, &MasterKey::name);
     const Result<void> verified = co_await manager_.verify(key, *sample, deadline());
     if (verified) continue;
-    unusable.push_back(
-        fmt::format("{}({})", unusable_version_prefix(name), verified.error().detail));
-    if (verified.error().code == ErrorCode::Unavailable) break;  // each request would time out
+    const Error& error = verified.error();
+    unusable.push_back(fmt::format("master key {}:{} ({})", name.key, name.version, error.detail));
+    if (error.code == ErrorCode::Unavailable) break;  // each request would time out
+    if (error.code == ErrorCode::InvalidArgument || error.code == ErrorCode::NotFound)
+      lost.push_back(name);
     if (name.version != key.current().number) (void)co_await rewrap_cached_keys(name);
   }
   is_verified_ = unusable.empty() && resample_at_ != Instant{};
-  manager_.set_unusable_versions(std::move(unusable));
+  manager_.set_unusable_versions(std::move(unusable), std::move(lost));
   co_return Result<void>{};
 }
 

@@ -64,6 +64,14 @@ class Vault(KeyTest):
         self.vault.versions[:] = versions
         self.wait_for("the object returns", lambda: self.get() == 200)
 
+    def test_a_version_is_not_lost_while_vault_only_limits_the_rate(self) -> None:
+        self.start_with_object()
+        self.vault.rate_limited_requests = 1_000_000
+        self.start(**self.vault.variables())
+        self.wait_for_problem("cannot use Vault to decrypt")
+        self.cli("kms", "rotate", "--provider", "keyring")
+        self.assert_rejected("still wraps", "kms", "retire", "default", "1", "--yes", "--force")
+
     def test_a_cached_key_of_a_lost_version_moves_to_the_keyring(self) -> None:
         self.start_with_object()
         self.vault.versions.clear()
@@ -172,6 +180,14 @@ class Keyring(KeyTest):
                 self.assertEqual(
                     outcome(self.s3.put_object, SSEKMSKeyId=key_id, **upload)[0], status
                 )
+
+    def test_a_pattern_for_aliases_names_no_master_key(self) -> None:
+        self.start()
+        aliases = {"s3:x-amz-server-side-encryption-aws-kms-key-id": "arn:aws:kms:*:*:alias/team-*"}
+        user = self.user("app", statement("Allow", "*", Condition={"StringLike": aliases}))
+        upload = {"Bucket": "data", "Key": "key", "ServerSideEncryption": "aws:kms"}
+        put = self.client("s3", user).put_object
+        self.assertEqual(outcome(put, SSEKMSKeyId="default", **upload)[0], 403)
 
     def test_a_key_is_not_durable_until_its_directory_is_synced(self) -> None:
         library, keys, failing = (self.base / name for name in ("sync.so", "keys", "failing"))

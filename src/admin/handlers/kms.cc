@@ -206,17 +206,16 @@ Task<Result<void>> check_backups_survive(const Call& call, kms::MasterKey key,
   co_return Result<void>{};
 }
 
-// Whether a node can reach Vault, but cannot decrypt with the version.
+// Whether Vault has rejected the version on every running node. One node may be misconfigured.
 Task<Result<bool>> is_lost_in_vault(const Call& call, kms::VersionName name) {
   PREDA_CO_TRY(const auto report, co_await call.key_manager->fetch_report(call.deadline()));
-  const std::string prefix = kms::unusable_version_prefix(name);
+  bool is_lost = false;
   for (const kms::NodeKeys& node : report.nodes) {
-    if (!node.keyring.access_error.empty()) continue;
-    for (const std::string& text : node.keyring.unusable_versions) {
-      if (text.starts_with(prefix)) co_return true;
-    }
+    if (!node.is_up) continue;
+    is_lost = std::ranges::count(node.keyring.lost_versions, name) > 0;
+    if (!is_lost) break;
   }
-  co_return false;
+  co_return is_lost;
 }
 
 Task<Result<api::MasterKey>> retire_master_key(const Call& call, api::RetireMasterKey request) {
@@ -242,7 +241,7 @@ Task<Result<api::MasterKey>> retire_master_key(const Call& call, api::RetireMast
           "master key {} still wraps {} bucket keys. Wait for the rotation job, or restart it with "
           "`predastore kms rotate {} --resume`{}",
           text, count->second, key.name,
-          is_lost ? ". If Vault has lost the version for good, pass --force" : ""));
+          is_lost ? ". If Vault has permanently lost the version, pass --force" : ""));
   }
   if (!request.force && !version->is_retired) {
     PREDA_CO_CHECK(co_await check_backups_survive(call, key, *version));
