@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 """S3, IAM, STS and the console decide alike, and one account cannot harm another."""
 
+import base64
 import datetime
+import hashlib
 import json
 import re
 
@@ -73,12 +75,28 @@ def s3_requests(bucket: str) -> list[tuple[str, dict[str, str]]]:
     return requests
 
 
+def is_denied(browser: Browser, method: str, fields: dict[str, str]) -> bool:
+    """Any other error, such as a missing body, shows that the request passed authorization."""
+    body, headers = None, {}
+    if "renameObject" in fields:
+        headers["x-amz-rename-source"] = "/other"
+    if "delete" in fields:  # Each key is authorized separately.
+        body = b"<Delete><Object><Key>secret</Key></Object></Delete>"
+        headers["Content-MD5"] = base64.b64encode(hashlib.md5(body).digest()).decode()
+    response = browser.s3(method, body, headers, **fields)
+    return response.status in (403, 501) or any(
+        code in response.body for code in (b"AccessDenied", b"BucketAlreadyExists")
+    )
+
+
 class Tenants(OneServerTest):
     def setUp(self) -> None:
         super().setUp()
         self.start(PREDASTORE_AUDIT_LOG=self.base / "audit.jsonl")
         self.tenant = self.cli_key("account", "create", "tenant")
         self.client("s3", self.tenant).create_bucket(Bucket="theirs")
+        self.client("s3", self.tenant).put_object(Bucket="theirs", Key="secret")
+        self.s3.put_object(Bucket="data", Key="secret")
 
     def allowed_routes(self, browser: Browser, bucket: str) -> list[tuple[str, str]]:
         routes = admin_routes(bucket)
@@ -97,8 +115,7 @@ class Tenants(OneServerTest):
     def allowed_s3_requests(self, browser: Browser, bucket: str) -> list[object]:
         requests = s3_requests(bucket)
         self.assertGreater(len(requests), 60)
-        responses = [(each, browser.s3(each[0], None, None, **each[1])) for each in requests]
-        return [each for each, response in responses if response.status < 400]
+        return [each for each in requests if not is_denied(browser, *each)]
 
     def test_no_api_opens_the_bucket_of_another_account(self) -> None:
         callers = {
@@ -210,8 +227,29 @@ class Tenants(OneServerTest):
         s3 = self.client("s3", self.assume(parent, role))
         self.assertEqual(outcome(s3.put_object, Bucket="data", Key="k"), "ok")
         self.assertEqual(outcome(s3.delete_object, Bucket="data", Key="k"), DENIED)
-        widened = outcome(lambda: self.assume(parent, role, Policy=policy(ALLOW_ALL)))
-        self.assertEqual(widened, "400 ValidationError")
+
+    def test_each_session_policy_of_a_chain_limits_the_last_session(self) -> None:
+        role = self.role("admin", {"AWS": ACCOUNT}, ALLOW_ALL)
+        session = ROOT
+        for action in ("s3:GetObject", "s3:DeleteObject", "*"):
+            allow = statement("Allow", ["sts:AssumeRole", "s3:PutObject", action])
+            session = self.assume(session, role, Policy=policy(allow))
+        s3 = self.client("s3", self.assume(session, role))
+        self.assertEqual(outcome(s3.put_object, Bucket="data", Key="k"), "ok")
+        self.assertEqual(outcome(s3.get_object, Bucket="data", Key="k"), DENIED)
+        self.assertEqual(outcome(s3.delete_object, Bucket="data", Key="k"), DENIED)
+
+    def test_a_key_expires_with_its_session_unless_the_role_can_change_its_own_trust(self) -> None:
+        self.user("app")
+        for name, action in (("limited", "iam:CreateAccessKey"), ("admin", "iam:*")):
+            role = self.role(name, {"AWS": ACCOUNT}, statement("Allow", action))
+            session = self.assume(ROOT, role, DurationSeconds=900)
+            created = self.client("iam", session).create_access_key(UserName="app")["AccessKey"]
+            keys = {key["access_key_id"]: key for key in self.query("key", "ls")["keys"]}
+            self.assertEqual(
+                keys[created["AccessKeyId"]].get("expires_ms") or 0,
+                session["Expiration"].timestamp() * 1000 if name == "limited" else 0,
+            )
 
     def test_no_credential_outlives_its_key_or_session(self) -> None:
         self.user("admin", ALLOW_ALL)
@@ -267,6 +305,13 @@ class Tenants(OneServerTest):
         self.s3.put_bucket_policy(Bucket="data", Policy=document)  # unchanged
         self.s3.delete_bucket_policy(Bucket="data")
         self.wait_for("the warning ends", lambda: "never match" not in self.problems())
+
+    def test_status_reports_buckets_that_it_has_not_checked(self) -> None:
+        for number in range(600):
+            self.s3.create_bucket(Bucket=f"bucket-{number}")
+        self.start()
+        self.wait_for("status reports them", lambda: "not checked yet" in self.problems())
+        self.wait_for("the scan ends", lambda: "not checked yet" not in self.problems())
 
     def test_a_policy_shows_the_current_names_of_its_principals(self) -> None:
         self.s3.put_object(Bucket="data", Key="report")

@@ -53,7 +53,7 @@ TEST(AccessGolden, a_token_of_format_1_opens) {
   EXPECT_EQ(identity->secret.reveal(), "32e1a859973a850ea724faf77d8918fcd4edd9a7");
   EXPECT_EQ(identity->arn, "arn:aws:sts::123456789012:assumed-role/r/s");
   EXPECT_EQ(identity->expires_ms, 2000);
-  EXPECT_EQ(identity->session_policies.size(), 2U);
+  EXPECT_EQ(identity->session_policies.at(0).size(), 2U);
   EXPECT_EQ(identity->session->provider(), "AOPA1");
   EXPECT_EQ(identity->session->transitive_tags_size(), 1);
   EXPECT_EQ(identity->context.find("aws:tokenissuetime").at(0), "1970-01-01T00:00:01.001Z");

@@ -69,6 +69,21 @@ void add_source(const AccessState& state, const pb::SessionToken& session, const
     identity.expires_ms = std::min(identity.expires_ms, key->key().expires_ms());
 }
 
+// `Session` is a token, or what it keeps of an earlier session in its chain.
+template <class Session>
+Result<void> add_session_policies(const AccessState& state, const Session& session,
+                                  Identity& identity) {
+  policy::SessionPolicies policies;
+  if (!session.policy().empty()) {
+    PREDA_TRY(auto compiled, compile_policy(session.policy(), {.name = "session policy"}));
+    policies.push_back(std::move(compiled));
+  }
+  for (const std::string& id : session.managed_policies())
+    policies.push_back(managed_policy(state, id));
+  if (!policies.empty()) identity.session_policies.push_back(std::move(policies));
+  return {};
+}
+
 // Nullopt once the role, provider or access key behind the session is gone.
 std::optional<Identity> session_identity(const AccessState& state, OpenedToken opened,
                                          std::int64_t now_ms) {
@@ -86,13 +101,10 @@ std::optional<Identity> session_identity(const AccessState& state, OpenedToken o
     identity = key_identity(state, *key);
   if (!identity) return std::nullopt;
 
-  if (!session.policy().empty()) {
-    auto compiled = compile_policy(session.policy(), {.name = "session policy"});
-    if (!compiled) return std::nullopt;
-    identity->session_policies.push_back(*std::move(compiled));
+  if (!add_session_policies(state, session, *identity)) return std::nullopt;
+  for (const pb::SessionPolicies& inherited : session.inherited()) {
+    if (!add_session_policies(state, inherited, *identity)) return std::nullopt;
   }
-  for (const std::string& id : session.managed_policies())
-    identity->session_policies.push_back(managed_policy(state, id));
   identity->context.add("aws:TokenIssueTime", policy_date(session.issued_ms()));
   identity->context.add("aws:MultiFactorAuthPresent", "false");
   identity->secret = std::move(opened.secret);

@@ -43,7 +43,7 @@ struct Identity {
   std::vector<policy::PolicyPtr> identity_policies{};
   policy::PolicyPtr boundary{};
   policy::PolicyPtr key_policy{};
-  std::vector<policy::PolicyPtr> session_policies{};
+  std::vector<policy::SessionPolicies> session_policies{};  // of each limited session in the chain
   std::shared_ptr<const meta::pb::SessionToken> session{};  // null for a long-term key
   // Of a session: the user, or the provider and subject, at the start of its chain.
   std::string source_principal{};

@@ -76,7 +76,10 @@ class Evaluation {
     const Grant identity = scan(policies_.identity);
     const bool is_in_boundary = policies_.boundary == nullptr || scan(policies_.boundary);
     const bool is_in_key = policies_.key == nullptr || scan(policies_.key);
-    const bool is_in_session = policies_.session.empty() || scan(policies_.session);
+    bool is_in_session = true;
+    for (const SessionPolicies& session : policies_.sessions) {
+      if (!scan(session)) is_in_session = false;
+    }
     const Grant resource = scan_resource();
     if (state_.is_exhausted()) return {Reason::too_complex};
     if (denial_) return *denial_;

@@ -4,6 +4,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "access/policy/policy.h"
 
@@ -32,13 +33,16 @@ struct Request {
   const Context& context;
 };
 
+// The policies of one session. One of them must allow a request.
+using SessionPolicies = std::vector<PolicyPtr>;
+
 // Everything that applies to one request.
 struct Policies {
   std::span<const PolicyPtr> identity{};  // of the user and its groups, or of the role
   const Policy* boundary = nullptr;
-  const Policy* key = nullptr;           // limits an access key, whatever else allows the request
-  std::span<const PolicyPtr> session{};  // empty: the session is not limited
-  const Policy* resource = nullptr;      // a bucket policy or trust policy
+  const Policy* key = nullptr;  // limits an access key, whatever else allows the request
+  std::span<const SessionPolicies> sessions{};  // of a chain; each session limits the request
+  const Policy* resource = nullptr;             // a bucket policy or trust policy
   const Policy* acl = nullptr;
   // Only the Deny statements of `resource` count: the public access block overrides it, or the
   // object belongs to another account than the bucket.

@@ -65,7 +65,7 @@ TEST_F(PolicyEvaluation, without_policies_only_the_owning_root_is_allowed) {
   EXPECT_EQ(reason(kUser, {}), Reason::no_identity_policy);
   EXPECT_EQ(reason({}, {}), Reason::no_resource_policy);
   EXPECT_EQ(reason({Caller::Type::root, kForeignUser.account}, {}), Reason::no_resource_policy);
-  EXPECT_EQ(reason(kRoot, {.session = unrelated_}), Reason::outside_session_policy);
+  EXPECT_EQ(reason(kRoot, {.sessions = {&unrelated_, 1}}), Reason::outside_session_policy);
 }
 
 TEST_F(PolicyEvaluation, own_policies_intersect_and_any_deny_overrides_a_public_bucket) {
@@ -76,7 +76,7 @@ TEST_F(PolicyEvaluation, own_policies_intersect_and_any_deny_overrides_a_public_
     const auto& boundary = choices[combination / 3 % 3];
     const auto& key = choices[combination / 9 % 3];
     const auto& session = choices[combination / 27];
-    Policies policies{identity, boundary[0].get(), key[0].get(), session};
+    Policies policies{identity, boundary[0].get(), key[0].get(), {&session, 1}};
     EXPECT_EQ(decide(kSession, policies).is_allowed(), combination == 0);
     policies.resource = open;
     EXPECT_EQ(decide(kForeignUser, policies).is_allowed(), combination == 0);

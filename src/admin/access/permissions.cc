@@ -90,7 +90,9 @@ bool PermissionProbe::is_allowed(const access::BucketAction& action,
 std::vector<const policy::Statement*> PermissionProbe::grants(const policy::Policy* bucket) const {
   std::vector<const policy::Policy*> policies{identity_.boundary.get(), identity_.key_policy.get()};
   for (const auto& each : identity_.identity_policies) policies.push_back(each.get());
-  for (const auto& each : identity_.session_policies) policies.push_back(each.get());
+  for (const policy::SessionPolicies& session : identity_.session_policies) {
+    for (const auto& each : session) policies.push_back(each.get());
+  }
   policies.push_back(bucket);
   std::vector<const policy::Statement*> statements;
   for (const policy::Policy* each : policies) {

@@ -23,6 +23,16 @@ Result<const Record*> named_key(const Call& call) {
   return record;
 }
 
+// Such a session can grant itself lasting access anyway. An expiry would protect nothing, and would
+// break the application keys that administrators create through single sign-on or OpenTofu.
+bool may_change_own_trust(const Call& call) {
+  const Record* role = call.state.find_by_id(call.caller.session->role());
+  if (role == nullptr) return false;
+  const access::Resource resource{.arn = role->arn, .account = role->entity().account()};
+  return access::decide(call.caller, "iam:UpdateAssumeRolePolicy", resource, call.context)
+      .is_allowed();
+}
+
 // A restricted key must not escape its policy or expiry through a key for any user, also not by way
 // of a role.
 Result<void> inherit_limits(const Call& call, pb::AccessKey& key) {
@@ -32,11 +42,14 @@ Result<void> inherit_limits(const Call& call, pb::AccessKey& key) {
                       "a session with a session policy cannot create access keys, because the "
                       "policy would not limit them. Assume the role without a session policy");
   const std::string& id = caller.session != nullptr ? caller.source_key_id : caller.access_key_id;
-  if (id.empty()) return {};  // a web identity
-  PREDA_TRY(const Record* own, access::get_key(call.state, id));
-  key.set_policy(own->key().policy());
-  key.set_expires_ms(own->key().expires_ms());
-  call.transaction->accept_ineffective_denials();
+  if (!id.empty()) {  // not a web identity
+    PREDA_TRY(const Record* own, access::get_key(call.state, id));
+    key.set_policy(own->key().policy());
+    key.set_expires_ms(own->key().expires_ms());
+    call.transaction->accept_ineffective_denials();
+  }
+  if (caller.session != nullptr && !may_change_own_trust(call))
+    key.set_expires_ms(caller.expires_ms);
   return {};
 }
 

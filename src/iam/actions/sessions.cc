@@ -39,6 +39,7 @@ pb::SessionToken session_from(const access::Identity& caller) {
   session.set_source_identity(parent.source_identity());
   session.set_policy(parent.policy());
   *session.mutable_managed_policies() = parent.managed_policies();
+  *session.mutable_inherited() = parent.inherited();
   *session.mutable_claims() = parent.claims();
   *session.mutable_omitted_claims() = parent.omitted_claims();
   *session.mutable_transitive_tags() = parent.transitive_tags();
@@ -69,8 +70,11 @@ Result<void> add_session_policies(const Call& call, pb::SessionToken& session,
                                   const std::string& account) {
   const std::string* document = call.parameters.find("Policy");
   const std::vector<std::string> arns = call.parameters.list("PolicyArns", ".arn");
-  if (!call.caller.session_policies.empty() && (document != nullptr || !arns.empty()))
-    return invalid("a session inherits the session policies of its parent, and cannot add others");
+  if (!call.caller.session_policies.empty() && (document != nullptr || !arns.empty())) {
+    pb::SessionPolicies& parent = *session.add_inherited();
+    parent.mutable_policy()->swap(*session.mutable_policy());
+    parent.mutable_managed_policies()->Swap(session.mutable_managed_policies());
+  }
   if (document != nullptr) {
     if (document->size() > kSessionPolicyMaxBytes)
       return invalid("the session policy exceeds 2048 bytes. Use PolicyArns for larger policies");
