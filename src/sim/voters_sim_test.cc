@@ -95,10 +95,10 @@ class VoterMoves : public ::testing::Test {
     return run(1, node(1).membership().change_by_operator(cluster_->life(0)->host.clock,
                                                           node(1).meta(), verb, NodeId{number}));
   }
-  void fail_files(std::size_t number, std::string prefix) {
-    cluster_->disk(number - 1).hook = [prefix](DiskOperation,
-                                               const std::string& path) -> Result<void> {
-      if (path.starts_with(prefix)) return make_error(ErrorCode::Io, "the drive failed");
+  void fail_files(std::size_t number, std::string prefix, ErrorCode code = ErrorCode::Io) {
+    cluster_->disk(number - 1).hook = [prefix, code](DiskOperation,
+                                                     const std::string& path) -> Result<void> {
+      if (path.starts_with(prefix)) return make_error(code, "the drive failed");
       return {};
     };
   }
@@ -221,6 +221,22 @@ TEST_F(VoterMoves, a_stopped_replica_is_replaced_before_the_rebuild_delay) {
   kill(2);
   set_rebuild_after(1);
   EXPECT_TRUE(reaches("145"));
+}
+
+TEST_F(VoterMoves, a_replica_on_a_full_file_system_is_replaced) {
+  boot();
+  fail_files(3, "/data/meta/raft", ErrorCode::NoSpace);
+  EXPECT_TRUE(accepts_writes(1));
+  ASSERT_TRUE(reaches("124", 60s));
+  kill(2);
+  EXPECT_TRUE(accepts_writes(1));
+}
+
+TEST_F(VoterMoves, a_rejected_command_does_not_stop_the_spreading_over_zones) {
+  boot();
+  ASSERT_FALSE(operate(cluster::MemberVerb::promote, 5));
+  set_zones("aabcc");
+  EXPECT_TRUE(reaches("134+2"));
 }
 
 TEST_F(VoterMoves, a_node_without_data_drives_keeps_its_vote) {

@@ -51,6 +51,7 @@ Task<Result<void>> Membership::change(MemberVerb verb, NodeId node, Instant dead
 // The new number is stored first; otherwise the leader could undo the change immediately.
 Task<Result<void>> Membership::change_by_operator(Clock& clock, meta::SettingsService& meta,
                                                   MemberVerb verb, NodeId node) {
+  using meta::settings::kIsVoterCountChosen;
   using meta::settings::kVoterCount;
   const auto deadline = [&clock] { return clock.now() + 20s; };
   PREDA_CO_TRY(const GroupReport report, co_await group(deadline()));
@@ -64,7 +65,8 @@ Task<Result<void>> Membership::change_by_operator(Clock& clock, meta::SettingsSe
   // While nodes are down, there can be fewer voters than the stored number.
   const std::uint32_t wanted =
       adds_vote ? std::max(before.value_or(0), voters + 1) : std::max(voters - 1, 1U);
-  PREDA_CO_CHECK(co_await meta::settings::kIsVoterCountChosen.put(meta, 1, deadline()));
+  PREDA_CO_TRY(const auto was_chosen, co_await kIsVoterCountChosen.get(meta, deadline()));
+  PREDA_CO_CHECK(co_await kIsVoterCountChosen.put(meta, 1, deadline()));
   PREDA_CO_CHECK(co_await kVoterCount.put(meta, wanted, deadline()));
   auto changed = co_await change(verb, node, deadline());
   if (!changed && verb != MemberVerb::remove &&
@@ -78,6 +80,7 @@ Task<Result<void>> Membership::change_by_operator(Clock& clock, meta::SettingsSe
       return now == wanted ? before : now;
     };
     (void)co_await kVoterCount.update(meta, restore, deadline());
+    if (!was_chosen) (void)co_await kIsVoterCountChosen.clear(meta, deadline());
   }
   co_return changed;
 }

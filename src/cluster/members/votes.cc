@@ -92,15 +92,16 @@ Task<Result<void>> Votes::run_once() {
   const bool is_large = is_large_cluster(topology);
   PREDA_CO_TRY(const std::size_t aim, co_await wanted(voters, is_large, deadline));
   if (aim == 0 || is_stopping()) co_return Result<void>{};
-  observe(nodes, aim);
+  observe(group, nodes, aim);
   const bool has_all_voters = staying_voters(nodes) == aim;
   PREDA_CO_TRY(const std::optional<VoteStep> step, co_await plan(std::move(nodes), deadline));
   if (is_stopping() || !has_same_members(group, members_.group())) co_return Result<void>{};
-  if (!step) {
-    co_await ping_silent_voters();
-    co_return Result<void>{};
+  Result<void> changed;
+  if (step) changed = co_await members_.change_node(step->kind, step->node, deadline);
+  if (!step || !changed) {
+    co_await ping_suspects();
+    co_return changed;
   }
-  PREDA_CO_CHECK(co_await members_.change_node(step->kind, step->node, deadline));
   telemetry::log_info("changed the metadata voters", {{"node", telemetry::node_name(step->node)},
                                                       {"now", name_of(step->kind)},
                                                       {"voters_wanted", aim}});
@@ -111,7 +112,8 @@ Task<Result<void>> Votes::run_once() {
   co_return Result<void>{};
 }
 
-void Votes::observe(const std::vector<VoteNode>& nodes, std::size_t voter_count) {
+void Votes::observe(const raft::GroupStatus& group, std::vector<VoteNode>& nodes,
+                    std::size_t voter_count) {
   const Instant now = env_.clock.now();
   const std::uint64_t term = members_.status().term;
   if (seen_.term != term) {
@@ -119,6 +121,7 @@ void Votes::observe(const std::vector<VoteNode>& nodes, std::size_t voter_count)
     seen_.term = term;
   }
   if (std::exchange(seen_.voter_count, voter_count) != voter_count) seen_.voter_count_since = now;
+  observe_stalls(group, nodes);
   for (const VoteNode& node : nodes) {
     if (node.is_up) seen_.heard.insert(node.node);
     if (node.votes && !node.is_up) {
@@ -131,6 +134,24 @@ void Votes::observe(const std::vector<VoteNode>& nodes, std::size_t voter_count)
     seen_.trims_at.reset();
   } else if (!seen_.trims_at) {
     seen_.trims_at = now + kSurplusGrace;
+  }
+}
+
+// A blocked replica confirms heartbeats but adds nothing to a write quorum, so it counts as down.
+void Votes::observe_stalls(const raft::GroupStatus& group, std::vector<VoteNode>& nodes) {
+  const std::uint64_t commit_index = members_.status().commit_index;
+  std::map<NodeId, Stall> stalled;
+  for (const raft::MemberStatus& each : group.members) {
+    if (!each.is_heard || each.stored_index >= commit_index) continue;
+    const auto known = seen_.stalled.find(each.member.node);
+    const bool lasts =
+        known != seen_.stalled.end() && known->second.stored_index == each.stored_index;
+    stalled[each.member.node] = lasts ? known->second : Stall{each.stored_index, env_.clock.now()};
+  }
+  seen_.stalled = std::move(stalled);
+  for (VoteNode& node : nodes) {
+    const auto stall = seen_.stalled.find(node.node);
+    if (stall != seen_.stalled.end() && stall->second.is_blocked) node.is_up = false;
   }
 }
 
@@ -220,18 +241,24 @@ Task<void> Votes::ping_spares(std::vector<VoteNode>* nodes) {
   }
 }
 
-Task<void> Votes::ping_silent_voters() {
-  std::vector<NodeId> silent;
+Task<void> Votes::ping_suspects() {
+  std::vector<NodeId> suspects;
   for (const auto& [node, silence] : seen_.silent) {
-    if (env_.clock.now() - silence.since >= kStoppedGrace) silent.push_back(node);
+    if (env_.clock.now() - silence.since >= kStoppedGrace) suspects.push_back(node);
   }
-  if (silent.empty()) co_return;
+  for (const auto& [node, stall] : seen_.stalled) {
+    if (env_.clock.now() - stall.since >= kStoppedGrace && std::ranges::count(suspects, node) == 0)
+      suspects.push_back(node);
+  }
+  if (suspects.empty()) co_return;
   const NodeStatuses statuses =
-      co_await peers_.ping_all(std::move(silent), env_.clock.now() + kAskTimeout);
-  for (auto& [node, silence] : seen_.silent) {
+      co_await peers_.ping_all(std::move(suspects), env_.clock.now() + kAskTimeout);
+  const auto reports_failure = [&statuses](NodeId node) {
     const auto status = statuses.find(node);
-    silence.is_stopped = status != statuses.end() && !status->second.replica.failure.empty();
-  }
+    return status != statuses.end() && !status->second.replica.failure.empty();
+  };
+  for (auto& [node, silence] : seen_.silent) silence.is_stopped = reports_failure(node);
+  for (auto& [node, stall] : seen_.stalled) stall.is_blocked = reports_failure(node);
 }
 
 }  // namespace predastore::cluster

@@ -31,11 +31,18 @@ class Votes final : public PeriodicTask {
     Instant since{};
     bool is_stopped = false;  // the node runs, and reports that its replica has failed
   };
+  // A replica that responds, but has stored nothing since the commit index passed it.
+  struct Stall {
+    std::uint64_t stored_index = 0;
+    Instant since{};
+    bool is_blocked = false;  // the node reports a cause, such as a full file system
+  };
   // What this node has observed in its current term as leader.
   struct Observations {
     std::uint64_t term = 0;
     std::set<NodeId> heard;
     std::map<NodeId, Silence> silent;
+    std::map<NodeId, Stall> stalled;
     std::size_t voter_count = 0;  // the stored number
     Instant voter_count_since{};
     std::optional<Instant> trims_at;  // when a surplus voter may lose its vote
@@ -43,11 +50,13 @@ class Votes final : public PeriodicTask {
 
   Task<Result<void>> run_once() override;
   Task<Result<std::size_t>> wanted(std::size_t voters, bool is_large, Instant deadline);
-  void observe(const std::vector<VoteNode>& nodes, std::size_t voter_count);
+  void observe(const raft::GroupStatus& group, std::vector<VoteNode>& nodes,
+               std::size_t voter_count);
+  void observe_stalls(const raft::GroupStatus& group, std::vector<VoteNode>& nodes);
   Task<Result<std::optional<VoteStep>>> plan(std::vector<VoteNode> nodes, Instant deadline);
   Task<Result<void>> apply_settings(std::vector<VoteNode>* nodes, Instant deadline);
   Task<void> ping_spares(std::vector<VoteNode>* nodes);
-  Task<void> ping_silent_voters();
+  Task<void> ping_suspects();
 
   Environment env_;
   meta::MetaService& meta_;
