@@ -25,7 +25,8 @@ namespace {
 
 constexpr Duration kDiscoveryInterval = 500ms;
 constexpr Duration kDiscoveryLogInterval = 10s;
-constexpr Duration kMemberWait = 5s;  // members dial a node that is down every second
+// After a quick restart, members need up to 5 s to drop the silent connection and dial again.
+constexpr Duration kMemberWait = 10s;
 constexpr Duration kMemberPollInterval = 20ms;
 constexpr std::size_t kNodeListMaxBytes = std::size_t{4} << 20U;
 constexpr unsigned kUninitializedStatus = 503;
