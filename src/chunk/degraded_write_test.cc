@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "chunk/testing/test_cluster.h"
+#include "telemetry/node_names.h"
 
 namespace predastore::chunk {
 namespace {
@@ -68,6 +69,25 @@ TEST_F(DegradedWrite, a_node_that_dies_during_the_write_costs_no_spare_shard) {
   faults(0).dies_after = 3;
   expect_complete(write(), {1, 1});
   EXPECT_EQ(stored_shards(), 2U);
+}
+
+TEST_F(DegradedWrite, a_node_that_has_just_returned_stands_in_for_one_that_stops) {
+  make(3, {2, 1}, DegradedWrites::protect);
+  service_->health().failed(target_.candidates[0], NodeUse::write);
+  faults(1).is_down = true;
+  expect_complete(write(), {1, 1});
+  EXPECT_EQ(stored_shards(), 2U);
+}
+
+TEST_F(DegradedWrite, a_read_names_the_nodes_that_it_lacks) {
+  make(3, {2, 1}, DegradedWrites::protect);
+  const ChunkLayout layout = write().value();
+  faults(0).is_down = faults(2).is_down = true;
+  const auto read = cluster_->run(service_->read(layout, 0, bytes_.size(), cluster_->in(1min)));
+  for (std::size_t role = 0; role < 3; ++role) {
+    const std::string name = "node " + telemetry::node_name(layout.places[role].node);
+    EXPECT_EQ(read.error().detail.find(name) != std::string::npos, faults(role).is_down);
+  }
 }
 
 TEST_F(DegradedWrite, a_substitute_is_preferred_to_a_narrower_scheme) {

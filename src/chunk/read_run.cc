@@ -7,6 +7,7 @@
 #include "segment/checksum.h"
 #include "segment/codec.h"
 #include "segment/geometry.h"
+#include "telemetry/node_names.h"
 
 namespace predastore::chunk {
 
@@ -235,18 +236,22 @@ Error ReadRun::failure() const {
   for (std::size_t row = 0; row < row_count_; ++row) {
     std::size_t good_count = 0;
     std::size_t away_count = 0;
+    std::string away_nodes;
     bool is_unknown = false;
     for (std::size_t role = 0; role < sources_.size(); ++role) {
       const Cell& one = cell(row, role);
       if (one.state != State::bad) ++good_count;
       if (one.state != State::bad) continue;
-      if (one.error == ErrorCode::Unavailable || one.error == ErrorCode::TimedOut) ++away_count;
+      if (one.error == ErrorCode::Unavailable || one.error == ErrorCode::TimedOut) {
+        away_nodes += away_count++ == 0 ? ": no shard from node " : ", node ";
+        away_nodes += telemetry::node_name(layout_.places[role].node);
+      }
       is_unknown = is_unknown || one.error == ErrorCode::NotFound;
     }
     if (good_count >= k()) continue;
     if (good_count + away_count >= k())
       return make_error(ErrorCode::Unavailable,
-                        "too few nodes or drives are reachable to read the data");
+                        "too few nodes or drives are reachable to read the data" + away_nodes);
     if (is_unknown) return make_error(ErrorCode::NotFound, "too few shards of a chunk were found");
     return make_error(ErrorCode::Corruption, "too many shards of a chunk are damaged");
   }

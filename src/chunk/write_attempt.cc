@@ -117,7 +117,10 @@ std::shared_ptr<WriteAttempt> WriteAttempt::successor() {
   }
   auto next = std::make_shared<WriteAttempt>(service, target, std::move(failures));
   const bool has_spare = next->plan.skipped_count() < next->rs().parity_shards;
-  return has_full_node || has_spare ? next : nullptr;
+  // A narrowed attempt has omitted a node that may have returned, and the next plan tries it.
+  const bool tries_omitted = rs() != target.rs && next->rs() == target.rs &&
+                             next->plan.skipped_count() <= next->rs().parity_shards;
+  return has_full_node || has_spare || tries_omitted ? next : nullptr;
 }
 
 // On a ring by drive, a drive that fails during the write leaves its shard to repair.
