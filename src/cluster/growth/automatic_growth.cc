@@ -179,7 +179,8 @@ Task<Result<void>> AutomaticGrowth::raise_buckets(meta::Topology topology, Insta
     looks_left_ = kLooksAtBuckets;
   const bool has_outgrown = std::ranges::any_of(
       topology.schemes, [this](RsConfig rs) { return is_outgrown(rs, target_rs()); });
-  if (has_outgrown && env_.clock.now() >= migrate_again_at_) {
+  const bool lacks_parity = std::ranges::count(topology.schemes, 0, &RsConfig::parity_shards) > 0;
+  if (has_outgrown && !lacks_parity && env_.clock.now() >= migrate_again_at_) {
     PREDA_CO_CHECK(co_await yield_to_conversion(deadline));
   }
   const bool is_due = has_outgrown && env_.clock.now() >= migrate_again_at_;

@@ -45,10 +45,11 @@ std::optional<OutageState> obstacle_to_rebuild(const OutageFacts& facts, NodeId 
   if (facts.settings.rebuild_after_seconds == 0) return OutageState::disabled;
   if (outage.state == OutageState::rebuilt) return std::nullopt;
   std::size_t up_count = 0;
-  for (const auto& [other, weight] : weights_of(facts.topology.ring))
-    up_count += facts.nodes.up.count(other);
-  // Each chunk that has K shards and a destination is rebuilt, however many nodes are down.
-  const auto fits = [up_count](RsConfig rs) { return rs.width() <= up_count; };
+  const auto weights = weights_of(facts.topology.ring);
+  for (const auto& [other, weight] : weights) up_count += facts.nodes.up.count(other);
+  const auto fits = [&](RsConfig rs) {
+    return can_rebuild_any(rs, {.total = weights.size(), .up = up_count});
+  };
   if (std::ranges::none_of(facts.topology.schemes, fits)) return OutageState::too_few_nodes;
   if (!outage.has_started && !has_room_for(facts, node)) return OutageState::no_space;
   return std::nullopt;
@@ -58,6 +59,7 @@ void Outages::clear() {
   down_.clear();
   planner_.out.clear();
   awaiting_sweep_.clear();
+  working_drives_.clear();
 }
 
 Task<Result<void>> Outages::update(meta::ClusterState cluster, RepairSettings settings) {
@@ -87,7 +89,7 @@ Task<Result<void>> Outages::update(meta::ClusterState cluster, RepairSettings se
 
 // A node that was rebuilt elsewhere is refilled when it returns, and again when its sweep has freed
 // the space of the replaced shards. Below feature::kPlacementCheck, and on a ring by drive, only a
-// rebalance moves substitutes back to their failure domain.
+// rebalance moves substitutes back to their failure domain, after a node or a drive has returned.
 bool Outages::needs_rebalance(const meta::ClusterState& cluster, const OutageList& stored) {
   const ring::Ring& ring = planner_.ring();
   const bool has_unchecked_zones =
@@ -103,6 +105,11 @@ bool Outages::needs_rebalance(const meta::ClusterState& cluster, const OutageLis
     if (!planner_.up.contains(node)) continue;
     if (outage.has_started) awaiting_sweep_[node] = swept_bytes(node);
     is_needed = is_needed || outage.has_started || has_unchecked_zones;
+  }
+  for (const auto& [node, capacity] : planner_.capacities) {
+    const std::uint32_t before = std::exchange(working_drives_[node], capacity.drives);
+    const bool has_new_drive = before > 0 && capacity.drives > before;
+    is_needed = is_needed || (has_new_drive && ring.is_by_drive() && has_unchecked_zones);
   }
   const auto has_swept = [&](const auto& each) { return swept_bytes(each.first) > each.second; };
   return std::erase_if(awaiting_sweep_, has_swept) > 0 || is_needed;
@@ -145,7 +152,9 @@ void Outages::decide(const RepairSettings& settings, const meta::Topology& topol
   for (auto& [node, outage] : list.nodes) {
     if (clock_.now() - down_.at(node).since < kOutageGrace) continue;
     const std::optional<OutageState> obstacle = obstacle_to_rebuild(facts, node, outage);
-    if (obstacle || outage.down_seconds < settings.rebuild_after_seconds) {
+    const bool is_due = outage.down_seconds >= settings.rebuild_after_seconds ||
+                        outage.state == OutageState::rebuilt;
+    if (obstacle || !is_due) {
       outage.state = obstacle.value_or(OutageState::waiting);
       outage.chunks_left = outage.bytes_left = 0;
       continue;

@@ -16,6 +16,16 @@ struct OutageFacts {
   const meta::Topology& topology;
   const RepairPlanner& nodes;
 };
+
+struct RingNodes {
+  std::size_t total = 0;
+  std::size_t up = 0;
+};
+// Whether a chunk can have K shards on running nodes, and a further running node without a shard.
+inline bool can_rebuild_any(RsConfig rs, RingNodes nodes) {
+  return nodes.total > rs.width() && nodes.up > rs.data_shards;
+}
+
 // Why the shards of `node` must not be rebuilt elsewhere, whether or not the delay has passed.
 std::optional<OutageState> obstacle_to_rebuild(const OutageFacts& facts, NodeId node,
                                                const Outage& outage);
@@ -53,6 +63,7 @@ class Outages {
   const Evacuation& evacuation_;
   std::map<NodeId, Observation> down_;
   std::map<NodeId, std::uint64_t> awaiting_sweep_;  // NodeCapacity::swept_bytes at the return
+  std::map<NodeId, std::uint32_t> working_drives_;
   Instant stored_at_{};
 };
 

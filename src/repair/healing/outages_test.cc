@@ -104,6 +104,14 @@ TEST_F(OutageTest, maintenance_mode_and_the_setting_suspend_the_rebuild) {
   EXPECT_EQ(shards_on(2), 0U);
 }
 
+TEST_F(OutageTest, a_longer_delay_does_not_undo_a_finished_rebuild) {
+  stop(2);
+  heal_after(1h);
+  ASSERT_TRUE(run(meta::settings::kRebuildAfter.put(meta(), 86400, soon())));
+  heal_after(1s);
+  EXPECT_EQ(state_of(2), OutageState::rebuilt);
+}
+
 TEST_F(OutageTest, every_readable_chunk_is_rebuilt_however_many_nodes_are_down) {
   stop(2);
   stop(3);
@@ -192,6 +200,18 @@ TEST_F(WideOutageTest, chunks_on_both_failed_nodes_come_first) {
   expect_readable();
 }
 
+TEST_F(WideOutageTest, chunks_regain_a_spare_shard_if_too_few_nodes_are_up_for_all_shards) {
+  for (const std::uint64_t node : {1U, 2U, 3U}) stop(node);
+  const auto lacks_spare = [](const ChunkLayout& layout) {
+    const auto is_up = [](const ShardPlace& place) { return place.node > NodeId{3}; };
+    return std::ranges::count_if(layout.places, is_up) == 2;
+  };
+  ASSERT_GT(std::ranges::count_if(layouts(), lacks_spare), 0);
+  heal_after(1h);
+  heal_after(1s);
+  EXPECT_EQ(std::ranges::count_if(layouts(), lacks_spare), 0);
+}
+
 class SmallOutageTest : public OutageTest {
  protected:
   SmallOutageTest() : OutageTest{3} {}
@@ -202,6 +222,19 @@ TEST_F(SmallOutageTest, a_cluster_without_a_spare_node_waits) {
   heal_after(2h);
   EXPECT_EQ(state_of(2), OutageState::too_few_nodes);
   EXPECT_TRUE(nodes_.orders.empty());
+}
+
+TEST_F(SmallOutageTest, a_replaced_drive_starts_a_rebalance_on_a_ring_by_drive) {
+  RingRecord ring = run(meta().cluster_state(soon())).value().ring;
+  ring.algorithm_version = ring::kByDriveVersion;
+  for (RingSlot& slot : ring.slots) slot.drives = 2;
+  ASSERT_TRUE(run(meta().new_ring(ring.epoch, ring, soon())));
+  nodes_.capacity_of[NodeId{2}].drives = 1;
+  heal_after(10s);
+  EXPECT_TRUE(run(meta().jobs(soon())).value().empty());
+  nodes_.capacity_of[NodeId{2}].drives = 2;
+  heal_after(10s);
+  EXPECT_EQ(run(meta().jobs(soon())).value().size(), 1U);
 }
 
 TEST(RepairPlanner, a_relocated_shard_stays_in_a_zone_of_its_own) {
