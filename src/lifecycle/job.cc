@@ -157,6 +157,7 @@ class PageRun {
       ++batch_.reported.actions_skipped;
     } else if (setback == repair::Setback::waiting) {
       setbacks_.waits_until_ms = std::max(setbacks_.waits_until_ms, retry_ms);
+      control_.progress().detail += "; retried every " + std::to_string(delay_ms / 1000) + " s";
     } else {
       ++batch_.reported.transitions_failed;
     }

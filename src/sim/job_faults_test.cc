@@ -126,7 +126,7 @@ class JobFaults : public ObjectCluster, public ::testing::WithParamInterface<Job
   // Checks the layouts each time, which is several times a second while a test waits.
   std::optional<JobRecord> job() {
     for (const ChunkLayout& layout : layouts())
-      fewest_spare_ = std::min(fewest_spare_, spare_shards(layout));
+      most_missing_ = std::max(most_missing_, layout.rs.parity_shards - spare_shards(layout));
     const std::vector<JobRecord> jobs = run(meta().jobs(soon())).value();
     const auto last = std::ranges::find(jobs.rbegin(), jobs.rend(), kind(), &JobRecord::kind);
     return last == jobs.rend() ? std::nullopt : std::optional{*last};
@@ -137,11 +137,22 @@ class JobFaults : public ObjectCluster, public ::testing::WithParamInterface<Job
     (void)holds_within(25s, [this] { return has_ended(); });
     const JobRecord waiting = job().value();
     if (waiting.state == JobState::done) return;
-    EXPECT_THAT(waiting.progress.detail,
+    const std::string& detail = waiting.progress.detail;
+    EXPECT_THAT(detail.substr(0, detail.find("(worker")),
                 ::testing::HasSubstr("node n" + std::to_string(machine + 1)));
   }
 
-  int fewest_spare_ = 1;
+  void expect_scheme_of_intact_versions(RsConfig rs) {
+    for (const Stored& version : stored_) {
+      const object::ObjectName& name = version.name;
+      if (name.bucket != "wide") continue;
+      const auto found =
+          run(meta().get_object("wide", name.key, 0, 1U << 30, soon(), name.version_id)).value();
+      for (const ChunkLayout& layout : found.layouts) EXPECT_EQ(layout.rs, rs) << name.key;
+    }
+  }
+
+  int most_missing_ = 0;
 };
 
 TEST_P(JobFaults, no_part_loses_its_spare_shard_and_the_job_ends) {
@@ -176,7 +187,9 @@ TEST_P(JobFaults, no_part_loses_its_spare_shard_and_the_job_ends) {
   }
   EXPECT_TRUE(holds_within(55s, [this] { return count_unreferenced() == 0; }))
       << count_unreferenced() << " shards were not reclaimed";
-  EXPECT_EQ(fewest_spare_, 1);
+  EXPECT_EQ(most_missing_, 0);
+  const bool adds_parity = kind() == JobKind::rs_migrate || kind() == JobKind::lifecycle;
+  expect_scheme_of_intact_versions(adds_parity ? kSafer : kWide);
   EXPECT_EQ(count_unreadable(), 0U);
 }
 

@@ -47,6 +47,10 @@ class JobControl {
   Task<Result<void>> step(std::uint64_t bytes);
   // Whether clients are at work: then small steps, one after the other, cost them least.
   bool has_clients() const;
+  // A job may use the space that is reserved for clients until a node has rejected one of its
+  // shards.
+  void note_full_node() { has_met_full_node_ = true; }
+  bool has_met_full_node() const { return has_met_full_node_; }
   // The same as step() for a while without work.
   Task<Result<void>> wait(Duration duration);
   // Makes passes until one that began at the beginning finds nothing to do, so that what came
@@ -63,6 +67,7 @@ class JobControl {
   JobRunner& runner_;
   JobRecord job_;
   Instant reported_{};
+  bool has_met_full_node_ = false;
   bool is_lost_ = false;
 };
 

@@ -1,12 +1,15 @@
 #include "repair/jobs/part_copy.h"
 
 #include <algorithm>
+#include <map>
+#include <optional>
 #include <utility>
 
 #include "chunk/write_plan.h"
 #include "repair/jobs/chunk_copy.h"
 #include "repair/jobs/copy_workers.h"
 #include "repair/jobs/damage_check.h"
+#include "telemetry/node_names.h"
 
 namespace predastore::repair {
 namespace {
@@ -22,9 +25,13 @@ PartCopy::~PartCopy() {
 Task<Result<std::vector<ChunkLayout>>> PartCopy::run(ObjectPart part,
                                                      std::vector<ChunkLayout> layouts) {
   if (part.is_encrypted()) target_.context.compression = Compression::none;
+  if (control_.has_met_full_node()) {
+    PREDA_CO_CHECK(check_free_space(layouts));
+  }
   for (const ChunkLayout& layout : layouts) {
     Result<CopiedChunk> copied = co_await copy_chunk(layout);
     if (!copied) {
+      if (copied.error().code == ErrorCode::NoSpace) control_.note_full_node();
       const Instant deadline = env_.clock.now() + kDamageCheckTimeout;
       co_return co_await check_for_damage(&meta_, layout, copied.error(), deadline);
     }
@@ -64,6 +71,31 @@ Result<CopyOrder> PartCopy::order_for(const ObjectId& source, ChunkIndex chunk_i
   PREDA_TRY(wanted,
             chunks_.placed(std::move(wanted), target_.context.ring, target_.bucket, target_.key));
   return CopyOrder{source, std::move(wanted), md5_};
+}
+
+// Each attempt at a part that does not fit would fill a node, and clients would get 507 meanwhile.
+Result<void> PartCopy::check_free_space(const std::vector<ChunkLayout>& layouts) {
+  const RsConfig rs = target_.context.bucket.rs;
+  std::map<NodeId, std::uint64_t> planned_bytes;
+  for (const ChunkLayout& layout : layouts) {
+    PREDA_TRY(const CopyOrder order, order_for(layout.object_id, layout.chunk_index));
+    const std::uint64_t shard_bytes = layout.size_bytes / rs.data_shards;
+    std::size_t placed = 0;
+    std::optional<NodeId> full;
+    for (const NodeId node : order.target.candidates) {
+      if (placed == rs.width()) break;
+      if (chunks_.health().has_room_for_moves(node, planned_bytes[node] + shard_bytes)) {
+        planned_bytes[node] += shard_bytes;
+        ++placed;
+      } else if (!full) {
+        full = node;
+      }
+    }
+    if (full && placed < rs.width())
+      return make_error(ErrorCode::NoSpace,
+                        "node " + telemetry::node_name(*full) + " is too full for the copy");
+  }
+  return {};
 }
 
 // A worker of an older release accepts the write quorum of clients.

@@ -55,6 +55,7 @@ class PartCopy {
  private:
   Result<CopyOrder> order_for(const ObjectId& source, ChunkIndex chunk_index);
   Task<Result<CopiedChunk>> copy_chunk(ChunkLayout source);
+  Result<void> check_free_space(const std::vector<ChunkLayout>& layouts);
   Result<void> keep(CopiedChunk copied);
   Result<std::vector<ChunkLayout>> verified_layouts(const ObjectPart& part);
 

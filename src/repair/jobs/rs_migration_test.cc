@@ -64,6 +64,26 @@ class RelinkTest : public RsMigrationTest, public OwnShards {
   std::uint32_t self_ = 1;
 };
 
+TEST_F(RsMigrationTest, after_a_full_node_a_copy_starts_only_if_the_whole_part_fits) {
+  put("k", {2 * kChunkBytes}, 1);
+  PartTarget target{"b", "k", run(meta().write_context("b", soon())).value(), ObjectId{}};
+  target.context.bucket.rs = {4, 2};
+  JobControl control = claimed();
+  const auto copy = [&] {
+    cluster_.advance(1min);
+    cluster_.random().fill(target.object_id.bytes);
+    PartCopy part{cluster_.env(), PartCopyOptions{}, meta(), chunks_, control, target};
+    return run(part.run(ObjectPart{}, find("k").layouts)).has_value();
+  };
+  cluster_.node(1).faults.is_full = true;
+  EXPECT_FALSE(copy());
+  cluster_.heal();
+  chunks_.health().set_room_for_moves(NodeId{1}, kChunkBytes / 4);
+  EXPECT_FALSE(copy());
+  chunks_.health().set_room_for_moves(NodeId{1}, kChunkBytes);
+  EXPECT_TRUE(copy());
+}
+
 TEST_F(RelinkTest, a_migration_records_lineage_and_scheme_in_the_id) {
   const ObjectId before = put("k", {1000}, 1).parts[0].object_id;
   set_scheme({3, 2});

@@ -34,6 +34,11 @@ Task<Result<void>> BucketRestore::run(JobControl* control) {
     KeyRestorer restorer{env_, meta_, chunks_, *control, pass.spec, staged.second};
     co_await restorer.give_up();
   }
+  // In front, because the names may exceed the length of a job's detail.
+  if (!done && done.error().code == ErrorCode::Internal && pass.result.damaged > 0)
+    done.error().detail.insert(0,
+                               "cancel this job before you delete a damaged version, or its retry "
+                               "reverts the key further: ");
   if (!done && done.error().code != ErrorCode::NotFound) co_return done;
   JobProgress& progress = control->progress();
   progress.detail = done ? "" : "the bucket was deleted";
