@@ -12,7 +12,7 @@ struct Rewording {
 };
 
 constexpr Rewording kRewordings[] = {
-    {ErrorCode::NotFound, "bucket", "no such bucket; see `predastore bucket show`"},
+    {ErrorCode::NotFound, "bucket", "no such bucket; see `predastore bucket ls`"},
     {ErrorCode::NotFound, "job", "no such job; see `predastore job ls`"},
     {ErrorCode::NotFound, "node", "no such node; see `predastore node ls`"},
     {ErrorCode::AlreadyExists, "a node of that name",
@@ -55,6 +55,8 @@ std::string operator_error_text(const Error& error) {
     if (row.code == error.code && row.replicated == error.detail)
       return make_error(error.code, std::string{row.displayed}).to_string();
   }
+  if (error.code == ErrorCode::AlreadyExists && error.detail.starts_with("job "))
+    return error.to_string() + " is already doing this; see `predastore job ls`";
   return error.to_string();
 }
 

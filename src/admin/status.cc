@@ -127,7 +127,7 @@ api::NodeStatus node_status(const cluster::NodeReport& node, const cluster::Clus
   if (!node.is_up) body.problem = node.problem;
   if (cluster::is_in_maintenance(report, node.id)) body.maintenance = true;
   if (const repair::Outage* outage = cluster::outage_of(report, node))
-    body.rebuild_state = std::string{name_of(outage->state)};
+    body.rebuild_state = std::string{name_of(cluster::rebuild_state_of(report, *outage))};
   body.rebuild_in_seconds = cluster::seconds_until_rebuild(report, node);
   if (report.clones.contains(node.id)) body.clone = report.clones.at(node.id);
   if (!report.state) return body;

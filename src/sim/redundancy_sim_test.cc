@@ -61,6 +61,19 @@ TEST_F(Redundancy, writes_during_an_outage_survive_a_second_failure_and_are_conv
   EXPECT_EQ(count_unreadable(), 0U);
 }
 
+TEST_F(Redundancy, a_narrowed_write_does_not_make_a_readable_cluster_unavailable) {
+  tunables_.rs = {3, 2};
+  start_with_bucket(5, {3, 2});
+  kill(3);
+  kill(4);
+  pass(5s);
+  put_each_form("b", "during");
+  ASSERT_GT(state().conversion_pending, 0U);
+  EXPECT_EQ(count_unreadable(), 0U);
+  EXPECT_EQ(verdict().state, cluster::State::degraded);
+  EXPECT_THAT(verdict().reasons, ::testing::Contains(::testing::HasSubstr("an earlier outage")));
+}
+
 TEST_F(Redundancy, below_level_12_a_migration_converts_the_bucket) {
   tunables_.first_level = FeatureLevel::eleventh;
   start_with_bucket(3);

@@ -74,6 +74,9 @@ class Redundancy(JoinedClusterTest):
             return next((job["detail"] for job in jobs
                          if job["argument"] == bucket and "node n3" in job["detail"]), None)
         self.assertRegex(wait_for("the migration names n3", reason, 120), "^waiting: ")
+        self.wait_status("status reports the job",
+                         lambda status: "(rs-migrate) is waiting" in str(status["warnings"]))
+        self.assertIn("already doing this", self.cli("rs", "migrate", bucket, check=False).stderr)
 
         self.cluster.kill(2)
         shutil.rmtree(self.cluster.dir / "n2" / "data")

@@ -146,10 +146,12 @@ api::Job job_body(const JobRecord& job) {
                 .bytes_total = progress.bytes_total,
                 .errors = progress.errors,
                 .detail = progress.detail};
+  // A waiting job may have examined every item, and completed none.
+  const std::uint64_t items =
+      repair::is_waiting(progress) ? progress.items_done : progress.items_seen;
   double share = job.state == JobState::done ? 1.0 : 0.0;
   if (job.state != JobState::done && progress.items_total > 0)
-    share = std::min(
-        1.0, static_cast<double>(progress.items_seen) / static_cast<double>(progress.items_total));
+    share = std::min(1.0, static_cast<double>(items) / static_cast<double>(progress.items_total));
   body.percent = share * 100.0;
   if (job.state != JobState::running && repair::is_waiting(progress)) body.detail.clear();
   const double seconds = static_cast<double>(job.updated_ms - job.started_ms) / 1000.0;

@@ -1,5 +1,7 @@
 #include "admin/api/status.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "admin/access/policy_survey.h"
@@ -10,6 +12,8 @@
 #include "cluster/members/registry.h"
 #include "importer/control/import_health.h"
 #include "kms/key_manager.h"
+#include "model/job_kinds.h"
+#include "repair/jobs/job_pass.h"
 
 namespace predastore::admin {
 namespace {
@@ -47,6 +51,24 @@ Task<void> poll_policies(const Call* call, std::vector<std::string>* warnings) {
   *warnings = co_await call->policy_survey.fetch_warnings(call->deadline(1500ms));
 }
 
+// Omits the details, which name objects: monitors may read the status. Imports report separately.
+Task<void> poll_jobs(const Call* call, std::vector<std::string>* warnings) {
+  const auto jobs = co_await call->meta.jobs(call->deadline(1500ms));
+  if (!jobs) co_return;
+  for (const JobRecord& job : *jobs) {
+    const auto supersedes = [&job](const JobRecord& other) {
+      return other.id > job.id && other.kind == job.kind && other.argument == job.argument;
+    };
+    const bool has_failed =
+        job.state == JobState::failed && std::ranges::none_of(*jobs, supersedes);
+    const bool waits = job.state == JobState::running && repair::is_waiting(job.progress);
+    if (job.kind == JobKind::bucket_import || !(has_failed || waits)) continue;
+    warnings->push_back(fmt::format(
+        "job {} ({}) {}; `predastore job ls` shows why", job.id.value(), name_of(job.kind),
+        waits ? "is waiting" : "has failed, and is retried until you cancel it"));
+  }
+}
+
 Task<ClusterHealth> poll_health(const Call& call) {
   ClusterHealth health;
   TaskGroup polls{call.env.executor, call.env.clock};
@@ -68,12 +90,16 @@ Task<ClusterHealth> poll_health(const Call& call) {
 
 Task<Result<api::Status>> get_status(const Call& call) {
   std::vector<std::string> policy_warnings;
+  std::vector<std::string> job_warnings;
   TaskGroup polls{call.env.executor, call.env.clock};
   polls.spawn(poll_policies(&call, &policy_warnings));
+  polls.spawn(poll_jobs(&call, &job_warnings));
   ClusterHealth health = co_await poll_health(call);
   (void)co_await polls.join();
   for (const std::string& warning : policy_warnings)
     health.verdict.add_warning({cluster::ProblemKind::ineffective_policy}, warning);
+  for (const std::string& warning : job_warnings)
+    health.verdict.add_warning({cluster::ProblemKind::other}, warning);
   const cluster::ClusterReport& report = health.report;
   api::Status body = status_body(report, health.verdict);
   body.node = call.node_name;

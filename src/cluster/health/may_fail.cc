@@ -8,6 +8,7 @@
 
 #include "base/codec.h"
 #include "cluster/health/repair_outlook.h"
+#include "model/degraded_writes.h"
 #include "ring/ring.h"
 
 namespace predastore::cluster {
@@ -80,6 +81,15 @@ Tolerance whole_chunks(const ClusterReport& report, const Spread& spread) {
   int worst = spare;
   if (gone > 0) worst = std::min(worst, std::max(0, spare - gone * spread.shards_on_one_node));
   return {worst, std::max(0, worst) / spread.shards_on_one_node};
+}
+
+// A chunk that was narrowed in this outage has no shard on a node that is down. One from an earlier
+// outage may have several, and the report cannot tell them apart.
+bool is_narrowed_beyond_parity(const ClusterReport& report, const Spread& spread) {
+  if (!report.state || report.state->conversion_pending == 0) return false;
+  const auto is_origin = [&spread](const Spread& each) { return narrowed(each.rs) == spread.rs; };
+  return std::ranges::any_of(spreads_of(report), is_origin) &&
+         whole_chunks(report, spread).shards < 0;
 }
 
 bool is_there(const ShardPlace& place, const std::map<NodeId, const NodeReport*>& nodes) {
@@ -207,6 +217,12 @@ bool has_unprotected_chunks(const ClusterReport& report) {
                              [](RsConfig rs) { return rs.parity_shards == 0; });
 }
 
+bool may_lack_narrowed_chunks(const ClusterReport& report) {
+  return std::ranges::any_of(spreads_of(report), [&report](const Spread& spread) {
+    return is_narrowed_beyond_parity(report, spread);
+  });
+}
+
 int voters_to_spare(const ClusterReport& report) {
   int voters = 0;
   int up = 0;
@@ -237,7 +253,9 @@ Tolerance data_tolerance(const ClusterReport& report) {
     worst.shards = std::min(worst.shards, one.shards);
     worst.nodes = std::min(worst.nodes, one.nodes);
   };
-  for (const Spread& spread : spreads_of(report)) take(whole_chunks(report, spread));
+  for (const Spread& spread : spreads_of(report))
+    take(is_narrowed_beyond_parity(report, spread) ? Tolerance{0, 0}
+                                                   : whole_chunks(report, spread));
   for (const meta::RepairItem& item : report.waiting) take(waiting_chunk(item, nodes));
   if (is_redundancy_unknown(report)) take({0, 0});
   return worst;

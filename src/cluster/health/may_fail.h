@@ -16,6 +16,8 @@ struct Tolerance {
 // Of all data, without the metadata.
 Tolerance data_tolerance(const ClusterReport& report);
 bool has_unprotected_chunks(const ClusterReport& report);
+// Whether chunks that were narrowed in an earlier outage can be unreadable now.
+bool may_lack_narrowed_chunks(const ClusterReport& report);
 int voters_to_spare(const ClusterReport& report);
 // Of a node that alone has the metadata, as this one knows of itself: so many drives may be lost,
 // whichever they are, and it still has it.

@@ -10,6 +10,7 @@
 #include "model/limits.h"
 #include "model/rs_scheme.h"
 #include "repair/healing/heal_options.h"
+#include "repair/healing/outages.h"
 
 namespace predastore::cluster {
 namespace {
@@ -28,13 +29,7 @@ std::string outage_text(const ClusterReport& report, const NodeReport& node,
   const std::string shards = "the shards of node " + node.name;
   const std::string remedy = node.is_up ? "Replace its drives" : "Start or replace it";
   const std::string blocked = shards + " are not rebuilt on other nodes: ";
-  // Narrowed chunks fit on the remaining nodes, so the leader waits although the others do not.
-  const auto holders = std::ranges::count_if(report.nodes, [&node](const NodeReport& each) {
-    return each.may_hold_data && each.is_up && each.id != node.id;
-  });
-  const bool is_short = outage.state == OutageState::waiting && report.shards_on_one_node == 1 &&
-                        std::cmp_less(holders, report.rs.width());
-  switch (is_short ? OutageState::too_few_nodes : outage.state) {
+  switch (rebuild_state_of(report, outage)) {
     case OutageState::waiting:
       return fmt::format(
           "{} will be rebuilt on other nodes in {}, unless it returns. To prevent this, run "
@@ -90,6 +85,19 @@ double refill_seconds(double bytes, double shard_bytes, std::size_t drives, doub
 
 }  // namespace
 
+// Narrowed chunks fit on the remaining nodes, so the leader waits although the others do not.
+repair::OutageState rebuild_state_of(const ClusterReport& report, const repair::Outage& outage) {
+  repair::RingNodes nodes;
+  for (const NodeReport& node : report.nodes) {
+    if (!node.may_hold_data) continue;
+    ++nodes.total;
+    if (node.is_up && outage_of(report, node) == nullptr) ++nodes.up;
+  }
+  const bool is_short = outage.state == repair::OutageState::waiting &&
+                        report.shards_on_one_node == 1 && !can_rebuild_any(report.rs, nodes);
+  return is_short ? repair::OutageState::too_few_nodes : outage.state;
+}
+
 std::size_t working_drives(const NodeReport& node) {
   return static_cast<std::size_t>(std::ranges::count_if(
       node.drives, [](const auto& drive) { return drive.state != shard::DriveState::failed; }));
@@ -106,7 +114,8 @@ const repair::Outage* outage_of(const ClusterReport& report, const NodeReport& n
 std::optional<std::uint64_t> seconds_until_rebuild(const ClusterReport& report,
                                                    const NodeReport& node) {
   const repair::Outage* outage = outage_of(report, node);
-  if (outage == nullptr || outage->state != repair::OutageState::waiting) return std::nullopt;
+  if (outage == nullptr || rebuild_state_of(report, *outage) != repair::OutageState::waiting)
+    return std::nullopt;
   const std::uint64_t delay = report.repair_settings->rebuild_after_seconds;
   return delay - std::min(delay, outage->down_seconds);
 }

@@ -13,6 +13,8 @@ std::size_t working_drives(const NodeReport& node);
 
 // Null unless the node is down or without drives, and the leader has recorded that.
 const repair::Outage* outage_of(const ClusterReport& report, const NodeReport& node);
+// The state that holds for chunks of the cluster's default scheme.
+repair::OutageState rebuild_state_of(const ClusterReport& report, const repair::Outage& outage);
 // Until the shards of the node are rebuilt elsewhere, if only the delay has to pass.
 std::optional<std::uint64_t> seconds_until_rebuild(const ClusterReport& report,
                                                    const NodeReport& node);

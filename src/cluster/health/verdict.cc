@@ -296,6 +296,15 @@ void explain_lost_chunks(const ClusterReport& report, Verdict& verdict) {
   if (leader == report.nodes.end()) return;
   const std::uint64_t lost =
       std::min(leader->heal.progress.chunks_unrepairable, verdict.repair_pending);
+  const std::uint64_t short_of_shards =
+      std::min(leader->heal.progress.chunks_by_redundancy.front(), verdict.repair_pending);
+  if (short_of_shards > lost && verdict.is_readable && verdict.nodes_up < report.nodes.size()) {
+    verdict.is_readable = false;
+    verdict.add_reason({ProblemKind::other},
+                       fmt::format("{} chunks have too few intact shards on the running nodes. "
+                                   "Start the nodes that are down, and do not remove them",
+                                   short_of_shards));
+  }
   if (lost == 0) return;
   verdict.is_readable = false;
   verdict.failures_left = verdict.drive_failures_left = 0;
@@ -365,6 +374,10 @@ Verdict judge(const ClusterReport& report) {
   for (const std::string& check : report.unverified)
     verdict.add_reason({ProblemKind::redundancy_unverified},
                        "redundancy is not verified: " + check);
+  if (verdict.is_readable && may_lack_narrowed_chunks(report))
+    verdict.add_reason(
+        {ProblemKind::redundancy_unverified},
+        "objects that still await conversion from an earlier outage may be unreadable");
   judge_zones(report, verdict);
   verdict.may_fail = may_fail(report, verdict);
   verdict.reasons.insert(verdict.reasons.end(), report.alerts.begin(), report.alerts.end());

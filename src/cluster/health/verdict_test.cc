@@ -408,6 +408,16 @@ TEST(Status, damage_that_is_not_in_the_repair_queue_yet_is_no_health) {
   EXPECT_THAT(verdict.reasons, ElementsAre(HasSubstr("node n2 has found 2 damaged shards")));
 }
 
+TEST(Status, damaged_chunks_that_need_a_stopped_node_are_not_called_readable) {
+  ClusterReport report = three_nodes();
+  take_down(report, 2);
+  report.leader = report.nodes[0].id;
+  report.state->repair_pending = 24;
+  EXPECT_TRUE(judge(report).is_readable);
+  report.nodes[0].heal.progress.chunks_by_redundancy.front() = 24;
+  EXPECT_FALSE(judge(report).is_readable);
+}
+
 // Five voters and RS(3,2): two nodes may fail.
 ClusterReport five_nodes() {
   ClusterReport report = three_nodes();

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "cluster/health/may_fail.h"
+#include "cluster/health/repair_outlook.h"
 #include "model/rs_scheme.h"
 #include "ring/ring.h"
 
@@ -80,7 +81,10 @@ void explain_failed_zones(const ClusterReport& report, Verdict& verdict) {
   std::map<std::string, std::set<NodeId>> failed;
   for (const RingSlot& slot : report.state->ring.slots) {
     const auto node = std::ranges::find(report.nodes, slot.node, &NodeReport::id);
-    if (!slot.zone.empty() && node != report.nodes.end() && !(node->is_up && node->is_drive_good))
+    if (slot.zone.empty() || node == report.nodes.end() || (node->is_up && node->is_drive_good))
+      continue;
+    const repair::Outage* outage = outage_of(report, *node);
+    if (outage == nullptr || outage->state != repair::OutageState::rebuilt)
       failed[slot.zone].insert(slot.node);
   }
   for (const auto& [zone, nodes] : failed) {

@@ -69,5 +69,17 @@ TEST(Zones, the_loss_of_a_tolerated_zone_leaves_the_data_readable) {
   EXPECT_EQ(judge(report).state, State::unavailable);
 }
 
+TEST(Zones, nodes_that_were_rebuilt_make_no_data_unreadable) {
+  ClusterReport report = in_zones("abcabc");
+  report.state->misplaced_count = 1;
+  repair::OutageList& outages = report.repair_settings.emplace().outages;
+  for (const std::size_t node : {2U, 5U}) {
+    report.nodes[node].is_up = false;
+    outages.nodes[report.nodes[node].id].state = repair::OutageState::rebuilt;
+  }
+  EXPECT_THAT(judge(report).reasons,
+              ::testing::Not(::testing::Contains(::testing::HasSubstr("unreadable"))));
+}
+
 }  // namespace
 }  // namespace predastore::cluster
