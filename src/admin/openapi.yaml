@@ -1706,6 +1706,8 @@ components:
         delete_markers: { type: integer, minimum: 0 }
         encryption: { type: string, enum: ["SSE-S3", "SSE-KMS"], description: "For new objects, from the bucket's default or else the cluster's. Absent if there is neither, and in lists." }
         kms_key: { type: string, description: "Absent for the default master key." }
+        account: { type: string, description: "The name of the owner." }
+        account_id: { type: string }
     BucketImport:
       type: object
       required: [bucket, endpoint, source_bucket, phase, active, follow_emptied, started_ms, updated_ms, pass_started_ms, pass, last_pass_started_ms, caught_up_ms, versions_copied, versions_removed, bytes_copied, bytes_per_second, problems, error, pending_finish_id, finish_id, finish_error, difference_count, difference_pages]

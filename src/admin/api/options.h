@@ -33,12 +33,14 @@ struct Bucket {
   // Absent if there is neither, and in lists.
   std::optional<std::string> encryption{};
   std::optional<std::string> kms_key{};  // Absent for the default master key.
+  std::optional<std::string> account{};  // The name of the owner.
+  std::optional<std::string> account_id{};
 };
 BOOST_DESCRIBE_STRUCT(Bucket, (),
                       (name, created_ms, region, rs, compression, quota_bytes, objects,
                        object_bytes, part_bytes, is_public, versioning, object_lock,
                        default_retention, noncurrent_versions, noncurrent_bytes, delete_markers,
-                       encryption, kms_key))
+                       encryption, kms_key, account, account_id))
 
 struct BucketList {
   std::vector<Bucket> buckets{};  // Sorted by name.

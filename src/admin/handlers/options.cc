@@ -68,6 +68,12 @@ api::Bucket bucket_body(const BucketRecord& bucket, std::span<const meta::Bucket
   return body;
 }
 
+void add_owner(api::Bucket& body, const BucketRecord& bucket, const access::AccessState& state) {
+  body.account_id = access::owning_account(state, bucket.owner);
+  if (const access::Account* owner = state.find_account(*body.account_id))
+    body.account = owner->name;
+}
+
 Task<Result<api::Bucket>> bucket_details(const Call& call, BucketRecord bucket) {
   const auto uses = co_await call.meta.bucket_uses(0, call.deadline());
   api::Bucket body = uses ? bucket_body(bucket, *uses) : bucket_body(bucket, {});
@@ -78,6 +84,7 @@ Task<Result<api::Bucket>> bucket_details(const Call& call, BucketRecord bucket) 
   if (!bucket.encryption.kms_key_id.empty()) body.kms_key = bucket.encryption.kms_key_id;
   const auto state = co_await call.identities.state(call.deadline());
   if (!state || !(*state)->is_enabled()) co_return body;
+  add_owner(body, bucket, **state);
   const auto settings =
       co_await access::load_bucket_access(call.meta, bucket.name, call.deadline(), nullptr);
   if (settings) body.is_public = is_bucket_public(**state, **settings);
@@ -87,8 +94,12 @@ Task<Result<api::Bucket>> bucket_details(const Call& call, BucketRecord bucket) 
 Task<Result<api::BucketList>> show_buckets(const Call& call) {
   PREDA_CO_TRY(const auto buckets, co_await call.meta.list_buckets(call.deadline()));
   PREDA_CO_TRY(const auto uses, co_await call.meta.bucket_uses(0, call.deadline()));
+  const auto state = co_await call.identities.state(call.deadline());
   api::BucketList list;
-  for (const BucketRecord& bucket : buckets) list.buckets.push_back(bucket_body(bucket, uses));
+  for (const BucketRecord& bucket : buckets) {
+    list.buckets.push_back(bucket_body(bucket, uses));
+    if (state && (*state)->is_enabled()) add_owner(list.buckets.back(), bucket, **state);
+  }
   co_return list;
 }
 
@@ -282,6 +293,15 @@ Task<Result<api::Cluster>> change_cluster(const Call& call, api::SetCluster requ
 
   if (request.degraded_writes && !parse_degraded_writes(*request.degraded_writes))
     co_return invalid_option("\"degraded_writes\" must be protect, allow or reject");
+  if (request.degraded_writes == name_of(DegradedWrites::reject)) {
+    // The gateways of older releases would still acknowledge such writes.
+    PREDA_CO_TRY(const bool is_supported,
+                 co_await call.meta.has_reached(feature::kConversion, call.deadline()));
+    if (!is_supported)
+      co_return make_error(ErrorCode::Conflict,
+                           "rejecting degraded writes requires feature level 12; see `predastore "
+                           "cluster set --upgrade`");
+  }
   if (request.encryption.has_value()) {
     PREDA_CO_CHECK(co_await set_encryption(call, *request.encryption));
   }
