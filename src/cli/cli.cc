@@ -37,6 +37,7 @@
 #include "cli/installed.h"
 #include "cli/joining/first_node.h"
 #include "cli/joining/node_add.h"
+#include "cli/json_output.h"
 #include "cli/kms/kms_commands.h"
 #include "cli/server/server_commands.h"
 #include "cli/terminal.h"
@@ -56,6 +57,7 @@ struct Parsed {
   ClusterInitOptions init;
   StatusOptions status;
   std::string output = "table";
+  bool is_json = false;
   OptionsCommand options;
   CertOptions cert;
   FsckCommand fsck;
@@ -344,7 +346,8 @@ void add_config(CLI::App& root, Parsed& parsed) {
       "Prints errors as FILE:LINE:COLUMN: error: TEXT, and exits with 3 if there are any.\n"
       "Also verifies that keys match their certificates.");
   config->footer("EXAMPLES\n    predastore config check /etc/predastore/predastore.toml");
-  choose(*check, parsed, [&parsed] { return config_check(parsed.config_file); });
+  add_json_flag(*check, parsed.is_json);
+  choose(*check, parsed, [&parsed] { return config_check(parsed.config_file, parsed.is_json); });
 }
 
 void add_cert(CLI::App& root, Parsed& parsed) {
@@ -396,6 +399,7 @@ void add_cert(CLI::App& root, Parsed& parsed) {
   CLI::App* show =
       cert->add_subcommand("show", "Show the holder, serial number and expiry of a certificate");
   show->add_option("FILE", options.file, "Certificate in PEM format")->required();
+  add_json_flag(*show, options.is_json);
   choose(*show, parsed, [&parsed] { return cert_show(parsed.cert); });
   cert->footer(
       "EXAMPLES\n"
@@ -417,6 +421,7 @@ void add_drive_tools(CLI::App& root, Parsed& parsed) {
   data->excludes(config);
   check->add_flag("--repair-kv", parsed.fsck.repair_kv,
                   "Rebuild the shard index from the shard files");
+  add_json_flag(*check, parsed.fsck.is_json);
   check->footer(
       "Verifies drive identities, shard files, shard indexes and metadata copies.\n"
       "Prints one line per problem, and exits with 1 if there are any.\n\n"
@@ -442,7 +447,17 @@ std::string version_text() {
   if (plus == std::string_view::npos) return fmt::format("predastore {}", build);
   return fmt::format("predastore {}\ncommit {}", build.substr(0, plus), build.substr(plus + 1));
 }
-void print_version() { fmt::print("{}\n", version_text()); }
+
+int print_version(bool is_json) {
+  const std::string_view build = build_name();
+  const std::size_t plus = build.find('+');
+  const std::string_view commit = plus == std::string_view::npos ? "" : build.substr(plus + 1);
+  if (is_json)
+    print_json_result({{"version", build.substr(0, plus)}, {"commit", commit}});
+  else
+    fmt::print("{}\n", version_text());
+  return kExitOk;
+}
 
 }  // namespace
 
@@ -498,10 +513,8 @@ void add_commands(CLI::App& root, Parsed& parsed) {
   add_meta_commands(root, &parsed.command);
   add_drive_commands(root, &parsed.command);
   CLI::App* version = root.add_subcommand("version", "Print the version");
-  choose(*version, parsed, [] {
-    print_version();
-    return kExitOk;
-  });
+  add_json_flag(*version, parsed.is_json);
+  choose(*version, parsed, [&parsed] { return print_version(parsed.is_json); });
   root.footer(
       "EXAMPLES\n"
       "    predastore server ./s3    # run a single node\n"

@@ -43,7 +43,7 @@ int demo_check(const std::string& directory);  // an object there and back, thro
 int serve(const std::string& config_file, const node::StartupOptions& startup,
           const std::string& log_file);
 int serve(node::Config config, const std::string& log_file);
-int config_check(const std::string& config_file);
+int config_check(const std::string& config_file, bool is_json);
 
 struct StatusOptions {
   std::string config_file;  // one of the two
@@ -92,6 +92,7 @@ struct CertOptions {
   std::string file;
   std::vector<std::string> files;  // of renew
   int lifetime_days = 365;         // of renew
+  bool is_json = false;            // of show
 };
 int cert_init(const CertOptions& options);
 int cert_issue(const CertOptions& options);
@@ -104,6 +105,7 @@ struct FsckCommand {
   std::string data_directory;  // of one node, with drives/<d>/ in it
   std::string config_file;     // or its configuration, wherever its drives are
   bool repair_kv = false;
+  bool is_json = false;
 };
 int fsck(const FsckCommand& options);
 int inspect(const std::string& file);  // a shard file

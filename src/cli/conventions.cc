@@ -8,6 +8,10 @@
 
 namespace predastore::cli {
 
+void add_json_flag(CLI::App& command, bool& is_json) {
+  command.add_flag("--json", is_json, "Print JSON");
+}
+
 void add_common_spellings(CLI::App& parent) {
   for (CLI::App* const command : parent.get_subcommands(nullptr)) {
     if (command->get_name() == "ls") command->alias("list");

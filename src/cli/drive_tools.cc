@@ -3,6 +3,7 @@
 
 #include "cli/commands.h"
 #include "cli/exit_codes.h"
+#include "cli/json_output.h"
 #include "env/host.h"
 #include "env/run_task.h"
 #include "node/config/config.h"
@@ -14,17 +15,60 @@ namespace {
 
 constexpr std::size_t kProblemsShown = 1000;
 
-void print(const std::string& drive, const shard::FsckReport& report) {
-  for (const std::string& note : report.notes) fmt::print("{}: note: {}\n", drive, note);
-  for (std::size_t i = 0; i < report.problems.size() && i < kProblemsShown; ++i)
-    fmt::print("{}: {}\n", drive, report.problems[i]);
-  if (report.problems.size() > kProblemsShown)
-    fmt::print("{}: and {} more\n", drive, report.problems.size() - kProblemsShown);
-  fmt::print("{}: {} files, {} records, {} shards, {} bytes used, {} live{}; {} problems\n", drive,
-             report.file_count, report.record_count, report.shard_count, report.used_bytes,
-             report.live_bytes, report.is_index_repaired ? ", index rebuilt" : "",
-             report.problems.size());
-}
+// Prints each finding immediately, or collects them for one JSON document.
+class FsckOutput {
+ public:
+  explicit FsckOutput(bool is_json) : is_json_(is_json) {}
+
+  void add_note(const std::string& line) { add(notes_, line); }
+  void add_problem(const std::string& line, std::size_t count = 1) {
+    add(problems_, line);
+    problem_count_ += count;
+  }
+  void add_drive(const std::string& place, const shard::FsckReport& report) {
+    const std::string drive = "drive " + place + ": ";
+    for (const std::string& note : report.notes) add_note(drive + "note: " + note);
+    const std::size_t count = report.problems.size();
+    for (std::size_t i = 0; i < count && i < kProblemsShown; ++i)
+      add_problem(drive + report.problems[i]);
+    if (count > kProblemsShown)
+      add_problem(fmt::format("{}and {} more", drive, count - kProblemsShown),
+                  count - kProblemsShown);
+    if (is_json_) {
+      drives_.push_back(boost::json::object{{"place", place},
+                                            {"files", report.file_count},
+                                            {"records", report.record_count},
+                                            {"shards", report.shard_count},
+                                            {"used_bytes", report.used_bytes},
+                                            {"live_bytes", report.live_bytes},
+                                            {"index_rebuilt", report.is_index_repaired}});
+      return;
+    }
+    fmt::print("{}{} files, {} records, {} shards, {} bytes used, {} live{}; {} problems\n", drive,
+               report.file_count, report.record_count, report.shard_count, report.used_bytes,
+               report.live_bytes, report.is_index_repaired ? ", index rebuilt" : "", count);
+  }
+  // Returns the number of problems.
+  std::size_t finish() const {
+    if (is_json_)
+      print_json_result({{"drives", drives_}, {"problems", problems_}, {"notes", notes_}});
+    return problem_count_;
+  }
+
+ private:
+  void add(boost::json::array& lines, const std::string& line) const {
+    if (is_json_)
+      lines.emplace_back(line);
+    else
+      fmt::print("{}\n", line);
+  }
+
+  bool is_json_;
+  boost::json::array drives_;
+  boost::json::array problems_;
+  boost::json::array notes_;
+  std::size_t problem_count_ = 0;
+};
 
 // Where the drives are and how the node calls them.
 struct NodeDrives {
@@ -55,24 +99,22 @@ Task<Result<NodeDrives>> find_drives(Environment env, FsckCommand options) {
   co_return found;
 }
 
-// Returns the number of problems. Without a configuration, the node may have more drives elsewhere.
-std::size_t print_copies(const raft::CopiesReport& report, bool knows_all_drives) {
-  for (const std::string& note : report.notes) fmt::print("metadata: {}\n", note);
-  for (const std::string& problem : report.problems) fmt::print("metadata: {}\n", problem);
-  if (!knows_all_drives) {
-    if (!report.missing.empty())
-      fmt::print(
-          "metadata: note: some drives or copies were not found; use --config to check all\n");
-    return report.problems.size();
+// Without a configuration, the node may have more drives elsewhere.
+void add_copies(FsckOutput& output, const raft::CopiesReport& report, bool knows_all_drives) {
+  for (const std::string& note : report.notes) output.add_note("metadata: " + note);
+  for (const std::string& problem : report.problems) output.add_problem("metadata: " + problem);
+  if (knows_all_drives) {
+    for (const std::string& missing : report.missing) output.add_problem("metadata: " + missing);
+  } else if (!report.missing.empty()) {
+    output.add_note(
+        "metadata: note: some drives or copies were not found; use --config to check all");
   }
-  for (const std::string& missing : report.missing) fmt::print("metadata: {}\n", missing);
-  return report.problems.size() + report.missing.size();
 }
 
 Task<Result<std::size_t>> check_drives(Environment env, FsckCommand options) {
   PREDA_CO_TRY(const NodeDrives drives, co_await find_drives(env, options));
   std::vector<shard::PlacedReport> reports;
-  std::size_t problems = 0;
+  FsckOutput output{options.is_json};
   for (const shard::DrivePlace& place : drives.places) {
     shard::FsckOptions drive;
     drive.directory = place.directory;
@@ -82,23 +124,21 @@ Task<Result<std::size_t>> check_drives(Environment env, FsckCommand options) {
     reports.push_back({place, std::nullopt});
     if (!report && drives.places.size() == 1) co_return report.error();
     if (!report) {  // the others are looked at all the same
-      fmt::print("drive {}: {}\n", place.place, report.error().detail);
-      ++problems;
+      output.add_problem(fmt::format("drive {}: {}", place.place, report.error().detail));
       continue;
     }
     reports.back().drive = report->drive;
-    print("drive " + place.place, *report);
-    problems += report->problems.size();
+    output.add_drive(place.place, *report);
   }
   PREDA_CO_TRY(const raft::CopiesReport copies,
                co_await node::verify_metadata_copies(env, drives.config));
-  problems += print_copies(copies, !options.config_file.empty());
+  add_copies(output, copies, !options.config_file.empty());
   node::Config active = drives.config;
   if (!copies.active_directory.empty()) active.data_dir = copies.active_directory;
   PREDA_CO_TRY(const auto identities, co_await shard::check_identities(
                                           env, node::drive_list_of(active), std::move(reports)));
-  for (const std::string& problem : identities) fmt::print("{}\n", problem);
-  co_return problems + identities.size();
+  for (const std::string& problem : identities) output.add_problem(problem);
+  co_return output.finish();
 }
 
 }  // namespace

@@ -39,9 +39,10 @@ std::string versioning_column(const api::Bucket& bucket) {
 }
 
 void print_buckets(const api::BucketList& list) {
-  constexpr const char* kLine = "{:<30}  {:<6}  {:<11}  {:>10}  {:>10}  {:>10}  {:<19}  {}\n";
+  constexpr const char* kLine =
+      "{:<30}  {:<6}  {:<11}  {:>10}  {:>10}  {:>10}  {:<19}  {:<11}  {}\n";
   fmt::print(kLine, "BUCKET", "RS", "COMPRESSION", "OBJECTS", "SIZE", "QUOTA", "CREATED (UTC)",
-             "VERSIONING");
+             "VERSIONING", "ACCOUNT");
   for (const api::Bucket& bucket : list.buckets) {
     const std::uint64_t bytes = bucket.object_bytes.value_or(0) +
                                 bucket.noncurrent_bytes.value_or(0) + bucket.part_bytes.value_or(0);
@@ -49,7 +50,8 @@ void print_buckets(const api::BucketList& list) {
                bucket.objects ? std::to_string(*bucket.objects) : "-",
                bucket.objects ? size_text(bytes) : "-",
                bucket.quota_bytes > 0 ? size_text(bucket.quota_bytes) : "none",
-               time_text(bucket.created_ms), versioning_column(bucket));
+               time_text(bucket.created_ms), versioning_column(bucket),
+               printable(bucket.account.value_or("-")));
   }
 }
 
@@ -71,6 +73,8 @@ void print_versioning(const api::Bucket& bucket) {
 void print_bucket(const api::Bucket& bucket) {
   print_buckets({.buckets = {bucket}});
   if (was_versioned(bucket)) print_versioning(bucket);
+  if (bucket.part_bytes.value_or(0) > 0)
+    fmt::print("\nThe size includes {} of incomplete uploads.\n", size_text(*bucket.part_bytes));
   if (bucket.is_public == true) fmt::print("\nThe bucket is public.\n");
   if (!bucket.encryption) return;
   fmt::print("\nNew objects are encrypted with {}{}{}.\n", *bucket.encryption,

@@ -1,10 +1,13 @@
 #include "node/server.h"
 
 #include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
+#include <sstream>
 
 #include "cli/commands.h"
 #include "cli/demo/demo_layout.h"
@@ -12,6 +15,7 @@
 #include "cli/drives/start_plan.h"
 #include "cli/exit_codes.h"
 #include "cli/joining/console_notice.h"
+#include "cli/json_output.h"
 #include "cli/server/https_settings.h"
 #include "node/config/config.h"
 #include "node/config/console_config.h"
@@ -40,7 +44,34 @@ Result<node::Config> survey_drives(node::Config config, const std::string& text)
   return config;
 }
 
+int print_check_as_json(const node::ConfigCheck& check, const std::string& file) {
+  std::vector<std::string> errors;
+  std::vector<std::string> warnings;
+  if (check.config) {
+    errors = node::check_surroundings(*check.config);
+    warnings = node::exposed_secrets(*check.config);
+    for (const std::string& shared : node::shared_file_systems(*check.config))
+      warnings.push_back(shared);
+  } else {
+    std::istringstream report{check.report(file)};
+    for (std::string line; std::getline(report, line);) errors.push_back(line);
+  }
+  print_json_result({{"errors", boost::json::value_from(errors)},
+                     {"warnings", boost::json::value_from(warnings)}});
+  return errors.empty() ? kExitOk : kExitConfig;
+}
+
+bool is_standard_output(const std::string& path) {
+  struct stat file{};
+  struct stat output{};
+  return ::stat(path.c_str(), &file) == 0 && ::fstat(STDOUT_FILENO, &output) == 0 &&
+         file.st_dev == output.st_dev && file.st_ino == output.st_ino;
+}
+
 void print_urls(const node::Config& config) {
+  // The reader of an audit log expects only JSON.
+  const std::string& audit_file = config.startup.audit_file;
+  if (is_standard_output(audit_file.empty() ? config.audit.file : audit_file)) return;
   fmt::print("S3: {}\n", node::s3_url_of(config));
   const node::ConsoleOptions options = node::console_options_of(config);
   const std::string url = node::console_url_of(config);
@@ -54,10 +85,11 @@ void print_urls(const node::Config& config) {
 
 }  // namespace
 
-int config_check(const std::string& config_file) {
+int config_check(const std::string& config_file, bool is_json) {
   const auto text = node::load_text(config_file);
   if (!text) return fail(kExitNotFound, text.error().detail);
   const node::ConfigCheck check = node::check_config(*text, config_file);
+  if (is_json) return print_check_as_json(check, config_file);
   if (check.config) {
     const std::vector<std::string> problems = node::check_surroundings(*check.config);
     for (const std::string& problem : problems)

@@ -52,6 +52,55 @@ class FirstSteps(DeclaredServerTest):
         self.cli("key", "create", "--expires", "5s")
         self.wait_for("the key expires", lambda: " expired " in self.cli("key", "list").stdout)
 
+    def test_commands_name_the_account_of_a_bucket(self) -> None:
+        self.serve()
+        self.cli("account", "create", "research")
+        (self.base / "lab.toml").write_text("[buckets.lab]\n")
+        self.cli("apply", "lab.toml", "--account", "research")
+        self.assertRegex(self.cli("bucket", "ls").stdout, "(?m)^lab .* research$")
+        create = ("key", "create", "--read", "lab")
+        self.assertIn("--account research", self.cli(*create).stderr)
+        self.assertNotIn("warning", self.cli(*create, "--account", "research").stderr)
+
+    def test_local_commands_print_json(self) -> None:
+        process = self.serve()
+        config = str(self.base / "data/predastore.toml")
+
+        def result(*words: str, code: int = 0):
+            return json.loads(self.cli(*words, "--json", code=code).stdout)
+
+        self.assertIn(f"predastore {result('version')['version']}\n", self.cli("version").stdout)
+        self.assertEqual(result("health", "--wait", "60"), {"ok": True})
+        self.cli("bucket", "create", "docs")
+        s3_client(S3).put_object(Bucket="docs", Key="a", Body=bytes(1 << 20))
+        process.terminate()
+        process.wait(60)
+        self.assertFalse(result("health", S3, code=1)["ok"])
+        checked = result("fsck", "--config", config)
+        self.assertEqual((checked["problems"], checked["drives"][0]["shards"]), ([], 1))
+        self.assertEqual(result("config", "check", config)["errors"], [])
+        (self.base / "bad.toml").write_text("[node")
+        self.assertIn("bad.toml:1:", result("config", "check", "bad.toml", code=3)["errors"][0])
+        self.cli("cert", "init", "--dir", "ca")
+        self.cli("cert", "operator", "admin", "--dir", "ca")
+        self.assertIn("admin", result("cert", "show", "admin.pem")["holder"])
+
+    def test_the_capacity_of_a_drive_keeps_its_binary_units(self) -> None:
+        self.serve()
+        self.cli("health", "--wait", "60")
+        self.cli("drive", "add", str(self.base / "second"), "--capacity", "1GB")
+        self.assertIn(str(1 << 30), self.cli("drive", "ls", "--json").stdout)
+
+    def test_a_restart_prints_no_text_into_an_audit_log_on_standard_output(self) -> None:
+        kill(self.serve())
+        variables = ROOT_KEY | self.variables | {"PREDASTORE_AUDIT_LOG": "/dev/stdout"}
+        self.spawn(["sh", "-c", 'exec "$0" server >audit.jsonl', harness.BINARY], variables)
+        self.cli("health", "--wait", "60")
+        s3_client(S3).list_buckets()
+        file = self.base / "audit.jsonl"
+        self.wait_for("the request is logged", lambda: "ListBuckets" in file.read_text())
+        self.assertEqual({line[0] for line in file.read_text().splitlines()}, {"{"})
+
     def test_commands_find_a_server_that_was_started_with_other_directories(self) -> None:
         self.serve("data{1...2}", "--address", ":9005")
         self.cli("health", "--wait", "60")

@@ -55,7 +55,15 @@ void AccessArguments::note_missing_buckets() const {
   if (missing.empty()) return;
   const auto list = call_cluster(cluster, api::kListBuckets);
   if (list.exit_code != kExitOk) return;
-  for (const api::Bucket& bucket : list.body.buckets) missing.erase(bucket.name);
+  for (const api::Bucket& bucket : list.body.buckets) {
+    const bool is_foreign =
+        bucket.account && bucket.account != account && bucket.account_id != account;
+    if (missing.erase(bucket.name) == 0 || !is_foreign) continue;
+    fmt::print(stderr,
+               "warning: bucket {0} belongs to account {1}, so this grant also needs a bucket "
+               "policy. For an identity of that account, pass --account {1}\n",
+               bucket.name, printable(*bucket.account));
+  }
   for (const std::string& bucket : missing)
     fmt::print(stderr, "note: bucket {} does not exist yet\n", bucket);
 }

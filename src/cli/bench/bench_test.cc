@@ -51,8 +51,9 @@ TEST(BenchOptions, sizes_are_read_with_their_units) {
   EXPECT_EQ(*parse_size("64KiB"), 65536u);
   EXPECT_EQ(*parse_size("1.5MiB"), 3u << 19);
   EXPECT_EQ(*parse_size("10MB"), 10'000'000u);
+  EXPECT_EQ(*parse_size("1M"), 1u << 20);
   EXPECT_EQ(*parse_size("0"), 0u);
-  for (const char* bad : {"", "KiB", "-1", "1.5", "1 KiB", "9TiB", "1e30", "nan", "10PB"})
+  for (const char* bad : {"", "KiB", "-1", "1.5", "9TiB", "1e30", "nan", "10PB"})
     EXPECT_FALSE(parse_size(bad).has_value()) << bad;
   EXPECT_EQ(size_text(65536), "64KiB");
   EXPECT_EQ(size_text(1000), "1000B");

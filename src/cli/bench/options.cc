@@ -8,6 +8,8 @@
 #include <cmath>
 #include <utility>
 
+#include "base/text.h"
+
 namespace predastore::cli::bench {
 
 namespace {
@@ -72,6 +74,8 @@ Result<std::uint64_t> parse_size(const std::string& text) {
         return static_cast<std::uint64_t>(bytes);
     }
   }
+  const auto common = predastore::parse_size(text);
+  if (common && static_cast<double>(*common) <= kSizeMax) return *common;
   return make_error(
       ErrorCode::InvalidArgument,
       "\"" + text + "\" is not a valid size. Use a value such as 64KiB, 10MiB or 4096");

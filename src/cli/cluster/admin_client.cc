@@ -262,7 +262,7 @@ std::string AdminAnswer::message() const {
   using enum ErrorCode;
   std::string text = error();
   for (const ErrorCode code : {NotFound, AlreadyExists, InvalidArgument, Conflict, Unavailable,
-                               Unauthorized, Unsupported}) {
+                               Unauthorized, Unsupported, NoSpace, Internal}) {
     const std::string prefix = fmt::format("{}: ", name_of(code));
     // A single word, as in "NotFound: key", needs its code.
     if (text.starts_with(prefix) && text.find(' ', prefix.size()) != std::string::npos)

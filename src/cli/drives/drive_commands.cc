@@ -165,13 +165,14 @@ void add_drive_commands(CLI::App& root, std::function<int()>* command) {
                   "Add an empty directory as a drive, or cancel a removal", DriveVerb::add);
   adding->add_option("PATH", parsed->path, "Directory on the new disk")->required();
   adding
-      ->add_option(
-          "--capacity", parsed->capacity_bytes,
-          "Limit the drive to this size, such as 2TB or 1.5TiB; 0 uses the file system's size")
+      ->add_option("--capacity", parsed->capacity_bytes,
+                   "Limit the drive to this size, such as 1.5TiB; 0 uses the file system's size. "
+                   "In this option, GB and TB are powers of 1024 too")
       ->transform(CLI::AsSizeValue(false).description(""))  // runs last, for "GIB" and "EB"
       ->transform([](std::string size) {
         for (char& c : size) c = c == 'i' ? c : static_cast<char>(std::toupper(c));
-        const auto bytes = parse_size(size);
+        // Released scripts rely on binary units. Without its "B", every unit is binary.
+        const auto bytes = parse_size(size.ends_with('B') ? size.substr(0, size.size() - 1) : size);
         return bytes ? std::to_string(*bytes) : size;
       })
       ->type_name("SIZE");

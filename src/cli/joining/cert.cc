@@ -9,6 +9,7 @@
 #include "cli/demo/demo_layout.h"
 #include "cli/exit_codes.h"
 #include "cli/joining/node_add.h"
+#include "cli/json_output.h"
 #include "crypto/certificates.h"
 #include "env/system_random.h"
 
@@ -122,6 +123,13 @@ Result<void> show(const CertOptions& options) {
   const std::string uri = holder->role == crypto::Role::node
                               ? crypto::node_uri(holder->node)
                               : crypto::holder_uri(holder->role, holder->name);
+  if (options.is_json) {
+    print_json_result({{"holder", holder->to_text()},
+                       {"uri", uri},
+                       {"serial", holder->serial},
+                       {"expires_ms", holder->ends_ms}});
+    return {};
+  }
   fmt::print("{}: {} ({})\nserial  {}\nexpires {} UTC\n", options.file, holder->to_text(), uri,
              holder->serial, time_text(holder->ends_ms));
   return {};

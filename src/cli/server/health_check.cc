@@ -10,6 +10,7 @@
 #include "cli/demo/demo_layout.h"
 #include "cli/exit_codes.h"
 #include "cli/joining/host_check.h"
+#include "cli/json_output.h"
 #include "cli/server/https_settings.h"
 #include "cli/server/server_settings.h"
 #include "env/host.h"
@@ -120,11 +121,16 @@ int check_health(const HealthOptions& options) {
   for (;;) {
     const Result<void> probed = probe_once(host, options);
     if (probed) break;
-    if (probed.error().code == ErrorCode::InvalidArgument || clock.now() >= deadline)
+    if (probed.error().code == ErrorCode::InvalidArgument || clock.now() >= deadline) {
+      if (options.is_json) print_json_result({{"ok", false}, {"error", probed.error().detail}});
       return fail(kExitFailed, probed.error().detail);
+    }
     run_until_done(host.loop, sleep_for(clock, 100ms));
   }
-  fmt::print("ok\n");
+  if (options.is_json)
+    print_json_result({{"ok", true}});
+  else
+    fmt::print("ok\n");
   return kExitOk;
 }
 

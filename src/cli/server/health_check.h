@@ -12,6 +12,7 @@ struct HealthOptions {
   std::string ca_file;
   bool checks_live = false;
   bool checks_ready = false;
+  bool is_json = false;
   std::uint32_t wait_seconds = 0;
 };
 

@@ -9,6 +9,7 @@
 
 #include "cli/access/policy_warnings.h"
 #include "cli/commands.h"
+#include "cli/conventions.h"
 #include "cli/exit_codes.h"
 #include "cli/server/health_check.h"
 #include "cli/server/server_settings.h"
@@ -110,6 +111,7 @@ void add_health_command(CLI::App& root, std::function<int()>* command) {
                 "Also check that the node has caught up since its start")
       ->excludes(live);
   app->add_option("--wait", options->wait_seconds, "Retry for up to this many seconds");
+  add_json_flag(*app, options->is_json);
   app->add_option("--ca-file", options->ca_file, "Trust this CA for HTTPS");
   app->add_option("--config", options->config_file, "Check the node with this TOML file");
   app->add_option("--dir", options->directory, "Check the node in this directory")
