@@ -145,6 +145,26 @@ class Buckets(StorageTest):
         expect(field(page.get_by_role("dialog"), bucket)).to_be_checked()
         expect(field(page.get_by_role("dialog"), other)).not_to_be_checked()
 
+    def test_the_confirmation_counts_a_version_whose_successor_may_have_been_deleted(self) -> None:
+        bucket = self.bucket("replaced")
+        self.s3.put_bucket_versioning(Bucket=bucket, VersioningConfiguration={"Status": "Enabled"})
+        for body in (b"old", b"current"):
+            self.put(bucket, {"key": body})
+        page = self.open(f"buckets/{bucket}/settings?tab=lifecycle")
+
+        def backdate_oldest_version(route):
+            response = route.fetch()
+            before, tag, after = response.text().rpartition("<LastModified>")
+            route.fulfill(response=response, body=f"{before}{tag}2020{after[4:]}")
+        page.route(lambda url: "versions" in url, backdate_oldest_version)
+        dialog = page.get_by_role("dialog")
+        button(page, "Add rule").click()
+        field(dialog, "Rule name").fill("old")
+        field(dialog, "Delete noncurrent versions after (days)").fill("30")
+        button(dialog, "Save rule").click()
+        expect(dialog).to_contain_text("Due now: 0 noncurrent versions, and up to 1 other (3 B).")
+        review(page, "lifecycle-uncertain")
+
     def test_a_rule_that_deletes_objects_counts_them_and_needs_a_confirmation(self) -> None:
         bucket = self.bucket("expiring")
         self.put(bucket, {"logs/a": b"12", "logs/b": b"3", "other": b"4"})

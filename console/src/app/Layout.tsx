@@ -135,6 +135,11 @@ function Account() {
         <p class="strong">
           <Name value={user.name} />
         </p>
+        {user.account_name !== "root" && (
+          <p class="hint">
+            Account <Name value={user.account_name} />
+          </p>
+        )}
         <p class="hint">
           {user.node} · {user.version}
         </p>

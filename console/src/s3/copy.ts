@@ -37,7 +37,7 @@ async function rejectOccupied({ bucket, key }: Destination): Promise<void> {
   }
   if (hasAllVersions && isComplete) return;
   throw new Error(
-    `Failed to list the versions of this key in bucket ${bucket}, so the copy could destroy one. ` +
+    `Nothing was copied, because bucket ${bucket} could not be checked for versions of this key. ` +
       "Check that the bucket exists, and that you have the permission s3:ListBucketVersions.",
   );
 }

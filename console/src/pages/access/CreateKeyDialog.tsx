@@ -244,8 +244,8 @@ function InheritingKeyForm({ user, model, buckets, onCreate, onClose }: FormProp
       )}
       {buckets && <Notice tone="warning">The new key is not limited to {buckets.join(", ")}.</Notice>}
       <p class="hint">
-        To choose buckets, an expiry and a description, sign in with an unrestricted root key of the cluster's first
-        account, or run <code>predastore key create</code>.
+        To limit a key to some buckets, create a user for them under Users. For an expiry and a description, an operator
+        can run <code>predastore key create --account {currentUser().account_id}</code>.
       </p>
       <Command words={iamCommand("CreateAccessKey", { UserName: user })} />
     </FormDialog>

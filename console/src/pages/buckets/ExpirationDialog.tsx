@@ -48,8 +48,9 @@ function Impact({ rule, state, calendar }: { rule: LifecycleRule; state: Survey;
   const { found, versioning, hasAllVersions, isComplete } = state;
   const due = found && dueVersions(rule, found, calendar);
   const { Tag: tag, Tags: tags } = conditionsOf(rule);
-  const count = (versions: Version[] | undefined, noun: string): string =>
-    versions ? `Due now: ${amountOf(versions, noun)}.` : `The number of ${noun}s that are due now is unknown.`;
+  const uncertain = due?.uncertain.length ? `, and up to ${amountOf(due.uncertain, "other")}` : "";
+  const count = (versions: Version[] | undefined, noun: string, more = ""): string =>
+    versions ? `Due now: ${amountOf(versions, noun)}${more}.` : `The number of ${noun}s that are due now is unknown.`;
   return (
     <>
       {expiresObjects(rule) && (
@@ -58,8 +59,12 @@ function Impact({ rule, state, calendar }: { rule: LifecycleRule; state: Survey;
         </Notice>
       )}
       {rule.NoncurrentVersionExpiration && (
-        <Notice tone="warning" title={count(hasAllVersions ? due?.noncurrent : undefined, "noncurrent version")}>
+        <Notice
+          tone="warning"
+          title={count(hasAllVersions ? due?.noncurrent : undefined, "noncurrent version", uncertain)}
+        >
           The rule deletes noncurrent versions permanently, unless Object Lock protects them.
+          {uncertain && " A version ages from its first replacement, which is not listed if it was deleted since."}
         </Notice>
       )}
       {found && !isComplete && (

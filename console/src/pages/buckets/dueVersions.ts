@@ -32,11 +32,14 @@ function hasAge(sinceMs: number, days: number, { nowMs, dayMs }: Calendar): bool
   return (dayMs === DAY_MS ? Math.ceil(dueMs / DAY_MS) * DAY_MS : dueMs) <= nowMs;
 }
 
-/** `versions` is a listing of the rule's prefix. Tags and Object Lock are not in a listing, and are ignored. */
+/**
+ * `versions` is a listing of the rule's prefix. Tags and Object Lock are not in a listing, and are ignored. Neither is
+ * the time at which a version became noncurrent: `uncertain` versions are due if an earlier successor was deleted.
+ */
 export function dueVersions(rule: LifecycleRule, versions: Version[], calendar: Calendar) {
   const { ObjectSizeGreaterThan: above = -1, ObjectSizeLessThan: below = Infinity } = conditionsOf(rule);
   const { Expiration: expiration, NoncurrentVersionExpiration: noncurrent } = rule;
-  const due = { current: [] as Version[], noncurrent: [] as Version[] };
+  const due = { current: [] as Version[], noncurrent: [] as Version[], uncertain: [] as Version[] };
   let newerVersions = 0;
   for (const [index, version] of versions.entries()) {
     const successor = versions[index - 1];
@@ -48,8 +51,9 @@ export function dueVersions(rule: LifecycleRule, versions: Version[], calendar: 
         : hasAge(version.modifiedMs, expiration.Days ?? Infinity, calendar);
       if (isDue) due.current.push(version);
     } else if (isNoncurrent(version) && noncurrent && successor) {
-      const isKept = newerVersions < (noncurrent.NewerNoncurrentVersions ?? 0);
-      if (!isKept && hasAge(successor.modifiedMs, noncurrent.NoncurrentDays, calendar)) due.noncurrent.push(version);
+      if (newerVersions < (noncurrent.NewerNoncurrentVersions ?? 0)) continue;
+      if (hasAge(successor.modifiedMs, noncurrent.NoncurrentDays, calendar)) due.noncurrent.push(version);
+      else if (hasAge(version.modifiedMs, noncurrent.NoncurrentDays, calendar)) due.uncertain.push(version);
     }
   }
   return due;

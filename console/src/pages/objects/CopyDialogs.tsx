@@ -92,7 +92,7 @@ export function CopyDialog({ id, onChange, onClose }: Props) {
       {bucket !== id.bucket && buckets.find(({ name }) => name === bucket)?.is_public && (
         <Notice tone="warning">The destination bucket is public, so anyone may be able to read the copy.</Notice>
       )}
-      <p class="hint">{KEPT}</p>
+      <p class="hint">{KEPT} The default encryption of the destination applies only to an unencrypted object.</p>
       {progress}
     </FormDialog>
   );
