@@ -71,7 +71,7 @@ TEST_F(Redundancy, a_narrowed_write_does_not_make_a_readable_cluster_unavailable
   ASSERT_GT(state().conversion_pending, 0U);
   EXPECT_EQ(count_unreadable(), 0U);
   EXPECT_EQ(verdict().state, cluster::State::degraded);
-  EXPECT_THAT(verdict().reasons, ::testing::Contains(::testing::HasSubstr("an earlier outage")));
+  EXPECT_THAT(verdict().reasons, ::testing::Contains(::testing::HasSubstr("before this outage")));
 }
 
 TEST_F(Redundancy, below_level_12_a_migration_converts_the_bucket) {

@@ -23,7 +23,7 @@ Task<std::vector<std::string>> PolicySurvey::fetch_warnings(Instant deadline) {
   if (!state || !(*state)->is_enabled()) co_return warnings;
   // The next call continues after a failure.
   const Result<void> scanned = co_await scan_buckets(*state, deadline);
-  const bool is_scanning = scanned && !unscanned_.empty();
+  const bool is_scanning = !unscanned_.empty();
   if (scanned && !is_scanning) has_scanned_all_ = true;
   for (const auto& [bucket, problem] : problems_)
     warnings.push_back(fmt::format("the policy of bucket {}, {}", bucket, problem));

@@ -86,7 +86,8 @@ Tolerance whole_chunks(const ClusterReport& report, const Spread& spread) {
 // A chunk that was narrowed in this outage has no shard on a node that is down. One from an earlier
 // outage may have several, and the report cannot tell them apart.
 bool is_narrowed_beyond_parity(const ClusterReport& report, const Spread& spread) {
-  if (!report.state || report.state->conversion_pending == 0) return false;
+  if (!report.state || report.state->conversion_pending == 0 || spread.rs == report.rs)
+    return false;
   const auto is_origin = [&spread](const Spread& each) { return narrowed(each.rs) == spread.rs; };
   return std::ranges::any_of(spreads_of(report), is_origin) &&
          whole_chunks(report, spread).shards < 0;

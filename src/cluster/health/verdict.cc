@@ -298,7 +298,9 @@ void explain_lost_chunks(const ClusterReport& report, Verdict& verdict) {
       std::min(leader->heal.progress.chunks_unrepairable, verdict.repair_pending);
   const std::uint64_t short_of_shards =
       std::min(leader->heal.progress.chunks_by_redundancy.front(), verdict.repair_pending);
-  if (short_of_shards > lost && verdict.is_readable && verdict.nodes_up < report.nodes.size()) {
+  // The leader does not update this figure while repair is paused.
+  if (short_of_shards > lost && verdict.is_readable && !report.state->is_heal_paused &&
+      verdict.nodes_up < report.nodes.size()) {
     verdict.is_readable = false;
     verdict.add_reason({ProblemKind::other},
                        fmt::format("{} chunks have too few intact shards on the running nodes. "
@@ -374,10 +376,12 @@ Verdict judge(const ClusterReport& report) {
   for (const std::string& check : report.unverified)
     verdict.add_reason({ProblemKind::redundancy_unverified},
                        "redundancy is not verified: " + check);
-  if (verdict.is_readable && may_lack_narrowed_chunks(report))
+  if (verdict.is_readable && may_lack_narrowed_chunks(report)) {
+    verdict.is_readable = false;
     verdict.add_reason(
         {ProblemKind::redundancy_unverified},
-        "objects that still await conversion from an earlier outage may be unreadable");
+        "objects with one parity shard may be unreadable if they were written before this outage");
+  }
   judge_zones(report, verdict);
   verdict.may_fail = may_fail(report, verdict);
   verdict.reasons.insert(verdict.reasons.end(), report.alerts.begin(), report.alerts.end());
