@@ -107,7 +107,7 @@ std::string_view kms_key_name(std::string_view value) {
   if (!value.starts_with("arn:aws:kms:")) return value;
   const std::size_t at = value.find(kResource);
   if (at != std::string_view::npos) return value.substr(at + kResource.size());
-  return value.ends_with(":*") ? "*" : value;
+  return value.ends_with('*') && value.find(":alias") == std::string_view::npos ? "*" : value;
 }
 
 }  // namespace
