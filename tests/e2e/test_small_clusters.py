@@ -73,6 +73,7 @@ class SmallCluster(DrivesThatObey):
         status = self.cluster.wait_healthy()
         self.assertEqual(status["drive_failures_left"], 1, status)
         self.verify(f"with a new drive after {what}")
+        harness.wait_for("the shards have moved back", lambda: all(job["state"] == "done" for job in self.cluster.jobs("rebalance")), 120)
 
     def check_all(self):
         self.s3.create_bucket(Bucket=BUCKET)

@@ -179,13 +179,16 @@ Task<Result<void>> AutomaticGrowth::raise_buckets(meta::Topology topology, Insta
     looks_left_ = kLooksAtBuckets;
   const bool has_outgrown = std::ranges::any_of(
       topology.schemes, [this](RsConfig rs) { return is_outgrown(rs, target_rs()); });
-  const bool lacks_parity = std::ranges::count(topology.schemes, 0, &RsConfig::parity_shards) > 0;
-  if (has_outgrown && !lacks_parity && env_.clock.now() >= migrate_again_at_) {
-    PREDA_CO_CHECK(co_await yield_to_conversion(deadline));
-  }
-  const bool is_due = has_outgrown && env_.clock.now() >= migrate_again_at_;
+  bool is_due = has_outgrown && env_.clock.now() >= migrate_again_at_;
   if (looks_left_ == 0 && !is_due) co_return Result<void>{};
   PREDA_CO_TRY(const std::vector<BucketRecord> buckets, co_await meta_.list_buckets(deadline));
+  meta::Topology unprotected = topology;
+  std::erase_if(unprotected.schemes, [](RsConfig rs) { return rs.parity_shards > 0; });
+  if (is_due && !has_outgrown_chunks(unprotected, buckets, target_rs())) {
+    PREDA_CO_CHECK(co_await yield_to_conversion(deadline));
+    is_due = env_.clock.now() >= migrate_again_at_;
+    if (looks_left_ == 0 && !is_due) co_return Result<void>{};
+  }
   PREDA_CO_TRY(const bool has_room, co_await has_room_for(topology, buckets));
   if (!has_room) {
     if (looks_left_ > 0) --looks_left_;

@@ -25,7 +25,8 @@ PartCopy::~PartCopy() {
 Task<Result<std::vector<ChunkLayout>>> PartCopy::run(ObjectPart part,
                                                      std::vector<ChunkLayout> layouts) {
   if (part.is_encrypted()) target_.context.compression = Compression::none;
-  if (control_.has_met_full_node()) {
+  // A single chunk costs little, and its conversion or compression may be what frees space.
+  if (control_.has_met_full_node() && layouts.size() > 1) {
     PREDA_CO_CHECK(check_free_space(layouts));
   }
   for (const ChunkLayout& layout : layouts) {
