@@ -23,9 +23,10 @@ enum class FeatureLevel : std::uint32_t {
   eleventh = 11,
   twelfth = 12,
   thirteenth = 13,
+  fourteenth = 14,
 };
 
-inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::thirteenth;  // the highest known
+inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::fourteenth;  // the highest known
 
 // The level that each feature requires. Code compares with these names, not with numbers.
 namespace feature {
@@ -75,6 +76,10 @@ inline constexpr FeatureLevel kAccountQuotas = FeatureLevel::thirteenth;
 inline constexpr FeatureLevel kNoncurrentTime = FeatureLevel::thirteenth;
 inline constexpr FeatureLevel kDefaultPartChecksum = FeatureLevel::thirteenth;
 inline constexpr FeatureLevel kRecoveryMark = FeatureLevel::thirteenth;
+inline constexpr FeatureLevel kMetadataJournal = FeatureLevel::fourteenth;
+inline constexpr FeatureLevel kImportMarks = FeatureLevel::fourteenth;
+inline constexpr FeatureLevel kMinioProfile = FeatureLevel::fourteenth;
+inline constexpr FeatureLevel kMinioAdmin = FeatureLevel::fourteenth;
 }  // namespace feature
 
 }  // namespace predastore
