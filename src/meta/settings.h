@@ -32,6 +32,8 @@ inline constexpr Setting<std::string> kImportDifferences{"import/differences/"};
 // Of all imports together. Absent or 0: no limit.
 inline constexpr Setting<std::uint64_t> kImportRate{"import/bytes_per_second"};
 inline constexpr Setting<std::uint32_t> kImportRequests{"import/requests_per_node"};
+// A new value ends the back-off of idle imports. From feature::kImportMarks on.
+inline constexpr Setting<std::uint64_t> kImportWakeUp{"import/wake_up"};
 inline constexpr Setting<std::uint64_t> kJobRate{"jobs.bytes_per_second"};
 // Set in a cluster that was created with feature::kEncryption. It needs no `kms init`.
 inline constexpr Setting<int> kCreatesFirstKey{"kms/creates_first_key"};
