@@ -31,16 +31,16 @@ constexpr const char* kMark = "/.predastore-begun";
 constexpr std::array kFiles = {"ca.pem",        "ca.key",   "operator.pem", "operator.key",
                                "root_key.toml", "node.pem", "node.key"};
 
-Result<void> prepare(const std::string& directory) {
+Result<void> prepare(const std::string& directory, const std::vector<std::string>& expected) {
   std::error_code error;
   if (is_incomplete_node(directory)) {
     for (const char* const name : kFiles) fs::remove(directory + "/" + name, error);
     return {};
   }
-  if (!is_unused(directory))
+  if (!is_unused(directory, expected))
     return make_error(ErrorCode::AlreadyExists,
                       fmt::format("{} is not empty: it has files{}. Use an empty or new directory",
-                                  directory, node::example_of_other_files(directory)));
+                                  directory, node::example_of_other_files(directory, expected)));
   if (!fs::exists(directory, error)) {
     fs::create_directories(directory, error);
     if (!error) fs::permissions(directory, fs::perms::owner_all, error);
@@ -80,7 +80,7 @@ bool is_incomplete_node(const std::string& directory) {
 
 Result<node::RootKey> make_first_node(const FirstNode& wanted) {
   PREDA_CHECK(check(wanted));
-  PREDA_CHECK(prepare(wanted.directory));
+  PREDA_CHECK(prepare(wanted.directory, wanted.expected_entries));
   NodeFiles files;
   files.node = entry_at(wanted.address, wanted.name);
   if (wanted.id) files.node.id = *wanted.id;

@@ -24,6 +24,7 @@ struct FirstNode {
   // Set for a node that was started with a peer list.
   std::optional<KnownCluster> cluster;
   std::optional<NodeId> id;
+  std::vector<std::string> expected_entries;  // names that `directory` may already contain
 };
 
 // Makes certificates, keys and the configuration of the first node, into a directory that is not

@@ -106,6 +106,18 @@ struct RootKey {
   std::string secret_access_key;
 };
 
+inline constexpr const char* kMinioDefaultKey = "minioadmin";  // the id and the secret
+
+// What a setup that was written for MinIO declares.
+struct MinioStartup {
+  bool has_image_defaults = false;  // PREDASTORE_MINIO_DEFAULTS
+  bool supplies_root_key = false;   // a new cluster then gets the MinIO profile
+  bool uses_default_key = false;    // no variable names a root key; only a new cluster gets it
+  std::vector<std::string> directory_buckets{};
+  std::string master_key_name{};
+  std::optional<std::vector<std::string>> cors_origins{};  // overrides the file
+};
+
 // Settings from the environment of `predastore server`: docs/reference/environment.md.
 struct StartupOptions {
   std::optional<RootKey> root_key{};
@@ -123,6 +135,7 @@ struct StartupOptions {
   ConsoleOptions console{};  // the address "off" disables the console
   std::optional<bool> encrypts_by_default{};
   kms::VaultOptions vault{};  // with an address, it replaces the section of the file
+  MinioStartup minio{};
 };
 
 inline constexpr std::uint32_t kLoopsMax = 16;
@@ -161,6 +174,7 @@ struct Config {
   std::string s3_tls_key_file;
   std::vector<std::string> s3_domains;  // BUCKET.DOMAIN is a bucket's address
   std::vector<access::policy::IpRange> s3_trusted_proxies;
+  std::vector<std::string> s3_default_cors_origins{"*"};  // under the MinIO profile
   bool s3_takes_signature_v2 = true;
   std::string s3_account_id;               // 12 digits
   std::uint32_t access_log_seconds = 300;  // between the objects of a bucket's access log

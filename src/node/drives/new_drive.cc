@@ -52,29 +52,33 @@ Result<void> give_to_node(const Config& config, const std::string& path) {
 }
 
 // Empty if the directory has only ignored entries.
-std::string find_other_file(const std::string& directory, std::error_code& error) {
+std::string find_other_file(const std::string& directory, const std::vector<std::string>& expected,
+                            std::error_code& error) {
   constexpr auto kIgnored = std::to_array<std::string_view>(
       {"lost+found", ".gitkeep", ".keep", "@eaDir", "#recycle", "#snapshot", "@Recycle",
        "@Recently-Snapshot", ".snapshot", ".snapshots", ".zfs", ".DS_Store"});
   for (fs::directory_iterator entry{directory, error}, end; !error && entry != end;
        entry.increment(error)) {
     std::string name = entry->path().filename().string();
-    if (std::ranges::count(kIgnored, std::string_view{name}) == 0) return name;
+    if (std::ranges::count(kIgnored, std::string_view{name}) == 0 &&
+        std::ranges::count(expected, name) == 0)
+      return name;
   }
   return {};
 }
 
 }  // namespace
 
-bool is_unused(const std::string& directory) {
+bool is_unused(const std::string& directory, const std::vector<std::string>& expected) {
   std::error_code error;
   if (!fs::exists(directory, error)) return !error;
-  return find_other_file(directory, error).empty() && !error;
+  return find_other_file(directory, expected, error).empty() && !error;
 }
 
-std::string example_of_other_files(const std::string& directory) {
+std::string example_of_other_files(const std::string& directory,
+                                   const std::vector<std::string>& expected) {
   std::error_code error;
-  const std::string name = find_other_file(directory, error);
+  const std::string name = find_other_file(directory, expected, error);
   return name.empty() ? name : fmt::format(", such as \"{}\"", name);
 }
 

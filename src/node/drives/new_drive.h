@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "base/result.h"
 #include "node/config/config.h"
@@ -17,11 +18,13 @@ Result<void> check_new_drive(const Config& config, const std::string& path);
 // Conflict if the absolute `path` is beneath a mount point of /etc/fstab where nothing is mounted.
 Result<void> check_fstab(const std::string& path);
 
-// Missing or empty. Entries that file systems, NAS systems and desktops create are ignored.
-bool is_unused(const std::string& directory);
+// Missing or empty. Entries that file systems, NAS systems and desktops create are ignored, and so
+// are the names in `expected`.
+bool is_unused(const std::string& directory, const std::vector<std::string>& expected = {});
 // For the error about a directory that is not unused: ", such as NAME", or empty if it is
 // unreadable.
-std::string example_of_other_files(const std::string& directory);
+std::string example_of_other_files(const std::string& directory,
+                                   const std::vector<std::string>& expected = {});
 // Whether both are the same directory, however they are written.
 bool is_same_place(const std::string& left, const std::string& right);
 
