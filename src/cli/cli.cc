@@ -225,6 +225,10 @@ void add_bucket(CLI::App& root, Parsed& parsed) {
                 "Let everyone download the objects, without a key");
   set->add_flag("--private", parsed.options.is_private, "Block all public access")
       ->excludes("--public");
+  set->add_option("--leading-slashes", parsed.options.leading_slashes,
+                  "Treat /KEY and KEY as different objects (keep), or as the same one, like MinIO "
+                  "(strip). Stop clients that write such keys first")
+      ->check(CLI::IsMember({"keep", "strip"}));
   add_bucket_restore_command(*bucket, &parsed.command);
   add_placement_command(*bucket, &parsed.command);
   bucket->footer(
@@ -305,6 +309,10 @@ void add_cluster(CLI::App& root, Parsed& parsed) {
       ->check(CLI::IsMember({"private", "open"}));
   set->add_option("--minio-clients", parsed.options.minio_clients,
                   "Follow MinIO's rules for ListBuckets and for AssumeRole without a role")
+      ->check(CLI::IsMember({"on", "off"}));
+  set->add_option("--minio-profile", parsed.options.minio_profile,
+                  "Follow MinIO's rules for regions, CORS, ACL headers and new buckets. Includes "
+                  "--minio-clients")
       ->check(CLI::IsMember({"on", "off"}));
   set->add_option("--rebuild-after", parsed.options.rebuild_after,
                   "Rebuild the shards of a node on other nodes, and replace its vote, after it has "

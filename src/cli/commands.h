@@ -67,6 +67,8 @@ struct OptionsCommand {
   std::optional<std::uint32_t> inline_max_bytes;
   std::string new_buckets;      // "private", "open"; empty: unchanged
   std::string minio_clients;    // "on", "off"; empty: unchanged
+  std::string minio_profile;    // "on", "off"; empty: unchanged
+  std::string leading_slashes;  // "keep", "strip"; empty: unchanged
   std::string rebuild_after;    // a duration, or "never"; empty: unchanged
   std::string degraded_writes;  // "protect", "allow", "reject"; empty: unchanged
   std::string drive_speed;      // a size; empty: unchanged

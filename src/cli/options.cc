@@ -76,6 +76,7 @@ void print_bucket(const api::Bucket& bucket) {
   if (bucket.part_bytes.value_or(0) > 0)
     fmt::print("\nThe size includes {} of incomplete uploads.\n", size_text(*bucket.part_bytes));
   if (bucket.is_public == true) fmt::print("\nThe bucket is public.\n");
+  if (bucket.leading_slashes == "strip") fmt::print("\nLeading slashes are removed from keys.\n");
   if (!bucket.encryption) return;
   fmt::print("\nNew objects are encrypted with {}{}{}.\n", *bucket.encryption,
              bucket.kms_key ? " and master key " + *bucket.kms_key : "",
@@ -129,6 +130,7 @@ int bucket_options(const OptionsCommand& command) {
   if (!command.compression.empty()) request.compression = command.compression;
   if (!command.rs.empty()) request.rs = command.rs;
   if (!command.quota.empty()) request.quota = command.quota;
+  if (!command.leading_slashes.empty()) request.leading_slashes = command.leading_slashes;
   if (command.is_public || command.is_private) request.is_public = command.is_public;
   if (api::has_no_fields(request))
     return fail(kExitUsage, "specify a setting to change, such as --compression zstd");
@@ -156,6 +158,7 @@ int cluster_options(const OptionsCommand& command) {
   if (!command.admin.empty()) request.admin = command.admin;
   if (!command.new_buckets.empty()) request.new_buckets = command.new_buckets;
   if (!command.minio_clients.empty()) request.minio_clients = command.minio_clients == "on";
+  if (!command.minio_profile.empty()) request.minio_profile = command.minio_profile == "on";
   if (!command.encryption.empty()) request.encryption = command.encryption == "on";
   if (!command.bulk_transport.empty()) request.bulk_transport = command.bulk_transport;
   if (!command.degraded_writes.empty()) request.degraded_writes = command.degraded_writes;

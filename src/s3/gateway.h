@@ -48,6 +48,8 @@ struct GatewayOptions {
   std::string region = "us-east-1";
   std::vector<std::string> domains{"localhost"};  // of virtual-host addresses: BUCKET.DOMAIN
   std::vector<access::policy::IpRange> trusted_proxies;
+  // Under the MinIO profile, these origins may use buckets without CORS rules. Wildcards: * and ?.
+  std::vector<std::string> default_cors_origins{"*"};
   std::function<RsConfig()> rs = [] { return RsConfig{}; };  // of buckets that are made here
   std::string host_id = "predastore";                        // x-amz-id-2: which gateway answered
   Duration metadata_timeout = 30s;

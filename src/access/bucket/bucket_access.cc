@@ -64,6 +64,7 @@ void BucketAccess::set_document(std::string_view document_name, std::string_view
   if (document_name == kPolicyDocument) compile_bucket_policy(value, *this);
   if (document_name == kAclDocument) acl = Acl::decode(value);
   if (document_name == kOwnershipDocument) ownership = stored_ownership(value);
+  if (document_name == kStripSlashesDocument) strips_leading_slashes = true;
   if (document_name == kPublicAccessDocument) {
     block = {};
     block.add(value);
@@ -95,7 +96,7 @@ PublicAccessBlock BucketAccess::effective_block(const AccessState& state) const 
 Task<Result<BucketAccessPtr>> load_bucket_access(meta::BucketService& buckets, std::string name,
                                                  Instant deadline, BucketAccessPtr previous) {
   static const std::vector<std::string> kNames{kPolicyDocument, kAclDocument, kOwnershipDocument,
-                                               kPublicAccessDocument};
+                                               kPublicAccessDocument, kStripSlashesDocument};
   PREDA_CO_TRY(const auto found, co_await buckets.get_bucket_documents(name, kNames, deadline));
   const BucketRecord& record = found.bucket;
   const bool has_default_retention = record.default_retention.mode != RetentionMode::none;
@@ -149,8 +150,19 @@ std::string bucket_owner_name(const AccessState& state, const std::string& accou
 }
 
 meta::BucketDocuments new_bucket_documents(const AccessState& state) {
-  if (!state.options().are_new_buckets_open) return {};
-  return {{kOwnershipDocument, ""}, {kPublicAccessDocument, ""}};
+  const AccessOptions options = state.options();
+  meta::BucketDocuments documents;
+  // The profile leaves ACLs disabled: "public-read" would publish objects that MinIO keeps private.
+  if (options.are_new_buckets_open) documents.emplace_back(kOwnershipDocument, "");
+  if (options.are_new_buckets_open || options.has_minio_profile)
+    documents.emplace_back(kPublicAccessDocument, "");
+  return documents;
+}
+
+meta::BucketDocuments client_bucket_documents(const AccessState& state) {
+  meta::BucketDocuments documents = new_bucket_documents(state);
+  if (state.options().has_minio_profile) documents.emplace_back(kStripSlashesDocument, "");
+  return documents;
 }
 
 }  // namespace predastore::access

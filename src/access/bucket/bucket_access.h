@@ -20,6 +20,9 @@ inline constexpr const char* kPolicyDocument = "policy";
 inline constexpr const char* kAclDocument = "acl";
 inline constexpr const char* kOwnershipDocument = "ownershipControls";
 inline constexpr const char* kPublicAccessDocument = "publicAccessBlock";
+// If this empty document exists, requests for "/key" address "key". The bucket must then have no
+// keys that start with a slash. Requires feature::kMinioProfile.
+inline constexpr const char* kStripSlashesDocument = "stripLeadingSlashes";
 
 // BucketRecord::owner of the first account's buckets. Other buckets name an account id.
 inline constexpr const char* kFirstAccountOwner = "root";
@@ -58,6 +61,7 @@ struct BucketAccess {
   bool has_object_lock = false;
   bool has_default_retention = false;
   std::uint64_t lifecycle_generation = 0;  // as in BucketRecord; 0: no lifecycle rules
+  bool strips_leading_slashes = false;
 
   void set_document(std::string_view document_name, std::string_view value);
 
@@ -93,5 +97,7 @@ Result<std::string> encode_imported_bucket_policy(std::string_view text, const B
 // The BucketRecord::owner and the initial documents of a new bucket.
 std::string bucket_owner_name(const AccessState& state, const std::string& account);
 meta::BucketDocuments new_bucket_documents(const AccessState& state);
+// Adds kStripSlashesDocument under the MinIO profile. For an import, the source decides that.
+meta::BucketDocuments client_bucket_documents(const AccessState& state);
 
 }  // namespace predastore::access

@@ -8,7 +8,7 @@ namespace predastore::access {
 
 AccessOptions AccessState::options() const {
   const pb::AccessOptions& stored = options_->stored.options();
-  return {stored.are_new_buckets_open(), stored.has_minio_clients()};
+  return {stored.are_new_buckets_open(), stored.has_minio_clients(), stored.has_minio_profile()};
 }
 
 const Account& AccessState::first_account() const {

@@ -24,6 +24,10 @@ struct Account {
 struct AccessOptions {
   bool are_new_buckets_open = false;  // ACLs enabled and no public access block
   bool has_minio_clients = false;
+  bool has_minio_profile = false;  // docs/reference/minio_profile.md
+
+  // The profile includes the older option.
+  bool serves_minio_clients() const { return has_minio_clients || has_minio_profile; }
 };
 
 // The identities of the cluster at one point in time. A published state is immutable, so any

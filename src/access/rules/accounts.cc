@@ -76,9 +76,14 @@ Result<void> set_public_access_block(Transaction& transaction, std::string_view 
 }
 
 Result<void> set_options(Transaction& transaction, AccessOptions options) {
+  if (options.has_minio_profile && transaction.state().feature_level() < feature::kMinioProfile)
+    return make_error(ErrorCode::Conflict,
+                      "the MinIO profile requires feature level 14; see `predastore cluster set "
+                      "--upgrade`");
   pb::AccessRecord stored = transaction.state().find(records::kOptions)->stored;
   stored.mutable_options()->set_are_new_buckets_open(options.are_new_buckets_open);
   stored.mutable_options()->set_has_minio_clients(options.has_minio_clients);
+  stored.mutable_options()->set_has_minio_profile(options.has_minio_profile);
   PREDA_CHECK(transaction.put(std::move(stored)));
   return {};
 }

@@ -56,7 +56,7 @@ class DeclaredBucket {
     stored_.bucket.owner = access::bucket_owner_name(state, account_);
     stored_.bucket.rs = target_.rs;
     stored_.bucket.region = target_.region;
-    for (const auto& document : access::new_bucket_documents(state))
+    for (const auto& document : access::client_bucket_documents(state))
       stored_.documents.insert(document);
     co_return Result<void>{};
   }

@@ -35,12 +35,14 @@ struct Bucket {
   std::optional<std::string> kms_key{};  // Absent for the default master key.
   std::optional<std::string> account{};  // The name of the owner.
   std::optional<std::string> account_id{};
+  // One of: keep, strip. With `strip`, a request for /key addresses key. Absent in lists.
+  std::optional<std::string> leading_slashes{};
 };
 BOOST_DESCRIBE_STRUCT(Bucket, (),
                       (name, created_ms, region, rs, compression, quota_bytes, objects,
                        object_bytes, part_bytes, is_public, versioning, object_lock,
                        default_retention, noncurrent_versions, noncurrent_bytes, delete_markers,
-                       encryption, kms_key, account, account_id))
+                       encryption, kms_key, account, account_id, leading_slashes))
 
 struct BucketList {
   std::vector<Bucket> buckets{};  // Sorted by name.
@@ -54,8 +56,10 @@ struct SetBucket {
   std::optional<std::string> quota{};        // Such as 10GiB, or `none`. Existing objects are kept.
   // True lets everyone read the objects. False blocks all public access.
   std::optional<bool> is_public{};
+  // One of: keep, strip. `strip` is rejected while a key starts with a slash.
+  std::optional<std::string> leading_slashes{};
 };
-BOOST_DESCRIBE_STRUCT(SetBucket, (), (compression, rs, quota, is_public))
+BOOST_DESCRIBE_STRUCT(SetBucket, (), (compression, rs, quota, is_public, leading_slashes))
 
 struct Cluster {
   // One of: operators, nodes. Whose certificates may administer; `nodes` includes operators.
@@ -77,12 +81,13 @@ struct Cluster {
   bool encryption = false;                   // Whether new objects are encrypted in all buckets.
   // One of: protect, allow, reject. What a write does if only K nodes can store it.
   std::string degraded_writes{};
+  bool minio_profile = false;  // Whether S3 requests follow MinIO's rules. Includes minio_clients.
 };
 BOOST_DESCRIBE_STRUCT(Cluster, (),
                       (admin, compression, sweep, inline_max_bytes, write_epoch, commit_epochs,
                        garbage_epochs, feature_level, new_buckets, minio_clients,
                        rebuild_after_seconds, drive_bytes_per_second, bulk_transport, encryption,
-                       degraded_writes))
+                       degraded_writes, minio_profile))
 
 // At least one field must be present.
 struct SetCluster {
@@ -102,11 +107,12 @@ struct SetCluster {
   std::optional<std::string> bulk_transport{};   // One of: quic, tcp. From feature level 9.
   std::optional<bool> encryption{};              // Requires a master key. From feature level 10.
   std::optional<std::string> degraded_writes{};  // One of: protect, allow, reject.
+  std::optional<bool> minio_profile{};           // From feature level 14.
 };
 BOOST_DESCRIBE_STRUCT(SetCluster, (),
                       (compression, reconcile, inline_max_bytes, sweep, upgrade, admin, new_buckets,
                        minio_clients, rebuild_after_seconds, drive_bytes_per_second, bulk_transport,
-                       encryption, degraded_writes))
+                       encryption, degraded_writes, minio_profile))
 
 bool has_no_fields(const auto& request) { return encode_json(request) == "{}"; }
 

@@ -87,7 +87,9 @@ Task<Result<api::Bucket>> bucket_details(const Call& call, BucketRecord bucket) 
   add_owner(body, bucket, **state);
   const auto settings =
       co_await access::load_bucket_access(call.meta, bucket.name, call.deadline(), nullptr);
-  if (settings) body.is_public = is_bucket_public(**state, **settings);
+  if (!settings) co_return body;
+  body.is_public = is_bucket_public(**state, **settings);
+  body.leading_slashes = (*settings)->strips_leading_slashes ? "strip" : "keep";
   co_return body;
 }
 
@@ -129,6 +131,50 @@ Task<Result<BucketRecord>> store_bucket_options(const Call& call, meta::BucketOp
   co_return changed;
 }
 
+// Requests for an existing "/key" would read, overwrite and delete "key" instead.
+Task<Result<void>> check_no_leading_slashes(const Call& call, BucketRecord bucket) {
+  if (bucket.is_importing())
+    co_return make_error(ErrorCode::Conflict,
+                         "bucket " + bucket.name + " is being imported; finish the import first");
+  const meta::VersionQuery stored{.bucket = bucket.name, .prefix = "/", .max_entries = 1};
+  PREDA_CO_TRY(const auto versions, co_await call.meta.list_versions(stored, call.deadline()));
+  meta::ListUploadsQuery open;
+  open.bucket = bucket.name;
+  open.prefix = "/";
+  open.max_entries = 1;
+  PREDA_CO_TRY(const auto uploads, co_await call.meta.list_uploads(open, call.deadline()));
+  if (versions.versions.empty() && uploads.uploads.empty()) co_return Result<void>{};
+  co_return make_error(ErrorCode::Conflict,
+                       "bucket " + bucket.name +
+                           " has versions or uploads whose keys start with a slash, which would "
+                           "become unreachable; move or delete them first");
+}
+
+Task<Result<void>> set_leading_slashes(const Call& call, std::string mode) {
+  if (mode != "keep" && mode != "strip")
+    co_return invalid_option("\"leading_slashes\" must be keep or strip");
+  PREDA_CO_TRY(const bool is_supported,
+               co_await call.meta.has_reached(feature::kMinioProfile, call.deadline()));
+  if (!is_supported)
+    co_return make_error(ErrorCode::Conflict,
+                         "this setting requires feature level 14; see `predastore cluster set "
+                         "--upgrade`");
+  PREDA_CO_TRY(const auto bucket,
+               co_await call.meta.get_bucket(call.parameters[0], call.deadline()));
+  meta::BucketDocumentChange change;
+  change.bucket = bucket.name;
+  change.name = access::kStripSlashesDocument;
+  if (mode == "strip") {
+    PREDA_CO_CHECK(co_await check_no_leading_slashes(call, bucket));
+    change.value.emplace();
+  }
+  meta::WriteDeadline until{call.deadline()};
+  until.incarnation = bucket.incarnation;
+  Result<void> changed = co_await call.meta.set_bucket_document(change, until);
+  call.invalidate_buckets();
+  co_return changed;
+}
+
 Task<Result<api::Bucket>> change_bucket(const Call& call, api::SetBucket request) {
   if (api::has_no_fields(request))
     co_return invalid_option("the request specifies no setting to change");
@@ -147,6 +193,9 @@ Task<Result<api::Bucket>> change_bucket(const Call& call, api::SetBucket request
     options.quota_bytes = parse_size(*request.quota).value_or(0);
     if (*options.quota_bytes == 0 && *request.quota != "none")
       co_return invalid_option("\"quota\" must be a size such as 10GiB, or none");
+  }
+  if (request.leading_slashes) {
+    PREDA_CO_CHECK(co_await set_leading_slashes(call, *request.leading_slashes));
   }
   PREDA_CO_TRY(auto bucket, co_await store_bucket_options(call, std::move(options)));
   if (request.is_public.has_value()) {
@@ -174,6 +223,7 @@ Task<Result<api::Cluster>> show_cluster(const Call& call) {
                     .feature_level = static_cast<std::uint32_t>(state.feature_level),
                     .new_buckets = identities->options().are_new_buckets_open ? "open" : "private",
                     .minio_clients = identities->options().has_minio_clients};
+  body.minio_profile = identities->options().has_minio_profile;
   PREDA_CO_TRY(const auto repairs,
                co_await repair::fetch_repair_settings(&call.meta, call.deadline()));
   body.drive_bytes_per_second = repairs.drive_bytes_per_second;
@@ -211,6 +261,7 @@ Task<Result<void>> set_access_options(const Call& call, const api::SetCluster& r
     access::AccessOptions options = transaction.state().options();
     if (request.new_buckets) options.are_new_buckets_open = request.new_buckets == "open";
     options.has_minio_clients = request.minio_clients.value_or(options.has_minio_clients);
+    options.has_minio_profile = request.minio_profile.value_or(options.has_minio_profile);
     return access::set_options(transaction, options);
   });
 }
@@ -312,7 +363,8 @@ Task<Result<api::Cluster>> change_cluster(const Call& call, api::SetCluster requ
   if (const auto& policy = request.degraded_writes) {
     PREDA_CO_CHECK(co_await kDegradedWrites.put(call.meta, *policy, call.deadline()));
   }
-  if (request.new_buckets || request.minio_clients.has_value()) {
+  if (request.new_buckets || request.minio_clients.has_value() ||
+      request.minio_profile.has_value()) {
     PREDA_CO_CHECK(co_await set_access_options(call, request));
   }
   if (request.admin) {

@@ -216,7 +216,7 @@ void keep_claims(const Call& call, const Record& role, pb::SessionToken& session
 // MinIO's clients send no role, or a made-up ARN such as arn:xxx:xxx:xxx:xxxx.
 bool is_minio_request(const Call& call) {
   const std::string arn = call.parameters.get("RoleArn");
-  return call.state.options().has_minio_clients &&
+  return call.state.options().serves_minio_clients() &&
          call.state.find_account(access::account_of_arn(arn)) == nullptr;
 }
 

@@ -84,7 +84,7 @@ S3Result<void> Permit::check_operation() {
         may_allow_other_accounts(*bucket_, "s3:DeleteObjectVersion"))
       return {};
   }
-  if (operation.name == "ListBuckets" && state_->options().has_minio_clients &&
+  if (operation.name == "ListBuckets" && state_->options().serves_minio_clients() &&
       is_in_bucket_account()) {
     const Decision decision = decide(action, {});
     filters_buckets_ = !decision.is_allowed() && decision.reason != Decision::Reason::explicit_deny;

@@ -45,7 +45,7 @@ S3Result<void> add_bucket_acl(const Call& call, meta::BucketDocuments& settings)
 
 // The initial documents of the bucket.
 S3Result<meta::BucketDocuments> settings_of(const Call& call, const Tags& tags) {
-  meta::BucketDocuments settings = access::new_bucket_documents(call.permit.state());
+  meta::BucketDocuments settings = access::client_bucket_documents(call.permit.state());
   if (!tags.empty()) settings.emplace_back(kTaggingSetting, tagging_xml(tags));
   if (const std::string* ownership = call.headers().find("x-amz-object-ownership")) {
     if (!is_ownership(*ownership)) {
