@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/overload.h"
 #include "base/text.h"
 #include "meta/imports.h"
 #include "meta/precondition.h"
@@ -57,6 +58,7 @@ ChunkedObjectStore::ChunkedObjectStore(Environment env, meta::ObjectService& met
       put_budget_(env, shared.put_budget, patience_of(options)),
       get_reserve_(env, shared.get_reserve, patience_of(options)),
       get_ahead_(env.executor, env.clock, shared.get_ahead),
+      staged_(env.executor, env.clock, shared.staged),
       hashes_(env, tasks_, put_budget_, shared.hashes),
       tasks_(env.executor, env.clock),
       long_reads_(env, meta, tasks_, options.read_watch_interval) {
@@ -234,6 +236,72 @@ Task<Result<ObjectRecord>> ChunkedObjectStore::commit(const PutRequest& request,
     for (ObjectPart& part : stored->parts) part.checksum = uploaded.open_checksum;
   }
   co_return stored;
+}
+
+class ChunkedObjectStore::Staged final : public StagedObject {
+ public:
+  Staged(ChunkedObjectStore& store, PutRequest request, Uploaded uploaded,
+         const meta::WriteContext& context)
+      : store_(store),
+        request_(std::move(request)),
+        uploaded_(std::move(uploaded)),
+        incarnation_(context.bucket.incarnation),
+        write_epoch_(context.write_epoch) {
+    request_.body = nullptr;
+    // A slice would keep the whole receive buffer alive.
+    if (!uploaded_.inline_bytes.empty())
+      uploaded_.inline_bytes = Buffer::copy_of(uploaded_.inline_bytes.bytes());
+    uploaded_.inline_plaintext = {};
+  }
+
+  bool try_reserve() {
+    if (!store_.staged_.try_acquire(memory_bytes())) return false;
+    memory_ = SemaphoreHold{store_.staged_, memory_bytes()};
+    return true;
+  }
+  Task<Result<ObjectRecord>> commit() override {
+    return store_.commit(request_, uploaded_, incarnation_, write_epoch_);
+  }
+  void discard() override {
+    for (const ChunkLayout& layout : uploaded_.layouts) store_.chunks_.discard(layout);
+  }
+  // An estimate that includes the caller's state for the object.
+  std::uint64_t memory_bytes() const override {
+    constexpr std::uint64_t kFixedBytes = 4096;
+    constexpr std::uint64_t kLayoutBytes = 1024;
+    std::uint64_t bytes = kFixedBytes + 4 * request_.key.size() + uploaded_.inline_bytes.size() +
+                          2 * request_.encryption.record.kms_context.size() +
+                          kLayoutBytes * uploaded_.layouts.size();
+    for (const auto& [name, value] : request_.headers) bytes += name.size() + value.size();
+    for (const auto& [name, value] : request_.user_metadata) bytes += name.size() + value.size();
+    return bytes;
+  }
+
+ private:
+  ChunkedObjectStore& store_;
+  PutRequest request_;
+  Uploaded uploaded_;
+  Incarnation incarnation_;
+  WriteEpoch write_epoch_;
+  SemaphoreHold memory_;
+};
+
+// The commit fails if the cached context describes a deleted bucket.
+Task<Result<std::unique_ptr<StagedObject>>> ChunkedObjectStore::stage(PutRequest request) {
+  PREDA_CO_TRY(meta::WriteContext context,
+               co_await meta_.write_context(request.bucket, meta_deadline()));
+  context = meta::in_storage_class(std::move(context), storage_class_of(request.headers));
+  PREDA_CO_CHECK(check_quota(context.bucket, *request.body));
+  PREDA_CO_TRY(Uploaded uploaded, co_await upload(request.bucket, request.key, PartNumber{0},
+                                                  context, *request.body, request.encryption));
+  auto staged = std::make_unique<Staged>(*this, std::move(request), std::move(uploaded), context);
+  // Waiting could deadlock, because callers hold their earlier objects.
+  if (!staged->try_reserve()) {
+    staged->discard();
+    co_return make_overload_error("not enough memory for staged objects");
+  }
+  std::unique_ptr<StagedObject> result = std::move(staged);
+  co_return std::move(result);
 }
 
 Task<Result<meta::PartRecord>> ChunkedObjectStore::put_part(PutPartRequest request) {

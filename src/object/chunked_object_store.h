@@ -40,6 +40,7 @@ class ChunkedObjectStore final : public ObjectStore {
     std::shared_ptr<SharedCount> get_ahead;
     std::shared_ptr<HashPool::Queue> hashes;
     std::shared_ptr<UploadTracker> uploads = std::make_shared<UploadTracker>();
+    std::shared_ptr<SharedCount> staged = std::make_shared<SharedCount>(kStagedMemoryBytes);
   };
 
   // `meta` and `chunks` outlive this. `options` must pass check(), and be those of `shared`.
@@ -56,6 +57,7 @@ class ChunkedObjectStore final : public ObjectStore {
   Task<Result<std::unique_ptr<ObjectReader>>> open(ObjectName name, ReadScope scope) override;
   Task<Result<ObjectRecord>> find(ObjectName name, PartList parts) override;
   Task<Result<meta::PartRecord>> put_part(PutPartRequest request) override;
+  Task<Result<std::unique_ptr<StagedObject>>> stage(PutRequest request) override;
   meta::ObjectService& metadata() override { return meta_; }
 
   // Bytes of the budgets that are in use: for status and metrics.
@@ -78,6 +80,7 @@ class ChunkedObjectStore final : public ObjectStore {
   friend class Upload;
   friend class Download;
   friend class ChunkedObjectReader;
+  class Staged;
 
   Instant meta_deadline() const { return env_.clock.now() + options_.meta_timeout; }
   Task<Result<void>> check_condition(std::string bucket, std::string key,
@@ -104,6 +107,7 @@ class ChunkedObjectStore final : public ObjectStore {
   MemoryBudget put_budget_;
   MemoryBudget get_reserve_;
   Semaphore get_ahead_;
+  Semaphore staged_;
   HashPool hashes_;
   TaskGroup tasks_;
   LongReads long_reads_;

@@ -23,4 +23,8 @@ Task<Result<void>> BodySink::write_all(std::vector<Buffer> pieces) {
   co_return Result<void>{};
 }
 
+Task<Result<std::unique_ptr<StagedObject>>> ObjectStore::stage(PutRequest /*request*/) {
+  co_return make_error(ErrorCode::Unsupported, "this object store cannot stage objects");
+}
+
 }  // namespace predastore::object

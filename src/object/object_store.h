@@ -94,6 +94,17 @@ class ObjectReader {
   virtual Task<Result<void>> send(ByteRange range, BodySink& sink) = 0;
 };
 
+// An object whose data is stored, but which is not visible yet. Call one of commit() and discard(),
+// once. The sweep deletes the shards of an object that is destroyed without either.
+class StagedObject {
+ public:
+  virtual ~StagedObject() = default;
+  virtual Task<Result<ObjectRecord>> commit() = 0;
+  virtual void discard() = 0;
+  virtual std::uint64_t memory_bytes() const = 0;  // its share of kStagedMemoryBytes
+};
+inline constexpr std::uint64_t kStagedMemoryBytes = std::uint64_t{128} << 20;  // of a node
+
 // The object store without HTTP or S3 in it. All operations of clients on objects and uploads pass
 // it, so that a rule about them has one place. Errors as MetaService; besides, Unavailable
 // when fewer than the write quorum of shards became durable, Corruption when more than M shards of
@@ -107,6 +118,9 @@ class ObjectStore {
   virtual Task<Result<std::unique_ptr<ObjectReader>>> open(ObjectName name, ReadScope scope) = 0;
   virtual Task<Result<ObjectRecord>> find(ObjectName name, PartList parts) = 0;
   virtual Task<Result<meta::PartRecord>> put_part(PutPartRequest request) = 0;
+  // put() in two steps. The body is not used after this call. An overload error if staged objects
+  // use too much memory; Unsupported unless the store overrides it.
+  virtual Task<Result<std::unique_ptr<StagedObject>>> stage(PutRequest request);
 
   // The entry for all requests without a body. A new request needs no method here.
   virtual meta::ObjectService& metadata() = 0;

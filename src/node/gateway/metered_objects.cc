@@ -124,6 +124,15 @@ Task<Result<ObjectRecord>> MeteredObjects::put(object::PutRequest request) {
   co_return co_await objects_.put(std::move(request));
 }
 
+Task<Result<std::unique_ptr<object::StagedObject>>> MeteredObjects::stage(
+    object::PutRequest request) {
+  PREDA_CO_CHECK(check_room());
+  const ClientMeter::Request counted{meter_};
+  MeteredSource source{*request.body, meter_};
+  request.body = &source;
+  co_return co_await objects_.stage(std::move(request));
+}
+
 Task<Result<meta::PartRecord>> MeteredObjects::put_part(object::PutPartRequest request) {
   PREDA_CO_CHECK(check_room());
   const ClientMeter::Request counted{meter_};

@@ -73,6 +73,7 @@ class MeteredObjects final : public object::ObjectStore {
                                                            object::ReadScope scope) override;
   Task<Result<ObjectRecord>> find(object::ObjectName name, object::PartList parts) override;
   Task<Result<meta::PartRecord>> put_part(object::PutPartRequest request) override;
+  Task<Result<std::unique_ptr<object::StagedObject>>> stage(object::PutRequest request) override;
 
   // Requests without a body are not counted.
   meta::ObjectService& metadata() override { return objects_.metadata(); }
