@@ -10,6 +10,7 @@
 #include "s3/forms/form_upload.h"
 #include "s3/gateway_trace.h"
 #include "s3/logging/redaction.h"
+#include "s3/minio/leading_slashes.h"
 #include "s3/names.h"
 #include "s3/refusals.h"
 #include "s3/throttling/paced_exchange.h"
@@ -175,9 +176,6 @@ Task<S3Result<Reply>> Gateway::serve(http::Exchange& exchange, Trace& trace) {
   }
   PREDA_CO_CHECK(throttle(trace));
   if (!routed) co_return routed.error();
-  if (auto& source = routed->targets.source; source && !source->literal_key.empty()) {
-    PREDA_CO_CHECK(co_await resolve_copy_source(services_.objects, *source));
-  }
   co_return co_await operate(exchange, request, *routed, parsed.query(), trace);
 }
 
@@ -235,22 +233,6 @@ S3Result<Address> Gateway::address_of(const http::RequestHead& head) const {
   return parse_address(head.headers.get("host"), head.path(), options_.domains);
 }
 
-Task<S3Result<Reply>> Gateway::preflight(http::Exchange& exchange, Trace& trace) {
-  const http::RequestHead& head = exchange.request();
-  PREDA_CO_TRY(const Address address, address_of(head));
-  trace.bucket = address.bucket;
-  trace.key = redact_credentials(address.key);
-  trace.operation = address.level == Level::object ? "PreflightObject" : "PreflightBucket";
-  std::shared_ptr<const CorsRules> rules;
-  if (!address.bucket.empty()) {
-    const Instant deadline = services_.env.clock.now() + options_.auth_timeout;
-    rules = co_await cors_.rules_of(address.bucket, deadline);
-  }
-  Reply reply;
-  PREDA_CO_TRY(reply.headers, preflight_headers(rules.get(), head.headers, address.level));
-  co_return reply;
-}
-
 Task<S3Result<Reply>> Gateway::serve_form(http::Exchange& exchange, std::string boundary,
                                           Trace& trace) {
   PREDA_CO_TRY(Address address, address_of(exchange.request()));
@@ -282,24 +264,6 @@ Task<S3Result<Reply>> Gateway::serve_form(http::Exchange& exchange, std::string 
   PREDA_CO_CHECK(throttle(trace));
   const Route routed{operation, {std::move(address)}};
   co_return co_await operate(exchange, request, routed, query, trace);
-}
-
-Task<http::Headers> Gateway::find_cors_headers(const http::RequestHead& head) {
-  const S3Result<Address> address = address_of(head);
-  if (!address || address->bucket.empty()) co_return http::Headers{};
-  const Instant deadline = services_.env.clock.now() + options_.auth_timeout;
-  const auto rules = co_await cors_.rules_of(address->bucket, deadline);
-  if (rules == nullptr) co_return http::Headers{};
-  const std::string* method = head.headers.find("access-control-request-method");
-  co_return cors_headers(*rules, head.headers.get("origin"), method ? *method : head.method);
-}
-
-Task<http::Headers> Gateway::overload_cors_headers(const http::RequestHead& head) {
-  const S3Result<Address> address = address_of(head);
-  if (!address || address->bucket.empty()) co_return http::Headers{};
-  const auto rules = co_await cors_.last_known_rules(address->bucket);
-  if (rules == nullptr) co_return http::Headers{};
-  co_return cors_headers(*rules, head.headers.get("origin"), head.method);
 }
 
 S3Result<Gateway::Route> Gateway::find_route(const ParsedRequest& parsed, Trace& trace) const {
@@ -341,13 +305,22 @@ Task<S3Result<Reply>> Gateway::operate(http::Exchange& exchange,
                                        AuthenticatedRequest& authenticated, const Route& routed,
                                        const Query& query, Trace& trace) {
   Clock& clock = services_.env.clock;
-  AccessRequest request{*routed.operation, routed.targets, query,
-                        exchange,          authenticated,  clock.wall_now()};
+  const Targets& sent = routed.targets;
+  std::optional<Targets> normalized;
+  if (sent.has_leading_slash() || (sent.source && !sent.source->literal_key.empty()))
+    normalized = sent;
+  AccessRequest request{
+      *routed.operation, normalized ? *normalized : sent, query, exchange, authenticated,
+      clock.wall_now()};
   if (options_.on_decided) request.checks = &trace.checks;
   for (auto freshness = Authorizer::freshness_for(request);; freshness = Freshness::current) {
     const bool is_final = freshness == Freshness::current;
-    auto permit =
-        co_await authorizer_.decide(request, freshness, clock.now() + options_.metadata_timeout);
+    auto deciding = normalized ? normalize_and_decide(request, sent, *normalized, freshness)
+                               : authorizer_.decide(request, freshness,
+                                                    clock.now() + options_.metadata_timeout);
+    auto permit = co_await std::move(deciding);
+    if (request.targets.is_key_stripped)
+      trace.key = std::string{without_leading_slashes(trace.key)};
     if (!permit) {
       if (is_final || authenticated.signer().is_anonymous() || permit.error().status() >= 500)
         co_return std::move(permit).error();
@@ -362,6 +335,21 @@ Task<S3Result<Reply>> Gateway::operate(http::Exchange& exchange,
           about_version(std::move(outcome).error(), request.operation, routed.targets.version_id));
     trace.reserved = {};
   }
+}
+
+Task<S3Result<Permit>> Gateway::normalize_and_decide(const AccessRequest& request,
+                                                     const Targets& sent, Targets& targets,
+                                                     Freshness freshness) {
+  const Instant deadline = services_.env.clock.now() + options_.metadata_timeout;
+  const Signer& signer = request.authenticated.signer();
+  if (signer.credential.state->is_enabled()) {
+    const Freshness of_flags = signer.is_anonymous() ? Freshness::cached : freshness;
+    PREDA_CO_TRY(targets, co_await strip_leading_slashes(authorizer_, sent, of_flags, deadline));
+  }
+  if (targets.source && !targets.source->literal_key.empty()) {
+    PREDA_CO_CHECK(co_await resolve_copy_source(services_.objects, *targets.source));
+  }
+  co_return co_await authorizer_.decide(request, freshness, deadline);
 }
 
 Task<S3Result<Reply>> Gateway::run(const AccessRequest& request, Permit& permit, Trace& trace) {

@@ -118,7 +118,11 @@ class Gateway {
   // The only way to an operation's handler.
   Task<S3Result<Reply>> operate(http::Exchange& exchange, AuthenticatedRequest& authenticated,
                                 const Route& routed, const Query& query, Trace& trace);
+  // Replaces `targets`, to which `request` refers, with the keys that `sent` addresses.
+  Task<S3Result<Permit>> normalize_and_decide(const AccessRequest& request, const Targets& sent,
+                                              Targets& targets, Freshness freshness);
   Task<S3Result<Reply>> run(const AccessRequest& request, Permit& permit, Trace& trace);
+  Task<bool> allows_origin_by_default(const http::RequestHead& head, Instant deadline);
   Task<http::Headers> find_cors_headers(const http::RequestHead& head);
   Task<http::Headers> overload_cors_headers(const http::RequestHead& head);
   S3Result<Address> address_of(const http::RequestHead& head) const;

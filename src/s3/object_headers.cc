@@ -106,7 +106,7 @@ S3Result<ObjectHeaders> object_headers(const http::Headers& headers, ObjectHeade
                                 encode_uri(name, false), "");
       }
       PREDA_CHECK(check_value(name, header.value));
-      const std::string text = decode_words(header.value);
+      const std::string text = limits.decodes_words ? decode_words(header.value) : header.value;
       const std::string short_name = name.substr(kMetaPrefix.size());
       const auto [at, is_new] = found.user_metadata.emplace(short_name, text);
       // AWS joins what is sent twice.

@@ -23,6 +23,7 @@ struct ObjectHeaders {
 struct ObjectHeaderLimits {
   std::size_t metadata_max_bytes = kUserMetadataMaxBytes;
   std::size_t content_max_bytes = kContentHeadersMaxBytes;
+  bool decodes_words = true;  // of RFC 2047, in metadata
 };
 
 // From the headers of PutObject, CreateMultipartUpload or CopyObject. `aws-chunked` is taken out of

@@ -296,7 +296,9 @@ struct Authenticator::Impl {
         co_return Signer{std::get<access::Credential>(std::move(found)), Signer::Place::form};
       co_return form_mismatch(id, policy, fields->get("signature"));
     }
-    auto parsed = parse_form_claim(*fields, claim_rules());
+    const auto rules = co_await cluster_claim_rules(deadline);
+    if (!rules) co_return metadata_unavailable(rules.error());
+    auto parsed = parse_form_claim(*fields, *rules);
     if (auto* error = std::get_if<AuthError>(&parsed)) co_return std::move(*error);
     const SigV4Claim claim = std::get<SigV4Claim>(std::move(parsed));
     auto found = co_await find_credential(claim.access_key_id, *fields, deadline);
@@ -310,6 +312,14 @@ struct Authenticator::Impl {
 
   ClaimRules claim_rules() const {
     return {options.region, options.clock_skew_max, options.presigned_max};
+  }
+
+  // claim_rules(), relaxed if the cluster has the MinIO profile.
+  Task<Result<ClaimRules>> cluster_claim_rules(Instant deadline) {
+    PREDA_CO_TRY(const auto state, co_await credentials.state(deadline));
+    ClaimRules rules = claim_rules();
+    rules.accepts_any_region = state->is_enabled() && state->options().has_minio_profile;
+    co_return rules;
   }
 
   Task<SignerOutcome> anonymous_signer(Instant deadline) {
@@ -406,9 +416,14 @@ Task<AuthOutcome> Authenticator::authenticate(http::Exchange& exchange,
   if (auto* error = std::get_if<AuthError>(&parsed)) co_return std::move(*error);
   const SigV4Claim claim = std::get<SigV4Claim>(std::move(parsed));
   // Headers from the query are signed with the query; only the others must be in SignedHeaders.
-  if (auto error =
-          check_claim(claim, exchange.request(), impl_->claim_rules(), impl_->env.clock.wall_now()))
-    co_return *std::move(error);
+  const WallTime now = impl_->env.clock.wall_now();
+  auto rejection = check_claim(claim, exchange.request(), impl_->claim_rules(), now);
+  if (rejection && claim.region != impl_->options.region) {
+    const auto rules = co_await impl_->cluster_claim_rules(deadline);
+    if (!rules) co_return metadata_unavailable(rules.error());
+    rejection = check_claim(claim, exchange.request(), *rules, now);
+  }
+  if (rejection) co_return *std::move(rejection);
   auto mode = read_payload_mode(head, claim.is_presigned);
   if (auto* error = std::get_if<AuthError>(&mode)) co_return std::move(*error);
   const Payload payload = std::get<Payload>(std::move(mode));

@@ -227,7 +227,9 @@ std::optional<AuthError> check_scope(const SigV4Claim& claim, const ClaimRules& 
   // Clients without a configured region sign for one of these.
   const bool is_default =
       claim.region == "us-east-1" || claim.region == "auto" || claim.region.empty();
-  if (claim.region != rules.region && !is_default) {
+  constexpr std::size_t kRegionMaxBytes = 64;  // signing keys are cached by region
+  const bool is_tolerated = rules.accepts_any_region && claim.region.size() <= kRegionMaxBytes;
+  if (claim.region != rules.region && !is_default && !is_tolerated) {
     AuthError error = refuse("the region '" + claim.region.substr(0, 64) +
                              "' is wrong; expecting '" + rules.region + "'");
     error.fields.emplace_back("Region", rules.region);

@@ -140,6 +140,14 @@ S3Result<void> check_without_acls(const http::Headers& headers) {
   return S3Code::AccessControlListNotSupported;
 }
 
+bool has_only_public_canned_acl(const http::Headers& headers) {
+  const std::string_view acl = headers.get("x-amz-acl");
+  return (acl == "public-read" || acl == "public-read-write" || acl == "authenticated-read") &&
+         std::ranges::none_of(headers.entries(), [](const http::Header& header) {
+           return http::starts_ignoring_case(header.name, "x-amz-grant-");
+         });
+}
+
 S3Error public_acl_blocked() {
   return {S3Code::AccessDenied,
           "The ACL is public, and BlockPublicAcls is set for the bucket or its account. Change the "

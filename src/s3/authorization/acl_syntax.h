@@ -22,6 +22,8 @@ struct AclOwners {
 bool is_acl_header(std::string_view name);
 // Where ACLs are disabled, only canned ACLs that grant nothing to others are accepted.
 S3Result<void> check_without_acls(const http::Headers& headers);
+// Under the MinIO profile, such a bucket ignores these ACLs.
+bool has_only_public_canned_acl(const http::Headers& headers);
 // The response to a public ACL under BlockPublicAcls.
 S3Error public_acl_blocked();
 

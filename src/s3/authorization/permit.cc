@@ -50,6 +50,7 @@ Permit::Permit(const Endpoint& endpoint, const AccessRequest& request)
 
 S3Result<void> Permit::evaluate() {
   if (request_.checks != nullptr) request_.checks->clear();
+  PREDA_CHECK(check_leading_slashes());
   PREDA_CHECK(check_expected_owners());
   PREDA_CHECK(check_operation());
   if (request_.targets.source) {
@@ -58,6 +59,18 @@ S3Result<void> Permit::evaluate() {
   if (request_.starts_object()) return check_new_object();
   if (request_.has_action("s3:CreateBucket")) return check_new_bucket();
   return {};
+}
+
+// The keys were normalized before the decision, possibly with other settings of their buckets.
+S3Result<void> Permit::check_leading_slashes() const {
+  const auto fits = [](const access::BucketAccess& in, std::string_view key, bool is_stripped) {
+    return in.strips_leading_slashes ? !key.starts_with('/') : !is_stripped;
+  };
+  const Targets& targets = request_.targets;
+  if (fits(*bucket_, object_key(), targets.is_key_stripped) &&
+      (!targets.source || fits(*source_bucket_, targets.source->key, targets.is_source_stripped)))
+    return {};
+  return S3Code::OperationAborted;
 }
 
 S3Result<void> Permit::check_expected_owners() const {
@@ -142,7 +155,10 @@ S3Result<void> Permit::check_new_object() {
         ownership_[access::kUploadAclPrefix + http::to_lower(header.name)] = header.value;
     }
   }
-  return bucket_->has_acls() ? check_new_acl() : check_without_acls(headers);
+  if (bucket_->has_acls()) return check_new_acl();
+  S3Result<void> checked = check_without_acls(headers);
+  if (!checked && has_minio_profile() && has_only_public_canned_acl(headers)) return {};
+  return checked;
 }
 
 S3Result<void> Permit::check_new_acl() {

@@ -14,11 +14,13 @@ namespace predastore::s3 {
 // creates one. Below feature::kAccessControl, a permit allows everything.
 class Permit {
  public:
+  const AccessRequest& request() const { return request_; }
   const access::AccessState& state() const { return *state_; }
   const access::Identity& identity() const { return *identity_; }
   // For operations without an existing bucket, a default bucket in the caller's account.
   const access::BucketAccess& bucket() const { return *bucket_; }
   const std::string& bucket_account() const { return bucket_->account(*state_); }
+  bool has_minio_profile() const { return state_->options().has_minio_profile; }
   Owners owners() const;
   Client client() const { return client_of(request_.exchange, endpoint_.trusted_proxies); }
 
@@ -53,6 +55,7 @@ class Permit {
 
   // Decides all that the request needs. The result is void while facts_.is_pending().
   S3Result<void> evaluate();
+  S3Result<void> check_leading_slashes() const;
   S3Result<void> check_expected_owners() const;
   S3Result<void> check_operation();
   S3Result<void> check_source();

@@ -45,7 +45,7 @@ S3Result<void> check_self_copy(const Call& call, const CopySource& source, bool 
 // The new object's own headers, or the source's but for where it redirects to and its class.
 S3Result<ObjectHeaders> headers_of_copy(const Call& call, const ObjectRecord& source,
                                         bool is_replaced, bool has_new_tags) {
-  PREDA_TRY(ObjectHeaders asked, object_headers(call.headers()));
+  PREDA_TRY(ObjectHeaders asked, new_object_headers(call));
   ObjectHeaders made{source.headers, source.user_metadata};
   if (is_replaced) made = asked;
   const auto take = [&made](const std::map<std::string, std::string>& from, const char* name) {

@@ -36,6 +36,9 @@ S3Result<void> add_bucket_acl(const Call& call, meta::BucketDocuments& settings)
   if (!acl || *acl == access::Acl::private_to(owner)) return {};
   access::BucketAccess bucket = call.permit.bucket();
   for (const auto& [name, value] : settings) bucket.set_document(name, value);
+  if (!bucket.has_acls() && call.permit.has_minio_profile() &&
+      has_only_public_canned_acl(call.headers()))
+    return {};
   if (!bucket.has_acls()) return S3Code::InvalidBucketAclWithObjectOwnership;
   if (acl->is_public() && bucket.effective_block(call.permit.state()).blocks_acls)
     return S3Code::InvalidBucketAclWithBlockPublicAccessError;
@@ -92,7 +95,9 @@ Task<S3Result<Reply>> create_bucket(Call& call) {
     co_return needs_upgrade(kBucketLockHeader);
   PREDA_CO_TRY(Buffer document, co_await read_document(call, kSmallBodyMaxBytes));
   PREDA_CO_TRY(const CreateBucketDocument wanted, parse_create_bucket(document.text()));
-  PREDA_CO_CHECK(check_location(wanted.location_constraint, call.region));
+  if (!call.permit.has_minio_profile()) {
+    PREDA_CO_CHECK(check_location(wanted.location_constraint, call.region));
+  }
   PREDA_CO_TRY(meta::BucketDocuments settings, settings_of(call, wanted.tags));
 
   BucketRecord bucket;

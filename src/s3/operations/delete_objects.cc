@@ -1,6 +1,7 @@
 #include <utility>
 
 #include "s3/conditions.h"
+#include "s3/minio/leading_slashes.h"
 #include "s3/names.h"
 #include "s3/operations/operations.h"
 #include "s3/versioning.h"
@@ -17,14 +18,15 @@ using Outcomes = std::vector<S3Result<meta::DeleteResult>>;  // by entry
 
 S3Result<meta::VersionToDelete> permitted_delete(Permit& permit, const DeleteEntry& entry) {
   PREDA_CHECK(check_key(entry.key));
-  meta::VersionToDelete target{entry.key, entry.version_id};
+  PREDA_TRY(const std::string_view key, stored_key(permit.bucket(), entry.key));
+  meta::VersionToDelete target{std::string{key}, entry.version_id};
   if (!entry.version_id.empty()) {
     PREDA_CHECK(check_version_id(entry.version_id));
   }
-  PREDA_CHECK(permit.require_delete(entry.key, entry.version_id, entry.etag));
+  PREDA_CHECK(permit.require_delete(key, entry.version_id, entry.etag));
   if (!entry.etag.empty()) target.precondition.if_match = std::string(unquoted_etag(entry.etag));
   target.bypasses_governance =
-      !entry.version_id.empty() && permit.bypasses_governance(entry.key, entry.version_id);
+      !entry.version_id.empty() && permit.bypasses_governance(key, entry.version_id);
   return target;
 }
 
@@ -101,8 +103,9 @@ Task<S3Result<Reply>> delete_objects(Call& call) {
   PREDA_CO_TRY(Outcomes outcomes, co_await delete_entries(call, document));
   for (std::size_t i = 0; i < outcomes.size(); ++i) {
     if (!outcomes[i]) continue;
-    call.also_done.push_back({"BATCH.DELETE.OBJECT", call.bucket(), document.entries[i].key,
-                              std::nullopt, outcomes[i]->version_id});
+    std::string key{*stored_key(call.permit.bucket(), document.entries[i].key)};
+    call.also_done.push_back({"BATCH.DELETE.OBJECT", call.bucket(), std::move(key), std::nullopt,
+                              outcomes[i]->version_id});
   }
   co_return xml_reply(delete_result_xml(document, outcomes));
 }

@@ -2,8 +2,10 @@
 
 #include "s3/authorization/authorizer.h"
 #include "s3/dates.h"
+#include "s3/encoded_words.h"
 #include "s3/encryption/data_keys.h"
 #include "s3/encryption/headers.h"
+#include "s3/header_syntax.h"
 #include "s3/object_lock.h"
 #include "s3/read_plan.h"
 #include "s3/versioning.h"
@@ -17,6 +19,15 @@ Task<Result<void>> approve_encrypted(Call& call, const object::NewEncryption& en
   PREDA_CO_CHECK(co_await call.authorizer.approve_commit(call.permit, record, call.deadline()));
   co_return co_await follow_bucket(call.services, call.bucket(), encryption, record,
                                    call.deadline());
+}
+
+// Replaces the RFC 2047 form wherever a header can carry the text itself.
+void use_raw_metadata(const ObjectRecord& record, http::Headers& headers) {
+  for (const auto& [name, value] : record.user_metadata) {
+    if (!is_header_value(value) || encode_words(value) == value) continue;
+    const std::string header = "x-amz-meta-" + name;
+    if (headers.find(header) != nullptr) headers.set(header, value);
+  }
 }
 
 }  // namespace
@@ -72,6 +83,7 @@ S3Result<ReadPlan> plan_permitted_read(Call& call, const ObjectRecord& record,
   add_version_header(plan.headers, record);
   if (plan.status != 304) plan.headers.add(encryption_headers(record.encryption, call.headers()));
   Permit& permit = call.permit;
+  if (permit.has_minio_profile()) use_raw_metadata(record, plan.headers);
   if (record.headers.contains(meta::kTaggingHeader) && !permit.may_read("s3:GetObjectTagging"))
     plan.headers.remove("x-amz-tagging-count");
   const ObjectLock& lock = record.lock;
@@ -80,6 +92,10 @@ S3Result<ReadPlan> plan_permitted_read(Call& call, const ObjectRecord& record,
   if (lock.legal_hold != LegalHold::unset && permit.may_read("s3:GetObjectLegalHold"))
     plan.headers.add(kLegalHoldHeader, std::string(legal_hold_name(lock.legal_hold)));
   return plan;
+}
+
+S3Result<ObjectHeaders> new_object_headers(const Call& call) {
+  return object_headers(call.headers(), {.decodes_words = !call.permit.has_minio_profile()});
 }
 
 object::PutRequest put_request(Call& call, object::NewEncryption encryption) {
@@ -122,7 +138,8 @@ S3Result<void> check_retention_date(const Call& call, const Retention& retention
 S3Result<void> check_retained_body(const Call& call, const ObjectLock& lock) {
   const bool is_retained =
       lock.retention.mode != RetentionMode::none || call.permit.bucket().has_default_retention;
-  if (!is_retained || call.request.has_integrity_header() || call.operation.name == "PostObject")
+  if (!is_retained || call.request.has_integrity_header() || call.operation.name == "PostObject" ||
+      call.permit.has_minio_profile())
     return {};
   return S3Error{S3Code::InvalidRequest,
                  "Content-MD5 OR x-amz-checksum- HTTP header is required for uploads with Object "

@@ -2,6 +2,7 @@
 
 #include "env/task.h"
 #include "s3/call.h"
+#include "s3/object_headers.h"
 #include "s3/read_plan.h"
 
 // Steps that several operations share. The handlers are declared in s3/operation_table.cc.
@@ -16,13 +17,15 @@ Task<S3Result<std::unique_ptr<object::ObjectReader>>> open_source(Call& call);
 // plan_read() for a record that the permit has confirmed, limited to what the caller may see.
 S3Result<ReadPlan> plan_permitted_read(Call& call, const ObjectRecord& record,
                                        std::uint64_t parts_begin);
+// object_headers() of the request. Under the MinIO profile, metadata is stored as sent.
+S3Result<ObjectHeaders> new_object_headers(const Call& call);
 // A write of the request's object, whose access is decided again before it commits.
 object::PutRequest put_request(Call& call, object::NewEncryption encryption);
 // The validated lock headers of a request that starts an object.
 Task<S3Result<ObjectLock>> lock_of_new_object(Call& call);
 // InvalidArgument for a retention that has already ended.
 S3Result<void> check_retention_date(const Call& call, const Retention& retention);
-// As at AWS, data that will be retained must arrive with a checksum.
+// As at AWS, data that will be retained must arrive with a checksum. Not under the MinIO profile.
 S3Result<void> check_retained_body(const Call& call, const ObjectLock& lock);
 // Reports the version that a write created, in the response and the logs.
 void report_new_version(Call& call, const ObjectRecord& record, Reply& reply);

@@ -181,4 +181,20 @@ http::Headers cors_headers(const CorsRules& rules, std::string_view origin,
   return headers_for(rules, origin, method, {});
 }
 
+http::Headers echoed_cors_headers(const http::Headers& request) {
+  http::Headers answer;
+  answer.add("Access-Control-Allow-Origin", std::string(request.get("origin")));
+  answer.add("Access-Control-Allow-Credentials", "true");
+  if (const std::string* method = request.find("access-control-request-method"))
+    answer.add("Access-Control-Allow-Methods", *method);
+  if (const auto wanted = requested_headers(request); !wanted.empty())
+    answer.add("Access-Control-Allow-Headers", joined(wanted));
+  // Browsers ignore the wildcard in a request with credentials.
+  answer.add("Access-Control-Expose-Headers",
+             "Accept-Ranges, Content-Disposition, Content-Encoding, Content-Range, Date, ETag, "
+             "Retry-After, x-amz-bucket-region, x-amz-request-id, x-amz-version-id, *");
+  answer.add("Vary", "Origin, Access-Control-Request-Headers, Access-Control-Request-Method");
+  return answer;
+}
+
 }  // namespace predastore::s3

@@ -31,5 +31,7 @@ S3Result<http::Headers> preflight_headers(const CorsRules* rules, const http::He
 // What every other answer has, errors included; nothing when no rule matches.
 http::Headers cors_headers(const CorsRules& rules, std::string_view origin,
                            std::string_view method);
+// Allows the origin, method and headers that the request names, as MinIO does.
+http::Headers echoed_cors_headers(const http::Headers& request);
 
 }  // namespace predastore::s3

@@ -9,6 +9,9 @@ constexpr std::size_t kKeptMax = 1024;
 constexpr std::uint32_t kOverloadLookupsMax = 16;
 constexpr Duration kOverloadLookupTimeout = 1s;
 
+// Unlike null, this does not select the default of the MinIO profile.
+std::shared_ptr<const CorsRules> unknown_rules() { return std::make_shared<const CorsRules>(); }
+
 }  // namespace
 
 Task<std::shared_ptr<const CorsRules>> CorsCache::rules_of(std::string bucket, Instant deadline) {
@@ -18,7 +21,10 @@ Task<std::shared_ptr<const CorsRules>> CorsCache::rules_of(std::string bucket, I
     before = found->second;
   }
   Result<Kept> now = co_await ask(bucket, before, deadline);
-  if (!now && now.error().code != ErrorCode::NotFound) co_return before.rules;
+  if (!now && now.error().code != ErrorCode::NotFound) {
+    if (before.rules == nullptr) co_return unknown_rules();
+    co_return before.rules;
+  }
   if (kept_.size() >= kKeptMax) kept_.clear();
   const Kept none{{}, 0, nullptr, env_.clock.now()};
   const Kept& kept = kept_.insert_or_assign(std::move(bucket), now ? *now : none).first->second;
@@ -27,7 +33,7 @@ Task<std::shared_ptr<const CorsRules>> CorsCache::rules_of(std::string bucket, I
 
 Task<std::shared_ptr<const CorsRules>> CorsCache::last_known_rules(std::string bucket) {
   if (const auto found = kept_.find(bucket); found != kept_.end()) co_return found->second.rules;
-  if (overload_lookups_ >= kOverloadLookupsMax) co_return nullptr;
+  if (overload_lookups_ >= kOverloadLookupsMax) co_return unknown_rules();
   ++overload_lookups_;
   auto rules = co_await rules_of(std::move(bucket), env_.clock.now() + kOverloadLookupTimeout);
   --overload_lookups_;

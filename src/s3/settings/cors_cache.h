@@ -20,10 +20,10 @@ class CorsCache {
       : env_(std::move(env)), buckets_(buckets), kept_for_(kept_for) {}
 
   // Null when the bucket has none or is not there. Those known before when the metadata cannot be
-  // asked.
+  // asked, or else an empty list.
   Task<std::shared_ptr<const CorsRules>> rules_of(std::string bucket, Instant deadline);
   // For an overloaded gateway: cached rules of any age. Only a few callers at a time query the
-  // metadata for an unknown bucket; the others get null.
+  // metadata for an unknown bucket; the others get an empty list.
   Task<std::shared_ptr<const CorsRules>> last_known_rules(std::string bucket);
   // For who changes the rules through this gateway and then asks it: they are in force at once.
   void forget(const std::string& bucket) { kept_.erase(bucket); }
