@@ -10,6 +10,7 @@
 #include "s3/forms/form_upload.h"
 #include "s3/gateway_trace.h"
 #include "s3/logging/redaction.h"
+#include "s3/minio/extensions.h"
 #include "s3/minio/leading_slashes.h"
 #include "s3/names.h"
 #include "s3/refusals.h"
@@ -357,6 +358,7 @@ Task<S3Result<Reply>> Gateway::run(const AccessRequest& request, Permit& permit,
   if (operation.handler == nullptr)
     co_return S3Error{S3Code::NotImplemented}.with("Header", std::string(operation.name));
   if (operation.feature > permit.state().feature_level()) co_return needs_upgrade(operation.name);
+  PREDA_CO_CHECK(reject_minio_extensions(request));
   Call call{services_,
             request.exchange,
             request.authenticated,

@@ -32,7 +32,8 @@ S3Result<std::string> parse_name(const Query& query, std::string_view name) {
 }
 
 void write_object(XmlWriter& xml, const ObjectListing& listing, const NameEncoding& encoded,
-                  const meta::ListedObject& object, const Owners& owners) {
+                  const meta::ListedObject& object, const Owners& owners,
+                  std::string_view details) {
   const ObjectRecord& record = object.record;
   xml.open("Contents")
       .element("Key", encoded(object.key))
@@ -44,7 +45,7 @@ void write_object(XmlWriter& xml, const ObjectListing& listing, const NameEncodi
   }
   xml.element("Size", record.size_bytes);
   if (!listing.is_v2 || listing.fetches_owner) write_owner(xml, "Owner", owners.of(record.headers));
-  xml.element("StorageClass", storage_class_of(record.headers)).close();
+  xml.element("StorageClass", storage_class_of(record.headers)).raw(details).close();
 }
 
 void write_v1_head(XmlWriter& xml, const ObjectListing& listing, const NameEncoding& encoded,
@@ -184,8 +185,8 @@ std::string object_listing_xml(const ObjectListing& listing, const meta::ListPag
   if (!listing.delimiter.empty()) xml.element("Delimiter", encoded(listing.delimiter));
   if (encoded.is_url()) xml.element("EncodingType", "url");
   xml.element("IsTruncated", page.is_truncated);
-  for (const meta::ListedObject& object : page.objects)
-    write_object(xml, listing, encoded, object, owners);
+  for (std::size_t i = 0; i < page.objects.size(); ++i)
+    write_object(xml, listing, encoded, page.objects[i], owners, listing.details_of(i));
   for (const std::string& prefix : page.common_prefixes)
     xml.open("CommonPrefixes").element("Prefix", encoded(prefix)).close();
   xml.close();

@@ -74,7 +74,12 @@ struct ObjectListing {
   std::string start_after;                        // V2
   std::optional<std::string> continuation_token;  // V2, as it came
   std::string resume_after;                       // what either of them means
+  // For metadata=true: further XML elements for each entry of the page. Otherwise empty.
+  std::vector<std::string> entry_details;
 
+  std::string_view details_of(std::size_t entry) const {
+    return entry < entry_details.size() ? entry_details[entry] : std::string_view{};
+  }
   meta::ListQuery query() const;
 };
 S3Result<ObjectListing> parse_object_listing(std::string bucket, const Query& query, bool is_v2);

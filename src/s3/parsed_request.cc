@@ -82,8 +82,9 @@ S3Result<ParsedRequest> ParsedRequest::parse(const http::RequestHead& sent) {
     return invalid_argument("The Authorization header occurs more than once.", "Authorization", "");
   ParsedRequest request{sent};
   const bool is_control = parse_control_address(sent).has_value();
-  PREDA_TRY(request.query_,
-            Query::parse(sent.query(), is_control ? kTagKeysParameter : std::string_view{}));
+  // MinIO's clients repeat "events" in a request that must reach reject_minio_extensions().
+  const std::string_view repeatable = is_control ? kTagKeysParameter : "events";
+  PREDA_TRY(request.query_, Query::parse(sent.query(), repeatable));
   const std::string* authorization = sent.headers.find("authorization");
   request.is_version_2_ = claims_version_2(request.query_, authorization);
   HeaderMap from_query;

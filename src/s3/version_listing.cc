@@ -22,7 +22,7 @@ void write_version_content(XmlWriter& xml, const ObjectRecord& record) {
 }
 
 void write_version(XmlWriter& xml, const NameEncoding& encoded, const meta::ListedVersion& version,
-                   const Owners& owners) {
+                   const Owners& owners, std::string_view details) {
   const ObjectRecord& record = version.record;
   xml.open(record.is_delete_marker ? "DeleteMarker" : "Version");
   if (!record.is_delete_marker) write_version_content(xml, record);
@@ -31,7 +31,7 @@ void write_version(XmlWriter& xml, const NameEncoding& encoded, const meta::List
       .element("IsLatest", version.is_latest)
       .element("LastModified", iso8601(record.last_modified_ms));
   write_owner(xml, "Owner", owners.of(record.headers));
-  xml.close();
+  xml.raw(details).close();
 }
 
 }  // namespace
@@ -85,8 +85,8 @@ std::string version_listing_xml(const VersionListing& listing, const meta::Versi
   if (!asked.delimiter.empty()) xml.element("Delimiter", encoded(asked.delimiter));
   if (encoded.is_url()) xml.element("EncodingType", "url");
   xml.element("IsTruncated", page.is_truncated);
-  for (const meta::ListedVersion& version : page.versions)
-    write_version(xml, encoded, version, owners);
+  for (std::size_t i = 0; i < page.versions.size(); ++i)
+    write_version(xml, encoded, page.versions[i], owners, asked.details_of(i));
   for (const std::string& prefix : page.common_prefixes)
     xml.open("CommonPrefixes").element("Prefix", encoded(prefix)).close();
   xml.close();

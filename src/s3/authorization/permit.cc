@@ -260,6 +260,22 @@ bool Permit::may_read(std::string_view action) {
          decide({action, *bucket_, object_key()}, object_scope()).is_allowed();
 }
 
+bool Permit::may_read_listed(std::string_view action, std::string_view key,
+                             const ObjectRecord& record, std::string_view version) {
+  if (!state_->is_enabled()) return true;
+  // The listing's s3:prefix must not satisfy a condition that a read would fail.
+  const Query no_query;
+  const AccessRequest read{request_.operation, request_.targets,       no_query,
+                           request_.exchange,  request_.authenticated, request_.received};
+  RequestFacts facts;
+  facts.object.value = record.headers;
+  ActionScope scope{&facts.object};
+  if (!version.empty()) scope.version = version;
+  const ConditionKeys keys{endpoint_, read, facts, scope, bucket_->versioning};
+  const BucketAction wanted{action_in(scope, action), *bucket_, key, &record.headers};
+  return access::decide(*state_, *identity_, wanted, keys).is_allowed() && !facts.is_pending();
+}
+
 // Without the permission the header has no effect: some clients send it with every delete.
 bool Permit::bypasses_governance(std::string_view key, std::string_view version) {
   if (!requests_governance_bypass(request_.headers())) return false;

@@ -37,6 +37,9 @@ class Permit {
   bool may_list(const access::BucketAccess& listed, std::string_view prefix);
   // Whether a response may reveal what `action` would return about the confirmed object.
   bool may_read(std::string_view action);
+  // The same for an entry of a listing. An empty `version` selects the current one.
+  bool may_read_listed(std::string_view action, std::string_view key, const ObjectRecord& record,
+                       std::string_view version);
   // Whether the request asks to bypass GOVERNANCE retention, and the caller may.
   bool bypasses_governance(std::string_view key, std::string_view version);
   // ListBuckets must omit the buckets that the caller may not list.

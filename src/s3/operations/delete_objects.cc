@@ -4,15 +4,13 @@
 #include "s3/minio/leading_slashes.h"
 #include "s3/names.h"
 #include "s3/operations/operations.h"
+#include "s3/time_slice.h"
 #include "s3/versioning.h"
 #include "s3/xml_requests.h"
 #include "s3/xml_writer.h"
 
 namespace predastore::s3 {
 namespace {
-
-// A thousand decisions under expensive policies must not block the event loop.
-constexpr Duration kDecisionSlice = 10ms;
 
 using Outcomes = std::vector<S3Result<meta::DeleteResult>>;  // by entry
 
@@ -60,13 +58,9 @@ std::string delete_result_xml(const DeleteDocument& document, const Outcomes& ou
 Task<S3Result<Outcomes>> delete_entries(Call& call, const DeleteDocument& document) {
   Outcomes outcomes;
   std::vector<meta::VersionToDelete> permitted;
-  Clock& clock = call.services.env.clock;
-  Instant pause_at = clock.now() + kDecisionSlice;
+  TimeSlice slice{call.services.env.clock};  // policies can be expensive
   for (const DeleteEntry& entry : document.entries) {
-    if (clock.now() >= pause_at) {
-      co_await sleep_for(clock, 1ms);
-      pause_at = clock.now() + kDecisionSlice;
-    }
+    if (slice.is_over()) co_await slice.pause();
     S3Result<meta::VersionToDelete> target = permitted_delete(call.permit, entry);
     if (target) {
       permitted.push_back(*std::move(target));

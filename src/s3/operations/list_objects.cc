@@ -1,10 +1,33 @@
+#include <type_traits>
 #include <utility>
 
+#include "s3/minio/listed_metadata.h"
 #include "s3/operations/operations.h"
+#include "s3/time_slice.h"
 #include "s3/version_listing.h"
 
 namespace predastore::s3 {
 namespace {
+
+bool lists_metadata(const Call& call) { return call.query.get("metadata") == "true"; }
+
+std::uint64_t listing_memory_bytes(const Call& call, std::uint32_t entries) {
+  return page_memory_bytes(entries) * (lists_metadata(call) ? 3 : 1);
+}
+
+template <class Entry>
+Task<std::vector<std::string>> describe_entries(Call& call, const std::vector<Entry>& entries) {
+  std::vector<std::string> details;
+  TimeSlice slice{call.services.env.clock};
+  for (const Entry& entry : entries) {
+    if (slice.is_over()) co_await slice.pause();
+    std::string version;
+    if constexpr (std::is_same_v<Entry, meta::ListedVersion>)
+      version = entry.record.version_selector();
+    details.push_back(listed_metadata_xml(call.permit, entry.key, entry.record, version));
+  }
+  co_return details;
+}
 
 Task<S3Result<meta::ListPage>> read_page(Call& call, meta::ListQuery query) {
   if (query.max_entries == 0) {
@@ -12,7 +35,7 @@ Task<S3Result<meta::ListPage>> read_page(Call& call, meta::ListQuery query) {
     PREDA_CO_CHECK(co_await find_bucket(call));
     co_return meta::ListPage{};
   }
-  PREDA_CO_CHECK(co_await call.reserve(page_memory_bytes(query.max_entries)));
+  PREDA_CO_CHECK(co_await call.reserve(listing_memory_bytes(call, query.max_entries)));
   PREDA_CO_TRY(meta::ListPage page,
                as_s3(co_await call.objects().list(std::move(query), call.deadline())));
   if (!page.objects.empty()) {
@@ -30,6 +53,7 @@ Task<S3Result<Reply>> list_objects(Call& call) {
   // failed listing as an empty source. V1 needs exact names, because they are its markers.
   listing.is_strict_xml = is_v2 && call.headers().get("user-agent").starts_with("aws-sdk-go/");
   PREDA_CO_TRY(const meta::ListPage page, co_await read_page(call, listing.query()));
+  if (lists_metadata(call)) listing.entry_details = co_await describe_entries(call, page.objects);
   Reply reply = xml_reply(object_listing_xml(listing, page, call.permit.owners()));
   reply.headers.add("x-amz-bucket-region", call.region);
   co_return reply;
@@ -40,7 +64,7 @@ Task<S3Result<Reply>> list_object_versions(Call& call) {
   meta::VersionQuery query = listing.query();
   meta::VersionPage page;
   if (query.max_entries > 0) {
-    PREDA_CO_CHECK(co_await call.reserve(page_memory_bytes(query.max_entries)));
+    PREDA_CO_CHECK(co_await call.reserve(listing_memory_bytes(call, query.max_entries)));
     PREDA_CO_TRY(page, as_s3(co_await call.objects().metadata().list_versions(std::move(query),
                                                                               call.deadline())));
   } else {
@@ -49,6 +73,8 @@ Task<S3Result<Reply>> list_object_versions(Call& call) {
   if (!page.versions.empty()) {
     PREDA_CO_CHECK(call.permit.confirm(page.versions.front().record.incarnation));
   }
+  if (lists_metadata(call))
+    listing.objects.entry_details = co_await describe_entries(call, page.versions);
   co_return xml_reply(version_listing_xml(listing, page, call.permit.owners()));
 }
 
