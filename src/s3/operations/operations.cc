@@ -14,9 +14,10 @@
 namespace predastore::s3 {
 namespace {
 
-Task<Result<void>> approve_encrypted(Call& call, const object::NewEncryption& encryption,
+Task<Result<void>> approve_encrypted(Call& call, Permit& permit,
+                                     const object::NewEncryption& encryption,
                                      ObjectRecord& record) {
-  PREDA_CO_CHECK(co_await call.authorizer.approve_commit(call.permit, record, call.deadline()));
+  PREDA_CO_CHECK(co_await call.authorizer.approve_commit(permit, record, call.deadline()));
   co_return co_await follow_bucket(call.services, call.bucket(), encryption, record,
                                    call.deadline());
 }
@@ -99,17 +100,21 @@ S3Result<ObjectHeaders> new_object_headers(const Call& call) {
 }
 
 object::PutRequest put_request(Call& call, object::NewEncryption encryption) {
+  return put_request(call, call.permit, std::move(encryption));
+}
+
+object::PutRequest put_request(Call& call, Permit& permit, object::NewEncryption encryption) {
   object::PutRequest put;
   put.bucket = call.bucket();
-  put.key = call.key();
+  put.key = permit.request().targets.address.key;
   put.is_wanted = call.still_wanted();
   if (encryption.incarnation == Incarnation{}) {
-    put.approve = [&call](ObjectRecord& record) {
-      return call.authorizer.approve_commit(call.permit, record, call.deadline());
+    put.approve = [&call, &permit](ObjectRecord& record) {
+      return call.authorizer.approve_commit(permit, record, call.deadline());
     };
   } else {
-    put.approve = [&call, encryption](ObjectRecord& record) {
-      return approve_encrypted(call, encryption, record);
+    put.approve = [&call, &permit, encryption](ObjectRecord& record) {
+      return approve_encrypted(call, permit, encryption, record);
     };
   }
   put.encryption = std::move(encryption);

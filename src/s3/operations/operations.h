@@ -21,6 +21,8 @@ S3Result<ReadPlan> plan_permitted_read(Call& call, const ObjectRecord& record,
 S3Result<ObjectHeaders> new_object_headers(const Call& call);
 // A write of the request's object, whose access is decided again before it commits.
 object::PutRequest put_request(Call& call, object::NewEncryption encryption);
+// The same for the key of another permit, which outlives the write.
+object::PutRequest put_request(Call& call, Permit& permit, object::NewEncryption encryption);
 // The validated lock headers of a request that starts an object.
 Task<S3Result<ObjectLock>> lock_of_new_object(Call& call);
 // InvalidArgument for a retention that has already ended.

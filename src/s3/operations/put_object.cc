@@ -3,6 +3,8 @@
 #include "s3/encryption/data_keys.h"
 #include "s3/encryption/headers.h"
 #include "s3/lifecycle/expiry_headers.h"
+#include "s3/minio/extensions.h"
+#include "s3/minio/snowball.h"
 #include "s3/object_headers.h"
 #include "s3/operations/operations.h"
 #include "s3/operations/write_condition.h"
@@ -37,6 +39,7 @@ Task<S3Result<ObjectRecord>> store_body(Call& call) {
 }
 
 Task<S3Result<Reply>> put_object(Call& call) {
+  if (is_snowball(call.headers())) co_return co_await extract_snowball(call);
   PREDA_CO_TRY(const ObjectRecord stored, co_await store_body(call));
   Reply reply;
   reply.headers.add("ETag", quoted_etag(stored.etag));
