@@ -158,9 +158,14 @@ Task<void> Gateway::refuse(http::Exchange& exchange, Turns::Start why, Trace& tr
 Task<S3Result<Reply>> Gateway::serve(http::Exchange& exchange, Trace& trace) {
   const http::RequestHead& head = exchange.request();
   if (head.method == "OPTIONS") co_return co_await preflight(exchange, trace);
+  if (head.path().starts_with(kMinioAdminPath)) {
+    PREDA_CO_TRY(const bool is_admin, co_await is_minio_admin(head));
+    if (is_admin) co_return co_await serve_minio_admin(exchange, trace);
+  }
   // Before the signature: a page is to see what is wrong with it.
   if (head.headers.find("origin") != nullptr) trace.cors = co_await find_cors_headers(head);
-  PREDA_CO_TRY(const ParsedRequest parsed, ParsedRequest::parse(head));
+  // MinIO's clients repeat "events" in a request that must reach reject_minio_extensions().
+  PREDA_CO_TRY(const ParsedRequest parsed, ParsedRequest::parse(head, "events"));
   if (is_query_protocol(parsed)) co_return co_await serve_query(exchange, parsed, trace);
   if (std::optional<std::string> boundary = boundary_of_form(parsed))
     co_return co_await serve_form(exchange, *std::move(boundary), trace);

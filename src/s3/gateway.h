@@ -13,6 +13,7 @@
 #include "s3/auth/authenticate.h"
 #include "s3/authorization/authorizer.h"
 #include "s3/call.h"
+#include "s3/minio_admin_protocol.h"
 #include "s3/query_protocol.h"
 #include "s3/settings/cors_cache.h"
 #include "s3/throttling/rate_limiter.h"
@@ -72,7 +73,8 @@ struct GatewayOptions {
   // Reports the body bytes of a large request in steps, while it is in flight.
   std::function<void(std::string_view operation, std::uint64_t bytes)> on_transfer;
   std::function<void(const DecidedRequest&)> on_decided;
-  QueryService query_service;  // IAM and STS; null: NotImplemented
+  QueryService query_service;             // IAM and STS; null: NotImplemented
+  MinioAdminService minio_admin_service;  // null: its paths are S3 paths
   // Shared by the gateways of a node, so that a change holds on all its loops immediately.
   std::shared_ptr<access::BucketCache::Changes> bucket_changes =
       std::make_shared<access::BucketCache::Changes>();
@@ -113,6 +115,9 @@ class Gateway {
   bool is_query_protocol(const ParsedRequest& request) const;
   Task<S3Result<Reply>> serve_query(http::Exchange& exchange, const ParsedRequest& parsed,
                                     Trace& trace);
+  Task<S3Result<bool>> is_minio_admin(const http::RequestHead& head);  // below kMinioAdminPath
+  Task<S3Result<MinioAdminRequest>> read_minio_admin(http::Exchange& exchange, Trace& trace);
+  Task<S3Result<Reply>> serve_minio_admin(http::Exchange& exchange, Trace& trace);
   S3Result<Route> find_route(const ParsedRequest& parsed, Trace& trace) const;
   S3Result<void> throttle(Trace& trace);  // applies the caller's rate limits
   // The only way to an operation's handler.

@@ -31,7 +31,8 @@ void Gateway::report(http::Exchange& exchange, const Trace& trace) {
                         {"detail", trace.detail},
                         {"access_key_id", trace.access_key_id()},
                         {"remote", exchange.remote_address()}});
-  if (options_.access_log != nullptr) log_access(exchange, trace, duration);
+  if (options_.access_log != nullptr && trace.api != "minio-admin")
+    log_access(exchange, trace, duration);
   if (options_.on_decided) audit(exchange, trace);
   if (!options_.on_request) return;
   RequestReport over{trace.operation, trace.code,     trace.status,   trace.is_aborted,

@@ -77,14 +77,14 @@ http::Headers merge_headers(const http::Headers& sent, HeaderMap from_query) {
 
 }  // namespace
 
-S3Result<ParsedRequest> ParsedRequest::parse(const http::RequestHead& sent) {
+S3Result<ParsedRequest> ParsedRequest::parse(const http::RequestHead& sent,
+                                             std::string_view repeatable) {
   if (sent.headers.count("authorization") > 1)
     return invalid_argument("The Authorization header occurs more than once.", "Authorization", "");
   ParsedRequest request{sent};
   const bool is_control = parse_control_address(sent).has_value();
-  // MinIO's clients repeat "events" in a request that must reach reject_minio_extensions().
-  const std::string_view repeatable = is_control ? kTagKeysParameter : "events";
-  PREDA_TRY(request.query_, Query::parse(sent.query(), repeatable));
+  PREDA_TRY(request.query_,
+            Query::parse(sent.query(), is_control ? kTagKeysParameter : repeatable));
   const std::string* authorization = sent.headers.find("authorization");
   request.is_version_2_ = claims_version_2(request.query_, authorization);
   HeaderMap from_query;

@@ -17,9 +17,11 @@ namespace predastore::s3 {
 //   such.
 class ParsedRequest {
  public:
-  // `sent` outlives the result. Fails with InvalidURI or InvalidArgument.
-  static S3Result<ParsedRequest> parse(const http::RequestHead& sent);
-  static S3Result<ParsedRequest> parse(http::RequestHead&&) = delete;
+  // `sent` outlives the result. Fails with InvalidURI or InvalidArgument. `repeatable` is passed to
+  // Query::parse.
+  static S3Result<ParsedRequest> parse(const http::RequestHead& sent,
+                                       std::string_view repeatable = {});
+  static S3Result<ParsedRequest> parse(http::RequestHead&&, std::string_view = {}) = delete;
 
   // Each header name occurs once. The target is unchanged.
   const http::RequestHead& head() const { return rewritten_ ? *rewritten_ : *sent_; }

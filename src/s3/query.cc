@@ -38,6 +38,15 @@ bool is_unreserved(char c) {
          c == '_' || c == '.' || c == '~';
 }
 
+bool is_among_words(std::string_view words, std::string_view word) {
+  while (!words.empty()) {
+    const std::size_t end = std::min(words.find(' '), words.size());
+    if (words.substr(0, end) == word) return true;
+    words.remove_prefix(std::min(end + 1, words.size()));
+  }
+  return false;
+}
+
 }  // namespace
 
 std::optional<std::string> decode_path(std::string_view raw) { return decode(raw, false); }
@@ -76,7 +85,7 @@ S3Result<Query> Query::parse(std::string_view raw, std::string_view repeatable) 
   if (query.parameters_.size() < 2) return query;
   std::vector<std::string_view> names;
   for (const Parameter& parameter : query.parameters_) {
-    if (repeatable.empty() || parameter.name != repeatable) names.push_back(parameter.name);
+    if (!is_among_words(repeatable, parameter.name)) names.push_back(parameter.name);
   }
   std::ranges::sort(names);
   const auto twice = std::ranges::adjacent_find(names);

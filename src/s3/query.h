@@ -28,7 +28,7 @@ class Query {
   };
 
   // `raw` is what follows the '?'. InvalidURI for invalid escapes, InvalidArgument for a name that
-  // is there twice, unless it is `repeatable`.
+  // is there twice, unless it is among the space-separated `repeatable`.
   static S3Result<Query> parse(std::string_view raw, std::string_view repeatable = {});
 
   const std::string* find(std::string_view name) const;

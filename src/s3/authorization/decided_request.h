@@ -36,7 +36,7 @@ struct DecidedRequest {
   std::span<const AccessCheck> checks;  // empty if the request failed before the decision
   unsigned status;
   std::string_view error_code;
-  std::string_view api;            // "s3", "website", "iam" or "sts"
+  std::string_view api;            // "s3", "website", "iam", "sts" or "minio-admin"
   const http::RequestHead& head;   // contains credentials
   std::string_view access_key_id;  // also if the signature was wrong
   std::string_view web_identity;
