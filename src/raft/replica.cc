@@ -95,6 +95,10 @@ class ReplicaHandle final : public Replica {
   Task<Result<void>> change_members(MemberChange change, Instant deadline) override {
     return voter_->change_members(change, deadline);
   }
+  Task<Result<std::vector<CommittedEntry>>> read_applied(std::uint64_t first_index,
+                                                         std::size_t bytes_max) override {
+    return voter_->read_applied(first_index, bytes_max);
+  }
   ReplicaStatus status() const override { return voter_->status(); }
   GroupStatus group() const override { return voter_->group(); }
 
@@ -127,6 +131,10 @@ Task<void> Replica::hand_over(Instant) { co_return; }
 
 Task<Result<void>> Replica::change_members(MemberChange, Instant) {
   co_return make_error(ErrorCode::Unsupported, "this replica does not support membership changes");
+}
+
+Task<Result<std::vector<CommittedEntry>>> Replica::read_applied(std::uint64_t, std::size_t) {
+  co_return make_error(ErrorCode::Unsupported, "this replica has no log");
 }
 
 Task<Result<void>> StateMachine::prepare_checkpoint() { co_return Result<void>{}; }

@@ -99,6 +99,8 @@ struct ReplicaOptions {
   std::uint32_t snapshot_piece_bytes = 1u << 20;  // one is on its way at a time
   Copies* copies = nullptr;  // of log, vote and state on other drives; none; outlives the replica
   std::uint64_t snapshot_bytes_per_second = 128u * 1024 * 1024;  // that a fetch asks for, at most
+  // The log after this index is kept for read_applied(), up to `log_bytes_max`. May be empty.
+  std::function<std::uint64_t()> retained_after{};
 };
 
 // One voter: the pure core (raft/core), its log, its messages and the state machine, on one loop.
@@ -125,6 +127,10 @@ class Replica {
   // Leader only (else NotLeader): one change of members; returns when it is committed. Unavailable
   // and InvalidArgument: not done, and why. TimedOut: outcome unknown.
   virtual Task<Result<void>> change_members(MemberChange change, Instant deadline);
+  // Consecutive entries from `first_index`: at least one, and about `bytes_max` at most. Those that
+  // are not for the state machine have no command. NotFound: the first is trimmed or not applied.
+  virtual Task<Result<std::vector<CommittedEntry>>> read_applied(std::uint64_t first_index,
+                                                                 std::size_t bytes_max);
   virtual GroupStatus group() const { return {}; }  // leader only
   virtual ReplicaStatus status() const = 0;
 };

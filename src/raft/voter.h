@@ -57,6 +57,8 @@ class Voter final : public LinkOwner {
   Task<Result<void>> transfer_leadership(NodeId to, Instant deadline);
   Task<void> hand_over(Instant deadline);
   Task<Result<void>> change_members(MemberChange change, Instant deadline);
+  Task<Result<std::vector<CommittedEntry>>> read_applied(std::uint64_t first_index,
+                                                         std::size_t bytes_max);
   ReplicaStatus status() const;
   GroupStatus group() const;
   // A piece of the state for another replica.

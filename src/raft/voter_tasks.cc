@@ -99,6 +99,10 @@ std::uint64_t Voter::index_to_trim() const {
   }
   if (options_.copies != nullptr)
     index = std::min(index, options_.copies->needed_log().value_or(index));
+  if (options_.retained_after) {
+    const std::uint64_t oldest = log_->index_before_last(options_.log_bytes_max);
+    index = std::min(index, std::max(options_.retained_after(), oldest));
+  }
   return std::min({index, state_machine_.durable_index(), applied_});
 }
 
@@ -258,6 +262,26 @@ Task<Result<void>> Voter::apply_some() {
                          "the state machine returned the wrong number of results");
   answer_applied(std::move(names), std::move(answers), last_index);
   co_return Result<void>{};
+}
+
+Task<Result<std::vector<CommittedEntry>>> Voter::read_applied(std::uint64_t first_index,
+                                                              std::size_t bytes_max) {
+  if (is_stopping_ || failure_)
+    co_return make_error(ErrorCode::Unavailable, "the replica is stopped");
+  // The state machine publishes its index before `applied_` follows.
+  const std::uint64_t last_index = std::max(applied_, state_machine_.applied_index());
+  if (first_index == 0 || first_index > last_index)
+    co_return make_error(ErrorCode::NotFound, "the log entry is not applied");
+  ++calls_;
+  auto loaded = co_await load(first_index, last_index, bytes_max);
+  if (--calls_ == 0) idle_.notify_all();
+  if (!loaded) co_return std::move(loaded).error();
+  std::vector<CommittedEntry> entries;
+  for (Entry& entry : *loaded) {
+    if (entry.is_configuration) entry.command.clear();
+    entries.push_back({entry.index, entry.term, std::move(entry.command)});
+  }
+  co_return entries;
 }
 
 void Voter::answer_applied(std::vector<CommittedEntry> entries, std::vector<std::string> answers,

@@ -192,6 +192,13 @@ Task<Result<void>> MemberReplica::change_members(raft::MemberChange change, Inst
   co_return co_await inner->change_members(change, deadline);
 }
 
+Task<Result<std::vector<raft::CommittedEntry>>> MemberReplica::read_applied(
+    std::uint64_t first_index, std::size_t bytes_max) {
+  const auto inner = inner_;
+  if (inner == nullptr) co_return make_error(ErrorCode::NotLeader, "this node has no replica");
+  co_return co_await inner->read_applied(first_index, bytes_max);
+}
+
 raft::GroupStatus MemberReplica::group() const {
   return inner_ == nullptr ? raft::GroupStatus{} : inner_->group();
 }

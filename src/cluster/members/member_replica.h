@@ -63,6 +63,8 @@ class MemberReplica final : public raft::Replica {
   Task<Result<void>> transfer_leadership(NodeId to, Instant deadline) override;
   Task<void> hand_over(Instant deadline) override;
   Task<Result<void>> change_members(raft::MemberChange change, Instant deadline) override;
+  Task<Result<std::vector<raft::CommittedEntry>>> read_applied(std::uint64_t first_index,
+                                                               std::size_t bytes_max) override;
   raft::ReplicaStatus status() const override;
   raft::GroupStatus group() const override;
   bool leads() const { return status().role == raft::ReplicaRole::leader; }
