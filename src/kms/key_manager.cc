@@ -338,17 +338,24 @@ Task<Result<OpenBucketKey>> KeyManager::unwrap_with(MasterKey master, BucketKey 
 }
 
 // The record may become the only copy of the bucket key, so it must unwrap before it is stored.
+Task<Result<std::string>> KeyManager::wrap_with(MasterKey master, crypto::Secret key,
+                                                std::string context, Instant deadline) {
+  const KeyVersion& version = master.current();
+  const Result<KeyProvider*> provider = provider_named(version.provider);
+  if (!provider) co_return provider_failure(master.name, version, provider.error());
+  auto wrapped = co_await (*provider)->wrap(version, key, context, deadline);
+  if (!wrapped) co_return provider_failure(master.name, version, wrapped.error());
+  co_return wrapped;
+}
+
 Task<Result<void>> KeyManager::store_wrapped(MasterKey master, BucketKey key,
                                              crypto::Secret plaintext,
                                              std::optional<BucketKey> replaced, Instant deadline) {
   const KeyVersion& version = master.current();
-  const Result<KeyProvider*> provider = provider_named(version.provider);
-  if (!provider) co_return provider_failure(master.name, version, provider.error());
-  const auto wrapped =
-      co_await (*provider)->wrap(version, plaintext, wrapping_context(key), deadline);
-  if (!wrapped) co_return provider_failure(master.name, version, wrapped.error());
+  PREDA_CO_TRY(const std::string wrapped,
+               co_await wrap_with(master, plaintext, wrapping_context(key), deadline));
   key.master_version = version.number;
-  key.wrapped = to_base64(as_bytes(*wrapped));
+  key.wrapped = to_base64(as_bytes(wrapped));
   PREDA_CO_TRY(const OpenBucketKey check, co_await unwrap_with(master, key, deadline));
   if (check.key != plaintext)
     co_return make_error(ErrorCode::Corruption,

@@ -103,6 +103,10 @@ class KeyManager final : public PeriodicTask {
     lost_versions_ = std::move(lost);
   }
 
+  // For a key that must unwrap without the metadata. The result is the provider's output.
+  Task<Result<std::string>> wrap_with(MasterKey master, crypto::Secret key, std::string context,
+                                      Instant deadline);
+
   // For CachedKeyService.
   Task<Result<MasterKey>> require_key(std::string name, Instant deadline);
   Task<Result<BucketKey>> ensure_bucket_key(KeyScope scope, Instant deadline);

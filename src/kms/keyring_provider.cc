@@ -24,12 +24,6 @@ BufferChain secret_body(crypto::Secret text) {
   return BufferChain{Buffer{owner, as_bytes(owner->reveal())}};
 }
 
-// RFC 3394 has no associated data, so the context selects the wrapping key.
-crypto::Secret wrapping_key_for(const crypto::Secret& master_key, const std::string& context) {
-  return crypto::Secret{
-      digest::hmac_sha256(master_key.reveal(), "predastore bucket key " + context)};
-}
-
 // `status` never promises to survive the loss of a majority of the voters.
 Result<void> check_voter_majority(const std::vector<NodeRecord>& nodes,
                                   const std::map<NodeId, Result<void>>& results) {
@@ -49,6 +43,12 @@ Result<void> check_voter_majority(const std::vector<NodeRecord>& nodes,
 }
 
 }  // namespace
+
+// RFC 3394 has no associated data, so the context selects the wrapping key.
+crypto::Secret wrapping_key_for(const crypto::Secret& master_key, const std::string& context) {
+  return crypto::Secret{
+      digest::hmac_sha256(master_key.reveal(), "predastore bucket key " + context)};
+}
 
 Task<Result<std::vector<NodeRecord>>> fetch_members(meta::MetaService* meta, Instant deadline) {
   PREDA_CO_TRY(meta::Topology topology, co_await meta->topology(deadline));

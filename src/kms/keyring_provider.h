@@ -20,6 +20,9 @@ namespace predastore::kms {
 inline constexpr rpc::MessageType kFetchKeys{52};
 inline constexpr rpc::MessageType kStoreKeys{53};
 
+// The AES key with which a master key of a keyring wraps the keys of `context`.
+crypto::Secret wrapping_key_for(const crypto::Secret& master_key, const std::string& context);
+
 // Master keys in the keyring files of all nodes. A new key is sent to every node before the
 // metadata names it. As a task, this fetches the keys that the node lacks from other nodes, erases
 // retired keys, and rewrites lost files. Used on the home loop.
