@@ -144,6 +144,18 @@ void add_imports(Page& page, const importer::ImportHealth& imports) {
              static_cast<double>(imports.lag_ms) / 1000);
 }
 
+void add_journal(Page& page, const cluster::JournalHealth& journal) {
+  page.gauge("predastore_journal_lag_seconds",
+             "Age of the oldest metadata change that the data drives could not restore.",
+             of(journal.lag_seconds));
+  page.gauge("predastore_journal_failing",
+             "1 if the metadata journal has stalled or its checkpoints fail, otherwise 0.",
+             journal.problem.empty() ? 0.0 : 1.0);
+  page.gauge("predastore_journal_stored_bytes",
+             "Size of the metadata checkpoints and journal on all drives, including parity.",
+             of(journal.stored_bytes));
+}
+
 void add_lifecycle(Page& page, const meta::LifecycleStatus& status) {
   page.gauge("predastore_lifecycle_paused",
              "1 if lifecycle is paused or off after a recovery, otherwise 0.",
@@ -333,6 +345,7 @@ std::string metrics_text(const cluster::ClusterReport& report, const cluster::Ve
                          const importer::ImportHealth* imports) {
   Page page;
   add_cluster(page, report, verdict);
+  if (report.journal) add_journal(page, *report.journal);
   if (report.lifecycle) add_lifecycle(page, *report.lifecycle);
   if (keys) add_master_keys(page, *keys);
   if (imports != nullptr) add_imports(page, *imports);

@@ -46,6 +46,7 @@ inline constexpr Setting<std::uint32_t> kVoterCount{"meta/voters"};
 inline constexpr Setting<int> kIsVoterCountChosen{"meta/voters_chosen"};  // by an operator
 inline constexpr Setting<std::uint64_t> kStagedRingVersion{"ring.staged.version"};
 inline constexpr Setting<std::int64_t> kRestoredFromMs{"restore/from"};
+inline constexpr Setting<int> kIsRestoredFromDrives{"restore/drives"};
 inline constexpr Setting<int> kIsRecovered{"restore/recovered"};  // by a restore or a recovery
 inline constexpr Setting<std::string> kDeclaredRootKey{"startup/root_key_id"};
 

@@ -88,6 +88,7 @@ struct NodeOptions {
   std::vector<std::string> former_keyring_paths;  // earlier values of kms.keyring
   bool direct_io = true;
   bool run_repair = true;
+  Duration checkpoint_interval = 24h;  // of the metadata, on the data drives
   // Told who is not to be let in any more; may be empty.
   std::function<void(std::set<NodeId>)> refuse_peers;
   std::function<cluster::LaneStatus()> lane_status;  // may be empty
@@ -203,6 +204,7 @@ class Node {
   void open_control_plane();
   void open_keys();
   void open_import();
+  void open_journal();
   std::vector<kms::KeyringLocation> keyring_locations() const;
   std::vector<std::string> key_file_warnings() const;
   void open_view();

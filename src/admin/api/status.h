@@ -104,6 +104,20 @@ struct LifecycleOverview {
 };
 BOOST_DESCRIBE_STRUCT(LifecycleOverview, (), (state, buckets, buckets_due))
 
+// What `predastore meta restore --from-drives` would restore now.
+struct JournalStatus {
+  // The drives have every change up to this time, since 1970. Absent without a complete checkpoint.
+  std::optional<std::int64_t> recovery_point_ms{};
+  std::uint64_t index = 0;                      // The last log entry that a restore would reach.
+  std::uint64_t lag_seconds = 0;                // How long the oldest later change has waited.
+  std::optional<std::int64_t> checkpoint_ms{};  // The time of the newest checkpoint, since 1970.
+  std::uint64_t stored_bytes = 0;  // Of checkpoints and journal on all drives, including parity.
+  bool encrypted = false;          // A restore needs the default master key.
+};
+BOOST_DESCRIBE_STRUCT(JournalStatus, (),
+                      (recovery_point_ms, index, lag_seconds, checkpoint_ms, stored_bytes,
+                       encrypted))
+
 // One entry of `reasons` or `warnings`, with advice.
 struct Problem {
   std::string code{};  // Stable, such as node_down or drive_failed. New codes may be added.
@@ -171,6 +185,7 @@ struct Status {
   // How many file systems may fail. Present only if that is less than `drive_failures_left`,
   // because drives share a file system.
   std::optional<std::uint32_t> file_system_failures_left{};
+  std::optional<JournalStatus> journal{};  // Absent if the leader has not reported one.
 };
 BOOST_DESCRIBE_STRUCT(Status, (),
                       (cluster_id, state, reasons, warnings, readable, failures_left,
@@ -178,7 +193,7 @@ BOOST_DESCRIBE_STRUCT(Status, (),
                        ring_epoch, write_epoch, feature_level, upgrade, lifecycle, rs, leader, term,
                        nodes_up, nodes, tasks, certificate_renewal_problem, s3_certificate_ends_ms,
                        drive_rebuild_seconds, problems, capacity, node, zone_failures_left,
-                       conversion_pending, misplaced_chunks, file_system_failures_left))
+                       conversion_pending, misplaced_chunks, file_system_failures_left, journal))
 
 struct Health {
   bool serving = false;

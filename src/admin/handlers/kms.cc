@@ -218,6 +218,24 @@ Task<Result<bool>> is_lost_in_vault(const Call& call, kms::VersionName name) {
   co_return is_lost;
 }
 
+// After a rotation, the leader writes a checkpoint under the new version.
+Task<Result<void>> wait_for_journal_key(const Call& call, kms::VersionName name) {
+  const auto& fetch_health = call.view.sources().journal_health;
+  if (name.key != kms::kDefaultKeyName || !fetch_health) co_return Result<void>{};
+  const Instant deadline = call.deadline(kKmsTimeout / 2);
+  while (call.env.clock.now() < deadline) {
+    const auto health = co_await fetch_health(deadline);
+    if (health && (!*health || std::ranges::count((*health)->key_versions, name.version) == 0))
+      co_return Result<void>{};
+    co_await sleep_for(call.env.clock, 200ms);
+  }
+  co_return kms_conflict(
+      fmt::format("master key {}:{} may still encrypt the metadata checkpoint on the drives. "
+                  "Repeat the command "
+                  "when the next checkpoint is complete; `predastore status` reports if it fails",
+                  name.key, name.version));
+}
+
 Task<Result<api::MasterKey>> retire_master_key(const Call& call, api::RetireMasterKey request) {
   PREDA_CO_TRY(kms::MasterKey key, co_await fetch_master_key(call, request.name));
   const kms::VersionName name{key.name, request.version};
@@ -245,6 +263,9 @@ Task<Result<api::MasterKey>> retire_master_key(const Call& call, api::RetireMast
   }
   if (!request.force && !version->is_retired) {
     PREDA_CO_CHECK(co_await check_backups_survive(call, key, *version));
+  }
+  if (!is_lost && !version->is_retired) {
+    PREDA_CO_CHECK(co_await wait_for_journal_key(call, name));
   }
   if (request.dry_run) co_return master_key_body(key, counts);
   PREDA_CO_CHECK(co_await call.key_manager->retire(name, call.deadline(kKmsTimeout), is_lost));

@@ -97,6 +97,15 @@ std::string transport_line(const api::Status& all) {
                      reporting - count("tcp"), reporting);
 }
 
+std::string journal_line(const api::Status& all) {
+  if (!all.journal) return {};
+  if (!all.journal->recovery_point_ms)
+    return "journal  no recovery point until a checkpoint of the metadata is complete\n";
+  return fmt::format("journal  recovery point {} UTC{}\n",
+                     time_text(*all.journal->recovery_point_ms),
+                     all.journal->encrypted ? "; a restore needs the default master key" : "");
+}
+
 std::string drain_line(const api::Status& all) {
   std::vector<std::string> names;
   for (const api::NodeStatus& node : all.nodes) {
@@ -160,6 +169,7 @@ std::string status_text(const std::string& text) {
   if (all.drive_rebuild_seconds)
     out += fmt::format("rebuild  about {} for a failed drive, under client load\n",
                        duration_text(static_cast<double>(*all.drive_rebuild_seconds)));
+  out += journal_line(all);
   out += transport_line(all);
   out += drain_line(all);
   out += upgrade_line(all);

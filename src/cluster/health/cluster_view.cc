@@ -192,6 +192,7 @@ Task<ClusterReport> ClusterView::look(Instant deadline) {
   questions.spawn(read_members(&answers, deadline));
   questions.spawn(read_upgrade(&answers, deadline));
   questions.spawn(read_backups(&answers, deadline));
+  if (node_.journal_health) questions.spawn(read_journal(&report, deadline));
   questions.spawn(read_lifecycle(&report, deadline));
   questions.spawn(read_repair_settings(&report, deadline));
   questions.spawn(count_uploads(deadline));
@@ -203,6 +204,8 @@ Task<ClusterReport> ClusterView::look(Instant deadline) {
   if (report.state) report.backup = std::move(answers.backup);
   if (report.backup && !report.backup->problem.empty())
     (report.backup->is_overdue ? report.alerts : report.notes).push_back(report.backup->problem);
+  if (report.journal && !report.journal->problem.empty())
+    (report.journal->is_overdue ? report.alerts : report.notes).push_back(report.journal->problem);
   report.largest_buckets = largest_buckets_;
   report.uploads = uploads_;
   report.uploads_counted_ms = uploads_counted_.time_since_epoch().count();
@@ -323,6 +326,11 @@ Task<void> ClusterView::read_lifecycle(ClusterReport* report, Instant deadline) 
 Task<void> ClusterView::read_repair_settings(ClusterReport* report, Instant deadline) {
   auto found = co_await repair::fetch_repair_settings(&node_.meta, deadline);
   if (found) report->repair_settings = std::move(*found);
+}
+
+Task<void> ClusterView::read_journal(ClusterReport* report, Instant deadline) {
+  auto health = co_await node_.journal_health(deadline);
+  if (health) report->journal = *std::move(health);
 }
 
 Task<void> ClusterView::read_backups(MetadataAnswers* answers, Instant deadline) {

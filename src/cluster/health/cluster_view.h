@@ -45,6 +45,8 @@ class ClusterView {
     const raft::Copies* copies;  // may be null
     std::function<Task<std::optional<BackupHealth>>(Instant deadline)> backup_health;
     std::function<Task<std::vector<std::string>>(Instant deadline)> restore_notes;
+    // Of the leader. None if it keeps no journal.
+    std::function<Task<Result<std::optional<JournalHealth>>>(Instant deadline)> journal_health{};
   };
   ClusterView(Environment env, Sources node) : env_(env), node_(std::move(node)) {}
 
@@ -71,6 +73,7 @@ class ClusterView {
   Task<void> read_upgrade(MetadataAnswers* answers, Instant deadline);
   Task<void> read_repair_settings(ClusterReport* report, Instant deadline);
   Task<void> read_backups(MetadataAnswers* answers, Instant deadline);
+  Task<void> read_journal(ClusterReport* report, Instant deadline);
   Task<void> read_lifecycle(ClusterReport* report, Instant deadline);
 
   Task<void> count_uploads(Instant deadline);

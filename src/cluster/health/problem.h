@@ -26,6 +26,7 @@ enum class ProblemKind : std::uint8_t {
   voter_failed,
   metadata_copies,
   metadata_backup,
+  metadata_journal,
   clock_wrong,
   data_unavailable,
   data_damaged,

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "cluster/health/backup_health.h"
+#include "cluster/health/journal_health.h"
 #include "cluster/health/lane_status.h"
 #include "cluster/health/problem.h"
 #include "env/clock.h"
@@ -99,6 +100,7 @@ struct ClusterReport {
   std::optional<meta::ClusterState> state;
   std::map<NodeId, std::string> clones;  // where a second process with a node's identity was heard
   std::optional<BackupHealth> backup;    // none: not scheduled, or unknown
+  std::optional<JournalHealth> journal;  // none: below feature::kMetadataJournal, or unknown
   // Either keeps the safe time from following the clocks; see TimeAgreement.
   bool lacks_time_agreement = false;
   std::optional<Duration> distrusted_clock_step;

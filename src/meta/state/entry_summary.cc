@@ -11,6 +11,12 @@ bool is_client_proposal(const pb::Proposal& proposal) {
   return command_info(proposal.command()).origin == CommandInfo::Origin::client;
 }
 
+bool is_idle_proposal(const pb::Proposal& proposal) {
+  const pb::Command& command = proposal.command();
+  return command.has_tick() || command.has_keep_alive() || command.has_open_session() ||
+         command.has_report_drives();
+}
+
 }  // namespace
 
 raft::CommandSummary summarize_entry(const std::string& bytes) {
@@ -18,6 +24,12 @@ raft::CommandSummary summarize_entry(const std::string& bytes) {
   if (!entry.ParseFromString(bytes)) return {};
   const auto& proposals = entry.proposals();
   return {std::any_of(proposals.begin(), proposals.end(), is_client_proposal), entry.time_ms()};
+}
+
+bool is_idle_entry(const std::string& bytes) {
+  pb::Entry entry;
+  return entry.ParseFromString(bytes) &&
+         std::all_of(entry.proposals().begin(), entry.proposals().end(), is_idle_proposal);
 }
 
 }  // namespace predastore::meta

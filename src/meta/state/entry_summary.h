@@ -10,4 +10,7 @@ namespace predastore::meta {
 // An entry that cannot be parsed counts as a client write.
 raft::CommandSummary summarize_entry(const std::string& bytes);
 
+// Whether an entry has only commands that an idle cluster proposes too, such as ticks.
+bool is_idle_entry(const std::string& bytes);
+
 }  // namespace predastore::meta

@@ -136,6 +136,11 @@ Task<Result<std::size_t>> Repairer::collect_once() {
   PREDA_CO_TRY(std::vector<meta::GarbageItem> items,
                co_await meta_.garbage_queue(items_max, env_.clock.now() + options_.call_timeout));
   if (items.empty()) co_return std::size_t{0};
+  if (options_.wait_for_journal) {
+    const WriteEpoch newest = std::ranges::max_element(items, {}, &meta::GarbageItem::since)->since;
+    PREDA_CO_CHECK(
+        co_await options_.wait_for_journal(newest, env_.clock.now() + options_.call_timeout));
+  }
   PREDA_CO_TRY(const meta::ClusterState cluster,
                co_await meta_.cluster_state(env_.clock.now() + options_.call_timeout));
   garbage_pending_ = cluster.garbage_pending;

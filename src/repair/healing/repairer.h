@@ -29,6 +29,9 @@ struct RepairOptions {
   Duration garbage_patience = 60s;
   std::size_t garbage_waiting_max = 1024;
   Duration call_timeout = 10s;
+  // Succeeds when a restore from the drives can no longer refer to the garbage that was queued so
+  // far, of which the newest has this write epoch. May be empty.
+  std::function<Task<Result<void>>(WriteEpoch newest, Instant deadline)> wait_for_journal{};
 };
 
 // The repair of a cluster, on the loop of one node: what every node does (tells the queue what
