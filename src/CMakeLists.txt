@@ -206,7 +206,7 @@ predastore_folder(cluster USES kms lifecycle repair object chunk meta shard raft
 predastore_folder(backup USES cluster kms repair meta raft kv segment s3client model env telemetry LINKS Boost::json)
 # faces
 predastore_folder(s3 READS_TIMES USES lifecycle kms object access http model env telemetry digest LINKS Boost::json ${PUGIXML_LIBRARY}
-                  TEST_USES meta kv)
+                  PkgConfig::ZLIB TEST_USES meta kv)
 predastore_folder(iam USES s3 s3client access model env telemetry LINKS Boost::json OpenSSL::Crypto PkgConfig::CJOSE)
 predastore_folder(importer USES s3 s3client lifecycle kms repair object access meta rpc http crypto model env telemetry digest
                   LINKS Boost::json ${PUGIXML_LIBRARY} PkgConfig::LIBZIP TEST_USES kv)
