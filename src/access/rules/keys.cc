@@ -117,6 +117,9 @@ Result<const Record*> update_key(Transaction& transaction, pb::AccessKey key) {
   if (key.account() != previous->key().account() || key.user() != previous->key().user())
     return make_error(ErrorCode::Conflict, "access key " + key.id() + " belongs to another user");
   if (key.secret() != previous->key().secret()) key.set_changed_ms(transaction.now_ms());
+  if (key.policy() != previous->key().policy()) key.clear_minio_policy();
+  // A key that is disabled again must stay disabled when its user is enabled.
+  key.clear_is_disabled_with_user();
   return put_key(transaction, std::move(key));
 }
 

@@ -23,7 +23,9 @@ std::uint64_t size_of(const std::string& text) { return kListEntryBytes + text.s
 std::uint64_t size_of(const pb::NamedText& text) {
   return size_of(text.name()) + text.text().size();
 }
-std::uint64_t size_of(const pb::PolicyVersion& version) { return size_of(version.document()); }
+std::uint64_t size_of(const pb::PolicyVersion& version) {
+  return size_of(version.document()) + version.minio_document().size();
+}
 
 template <class List>
 std::uint64_t size_of_all(const List& list) {
@@ -42,11 +44,12 @@ struct QuotaUse {
     const pb::AccessKey& key = record->key();
     const std::uint64_t fixed =
         kRecordOverheadBytes + key.id().size() + key.description().size() + key.policy().size() +
-        entity.name().size() + entity.path().size() + entity.description().size() +
-        entity.trust_policy().size() + entity.url().size() + size_of_all(entity.tags()) +
-        size_of_all(entity.attached_policies()) + size_of_all(entity.groups()) +
-        size_of_all(entity.trusted_ids()) + size_of_all(entity.versions()) +
-        size_of_all(entity.client_ids()) + size_of_all(entity.thumbprints());
+        key.minio_policy().size() + key.name().size() + entity.name().size() +
+        entity.path().size() + entity.description().size() + entity.trust_policy().size() +
+        entity.url().size() + size_of_all(entity.tags()) + size_of_all(entity.attached_policies()) +
+        size_of_all(entity.groups()) + size_of_all(entity.trusted_ids()) +
+        size_of_all(entity.versions()) + size_of_all(entity.client_ids()) +
+        size_of_all(entity.thumbprints());
     bytes += sign * static_cast<std::int64_t>(fixed);
     auto compiled = record->inline_policies.begin();
     for (const pb::NamedText& each : entity.inline_policies()) {

@@ -33,6 +33,8 @@ bool may_change_own_trust(const Call& call) {
       .is_allowed();
 }
 
+}  // namespace
+
 // A restricted key must not escape its policy or expiry through a key for any user, also not by way
 // of a role.
 Result<void> inherit_limits(const Call& call, pb::AccessKey& key) {
@@ -52,8 +54,6 @@ Result<void> inherit_limits(const Call& call, pb::AccessKey& key) {
     key.set_expires_ms(caller.expires_ms);
   return {};
 }
-
-}  // namespace
 
 Result<void> create_access_key(Call& call) {
   PREDA_TRY(pb::AccessKey key, access::generate_key());

@@ -24,6 +24,8 @@ Result<void> get_account_summary(Call& call);
 Result<void> list_account_aliases(Call& call);
 
 // access_keys.cc
+// Sets the policy and the expiry that a new key inherits from the caller.
+Result<void> inherit_limits(const Call& call, pb::AccessKey& key);
 Result<void> create_access_key(Call& call);
 Result<void> update_access_key(Call& call);
 Result<void> delete_access_key(Call& call);

@@ -21,9 +21,6 @@ constexpr std::size_t kPlannedTextMaxBytes = 2 * kClusterIdentitiesMaxBytes;
 constexpr std::ptrdiff_t kPlannedLinksMax = 100;  // groups or policies of a user
 constexpr std::size_t kKeyDescriptionMaxBytes = 256;
 constexpr std::string_view kMinioNameConditionKey = "aws:PrincipalTag/minio-name";
-constexpr const char* kDisabledGroupPolicyName = "disabled-in-minio";
-constexpr const char* kDenyEverythingPolicy =
-    R"({"Version":"2012-10-17","Statement":[{"Effect":"Deny","Action":"*","Resource":"*"}]})";
 constexpr const char* kMinioRootPolicy =
     R"({"Statement":[{"Effect":"Allow","Action":"s3:*","Resource":"arn:aws:s3:::*"}]})";
 

@@ -24,6 +24,7 @@ struct PolicyTranslation {
   bool has_untranslated_allow = false;  // access to S3 was dropped for lack of an equivalent
   bool uses_user_name = false;
   bool allows_only_version_listing = false;  // a statement does, without s3:ListBucket
+  std::string first_untranslated{};          // the statement and its problem
 
   bool is_restricted() const;
 };

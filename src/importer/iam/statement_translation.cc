@@ -72,6 +72,8 @@ class StatementTranslator {
                     std::string_view allow_effect = "dropped the Allow") {
     (source_.is_deny ? translation_.has_untranslated_deny : translation_.has_untranslated_allow) =
         true;
+    if (translation_.first_untranslated.empty())
+      translation_.first_untranslated = fmt::format("statement {}: {}", number_, problem);
     note(source_.is_deny ? fmt::format("{}; widened the Deny: {}", problem, deny_effect)
                          : fmt::format("{}; {}", problem, allow_effect),
          true);
