@@ -248,7 +248,7 @@ class Checker : private ConfigReader {
     const toml::table& s3 =
         section(root, "s3",
                 {"region", "root_key_file", "tls_certificate", "tls_key", "domains", "signature_v2",
-                 "trusted_proxies", "account_id", "url"});
+                 "trusted_proxies", "account_id", "url", "default_cors_origins"});
     config_.console.s3_url = url(s3, "s3", "url", UrlPath::forbidden);
     config_.region = text(s3, "s3", "region", false).value_or("us-east-1");
     config_.s3_account_id = text(s3, "s3", "account_id", false).value_or("000000000000");
@@ -267,6 +267,7 @@ class Checker : private ConfigReader {
       config_.s3_takes_signature_v2 = version_2->value_or(true);
     }
     if (const toml::node* proxies = s3.get("trusted_proxies")) read_trusted_proxies(*proxies);
+    if (const toml::node* origins = s3.get("default_cors_origins")) read_cors_origins(*origins);
     config_.s3_domains = {"localhost"};
     const toml::node* domains = s3.get("domains");
     if (domains == nullptr) return;
@@ -293,6 +294,17 @@ class Checker : private ConfigReader {
       const auto range = access::policy::IpRange::parse(element.value_or(std::string{}));
       if (!range) return problem(element.source(), expected);
       config_.s3_trusted_proxies.push_back(*range);
+    }
+  }
+
+  void read_cors_origins(const toml::node& origins) {
+    const char* expected = "s3.default_cors_origins must list origins, such as https://example.org";
+    if (!origins.is_array()) return problem(origins.source(), expected);
+    config_.s3_default_cors_origins.clear();
+    for (const toml::node& element : *origins.as_array()) {
+      std::string origin = element.value_or(std::string{});
+      if (origin.empty()) return problem(element.source(), expected);
+      config_.s3_default_cors_origins.push_back(std::move(origin));
     }
   }
 

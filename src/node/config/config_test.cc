@@ -192,6 +192,18 @@ TEST(Config, a_good_file_is_understood_with_paths_relative_to_it) {
   EXPECT_THAT(check.config->s3_domains, ::testing::ElementsAre("localhost"));
 }
 
+TEST(Config, default_cors_origins_are_a_list_of_strings) {
+  const auto with = [](const std::string& value) {
+    return check_config(
+        replaced(good_text(), "[s3]\n", "[s3]\ndefault_cors_origins = " + value + "\n"), "f");
+  };
+  EXPECT_THAT(with("['https://*.test']").config->s3_default_cors_origins,
+              ::testing::ElementsAre("https://*.test"));
+  EXPECT_TRUE(with("[]").config->s3_default_cors_origins.empty());
+  for (const char* value : {"'*'", "[1]", "['']"})
+    EXPECT_THAT(with(value).report("f"), HasSubstr("must list origins")) << value;
+}
+
 TEST(Config, tls_and_domains_of_s3) {
   const auto with = [](const std::string& lines) {
     return check_config(replaced(good_text(), "[s3]\n", "[s3]\n" + lines), "/etc/n1/c.toml");

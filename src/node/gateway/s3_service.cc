@@ -79,6 +79,8 @@ S3Loop::Parts S3Service::parts(const Options& options, s3::Services services,
   gateway.rs = [this] { return node_.rs(); };
   gateway.domains = config().s3_domains;
   gateway.trusted_proxies = config().s3_trusted_proxies;
+  gateway.default_cors_origins =
+      config().startup.minio.cors_origins.value_or(config().s3_default_cors_origins);
   gateway.bucket_changes = bucket_changes_;
   gateway.takes_signature_v2 = config().s3_takes_signature_v2;
   const std::uint32_t requests_max = config().limits.requests_max;
