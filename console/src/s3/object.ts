@@ -49,7 +49,7 @@ export function publicUrl({ bucket, key }: ObjectId): string {
   return `${currentUser().s3_url}/${bucket}/${path}`;
 }
 
-// S3 returns metadata beyond ASCII as the encoded words of RFC 2047.
+// S3 returns metadata beyond ASCII as the encoded words of RFC 2047, or under the MinIO profile as UTF-8 bytes.
 function decodeWords(value: string): string {
   const decode = (_: string, encoding: string, text: string) => {
     const bytes =
@@ -61,7 +61,8 @@ function decodeWords(value: string): string {
     return new TextDecoder().decode(Uint8Array.from(bytes, (byte) => byte.charCodeAt(0)));
   };
   try {
-    return value.replace(/=\?UTF-8\?([BQ])\?([^?]*)\?=(?:\s+(?==\?))?/gi, decode);
+    const text = new TextDecoder("utf-8", { fatal: true }).decode(Uint8Array.from(value, (byte) => byte.charCodeAt(0)));
+    return text.replace(/=\?UTF-8\?([BQ])\?([^?]*)\?=(?:\s+(?==\?))?/gi, decode);
   } catch {
     return value;
   }
