@@ -204,6 +204,30 @@ TEST(ObjectPut, what_is_refused_leaves_no_shards) {
   EXPECT_TRUE(test.text("kept") == bytes_of(700'000, 1));
 }
 
+TEST(ObjectPut, a_staged_object_is_invisible_until_its_commit_and_can_be_discarded) {
+  TestStore test{3};
+  ASSERT_TRUE(test.put("key", std::string{"old"}));
+  const std::size_t kept = stored_shards(test);
+  for (const bool commits : {false, true}) {
+    TextBody body{bytes_of(700'000, 1)};
+    PutRequest request;
+    request.bucket = "bucket";
+    request.key = "key";
+    request.body = &body;
+    const auto staged = test.cluster.run(test.store.stage(std::move(request)));
+    ASSERT_TRUE(staged);
+    EXPECT_GT(stored_shards(test), kept);
+    EXPECT_EQ(test.text("key"), "old");
+    if (commits) {
+      ASSERT_TRUE(test.cluster.run((*staged)->commit()));
+      EXPECT_TRUE(test.text("key") == bytes_of(700'000, 1));
+    } else {
+      (*staged)->discard();
+      EXPECT_EQ(stored_shards(test), kept);
+    }
+  }
+}
+
 TEST(ObjectPut, what_breaks_off_leaves_no_shards) {
   TestStore test{3};
   for (const std::size_t at : {100UL, 320'000UL, 400'000UL, 999'999UL}) {
