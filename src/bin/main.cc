@@ -1,6 +1,6 @@
 #include <csignal>
 
-#include "cli/cli.h"
+#include "cli/server/minio_command.h"
 
 // Of jemalloc: memory that is free goes back to the system within seconds, and few threads share
 // few arenas, so that what a node holds is what it uses. Half a second instead of five saves 5 MiB
@@ -13,5 +13,5 @@ const char* malloc_conf = "dirty_decay_ms:5000,muzzy_decay_ms:0,narenas:4,backgr
 int main(int argc, char** argv) {
   // A peer or client that is gone is an error of the write, not the end of the process.
   std::signal(SIGPIPE, SIG_IGN);
-  return predastore::cli::run(argc, argv);
+  return predastore::cli::run_by_name(argc, argv);
 }

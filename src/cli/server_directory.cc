@@ -14,6 +14,7 @@
 #include "cli/drives/start_plan.h"
 #include "cli/exit_codes.h"
 #include "cli/joining/node_add.h"
+#include "cli/server/bucket_directories.h"
 #include "cli/server/cluster_secret.h"
 #include "cli/server/config_update.h"
 #include "cli/server/new_node.h"
@@ -142,6 +143,8 @@ Result<node::Config> prepare_node(const ServerSettings& settings) {
   if (!plan) return create_node(settings, survey, directories);
   PREDA_TRY(node::Config config, apply_plan(settings, survey, *std::move(plan)));
   config.absent_mounts = survey.absent_mounts(config);
+  config.startup = settings.startup;
+  config.startup.minio.directory_buckets = find_bucket_directories(settings, config);
   return config;
 }
 
@@ -156,7 +159,6 @@ int exit_code_of(const Error& error) {
 int serve_directories(const ServerSettings& settings, const std::string& log_file) {
   auto config = prepare_node(settings);
   if (!config) return fail(exit_code_of(config.error()), config.error().detail);
-  config->startup = settings.startup;
   std::fflush(stdout);
   return serve(*std::move(config), log_file);
 }

@@ -4,8 +4,13 @@
 #include <unistd.h>
 
 #include <filesystem>
+#include <map>
 #include <sstream>
+#include <utility>
 
+#include "cli/server/https_settings.h"
+#include "cli/server/minio_command.h"
+#include "cli/server/minio_settings.h"
 #include "cli/server/ranges.h"
 #include "cli/server/server_commands.h"
 #include "cli/server/variables.h"
@@ -67,6 +72,25 @@ std::string config_file_of(const ServerFlags& flags, const fs::path& working_dir
   return {};
 }
 
+// A process named `minio` may also be a real MinIO.
+bool is_predastore(const fs::path& process, const fs::path& name) {
+  const fs::path program = name.filename() == "minio" ? link_target(process / "exe") : name;
+  return program.filename().string().starts_with("predastore");
+}
+
+std::string certificate_file_of(const ServerFlags& flags,
+                                const std::vector<std::string>& environment,
+                                const fs::path& working_directory) {
+  std::map<std::string, std::string> values;
+  for (const char* const name : {"HOME", kMinioDefaultsVariable, kTlsCertificateVariable})
+    values[name] = variable_in(environment, name);
+  Variables variables{std::move(values)};
+  const std::string directory = certs_directory_of(flags, variables);
+  const fs::path file = working_directory / directory / kMinioCertificateFile;
+  std::error_code ignored;
+  return !directory.empty() && fs::exists(file, ignored) ? file.string() : std::string{};
+}
+
 }  // namespace
 
 RunningServers find_running_servers() {
@@ -77,10 +101,8 @@ RunningServers find_running_servers() {
     const fs::path& process = entry->path();
     RunningServer server{.pid = process.filename()};
     if (server.pid.find_first_not_of("0123456789") != std::string::npos) continue;
-    const std::vector<std::string> words = load_words(process / "cmdline");
-    if (words.size() < 2 || words[1] != "server" ||
-        !fs::path{words[0]}.filename().string().starts_with("predastore"))
-      continue;
+    const std::vector<std::string> words = translate_minio_command(load_words(process / "cmdline"));
+    if (words.size() < 2 || words[1] != "server" || !is_predastore(process, words[0])) continue;
     if (!runs_as_caller(process)) {
       servers.has_other_users = true;
       continue;
@@ -92,6 +114,8 @@ RunningServers find_running_servers() {
       if (flags->directories.empty())
         flags->directories = NamedValue{.text = variable_in(environment, "MINIO_VOLUMES")}.items();
       server.config_file = config_file_of(*flags, link_target(process / "cwd"));
+      server.certificate_file =
+          certificate_file_of(*flags, environment, link_target(process / "cwd"));
     }
     // --log-file redirects standard error too.
     if (std::error_code ignored; fs::is_regular_file(process / "fd/2", ignored))

@@ -10,6 +10,7 @@ struct RunningServer {
   std::string config_file{};         // empty if the command line does not lead to one
   std::string log_file{};            // empty unless standard error is a regular file
   std::string directory_variable{};  // its PREDASTORE_DIR
+  std::string certificate_file{};    // from --certs-dir or its default, if the file exists
 };
 
 struct RunningServers {

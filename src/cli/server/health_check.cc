@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cli/cluster/admin_client.h"
+#include "cli/cluster/running_servers.h"
 #include "cli/commands.h"
 #include "cli/demo/demo_layout.h"
 #include "cli/exit_codes.h"
@@ -17,6 +18,7 @@
 #include "env/run_task.h"
 #include "env/sync.h"
 #include "http/client.h"
+#include "node/drives/new_drive.h"
 
 namespace predastore::cli {
 namespace {
@@ -38,6 +40,10 @@ Result<LocalNode> find_local_node(const HealthOptions& options) {
   const auto config = config_of_cluster(options.config_file, options.directory);
   if (config) {
     if (certificate_file.empty()) certificate_file = config->s3_tls_certificate_file;
+    for (const RunningServer& server : find_running_servers().own) {
+      if (!server.certificate_file.empty() && node::is_same_place(server.config_file, config->path))
+        certificate_file = server.certificate_file;
+    }
     return LocalNode{config->s3_address, certificate_file};
   }
   if (!options.config_file.empty() || !options.directory.empty()) return config.error();
@@ -131,6 +137,22 @@ int check_health(const HealthOptions& options) {
     print_json_result({{"ok", true}});
   else
     fmt::print("ok\n");
+  return kExitOk;
+}
+
+int wait_until_healthy() {
+  ProductionHost host{1};
+  const HealthOptions local;
+  for (std::string reported;;) {
+    const Result<void> probed = probe_once(host, local);
+    if (probed) break;
+    const Error& error = probed.error();
+    if (error.code == ErrorCode::InvalidArgument) return fail(kExitFailed, error.detail);
+    if (std::exchange(reported, error.detail) != error.detail)
+      fmt::print(stderr, "waiting for the local server: {}\n", error.detail);
+    run_until_done(host.loop, sleep_for(host.environment().clock, 100ms));
+  }
+  fmt::print("The cluster 'local' is ready\n");  // scripts search for this text
   return kExitOk;
 }
 

@@ -18,5 +18,7 @@ struct HealthOptions {
 
 // `predastore health`. Returns only 0 or 1, as container runtimes require.
 int check_health(const HealthOptions& options);
+// `mc ready local`: polls the local node without a time limit.
+int wait_until_healthy();
 
 }  // namespace predastore::cli

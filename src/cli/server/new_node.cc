@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <filesystem>
 #include <system_error>
@@ -10,12 +11,14 @@
 
 #include "cli/demo/demo_layout.h"
 #include "cli/joining/first_node.h"
+#include "cli/server/bucket_directories.h"
 #include "cli/server/cluster_secret.h"
 #include "cli/server/config_update.h"
 #include "cli/server/discovery.h"
 #include "cli/server/https_settings.h"
 #include "model/rs_scheme.h"
 #include "node/drives/new_drive.h"
+#include "node/drives/saved_files.h"
 
 namespace predastore::cli {
 namespace {
@@ -33,22 +36,43 @@ Result<void> check_writable(const std::string& directory) {
                   reason, ::getuid()));
 }
 
-Result<void> check_empty(DriveSurvey& survey, const std::string& directory, bool is_first) {
+Result<void> check_usable(DriveSurvey& survey, const std::string& directory) {
   PREDA_CHECK(node::check_fstab(directory));
   const DirectoryContents& contents = survey.at(directory);
   if (!contents.problem.empty()) return make_error(ErrorCode::Io, contents.problem);
   if (contents.names.contains(".minio.sys"))
     return make_error(
         ErrorCode::AlreadyExists,
-        fmt::format("{} contains MinIO data, which Predastore cannot read. Use an empty directory, "
-                    "and copy the objects from MinIO with an S3 client such as rclone",
-                    directory));
+        fmt::format(
+            "{} contains MinIO data, which Predastore cannot read. Nothing was changed. Keep MinIO "
+            "running on this directory, start Predastore on an empty one, and copy the data with "
+            "`predastore import`. See the guide \"Migrating from MinIO\"",
+            directory));
+  return {};
+}
+
+// The bucket directories in `directory`, and the entry that leads to the certificates.
+std::vector<std::string> expected_entries(const ServerSettings& settings,
+                                          const std::string& directory,
+                                          std::vector<std::string> buckets) {
+  std::erase_if(buckets,
+                [&](const std::string& name) { return !is_unused(directory + "/" + name); });
+  if (settings.certs_directory.empty()) return buckets;
+  const std::filesystem::path certs = node::resolved_path(settings.certs_directory);
+  // Never the node's data directory, which may hold the remains of another node.
+  const std::string entry = *certs.lexically_relative(directory).begin();
+  if (entry != FirstNode{}.data_dir) buckets.push_back(entry);
+  return buckets;
+}
+
+Result<void> check_empty(const std::string& directory, const std::vector<std::string>& expected,
+                         bool is_first) {
   const bool is_resumable = is_first && is_incomplete_node(directory);
-  if (!is_resumable && !is_unused(directory))
+  if (!is_resumable && !is_unused(directory, expected))
     return make_error(
         ErrorCode::AlreadyExists,
         fmt::format("{} has other files{}, and no predastore.toml. Use an empty or new directory",
-                    directory, node::example_of_other_files(directory)));
+                    directory, node::example_of_other_files(directory, expected)));
   return check_writable(directory);
 }
 
@@ -113,9 +137,15 @@ void print_new_node(const FirstNode& created, node::Config config, const node::R
 Result<node::Config> create_node(const ServerSettings& settings, DriveSurvey& survey,
                                  const std::vector<std::string>& directories) {
   for (const std::string& directory : directories) {
-    PREDA_CHECK(check_empty(survey, directory, directory == directories.front()));
+    PREDA_CHECK(check_usable(survey, directory));
+  }
+  const std::vector<std::string> buckets = find_bucket_directories(settings, directories.front());
+  for (const std::string& directory : directories) {
+    PREDA_CHECK(check_empty(directory, expected_entries(settings, directory, buckets),
+                            directory == directories.front()));
   }
   FirstNode wanted;
+  wanted.expected_entries = expected_entries(settings, directories.front(), buckets);
   wanted.directory = directories.front();
   wanted.more_drives.assign(directories.begin() + 1, directories.end());
   wanted.address = first_address(settings);
@@ -126,6 +156,7 @@ Result<node::Config> create_node(const ServerSettings& settings, DriveSurvey& su
   PREDA_TRY(const node::RootKey key, make_first_node(wanted));
   PREDA_TRY(node::Config config, store_settings(settings, wanted.directory + "/predastore.toml"));
   config.startup = settings.startup;
+  config.startup.minio.directory_buckets = buckets;
   apply_https_settings(config);
   print_new_node(wanted, config, key);
   return config;

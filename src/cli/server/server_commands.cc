@@ -68,6 +68,8 @@ void add_server_flags(CLI::App* app, ServerFlags* flags) {
   app->add_option("--keyring", flags->keyring,
                   "With DIR: keep the master keys in this file instead of in every DIR. The "
                   "setting is saved");
+  app->add_option("-S,--certs-dir", flags->certs_directory,
+                  "Serve HTTPS if this directory contains public.crt and private.key");
   // MinIO's flags are hidden. Those for its log format have no effect.
   app->add_option("--console-address", flags->console_address)->group("");
   app->add_flag("--quiet,--json,--anonymous")->group("");

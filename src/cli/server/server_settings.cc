@@ -15,6 +15,7 @@
 #include "cli/server/console_settings.h"
 #include "cli/server/encryption_settings.h"
 #include "cli/server/https_settings.h"
+#include "cli/server/minio_settings.h"
 #include "cli/server/ranges.h"
 #include "model/bucket_name.h"
 #include "node/audit/audit_sink.h"
@@ -55,7 +56,7 @@ Result<std::string> parse_host(const NamedValue& source, const std::string& text
       "invalid host \"{}\". Use a name or an IP address, without scheme or port", text));
 }
 
-Result<std::optional<node::RootKey>> load_declared_key(Variables& variables) {
+Result<void> load_declared_key(Variables& variables, node::StartupOptions& startup) {
   constexpr std::array kPairs = {
       std::pair{"PREDASTORE_ROOT_ACCESS_KEY", "PREDASTORE_ROOT_SECRET_KEY"},
       std::pair{"MINIO_ROOT_USER", "MINIO_ROOT_PASSWORD"},
@@ -70,9 +71,11 @@ Result<std::optional<node::RootKey>> load_declared_key(Variables& variables) {
       return id.invalid("an access key id must have 3 to 128 characters of A-Z a-z 0-9 _ . @ + -");
     if (secret.text.size() < 8 || secret.text.size() > 256 || !is_single_line(secret.text))
       return secret.invalid("a secret key must be one line of 8 to 256 characters");
-    return std::optional{node::RootKey{id.text, secret.text}};
+    startup.root_key = node::RootKey{id.text, secret.text};
+    startup.minio.supplies_root_key = id.name.starts_with("MINIO_");
+    break;
   }
-  return std::optional<node::RootKey>{};
+  return {};
 }
 
 Result<void> load_audit_options(Variables& variables, node::StartupOptions& startup) {
@@ -115,7 +118,7 @@ Result<void> add_declared_buckets(const NamedValue& list, admin::api::Manifest& 
 
 Result<node::StartupOptions> load_startup_options(const ServerFlags& flags, Variables& variables) {
   node::StartupOptions startup;
-  PREDA_TRY(startup.root_key, load_declared_key(variables));
+  PREDA_CHECK(load_declared_key(variables, startup));
   PREDA_TRY(const NamedValue buckets,
             variables.load({"PREDASTORE_BUCKETS", "MINIO_DEFAULT_BUCKETS"}));
   admin::api::Manifest manifest;
@@ -292,6 +295,7 @@ Result<ServerSettings> load_server_settings(const ServerFlags& flags, Variables&
   if (!flags.console.empty()) settings.console = settings.startup.console.address;
   PREDA_CHECK(load_keyring_path(flags, variables, settings));
   PREDA_CHECK(load_peers(variables, hostname, settings));
+  PREDA_CHECK(load_minio_settings(flags, variables, settings));
   return settings;
 }
 

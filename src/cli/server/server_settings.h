@@ -26,6 +26,7 @@ struct ServerFlags {
   std::string console{};
   std::string keyring{};
   std::string console_address{};  // MinIO's flag, which is not saved
+  std::string certs_directory{};
 };
 
 // Flags and environment variables, combined and validated: docs/reference/environment.md. An empty
@@ -38,6 +39,7 @@ struct ServerSettings {
   std::string console;        // HOST:PORT, or "off"
   std::string region;
   std::string keyring;  // an absolute path
+  std::string certs_directory;
   std::vector<std::string> domains;
   std::vector<std::string> peers;  // sorted hosts, including `host`
   crypto::Secret cluster_secret;   // set together with `peers`

@@ -1,7 +1,9 @@
 #include <algorithm>
 
+#include "cli/server/minio_command.h"
 #include "cli/server/ranges.h"
 #include "cli/server/server_settings.h"
+#include "telemetry/log.h"
 
 // Accepted values must be safe to write between quotes in a configuration file.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -9,8 +11,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string text{reinterpret_cast<const char*>(data), size};
   const auto expanded = cli::expand_ranges(text, 16);
   PREDA_ASSERT(!expanded || (!expanded->empty() && expanded->size() <= 16));
-  for (const char* name : {"PREDASTORE_PEERS", "PREDASTORE_LISTEN", "PREDASTORE_REGION",
-                           "PREDASTORE_DOMAINS", "PREDASTORE_BUCKETS"}) {
+  predastore::telemetry::set_log_level(predastore::telemetry::LogLevel::error);
+  const std::vector<std::string> words = cli::NamedValue{.text = text}.items();
+  PREDA_ASSERT(words.size() - cli::translate_minio_command(words).size() <= 1);
+  for (const char* name :
+       {"PREDASTORE_PEERS", "PREDASTORE_LISTEN", "PREDASTORE_REGION", "PREDASTORE_DOMAINS",
+        "PREDASTORE_BUCKETS", "MINIO_KMS_SECRET_KEY", "MINIO_API_CORS_ALLOW_ORIGIN"}) {
     std::map<std::string, std::string> values{{"PREDASTORE_PEERS", "n1"},
                                               {"PREDASTORE_CLUSTER_SECRET", std::string(32, 'x')},
                                               {"MINIO_ROOT_USER", "abc"},
@@ -20,7 +26,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const auto settings = cli::load_server_settings({{"data"}}, variables, "n1");
     if (!settings) continue;
     PREDA_ASSERT(std::ranges::count(settings->peers, settings->host) == 1);
-    std::string written = settings->host + settings->region;
+    std::string written =
+        settings->host + settings->region + settings->startup.minio.master_key_name;
     if (settings->listen) written += settings->listen->host;
     for (const std::string& domain : settings->domains) written += domain;
     PREDA_ASSERT(written.find_first_of("\"\\\n") == std::string::npos);

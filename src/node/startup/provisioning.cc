@@ -12,6 +12,7 @@
 #include "meta/settings.h"
 #include "node/gateway/health.h"
 #include "node/node.h"
+#include "node/startup/minio_setup.h"
 #include "node/startup/side_server.h"
 #include "telemetry/log.h"
 
@@ -31,7 +32,7 @@ constexpr const char* kEncryptionNeedsUpgrade =
 class Provisioner {
  public:
   Provisioner(Environment env, Node& node)
-      : env_(env), node_(node), wanted_(node.config().startup) {}
+      : env_(env), node_(node), wanted_(node.config().startup), minio_(env, node) {}
 
   Task<Result<void>> apply() {
     if (wanted_.root_key) {
@@ -40,8 +41,10 @@ class Provisioner {
     if (wanted_.encrypts_by_default.has_value()) {
       PREDA_CO_CHECK(co_await set_encryption(*wanted_.encrypts_by_default));
     }
-    if (wanted_.manifest == nullptr) co_return Result<void>{};
-    co_return co_await apply_manifest();
+    if (wanted_.manifest != nullptr) {
+      PREDA_CO_CHECK(co_await apply_manifest());
+    }
+    co_return co_await minio_.finish();
   }
 
  private:
@@ -55,6 +58,9 @@ class Provisioner {
     if (!previous && wanted_.peer_count > 1) {
       PREDA_CO_CHECK(co_await check_cluster_formed());
     }
+    PREDA_CO_CHECK(co_await minio_.initialize_new_cluster());
+    // A missing variable must not open an existing cluster to a key that everyone knows.
+    if (wanted_.minio.uses_default_key) co_return Result<void>{};
     access::AccessKey key{id, crypto::Secret{root->secret_access_key}};
     PREDA_CO_TRY(const auto stored, co_await node_.keys().secret_of(id, deadline()));
     if (stored != key.secret) {
@@ -139,6 +145,7 @@ class Provisioner {
   Environment env_;
   Node& node_;
   const StartupOptions& wanted_;
+  MinioSetup minio_;
 };
 
 }  // namespace

@@ -1,0 +1,79 @@
+#include "cli/server/bucket_directories.h"
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <string_view>
+#include <utility>
+
+#include "model/bucket_name.h"
+#include "node/drives/mount_points.h"
+#include "node/drives/new_drive.h"
+#include "node/drives/saved_files.h"
+#include "telemetry/log.h"
+
+namespace predastore::cli {
+namespace {
+
+// A directory with one of these names would keep the node from creating the file.
+constexpr auto kNodeFileNames = std::to_array<std::string_view>(
+    {"ca.key", "ca.pem", "drive.id", "drives.map", node::kKeyringFile, "node.key", "node.pem",
+     "operator.key", "operator.pem", node::kHomeConfigFile});
+
+std::vector<std::string> list_bucket_directories(const ServerSettings& settings,
+                                                 const std::string& directory,
+                                                 std::vector<std::string> used_paths) {
+  const node::MinioStartup& minio = settings.startup.minio;
+  if (!minio.has_image_defaults && !minio.supplies_root_key) return {};
+  used_paths.push_back(settings.certs_directory);
+  used_paths.push_back(settings.keyring);
+  std::erase(used_paths, "");
+  const node::MountTable mounts = node::MountTable::load();
+  std::vector<std::string> names;
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry{directory, error}, end; !error && entry != end;
+       entry.increment(error)) {
+    const std::string path = entry->path();
+    std::string name = entry->path().filename();
+    const auto contains = [&path](const std::string& used) {
+      return node::is_beneath(node::absolute_path(used), path);
+    };
+    std::error_code ignored;
+    if (!is_bucket_name(name) || std::ranges::count(kNodeFileNames, std::string_view{name}) > 0 ||
+        std::ranges::any_of(used_paths, contains) ||
+        !std::filesystem::is_directory(entry->symlink_status(ignored)) || !node::is_unused(path))
+      continue;
+    if (mounts.mounted.contains(path) || mounts.expected.contains(path)) {
+      telemetry::log_warn(
+          "created no bucket for a mount point, because objects would not be stored there. Mount "
+          "the volume at the parent directory",
+          {{"directory", path}});
+      continue;
+    }
+    names.push_back(std::move(name));
+  }
+  std::ranges::sort(names);
+  return names;
+}
+
+}  // namespace
+
+std::vector<std::string> find_bucket_directories(const ServerSettings& settings,
+                                                 const std::string& directory) {
+  return list_bucket_directories(settings, directory, {});
+}
+
+std::vector<std::string> find_bucket_directories(const ServerSettings& settings,
+                                                 const node::Config& config) {
+  const std::string home = std::filesystem::path{config.path}.parent_path();
+  std::vector<std::string> used{config.data_dir, config.keyring_file};
+  for (const node::DriveEntry& drive : node::drives_of(config)) used.push_back(drive.directory);
+  // The subdirectories of a drive are the node's own.
+  const auto is_home = [&home](const std::string& path) {
+    return !path.empty() && node::absolute_path(path) == home;
+  };
+  if (node::is_saved_config(config.path) || std::ranges::any_of(used, is_home)) return {};
+  return list_bucket_directories(settings, home, std::move(used));
+}
+
+}  // namespace predastore::cli

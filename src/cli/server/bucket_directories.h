@@ -1,0 +1,19 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/server/server_settings.h"
+
+// Setups for MinIO create a bucket with `mkdir DIR/NAME`. The directory only declares the bucket:
+// the server neither writes to it nor removes it.
+namespace predastore::cli {
+
+// The sorted names of the subdirectories that declare a bucket. None unless the setup is for MinIO.
+std::vector<std::string> find_bucket_directories(const ServerSettings& settings,
+                                                 const std::string& directory);
+// The same for the home directory of an existing node, without the directories that the node uses.
+std::vector<std::string> find_bucket_directories(const ServerSettings& settings,
+                                                 const node::Config& config);
+
+}  // namespace predastore::cli

@@ -1,0 +1,66 @@
+#include "cli/server/minio_settings.h"
+
+#include <utility>
+
+#include "base/text.h"
+#include "cli/server/https_settings.h"
+#include "kms/key_records.h"
+#include "telemetry/log.h"
+
+namespace predastore::cli {
+namespace {
+
+// The value is NAME:BASE64. Errors never quote it.
+Result<std::string> load_master_key_name(Variables& variables) {
+  constexpr std::size_t kKeyBytes = 32;
+  PREDA_TRY(const NamedValue value, variables.load({"MINIO_KMS_SECRET_KEY"}));
+  if (value.text.empty()) return std::string{};
+  const std::size_t colon = value.text.find(':');
+  if (colon == std::string::npos ||
+      from_base64(value.text.substr(colon + 1)).value_or("").size() != kKeyBytes)
+    return value.invalid("must be NAME:KEY, where KEY is 32 bytes in base64");
+  std::string name = value.text.substr(0, colon);
+  if (const auto valid = kms::check_key_name(name); !valid)
+    return value.invalid(valid.error().detail);
+  return name;
+}
+
+bool has_minio_defaults(const ServerFlags& flags, Variables& variables) {
+  return variables.get(kMinioDefaultsVariable) == "on" && flags.config_file.empty();
+}
+
+}  // namespace
+
+Result<void> load_minio_settings(const ServerFlags& flags, Variables& variables,
+                                 ServerSettings& settings) {
+  const NamedValue defaults{kMinioDefaultsVariable, variables.get(kMinioDefaultsVariable)};
+  if (!defaults.text.empty() && defaults.text != "on" && defaults.text != "off")
+    return defaults.invalid("must be on or off");
+  node::MinioStartup& minio = settings.startup.minio;
+  minio.has_image_defaults = has_minio_defaults(flags, variables);
+  if (minio.has_image_defaults && !settings.startup.root_key) {
+    settings.startup.root_key = node::RootKey{node::kMinioDefaultKey, node::kMinioDefaultKey};
+    minio.supplies_root_key = true;
+    minio.uses_default_key = true;
+  }
+  settings.certs_directory = certs_directory_of(flags, variables);
+  PREDA_CHECK(load_certs_directory(settings.certs_directory, settings.startup));
+  PREDA_TRY(const NamedValue origins, variables.load({"MINIO_API_CORS_ALLOW_ORIGIN"}));
+  if (!origins.text.empty()) minio.cors_origins = origins.items();
+  // Earlier releases ignored this variable, so it must not prevent a start.
+  if (auto name = load_master_key_name(variables)) {
+    minio.master_key_name = *std::move(name);
+  } else {
+    telemetry::log_warn("ignored an invalid MinIO setting", {{"reason", name.error().detail}});
+  }
+  return {};
+}
+
+std::string certs_directory_of(const ServerFlags& flags, Variables& variables) {
+  if (!flags.certs_directory.empty()) return flags.certs_directory;
+  if (!has_minio_defaults(flags, variables) || !variables.get(kTlsCertificateVariable).empty())
+    return {};
+  return variables.get("HOME") + "/.minio/certs";
+}
+
+}  // namespace predastore::cli

@@ -1,0 +1,20 @@
+#pragma once
+
+#include <string>
+
+#include "cli/server/server_settings.h"
+
+// The settings of MinIO that are not aliases of Predastore's: docs/reference/environment.md.
+namespace predastore::cli {
+
+// Only the -minio image sets it.
+inline constexpr const char* kMinioDefaultsVariable = "PREDASTORE_MINIO_DEFAULTS";
+
+// Runs after all other settings are loaded, because it supplies defaults for them.
+Result<void> load_minio_settings(const ServerFlags& flags, Variables& variables,
+                                 ServerSettings& settings);
+
+// The directory with public.crt and private.key; empty if the server does not search for them.
+std::string certs_directory_of(const ServerFlags& flags, Variables& variables);
+
+}  // namespace predastore::cli

@@ -1,0 +1,165 @@
+#include "node/startup/minio_setup.h"
+
+#include <string>
+#include <utility>
+
+#include "access/access_keys.h"
+#include "access/rules/accounts.h"
+#include "access/rules/keys.h"
+#include "admin/access/apply.h"
+#include "kms/key_manager.h"
+#include "meta/settings.h"
+#include "node/node.h"
+#include "telemetry/log.h"
+
+namespace predastore::node {
+namespace {
+
+constexpr Duration kMinioStepTimeout = 3s;
+constexpr Duration kMinioRetryFor = 10s;
+
+// No identity was ever changed and there is no key, so no client has used the cluster.
+bool has_never_had_a_key(const access::AccessState& state) {
+  return state.feature_level() >= feature::kMinioProfile && state.generation() == 1 &&
+         state.list(access::records::kKeys).empty();
+}
+
+Result<void> put_key_and_profile(access::Transaction& transaction, const RootKey& root) {
+  if (!has_never_had_a_key(transaction.state())) return {};  // a peer was faster
+  meta::pb::AccessKey key;
+  key.set_id(root.access_key_id);
+  key.set_secret(root.secret_access_key);
+  key.set_account(transaction.state().first_account().id);
+  key.set_is_enabled(true);
+  PREDA_CHECK(access::create_key(transaction, std::move(key)));
+  return access::set_options(transaction, {.has_minio_profile = true});
+}
+
+void warn_needs_profile(const char* setting) {
+  telemetry::log_warn(
+      "ignored a MinIO setting, because the MinIO profile is off. To use it, run `predastore "
+      "cluster set --minio-profile on` and restart",
+      {{"setting", setting}});
+}
+
+}  // namespace
+
+MinioSetup::MinioSetup(Environment env, Node& node)
+    : env_(env), node_(node), wanted_(node.config().startup.minio) {}
+
+Instant MinioSetup::deadline() const { return env_.clock.now() + kMinioStepTimeout; }
+
+// Order of writes: the record of the key's id, so that a later root key always replaces this one;
+// then the key and the profile in one transaction. After a crash before that, the cluster is still
+// new.
+Task<Result<void>> MinioSetup::initialize_new_cluster() {
+  const std::optional<RootKey>& root = node_.config().startup.root_key;
+  // A key file means that the cluster was created without MinIO's variables.
+  if (!root || !wanted_.supplies_root_key || !node_.config().root_key_file.empty())
+    co_return Result<void>{};
+  PREDA_CO_TRY(const auto state, co_await node_.access().latest(deadline()));
+  if (!has_never_had_a_key(*state)) co_return Result<void>{};
+  PREDA_CO_TRY(const auto buckets, co_await node_.meta().list_buckets(deadline()));
+  if (!buckets.empty()) co_return Result<void>{};
+  PREDA_CO_CHECK(
+      co_await meta::settings::kDeclaredRootKey.put(node_.meta(), root->access_key_id, deadline()));
+  access::Edit edit = [key = *root](access::Transaction& transaction) {
+    return put_key_and_profile(transaction, key);
+  };
+  co_return co_await node_.access().change(std::move(edit), deadline());
+}
+
+Task<Result<void>> MinioSetup::finish() {
+  // Without any declaration, the S3 port opens before the metadata is available.
+  if (!node_.config().startup.root_key && wanted_.master_key_name.empty() && !wanted_.cors_origins)
+    co_return Result<void>{};
+  PREDA_CO_TRY(const auto state, co_await node_.access().latest(deadline()));
+  const bool has_profile = state->options().has_minio_profile;
+  // An existing cluster changes only if its operator has chosen the profile or the image.
+  if (has_profile || wanted_.has_image_defaults) {
+    PREDA_CO_CHECK(co_await create_buckets());
+    PREDA_CO_CHECK(co_await create_master_key());
+  } else {
+    if (!wanted_.directory_buckets.empty()) warn_needs_profile("bucket directories");
+    if (!wanted_.master_key_name.empty()) warn_needs_profile("MINIO_KMS_SECRET_KEY");
+  }
+  PREDA_CO_CHECK(co_await report_default_key());
+  report_profile(has_profile);
+  co_return Result<void>{};
+}
+
+// A bucket of another account or a full cluster must not keep the node from starting.
+Task<Result<void>> MinioSetup::create_buckets() {
+  const admin::ApplyTarget target{env_, node_.meta(), node_.access(), node_.rs(),
+                                  node_.config().region};
+  for (const std::string& name : wanted_.directory_buckets) {
+    const auto found = co_await node_.meta().get_bucket(name, deadline());
+    if (found) continue;
+    if (found.error().code != ErrorCode::NotFound) co_return found.error();
+    admin::api::Manifest manifest;
+    manifest.buckets.emplace_back(name, admin::api::BucketSettings{});
+    const auto applied = co_await admin::apply_manifest(target, manifest);
+    if (applied) {
+      telemetry::log_info("created a bucket for an empty directory", {{"name", name}});
+      continue;
+    }
+    if (may_retry()) co_return make_error(ErrorCode::Unavailable, applied.error().detail);
+    telemetry::log_error("failed to create a bucket for an empty directory; serving without it",
+                         {{"name", name}, {"error", applied.error().detail}});
+  }
+  co_return Result<void>{};
+}
+
+Task<Result<void>> MinioSetup::create_master_key() {
+  if (wanted_.master_key_name.empty()) co_return Result<void>{};
+  const kms::NewKeyVersion request{wanted_.master_key_name};
+  const auto key = co_await node_.key_manager().create_key(request, deadline());
+  if (key || key.error().code == ErrorCode::AlreadyExists) {
+    telemetry::log_warn(
+        "used only the name in MINIO_KMS_SECRET_KEY. The master key was generated, and the "
+        "variable cannot restore it. Back up the keyring with `predastore kms export`",
+        {{"key", request.name}});
+    co_return Result<void>{};
+  }
+  if (may_retry()) co_return make_error(ErrorCode::Unavailable, key.error().detail);
+  telemetry::log_error(
+      "failed to create the master key of MINIO_KMS_SECRET_KEY; requests that name it fail. The "
+      "next start tries again",
+      {{"key", request.name}, {"error", key.error().detail}});
+  co_return Result<void>{};
+}
+
+bool MinioSetup::may_retry() {
+  if (!retry_until_) retry_until_ = env_.clock.now() + kMinioRetryFor;
+  return env_.clock.now() < *retry_until_;
+}
+
+Task<Result<void>> MinioSetup::report_default_key() {
+  PREDA_CO_TRY(const auto secret, co_await node_.keys().secret_of(kMinioDefaultKey, deadline()));
+  if (secret && secret->reveal() == kMinioDefaultKey) {
+    telemetry::log_warn(
+        "found MinIO's default key, which is public: anyone who can connect can use it. Set "
+        "MINIO_ROOT_USER and MINIO_ROOT_PASSWORD to other values",
+        {{"access_key_id", kMinioDefaultKey}});
+  } else if (wanted_.uses_default_key) {
+    telemetry::log_info("kept the existing keys; only a new cluster gets MinIO's default key", {});
+  }
+  co_return Result<void>{};
+}
+
+void MinioSetup::report_profile(bool is_on) const {
+  if (is_on) {
+    telemetry::log_info(
+        "started with the MinIO profile",
+        {{"effects",
+          "any region, default CORS, and in new buckets public policies and no leading slashes"},
+         {"to_disable", "predastore cluster set --minio-profile off"}});
+    return;
+  }
+  if (wanted_.cors_origins) warn_needs_profile("MINIO_API_CORS_ALLOW_ORIGIN");
+  if (wanted_.supplies_root_key || wanted_.has_image_defaults)
+    telemetry::log_info("started without the MinIO profile",
+                        {{"to_enable", "predastore cluster set --minio-profile on"}});
+}
+
+}  // namespace predastore::node

@@ -1,0 +1,36 @@
+#pragma once
+
+#include <optional>
+
+#include "env/environment.h"
+#include "node/config/config.h"
+
+namespace predastore::node {
+
+class Node;
+
+// The steps of provision() for setups that were written for MinIO. Each can be repeated.
+class MinioSetup {
+ public:
+  MinioSetup(Environment env, Node& node);  // `node` outlives this
+
+  // Gives a new cluster the root key and the MinIO profile. Does nothing in any other cluster.
+  Task<Result<void>> initialize_new_cluster();
+  // Creates the buckets of the directories and the master key, and logs the settings in effect.
+  Task<Result<void>> finish();
+
+ private:
+  Instant deadline() const;
+  Task<Result<void>> create_buckets();
+  Task<Result<void>> create_master_key();
+  bool may_retry();  // for a limited time after the first failure
+  Task<Result<void>> report_default_key();
+  void report_profile(bool is_on) const;
+
+  Environment env_;
+  Node& node_;
+  const MinioStartup& wanted_;
+  std::optional<Instant> retry_until_;
+};
+
+}  // namespace predastore::node

@@ -1,0 +1,153 @@
+#!/usr/bin/env python3
+"""Which starts get the MinIO profile, the default key and buckets from directories."""
+import json
+import socket
+
+from botocore.exceptions import ClientError
+
+import harness
+from declared_server import (
+    ACCESS_KEY,
+    ROOT_KEY,
+    SECRET_KEY,
+    DeclaredServerTest,
+    fetch,
+    kill,
+    s3_client,
+)
+from harness import BINARY
+
+MINIO_KEY = {"MINIO_ROOT_USER": ACCESS_KEY, "MINIO_ROOT_PASSWORD": SECRET_KEY}
+MASTER_KEY = {"MINIO_KMS_SECRET_KEY": f"app-key:{'A' * 43}="}
+IMAGE = {"PREDASTORE_MINIO_DEFAULTS": "on"}
+
+
+class MinioStartup(DeclaredServerTest):
+    def setUp(self):
+        super().setUp()
+        self.port = harness.free_s3_port(1)
+        self.address = f"127.0.0.1:{self.port}"
+        self.local = {"PREDASTORE_DIR": "volume", "PREDASTORE_LISTEN": self.address}
+
+    def serve(self, variables):
+        process = self.spawn([BINARY, "minio", "server"], self.local | variables)
+        self.wait_until_healthy(self.address)
+        return process
+
+    def wait_until_healthy(self, address):
+        self.wait_for("healthy", lambda: fetch(address, "/minio/health/cluster")[0] == 200)
+
+    def command(self, *words):
+        done = self.execute([BINARY, *words], self.local)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return done.stdout
+
+    def has_profile(self):
+        return json.loads(self.command("cluster", "show", "--json"))["minio_profile"]
+
+    def buckets(self):
+        return [bucket["Name"] for bucket in s3_client(self.address).list_buckets()["Buckets"]]
+
+    def assert_no_default_key(self):
+        self.assertRaisesRegex(ClientError, "InvalidAccessKeyId",
+                               s3_client(self.address, "minioadmin", "minioadmin").list_buckets)
+
+    def test_an_interrupted_first_start_still_gets_the_profile_once(self):
+        (self.base / "volume/uploads").mkdir(parents=True)
+        # With its admin port taken, the node initializes the cluster but stores no key.
+        with socket.create_server(("127.0.0.1", self.port - 1200)):
+            first = self.spawn([BINARY, "server"], self.local | MINIO_KEY)
+            self.wait_for("the cluster exists",
+                          lambda: "created a master key" in self.log() or first.poll() is not None)
+            kill(first)
+        self.assertTrue((self.base / "volume/predastore.toml").exists())
+        self.assertNotIn("MinIO profile", self.log())
+        second = self.serve(MINIO_KEY)
+        self.assertEqual(self.buckets(), ["uploads"])
+        self.assertTrue(self.has_profile())
+        self.command("cluster", "set", "--minio-profile", "off")
+        kill(second)
+        self.serve(MINIO_KEY)
+        self.assertFalse(self.has_profile())
+
+    def test_an_existing_cluster_keeps_its_behaviour_and_its_keys(self):
+        kill(self.serve(ROOT_KEY))
+        server = self.serve(IMAGE)
+        self.assert_no_default_key()
+        self.assertEqual(self.buckets(), [])
+        kill(server)
+        (self.base / "volume/backups").mkdir()
+        self.serve(MINIO_KEY | MASTER_KEY)
+        self.assertFalse(self.has_profile())
+        self.assertEqual(self.buckets(), [])
+        self.assertNotIn("app-key", self.command("kms", "key", "ls"))
+        self.wait_for("the warning", lambda: '"setting":"MINIO_KMS_SECRET_KEY"' in self.log())
+
+    def test_only_the_image_has_a_default_key(self):
+        server = self.serve({})
+        self.assert_no_default_key()
+        kill(server)
+        self.serve(IMAGE)
+        self.assert_no_default_key()
+        self.assertFalse(self.has_profile())
+
+    def test_peers_get_the_profile_and_restart_while_a_node_is_down(self):
+        def start(number):
+            return self.spawn([BINARY, "server", f"peer{number}"], MINIO_KEY | MASTER_KEY | {
+                "PREDASTORE_PEERS": "127.0.0.{1...3}", "PREDASTORE_HOST": f"127.0.0.{number}",
+                "PREDASTORE_CLUSTER_SECRET": "0123456789abcdef" * 2}, f"peer{number}")
+
+        self.address, self.local = "127.0.0.2:9000", {"PREDASTORE_DIR": "peer2"}
+        for number in (1, 2, 3):
+            (self.base / f"peer{number}/uploads").mkdir(parents=True)
+        peers = [start(number) for number in (1, 2, 3)]
+        for number in (1, 2, 3):
+            self.wait_until_healthy(f"127.0.0.{number}:9000")
+        self.assertTrue(self.has_profile())
+        self.assertIn("app-key", self.command("kms", "key", "ls"))
+        kill(peers[0])
+        kill(peers[1])
+        (self.base / "peer2/reports").mkdir()
+        start(2)
+        self.wait_until_healthy(self.address)
+        self.assertEqual(self.buckets(), ["reports", "uploads"])
+
+    def test_mc_waits_for_the_server_and_rejects_other_commands(self):
+        mc = self.base / "mc"
+        mc.symlink_to(BINARY.resolve())
+        for words in ([], ["ready", "other"], ["ready", "local", "--maintenance"],
+                      ["alias", "set", "local", f"http://{self.address}", "dev", "hunter22"]):
+            done = self.execute([mc, *words], self.local)
+            self.assertEqual(done.returncode, 1)
+            self.assertIn("only `mc ready local`", done.stderr)
+            self.assertNotIn("hunter22", done.stderr)
+        ready = self.spawn([mc, "ready", "local"], self.local, "mc")
+        self.wait_for("mc waits", lambda: "waiting" in self.log("mc"))
+        self.serve(MINIO_KEY | {"MINIO_KMS_SECRET_KEY": "hunter22"})
+        self.assertEqual(ready.wait(120), 0)
+        self.assertIn("MINIO_KMS_SECRET_KEY: must be NAME:KEY", self.log())
+        self.assertNotIn("hunter22", self.log())
+
+    def test_unusable_directories_are_rejected_before_any_write(self):
+        for path in ("plain/uploads", "filled/uploads", "upper/Uploads", "own/keyring", "certs"):
+            (self.base / path).mkdir(parents=True)
+        (self.base / "filled/uploads/photo.png").touch()
+        (self.base / "certs/public.crt").touch()
+        before = sorted(self.base.rglob("*"))
+        for words, variables, message in (
+                (["plain"], ROOT_KEY, 'such as "uploads"'),
+                (["filled"], MINIO_KEY, 'such as "uploads"'),
+                (["plain", "filled"], MINIO_KEY, "filled has other files"),
+                (["upper"], MINIO_KEY, 'such as "Uploads"'),
+                (["own"], MINIO_KEY, 'such as "keyring"'),
+                (["-S", "certs"], MINIO_KEY, "certs/private.key"),
+                ([], IMAGE | {"MINIO_ROOT_PASSWORD": "password"}, "MINIO_ROOT_USER must be set")):
+            with self.subTest(words):
+                done = self.execute([BINARY, "server", *words], self.local | variables)
+                self.assertNotEqual(done.returncode, 0)
+                self.assertIn(message, done.stderr)
+                self.assertEqual(sorted(self.base.rglob("*")), before)
+
+
+if __name__ == "__main__":
+    harness.main()
