@@ -30,7 +30,7 @@ The texts that those files cite from /usr/share/common-licenses are in common/.
 Their code is unmodified. The sources of every Debian version are at https://snapshot.debian.org,
 and those of GCC at https://gcc.gnu.org. Libraries under the LGPL are linked dynamically: you may
 replace them in lib/predastore. If you redistribute this build, the LGPL and the GPL require you to
-provide or offer the sources of those libraries.
+provide or offer the sources of the components under those licences.
 
 """
 
@@ -47,10 +47,10 @@ def output(*command: str | Path) -> str:
     return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True).stdout
 
 
-def find_libraries(program: Path, system: Path, runtime: Path | None) -> list[Path]:
+def find_libraries(programs: list[Path], system: Path, runtime: Path | None) -> list[Path]:
     """Returns the direct and indirect dependencies."""
     found: dict[str, Path] = {}
-    pending = [program]
+    pending = list(programs)
     while pending:
         user = pending.pop()
         for name in re.findall(r"\(NEEDED\).*\[(.+)\]", output("readelf", "--dynamic", user)):
@@ -137,6 +137,23 @@ def add_system_files(root: Path, program: Path, glibc: list[Path]) -> None:
     (root / CA_BUNDLE).write_text("\n".join(path.read_text() for path in certificates))
 
 
+def add_tools(root: Path, system: Path, packages: list[str]) -> list[str]:
+    """Adds the programs of Debian packages and their libraries. Returns all packages used."""
+    listed = output("dpkg-query", "--listfiles", *packages)
+    files = [Path(path) for path in re.findall(r"(?m)^(?:/usr)?/bin/.+", listed)]
+    for file in files:
+        shutil.copy(file, root / "usr/bin", follow_symlinks=False)
+    programs = [file for file in files if file.read_bytes().startswith(b"\x7fELF")]
+    libraries = find_libraries(programs, system, None)
+    for library in libraries:
+        target = root / library.relative_to("/")
+        if (root / "usr/lib/predastore" / library.name).exists():
+            target.symlink_to(f"../predastore/{library.name}")
+        else:
+            shutil.copy(library, target)
+    return [*packages, *owning_packages(libraries)]
+
+
 def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("tree", type=Path, help="the directory that contains bin/predastore")
@@ -146,6 +163,8 @@ def parse_options() -> argparse.Namespace:
     kind.add_argument("--runtime", type=Path,
                       help="take the C++ runtime from this conda prefix, and enforce glibc 2.34")
     kind.add_argument("--root", type=Path, help="add glibc and CA certificates to this image root")
+    parser.add_argument("--tools", nargs="+", metavar="PACKAGE",
+                        help="with --root: add the programs of these Debian packages")
     return parser.parse_args()
 
 
@@ -153,7 +172,7 @@ def main() -> None:
     options = parse_options()
     program = options.tree / "bin/predastore"
     system = Path("/usr/lib", options.triplet)
-    found = find_libraries(program, system, options.runtime)
+    found = find_libraries([program], system, options.runtime)
     glibc = [library for library in found if GLIBC_LIBRARY.fullmatch(library.name)]
     bundled = [library for library in found if library not in glibc]
 
@@ -175,6 +194,8 @@ def main() -> None:
     if options.root:
         add_system_files(options.root, program, glibc)
         packages += ["libc6", "ca-certificates"]
+        if options.tools:
+            packages += add_tools(options.root, system, options.tools)
     components = debian_components(packages) | console_components()
     if options.runtime:
         components |= {conda_component(options.runtime, name) for name in CONDA_PACKAGES.values()}

@@ -78,12 +78,12 @@ def set_up_podman(test_class):
     return base
 
 
-def load_image(directory):
+def load_image(directory, is_for_minio=False):
     """Loads the image in `directory`, or a new build if there is none, and returns its name."""
     directory = pathlib.Path(RELEASE or directory)
-    archive = next(directory.glob("*-image-*"), None) or output(
-        SCRIPTS / "package", "--build", harness.BUILD.resolve(), "--out", directory, "--fast",
-        "image")
+    pattern, kind = ("*-minio-*", "minio-image") if is_for_minio else ("*-image-*", "image")
+    archive = next(directory.glob(pattern), None) or output(
+        SCRIPTS / "package", "--build", harness.BUILD.resolve(), "--out", directory, "--fast", kind)
     return podman("load", "--quiet", "--input", archive).split()[-1]
 
 

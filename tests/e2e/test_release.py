@@ -40,7 +40,7 @@ class Release(unittest.TestCase):
         self.assertCountEqual(
             [line.split(":")[0] for line in checked.splitlines()],
             [self.artefact(each).name for each in
-             ("*-linux-*", "*-image-*", "*.deb", "*.rpm", "*.tgz")])
+             ("*-linux-*", "*-image-*", "*-minio-*", "*.deb", "*.rpm", "*.tgz")])
 
     def test_the_archive_needs_only_glibc_2_34(self):
         root = self.base / "chroot"

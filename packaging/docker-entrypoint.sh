@@ -1,0 +1,6 @@
+#!/bin/sh
+# The entrypoint of the -minio image. Existing setups also call it by its path, /usr/bin/docker-entrypoint.sh.
+case "${1:-}" in
+  "" | server | -*) exec minio "$@" ;;
+  *) exec "$@" ;;
+esac
