@@ -18,6 +18,7 @@ constexpr std::uint32_t kSettingsMax = 1000;
 std::vector<std::string> notes_of(const meta::SettingPage& page) {
   std::uint64_t made_ms = 0;
   bool is_recovered = false;
+  const char* source = "a backup of";
   std::size_t looked = 0;
   repair::AdoptResult sum;
   for (const auto& [name, value] : page.settings) {
@@ -25,6 +26,8 @@ std::vector<std::string> notes_of(const meta::SettingPage& page) {
       (void)std::from_chars(value.data(), value.data() + value.size(), made_ms);
     } else if (name == meta::settings::kIsRecovered.name) {
       is_recovered = true;
+    } else if (name == meta::settings::kIsRestoredFromDrives.name) {
+      source = "the drives, up to";
     } else if (const auto result = repair::AdoptResult::decode(value)) {
       ++looked;
       sum.adopted += result->adopted;
@@ -42,11 +45,11 @@ std::vector<std::string> notes_of(const meta::SettingPage& page) {
   const std::string made = utc_text(WallTime{std::chrono::milliseconds{made_ms}});
   return {
       fmt::format(
-          "the metadata was restored from a backup of {} UTC; {} nodes have scanned their drives: "
+          "the metadata was restored from {} {} UTC; {} nodes have scanned their drives: "
           "{} shards had moved since, {} chunks ({} bytes with parity) were written since and are "
           "orphaned; `heal status` lists objects without data (delete none until all nodes have "
           "finished). The sweep is off until `predastore cluster set --sweep on`",
-          made, looked, sum.adopted, sum.unnamed_chunks, sum.unnamed_bytes),
+          source, made, looked, sum.adopted, sum.unnamed_chunks, sum.unnamed_bytes),
       std::move(reverted)};
 }
 

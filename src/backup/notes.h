@@ -11,6 +11,13 @@ namespace predastore::backup {
 // What people should know of a restore of the metadata; for `status`. Empty when there was none.
 Task<std::vector<std::string>> restore_notes(meta::SettingsService* meta, Instant deadline);
 
+// For the output of `meta restore`.
+inline constexpr const char* kPausedWork =
+    "The sweep is off: orphaned shards are kept until `predastore cluster set --sweep on`.\n"
+    "Lifecycle rules, if any, are paused until `predastore lifecycle enable`.\n"
+    "Imports, if any, are paused. Cancel those that had finished, and only then resume the "
+    "others.\n";
+
 // For the output of `meta restore` and `meta recover`.
 inline constexpr const char* kRevertedProtections =
     "Protections that were added later may have been reverted. Check these before clients write:\n"

@@ -19,12 +19,26 @@ namespace {
 
 constexpr std::size_t kBatchBytes = 1u << 20;
 
+class FileInput final : public BackupInput {
+ public:
+  explicit FileInput(std::shared_ptr<File> file) : file_(std::move(file)) {}
+  Task<Result<Buffer>> take(std::size_t size_bytes) override {
+    PREDA_CO_TRY(Buffer bytes, co_await file_->read(offset_bytes_, size_bytes));
+    offset_bytes_ += bytes.size();
+    co_return std::move(bytes);
+  }
+
+ private:
+  std::shared_ptr<File> file_;
+  std::uint64_t offset_bytes_ = 0;
+};
+
 // The blocks of a file, one after the other.
 class BackupReader {
  public:
-  static Task<Result<std::unique_ptr<BackupReader>>> open(FileSystem* files, std::string path) {
+  static Task<Result<std::unique_ptr<BackupReader>>> open(BackupInput* input) {
     auto reader = std::make_unique<BackupReader>();
-    PREDA_CO_TRY(reader->file_, co_await files->open(std::move(path), FileMode{}));
+    reader->input_ = input;
     PREDA_CO_TRY(const Buffer head, co_await reader->take(BackupDecoder::kFileHeadBytes));
     PREDA_CO_CHECK(reader->decoder_.begin(head));
     PREDA_CO_TRY([[maybe_unused]] const auto block, co_await reader->next());
@@ -45,12 +59,12 @@ class BackupReader {
 
  private:
   Task<Result<Buffer>> take(std::size_t size_bytes) {
-    PREDA_CO_TRY(Buffer bytes, co_await file_->read(at_, size_bytes));
+    PREDA_CO_TRY(Buffer bytes, co_await input_->take(size_bytes));
     at_ += bytes.size();
     co_return std::move(bytes);
   }
 
-  std::shared_ptr<File> file_;
+  BackupInput* input_ = nullptr;
   std::uint64_t at_ = 0;
   BackupDecoder decoder_;
 };
@@ -106,71 +120,86 @@ std::vector<NodeRecord> returning_voters(const cluster::LocalNode& local,
   return returning;
 }
 
-// Writes the records of a state, as they belong into the new one.
+// Writes the records of a backup unchanged, so that the journal applies as it did originally.
+// finish() then turns them into those of a restored cluster.
 class StateWriter {
  public:
-  explicit StateWriter(std::unique_ptr<kv::KeyValueStore> store) : store_(std::move(store)) {}
+  explicit StateWriter(kv::KeyValueStore& store) : store_(store) {}
 
   Result<void> add(BackupDecoder::Block block) {
-    if (block.family.empty()) return {};
+    if (block.family.empty()) return write();  // the end
     const std::vector<std::string> names = meta::family_names();
     const auto family = std::ranges::find(names, block.family);
     if (family == names.end())
       return make_error(ErrorCode::Unsupported, "the backup has the unsupported column family \"" +
                                                     block.family + "\": install a later build");
     const auto index = static_cast<kv::Family>(family - names.begin());
-    for (const BackupDecoder::Record& record : block.records) {
-      PREDA_TRY(auto value, meta::restored_value(index, record.key, record.value));
-      if (!value) continue;
-      size_bytes_ += record.key.size() + value->size();
-      batch_.put(index, record.key, *std::move(value));
+    for (BackupDecoder::Record& record : block.records) {
+      size_bytes_ += record.key.size() + record.value.size();
+      batch_.put(index, std::move(record.key), std::move(record.value));
     }
     return size_bytes_ >= kBatchBytes ? write() : Result<void>{};
   }
-  // The nodes that vote again when they have got the state.
-  Result<std::vector<NodeRecord>> finish(const cluster::LocalNode& local, std::uint64_t made_ms) {
-    PREDA_CHECK(write());
-    PREDA_TRY(const meta::StateSummary summary, meta::summary_of(*store_));
-    add_setting(meta::settings::kRestoredFromMs.name, std::to_string(made_ms));
-    std::vector<NodeRecord> returning = returning_voters(local, summary.nodes);
-    for (const NodeRecord& node : returning)
+  Result<meta::StateSummary> finish(const cluster::LocalNode& local, const StateSource& source) {
+    for (const kv::Family family : meta::families_changed_by_restore()) {
+      PREDA_CHECK(convert(family));
+    }
+    PREDA_TRY(meta::StateSummary summary, meta::summary_of(store_));
+    add_setting(meta::settings::kRestoredFromMs.name, std::to_string(source.time_ms));
+    if (source.replay) add_setting(meta::settings::kIsRestoredFromDrives.name, "1");
+    for (const NodeRecord& node : returning_voters(local, summary.nodes))
       add_setting(meta::settings::kPromotion.key(meta::settings::id_of(node.node)), "1");
     PREDA_CHECK(write());
-    PREDA_CHECK(store_->flush());
-    store_.reset();
-    return returning;
+    PREDA_CHECK(store_.flush());
+    return summary;
   }
 
  private:
+  Result<void> convert(kv::Family family) {
+    const auto records = store_.iterate(family);
+    for (records->seek({}); records->valid(); records->next()) {
+      PREDA_TRY(auto value, meta::restored_value(family, records->key(), records->value()));
+      if (value == records->value()) continue;
+      size_bytes_ += records->key().size() + records->value().size();
+      if (value)
+        batch_.put(family, std::string{records->key()}, *std::move(value));
+      else
+        batch_.erase(family, std::string{records->key()});
+      if (size_bytes_ < kBatchBytes) continue;
+      PREDA_CHECK(write());
+    }
+    PREDA_CHECK(records->status());
+    return write();
+  }
   void add_setting(std::string_view name, std::string value) {
     kv::Operation record = meta::setting_record(name, std::move(value));
     batch_.put(record.family, std::move(record.key), std::move(record.value));
   }
   Result<void> write() {
-    PREDA_CHECK(store_->write(batch_));
+    PREDA_CHECK(store_.write(batch_));
     batch_ = {};
     size_bytes_ = 0;
     return {};
   }
 
-  std::unique_ptr<kv::KeyValueStore> store_;
+  kv::KeyValueStore& store_;
   kv::Batch batch_;
   std::size_t size_bytes_ = 0;
 };
 
-Task<Result<std::vector<NodeRecord>>> write_state(Environment env, cluster::LocalNode local,
-                                                  std::string path, std::string directory,
-                                                  cluster::OpenKv open_kv) {
+Task<Result<meta::StateSummary>> write_state(Environment env, cluster::LocalNode local,
+                                             StateSource source, std::string directory,
+                                             cluster::OpenKv open_kv) {
   PREDA_CO_CHECK(co_await env.files.remove_tree(directory));
   PREDA_CO_CHECK(co_await env.files.create_directories(directory));
-  PREDA_CO_TRY(const auto reader, co_await BackupReader::open(&env.files, std::move(path)));
+  PREDA_CO_TRY(const auto reader, co_await BackupReader::open(source.backup));
   kv::RocksOptions options;
   options.path = std::move(directory);
   options.families = meta::family_names();
   options.large_values = meta::kInline;
   auto open = [held = std::move(open_kv), wanted = std::move(options)] { return held(wanted); };
   PREDA_CO_TRY(auto store, co_await run_blocking(env.blocking, std::move(open)));
-  StateWriter writer{std::move(store)};
+  StateWriter writer{*store};
   for (;;) {
     PREDA_CO_TRY(auto block, co_await reader->next());
     if (!block) break;
@@ -179,14 +208,17 @@ Task<Result<std::vector<NodeRecord>>> write_state(Environment env, cluster::Loca
     };
     PREDA_CO_CHECK(co_await run_blocking(env.blocking, std::move(add)));
   }
-  const std::uint64_t made_ms = reader->head().made_ms;
-  auto finish = [&writer, &local, made_ms] { return writer.finish(local, made_ms); };
+  PREDA_CO_TRY(const auto machine, meta::StateMachine::open(env, std::move(store)));
+  if (source.replay) {
+    PREDA_CO_CHECK(co_await source.replay(machine.get()));
+  }
+  auto finish = [&writer, &local, &source] { return writer.finish(local, source); };
   co_return co_await run_blocking(env.blocking, std::move(finish));
 }
 
 // A log that goes on after the entry that the backup ends with, in a term of its own.
-Task<Result<std::uint64_t>> write_log(Environment env, std::string directory, BackupHead head,
-                                      raft::Configuration configuration) {
+Task<Result<void>> write_log(Environment env, std::string directory, raft::StatePoint head,
+                             raft::Configuration configuration) {
   PREDA_CO_CHECK(co_await env.files.remove_tree(directory));
   PREDA_CO_CHECK(co_await env.files.create_directories(directory));
   raft::EntryLogOptions options;
@@ -204,21 +236,11 @@ Task<Result<std::uint64_t>> write_log(Environment env, std::string directory, Ba
   std::vector<raft::Entry> entries;
   entries.push_back(std::move(entry));
   PREDA_CO_CHECK(co_await log->append(std::move(entries)));
-  PREDA_CO_CHECK(co_await log->settle());
-  co_return head.index + 1;
+  co_return co_await log->settle();
 }
 
 // Nothing here may be a replica, or be in use.
 Task<Result<void>> check_place(Environment env, std::string directory, cluster::OpenKv open_kv) {
-  PREDA_CO_TRY(const auto identity,
-               co_await raft::load_identity(env.files, directory + "/replica"));
-  if (identity)
-    co_return make_error(
-        ErrorCode::AlreadyExists,
-        directory +
-            ": a replica already exists. If only the quorum is lost, `meta recover` loses less "
-            "data. To restore, first stop the node if it is running, then move this directory "
-            "aside");
   PREDA_CO_CHECK(co_await env.files.create_directories(directory));
   PREDA_CO_TRY(const std::vector<std::string> names, co_await env.files.list(directory));
   for (const std::string& name : names) {
@@ -239,8 +261,27 @@ Task<Result<void>> check_place(Environment env, std::string directory, cluster::
 
 }  // namespace
 
+Task<Result<void>> check_no_replica(FileSystem* files, std::string data_dir) {
+  const std::string directory = data_dir + "/meta";
+  PREDA_CO_TRY(const auto identity, co_await raft::load_identity(*files, directory + "/replica"));
+  if (identity)
+    co_return make_error(
+        ErrorCode::AlreadyExists,
+        directory +
+            ": a replica already exists. If only the quorum is lost, `meta recover` loses less "
+            "data. To restore, first stop the node if it is running, then move this directory "
+            "aside");
+  co_return Result<void>{};
+}
+
 Task<Result<BackupCheck>> check_backup(FileSystem* files, std::string path) {
-  PREDA_CO_TRY(const auto reader, co_await BackupReader::open(files, std::move(path)));
+  PREDA_CO_TRY(auto file, co_await files->open(std::move(path), FileMode{}));
+  FileInput input{std::move(file)};
+  co_return co_await check_backup(&input);
+}
+
+Task<Result<BackupCheck>> check_backup(BackupInput* input) {
+  PREDA_CO_TRY(const auto reader, co_await BackupReader::open(input));
   BackupCheck check;
   check.head = reader->head();
   for (;;) {
@@ -254,18 +295,31 @@ Task<Result<BackupCheck>> check_backup(FileSystem* files, std::string path) {
   co_return check;
 }
 
-Task<Result<Restored>> restore_metadata(Environment env, cluster::LocalNode local, std::string path,
-                                        cluster::OpenKv open_kv) {
-  Restored restored;
-  PREDA_CO_TRY(restored.backup, co_await check_backup(&env.files, path));
-  const BackupHead& head = restored.backup.head;
-  if (head.cluster != local.cluster_id)
+Task<Result<BackupCheck>> restore_metadata(Environment env, cluster::LocalNode local,
+                                           std::string path, cluster::OpenKv open_kv) {
+  PREDA_CO_TRY(BackupCheck check, co_await check_backup(&env.files, path));
+  if (check.head.cluster != local.cluster_id)
     co_return make_error(ErrorCode::InvalidArgument, path + ": belongs to another cluster");
+  PREDA_CO_TRY(auto file, co_await env.files.open(path, FileMode{}));
+  FileInput input{std::move(file)};
+  const StateSource source{&input, static_cast<std::int64_t>(check.head.made_ms)};
+  PREDA_CO_CHECK(co_await restore_state(env, std::move(local), source, std::move(open_kv)));
+  co_return check;
+}
+
+Task<Result<meta::StateSummary>> restore_state(Environment env, cluster::LocalNode local,
+                                               StateSource source, cluster::OpenKv open_kv) {
   const std::string directory = local.data_dir + "/meta";
+  PREDA_CO_CHECK(co_await check_no_replica(&env.files, local.data_dir));
   PREDA_CO_CHECK(co_await check_place(env, directory, open_kv));
   const std::string state = directory + "/state";
-  PREDA_CO_TRY(const std::vector<NodeRecord> returning,
-               co_await write_state(env, local, path, state + ".restored", open_kv));
+  auto restored = co_await write_state(env, local, source, state + ".restored", open_kv);
+  if (!restored) {
+    (void)co_await env.files.remove_tree(state + ".restored");
+    co_return restored;
+  }
+  const raft::StatePoint head{restored->index, restored->term};
+  const std::vector<NodeRecord> returning = returning_voters(local, restored->nodes);
   raft::ReplicaIdentity fresh;
   fresh.cluster = local.cluster_id;
   while (fresh.group == 0) fresh.group = env.random.next_u64();
@@ -275,9 +329,8 @@ Task<Result<Restored>> restore_metadata(Environment env, cluster::LocalNode loca
   for (const NodeRecord& node : returning) {
     members.push_back({raft::VoterId{env.random.next_u64() | 1}, node.node, false});
   }
-  PREDA_CO_TRY(restored.last_index,
-               co_await write_log(env, cluster::raft_directory_of(directory, fresh), head,
-                                  raft::configuration_of(std::move(members))));
+  PREDA_CO_CHECK(co_await write_log(env, cluster::raft_directory_of(directory, fresh), head,
+                                    raft::configuration_of(std::move(members))));
   PREDA_CO_CHECK(co_await env.files.remove_tree(state));
   PREDA_CO_CHECK(co_await env.files.sync_directory(directory));
   PREDA_CO_CHECK(co_await env.files.rename(state + ".restored", state));

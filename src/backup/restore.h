@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <set>
 #include <string>
 #include <vector>
@@ -8,8 +9,17 @@
 #include "cluster/local_node.h"
 #include "env/environment.h"
 #include "kms/key_report.h"
+#include "meta/state/restore.h"
+#include "meta/state/state_machine.h"
 
 namespace predastore::backup {
+
+// The bytes of a backup, in order.
+class BackupInput {
+ public:
+  virtual ~BackupInput() = default;
+  virtual Task<Result<Buffer>> take(std::size_t size_bytes) = 0;  // fewer only at the end
+};
 
 struct BackupCheck {
   BackupHead head;
@@ -23,10 +33,16 @@ struct BackupCheck {
 };
 // Reads all of it. Corruption: it is damaged or not whole. Unsupported: a later build made it.
 Task<Result<BackupCheck>> check_backup(FileSystem* files, std::string path);
+Task<Result<BackupCheck>> check_backup(BackupInput* input);
 
-struct Restored {
-  BackupCheck backup;
-  std::uint64_t last_index = 0;  // of the new group's log
+// AlreadyExists if the data directory has a replica. Writes nothing.
+Task<Result<void>> check_no_replica(FileSystem* files, std::string data_dir);
+
+struct StateSource {
+  BackupInput* backup = nullptr;
+  std::int64_t time_ms = 0;  // of the restored state
+  // Applies the journal to the state of the backup. Empty for a backup file.
+  std::function<Task<Result<void>>(meta::StateMachine* state)> replay{};
 };
 
 // After the metadata of all nodes is lost: this node, which is not running, begins a new group of
@@ -36,8 +52,11 @@ struct Restored {
 //
 // Order of writes: state and log under their own names; the state gets its name; last comes who the
 // replica is. A crash before that leaves a node without a replica, and this can be repeated.
-// AlreadyExists: there is a replica here. InvalidArgument: a backup of another cluster.
-Task<Result<Restored>> restore_metadata(Environment env, cluster::LocalNode local, std::string path,
-                                        cluster::OpenKv open_kv);
+// AlreadyExists: there is a replica here.
+Task<Result<meta::StateSummary>> restore_state(Environment env, cluster::LocalNode local,
+                                               StateSource source, cluster::OpenKv open_kv);
+// The same from a file, which it verifies first. InvalidArgument: a backup of another cluster.
+Task<Result<BackupCheck>> restore_metadata(Environment env, cluster::LocalNode local,
+                                           std::string path, cluster::OpenKv open_kv);
 
 }  // namespace predastore::backup

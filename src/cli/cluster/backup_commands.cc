@@ -91,7 +91,7 @@ int backup(const Parsed& parsed) {
 }
 
 // Copies of what was there before are old from then on.
-Task<Result<backup::Restored>> restore_here(Environment env, node::Config config,
+Task<Result<backup::BackupCheck>> restore_here(Environment env, node::Config config,
                                             std::string file) {
   PREDA_CO_TRY(const auto copies, co_await node::ReplacedCopies::open(env, config));
   auto restored = co_await backup::restore_metadata(env, node::local_node(config), std::move(file),
@@ -139,8 +139,8 @@ int restore(const Parsed& parsed) {
       "Lifecycle rules, if any, are paused until `predastore lifecycle enable`.\n"
       "Imports, if any, are paused. Cancel those that finished after the backup, and only then "
       "resume the others.\n{}{}",
-      summary_of(restored->backup), backup::kRevertedProtections,
-      needed_keys_text(restored->backup, keyring));
+      summary_of(*restored), backup::kRevertedProtections,
+      needed_keys_text(*restored, keyring));
   return kExitOk;
 }
 

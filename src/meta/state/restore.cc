@@ -82,6 +82,10 @@ Result<std::optional<std::string>> restored_value(kv::Family family, std::string
   return std::optional{std::string{value}};
 }
 
+std::vector<kv::Family> families_changed_by_restore() {
+  return {kSystem, kSessions, kLayouts, kTopology};
+}
+
 kv::Operation setting_record(std::string_view name, std::string value) {
   return {kv::Operation::Kind::put, kTopology, keys::setting(name), std::move(value)};
 }

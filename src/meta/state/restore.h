@@ -46,6 +46,7 @@ inline constexpr const char* kRestoredFrom = "restore/from";  // milliseconds si
 // None: the record is left out.
 Result<std::optional<std::string>> restored_value(kv::Family family, std::string_view key,
                                                   std::string_view value);
+std::vector<kv::Family> families_changed_by_restore();
 
 // A record that is added: a setting.
 kv::Operation setting_record(std::string_view name, std::string value);
