@@ -204,6 +204,7 @@ set_source_files_properties(cluster/members/golden_replica_test.cc cluster/messa
                             PREDASTORE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 predastore_folder(cluster USES kms lifecycle repair object chunk meta shard raft rpc net kv ring crypto model env telemetry)
 predastore_folder(backup USES cluster kms repair meta raft kv segment s3client model env telemetry LINKS Boost::json)
+predastore_folder(journal USES backup cluster kms meta raft rpc ring erasure crypto model env telemetry digest)
 # faces
 predastore_folder(s3 READS_TIMES USES lifecycle kms object access http model env telemetry digest LINKS Boost::json ${PUGIXML_LIBRARY}
                   PkgConfig::ZLIB TEST_USES meta kv)
@@ -222,7 +223,7 @@ if(PREDASTORE_SANITIZE)
   endforeach()
 endif()
 # assembly and tools
-predastore_folder(node USES console admin importer iam s3 kms backup cluster repair object access chunk meta shard raft rpc net http kv crypto model env telemetry)
+predastore_folder(node USES console admin importer iam s3 kms journal backup cluster repair object access chunk meta shard raft rpc net http kv crypto model env telemetry)
 predastore_folder(sim LONG_TESTS USES node)
 predastore_folder(cli READS_TIMES USES node http shard LINKS Boost::json)
 

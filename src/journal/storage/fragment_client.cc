@@ -1,0 +1,109 @@
+#include "journal/storage/fragment_client.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace predastore::journal {
+
+// A call to a local drive that hangs outlives its caller's deadline.
+struct FragmentClient::LocalCall {
+  explicit LocalCall(Clock& clock) : finished(clock) {}
+  Signal finished;
+  std::optional<Result<Response>> result;
+};
+
+Task<Result<Response>> FragmentClient::call(NodeId node, rpc::MessageType type, Request request,
+                                            Instant deadline) {
+  if (node == self_) {
+    const auto pending = std::make_shared<LocalCall>(env_.clock);
+    local_calls_.spawn(execute_locally(type, std::move(request), deadline, pending));
+    if (!pending->result) (void)co_await pending->finished.wait_until(deadline);
+    if (!pending->result) co_return make_error(ErrorCode::TimedOut, "the drive does not respond");
+    co_return *std::move(pending->result);
+  }
+  request.retained_after = retained_after_;
+  const net::Lane lane = type == kStoreFragment ? net::Lane::bulk : net::Lane::data;
+  BufferChain body = encode_message(request);
+  PREDA_CO_TRY(const Buffer response,
+               co_await remote_->call(node, type, std::move(body), deadline, lane));
+  co_return decode_message<Response>(response);
+}
+
+Task<void> FragmentClient::execute_locally(rpc::MessageType type, Request request, Instant deadline,
+                                           std::shared_ptr<LocalCall> pending) {
+  auto result = co_await local_.execute(type, std::move(request), deadline);
+  pending->result = std::move(result);
+  pending->finished.notify_all();
+}
+
+Task<void> FragmentClient::stop() { (void)co_await local_calls_.join(); }
+
+Task<std::map<NodeId, Result<Response>>> FragmentClient::survey(std::vector<NodeId> nodes,
+                                                                Instant deadline) {
+  std::map<NodeId, Result<Response>> responses;
+  TaskGroup calls{env_.executor, env_.clock};
+  for (const NodeId node : nodes) calls.spawn(survey_node(node, deadline, &responses));
+  (void)co_await calls.join();
+  co_return responses;
+}
+
+Task<void> FragmentClient::survey_node(NodeId node, Instant deadline,
+                                       std::map<NodeId, Result<Response>>* responses) {
+  const Request request;
+  auto response = co_await call(node, kSurveyDrives, request, deadline);
+  responses->emplace(node, std::move(response));
+}
+
+Task<Listing> FragmentClient::list(std::vector<DriveAddress> drives, Duration page_timeout) {
+  Listing listing;
+  TaskGroup calls{env_.executor, env_.clock};
+  for (const DriveAddress& drive : drives) calls.spawn(list_drive(drive, page_timeout, &listing));
+  (void)co_await calls.join();
+  co_return listing;
+}
+
+Task<void> FragmentClient::list_drive(DriveAddress drive, Duration page_timeout, Listing* listing) {
+  const Result<void> listed = co_await list_pages(drive, page_timeout, &listing->catalog);
+  if (!listed) listing->failures.emplace(drive, listed.error());
+}
+
+Task<Result<void>> FragmentClient::list_pages(DriveAddress drive, Duration page_timeout,
+                                              Catalog* catalog) {
+  Request request{.drive = drive.drive};
+  for (;;) {
+    PREDA_CO_TRY(const Response page, co_await call(drive.node, kListFragments, request,
+                                                    env_.clock.now() + page_timeout));
+    for (const std::string& name : page.names) {
+      PREDA_CO_TRY(const FragmentName fragment, parse_file_name(name));
+      catalog->add(fragment, drive);
+    }
+    if (page.names.size() < kNamesPerMessageMax) co_return Result<void>{};
+    request.name = page.names.back();
+  }
+}
+
+Task<void> FragmentClient::remove(std::vector<Piece> pieces, Instant deadline) {
+  std::map<DriveAddress, std::vector<std::string>> files;
+  for (const Piece& piece : pieces) {
+    for (const auto& [role, drive] : piece.fragments)
+      files[drive].push_back(file_name_of({piece.name, role}));
+  }
+  TaskGroup calls{env_.executor, env_.clock};
+  for (auto& [drive, names] : files) calls.spawn(remove_from(drive, std::move(names), deadline));
+  (void)co_await calls.join();
+}
+
+Task<Result<void>> FragmentClient::remove_from(DriveAddress drive, std::vector<std::string> names,
+                                               Instant deadline) {
+  constexpr std::size_t kBatch = 256;  // a node that stops waits for the batch in flight
+  while (!names.empty()) {
+    const auto batch = names.end() - static_cast<std::ptrdiff_t>(std::min(kBatch, names.size()));
+    Request request{.drive = drive.drive};
+    request.names.assign(batch, names.end());
+    names.erase(batch, names.end());
+    PREDA_CO_CHECK(co_await call(drive.node, kRemoveFragments, std::move(request), deadline));
+  }
+  co_return Result<void>{};
+}
+
+}  // namespace predastore::journal

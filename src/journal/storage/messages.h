@@ -1,0 +1,78 @@
+#pragma once
+
+#include <boost/describe/class.hpp>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/codec.h"
+#include "base/json/codec.h"
+#include "cluster/health/journal_health.h"
+#include "rpc/rpc.h"
+
+// From feature::kMetadataJournal on. A body is `json:string`, followed by the contents of a file.
+namespace predastore::journal {
+
+inline constexpr rpc::MessageType kSurveyDrives{60};
+inline constexpr rpc::MessageType kListFragments{61};
+inline constexpr rpc::MessageType kFetchFragment{62};
+inline constexpr rpc::MessageType kStoreFragment{63};
+inline constexpr rpc::MessageType kRemoveFragments{64};
+inline constexpr rpc::MessageType kFetchHealth{65};  // to the leader
+
+// The requests of `meta restore`, which belongs to no Raft group.
+constexpr bool is_restore_request(rpc::MessageType type) {
+  return type == kSurveyDrives || type == kListFragments || type == kFetchFragment;
+}
+
+inline constexpr std::size_t kNamesPerMessageMax = 10'000;
+
+struct Request {
+  std::uint64_t drive = 0;
+  std::string name{};                // of the file; a listing starts after it
+  std::vector<std::string> names{};  // to remove
+  // From the leader: the journal still needs the Raft log after this index.
+  std::optional<std::uint64_t> retained_after{};
+  BufferChain file{};
+};
+BOOST_DESCRIBE_STRUCT(Request, (), (drive, name, names, retained_after))
+
+struct DriveReport {
+  std::uint64_t id = 0;  // a ShortDriveId
+  std::string place{};
+  std::uint64_t capacity_bytes = 0;
+  bool is_leaving = false;
+  bool is_near_full = false;
+  bool is_full = false;
+};
+BOOST_DESCRIBE_STRUCT(DriveReport, (),
+                      (id, place, capacity_bytes, is_leaving, is_near_full, is_full))
+
+struct Response {
+  std::vector<DriveReport> drives{};  // those that work
+  bool has_metadata = false;  // the node has a replica, or has read the metadata since its start
+  std::vector<std::string> names{};  // sorted; a full page is followed by another
+  std::optional<cluster::JournalHealth> health{};
+  BufferChain file{};
+};
+BOOST_DESCRIBE_STRUCT(Response, (), (drives, has_metadata, names, health))
+
+template <class Message>
+BufferChain encode_message(const Message& message) {
+  BufferChain body{Buffer::take(Encoder{}.string(encode_json(message)).str())};
+  body.append(message.file);
+  return body;
+}
+
+template <class Message>
+Result<Message> decode_message(const Buffer& body) {
+  Decoder in{body};
+  Message message;
+  if (const std::string_view json = in.string(); !in.ok() || !decode_json(json, message))
+    return make_error(ErrorCode::InvalidArgument, "invalid journal message");
+  message.file = body.slice(body.size() - in.remaining());
+  return message;
+}
+
+}  // namespace predastore::journal
