@@ -122,6 +122,7 @@ void Node::start_tasks() {
   parts.tasks.start(*parts.registry);
   parts.tasks.start(*parts.upgrades);
   parts.tasks.start(*parts.backups);
+  parts.metadata_journal->start(parts.tasks);
   parts.tasks.start(*parts.keyring, !options_.keyring_path.empty());
   if (parts.vault_check != nullptr) parts.tasks.start(*parts.vault_check);
   if (parts.version_check != nullptr) parts.tasks.start(*parts.version_check);
@@ -155,6 +156,7 @@ Task<void> Node::stop() {
   co_await stop_stores();
   if (options_.copies) co_await options_.copies->close();
   const Result<void> closed = co_await parts.drives->close();
+  co_await parts.metadata_journal->close();  // closing the drives has ended calls that hang
   if (!closed)
     telemetry::log_warn("failed to close drives", {{"error", closed.error().to_string()}});
 }
@@ -240,6 +242,7 @@ Task<Result<void>> Node::open_metadata() {
   if (options_.root_key) parts_->identities->expect_first_key(options_.root_key->id);
   open_control_plane();
   open_keys();
+  open_journal();
   co_return Result<void>{};
 }
 
@@ -334,6 +337,8 @@ void Node::open_repair() {
   options.heal.interval = options_.repair_interval;
   options.heal.feed = &parts_->state_machine->repair_feed();
   options.report_interval = options_.repair_interval;
+  options.wait_for_journal =
+      std::bind_front(&journal::Journal::wait_for_garbage, parts_->metadata_journal.get());
   repair::Repairer::Loads loads;
   loads.node = [this] { return parts_->meter.load(); };
   loads.cluster = [this] { return parts_->heal_peers->load(); };

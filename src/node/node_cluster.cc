@@ -47,12 +47,14 @@ Task<void> Node::remember_nodes() {
 }
 
 void Node::explain_missing_metadata() const {
-  if (!is_voter() || !parts_->members_file->exists() || parts_->replica->group_id() != 0) return;
+  if (!is_voter() || parts_->replica->group_id() != 0) return;
+  if (!parts_->members_file->exists() && !parts_->had_data) return;
   const std::string advice = fmt::format(
       "If no other node is a metadata voter, mount the data directory, or run `predastore meta "
-      "recover` or `predastore meta restore`. To start an empty cluster instead, delete the data "
-      "and the members file ({}) of every node",
-      parts_->members_file->path());
+      "recover`. If every replica is lost, stop one node and run `predastore meta restore "
+      "--from-drives --config {}` there. "
+      "To start an empty cluster instead, delete the data and the members file ({}) of every node",
+      config().path, parts_->members_file->path());
   telemetry::log_warn("found no usable metadata for an existing cluster; waiting for its leader",
                       {{"directory", config().data_dir}, {"advice", advice}});
 }
@@ -91,7 +93,9 @@ Task<Result<void>> Node::open_replica() {
   for (const NodeEntry& entry : config().nodes) {
     if (entry.has_meta) options.first_voters.push_back(entry.id);
   }
-  options.holds_shards = parts_->drives->status().live_bytes > 0;
+  parts_->had_data = parts_->drives->status().live_bytes > 0;
+  if (!parts_->had_data) parts_->had_data = co_await parts_->fragments.has_fragments();
+  options.holds_shards = parts_->had_data;
   options.is_founded = parts_->members_file->exists();
   options.growth = parts_->members_file->growth();
   options.note_promotion = [this](NodeId node, Instant deadline) {
@@ -100,6 +104,7 @@ Task<Result<void>> Node::open_replica() {
   options.replica.election_timeout = options_.election_timeout;
   options.replica.heartbeat_interval = options_.heartbeat_interval;
   options.replica.log_bytes_max = options_.raft_log_bytes;
+  options.replica.retained_after = [this] { return parts_->metadata_journal->retained_after(); };
   options.replica.copies = options_.copies.get();
   options.replica.log_file_bytes = std::min<std::uint64_t>(8u << 20, options_.raft_log_bytes / 4);
   cluster::RemoteReplica::Ask ask = [this](NodeId node, Instant deadline) {
@@ -213,7 +218,9 @@ void Node::open_view() {
       .tasks = tasks(),
       .copies = copies(),
       .backup_health = [this](Instant deadline) { return backups().fetch_health(deadline); },
-      .restore_notes = [this](Instant until) { return backup::restore_notes(&meta(), until); }};
+      .restore_notes = [this](Instant until) { return backup::restore_notes(&meta(), until); },
+      .journal_health =
+          std::bind_front(&journal::Journal::fetch_health, parts_->metadata_journal.get())};
   parts_->view = std::make_unique<cluster::ClusterView>(env_, std::move(sources));
   const NodeId self = config().node_id;
   parts_->locator = std::make_unique<cluster::ShardLocator>(self, *parts_->drives, parts_->client);
@@ -239,6 +246,7 @@ void Node::attach_handlers() {
   attach(activity::kFetchSlots, *parts_->collector);
   attach(activity::kReadTrace, *parts_->collector);
   parts_->server.admit_by([this](NodeId peer, rpc::MessageType type) -> Result<void> {
+    if (journal::is_restore_request(type)) return {};
     if (type != cluster::kPresence) {
       PREDA_CHECK(parts_->groups.admit(peer, type));
     }

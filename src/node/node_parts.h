@@ -29,6 +29,7 @@
 #include "env/buffer_pool.h"
 #include "env/sync.h"
 #include "importer/job/import_job.h"
+#include "journal/journal.h"
 #include "kms/cached_key_service.h"
 #include "kms/keyring_provider.h"
 #include "meta/service/replicated_meta_service.h"
@@ -66,11 +67,14 @@ struct Node::Parts {
         clocks(
             env, node.config().node_id, client, [&node] { return node.others(); },
             [this] { return registry && registry->was_read(); }),
+        fragments(env, [this] { return journal_drives(); }),
         meter(env.clock),
         stopping(env.clock),
         running(env.clock),
         serving(env.executor, env.clock),
         duties(env.executor, env.clock) {}
+
+  std::vector<journal::LocalDrive> journal_drives() const;
 
   rpc::Server server;
   cluster::GroupGuard groups;
@@ -81,6 +85,8 @@ struct Node::Parts {
   std::set<NodeId> callers;  // that have called this node since it began
   std::set<ShardKey> early_damage;
   std::unique_ptr<shard::DriveSet> drives;
+  journal::FragmentStore fragments;
+  bool had_data = false;  // at the start: shards or journal files
   std::unique_ptr<NodeSaver> saver;
   std::unique_ptr<shard::GatedShards> gate;
   std::unique_ptr<shard::ShardServer> shard_server;
@@ -127,6 +133,7 @@ struct Node::Parts {
   std::unique_ptr<cluster::Identity> identity;
   std::unique_ptr<cluster::Upgrades> upgrades;
   std::unique_ptr<backup::ScheduledBackups> backups;
+  std::unique_ptr<journal::Journal> metadata_journal;
   std::unique_ptr<cluster::AddressFlush> address_flush;
   std::unique_ptr<cluster::MembersFileWriter> members_writer;
   std::unique_ptr<cluster::Membership> membership;

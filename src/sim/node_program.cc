@@ -86,6 +86,7 @@ NodeProgram::NodeProgram(SimDisk& disk, Life& life, std::size_t machine, std::si
   options_.drive_give_up_after = tunables.drive_give_up_after;
   options_.first_level = tunables.first_level;
   if (machine < tunables.known_levels.size()) options_.known_level = tunables.known_levels[machine];
+  options_.checkpoint_interval = tunables.checkpoint_interval;
   options_.upgrade_interval = 1s;
   options_.upgrade_wait = tunables.upgrade_wait;
   options_.care.sweep.interval = tunables.sweep_interval;

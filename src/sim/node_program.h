@@ -40,6 +40,7 @@ struct Tunables {
   std::vector<FeatureLevel> known_levels;  // by machine; those beyond know all
   std::set<std::size_t> leaving_drives;    // of this machine, at this start
   Duration upgrade_wait = 24h;
+  Duration checkpoint_interval = 24h;
 
   static Tunables draw(SimRandom& random);
   std::string to_string() const;

@@ -1,0 +1,178 @@
+#include "journal/journal.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "cluster/health/verdict.h"
+#include "telemetry/log.h"
+
+namespace predastore::journal {
+namespace {
+
+constexpr Duration kStalledAfter = 15s;
+constexpr Duration kOverdueAfter = 15min;
+constexpr Duration kGarbagePoll = 20ms;
+
+}  // namespace
+
+Journal::Journal(Environment env, Parts parts)
+    : env_(env),
+      parts_(std::move(parts)),
+      client_(env, parts_.self, parts_.store, &parts_.client),
+      survey_(env.clock, {parts_.meta, client_, parts_.default_scheme,
+                          [this] { return is_supported() && is_leader(); }}),
+      writer_(env, {parts_.cluster, parts_.meta, parts_.keys, client_, survey_}),
+      appender_(env, {parts_.replica, parts_.state, client_, survey_, writer_,
+                      [this] { checkpointer_.wake(); }}),
+      checkpointer_(env, {parts_.meta, parts_.backups, client_, survey_, writer_, appender_,
+                          parts_.has_clients, parts_.checkpoint_interval}) {}
+
+void Journal::attach(rpc::Server& server) {
+  for (const rpc::MessageType type : {kSurveyDrives, kListFragments, kFetchFragment, kStoreFragment,
+                                      kRemoveFragments, kFetchHealth})
+    server.handle(type, std::bind_front(&Journal::answer, this));
+}
+
+void Journal::start(TaskList& tasks) {
+  tasks.start(survey_);
+  tasks.start(appender_);
+  tasks.start(checkpointer_);
+}
+
+Task<void> Journal::close() { return client_.stop(); }
+
+bool Journal::is_supported() const {
+  return parts_.state.feature_level() >= feature::kMetadataJournal;
+}
+
+bool Journal::is_leader() const {
+  return parts_.replica.status().role == raft::ReplicaRole::leader;
+}
+
+std::uint64_t Journal::retained_after() const {
+  return is_supported() ? appender_.retained_after() : kLastIndex;
+}
+
+Task<void> Journal::answer(rpc::Call call) {
+  const Result<Response> response = co_await execute(call.type(), call.body(), call.deadline());
+  if (!response) {
+    co_await call.answer(response.error());
+    co_return;
+  }
+  BufferChain body = encode_message(*response);
+  co_await call.answer(std::move(body));
+}
+
+Task<Result<Response>> Journal::execute(rpc::MessageType type, Buffer body, Instant deadline) {
+  PREDA_CO_TRY(Request request, decode_message<Request>(body));
+  if (request.retained_after && !is_leader()) appender_.set_retained_after(*request.retained_after);
+  Response response;
+  if (type == kFetchHealth) {
+    PREDA_CO_TRY(response.health, health());
+  } else {
+    PREDA_CO_TRY(response, co_await client_.call(parts_.self, type, std::move(request), deadline));
+  }
+  response.has_metadata = parts_.has_metadata();
+  co_return response;
+}
+
+// Why the recovery point does not advance.
+std::optional<Error> Journal::obstacle() const {
+  const std::shared_ptr<Tenure> tenure = appender_.tenure();
+  if (appender_.failure() || !tenure || tenure->is_restorable) return appender_.failure();
+  return tenure->checkpoint_error;
+}
+
+bool Journal::needs_space() const {
+  const std::optional<Error> error = obstacle();
+  if (error && error->code == ErrorCode::NoSpace) return true;
+  return survey_.view().has_full_drive && appender_.lag() > kStalledAfter;
+}
+
+Task<Result<void>> Journal::wait_for_garbage(WriteEpoch newest, Instant deadline) {
+  // Another replica may have returned the garbage, so this one has to catch up first.
+  PREDA_CO_CHECK(co_await parts_.replica.read_barrier(deadline));
+  if (!is_supported()) co_return Result<void>{};
+  const std::uint64_t index = parts_.state.applied_index();
+  for (bool is_first = true; is_leader() && env_.clock.now() < deadline; is_first = false) {
+    const std::shared_ptr<Tenure> tenure = appender_.tenure();
+    const bool is_recorded = tenure && (newest < tenure->write_epoch || index <= tenure->index);
+    if (is_recorded && tenure->is_restorable) co_return Result<void>{};
+    if (is_first && !is_recorded) appender_.flush_through(index);
+    if (tenure && needs_space()) {
+      if (is_recorded || tenure->overrun_index > tenure->index) co_return Result<void>{};
+      telemetry::log_warn(
+          "collected garbage ahead of the metadata journal, because the drives are full",
+          {{"index", index}});
+      tenure->overrun_index = index;
+      const PieceName mark{.history = tenure->history, .last = index, .kind = PieceKind::overrun};
+      co_await writer_.write_mark(mark);
+      co_return Result<void>{};
+    }
+    if (obstacle()) break;
+    const bool is_running = co_await appender_.sleep_for(kGarbagePoll);
+    if (!is_running) break;
+  }
+  co_return make_error(ErrorCode::Unavailable, "the metadata journal is behind");
+}
+
+Task<Result<std::optional<cluster::JournalHealth>>> Journal::fetch_health(Instant deadline) {
+  if (is_leader()) co_return health();
+  PREDA_CO_TRY(const bool has_journal,
+               co_await parts_.meta.has_reached(feature::kMetadataJournal, deadline));
+  if (!has_journal) co_return std::optional<cluster::JournalHealth>{};
+  const std::optional<NodeId> leader = parts_.replica.status().leader;
+  if (!leader || leader == parts_.self) co_return health();
+  const Request request;
+  PREDA_CO_TRY(const Response response,
+               co_await client_.call(*leader, kFetchHealth, request, deadline));
+  co_return response.health;
+}
+
+Result<std::optional<cluster::JournalHealth>> Journal::health() const {
+  if (!is_leader()) return make_error(ErrorCode::NotLeader, "only the leader writes the journal");
+  if (!is_supported()) return std::optional<cluster::JournalHealth>{};
+  cluster::JournalHealth report;
+  report.lag_seconds = static_cast<std::uint64_t>(appender_.lag() / 1s);
+  report.problem = problem();
+  report.is_overdue = obstacle() && appender_.lag() > kOverdueAfter;
+  const std::shared_ptr<Tenure> tenure = appender_.tenure();
+  if (!tenure || !tenure->is_audited) {
+    if (!report.problem.empty()) return std::optional{report};
+    return make_error(ErrorCode::Unavailable, "the leader is listing the journal");
+  }
+  report.stored_bytes = tenure->stored_bytes;
+  for (const std::uint32_t version : tenure->key_versions) {
+    if (version != 0) report.key_versions.push_back(version);
+  }
+  if (tenure->is_restorable) {
+    report.recovery_point_ms = std::max(tenure->complete_ms, tenure->checkpoint_ms);
+    report.index = tenure->index;
+    report.checkpoint_ms = tenure->checkpoint_ms;
+  }
+  return std::optional{report};
+}
+
+std::string Journal::problem() const {
+  const std::shared_ptr<Tenure> tenure = appender_.tenure();
+  if (appender_.lag() > kStalledAfter) {
+    std::string cause = tenure && !tenure->is_restorable
+                            ? "it needs the checkpoint that is in progress"
+                            : "the drives are slow";
+    if (const std::optional<Error> error = obstacle()) cause = error->detail;
+    return fmt::format("the metadata journal has stalled for {}: {}. {}",
+                       cluster::duration_text(appender_.lag()), cause,
+                       needs_space() ? "Deleting objects still frees space, so a restore from the "
+                                       "drives could list deleted objects without their data"
+                                     : "A restore from the drives would lose the changes since "
+                                       "then, and deleted objects keep their space");
+  }
+  if (tenure && tenure->is_restorable && tenure->checkpoint_error)
+    return "the last metadata checkpoint failed, so the journal keeps growing: " +
+           tenure->checkpoint_error->detail;
+  const std::string failure = survey_.persistent_failure();
+  return failure.empty() ? failure : "the metadata journal uses fewer drives: " + failure;
+}
+
+}  // namespace predastore::journal

@@ -1,0 +1,64 @@
+#pragma once
+
+#include <functional>
+#include <optional>
+
+#include "env/task_list.h"
+#include "journal/writer/checkpointer.h"
+
+namespace predastore::journal {
+
+// A node's part in keeping checkpoints and a journal of the metadata on the data drives
+// (docs/internals/journal.md). Every node stores fragments; the leader writes them. Used on one
+// loop.
+class Journal {
+ public:
+  // All outlive this.
+  struct Parts {
+    ClusterId cluster;
+    NodeId self;
+    meta::MetaService& meta;
+    meta::StateMachine& state;
+    raft::Replica& replica;
+    backup::ScheduledBackups& backups;
+    kms::KeyManager& keys;
+    rpc::Client& client;
+    FragmentStore& store;
+    std::function<RsConfig()> default_scheme;
+    std::function<bool()> has_metadata;  // see Response
+    std::function<bool()> has_clients;
+    Duration checkpoint_interval;
+  };
+  Journal(Environment env, Parts parts);
+
+  void attach(rpc::Server& server);
+  void start(TaskList& tasks);
+  Task<void> close();  // after the tasks have ended
+
+  // For raft::ReplicaOptions.
+  std::uint64_t retained_after() const;
+  // For repair::RepairOptions. Also succeeds if only garbage collection can make space.
+  Task<Result<void>> wait_for_garbage(WriteEpoch newest, Instant deadline);
+  // From the leader. None below feature::kMetadataJournal.
+  Task<Result<std::optional<cluster::JournalHealth>>> fetch_health(Instant deadline);
+
+ private:
+  bool is_supported() const;
+  bool is_leader() const;
+  Task<void> answer(rpc::Call call);
+  Task<Result<Response>> execute(rpc::MessageType type, Buffer body, Instant deadline);
+  std::optional<Error> obstacle() const;
+  bool needs_space() const;
+  Result<std::optional<cluster::JournalHealth>> health() const;
+  std::string problem() const;
+
+  Environment env_;
+  Parts parts_;
+  FragmentClient client_;
+  DriveSurvey survey_;
+  PieceWriter writer_;
+  Appender appender_;
+  Checkpointer checkpointer_;
+};
+
+}  // namespace predastore::journal

@@ -1,0 +1,213 @@
+#include "journal/writer/checkpointer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "journal/writer/retention.h"
+#include "telemetry/log.h"
+
+namespace predastore::journal {
+namespace {
+
+constexpr Duration kAuditTimeout = 10s;
+constexpr Duration kRemovalTimeout = 1min;
+constexpr Duration kAuditInterval = 1min;
+constexpr Duration kRestartAllowance = 5min;  // before the fragments of an absent node are replaced
+constexpr std::uint64_t kJournalLimitMinBytes = 16U << 20;
+constexpr std::uint64_t kJournalLimitMaxBytes = std::uint64_t{4} << 30;
+
+// The interval at which repeated work takes at most 1 % of the time.
+Duration spacing_for(Duration work) { return std::max(kAuditInterval, 100 * work); }
+
+}  // namespace
+
+Checkpointer::Checkpointer(Environment env, Parts parts)
+    : PeriodicTask(env.clock, {"journal-checkpoint", 1s}), env_(env), parts_(std::move(parts)) {}
+
+Task<Result<void>> Checkpointer::run_once() {
+  if (tenure_ != parts_.appender.tenure()) {
+    tenure_ = parts_.appender.tenure();
+    audit_ = {};
+  }
+  if (env_.clock.now() >= audit_.repeat_at ||
+      audit_.survey_changes != parts_.survey.change_count()) {
+    const Result<void> audited = co_await audit();
+    if (!audited) co_return Result<void>{};  // the leader is changing
+  }
+  const std::string_view reason = reason_for_checkpoint();
+  if (reason.empty()) tenure_->checkpoint_error.reset();
+  const Duration backoff =
+      std::min<Duration>(1h, (250ms + duration_) * (1 << std::min(futile_attempts_, 8)));
+  if (!reason.empty() && env_.clock.now() >= finished_at_ + backoff)
+    co_await attempt_checkpoint(reason);
+  co_return Result<void>{};
+}
+
+Task<Result<void>> Checkpointer::audit() {
+  const Instant started = env_.clock.now();
+  const Tenure before = *tenure_;  // later segments may be listed while they are written
+  const DriveSurvey::View view = parts_.survey.view();
+  const std::uint64_t survey_changes = parts_.survey.change_count();
+  const Listing listing = co_await parts_.client.list(view.drives, kAuditTimeout);
+  const Instant listed = env_.clock.now();
+  PREDA_CO_TRY(const meta::ClusterState cluster,
+               co_await parts_.meta.cluster_state(listed + kAuditTimeout));
+  // A successor's checkpoint in progress would look like the remains of an interrupted one.
+  PREDA_CO_CHECK(co_await parts_.appender.confirm(tenure_, listed + kAuditTimeout));
+  const std::vector<HistoryId> histories = listing.catalog.histories();
+  if (!histories.empty() && histories.back() > tenure_->history) {
+    tenure_->is_over = true;  // a restore would prefer that history
+    co_return make_error(ErrorCode::Conflict, "the drives have a later history");
+  }
+  audit_.repeat_at =
+      listed + (listing.failures.empty() ? spacing_for(listed - started) : kAuditTimeout);
+  audit_.survey_changes = survey_changes;
+  audit_.appended_bytes = before.appended_bytes;
+  audit_.is_complete = listing.failures.empty() && !view.has_absent_nodes;
+  judge(listing.catalog, view, before.index);
+
+  const std::optional<Error>& error = tenure_->checkpoint_error;
+  const Retention retention{
+      .history = tenure_->history,
+      .is_listing_complete = audit_.is_complete,
+      .keeps_previous = !view.has_full_drive && !(error && error->code == ErrorCode::NoSpace),
+      .keeps_other_histories = cluster.is_sweep_off};
+  std::vector<Piece> obsolete = obsolete_pieces(listing.catalog, retention);
+  tenure_->stored_bytes = listing.catalog.stored_bytes();
+  for (const Piece& piece : obsolete)
+    tenure_->stored_bytes -= piece.name.fragment_bytes() * piece.fragments.size();
+  co_await parts_.client.remove(std::move(obsolete), env_.clock.now() + kRemovalTimeout);
+  (void)co_await parts_.writer.fetch_key();
+  co_return Result<void>{};
+}
+
+void Checkpointer::judge(const Catalog& catalog, const DriveSurvey::View& view,
+                         std::uint64_t index) {
+  tenure_->is_audited = true;
+  tenure_->is_restorable = false;
+  std::vector<Checkpoint> checkpoints = catalog.checkpoints();
+  std::erase_if(checkpoints, [](const Checkpoint& each) { return each.pieces.empty(); });
+  if (checkpoints.empty()) return;
+  const Chain chain = catalog.chain_from(checkpoints.front(), index);
+  tenure_->is_restorable = chain.end().history == tenure_->history && chain.end().last >= index;
+  tenure_->checkpoint_ms = static_cast<std::int64_t>(chain.checkpoint.name.time_ms);
+  tenure_->key_versions = {chain.checkpoint.name.key_version};
+  audit_.checkpoint_bytes = audit_.journal_bytes = 0;
+  for (const Piece& piece : chain.checkpoint.pieces)
+    audit_.checkpoint_bytes += piece.name.size_bytes;
+  for (const Piece& piece : chain.segments) {
+    audit_.journal_bytes += piece.name.size_bytes;
+    tenure_->key_versions.insert(piece.name.key_version);
+  }
+  if (!is_weakened(chain, view.holders, view.objects))
+    audit_.weakened_since.reset();
+  else if (!audit_.weakened_since)
+    audit_.weakened_since = env_.clock.now();
+}
+
+std::string_view Checkpointer::reason_for_checkpoint() const {
+  const Instant now = env_.clock.now();
+  if (!tenure_->is_restorable) return "no complete checkpoint";
+  if (tenure_->key_versions != std::set{parts_.writer.key_version()}) return "encryption changed";
+  if (audit_.weakened_since &&
+      (audit_.is_complete || now >= *audit_.weakened_since + kRestartAllowance))
+    return "redundancy changed";
+  const WallTime made{std::chrono::milliseconds{tenure_->checkpoint_ms}};
+  if (std::chrono::abs(env_.clock.wall_now() - made) >= parts_.interval) return "schedule";
+  const std::uint64_t journal_bytes =
+      audit_.journal_bytes + tenure_->appended_bytes - audit_.appended_bytes;
+  const std::uint64_t limit_bytes = std::clamp(parts_.survey.smallest_drive_bytes() / 50,
+                                               kJournalLimitMinBytes, kJournalLimitMaxBytes);
+  if (journal_bytes > std::max(limit_bytes, 2 * audit_.checkpoint_bytes)) return "journal size";
+  // Deleted inline objects occupy the drives until the next checkpoint.
+  if (parts_.survey.view().has_full_drive && journal_bytes > 0 &&
+      now >= finished_at_ + spacing_for(duration_))
+    return "full drive";
+  return {};
+}
+
+Task<void> Checkpointer::attempt_checkpoint(std::string_view reason) {
+  const Instant started = env_.clock.now();
+  const std::uint64_t survey_changes = parts_.survey.change_count();
+  std::vector<Piece> written;
+  const Result<PieceName> end = co_await write_checkpoint(&written);
+  finished_at_ = env_.clock.now();
+  duration_ = finished_at_ - started;
+  const bool has_drive_failed = survey_changes != parts_.survey.change_count();
+  futile_attempts_ = end && !has_drive_failed ? 0 : futile_attempts_ + 1;
+  audit_.repeat_at = {};
+  wake();
+  if (end) {
+    std::uint64_t size_bytes = 0;
+    for (const Piece& piece : written) size_bytes += piece.name.size_bytes;
+    const auto duration_ms = static_cast<std::uint64_t>(duration_ / 1ms);
+    telemetry::log_info("wrote a metadata checkpoint to the drives",
+                        {{"reason", reason},
+                         {"index", end->last},
+                         {"bytes", size_bytes},
+                         {"duration_ms", duration_ms}});
+    tenure_->checkpoint_error.reset();
+    co_return;
+  }
+  if (is_stopping() || parts_.appender.tenure() != tenure_) co_return;
+  telemetry::log_warn("failed to write a metadata checkpoint",
+                      {{"error", end.error().to_string()}});
+  tenure_->checkpoint_error = end.error();
+  co_await parts_.client.remove(std::move(written), env_.clock.now() + kRemovalTimeout);
+}
+
+Task<Result<PieceName>> Checkpointer::write_checkpoint(std::vector<Piece>* written) {
+  const DriveSurvey::View& view = parts_.survey.view();
+  if (!place_piece(view.holders, view.objects)) co_return parts_.survey.obstacle();
+  PREDA_CO_TRY(const auto source, co_await parts_.backups.begin(env_.clock.now() + kAuditTimeout));
+  Result<PieceName> end = co_await write_pieces(source.get(), written);
+  co_await source->close();
+  co_return end;
+}
+
+Task<Result<PieceName>> Checkpointer::write_pieces(backup::BackupSource* source,
+                                                   std::vector<Piece>* written) {
+  PieceName name{.history = tenure_->history,
+                 .last = source->head().index,
+                 .run = static_cast<std::uint32_t>(env_.random.next_u64()) | 1U,
+                 .kind = PieceKind::checkpoint,
+                 .time_ms = source->head().made_ms};
+  const auto link = co_await parts_.appender.load_link(name.last);
+  if (link) name.link = *link;
+  PREDA_CO_TRY(const JournalKey key, co_await parts_.writer.fetch_key());
+  PREDA_CO_TRY(Buffer unwritten, co_await source->read());
+  for (;; ++name.first) {
+    const Instant started = env_.clock.now();
+    BufferChain bytes;
+    while (!unwritten.empty() && bytes.size() < kPieceGoalBytes) {
+      const std::size_t size_bytes = std::min(unwritten.size(), kPieceGoalBytes - bytes.size());
+      bytes.append(unwritten.slice(0, size_bytes));
+      unwritten = unwritten.slice(size_bytes);
+      if (!unwritten.empty()) break;
+      PREDA_CO_TRY(unwritten, co_await source->read());
+    }
+    if (unwritten.empty()) {
+      name.kind = PieceKind::checkpoint_end;
+      PREDA_CO_CHECK(co_await wait_for_segments(name.last));
+    }
+    PREDA_CO_CHECK(co_await parts_.appender.confirm(tenure_, env_.clock.now() + kAuditTimeout));
+    PREDA_CO_TRY(Piece piece, co_await parts_.writer.write(name, bytes.flatten(), key));
+    written->push_back(std::move(piece));
+    if (unwritten.empty()) co_return name;
+    // Clients get three quarters of the time, unless the metadata is unprotected.
+    if (tenure_->is_restorable && !audit_.weakened_since && parts_.has_clients())
+      (void)co_await sleep_for(3 * (env_.clock.now() - started));
+  }
+}
+
+// The previous checkpoint can replace this one only if the journal leads from there to here.
+Task<Result<void>> Checkpointer::wait_for_segments(std::uint64_t index) {
+  parts_.appender.flush_through(index);
+  while (tenure_->index < index && parts_.appender.tenure() == tenure_ && !is_stopping()) {
+    if (parts_.appender.failure()) co_return *parts_.appender.failure();
+    (void)co_await sleep_for(20ms);
+  }
+  co_return Result<void>{};
+}
+
+}  // namespace predastore::journal

@@ -1,0 +1,60 @@
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "backup/scheduled_backups.h"
+#include "journal/writer/appender.h"
+
+namespace predastore::journal {
+
+// Audits the files on the drives, writes checkpoints and deletes obsolete pieces, while this node
+// leads. Fragments are never repaired: a new checkpoint replaces a chain that has lost redundancy.
+class Checkpointer final : public PeriodicTask {
+ public:
+  struct Parts {
+    meta::RepairService& meta;
+    backup::ScheduledBackups& backups;
+    FragmentClient& client;
+    DriveSurvey& survey;
+    PieceWriter& writer;
+    Appender& appender;
+    std::function<bool()> has_clients;
+    Duration interval;  // between checkpoints, at most
+  };
+  Checkpointer(Environment env, Parts parts);
+
+  bool is_enabled() const override { return parts_.appender.tenure() != nullptr; }
+
+ private:
+  struct Audit {
+    Instant repeat_at{};
+    std::uint64_t survey_changes = 0;
+    std::uint64_t appended_bytes = 0;  // of the tenure, at that time
+    std::uint64_t checkpoint_bytes = 0;
+    std::uint64_t journal_bytes = 0;  // since the checkpoint
+    bool is_complete = false;         // every drive was listed
+    std::optional<Instant> weakened_since{};
+  };
+
+  Task<Result<void>> run_once() override;
+  Task<Result<void>> audit();
+  void judge(const Catalog& catalog, const DriveSurvey::View& view, std::uint64_t index);
+  std::string_view reason_for_checkpoint() const;  // empty: none is due
+  Task<void> attempt_checkpoint(std::string_view reason);
+  Task<Result<PieceName>> write_checkpoint(std::vector<Piece>* written);
+  Task<Result<PieceName>> write_pieces(backup::BackupSource* source, std::vector<Piece>* written);
+  Task<Result<void>> wait_for_segments(std::uint64_t index);
+
+  Environment env_;
+  Parts parts_;
+  std::shared_ptr<Tenure> tenure_;
+  Audit audit_;
+  Instant finished_at_{};  // the last attempt
+  Duration duration_{};
+  int futile_attempts_ = 0;  // consecutive ones that failed, or left the chain weakened
+};
+
+}  // namespace predastore::journal

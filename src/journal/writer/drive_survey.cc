@@ -1,0 +1,109 @@
+#include "journal/writer/drive_survey.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "cluster/health/peers.h"
+
+namespace predastore::journal {
+namespace {
+
+constexpr Duration kSurveyInterval = 5s;
+constexpr Duration kSurveyTimeout = 2s;
+
+}  // namespace
+
+DriveSurvey::DriveSurvey(Clock& clock, Parts parts)
+    : PeriodicTask(clock, {"journal-drives", kSurveyInterval}),
+      node_clock_(clock),
+      parts_(std::move(parts)) {}
+
+// The previous view stays in use while the metadata is unavailable.
+Task<Result<void>> DriveSurvey::run_once() {
+  (void)co_await refresh();
+  co_return Result<void>{};
+}
+
+Task<Result<void>> DriveSurvey::refresh() {
+  PREDA_CO_TRY(meta::Topology topology,
+               co_await parts_.topology.topology(node_clock_.now() + kSurveyTimeout));
+  const auto responses = co_await parts_.client.survey(cluster::member_ids(topology.nodes),
+                                                       node_clock_.now() + kSurveyTimeout);
+  View view{.objects = parts_.default_scheme()};
+  for (const RsConfig& scheme : topology.schemes)
+    view.objects.parity_shards = std::max(view.objects.parity_shards, scheme.parity_shards);
+  names_.clear();
+  smallest_drive_bytes_ = std::numeric_limits<std::uint64_t>::max();
+  // The journal is needed when the voters are lost, so other nodes come first.
+  std::ranges::stable_sort(topology.nodes, {}, &NodeRecord::is_voter);
+  for (const NodeRecord& node : topology.nodes) {
+    if (node.is_departed) continue;
+    if (const Result<Response>& response = responses.at(node.node))
+      add_node(view, topology, node, *response);
+    else if (std::ranges::count(topology.ring.slots, node.node, &RingSlot::node) > 0)
+      view.has_absent_nodes = true;
+  }
+  std::erase_if(failures_, [this](const auto& each) { return !names_.contains(each.first); });
+  if (view != view_) ++change_count_;
+  view_ = std::move(view);
+  co_return Result<void>{};
+}
+
+void DriveSurvey::add_node(View& view, const meta::Topology& topology, const NodeRecord& node,
+                           const Response& response) {
+  const std::vector<RingSlot>& slots = topology.ring.slots;
+  const auto slot = std::ranges::find(slots, node.node, &RingSlot::node);
+  const bool takes_data =
+      slot != slots.end() && slot->weight > 0 && !topology.draining.contains(node.node);
+  for (const DriveReport& drive : response.drives) {
+    Holder holder{{node.node, drive.id}};
+    view.drives.push_back(holder.address);
+    names_[holder.address] = fmt::format("drive {} of node {}", drive.place, node.name);
+    if (!takes_data || drive.is_leaving) continue;
+    if (!slot->zone.empty())
+      holder.zone = static_cast<ring::Zone>(std::ranges::find(slots, slot->zone, &RingSlot::zone) -
+                                            slots.begin() + 1);
+    if (drive.is_near_full) holder.space = ring::Space::low;
+    if (drive.is_full) holder.space = ring::Space::reserved;
+    const auto failure = failures_.find(holder.address);
+    if (failure != failures_.end() && node_clock_.now() < failure->second.retry_at)
+      holder.space = ring::Space::none;
+    view.holders.push_back(holder);
+    view.has_full_drive |= drive.is_full;
+    if (drive.capacity_bytes > 0)
+      smallest_drive_bytes_ = std::min(smallest_drive_bytes_, drive.capacity_bytes);
+  }
+}
+
+Error DriveSurvey::report_failure(DriveAddress drive, const Error& error) {
+  Failure& failure = failures_[drive];
+  failure.error =
+      make_error(error.code, fmt::format("failed to write to {}: {}", names_[drive], error.detail));
+  // `status` reports nodes that are down and drives that are full anyway.
+  const bool is_expected = error.code == ErrorCode::Unavailable ||
+                           error.code == ErrorCode::TimedOut || error.code == ErrorCode::NoSpace;
+  failure.count = is_expected ? 0 : failure.count + 1;
+  failure.retry_at = node_clock_.now() + 1s * (1 << std::min(failure.count, 6));
+  for (Holder& holder : view_.holders) {
+    if (holder.address == drive) holder.space = ring::Space::none;
+  }
+  ++change_count_;
+  return failure.error;
+}
+
+Error DriveSurvey::obstacle() const {
+  if (failures_.empty()) return make_error(ErrorCode::Unavailable, "no data drive is available");
+  return failures_.begin()->second.error;
+}
+
+std::string DriveSurvey::persistent_failure() const {
+  for (const auto& [drive, failure] : failures_) {
+    if (failure.count > 1) return failure.error.detail;
+  }
+  return {};
+}
+
+}  // namespace predastore::journal

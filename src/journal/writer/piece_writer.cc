@@ -1,0 +1,108 @@
+#include "journal/writer/piece_writer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "crypto/key_wrap.h"
+#include "journal/format/fragment.h"
+#include "meta/settings.h"
+
+namespace predastore::journal {
+namespace {
+
+constexpr Duration kKeyTimeout = 5s;
+constexpr std::size_t kMarkCopies = 8;
+
+// Allows for a link of 1 MiB/s.
+Duration store_timeout(std::size_t size_bytes) {
+  return 4s + 1s * static_cast<int>(size_bytes >> 20);
+}
+
+}  // namespace
+
+Task<Result<JournalKey>> PieceWriter::fetch_key() {
+  const Instant deadline = env_.clock.now() + kKeyTimeout;
+  PREDA_CO_TRY(const auto is_on,
+               co_await meta::settings::kEncryptsByDefault.get(parts_.settings, deadline));
+  JournalKey key;
+  if (is_on.has_value()) {
+    PREDA_CO_TRY(const kms::MasterKey master,
+                 co_await parts_.keys.require_key(kms::kDefaultKeyName, deadline));
+    const kms::KeyVersion& version = master.current();
+    if (version.number == key_version()) co_return key_;
+    key.stored = {version.number, version.provider, version.reference};
+    PREDA_CO_TRY(key.plaintext, crypto::random_key());
+    PREDA_CO_TRY(key.stored.wrapped,
+                 co_await parts_.keys.wrap_with(master, key.plaintext, kWrappingContext, deadline));
+  }
+  key_ = key;
+  co_return key;
+}
+
+Task<Result<Piece>> PieceWriter::write(PieceName name, Buffer plaintext, JournalKey key) {
+  Buffer bytes = std::move(plaintext);
+  name.key_version = key.stored.version;
+  if (name.key_version != 0) {
+    auto encrypt = [&key, &name, &bytes] { return encrypt_piece(key, name, bytes); };
+    PREDA_CO_TRY(bytes, co_await run_blocking(env_.blocking, encrypt));
+  }
+  name.size_bytes = static_cast<std::uint32_t>(bytes.size());
+  std::vector<Holder> holders = parts_.survey.view().holders;
+  Error error = parts_.survey.obstacle();
+  // The fragments of a failed attempt stay, because a new leader may already rely on them.
+  while (parts_.survey.is_enabled() && !parts_.survey.is_stopping()) {
+    const std::optional<Placement> placement = place_piece(holders, parts_.survey.view().objects);
+    if (!placement) break;
+    name.rs = placement->rs;
+    name.attempt = static_cast<std::uint32_t>(env_.random.next_u64());
+    Attempt attempt{{name}};
+    const Result<void> stored = co_await store_fragments(bytes, placement->drives, &attempt);
+    if (stored) co_return std::move(attempt.piece);
+    error = stored.error();
+    std::erase_if(holders, [&attempt](const Holder& holder) {
+      return std::ranges::count(attempt.failed, holder.address) > 0;
+    });
+  }
+  co_return error;
+}
+
+Task<Result<void>> PieceWriter::store_fragments(Buffer bytes, std::vector<DriveAddress> drives,
+                                                Attempt* attempt) {
+  const PieceName name = attempt->piece.name;
+  auto split = [this, &name, &bytes] { return split_piece(parts_.cluster, name, bytes); };
+  std::vector<BufferChain> files = co_await run_blocking(env_.blocking, split);
+  TaskGroup stores{env_.executor, env_.clock};
+  for (std::uint8_t role = 0; role < name.rs.width(); ++role)
+    stores.spawn(store_fragment(ShardRole{role}, drives[role], std::move(files[role]), attempt));
+  co_return co_await stores.join();
+}
+
+Task<Result<void>> PieceWriter::store_fragment(ShardRole role, DriveAddress drive, BufferChain file,
+                                               Attempt* attempt) {
+  const Instant deadline = env_.clock.now() + store_timeout(file.size());
+  Request request{.drive = drive.drive,
+                  .name = file_name_of({attempt->piece.name, role}),
+                  .file = std::move(file)};
+  const auto stored =
+      co_await parts_.client.call(drive.node, kStoreFragment, std::move(request), deadline);
+  if (!stored) {
+    attempt->failed.push_back(drive);
+    co_return parts_.survey.report_failure(drive, stored.error());
+  }
+  if (attempt->piece.name.kind != PieceKind::overrun) parts_.survey.report_success(drive);
+  attempt->piece.fragments.emplace(role, drive);
+  co_return Result<void>{};
+}
+
+Task<void> PieceWriter::write_mark(PieceName name) {
+  const std::vector<Holder> holders = parts_.survey.view().holders;
+  const std::size_t count = std::min(kMarkCopies, holders.size());
+  Attempt attempt{{name}};
+  TaskGroup stores{env_.executor, env_.clock};
+  for (std::size_t i = 0; i < count; ++i)
+    stores.spawn(
+        store_fragment(ShardRole{0}, holders[i * holders.size() / count].address, {}, &attempt));
+  (void)co_await stores.join();
+}
+
+}  // namespace predastore::journal

@@ -1,0 +1,19 @@
+#pragma once
+
+#include <vector>
+
+#include "journal/storage/catalog.h"
+
+namespace predastore::journal {
+
+struct Retention {
+  HistoryId history{};                 // the current one
+  bool is_listing_complete = false;    // an unreadable checkpoint cannot be on other drives
+  bool keeps_previous = true;          // two checkpoints instead of one
+  bool keeps_other_histories = false;  // an operator may still repeat a restore
+};
+
+// The pieces that no retained checkpoint needs. No checkpoint may be in progress. Pure.
+std::vector<Piece> obsolete_pieces(const Catalog& catalog, const Retention& retention);
+
+}  // namespace predastore::journal
