@@ -56,7 +56,8 @@ constexpr auto kAdvice = std::to_array<Advice>({
      "Find the largest buckets and delete objects, or add capacity.", "bucket show", true},
     {ProblemKind::no_quorum, "no_quorum",
      "Start the voters that are down, and check the network between them. If they are lost, "
-     "follow the runbook \"The metadata has no quorum\" in the manual (guides/runbooks.md).",
+     "follow the runbook \"The metadata has no quorum\" in the manual (guides/runbooks.md). If no "
+     "replica is left, `predastore meta restore --from-drives` restores the metadata.",
      nullptr, true},
     {ProblemKind::few_voters, "few_voters", "Add voters until there are at least three.",
      "meta add NODE"},

@@ -19,6 +19,7 @@
 #include "cli/commands.h"
 #include "cli/exit_codes.h"
 #include "cli/kms/backup_keys.h"
+#include "cli/recovery/drive_restore_command.h"
 #include "env/host.h"
 #include "env/run_task.h"
 #include "kv/kv.h"
@@ -33,7 +34,8 @@ struct Parsed {
   ClusterChoice cluster;
   std::function<int()>* command = nullptr;
   std::string file;
-  bool is_sure = false;
+  bool is_from_drives = false;
+  DriveRestoreOptions restore;
   // of the schedule
   api::SetBackupSchedule schedule;
   std::string key_file;
@@ -92,7 +94,7 @@ int backup(const Parsed& parsed) {
 
 // Copies of what was there before are old from then on.
 Task<Result<backup::BackupCheck>> restore_here(Environment env, node::Config config,
-                                            std::string file) {
+                                               std::string file) {
   PREDA_CO_TRY(const auto copies, co_await node::ReplacedCopies::open(env, config));
   auto restored = co_await backup::restore_metadata(env, node::local_node(config), std::move(file),
                                                     kv::open_rocks);
@@ -105,6 +107,8 @@ Task<Result<backup::BackupCheck>> restore_here(Environment env, node::Config con
 }
 
 int restore(const Parsed& parsed) {
+  if (parsed.file.empty() && !parsed.is_from_drives)
+    return fail(kExitUsage, "specify --from-drives, or the FILE of a backup");
   const auto text = node::load_text(parsed.cluster.config_file);
   if (!text) return fail(kExitNotFound, text.error().detail);
   node::ConfigCheck check = node::check_config(*text, parsed.cluster.config_file);
@@ -112,14 +116,16 @@ int restore(const Parsed& parsed) {
     fmt::print(stderr, "{}\n", check.report(parsed.cluster.config_file));
     return kExitConfig;
   }
+  if (parsed.is_from_drives) return restore_from_drives(*check.config, parsed.restore);
   const std::string keyring = node::keyring_path_of(*check.config);
   ProductionHost host{2};
-  if (!parsed.is_sure) {
+  if (parsed.restore.is_dry_run || !parsed.restore.is_confirmed) {
     FileSystem* files = &host.files;
     const auto checked = run_until_done(host.loop, backup::check_backup(files, parsed.file));
     if (!checked) return fail(exit_code_of(checked.error()), checked.error().detail);
     fmt::print("{}: {}\n{}", parsed.file, summary_of(*checked),
                needed_keys_text(*checked, keyring));
+    if (parsed.restore.is_dry_run) return kExitOk;
     return fail(
         kExitUsage,
         "a restore resets the cluster's metadata to this backup, and objects written since then "
@@ -135,11 +141,8 @@ int restore(const Parsed& parsed) {
       "`status` reports data written after the backup; `heal status` lists objects deleted after "
       "it.\n"
       "Users and policies are those of the backup, and all temporary credentials are invalid.\n"
-      "The sweep is off: orphaned shards are kept until `predastore cluster set --sweep on`.\n"
-      "Lifecycle rules, if any, are paused until `predastore lifecycle enable`.\n"
-      "Imports, if any, are paused. Cancel those that finished after the backup, and only then "
-      "resume the others.\n{}{}",
-      summary_of(*restored), backup::kRevertedProtections,
+      "{}{}{}",
+      summary_of(*restored), backup::kPausedWork, backup::kRevertedProtections,
       needed_keys_text(*restored, keyring));
   return kExitOk;
 }
@@ -184,6 +187,38 @@ int run_schedule(const Parsed& parsed) {
   return call_cluster(cluster, api::kSetSchedule, {}, request).print(cluster, print_schedule);
 }
 
+void add_restore(CLI::App& meta, const Shared& parsed) {
+  CLI::App* app = meta.add_subcommand(
+      "restore",
+      "Restore the metadata from the data drives or a backup after all replicas were lost");
+  DriveRestoreOptions& options = parsed->restore;
+  CLI::Option* file = app->add_option("FILE", parsed->file, "Restore this backup");
+  CLI::Option* drives = app->add_flag("--from-drives", parsed->is_from_drives,
+                                      "Restore the checkpoint and journal on the data drives")
+                            ->excludes(file);
+  app->add_option("--config", parsed->cluster.config_file,
+                  "Restore on the stopped node with this configuration file")
+      ->required();
+  app->add_flag("--yes", options.is_confirmed, "Confirm the restore; otherwise only verify");
+  app->add_flag("--dry-run", options.is_dry_run,
+                "Verify and change nothing; the cluster may be running");
+  app->add_option("--until", options.until, "Stop before the log entry with this index")
+      ->needs(drives);
+  app->add_option("--without-node", options.lost_nodes,
+                  "Proceed although this node is permanently lost")
+      ->delimiter(',')
+      ->needs(drives);
+  app->add_option("--drive", options.further_drives,
+                  "Also read this drive of a node that cannot run")
+      ->needs(drives);
+  app->add_option("--keyring", options.keyring_file,
+                  "Also look for the master key in this keyring or export")
+      ->needs(drives);
+  app->add_option("--history", options.history, "Restore this history instead of the newest")
+      ->needs(drives);
+  app->callback([parsed] { *parsed->command = [parsed] { return restore(*parsed); }; });
+}
+
 void add_schedule(CLI::App& meta, const Shared& parsed) {
   CLI::App* app =
       add_asking_command(meta, parsed, "schedule",
@@ -216,14 +251,7 @@ void add_backup_commands(CLI::App& meta, std::function<int()>* command) {
                      backup)
       ->add_option("FILE", parsed->file, "File to create; it contains secret keys")
       ->required();
-  CLI::App* app = meta.add_subcommand(
-      "restore", "Restore the metadata from a backup after all replicas were lost");
-  app->add_option("FILE", parsed->file, "Backup file")->required();
-  app->add_option("--config", parsed->cluster.config_file,
-                  "Restore on the stopped node with this configuration file")
-      ->required();
-  app->add_flag("--yes", parsed->is_sure, "Confirm the restore; otherwise only verify the backup");
-  app->callback([parsed] { *parsed->command = [parsed] { return restore(*parsed); }; });
+  add_restore(meta, parsed);
   add_schedule(meta, parsed);
 }
 

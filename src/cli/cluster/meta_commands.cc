@@ -176,6 +176,7 @@ void add_meta_commands(CLI::App& root, std::function<int()>* command) {
       "    predastore meta backup /backup/metadata\n"
       "    predastore meta schedule --endpoint https://s3.example.org --bucket backups --key-file "
       "key.toml\n"
+      "    predastore meta restore --from-drives --config /etc/predastore/predastore.toml\n"
       "    predastore meta restore /backup/metadata --config /etc/predastore/predastore.toml\n\n"
       "SEE ALSO\n"
       "  predastore node, predastore status");

@@ -230,7 +230,7 @@ class StartPlanner {
         fmt::format("cannot start: {0} has no configuration, and only {1} of {2} drives were "
                     "found. Mount the missing disks. If they are lost, copy the files of {3}{4} to "
                     "{0}; unless other nodes have the metadata, then run `predastore meta recover` "
-                    "or `predastore meta restore`",
+                    "or `predastore meta restore --from-drives`",
                     home, present, total, plan_.saved_on, node::kSavedDirectory));
   }
 

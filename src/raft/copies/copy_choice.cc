@@ -197,7 +197,7 @@ class Choice {
     co_return make_error(
         ErrorCode::Unavailable,
         fmt::format("no in-sync metadata copy is usable: {}. Reconnect one of these drives, or "
-                    "restore a backup (`predastore meta restore`)",
+                    "run `predastore meta restore --from-drives`",
                     problems_));
   }
 

@@ -1,0 +1,178 @@
+#include "cli/recovery/drive_restore_command.h"
+
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cstdio>
+#include <set>
+#include <utility>
+
+#include "backup/notes.h"
+#include "cli/cluster/answer_fields.h"
+#include "cli/commands.h"
+#include "cli/exit_codes.h"
+#include "cli/kms/backup_keys.h"
+#include "cli/recovery/offline_node.h"
+#include "cli/terminal.h"
+#include "env/run_task.h"
+#include "journal/restore/drive_restore.h"
+#include "node/copies/metadata_copies.h"
+#include "node/drives/new_drive.h"
+#include "node/local_node.h"
+#include "telemetry/log.h"
+
+namespace predastore::cli {
+namespace {
+
+void print_field(std::string_view label, std::string_view text) {
+  fmt::print("{:<15} {}\n", label, printable(text));
+  std::fflush(stdout);
+}
+
+// The server could not open a replica that another user has created.
+Result<void> check_user(const node::Config& config) {
+  for (const node::DriveEntry& drive : node::drives_of(config)) {
+    struct stat file{};
+    if (::stat((drive.directory + "/drive.id").c_str(), &file) != 0) continue;
+    if (::geteuid() != 0 || file.st_uid == 0) continue;
+    return make_error(ErrorCode::InvalidArgument,
+                      fmt::format("{} belongs to user {}. Run the command as the server's user, "
+                                  "for example with `runuser -u predastore --`",
+                                  drive.directory, file.st_uid));
+  }
+  return {};
+}
+
+void print_scan(const journal::DriveScan& scan) {
+  std::set<journal::DriveAddress> holders;
+  for (const auto& [name, piece] : scan.catalog.pieces()) {
+    for (const auto& [role, drive] : piece.fragments) holders.insert(drive);
+  }
+  print_field("drives", fmt::format("{} searched, {} with journal files ({})", scan.drives.size(),
+                                    holders.size(), size_text(scan.catalog.stored_bytes())));
+  for (const std::string& warning : scan.warnings) print_field("warning", warning);
+}
+
+void print_plan(const journal::VerifiedPlan& verified) {
+  const backup::BackupCheck& checkpoint = verified.checkpoint;
+  const journal::RestorePlan& plan = verified.plan;
+  print_field("history", std::to_string(plan.chain.end().history.value()));
+  print_field("checkpoint",
+              fmt::format("{} UTC, entry {}: {} objects, {}",
+                          time_text(static_cast<std::int64_t>(checkpoint.head.made_ms)),
+                          checkpoint.head.index, checkpoint.object_count,
+                          size_text(checkpoint.size_bytes)));
+  print_field("journal",
+              plan.chain.segments.empty()
+                  ? "no later entries"
+                  : fmt::format("entries {} to {} in {} segments", checkpoint.head.index + 1,
+                                plan.last_index, plan.chain.segments.size()));
+  print_field(
+      "recovery point",
+      fmt::format("{} UTC, entry {}", time_text(verified.recovery_point_ms), plan.last_index));
+  for (const std::string& warning : plan.warnings) print_field("warning", warning);
+}
+
+class DriveRestoreCommand {
+ public:
+  DriveRestoreCommand(ProductionHost& host, const node::Config& config,
+                      const DriveRestoreOptions& options)
+      : env_(host.environment()),
+        config_(config),
+        options_(options),
+        node_(host, config, options) {}
+
+  Task<Result<void>> run() {
+    const Result<void> result = co_await verify_and_restore();
+    co_await node_.close();
+    co_return result;
+  }
+
+ private:
+  Task<Result<void>> verify_and_restore() {
+    if (!options_.is_dry_run) {
+      PREDA_CO_CHECK(check_user(config_));
+      PREDA_CO_CHECK(node::check_fstab(config_.data_dir));
+      PREDA_CO_CHECK(co_await backup::check_no_replica(&env_.files, config_.data_dir));
+    }
+    PREDA_CO_TRY(const journal::DriveScan scan, co_await node_.open());
+    print_scan(scan);
+    journal::PieceReader reader{env_.clock, config_.cluster_id, node_.fragments(),
+                                std::bind_front(&OfflineNode::unwrap, &node_)};
+    journal::DriveRestore restore{env_, reader,
+                                  std::bind_front(&DriveRestoreCommand::show_progress, this)};
+    journal::RestoreTarget target{.until = options_.until};
+    if (options_.history) target.history = journal::HistoryId{*options_.history};
+    start_stage("verifying");
+    const Result<journal::VerifiedPlan> verified = co_await restore.verify(scan.catalog, target);
+    for (const auto& [drive, files] : reader.damaged_files())
+      print_field("warning", fmt::format("{} has {} damaged journal files", scan.drives.at(drive),
+                                         files.size()));
+    if (!verified) co_return verified.error();
+    print_plan(*verified);
+    fmt::print("{}", needed_keys_text(verified->checkpoint, node::keyring_path_of(config_)));
+    if (options_.is_dry_run || !options_.is_confirmed) co_return Result<void>{};
+
+    start_stage("restoring");
+    PREDA_CO_TRY(const auto copies, co_await node::ReplacedCopies::open(env_, config_));
+    const cluster::LocalNode local = node::local_node(config_);
+    auto state = co_await restore.restore(*verified, local, kv::open_rocks);
+    if (state) {
+      const Result<void> taken = co_await copies->take_as_newest(config_.data_dir);
+      if (!taken) state = taken.error();
+    }
+    co_await copies->close();
+    if (!state) co_return state.error();
+    print_field("restored", fmt::format("{} objects", state->object_count));
+    co_return Result<void>{};
+  }
+
+  void start_stage(const char* name) {
+    stage_ = name;
+    shown_at_ = env_.clock.now();
+  }
+
+  void show_progress(std::uint64_t done_bytes, std::uint64_t total_bytes) {
+    if (done_bytes < total_bytes && env_.clock.now() < shown_at_ + 2s) return;
+    shown_at_ = env_.clock.now();
+    fmt::print(stderr, "{:<15} {} of {}\n", stage_, size_text(done_bytes), size_text(total_bytes));
+  }
+
+  Environment env_;
+  const node::Config& config_;
+  const DriveRestoreOptions& options_;
+  OfflineNode node_;
+  const char* stage_ = "";
+  Instant shown_at_{};
+};
+
+}  // namespace
+
+int restore_from_drives(const node::Config& config, const DriveRestoreOptions& options) {
+  telemetry::set_log_level(telemetry::LogLevel::error);  // the command reports silent nodes itself
+  ProductionHost host{2};
+  DriveRestoreCommand command{host, config, options};
+  const Result<void> result = run_until_done(host.loop, command.run());
+  if (!result) {
+    const Error& error = result.error();
+    if (error.code == ErrorCode::Unavailable) return fail(kExitUnreachable, error.detail);
+    return fail(error.code == ErrorCode::NotFound ? kExitNotFound : kExitFailed, error.detail);
+  }
+  if (options.is_dry_run) {
+    fmt::print("dry run: nothing was changed\n");
+    return kExitOk;
+  }
+  if (!options.is_confirmed)
+    return fail(kExitUsage,
+                "nothing was changed. A restore loses the changes after the recovery point; to "
+                "accept that, repeat the command with --yes");
+  fmt::print(
+      "next: start this node. Any other nodes fetch the metadata from it; watch `predastore "
+      "status`.\n"
+      "All temporary credentials are invalid.\n{}{}",
+      backup::kPausedWork, backup::kRevertedProtections);
+  return kExitOk;
+}
+
+}  // namespace predastore::cli

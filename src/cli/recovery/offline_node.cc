@@ -1,0 +1,163 @@
+#include "cli/recovery/offline_node.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/text.h"
+#include "cluster/identity/node_certificate.h"
+#include "cluster/members/members_file.h"
+#include "crypto/key_wrap.h"
+#include "env/text_file.h"
+#include "kms/keyring_provider.h"
+#include "kms/vault_provider.h"
+#include "node/drives/saved_files.h"
+#include "node/listen_address.h"
+#include "shard/drives/drive_identity.h"
+
+namespace predastore::cli {
+namespace {
+
+Result<kms::Keyring> load_keyring_file(const std::string& path) {
+  PREDA_TRY(std::string text, load_text(path));
+  const crypto::Secret secret{std::move(text)};
+  return kms::decode_keyring(secret.reveal());
+}
+
+Result<shard::DriveIdentity> load_drive_identity(const std::string& directory) {
+  PREDA_TRY(const std::string text, load_text(directory + "/drive.id"));
+  return shard::decode_drive_identity(text);
+}
+
+}  // namespace
+
+OfflineNode::OfflineNode(ProductionHost& host, const node::Config& config,
+                         const DriveRestoreOptions& options)
+    : host_(host),
+      env_(host.environment()),
+      config_(config),
+      options_(options),
+      scan_{.is_dry_run = options.is_dry_run},
+      store_(env_, [this] { return drives_; }) {}
+
+Task<Result<journal::DriveScan>> OfflineNode::open() {
+  const std::vector<node::DriveEntry> configured = node::drives_of(config_);
+  for (const node::DriveEntry& drive : configured) {
+    PREDA_CO_CHECK(co_await add_drive(drive.directory, true));
+  }
+  for (const std::string& directory : options_.further_drives) {
+    PREDA_CO_CHECK(co_await add_drive(directory, false));
+  }
+  PREDA_CO_CHECK(co_await connect());
+  for (const std::string& name : options_.lost_nodes) {
+    const auto found =
+        std::ranges::find(scan_.nodes, name, [](const auto& each) { return each.second; });
+    if (found == scan_.nodes.end() || found->first == config_.node_id)
+      co_return make_error(ErrorCode::InvalidArgument,
+                           fmt::format("--without-node {}: no other node has this name", name));
+    scan_.optional_nodes.insert(found->first);
+  }
+  fragments_ = std::make_unique<journal::FragmentClient>(env_, config_.node_id, store_, rpc_.get());
+  PREDA_CO_TRY(journal::DriveScan scan,
+               co_await journal::scan_drives(&env_.clock, fragments_.get(), scan_));
+  scan.warnings.insert(scan.warnings.begin(), warnings_.begin(), warnings_.end());
+  co_return scan;
+}
+
+Task<void> OfflineNode::close() {
+  if (fragments_) co_await fragments_->stop();
+  if (transport_) co_await transport_->stop();
+}
+
+// A drive whose id is unreadable is still searched: every fragment proves its cluster.
+Task<Result<void>> OfflineNode::add_drive(std::string directory, bool is_configured) {
+  const Result<shard::DriveIdentity> identity = load_drive_identity(directory);
+  if (!identity) {
+    std::string text = fmt::format("found no drive at {}: {}", directory, identity.error().detail);
+    if (!is_configured)
+      co_return make_error(ErrorCode::NotFound,
+                           text + ". Specify the directory that contains drive.id");
+    warnings_.push_back(std::move(text));
+  } else if (identity->cluster != config_.cluster_id && identity->cluster != ClusterId{}) {
+    co_return make_error(
+        ErrorCode::InvalidArgument,
+        fmt::format(
+            "{} is a drive of another cluster ({}, not {}). Check that the right disks are mounted",
+            directory, to_hex(identity->cluster.span()), to_hex(config_.cluster_id.span())));
+  } else if (!is_configured) {
+    scan_.optional_nodes.insert(identity->node);
+  }
+  if (is_configured && !options_.is_dry_run) {
+    const auto lock = co_await env_.files.lock(directory);
+    if (lock) locks_.push_back(*lock);
+    if (!lock && lock.error().code == ErrorCode::Conflict)
+      co_return make_error(
+          ErrorCode::Conflict,
+          fmt::format("{} is in use. Stop the server of node {}, and only this one", directory,
+                      config_.node_name));
+  }
+  drives_.push_back({{drives_.size() + 1, directory}, directory});
+  co_return Result<void>{};
+}
+
+// The configuration lacks the nodes that joined later, and may name removed ones.
+Task<Result<void>> OfflineNode::connect() {
+  cluster::MembersFile members{env_.files, config_.cluster_id, config_.path};
+  std::vector<node::NodeEntry> nodes = co_await members.load();
+  if (nodes.empty()) nodes = config_.nodes;
+  scan_.nodes[config_.node_id] = config_.node_name;
+  std::erase_if(nodes, [this](const node::NodeEntry& each) { return each.id == config_.node_id; });
+  if (nodes.empty()) co_return Result<void>{};
+
+  net::QuicOptions quic;
+  PREDA_CO_TRY(const node::ListenAddress at,
+               co_await node::try_listen_address(env_, config_.cluster_address));
+  quic.listen_host = at.host;
+  quic.self = config_.node_id;
+  PREDA_CO_TRY(quic.ca_pem, load_text(config_.ca_file));
+  cluster::NodeCertificate certificate{
+      env_, {config_.ca_file, config_.certificate_file, config_.key_file}};
+  PREDA_CO_TRY(const crypto::CertificatePair pair, co_await certificate.load(quic.ca_pem));
+  quic.cert_pem = pair.cert_pem;
+  quic.key_pem = pair.key_pem;
+  PREDA_CO_TRY(transport_,
+               co_await net::open_quic_transport(env_, host_.loop.io(), std::move(quic)));
+  rpc_ = std::make_unique<rpc::Client>(env_, *transport_);
+  for (const node::NodeEntry& each : nodes) {
+    scan_.nodes[each.id] = each.name;
+    transport_->set_address(each.id, each.cluster_address);
+  }
+  co_return Result<void>{};
+}
+
+Task<Result<crypto::Secret>> OfflineNode::unwrap(journal::WrappedJournalKey key) {
+  if (key.provider == kms::kVaultProvider) {
+    if (node::vault_options_of(config_).address.empty())
+      co_return make_error(ErrorCode::NotFound, config_.path + " has no [vault] section");
+    kms::VaultProvider vault{env_, node::vault_options_of(config_)};
+    const kms::KeyVersion version{key.version, key.provider, key.reference};
+    auto unwrapped = co_await vault.unwrap(version, key.wrapped, journal::kWrappingContext,
+                                           env_.clock.now() + 30s);
+    if (!unwrapped && !vault.last_error().empty()) unwrapped.error().detail = vault.last_error();
+    co_return unwrapped;
+  }
+  std::vector<std::string> paths{node::keyring_path_of(config_)};
+  if (!options_.keyring_file.empty()) paths.insert(paths.begin(), options_.keyring_file);
+  for (const journal::LocalDrive& drive : drives_)
+    paths.push_back(drive.directory + node::kSavedDirectory + "/" + node::kKeyringFile);
+  std::string problem = paths.front() + " lacks this key";
+  for (const std::string& path : paths) {
+    const Result<kms::Keyring> keyring = load_keyring_file(path);
+    if (!keyring && path == paths.front()) problem = keyring.error().detail;
+    const kms::KeyringEntry* entry = keyring ? keyring->find(key.reference) : nullptr;
+    if (entry != nullptr)
+      co_return crypto::unwrap_key(kms::wrapping_key_for(entry->key, journal::kWrappingContext),
+                                   key.wrapped);
+  }
+  co_return make_error(
+      ErrorCode::NotFound,
+      problem + ". Pass --keyring FILE with an export, or with the keyring of another node");
+}
+
+}  // namespace predastore::cli
