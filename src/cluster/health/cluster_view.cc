@@ -361,6 +361,7 @@ Task<void> ClusterView::ask(NodeReport* entry, ClusterReport* report, MetadataAn
   entry->node_digest = status->node_digest;
   for (const CloneSighting& clone : status->clones) report->clones[clone.node] = clone.where;
   entry->version = status->version;
+  entry->uptime = status->uptime;
   entry->voter_failure = status->replica.failure;
   entry->capacity_bytes = status->drive.capacity_bytes;
   entry->used_bytes = status->drive.used_bytes;

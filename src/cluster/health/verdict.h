@@ -49,6 +49,7 @@ struct NodeReport {
   std::uint64_t node_digest = 0;        // of the nodes it knows; 0: of a version that did not tell
   std::optional<Duration> clock_ahead;  // of those of most nodes; none: not known
   LaneStatus lane;
+  Duration uptime{};  // zero: unknown
 };
 
 // A node whose clock differs more refuses signed requests sooner or later.
