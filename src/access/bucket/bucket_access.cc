@@ -75,17 +75,6 @@ std::string BucketAccess::current_policy_text(const AccessState& state) const {
   return with_current_principals(policy_text, principal_ids, state);
 }
 
-bool BucketAccess::denies_leading_slashes() const {
-  if (bucket_policy == nullptr) return false;
-  for (const policy::Statement& statement : bucket_policy->statements) {
-    if (!statement.is_deny || statement.resources.is_negated) continue;
-    for (const policy::Pattern& resource : statement.resources.values) {
-      if (has_text(resource.literal_prefix(), ":::" + name + "//")) return true;
-    }
-  }
-  return false;
-}
-
 const std::string& owning_account(const AccessState& state, const std::string& owner) {
   // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): callers pass a record's field
   return owner == kFirstAccountOwner || owner.empty() ? state.first_account().id : owner;
@@ -131,11 +120,6 @@ Result<std::string> encode_bucket_policy(std::string_view text, const BucketAcce
   if (text == bucket.policy_text) return stored;
   BucketAccess changed{bucket.name};
   changed.set_document(kPolicyDocument, stored);
-  if (bucket.strips_leading_slashes && changed.denies_leading_slashes())
-    return make_error(ErrorCode::InvalidArgument,
-                      "Bucket " + bucket.name +
-                          " removes leading slashes from keys, so a Deny for such keys can never "
-                          "match. Remove the second slash from the resource.");
   if (auto problem = find_ineffective_denial(*changed.bucket_policy, state))
     return make_error(ErrorCode::InvalidArgument, *std::move(problem));
   return stored;

@@ -4,6 +4,8 @@
 #include <array>
 #include <optional>
 
+#include "access/policy/stripped_keys.h"
+
 namespace predastore::access {
 namespace {
 
@@ -51,6 +53,22 @@ std::optional<policy::Policy> acl_policy_of(const AccessState& state, const Buck
   return std::nullopt;
 }
 
+// Adds the context key that describes the bucket.
+class BucketContext final : public policy::Context {
+ public:
+  BucketContext(const BucketAccess& bucket, const policy::Context& request)
+      : bucket_(bucket), request_(request) {}
+
+  Values find(std::string_view key) const override {
+    if (bucket_.strips_leading_slashes && key == policy::kStripsSlashesKey) return {"true"};
+    return request_.find(key);
+  }
+
+ private:
+  const BucketAccess& bucket_;
+  const policy::Context& request_;
+};
+
 }  // namespace
 
 std::string BucketAction::resource() const {
@@ -85,7 +103,8 @@ policy::Decision decide(const AccessState& state, const Identity& identity,
                           .policy = bucket.bucket_policy.get(),
                           .acl = acl ? &*acl : nullptr,
                           .policy_only_denies = is_restricted || owner != account};
-  const policy::Decision decision = decide(identity, request.action, resource, context);
+  const policy::Decision decision =
+      decide(identity, request.action, resource, BucketContext{bucket, context});
   if (!acl || decision.policy != &*acl) return decision;
   // The compiled ACL does not outlive this call.
   static const policy::Policy kAnyAcl = Acl{}.to_policy(Permission::read, false);

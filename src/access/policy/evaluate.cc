@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "access/policy/admin_actions.h"
+#include "access/policy/stripped_keys.h"
 
 namespace predastore::access::policy {
 namespace {
@@ -152,10 +153,17 @@ class Evaluation {
     const auto holds = [&](bool result) {
       return std::exchange(state_.has_read_omitted_key, false) ? statement.is_deny : result;
     };
-    return has_action &&
-           (kind == PolicyKind::trust || holds(match(statement.resources, request_.resource))) &&
+    return has_action && (kind == PolicyKind::trust || holds(match_resource(statement))) &&
            std::ranges::all_of(statement.conditions, [&](const Condition& condition) {
              return holds(condition.holds(state_));
+           });
+  }
+
+  bool match_resource(const Statement& statement) {
+    if (match(statement.resources, request_.resource)) return true;
+    return statement.is_deny && !statement.resources.is_negated &&
+           std::ranges::any_of(statement.resources.values, [&](const Pattern& pattern) {
+             return matches_with_leading_slashes(pattern, request_.resource, state_);
            });
   }
 

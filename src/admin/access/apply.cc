@@ -82,8 +82,8 @@ class DeclaredBucket {
 
  private:
   Task<Result<meta::BucketWithDocuments>> fetch(bool has_documents) {
-    static const std::vector<std::string> kNames{
-        access::kPolicyDocument, access::kPublicAccessDocument, access::kStripSlashesDocument};
+    static const std::vector<std::string> kNames{access::kPolicyDocument,
+                                                 access::kPublicAccessDocument};
     if (has_documents)
       co_return co_await target_.buckets.get_bucket_documents(name_, kNames, target_.deadline());
     meta::BucketWithDocuments found;

@@ -136,12 +136,6 @@ Task<Result<void>> check_no_leading_slashes(const Call& call, BucketRecord bucke
   if (bucket.is_importing())
     co_return make_error(ErrorCode::Conflict,
                          "bucket " + bucket.name + " is being imported; finish the import first");
-  PREDA_CO_TRY(const auto settings, co_await access::load_bucket_access(call.meta, bucket.name,
-                                                                        call.deadline(), nullptr));
-  if (settings->denies_leading_slashes())
-    co_return make_error(ErrorCode::Conflict, "the policy of bucket " + bucket.name +
-                                                  " has a Deny for keys that start with a slash, "
-                                                  "which would no longer match; change it first");
   const meta::VersionQuery stored{.bucket = bucket.name, .prefix = "/", .max_entries = 1};
   PREDA_CO_TRY(const auto versions, co_await call.meta.list_versions(stored, call.deadline()));
   meta::ListUploadsQuery open;
