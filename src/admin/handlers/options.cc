@@ -172,7 +172,16 @@ Task<Result<void>> set_leading_slashes(const Call& call, std::string mode) {
   until.incarnation = bucket.incarnation;
   Result<void> changed = co_await call.meta.set_bucket_document(change, until);
   call.invalidate_buckets();
-  co_return changed;
+  if (!changed || mode == "keep") co_return changed;
+  // Gateways accept such keys until their cached settings expire.
+  co_await sleep_for(call.env.clock, 1500ms);
+  Result<void> rechecked = co_await check_no_leading_slashes(call, bucket);
+  if (rechecked || rechecked.error().code != ErrorCode::Conflict) co_return rechecked;
+  change.value.reset();
+  until.at = call.deadline();
+  PREDA_CO_CHECK(co_await call.meta.set_bucket_document(change, until));
+  call.invalidate_buckets();
+  co_return rechecked;
 }
 
 Task<Result<api::Bucket>> change_bucket(const Call& call, api::SetBucket request) {

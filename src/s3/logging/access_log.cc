@@ -10,6 +10,7 @@
 #include "model/limits.h"
 #include "object/buffer_body.h"
 #include "s3/encryption/data_keys.h"
+#include "s3/minio/leading_slashes.h"
 #include "telemetry/log.h"
 
 namespace predastore::s3 {
@@ -186,6 +187,11 @@ Task<Result<void>> AccessLog::deliver(const std::string& bucket, const Batch& ba
   object::PutRequest put;
   put.bucket = batch.target.bucket;
   put.key = key_of(bucket, batch);
+  if (put.key.starts_with('/')) {
+    PREDA_CO_TRY(const auto flag, co_await services_.buckets.get_bucket_document(
+                                      target.name, access::kStripSlashesDocument, deadline));
+    if (flag.value) put.key = std::string{without_leading_slashes(put.key)};
+  }
   put.headers["content-type"] = "text/plain";
   object::BufferBody body{Buffer::copy_of(as_bytes(batch.text))};
   put.body = &body;

@@ -77,10 +77,11 @@ class AccessLogTest : public GatewayTest {
     if (writing_.running() > 0) end();
     GatewayTest::TearDown();
   }
-  void log_into(const std::string& target, const std::string& format = "") {
+  void log_into(const std::string& target, const std::string& format = "",
+                const std::string& prefix = "p/") {
     const std::string document = "<BucketLoggingStatus><LoggingEnabled><TargetBucket>" + target +
-                                 "</TargetBucket>" + format +
-                                 "<TargetPrefix>p/</TargetPrefix></LoggingEnabled>"
+                                 "</TargetBucket>" + format + "<TargetPrefix>" + prefix +
+                                 "</TargetPrefix></LoggingEnabled>"
                                  "</BucketLoggingStatus>";
     const http::Headers md5{{"Content-MD5", to_base64(as_bytes(digest::md5(document)))}};
     ASSERT_EQ(code("PUT", "/bucket?logging", md5, document), "200 ");
@@ -104,6 +105,20 @@ class AccessLogTest : public GatewayTest {
   std::vector<std::string> keys_found_;
   TaskGroup writing_{host_.loop.executor(), host_.loop.clock()};
 };
+
+TEST_F(AccessLogTest, stays_readable_in_a_bucket_that_strips_leading_slashes) {
+  begin();
+  make_bucket();
+  make_bucket("logs");
+  const meta::BucketDocumentChange flag{"logs", access::kStripSlashesDocument, "", std::nullopt};
+  const Instant deadline = host_.loop.clock().now() + 60s;
+  ASSERT_TRUE(run_until_done(host_.loop, meta_->service().set_bucket_document(flag, deadline)));
+  log_into("logs", "", "/p/");
+  put("/bucket/key", "1");
+  end();
+  EXPECT_EQ(count(lines_in("logs"), "REST.PUT.OBJECT"), 1u);
+  EXPECT_TRUE(keys_found_.at(0).starts_with("p/"));
+}
 
 TEST_F(AccessLogTest, goes_into_the_bucket_that_the_setting_names) {
   begin();
