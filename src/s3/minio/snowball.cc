@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "base/utf8.h"
 #include "digest/hash.h"
+#include "meta/imports.h"
 #include "model/limits.h"
 #include "s3/authorization/authorizer.h"
 #include "s3/encryption/data_keys.h"
@@ -24,13 +25,18 @@ namespace {
 
 constexpr std::size_t kArchivePieceBytes = std::size_t{256} << 10;
 constexpr std::size_t kConcurrentCommits = 16;
+constexpr Duration kArchiveTimeMax = 15min;  // staged members hold memory that all users share
 constexpr std::size_t kArchiveKeysMaxBytes = std::size_t{1}
                                              << 20;  // one audit event names them all
 
 // Reads the members of the request's archive. As a BodySource, it is the current member.
 class TarReader final : public object::BodySource {
  public:
-  explicit TarReader(Call& call) : body_(call, kPutSizeMaxBytes), slice_(call.services.env.clock) {}
+  explicit TarReader(Call& call)
+      : body_(call, kPutSizeMaxBytes),
+        clock_(call.services.env.clock),
+        deadline_(clock_.now() + kArchiveTimeMax),
+        slice_(clock_) {}
 
   // A file, a directory or the verified end. The previous member must have been read.
   Task<S3Result<TarEvent>> next_member() {
@@ -69,6 +75,9 @@ class TarReader final : public object::BodySource {
       PREDA_CO_TRY(TarEvent event, decoder_.next());
       if (event.kind == TarEvent::Kind::progress) continue;
       if (event.kind != TarEvent::Kind::needs_piece) co_return event;
+      if (clock_.now() > deadline_)
+        co_return S3Error{S3Code::RequestTimeout,
+                          "The archive took more than 15 minutes. Split it."};
       Result<Buffer> piece = co_await body_.read(kArchivePieceBytes);
       if (!piece) co_return body_.explain(piece.error(), ErrorContext::write);
       md5_.update(piece->bytes());
@@ -77,6 +86,8 @@ class TarReader final : public object::BodySource {
   }
 
   LimitedBody body_;
+  Clock& clock_;
+  Instant deadline_;
   TimeSlice slice_;
   TarDecoder decoder_;
   digest::Md5 md5_;
@@ -152,9 +163,19 @@ class Extraction {
   }
 
   Task<S3Result<void>> stage_all() {
+    PREDA_CO_TRY(const meta::WriteContext context,
+                 as_s3(co_await call_.objects().metadata().fetch_write_context(call_.bucket(),
+                                                                               call_.deadline()),
+                       ErrorContext::write));
+    if (context.bucket.is_importing())
+      co_return reader_.explain(make_error(ErrorCode::Conflict, meta::kBucketImporting));
+    std::uint64_t total_bytes = 0;
     while (true) {
       PREDA_CO_TRY(const TarEvent entry, co_await reader_.next_member());
       if (entry.kind == TarEvent::Kind::end) co_return S3Result<void>{};
+      total_bytes += entry.size_bytes;
+      if (context.bucket.quota_bytes != 0 && total_bytes > context.bucket.quota_bytes)
+        co_return reader_.explain(make_error(ErrorCode::NoSpace, meta::kQuotaDetail));
       std::string key = prefix_ + entry.path;
       if (entry.kind == TarEvent::Kind::directory) {
         if (skips_directories_ || entry.path.empty()) continue;
