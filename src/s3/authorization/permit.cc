@@ -180,7 +180,10 @@ S3Result<void> Permit::check_new_acl() {
 
 S3Result<void> Permit::check_new_bucket() {
   if (!state_->is_enabled()) return check_without_acls(request_.headers());
-  if (!check_without_acls(request_.headers())) {
+  const bool ignores_acl = has_minio_profile() && !state_->options().are_new_buckets_open &&
+                           request_.headers().find("x-amz-object-ownership") == nullptr &&
+                           has_only_public_canned_acl(request_.headers());
+  if (!ignores_acl && !check_without_acls(request_.headers())) {
     PREDA_CHECK(require({"s3:PutBucketAcl", *bucket_}));
   }
   if (request_.headers().find("x-amz-object-ownership") != nullptr) {

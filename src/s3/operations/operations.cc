@@ -84,7 +84,11 @@ S3Result<ReadPlan> plan_permitted_read(Call& call, const ObjectRecord& record,
   add_version_header(plan.headers, record);
   if (plan.status != 304) plan.headers.add(encryption_headers(record.encryption, call.headers()));
   Permit& permit = call.permit;
-  if (permit.has_minio_profile()) use_raw_metadata(record, plan.headers);
+  if (permit.has_minio_profile()) {
+    use_raw_metadata(record, plan.headers);
+    // Otherwise a browser reuses the response to an <img> for a CORS request, which then fails.
+    if (call.headers().find("origin") == nullptr) plan.headers.add("Vary", "Origin");
+  }
   if (record.headers.contains(meta::kTaggingHeader) && !permit.may_read("s3:GetObjectTagging"))
     plan.headers.remove("x-amz-tagging-count");
   const ObjectLock& lock = record.lock;
