@@ -40,7 +40,7 @@ void Journal::start(TaskList& tasks) {
   tasks.start(checkpointer_);
 }
 
-Task<void> Journal::close() { return client_.stop(); }
+Task<void> Journal::close() { return client_.close(); }
 
 bool Journal::is_supported() const {
   return parts_.state.feature_level() >= feature::kMetadataJournal;
@@ -94,6 +94,7 @@ Task<Result<void>> Journal::wait_for_garbage(WriteEpoch newest, Instant deadline
   // Another replica may have returned the garbage, so this one has to catch up first.
   PREDA_CO_CHECK(co_await parts_.replica.read_barrier(deadline));
   if (!is_supported()) co_return Result<void>{};
+  const WriteEpoch epoch{parts_.state.write_epoch()};
   const std::uint64_t index = parts_.state.applied_index();
   for (bool is_first = true; is_leader() && env_.clock.now() < deadline; is_first = false) {
     const std::shared_ptr<Tenure> tenure = appender_.tenure();
@@ -101,13 +102,13 @@ Task<Result<void>> Journal::wait_for_garbage(WriteEpoch newest, Instant deadline
     if (is_recorded && tenure->is_restorable) co_return Result<void>{};
     if (is_first && !is_recorded) appender_.flush_through(index);
     if (tenure && needs_space()) {
-      if (is_recorded || tenure->overrun_index > tenure->index) co_return Result<void>{};
+      if (newest < tenure->overrun_epoch) co_return Result<void>{};
       telemetry::log_warn(
           "collected garbage ahead of the metadata journal, because the drives are full",
           {{"index", index}});
-      tenure->overrun_index = index;
       const PieceName mark{.history = tenure->history, .last = index, .kind = PieceKind::overrun};
-      co_await writer_.write_mark(mark);
+      const bool is_marked = co_await writer_.write_mark(mark);
+      if (is_marked) tenure->overrun_epoch = epoch;
       co_return Result<void>{};
     }
     if (obstacle()) break;

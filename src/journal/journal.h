@@ -33,7 +33,8 @@ class Journal {
 
   void attach(rpc::Server& server);
   void start(TaskList& tasks);
-  Task<void> close();  // after the tasks have ended
+  void stop() { client_.cancel(); }  // with the tasks
+  Task<void> close();                // after the tasks have ended
 
   // For raft::ReplicaOptions.
   std::uint64_t retained_after() const;

@@ -337,7 +337,7 @@ Task<Result<OpenBucketKey>> KeyManager::unwrap_with(MasterKey master, BucketKey 
                           external_ ? external_->cache_policy() : (*provider)->cache_policy()};
 }
 
-// The record may become the only copy of the bucket key, so it must unwrap before it is stored.
+// The result may become the only copy of the key, so it must unwrap before it is stored.
 Task<Result<std::string>> KeyManager::wrap_with(MasterKey master, crypto::Secret key,
                                                 std::string context, Instant deadline) {
   const KeyVersion& version = master.current();
@@ -345,6 +345,11 @@ Task<Result<std::string>> KeyManager::wrap_with(MasterKey master, crypto::Secret
   if (!provider) co_return provider_failure(master.name, version, provider.error());
   auto wrapped = co_await (*provider)->wrap(version, key, context, deadline);
   if (!wrapped) co_return provider_failure(master.name, version, wrapped.error());
+  const auto check = co_await (*provider)->unwrap(version, *wrapped, context, deadline);
+  if (!check) co_return provider_failure(master.name, version, check.error());
+  if (*check != key)
+    co_return make_error(ErrorCode::Corruption,
+                         fmt::format("the provider {} returned a different key", version.provider));
   co_return wrapped;
 }
 
@@ -356,10 +361,6 @@ Task<Result<void>> KeyManager::store_wrapped(MasterKey master, BucketKey key,
                co_await wrap_with(master, plaintext, wrapping_context(key), deadline));
   key.master_version = version.number;
   key.wrapped = to_base64(as_bytes(wrapped));
-  PREDA_CO_TRY(const OpenBucketKey check, co_await unwrap_with(master, key, deadline));
-  if (check.key != plaintext)
-    co_return make_error(ErrorCode::Corruption,
-                         fmt::format("the provider {} returned a different key", version.provider));
   co_return co_await catalog_.put_bucket_key(std::move(key), std::move(replaced), deadline);
 }
 

@@ -148,6 +148,7 @@ Task<void> Node::stop() {
   co_await wait_until_running();
   give_up();
   parts.tasks.stop();
+  parts.metadata_journal->stop();
   co_await parts.replica->stop();
   co_await transport_.stop();
   (void)co_await parts.serving.join();

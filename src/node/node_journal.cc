@@ -6,21 +6,20 @@
 namespace predastore::node {
 
 std::vector<journal::LocalDrive> Node::Parts::journal_drives() const {
-  std::vector<journal::LocalDrive> working;
+  std::vector<journal::LocalDrive> all;
   for (const shard::DriveInfo& drive : drives->drives()) {
     const std::shared_ptr<DriveAccess> access = drives->access_of(drive.id);
-    if (drive.state == shard::DriveState::failed ||
-        (access && access->waiting() > shard::kHangsAfter))
-      continue;
+    const bool hangs = access && access->waiting() > shard::kHangsAfter;
     const journal::DriveReport report{.id = shard::short_id(drive.id).value(),
                                       .place = drive.place,
                                       .capacity_bytes = drive.status.capacity_bytes,
                                       .is_leaving = drive.is_leaving,
                                       .is_near_full = drive.state == shard::DriveState::near_full,
                                       .is_full = drive.state == shard::DriveState::full};
-    working.push_back({report, drive.directory, access});
+    all.push_back(
+        {report, drive.directory, access, drive.state != shard::DriveState::failed && !hangs});
   }
-  return working;
+  return all;
 }
 
 void Node::open_journal() {

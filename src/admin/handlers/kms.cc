@@ -219,14 +219,17 @@ Task<Result<bool>> is_lost_in_vault(const Call& call, kms::VersionName name) {
 }
 
 // After a rotation, the leader writes a checkpoint under the new version.
-Task<Result<void>> wait_for_journal_key(const Call& call, kms::VersionName name) {
+Task<Result<void>> wait_for_journal_key(const Call& call, kms::VersionName name, bool is_forced) {
   const auto& fetch_health = call.view.sources().journal_health;
   if (name.key != kms::kDefaultKeyName || !fetch_health) co_return Result<void>{};
   const Instant deadline = call.deadline(kKmsTimeout / 2);
   while (call.env.clock.now() < deadline) {
     const auto health = co_await fetch_health(deadline);
-    if (health && (!*health || std::ranges::count((*health)->key_versions, name.version) == 0))
-      co_return Result<void>{};
+    if (health && !*health) co_return Result<void>{};
+    const cluster::JournalHealth journal = health ? **health : cluster::JournalHealth{};
+    const bool is_unused = journal.recovery_point_ms != 0 &&
+                           std::ranges::count(journal.key_versions, name.version) == 0;
+    if (is_unused || (is_forced && journal.is_overdue)) co_return Result<void>{};
     co_await sleep_for(call.env.clock, 200ms);
   }
   co_return kms_conflict(
@@ -265,7 +268,7 @@ Task<Result<api::MasterKey>> retire_master_key(const Call& call, api::RetireMast
     PREDA_CO_CHECK(co_await check_backups_survive(call, key, *version));
   }
   if (!is_lost && !version->is_retired) {
-    PREDA_CO_CHECK(co_await wait_for_journal_key(call, name));
+    PREDA_CO_CHECK(co_await wait_for_journal_key(call, name, request.force));
   }
   if (request.dry_run) co_return master_key_body(key, counts);
   PREDA_CO_CHECK(co_await call.key_manager->retire(name, call.deadline(kKmsTimeout), is_lost));

@@ -14,6 +14,7 @@
 #include "cli/exit_codes.h"
 #include "cli/terminal.h"
 #include "env/host.h"
+#include "model/feature_level.h"
 
 namespace predastore::cli {
 
@@ -98,7 +99,10 @@ std::string transport_line(const api::Status& all) {
 }
 
 std::string journal_line(const api::Status& all) {
-  if (!all.journal) return {};
+  const bool is_supported =
+      all.feature_level >= static_cast<std::uint32_t>(feature::kMetadataJournal);
+  if (!all.journal)
+    return is_supported ? "journal  the leader has not reported a recovery point\n" : "";
   if (!all.journal->recovery_point_ms)
     return "journal  no recovery point until a checkpoint of the metadata is complete\n";
   return fmt::format("journal  recovery point {} UTC{}\n",

@@ -12,7 +12,6 @@
 #include "cli/cluster/answer_fields.h"
 #include "cli/commands.h"
 #include "cli/exit_codes.h"
-#include "cli/kms/backup_keys.h"
 #include "cli/recovery/offline_node.h"
 #include "cli/terminal.h"
 #include "env/run_task.h"
@@ -52,6 +51,10 @@ void print_scan(const journal::DriveScan& scan) {
   print_field("drives", fmt::format("{} searched, {} with journal files ({})", scan.drives.size(),
                                     holders.size(), size_text(scan.catalog.stored_bytes())));
   for (const std::string& warning : scan.warnings) print_field("warning", warning);
+  if (!scan.warnings.empty())
+    print_field("warning",
+                "if the recovery point is earlier than you expect, the missing drives may have the "
+                "rest of the journal");
 }
 
 void print_plan(const journal::VerifiedPlan& verified) {
@@ -107,11 +110,10 @@ class DriveRestoreCommand {
     start_stage("verifying");
     const Result<journal::VerifiedPlan> verified = co_await restore.verify(scan.catalog, target);
     for (const auto& [drive, files] : reader.damaged_files())
-      print_field("warning", fmt::format("{} has {} damaged journal files", scan.drives.at(drive),
-                                         files.size()));
+      print_field("warning", fmt::format("{} has {} unreadable journal files",
+                                         scan.drives.at(drive), files.size()));
     if (!verified) co_return verified.error();
     print_plan(*verified);
-    fmt::print("{}", needed_keys_text(verified->checkpoint, node::keyring_path_of(config_)));
     if (options_.is_dry_run || !options_.is_confirmed) co_return Result<void>{};
 
     start_stage("restoring");
@@ -170,7 +172,7 @@ int restore_from_drives(const node::Config& config, const DriveRestoreOptions& o
   fmt::print(
       "next: start this node. Any other nodes fetch the metadata from it; watch `predastore "
       "status`.\n"
-      "All temporary credentials are invalid.\n{}{}",
+      "It also reports master keys that are missing. All temporary credentials are invalid.\n{}{}",
       backup::kPausedWork, backup::kRevertedProtections);
   return kExitOk;
 }

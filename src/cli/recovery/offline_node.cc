@@ -66,7 +66,7 @@ Task<Result<journal::DriveScan>> OfflineNode::open() {
 }
 
 Task<void> OfflineNode::close() {
-  if (fragments_) co_await fragments_->stop();
+  if (fragments_) co_await fragments_->close();
   if (transport_) co_await transport_->stop();
 }
 

@@ -30,12 +30,13 @@ enum class PieceKind : char {
 struct PieceName {
   HistoryId history{};
   std::uint64_t last = 0;  // the index of the last entry in the segment or checkpoint
-  std::uint32_t run = 0;   // random, and the same for all pieces of a checkpoint
+  // A checkpoint: random, and the same for all its pieces. A segment: the link before `first`.
+  std::uint32_t run = 0;
   // The first index of a segment, or the position of the piece in its checkpoint.
   std::uint64_t first = 0;
   PieceKind kind = PieceKind::segment;
   std::uint32_t attempt = 0;      // random
-  std::uint32_t link = 0;         // link_of() the entry `last`
+  std::uint32_t link = 0;         // link_of() the entry `last`; 0: unknown
   std::uint64_t time_ms = 0;      // of the entry `last`, or of the checkpoint
   std::uint32_t key_version = 0;  // of the default master key; 0: not encrypted
   std::uint32_t size_bytes = 0;

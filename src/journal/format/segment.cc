@@ -27,9 +27,17 @@ Result<std::vector<raft::CommittedEntry>> decode_segment(const PieceName& name, 
   return entries;
 }
 
-std::uint32_t link_of(std::uint64_t raft_group, const raft::CommittedEntry& entry) {
-  const std::string position = Encoder{}.le(raft_group).le(entry.index).le(entry.term).str();
+std::uint32_t link_of(const raft::CommittedEntry& entry) {
+  const std::string position = Encoder{}.le(entry.index).le(entry.term).str();
   return digest::crc32(as_bytes(entry.command), digest::crc32(as_bytes(position)));
+}
+
+bool continues(const PieceName& previous, const PieceName& segment,
+               const std::vector<raft::CommittedEntry>& entries) {
+  const std::uint32_t link = segment.first > previous.last
+                                 ? segment.run
+                                 : link_of(entries.at(previous.last - segment.first));
+  return link == previous.link || link == 0 || previous.link == 0;
 }
 
 }  // namespace predastore::journal

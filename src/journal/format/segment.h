@@ -17,8 +17,12 @@ void append_entry(std::string& segment, const raft::CommittedEntry& entry);
 Result<std::vector<raft::CommittedEntry>> decode_segment(const PieceName& name,
                                                          ByteSpan segment);  // Corruption
 
-// Lets a new leader verify that its log continues the journal. Index and term alone repeat after a
+// Proves that a log or a segment continues the journal. Index and term alone repeat after a
 // rollback or a restore.
-std::uint32_t link_of(std::uint64_t raft_group, const raft::CommittedEntry& entry);
+std::uint32_t link_of(const raft::CommittedEntry& entry);
+
+// For a segment that contains the entry after `previous`. False if it is from a diverged log.
+bool continues(const PieceName& previous, const PieceName& segment,
+               const std::vector<raft::CommittedEntry>& entries);
 
 }  // namespace predastore::journal

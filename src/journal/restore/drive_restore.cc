@@ -72,7 +72,6 @@ Task<Result<meta::StateSummary>> DriveRestore::restore(VerifiedPlan verified,
   co_return co_await backup::restore_state(env_, std::move(local), source, std::move(open_kv));
 }
 
-// The state machine skips the entries of a segment that overlaps the previous one.
 Task<Result<void>> DriveRestore::replay(const RestorePlan* plan, meta::StateMachine* state) {
   for (const Piece& segment : plan->chain.segments) {
     PREDA_CO_TRY(auto entries, co_await read_commands(segment, plan));
@@ -91,11 +90,13 @@ Task<Result<void>> DriveRestore::replay(const RestorePlan* plan, meta::StateMach
 
 Task<Result<std::vector<raft::CommittedEntry>>> DriveRestore::read_commands(
     Piece segment, const RestorePlan* plan) {
+  const PieceName previous = current_;
   PREDA_CO_TRY(const Buffer bytes, co_await read(segment));
   PREDA_CO_TRY(auto entries, decode_segment(segment.name, bytes));
-  std::erase_if(entries, [plan](const raft::CommittedEntry& entry) {
-    return entry.command.empty() || entry.index <= plan->chain.checkpoint.name.last ||
-           entry.index > plan->last_index;
+  if (!continues(previous, segment.name, entries))
+    co_return make_error(ErrorCode::Corruption, "the segment belongs to a log that has diverged");
+  std::erase_if(entries, [plan, &previous](const raft::CommittedEntry& entry) {
+    return entry.command.empty() || entry.index <= previous.last || entry.index > plan->last_index;
   });
   co_return entries;
 }

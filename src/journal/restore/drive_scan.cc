@@ -63,11 +63,17 @@ Task<Result<DriveScan>> scan_drives(Clock* clock, FragmentClient* client, ScanOp
   DriveScan scan;
   std::vector<DriveAddress> drives;
   for (const auto& [node, response] : responses) {
-    if (!response) continue;
+    const std::string& name = options.nodes.at(node);
+    if (!response) {
+      scan.warnings.push_back(fmt::format("node {} did not respond", name));
+      continue;
+    }
+    for (const std::string& place : response->failed_drives)
+      scan.warnings.push_back(
+          fmt::format("drive {} of node {} has failed or is not mounted", place, name));
     for (const DriveReport& drive : response->drives) {
       drives.push_back({node, drive.id});
-      scan.drives[drives.back()] =
-          fmt::format("drive {} of node {}", drive.place, options.nodes.at(node));
+      scan.drives[drives.back()] = fmt::format("drive {} of node {}", drive.place, name);
     }
   }
   Listing listing = co_await client->list(drives, kScanTimeout);

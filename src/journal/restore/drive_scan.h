@@ -18,7 +18,7 @@ struct ScanOptions {
 struct DriveScan {
   Catalog catalog;
   std::map<DriveAddress, std::string> drives;  // their names
-  std::vector<std::string> warnings;
+  std::vector<std::string> warnings;           // about drives that were not searched
 };
 
 // Lists the journal files on all nodes. Unavailable if a node that is not optional does not

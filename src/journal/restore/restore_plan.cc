@@ -10,7 +10,7 @@
 namespace predastore::journal {
 namespace {
 
-constexpr const char* kFindDrives = "Mount the missing drives and start the missing nodes";
+constexpr const char* kFindDrives = "If drives or nodes are missing, bring them back";
 
 std::string time_of(const PieceName& name) {
   return utc_text(WallTime{std::chrono::milliseconds{static_cast<std::int64_t>(name.time_ms)}}) +
@@ -68,7 +68,7 @@ Result<Checkpoint> choose_checkpoint(const Catalog& catalog, HistoryId history,
   std::string text = fmt::format("history {} has no complete checkpoint", history.value());
   if (!defects.empty())
     text = fmt::format("no checkpoint is readable: {}", fmt::join(defects, "; "));
-  text += fmt::format(". {}, or restore a backup", kFindDrives);
+  text += fmt::format(". {}. Otherwise restore a backup", kFindDrives);
   if (oldest_index)
     text = fmt::format("--until must be above {}, the last entry in the oldest readable checkpoint",
                        *oldest_index);
@@ -125,6 +125,12 @@ Result<RestorePlan> plan_restore(const Catalog& catalog, const RestoreTarget& ta
                                   "status` never showed a recovery point, restore a backup",
                                   kFindDrives));
   const HistoryId history = target.history.value_or(histories.back());
+  if (std::ranges::count(histories, history) == 0)
+    return make_error(
+        ErrorCode::NotFound,
+        fmt::format(
+            "the drives have no history {}. Without --history, the command lists those that exist",
+            history.value()));
   const std::uint64_t through =
       target.until ? std::max<std::uint64_t>(*target.until, 1) - 1 : kLastIndex;
   std::vector<std::string> warnings;

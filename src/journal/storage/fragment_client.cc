@@ -5,21 +5,16 @@
 
 namespace predastore::journal {
 
-// A call to a local drive that hangs outlives its caller's deadline.
-struct FragmentClient::LocalCall {
-  explicit LocalCall(Clock& clock) : finished(clock) {}
-  Signal finished;
-  std::optional<Result<Response>> result;
-};
-
 Task<Result<Response>> FragmentClient::call(NodeId node, rpc::MessageType type, Request request,
                                             Instant deadline) {
   if (node == self_) {
-    const auto pending = std::make_shared<LocalCall>(env_.clock);
+    if (is_cancelled_) co_return make_error(ErrorCode::Unavailable, "the node is stopping");
+    const auto pending = std::make_shared<LocalCall>();
     local_calls_.spawn(execute_locally(type, std::move(request), deadline, pending));
-    if (!pending->result) (void)co_await pending->finished.wait_until(deadline);
-    if (!pending->result) co_return make_error(ErrorCode::TimedOut, "the drive does not respond");
-    co_return *std::move(pending->result);
+    while (!*pending && !is_cancelled_ && env_.clock.now() < deadline)
+      (void)co_await local_call_ended_.wait_until(deadline);
+    if (!*pending) co_return make_error(ErrorCode::TimedOut, "the drive does not respond");
+    co_return std::move(**pending);
   }
   request.retained_after = retained_after_;
   const net::Lane lane = type == kStoreFragment ? net::Lane::bulk : net::Lane::data;
@@ -32,11 +27,16 @@ Task<Result<Response>> FragmentClient::call(NodeId node, rpc::MessageType type, 
 Task<void> FragmentClient::execute_locally(rpc::MessageType type, Request request, Instant deadline,
                                            std::shared_ptr<LocalCall> pending) {
   auto result = co_await local_.execute(type, std::move(request), deadline);
-  pending->result = std::move(result);
-  pending->finished.notify_all();
+  pending->emplace(std::move(result));
+  local_call_ended_.notify_all();
 }
 
-Task<void> FragmentClient::stop() { (void)co_await local_calls_.join(); }
+void FragmentClient::cancel() {
+  is_cancelled_ = true;
+  local_call_ended_.notify_all();
+}
+
+Task<void> FragmentClient::close() { (void)co_await local_calls_.join(); }
 
 Task<std::map<NodeId, Result<Response>>> FragmentClient::survey(std::vector<NodeId> nodes,
                                                                 Instant deadline) {

@@ -14,7 +14,7 @@ struct Listing {
   std::map<DriveAddress, Error> failures;  // drives that could not be listed
 };
 
-// The journal files on the drives of all nodes. Used on one loop; stop() before destruction.
+// The journal files on the drives of all nodes. Used on one loop; close() before destruction.
 class FragmentClient {
  public:
   // Both outlive this. `remote` may be null if only `self` is called.
@@ -34,10 +34,12 @@ class FragmentClient {
 
   // Sent with every request.
   void set_retained_after(std::optional<std::uint64_t> index) { retained_after_ = index; }
-  Task<void> stop();
+  void cancel();  // local calls fail from now on, including those that wait
+  Task<void> close();
 
  private:
-  struct LocalCall;
+  // A call to a local drive that hangs outlives its caller.
+  using LocalCall = std::optional<Result<Response>>;
   Task<void> execute_locally(rpc::MessageType type, Request request, Instant deadline,
                              std::shared_ptr<LocalCall> pending);
   Task<void> survey_node(NodeId node, Instant deadline,
@@ -52,6 +54,8 @@ class FragmentClient {
   FragmentStore& local_;
   rpc::Client* remote_;
   std::optional<std::uint64_t> retained_after_;
+  bool is_cancelled_ = false;
+  Signal local_call_ended_{env_.clock};
   TaskGroup local_calls_;
 };
 

@@ -43,12 +43,18 @@ Task<Result<Response>> FragmentStore::execute(rpc::MessageType type, Request req
   const std::vector<LocalDrive> drives = drives_();
   if (type == kSurveyDrives) {
     Response response;
-    for (const LocalDrive& drive : drives) response.drives.push_back(drive.report);
+    for (const LocalDrive& drive : drives) {
+      if (drive.is_working)
+        response.drives.push_back(drive.report);
+      else
+        response.failed_drives.push_back(drive.report.place);
+    }
     co_return response;
   }
   const auto drive = std::ranges::find(drives, request.drive,
                                        [](const LocalDrive& each) { return each.report.id; });
-  if (drive == drives.end()) co_return make_error(ErrorCode::Unavailable, "the drive is offline");
+  if (drive == drives.end() || !drive->is_working)
+    co_return make_error(ErrorCode::Unavailable, "the drive is offline");
   if (type == kListFragments) co_return co_await list(*drive, request.name);
   if (type == kFetchFragment) co_return co_await fetch(*drive, request.name);
   if (type == kRemoveFragments) co_return co_await remove(*drive, std::move(request.names));
@@ -59,6 +65,7 @@ Task<Result<Response>> FragmentStore::execute(rpc::MessageType type, Request req
 Task<bool> FragmentStore::has_fragments() {
   const std::vector<LocalDrive> drives = drives_();
   for (const LocalDrive& drive : drives) {
+    if (!drive.is_working) continue;
     const auto listed = co_await list(drive, std::string{});
     if (listed && !listed->names.empty()) co_return true;
   }

@@ -19,6 +19,7 @@ struct LocalDrive {
   DriveReport report{};
   std::string directory{};
   std::shared_ptr<DriveAccess> access{};  // null: the files of the environment
+  bool is_working = true;
 };
 
 // The journal files on the drives of this node. Used on one loop.

@@ -50,13 +50,14 @@ BOOST_DESCRIBE_STRUCT(DriveReport, (),
                       (id, place, capacity_bytes, is_leaving, is_near_full, is_full))
 
 struct Response {
-  std::vector<DriveReport> drives{};  // those that work
+  std::vector<DriveReport> drives{};         // those that work
+  std::vector<std::string> failed_drives{};  // their places
   bool has_metadata = false;  // the node has a replica, or has read the metadata since its start
   std::vector<std::string> names{};  // sorted; a full page is followed by another
   std::optional<cluster::JournalHealth> health{};
   BufferChain file{};
 };
-BOOST_DESCRIBE_STRUCT(Response, (), (drives, has_metadata, names, health))
+BOOST_DESCRIBE_STRUCT(Response, (), (drives, failed_drives, has_metadata, names, health))
 
 template <class Message>
 BufferChain encode_message(const Message& message) {

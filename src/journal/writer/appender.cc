@@ -41,7 +41,7 @@ Task<Result<void>> Appender::confirm(std::shared_ptr<Tenure> expected, Instant d
 
 Task<Result<std::uint32_t>> Appender::load_link(std::uint64_t index) {
   PREDA_CO_TRY(const auto entries, co_await parts_.replica.read_applied(index, 1));
-  co_return link_of(parts_.replica.group().group, entries.front());
+  co_return link_of(entries.front());
 }
 
 void Appender::flush_through(std::uint64_t index) {
@@ -68,7 +68,7 @@ Task<Result<void>> Appender::run_once() {
     is_log_broken_ = false;
   } else {
     if (!tenure_) result = co_await resume();
-    if (result) result = co_await append();
+    if (tenure_) result = co_await append();
   }
   if (!result && !failure_ && !is_stopping() && parts_.survey.is_enabled())
     telemetry::log_warn("failed to write the metadata journal",
@@ -93,6 +93,8 @@ Task<Result<void>> Appender::resume() {
     PREDA_CO_TRY(is_continued, co_await continue_after(*tip, fresh.get()));
   }
   if (!is_continued) {
+    const bool is_partial = parts_.survey.view().has_absent_nodes || !listing.failures.empty();
+    if (is_partial && lag() < kResumeTimeout) co_return Result<void>{};  // nodes may be starting
     // The time orders it after a history that only unreachable drives have.
     const auto now_ms =
         static_cast<std::uint64_t>(env_.clock.wall_now().time_since_epoch().count());
@@ -101,6 +103,8 @@ Task<Result<void>> Appender::resume() {
     telemetry::log_info("started a new history of the metadata journal",
                         {{"history", fresh->history.value()}, {"index", fresh->index}});
   }
+  const auto link = co_await load_link(fresh->index);
+  if (link) fresh->link = *link;
   is_log_broken_ = false;
   retain_after(fresh->index - 1);
   tenure_ = std::move(fresh);
@@ -144,10 +148,7 @@ Task<Result<void>> Appender::append() {
     // Also before the batch is due, so that a key rotation starts its checkpoint without delay.
     PREDA_CO_TRY(const JournalKey key, co_await parts_.writer.fetch_key());
     if (!is_due) break;
-    const Instant oldest_at = batch_.flush_at.value_or(started) - kChangeDelay;
     PREDA_CO_CHECK(co_await flush(key));
-    if (tenure_->is_restorable)
-      protected_at_ = std::max(protected_at_, std::min(oldest_at, started));
   }
   if (tenure_->index >= applied) tenure_->write_epoch = epoch;
   if (batch_.has_changes) co_return Result<void>{};
@@ -189,8 +190,9 @@ Task<Result<void>> Appender::flush(JournalKey key) {
   const std::int64_t time_ms = meta::summarize_entry(batch_.last.command).time_ms;
   const PieceName name{.history = tenure_->history,
                        .last = batch_.last.index,
+                       .run = tenure_->link,
                        .first = tenure_->index + 1,
-                       .link = link_of(parts_.replica.group().group, batch_.last),
+                       .link = link_of(batch_.last),
                        .time_ms = static_cast<std::uint64_t>(time_ms)};
   const Buffer bytes = Buffer::take(std::exchange(batch_.bytes, {}));
   const Result<Piece> piece = co_await parts_.writer.write(name, bytes, key);
@@ -200,10 +202,14 @@ Task<Result<void>> Appender::flush(JournalKey key) {
   }
   batch_ = {};
   tenure_->index = name.last;
+  tenure_->link = name.link;
   tenure_->complete_ms = std::max(tenure_->complete_ms, time_ms);
   tenure_->appended_bytes += bytes.size();
   tenure_->stored_bytes += piece->name.fragment_bytes() * piece->fragments.size();
   tenure_->key_versions.insert(key.stored.version);
+  const Duration age = env_.clock.wall_now() - WallTime{std::chrono::milliseconds{time_ms}};
+  if (tenure_->is_restorable)
+    protected_at_ = std::max(protected_at_, env_.clock.now() - std::max(age, Duration{}));
   retain_after(name.first - 1);
   co_return Result<void>{};
 }

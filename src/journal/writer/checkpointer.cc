@@ -13,8 +13,13 @@ constexpr Duration kAuditTimeout = 10s;
 constexpr Duration kRemovalTimeout = 1min;
 constexpr Duration kAuditInterval = 1min;
 constexpr Duration kRestartAllowance = 5min;  // before the fragments of an absent node are replaced
+// If the metadata was rolled back, the previous history has the lost writes.
+constexpr Duration kRollbackAllowance = 48h;
 constexpr std::uint64_t kJournalLimitMinBytes = 16U << 20;
 constexpr std::uint64_t kJournalLimitMaxBytes = std::uint64_t{4} << 30;
+constexpr std::size_t kSegmentsGoal = 5000;  // keeps listings short
+constexpr std::string_view kUnprotected = "no complete checkpoint";
+constexpr std::string_view kEncryptionChanged = "encryption changed";
 
 // The interval at which repeated work takes at most 1 % of the time.
 Duration spacing_for(Duration work) { return std::max(kAuditInterval, 100 * work); }
@@ -35,11 +40,14 @@ Task<Result<void>> Checkpointer::run_once() {
     if (!audited) co_return Result<void>{};  // the leader is changing
   }
   const std::string_view reason = reason_for_checkpoint();
-  if (reason.empty()) tenure_->checkpoint_error.reset();
-  const Duration backoff =
-      std::min<Duration>(1h, (250ms + duration_) * (1 << std::min(futile_attempts_, 8)));
-  if (!reason.empty() && env_.clock.now() >= finished_at_ + backoff)
-    co_await attempt_checkpoint(reason);
+  if (reason.empty()) {
+    tenure_->checkpoint_error.reset();
+    if (env_.clock.now() >= finished_at_ + spacing_for(duration_)) recent_attempts_ = 0;
+    co_return Result<void>{};
+  }
+  const Duration backoff = std::min<Duration>(
+      {(100ms + duration_) * (1 << std::min(recent_attempts_, 10)), spacing_for(duration_), 1h});
+  if (env_.clock.now() >= finished_at_ + backoff) co_await attempt_checkpoint(reason);
   co_return Result<void>{};
 }
 
@@ -67,11 +75,15 @@ Task<Result<void>> Checkpointer::audit() {
   judge(listing.catalog, view, before.index);
 
   const std::optional<Error>& error = tenure_->checkpoint_error;
+  const bool needs_space = error && error->code == ErrorCode::NoSpace;
+  const WallTime history_start{
+      std::chrono::milliseconds{static_cast<std::int64_t>(tenure_->history.value())}};
+  const bool is_history_new = env_.clock.wall_now() < history_start + kRollbackAllowance;
   const Retention retention{
       .history = tenure_->history,
       .is_listing_complete = audit_.is_complete,
-      .keeps_previous = !view.has_full_drive && !(error && error->code == ErrorCode::NoSpace),
-      .keeps_other_histories = cluster.is_sweep_off};
+      .keeps_previous = !needs_space,
+      .keeps_other_histories = cluster.is_sweep_off || (is_history_new && !needs_space)};
   std::vector<Piece> obsolete = obsolete_pieces(listing.catalog, retention);
   tenure_->stored_bytes = listing.catalog.stored_bytes();
   for (const Piece& piece : obsolete)
@@ -92,6 +104,7 @@ void Checkpointer::judge(const Catalog& catalog, const DriveSurvey::View& view,
   tenure_->is_restorable = chain.end().history == tenure_->history && chain.end().last >= index;
   tenure_->checkpoint_ms = static_cast<std::int64_t>(chain.checkpoint.name.time_ms);
   tenure_->key_versions = {chain.checkpoint.name.key_version};
+  audit_.segment_count = chain.segments.size();
   audit_.checkpoint_bytes = audit_.journal_bytes = 0;
   for (const Piece& piece : chain.checkpoint.pieces)
     audit_.checkpoint_bytes += piece.name.size_bytes;
@@ -107,8 +120,8 @@ void Checkpointer::judge(const Catalog& catalog, const DriveSurvey::View& view,
 
 std::string_view Checkpointer::reason_for_checkpoint() const {
   const Instant now = env_.clock.now();
-  if (!tenure_->is_restorable) return "no complete checkpoint";
-  if (tenure_->key_versions != std::set{parts_.writer.key_version()}) return "encryption changed";
+  if (!tenure_->is_restorable) return kUnprotected;
+  if (tenure_->key_versions != std::set{parts_.writer.key_version()}) return kEncryptionChanged;
   if (audit_.weakened_since &&
       (audit_.is_complete || now >= *audit_.weakened_since + kRestartAllowance))
     return "redundancy changed";
@@ -119,22 +132,22 @@ std::string_view Checkpointer::reason_for_checkpoint() const {
   const std::uint64_t limit_bytes = std::clamp(parts_.survey.smallest_drive_bytes() / 50,
                                                kJournalLimitMinBytes, kJournalLimitMaxBytes);
   if (journal_bytes > std::max(limit_bytes, 2 * audit_.checkpoint_bytes)) return "journal size";
-  // Deleted inline objects occupy the drives until the next checkpoint.
-  if (parts_.survey.view().has_full_drive && journal_bytes > 0 &&
-      now >= finished_at_ + spacing_for(duration_))
-    return "full drive";
+  if (now < finished_at_ + spacing_for(duration_)) return {};
+  if (wants_fallback_) return "no previous checkpoint";
+  if (audit_.segment_count > kSegmentsGoal) return "journal size";
+  // Deleted inline objects occupy the drives until their checkpoints are replaced.
+  if (parts_.survey.view().has_full_drive && journal_bytes > 0) return "full drive";
   return {};
 }
 
 Task<void> Checkpointer::attempt_checkpoint(std::string_view reason) {
   const Instant started = env_.clock.now();
-  const std::uint64_t survey_changes = parts_.survey.change_count();
   std::vector<Piece> written;
   const Result<PieceName> end = co_await write_checkpoint(&written);
   finished_at_ = env_.clock.now();
   duration_ = finished_at_ - started;
-  const bool has_drive_failed = survey_changes != parts_.survey.change_count();
-  futile_attempts_ = end && !has_drive_failed ? 0 : futile_attempts_ + 1;
+  recent_attempts_ = reason == std::exchange(last_reason_, reason) ? recent_attempts_ + 1 : 0;
+  wants_fallback_ = end && (reason == kUnprotected || reason == kEncryptionChanged);
   audit_.repeat_at = {};
   wake();
   if (end) {

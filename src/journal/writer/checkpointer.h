@@ -35,6 +35,7 @@ class Checkpointer final : public PeriodicTask {
     std::uint64_t appended_bytes = 0;  // of the tenure, at that time
     std::uint64_t checkpoint_bytes = 0;
     std::uint64_t journal_bytes = 0;  // since the checkpoint
+    std::size_t segment_count = 0;    // likewise
     bool is_complete = false;         // every drive was listed
     std::optional<Instant> weakened_since{};
   };
@@ -54,7 +55,9 @@ class Checkpointer final : public PeriodicTask {
   Audit audit_;
   Instant finished_at_{};  // the last attempt
   Duration duration_{};
-  int futile_attempts_ = 0;  // consecutive ones that failed, or left the chain weakened
+  std::string_view last_reason_;
+  int recent_attempts_ = 0;  // with that reason, for the backoff
+  bool wants_fallback_ = false;
 };
 
 }  // namespace predastore::journal

@@ -13,6 +13,7 @@ namespace {
 
 constexpr Duration kSurveyInterval = 5s;
 constexpr Duration kSurveyTimeout = 2s;
+constexpr Duration kFailureMemory = 2min;
 
 }  // namespace
 
@@ -46,7 +47,10 @@ Task<Result<void>> DriveSurvey::refresh() {
     else if (std::ranges::count(topology.ring.slots, node.node, &RingSlot::node) > 0)
       view.has_absent_nodes = true;
   }
-  std::erase_if(failures_, [this](const auto& each) { return !names_.contains(each.first); });
+  std::erase_if(failures_, [this](const auto& each) {
+    return !names_.contains(each.first) ||
+           node_clock_.now() > each.second.retry_at + kFailureMemory;
+  });
   if (view != view_) ++change_count_;
   view_ = std::move(view);
   co_return Result<void>{};
@@ -78,20 +82,20 @@ void DriveSurvey::add_node(View& view, const meta::Topology& topology, const Nod
   }
 }
 
-Error DriveSurvey::report_failure(DriveAddress drive, const Error& error) {
+Error DriveSurvey::describe(DriveAddress drive, const Error& error) {
+  return make_error(error.code, fmt::format("{}: {}", names_[drive], error.detail));
+}
+
+void DriveSurvey::report_failure(DriveAddress drive, const Error& error) {
   Failure& failure = failures_[drive];
-  failure.error =
-      make_error(error.code, fmt::format("failed to write to {}: {}", names_[drive], error.detail));
-  // `status` reports nodes that are down and drives that are full anyway.
-  const bool is_expected = error.code == ErrorCode::Unavailable ||
-                           error.code == ErrorCode::TimedOut || error.code == ErrorCode::NoSpace;
-  failure.count = is_expected ? 0 : failure.count + 1;
-  failure.retry_at = node_clock_.now() + 1s * (1 << std::min(failure.count, 6));
+  failure.error = describe(drive, error);
+  ++failure.count;
+  const int doublings = error.code == ErrorCode::Io ? std::min(failure.count, 5) : 0;
+  failure.retry_at = node_clock_.now() + 1s * (1 << doublings);
   for (Holder& holder : view_.holders) {
     if (holder.address == drive) holder.space = ring::Space::none;
   }
   ++change_count_;
-  return failure.error;
 }
 
 Error DriveSurvey::obstacle() const {
@@ -101,7 +105,7 @@ Error DriveSurvey::obstacle() const {
 
 std::string DriveSurvey::persistent_failure() const {
   for (const auto& [drive, failure] : failures_) {
-    if (failure.count > 1) return failure.error.detail;
+    if (failure.count > 2) return failure.error.detail;
   }
   return {};
 }

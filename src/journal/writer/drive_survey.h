@@ -37,9 +37,9 @@ class DriveSurvey final : public PeriodicTask {
   std::uint64_t change_count() const { return change_count_; }  // of the view
   std::uint64_t smallest_drive_bytes() const { return smallest_drive_bytes_; }
 
-  // A drive that has failed a write gets no fragments for some time. Returns the error with the
-  // drive's name.
-  Error report_failure(DriveAddress drive, const Error& error);
+  Error describe(DriveAddress drive, const Error& error);  // adds the drive's name
+  // A drive that has failed gets no fragments for some time.
+  void report_failure(DriveAddress drive, const Error& error);
   void report_success(DriveAddress drive) { failures_.erase(drive); }
   // Why no drive accepts a fragment.
   Error obstacle() const;
@@ -51,7 +51,7 @@ class DriveSurvey final : public PeriodicTask {
  private:
   struct Failure {
     Error error;
-    int count = 0;  // consecutive I/O errors
+    int count = 0;  // consecutive ones
     Instant retry_at{};
   };
   Task<Result<void>> run_once() override;

@@ -53,6 +53,11 @@ Task<Result<Piece>> PieceWriter::write(PieceName name, Buffer plaintext, Journal
   while (parts_.survey.is_enabled() && !parts_.survey.is_stopping()) {
     const std::optional<Placement> placement = place_piece(holders, parts_.survey.view().objects);
     if (!placement) break;
+    // Such a checkpoint would displace one with more redundancy.
+    const std::uint8_t parity =
+        std::min(name.rs.parity_shards,
+                 std::max<std::uint8_t>(1, parts_.survey.view().objects.parity_shards));
+    if (name.is_checkpoint() && placement->rs.parity_shards < parity) break;
     name.rs = placement->rs;
     name.attempt = static_cast<std::uint32_t>(env_.random.next_u64());
     Attempt attempt{{name}};
@@ -87,14 +92,17 @@ Task<Result<void>> PieceWriter::store_fragment(ShardRole role, DriveAddress driv
       co_await parts_.client.call(drive.node, kStoreFragment, std::move(request), deadline);
   if (!stored) {
     attempt->failed.push_back(drive);
-    co_return parts_.survey.report_failure(drive, stored.error());
+    // A drive without space for a checkpoint can still take segments.
+    if (stored.error().code != ErrorCode::NoSpace || attempt->piece.name.kind == PieceKind::segment)
+      parts_.survey.report_failure(drive, stored.error());
+    co_return parts_.survey.describe(drive, stored.error());
   }
   if (attempt->piece.name.kind != PieceKind::overrun) parts_.survey.report_success(drive);
   attempt->piece.fragments.emplace(role, drive);
   co_return Result<void>{};
 }
 
-Task<void> PieceWriter::write_mark(PieceName name) {
+Task<bool> PieceWriter::write_mark(PieceName name) {
   const std::vector<Holder> holders = parts_.survey.view().holders;
   const std::size_t count = std::min(kMarkCopies, holders.size());
   Attempt attempt{{name}};
@@ -103,6 +111,7 @@ Task<void> PieceWriter::write_mark(PieceName name) {
     stores.spawn(
         store_fragment(ShardRole{0}, holders[i * holders.size() / count].address, {}, &attempt));
   (void)co_await stores.join();
+  co_return !attempt.piece.fragments.empty();
 }
 
 }  // namespace predastore::journal

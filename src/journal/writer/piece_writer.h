@@ -28,8 +28,8 @@ class PieceWriter {
   // Succeeds when every fragment is durable. If a drive fails, the piece is encoded again for the
   // remaining drives. Completes `name`.
   Task<Result<Piece>> write(PieceName name, Buffer plaintext, JournalKey key);
-  // An empty file on several drives, even if they are full. Best effort.
-  Task<void> write_mark(PieceName name);
+  // An empty file on several drives, even if they are full. False if none has stored it.
+  Task<bool> write_mark(PieceName name);
 
  private:
   struct Attempt {

@@ -10,11 +10,19 @@ std::vector<Piece> obsolete_pieces(const Catalog& catalog, const Retention& rete
   std::vector<PieceName> kept;
   for (const Checkpoint& checkpoint : finished) {
     if (checkpoint.name.history > retention.history || checkpoint.pieces.empty()) continue;
-    // Once encryption is on, the plaintext does not stay as a fallback.
+    // Plaintext must not outlive default encryption, and an old key may be retired.
     const bool is_fallback = kept.size() == 1 && retention.keeps_previous &&
-                             (kept.front().key_version == 0 || checkpoint.name.key_version != 0);
+                             kept.front().key_version == checkpoint.name.key_version;
     if (!kept.empty() && !is_fallback) break;
     kept.push_back(checkpoint.name);
+  }
+
+  const bool has_checkpoint = std::ranges::any_of(
+      finished, [&](const Checkpoint& each) { return each.name.history == retention.history; });
+  const std::optional<Piece> tip = catalog.tip_of(retention.history);
+  PieceName newest_mark;
+  for (const auto& [name, piece] : catalog.pieces()) {
+    if (name.kind == PieceKind::overrun) newest_mark = name;
   }
 
   const auto is_obsolete = [&](const PieceName& name) {
@@ -28,9 +36,12 @@ std::vector<Piece> obsolete_pieces(const Catalog& catalog, const Retention& rete
     if (!kept.empty() &&
         std::tie(name.history, name.last) <= std::tie(kept.back().history, kept.back().last))
       return true;
-    // The remains of a checkpoint that was interrupted.
-    return name.is_checkpoint() && retention.is_listing_complete &&
-           std::ranges::none_of(finished, contains, &Checkpoint::name);
+    if (name.kind == PieceKind::overrun) return name != newest_mark;
+    if (!retention.is_listing_complete) return false;
+    // The remains of an interrupted checkpoint, and segments that follow no checkpoint.
+    if (name.is_checkpoint()) return std::ranges::none_of(finished, contains, &Checkpoint::name);
+    return !has_checkpoint && name.history == retention.history && tip &&
+           name.last < tip->name.last;
   };
   std::vector<Piece> obsolete;
   for (const auto& [name, piece] : catalog.pieces()) {

@@ -20,7 +20,9 @@ struct Tenure {
   WriteEpoch write_epoch{};      // and contain all entries of earlier epochs
   std::int64_t complete_ms = 0;  // and every change before this time
   std::uint64_t appended_bytes = 0;
-  std::uint64_t overrun_index = 0;  // of the last overrun mark
+  std::uint32_t link = 0;  // of the entry `index`
+
+  WriteEpoch overrun_epoch{};  // an overrun mark covers the garbage of earlier epochs
 
   // Set by the checkpointer's audit.
   bool is_audited = false;
