@@ -111,9 +111,10 @@ Task<Result<void>> OfflineNode::connect() {
   if (nodes.empty()) co_return Result<void>{};
 
   net::QuicOptions quic;
-  PREDA_CO_TRY(const node::ListenAddress at,
-               co_await node::try_listen_address(env_, config_.cluster_address));
-  quic.listen_host = at.host;
+  // A container that only mounts the node's volume does not have its address.
+  const auto at = co_await node::try_listen_address(env_, config_.cluster_address);
+  const char* any_host = config_.cluster_address.starts_with('[') ? "::" : "0.0.0.0";
+  quic.listen_host = at ? at->host : any_host;
   quic.self = config_.node_id;
   PREDA_CO_TRY(quic.ca_pem, load_text(config_.ca_file));
   cluster::NodeCertificate certificate{
