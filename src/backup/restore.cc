@@ -268,9 +268,9 @@ Task<Result<void>> check_no_replica(FileSystem* files, std::string data_dir) {
     co_return make_error(
         ErrorCode::AlreadyExists,
         directory +
-            ": a replica already exists. If only the quorum is lost, `meta recover` loses less "
-            "data. To restore, first stop the node if it is running, then move this directory "
-            "aside");
+            ": a replica already exists. If you have just restored it, start the node. If only the "
+            "quorum is lost, `meta recover` loses less data. To restore, first stop the node if it "
+            "is running, then move this directory aside");
   co_return Result<void>{};
 }
 

@@ -222,7 +222,7 @@ Task<Result<void>> Node::open_metadata() {
   is_named_alone_ = config().nodes.size() == 1;
   co_await remember_nodes();
   PREDA_CO_CHECK(co_await open_replica());
-  explain_missing_metadata();
+  if (is_voter()) explain_missing_metadata();
   meta::MetaOptions meta_options;
   meta_options.self = config().node_id;
   if (is_voter()) meta_options.bootstrap = bootstrap();
@@ -250,6 +250,8 @@ Task<Result<void>> Node::open_metadata() {
 // Nodes that are not durable in this replica come with what the leader sends: it must be asked
 // before the metadata can be read, and so its address must be known.
 Task<void> Node::find_leader() {
+  // Only a founder knows at its start that it should have a replica.
+  Instant explain_at = is_voter() ? kNever : env_.clock.now() + kAttemptTimeout;
   while (!parts_->stopping.is_stopping()) {
     const std::vector<NodeRecord> nodes = co_await meta::nodes_known_to(*parts_->state_machine);
     for (const NodeRecord& node : nodes) {
@@ -260,6 +262,10 @@ Task<void> Node::find_leader() {
     }
     const auto state = co_await parts_->meta->cluster_state(env_.clock.now() + kLeaderTimeout);
     if (state) co_return;
+    if (env_.clock.now() >= explain_at) {
+      explain_missing_metadata();
+      explain_at = kNever;
+    }
     (void)co_await parts_->stopping.sleep_for(kRetryAfter);
   }
 }

@@ -47,7 +47,7 @@ Task<void> Node::remember_nodes() {
 }
 
 void Node::explain_missing_metadata() const {
-  if (!is_voter() || parts_->replica->group_id() != 0) return;
+  if (parts_->replica->group_id() != 0) return;
   if (!parts_->members_file->exists() && !parts_->had_data) return;
   const std::string advice = fmt::format(
       "If no other node is a metadata voter, mount the data directory, or run `predastore meta "

@@ -107,8 +107,8 @@ Task<Result<backup::BackupCheck>> restore_here(Environment env, node::Config con
 }
 
 int restore(const Parsed& parsed) {
-  if (parsed.file.empty() && !parsed.is_from_drives)
-    return fail(kExitUsage, "specify --from-drives, or the FILE of a backup");
+  if (parsed.file.empty() != parsed.is_from_drives)
+    return fail(kExitUsage, "specify either --from-drives or the FILE of a backup");
   const auto text = node::load_text(parsed.cluster.config_file);
   if (!text) return fail(kExitNotFound, text.error().detail);
   node::ConfigCheck check = node::check_config(*text, parsed.cluster.config_file);
@@ -192,10 +192,9 @@ void add_restore(CLI::App& meta, const Shared& parsed) {
       "restore",
       "Restore the metadata from the data drives or a backup after all replicas were lost");
   DriveRestoreOptions& options = parsed->restore;
-  CLI::Option* file = app->add_option("FILE", parsed->file, "Restore this backup");
+  app->add_option("FILE", parsed->file, "Restore this backup");
   CLI::Option* drives = app->add_flag("--from-drives", parsed->is_from_drives,
-                                      "Restore the checkpoint and journal on the data drives")
-                            ->excludes(file);
+                                      "Restore the checkpoint and journal on the data drives");
   app->add_option("--config", parsed->cluster.config_file,
                   "Restore on the stopped node with this configuration file")
       ->required();
@@ -213,6 +212,7 @@ void add_restore(CLI::App& meta, const Shared& parsed) {
       ->needs(drives);
   app->add_option("--keyring", options.keyring_file,
                   "Also look for the master key in this keyring or export")
+      ->check(CLI::ExistingFile.description(""))
       ->needs(drives);
   app->add_option("--history", options.history, "Restore this history instead of the newest")
       ->needs(drives);

@@ -48,8 +48,8 @@ void print_scan(const journal::DriveScan& scan) {
   for (const auto& [name, piece] : scan.catalog.pieces()) {
     for (const auto& [role, drive] : piece.fragments) holders.insert(drive);
   }
-  print_field("drives", fmt::format("{} searched, {} with journal files ({})", scan.drives.size(),
-                                    holders.size(), size_text(scan.catalog.stored_bytes())));
+  print_field("drives", fmt::format("{} with journal files ({})", holders.size(),
+                                    size_text(scan.catalog.stored_bytes())));
   for (const std::string& warning : scan.warnings) print_field("warning", warning);
   if (!scan.warnings.empty())
     print_field("warning",
@@ -62,19 +62,19 @@ void print_plan(const journal::VerifiedPlan& verified) {
   const journal::RestorePlan& plan = verified.plan;
   print_field("history", std::to_string(plan.chain.end().history.value()));
   print_field("checkpoint",
-              fmt::format("{} UTC, entry {}: {} objects, {}",
+              fmt::format("{} UTC, entry {}, with the {} objects of that time ({})",
                           time_text(static_cast<std::int64_t>(checkpoint.head.made_ms)),
                           checkpoint.head.index, checkpoint.object_count,
                           size_text(checkpoint.size_bytes)));
-  print_field("journal",
-              plan.chain.segments.empty()
-                  ? "no later entries"
-                  : fmt::format("entries {} to {} in {} segments", checkpoint.head.index + 1,
-                                plan.last_index, plan.chain.segments.size()));
-  print_field(
-      "recovery point",
-      fmt::format("{} UTC, entry {}", time_text(verified.recovery_point_ms), plan.last_index));
+  print_field("journal", plan.chain.segments.empty()
+                             ? "no later entries"
+                             : fmt::format("entries {} to {}, with the later changes",
+                                           checkpoint.head.index + 1, plan.last_index));
+  print_field("recovery point",
+              fmt::format("{} UTC, the time of entry {}", time_text(verified.recovery_point_ms),
+                          plan.last_index));
   for (const std::string& warning : plan.warnings) print_field("warning", warning);
+  for (const std::string& history : plan.other_histories) print_field("note", history);
 }
 
 class DriveRestoreCommand {
@@ -170,9 +170,9 @@ int restore_from_drives(const node::Config& config, const DriveRestoreOptions& o
                 "nothing was changed. A restore loses the changes after the recovery point; to "
                 "accept that, repeat the command with --yes");
   fmt::print(
-      "next: start this node. Any other nodes fetch the metadata from it; watch `predastore "
-      "status`.\n"
-      "It also reports master keys that are missing. All temporary credentials are invalid.\n{}{}",
+      "next: start this node, and restore on no other. Other nodes fetch the metadata from it.\n"
+      "`predastore status` shows the progress, and any master key that is missing.\n"
+      "All temporary credentials are invalid.\n{}{}",
       backup::kPausedWork, backup::kRevertedProtections);
   return kExitOk;
 }

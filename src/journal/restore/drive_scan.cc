@@ -26,14 +26,15 @@ std::vector<std::string> silent_nodes(const Responses& responses, const ScanOpti
 Result<void> check_nodes(const Responses& responses, const ScanOptions& options) {
   for (const auto& [node, response] : responses) {
     if (response && response->has_metadata && !options.is_dry_run)
-      return make_error(
-          ErrorCode::Conflict,
-          fmt::format(
-              "node {} has a metadata replica, or has not been restarted since it used one. If a "
-              "replica is intact, "
-              "`predastore meta recover` loses less. Otherwise stop all nodes, move their `meta` "
-              "directories aside, and start all except this one",
-              options.nodes.at(node)));
+      return make_error(ErrorCode::Conflict,
+                        fmt::format("node {} has a metadata replica, or has not been restarted "
+                                    "since it used one. If the other "
+                                    "nodes work, just start this one: it fetches the metadata. If "
+                                    "only the quorum is lost, use "
+                                    "`predastore meta recover`. If no replica is intact, stop all "
+                                    "nodes, move their `meta` "
+                                    "directories aside, and start all except this one",
+                                    options.nodes.at(node)));
   }
   const std::vector<std::string> silent = silent_nodes(responses, options);
   if (silent.empty()) return {};
@@ -42,7 +43,7 @@ Result<void> check_nodes(const Responses& responses, const ScanOptions& options)
       fmt::format(
           "failed to reach {}. Any node may hold the newest part of the journal. Start the other "
           "nodes, which then wait for the restore. For each node that is permanently lost, pass "
-          "--without-node NAME",
+          "--without-node NAME. If you have already restored on another node, just start all nodes",
           fmt::join(silent, ", ")));
 }
 
@@ -54,7 +55,7 @@ Task<Result<DriveScan>> scan_drives(Clock* clock, FragmentClient* client, ScanOp
   const Instant retry_until = clock->now() + kStartupAllowance;
   Responses responses;
   for (;;) {
-    responses = co_await client->survey(nodes, clock->now() + kStartupAllowance);
+    responses = co_await client->survey(nodes, clock->now() + kStartupAllowance / 2);
     if (silent_nodes(responses, options).empty() || clock->now() >= retry_until) break;
     co_await sleep_for(*clock, 1s);
   }

@@ -42,9 +42,9 @@ std::vector<std::string> other_histories(const Catalog& catalog, HistoryId chose
     if (history == chosen || history == described || checkpoint.pieces.empty()) continue;
     described = history;
     const PieceName end = catalog.chain_from(checkpoint).end();
-    texts.push_back(fmt::format("--history {} selects {} history, which ends with entry {} at {}",
-                                history.value(), history < chosen ? "an earlier" : "a later",
-                                end.last, time_of(end)));
+    texts.push_back(fmt::format(
+        "the drives also hold {1} history, up to entry {2} at {3}; --history {0} selects it",
+        history.value(), history < chosen ? "an earlier" : "a later", end.last, time_of(end)));
   }
   return texts;
 }
@@ -72,7 +72,7 @@ Result<Checkpoint> choose_checkpoint(const Catalog& catalog, HistoryId history,
   if (oldest_index)
     text = fmt::format("--until must be above {}, the last entry in the oldest readable checkpoint",
                        *oldest_index);
-  for (const std::string& other : other_histories(catalog, history)) text += ". " + other;
+  for (const std::string& other : other_histories(catalog, history)) text += "; " + other;
   return make_error(ErrorCode::Corruption, text);
 }
 
@@ -156,8 +156,9 @@ Result<RestorePlan> plan_restore(const Catalog& catalog, const RestoreTarget& ta
     warnings.emplace_back(
         "objects that were deleted or overwritten after the recovery point may return without "
         "their data");
-  for (std::string& other : other_histories(catalog, history)) warnings.push_back(std::move(other));
-  return RestorePlan{std::move(chain), last_index, std::move(warnings)};
+
+  return RestorePlan{std::move(chain), last_index, std::move(warnings),
+                     other_histories(catalog, history)};
 }
 
 }  // namespace predastore::journal

@@ -17,6 +17,7 @@ struct RestorePlan {
   Chain chain;
   std::uint64_t last_index = 0;
   std::vector<std::string> warnings{};
+  std::vector<std::string> other_histories{};
 };
 
 // Selects the newest readable checkpoint and the segments after it. Fails rather than stop at a gap

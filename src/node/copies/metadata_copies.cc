@@ -90,7 +90,7 @@ Task<Result<void>> refuse_newest(Environment env, std::string data_dir,
   co_return make_error(
       ErrorCode::AlreadyExists,
       fmt::format("this node still has its newest metadata and can start with it. If only the "
-                  "quorum is lost, `meta recover` loses less data than a backup. To restore, stop "
+                  "quorum is lost, `meta recover` loses less data. To restore, stop "
                   "the node and move these directories aside first: {}",
                   there));
 }
