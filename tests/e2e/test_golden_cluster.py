@@ -16,6 +16,7 @@ import harness
 from harness import wait_for
 from iam_clients import client, outcome
 from import_support import Importer
+from lost_metadata import lose_metadata, restore_cluster, wait_for_recovery_point
 from s3_store import Store
 
 IN_OWN_NETWORK = "PREDASTORE_OWN_NETWORK"
@@ -192,6 +193,15 @@ class FifthRelease(GoldenCluster):
         for name, (sha256, size) in self.cluster.manifest["objects"].items():
             ledger.note(*name.split("\n"), sha256, size)
         ledger.verify(self.cluster.boto3(4), "without n1")
+        self.cluster.start(1)
+        self.cluster.wait_healthy()
+        ledger.put(self.cluster.boto3(2), golden.BUCKET, "upgraded", harness.Pattern(57, 100_000))
+        wait_for_recovery_point(lambda: self.cluster.status()[1])
+        lose_metadata(self.cluster)
+        shutil.rmtree(self.cluster.dir / "n3/data/drives/0")
+        restore_cluster(self.cluster)
+        self.check_everything("after a restore from the drives")
+        ledger.verify(self.cluster.boto3(4), "after a restore from the drives")
         self.is_done = True
 
 

@@ -10,6 +10,7 @@ from containers import HAS_MICROMAMBA, conda_prefix, needs_micromamba
 from declared_server import ROOT_KEY, DeclaredServerTest, s3_client
 from harness import KIB, Ledger, Pattern
 from kms_cluster import KmsTest
+from lost_metadata import run_restore, wait_for_recovery_point
 from vault_server import VaultServer
 
 CACHE_SECONDS = 20
@@ -145,6 +146,18 @@ class Vault(KmsTest):
         self.assertNotIn(token, self.cluster.log_file(2).read_text())
         self.vault.write_token(self.token_file(2))
         self.wait_for_get(2, 200)
+
+    def test_a_restore_from_the_drives_unwraps_its_key_with_vault(self) -> None:
+        self.cli("cluster", "set", "--encryption", "on")
+        self.addCleanup(self.cli, "cluster", "set", "--encryption", "off")
+        self.assertTrue(wait_for_recovery_point(lambda: self.cluster.status()[1])["encrypted"])
+
+        def dry_run() -> str:
+            return run_restore(self.cluster.config(1), "--dry-run").stdout
+
+        harness.wait_for("the journal is readable", lambda: "recovery point" in dry_run(), 120)
+        with self.vault.sealed():
+            harness.wait_for("the key is needed", lambda: "Vault is sealed" in dry_run(), 120)
 
     def test_a_periodic_token_is_renewed(self) -> None:
         token = self.vault.write_token(self.token_file(3), period="45s")

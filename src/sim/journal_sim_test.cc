@@ -1,0 +1,286 @@
+// Whole nodes that lose all their metadata, and restore it from the drives.
+#include <gmock/gmock.h>
+
+#include "journal/restore/drive_restore.h"
+#include "journal/restore/drive_scan.h"
+#include "sim/key_value.h"
+#include "sim/testing/object_cluster.h"
+
+namespace predastore::sim {
+namespace {
+
+class SimulatedJournal : public ObjectCluster {
+ protected:
+  void start_with_bucket(std::size_t count) {
+    start(count);
+    create_bucket("data", tunables_.rs);
+    ASSERT_TRUE(holds_within(30s, [this] { return health().recovery_point_ms != 0; }));
+  }
+  cluster::JournalHealth health() {
+    return run(node(gateway_).view().look(scheduler_.now() + 2s))
+        .journal.value_or(cluster::JournalHealth{});
+  }
+  std::size_t leader() { return node(gateway_).replica().status().leader.value().value() - 1; }
+  static bool is_journal_file(const std::string& path) {
+    return path.find("/journal/") != std::string::npos;
+  }
+  // Calls `hook` before each operation on a journal file.
+  void watch_journal(const std::function<Result<void>(DiskOperation)>& hook) {
+    for (std::size_t i = 0; i < cluster_->size(); ++i) {
+      cluster_->disk(i).hook = [hook](DiskOperation operation, const std::string& path) {
+        return hook && is_journal_file(path) ? hook(operation) : Result<void>{};
+      };
+    }
+  }
+  void fail_journal_writes(ErrorCode code) {
+    watch_journal([code](DiskOperation operation) {
+      return operation == DiskOperation::write ? make_error(code, "injected") : Result<void>{};
+    });
+  }
+  std::set<std::string> journal_files(std::size_t machine) {
+    std::set<std::string> paths;
+    for (const std::string& path : cluster_->disk(machine).file_paths()) {
+      if (is_journal_file(path)) paths.insert(path);
+    }
+    return paths;
+  }
+  // Runs until a leader is this many file operations into a checkpoint.
+  void run_into_checkpoint(int operations) {
+    const auto is_in_checkpoint = [this] {
+      for (std::size_t i = 0; i < cluster_->size(); ++i) {
+        for (const std::string& path : cluster_->disk(i).file_paths()) {
+          if (path.starts_with("/data/meta/backup")) return true;
+        }
+      }
+      return false;
+    };
+    watch_journal([&](DiskOperation) {
+      if (is_in_checkpoint()) --operations;
+      return Result<void>{};
+    });
+    scheduler_.run([&] { return operations <= 0; }, scheduler_.now() + 2min);
+    watch_journal({});
+    ASSERT_LE(operations, 0);
+  }
+
+  void lose_metadata() {
+    for (std::size_t i = 0; i < cluster_->size(); ++i) {
+      if (cluster_->life(i)) cluster_->kill(i, Cluster::Death::power);
+      cluster_->disk(i).wipe("/data/meta");
+    }
+    watch_journal({});
+  }
+  // Follows the runbook, with the command on the first machine. Returns the warnings.
+  std::vector<std::string> restore() {
+    for (std::size_t i = 1; i < cluster_->size(); ++i) cluster_->start(i);
+    Life& command = *commands_.emplace_back(std::make_unique<Life>(scheduler_, cluster_->disk(0),
+                                                                   cluster_->network(), NodeId{1},
+                                                                   "restore", commands_.size()));
+    const auto warnings =
+        try_run(command.host.process, run_restore(&command), soon() + 300s).value();
+    EXPECT_TRUE(warnings) << warnings.error().detail;
+    cluster_->start(0);
+    gateway_ = 0;
+    pass(4s);
+    EXPECT_TRUE(holds_within(3min, [this] { return verdict().state == cluster::State::healthy; }));
+    return warnings ? *warnings : std::vector<std::string>{};
+  }
+  // Two objects without history, so that overwriting them creates garbage.
+  void put_replaceable() {
+    ASSERT_TRUE(run(meta().set_versioning("data", Versioning::suspended, soon())));
+    ASSERT_TRUE(put("data", "a"));
+    ASSERT_TRUE(put("data", "b"));
+  }
+
+  std::size_t other_histories_ = 0;  // at the last restore
+
+ private:
+  Task<Result<std::vector<std::string>>> run_restore(Life* command) {
+    const Environment env = command->host.environment();
+    std::vector<journal::LocalDrive> drives;
+    for (std::uint32_t i = 0; i < tunables_.drive_count; ++i)
+      drives.push_back({{i + 1}, "/data/drives/" + std::to_string(i)});
+    journal::FragmentStore store{env, [&drives] { return drives; }};
+    rpc::Client remote{env, *command->transport};
+    journal::FragmentClient client{env, NodeId{1}, store, &remote};
+    auto warnings = co_await restore_with(command, &client);
+    co_await client.close();
+    co_await command->transport->stop();
+    co_return warnings;
+  }
+  Task<Result<std::vector<std::string>>> restore_with(Life* command,
+                                                      journal::FragmentClient* client) {
+    const Environment env = command->host.environment();
+    cluster::LocalNode local{NodeProgram::cluster_id(), NodeId{1}, "n1", "/data", {}};
+    journal::ScanOptions options;
+    for (std::size_t i = 0; i < cluster_->size(); ++i) {
+      const NodeId id = local.nodes.emplace_back().id = cluster_->node_of(i);
+      options.nodes[id] = "n" + std::to_string(i + 1);
+      command->transport->set_address(id, options.nodes[id] + ":7700");
+    }
+    PREDA_CO_TRY(const auto scan, co_await journal::scan_drives(&env.clock, client, options));
+    journal::PieceReader reader{env.clock, local.cluster_id, *client, {}};
+    journal::DriveRestore restorer{env, reader, [](std::uint64_t, std::uint64_t) {}};
+    const journal::RestoreTarget newest;
+    PREDA_CO_TRY(const auto verified, co_await restorer.verify(scan.catalog, newest));
+    const cluster::OpenKv open_kv = std::bind_front(&open_sim_store, std::ref(cluster_->disk(0)));
+    PREDA_CO_CHECK(co_await restorer.restore(verified, local, open_kv));
+    other_histories_ = verified.plan.other_histories.size();
+    co_return verified.plan.warnings;
+  }
+
+  std::vector<std::unique_ptr<Life>> commands_;
+};
+
+// The parameter selects the file operation of a checkpoint at which the power fails.
+class SimulatedCheckpointCrash : public SimulatedJournal,
+                                 public ::testing::WithParamInterface<int> {};
+
+TEST_P(SimulatedCheckpointCrash, loses_nothing_older_than_15_seconds) {
+  const bool is_one_node = GetParam() % 2 == 0;
+  tunables_.checkpoint_interval = 6s;
+  if (is_one_node) {
+    tunables_.rs = {1, 1};
+    tunables_.drive_count = 2;
+  }
+  start_with_bucket(is_one_node ? 1 : 3);
+  put_each_form("data", "before");
+  run_into_checkpoint(GetParam());
+  const std::size_t crashed = leader();
+  cluster_->kill(crashed, Cluster::Death::power);
+  cluster_->start(crashed);
+  pass(5s);
+  put_each_form("data", "after");
+  const std::vector<Stored> required = stored_;
+  for (int i = 0; i < 5; ++i) {
+    pass(3s);
+    ASSERT_TRUE(put("data", "recent"));
+  }
+  run_into_checkpoint(GetParam());
+  lose_metadata();
+  cluster_->disk(static_cast<std::size_t>(GetParam()) % cluster_->size()).wipe("/data/drives/0");
+  restore();
+  // Whatever else has returned has its data.
+  EXPECT_EQ(layouts().size(), 2 * 10 + 3 * (stored_.size() - required.size() - count_unreadable()));
+  stored_ = required;
+  EXPECT_EQ(count_unreadable(), 0U);
+}
+INSTANTIATE_TEST_SUITE_P(At, SimulatedCheckpointCrash, ::testing::Range(1, 31, 3));
+
+TEST_F(SimulatedJournal, continues_without_a_checkpoint_after_the_leader_fails) {
+  start_with_bucket(3);
+  const std::int64_t checkpoint_ms = health().checkpoint_ms;
+  const std::size_t failed = leader();
+  gateway_ = (failed + 1) % 3;
+  put_each_form("data", "key");
+  cluster_->kill(failed, Cluster::Death::power);
+  pass(13s);
+  EXPECT_EQ(health().checkpoint_ms, checkpoint_ms);
+  lose_metadata();
+  cluster_->disk(gateway_).wipe("/data/drives/0");
+  restore();
+  EXPECT_EQ(count_unreadable(), 0U);
+}
+
+TEST_F(SimulatedJournal, survives_the_replacement_of_every_drive_and_a_second_restore) {
+  start_with_bucket(3);
+  for (std::size_t i = 0; i < 3; ++i) {
+    ASSERT_TRUE(put("data", "key"));
+    cluster_->kill(i, Cluster::Death::power);
+    cluster_->disk(i).wipe("/data/drives/0");
+    cluster_->start(i);
+    pass(20s);
+  }
+  for (std::size_t i = 0; i < 2; ++i) {
+    ASSERT_TRUE(put("data", "key"));
+    pass(15s);
+    lose_metadata();
+    cluster_->disk(i).wipe("/data/drives/0");
+    restore();
+    EXPECT_EQ(count_unreadable(), 0U);
+  }
+}
+
+TEST_F(SimulatedJournal, garbage_waits_while_the_journal_stalls) {
+  start_with_bucket(3);
+  put_replaceable();
+  pass(15s);
+  const std::vector<Stored> recorded = stored_;
+  fail_journal_writes(ErrorCode::Io);
+  put_replaceable();
+  pass(2s);
+  const std::int64_t recovery_point_ms = health().recovery_point_ms;
+  pass(30s);
+  EXPECT_EQ(state().garbage_pending, 2U);
+  EXPECT_EQ(health().recovery_point_ms, recovery_point_ms);
+  EXPECT_THAT(verdict().warnings, ::testing::Contains(::testing::HasSubstr("journal has stalled")));
+  lose_metadata();
+  restore();
+  stored_ = recorded;
+  EXPECT_EQ(count_unreadable(), 0U);
+}
+
+TEST_F(SimulatedJournal, records_deletes_on_drives_that_are_full_for_objects) {
+  start_with_bucket(3);
+  put_replaceable();
+  put_replaceable();
+  for (std::size_t i = 0; i < 3; ++i) fill(i);
+  pass(30s);
+  EXPECT_EQ(put("data", "more").error().code, ErrorCode::NoSpace);
+  EXPECT_EQ(state().garbage_pending, 0U);
+  EXPECT_EQ(health().problem, "");
+}
+
+TEST_F(SimulatedJournal, garbage_is_collected_if_the_journal_has_no_space) {
+  start_with_bucket(3);
+  put_replaceable();
+  fail_journal_writes(ErrorCode::NoSpace);
+  put_replaceable();
+  pass(30s);
+  EXPECT_EQ(state().garbage_pending, 0U);
+  EXPECT_THAT(health().problem, ::testing::HasSubstr("still frees space"));
+  lose_metadata();
+  EXPECT_THAT(restore(), ::testing::Contains(::testing::HasSubstr("without their data")));
+}
+
+TEST_F(SimulatedJournal, starts_a_new_history_if_the_log_was_trimmed_during_a_stall) {
+  tunables_.raft_log_bytes = 32U << 10;
+  tunables_.flush_interval = 1s;
+  start_with_bucket(3);
+  fail_journal_writes(ErrorCode::Io);
+  for (int i = 0; i < 20; ++i) {
+    ASSERT_TRUE(run(meta().put_setting("filler", std::string(8000, 'x'), soon())));
+    pass(500ms);
+  }
+  put_each_form("data", "key");
+  watch_journal({});
+  for (std::size_t i = 0; i < 3; ++i) {  // empties the caches of the log
+    cluster_->kill(i, Cluster::Death::process);
+    cluster_->start(i);
+  }
+  pass(30s);
+  lose_metadata();
+  restore();
+  EXPECT_EQ(other_histories_, 1U);
+  EXPECT_EQ(count_unreadable(), 0U);
+}
+
+TEST_F(SimulatedJournal, an_idle_cluster_writes_nothing) {
+  start_with_bucket(3);
+  pass(90s);
+  const std::set<std::string> before = journal_files(0);
+  pass(5min);
+  EXPECT_EQ(journal_files(0), before);
+  EXPECT_LE(health().lag_seconds, 1U);
+}
+
+TEST_F(SimulatedJournal, drives_without_shards_still_prevent_a_new_cluster) {
+  start_with_bucket(3);
+  lose_metadata();
+  for (std::size_t i = 0; i < 3; ++i) cluster_->start(i);
+  pass(20s);
+  EXPECT_FALSE(node(0).state().is_initialised());
+}
+
+}  // namespace
+}  // namespace predastore::sim
