@@ -98,6 +98,15 @@ groups:
           summary: "More than 5% of the S3 requests to {{ $labels.job }} fail."
           runbook: guides/troubleshooting.md#s3-errors
 
+      - alert: PredastoreJournalFailing
+        expr: max by (job) (predastore_journal_failing) == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.job }} fails to copy its metadata to the data drives."
+          runbook: reference/backups.md#checkpoints-and-journal
+
       - alert: PredastoreBackupFailing
         expr: max by (job) (predastore_backup_failing) == 1
         for: 30m

@@ -193,6 +193,22 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: predastore_journal_failing{job="predastore",instance="n1"}
+        values: 1+0x60
+      - series: predastore_journal_failing{job="predastore-ok",instance="n1"}
+        values: 0+0x60
+    alert_rule_test:
+      - {alertname: PredastoreJournalFailing, eval_time: 9m, exp_alerts: []}
+      - alertname: PredastoreJournalFailing
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {job: predastore, severity: warning}
+            exp_annotations:
+              summary: predastore fails to copy its metadata to the data drives.
+              runbook: reference/backups.md#checkpoints-and-journal
+
+  - interval: 1m
+    input_series:
       - series: predastore_backup_failing{job="predastore",instance="n1"}
         values: 1+0x60
       - series: predastore_backup_failing{job="predastore-ok",instance="n1"}
