@@ -164,8 +164,8 @@ Task<S3Result<Reply>> Gateway::serve(http::Exchange& exchange, Trace& trace) {
   }
   // Before the signature: a page is to see what is wrong with it.
   if (head.headers.find("origin") != nullptr) trace.cors = co_await find_cors_headers(head);
-  // MinIO's clients repeat "events" in a request that must reach reject_minio_extensions().
   PREDA_CO_TRY(const ParsedRequest parsed, ParsedRequest::parse(head, "events"));
+  PREDA_CO_CHECK(reject_repeated_events(parsed.query()));
   if (is_query_protocol(parsed)) co_return co_await serve_query(exchange, parsed, trace);
   if (std::optional<std::string> boundary = boundary_of_form(parsed))
     co_return co_await serve_form(exchange, *std::move(boundary), trace);

@@ -55,4 +55,10 @@ S3Result<void> reject_minio_extensions(const AccessRequest& request) {
   return {};
 }
 
+S3Result<void> reject_repeated_events(const Query& query) {
+  const auto is_event = [](const Query::Parameter& each) { return each.name == "events"; };
+  if (std::ranges::count_if(query.parameters(), is_event) < 2) return {};
+  return unsupported_extension("events");
+}
+
 }  // namespace predastore::s3
