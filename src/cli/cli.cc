@@ -272,6 +272,20 @@ void add_cluster_init(CLI::App& cluster, Parsed& parsed) {
   choose(*app, parsed, [&parsed] { return cluster_init(parsed.init); });
 }
 
+void add_client_options(CLI::App& set, Parsed& parsed) {
+  set.add_option("--new-buckets", parsed.options.new_buckets,
+                 "Create buckets with public access blocked and ACLs disabled (private), or "
+                 "without these restrictions (open)")
+      ->check(CLI::IsMember({"private", "open"}));
+  set.add_option("--minio-clients", parsed.options.minio_clients,
+                 "Follow MinIO's rules for ListBuckets and for AssumeRole without a role")
+      ->check(CLI::IsMember({"on", "off"}));
+  set.add_option("--minio-profile", parsed.options.minio_profile,
+                 "Follow MinIO's rules for regions, CORS, ACL headers and new buckets. Includes "
+                 "--minio-clients")
+      ->check(CLI::IsMember({"on", "off"}));
+}
+
 void add_cluster(CLI::App& root, Parsed& parsed) {
   CLI::App* cluster = root.add_subcommand("cluster", "Create a cluster and manage its settings");
   cluster->require_subcommand(1);
@@ -303,17 +317,7 @@ void add_cluster(CLI::App& root, Parsed& parsed) {
          "--admin", parsed.options.admin,
          "Allow administration with operator certificates only, or with node certificates too")
       ->check(CLI::IsMember({"nodes", "operators"}));
-  set->add_option("--new-buckets", parsed.options.new_buckets,
-                  "Create buckets with public access blocked and ACLs disabled (private), or "
-                  "without these restrictions (open)")
-      ->check(CLI::IsMember({"private", "open"}));
-  set->add_option("--minio-clients", parsed.options.minio_clients,
-                  "Follow MinIO's rules for ListBuckets and for AssumeRole without a role")
-      ->check(CLI::IsMember({"on", "off"}));
-  set->add_option("--minio-profile", parsed.options.minio_profile,
-                  "Follow MinIO's rules for regions, CORS, ACL headers and new buckets. Includes "
-                  "--minio-clients")
-      ->check(CLI::IsMember({"on", "off"}));
+  add_client_options(*set, parsed);
   set->add_option("--rebuild-after", parsed.options.rebuild_after,
                   "Rebuild the shards of a node on other nodes, and replace its vote, after it has "
                   "been down for this long, such as 30m or 2h, or never (default: 1h)");
