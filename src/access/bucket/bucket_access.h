@@ -69,8 +69,6 @@ struct BucketAccess {
   std::string current_policy_text(const AccessState& state) const;
 
   bool was_versioned() const { return versioning != Versioning::never_enabled; }
-  // Whether a Deny names keys that start with a slash. Stripping them would disable it.
-  bool denies_leading_slashes() const;
   bool has_acls() const { return ownership != Ownership::bucket_owner_enforced; }
   const std::string& account(const AccessState& state) const {
     return owning_account(state, owner);
