@@ -16,11 +16,13 @@ struct SourceSpec {
   std::string access_key_id{};
   std::string secret_access_key{};
   std::string session_token{};
-  std::string ca_pem{};  // empty: the system's CAs
+  std::string ca_pem{};            // empty: the system's CAs
+  bool is_virtual_hosted = false;  // from feature::kImportMarks on
   friend bool operator==(const SourceSpec&, const SourceSpec&) = default;
 };
 BOOST_DESCRIBE_STRUCT(SourceSpec, (),
-                      (endpoint, region, access_key_id, secret_access_key, session_token, ca_pem))
+                      (endpoint, region, access_key_id, secret_access_key, session_token, ca_pem,
+                       is_virtual_hosted))
 
 struct FinishRequest {
   std::uint64_t id = 0;  // above ImportProgress::finish_id while the request is pending

@@ -1,9 +1,11 @@
 #include "importer/job/listings.h"
 
 #include <algorithm>
+#include <cstring>
 #include <set>
 #include <utility>
 
+#include "digest/hash.h"
 #include "meta/state/position.h"
 
 namespace predastore::importer {
@@ -36,11 +38,59 @@ void forget_first(std::size_t count, SourceKey& found, std::set<std::string>& id
 
 }  // namespace
 
+std::uint64_t fingerprint_of(std::string_view text) {
+  std::uint64_t fingerprint = 0;
+  std::memcpy(&fingerprint, digest::sha256(text).data(), sizeof fingerprint);
+  return fingerprint;
+}
+
 SourceListing::SourceListing(Source& source, SourceBucket bucket, std::string after_key)
     : source_(source), bucket_(std::move(bucket)), marker_(ListMarker{std::move(after_key)}) {}
 
-// If the version in the marker of a page has been deleted, the source lists its key again.
+// SeaweedFS cuts a page of versions in directory order, but continues it in key order. That omits
+// a.txt if a page ends in a/. Its listing of objects is complete, and supplies such keys.
 Task<Result<std::optional<SourceKey>>> SourceListing::next() {
+  if (lists_objects_) co_return co_await next_omitted();
+  PREDA_CO_TRY(std::optional<SourceKey> found, co_await next_listed());
+  if (!bucket_.was_versioned || !source_.is_seaweedfs()) co_return found;
+  if (found) listed_keys_.push_back(fingerprint_of(found->key));
+  if (found || page_count_ == 1) co_return found;
+  std::ranges::sort(listed_keys_);
+  lists_objects_ = true;
+  marker_.emplace();
+  co_return co_await next_omitted();
+}
+
+Task<Result<std::optional<SourceKey>>> SourceListing::next_omitted() {
+  for (;;) {
+    PREDA_CO_TRY(std::optional<SourceKey> found, co_await next_listed());
+    if (!found) co_return found;
+    if (std::ranges::binary_search(listed_keys_, fingerprint_of(found->key))) continue;
+    PREDA_CO_TRY(*found, co_await fetch_omitted(found->key));
+    co_return found;
+  }
+}
+
+Task<Result<SourceKey>> SourceListing::fetch_omitted(std::string key) {
+  const ListMarker of_key{.prefix = key};
+  PREDA_CO_TRY(SourcePage page, co_await source_.list(bucket_, of_key));
+  SourceKey found{key, std::move(page.versions)};
+  const std::size_t others =
+      std::erase_if(found.versions, [&key](const SourceVersion& each) { return each.key != key; });
+  if (page.next && (found.versions.empty() || others == 0))
+    found.skip_reason =
+        "SeaweedFS cannot list all versions of this key, so older ones may be missing";
+  if (found.versions.empty()) {
+    PREDA_CO_TRY(auto current, co_await source_.find_current(bucket_, key));
+    if (current) found.versions.push_back(*std::move(current));
+  }
+  found.version_count = found.versions.size();
+  for (const SourceVersion& version : found.versions) found.size_bytes += version.size_bytes;
+  co_return found;
+}
+
+// If the version in the marker of a page has been deleted, the source lists its key again.
+Task<Result<std::optional<SourceKey>>> SourceListing::next_listed() {
   std::optional<SourceKey> found;
   std::set<std::string> ids;
   std::size_t of_earlier_pages = 0;
@@ -68,7 +118,9 @@ Task<Result<std::optional<SourceKey>>> SourceListing::next() {
 
 // MinIO sorts a key that ends in a slash by an internal name.
 Task<Result<void>> SourceListing::fill() {
-  PREDA_CO_TRY(SourcePage page, co_await source_.list(bucket_, *marker_));
+  SourceBucket bucket = bucket_;
+  if (lists_objects_) bucket.was_versioned = false;
+  PREDA_CO_TRY(SourcePage page, co_await source_.list(bucket, *marker_));
   std::ranges::stable_sort(page.versions, {}, &SourceVersion::key);
   std::ranges::move(page.versions, std::back_inserter(page_));
   marker_ = std::move(page.next);

@@ -12,6 +12,9 @@
 // Both sides of a pass, key by key, with one page and one key in memory. Used on one loop.
 namespace predastore::importer {
 
+// 64 bits of a SHA-256.
+std::uint64_t fingerprint_of(std::string_view text);
+
 struct SourceKey {
   std::string key{};
   std::vector<SourceVersion> versions{};  // newest first; empty if there are too many
@@ -26,10 +29,14 @@ class SourceListing {
   SourceListing(Source& source, SourceBucket bucket, std::string after_key);
 
   // None at the end. A key is returned only when all its versions are listed.
+  // Keys are not always in order. For SeaweedFS, `after_key` must be empty.
   Task<Result<std::optional<SourceKey>>> next();
   std::uint64_t page_count() const { return page_count_; }
 
  private:
+  Task<Result<std::optional<SourceKey>>> next_listed();
+  Task<Result<std::optional<SourceKey>>> next_omitted();
+  Task<Result<SourceKey>> fetch_omitted(std::string key);
   Task<Result<void>> fill();
 
   Source& source_;
@@ -37,6 +44,9 @@ class SourceListing {
   std::optional<ListMarker> marker_;  // of the next page
   std::deque<SourceVersion> page_;
   std::uint64_t page_count_ = 0;
+  // Only for a versioned bucket of SeaweedFS.
+  std::vector<std::uint64_t> listed_keys_;  // fingerprints
+  bool lists_objects_ = false;              // the version listing has ended
 };
 
 class LocalListing {

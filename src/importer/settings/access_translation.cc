@@ -2,6 +2,7 @@
 // decide who has access.
 #include <fmt/format.h>
 
+#include <set>
 #include <utility>
 
 #include "access/bucket/bucket_access.h"
@@ -23,6 +24,29 @@ constexpr std::string_view kDenyAllPolicy =
 constexpr std::string_view kBlockForPublicPolicy =
     "<PublicAccessBlockConfiguration><BlockPublicAcls>true</BlockPublicAcls>"
     "<IgnorePublicAcls>true</IgnorePublicAcls></PublicAccessBlockConfiguration>";
+
+// Garage has no ACLs. It reports the permissions of the requesting key, without an owner.
+bool is_placeholder_acl(const std::string* document) {
+  if (document == nullptr) return false;
+  const std::optional<s3::Element> root = parse_xml_tree(*document);
+  const s3::Element* list = root ? root->find("AccessControlList") : nullptr;
+  if (list == nullptr || root->find("Owner") != nullptr) return false;
+  std::set<std::string_view> ids;
+  for (const s3::Element& grant : list->children) {
+    const s3::Element* grantee = grant.find("Grantee");
+    if (grantee == nullptr || grantee->text_of("ID").empty()) return false;
+    ids.insert(grantee->text_of("ID"));
+  }
+  return ids.size() == 1;
+}
+
+// SeaweedFS sends an empty value for a bucket without ownership controls.
+bool is_placeholder_ownership(const std::string* document) {
+  if (document == nullptr) return false;
+  const std::optional<s3::Element> root = parse_xml_tree(*document);
+  const s3::Element* rule = root ? root->find("Rule") : nullptr;
+  return rule != nullptr && rule->text_of("ObjectOwnership").empty();
+}
 
 class AccessSettingsTranslator {
  public:
@@ -50,7 +74,10 @@ class AccessSettingsTranslator {
   }
 
   void translate_other() {
-    copy_with_default(access::kOwnershipDocument);
+    // Otherwise ACLs stay disabled: one that the source has ignored must not publish an object.
+    const bool has_acl = !is_placeholder_acl(translation_.response(access::kAclDocument));
+    if (has_acl && !is_placeholder_ownership(translation_.response(access::kOwnershipDocument)))
+      copy_with_default(access::kOwnershipDocument);
     copy_with_default(access::kPublicAccessDocument);
     if (documents_.contains(access::kOwnershipDocument)) {
       bucket_.set_document(access::kOwnershipDocument, documents_[access::kOwnershipDocument]);
@@ -65,7 +92,7 @@ class AccessSettingsTranslator {
         documents_.erase(access::kPublicAccessDocument);
     }
     const bool is_policy_public = translate_policy();
-    const bool is_acl_public = translate_acl();
+    const bool is_acl_public = has_acl && translate_acl();
     if ((is_policy_public && !source_block_.restricts_buckets) ||
         (is_acl_public && !source_block_.ignores_acls))
       translation_.note(access::kPublicAccessDocument,

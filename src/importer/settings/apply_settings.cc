@@ -25,7 +25,7 @@ using SettingValue = std::optional<std::string>;
 constexpr auto kImportedDocuments = std::to_array<const char*>(
     {access::kPolicyDocument, access::kAclDocument, access::kOwnershipDocument,
      access::kPublicAccessDocument, "cors", "tagging", "website", "accelerate", kPaymentSetting,
-     meta::kLifecycleDocument});
+     meta::kLifecycleDocument, access::kStripSlashesDocument});
 
 std::string setting_digest(const SettingValue& value) {
   return value ? to_hex(as_bytes(digest::sha256(*value))).substr(0, 32) : "none";
@@ -78,11 +78,13 @@ class SettingsWriter {
     PREDA_CO_TRY(const auto identities, co_await target_.identities.latest(write_deadline().at));
     for (auto& [name, value] : access::new_bucket_documents(*identities))
       defaults_[name] = std::move(value);
+    // A new bucket may have this flag, which would hide the "/keys" of a source other than MinIO.
+    defaults_.try_emplace(access::kStripSlashesDocument);
     PREDA_CO_CHECK(co_await load());
     PREDA_CO_CHECK(co_await apply_versioning());
     PREDA_CO_CHECK(co_await apply_access());
-    for (const char* name :
-         {kEncryptionSetting, "cors", "tagging", "website", "accelerate", kPaymentSetting}) {
+    for (const char* name : {kEncryptionSetting, "cors", "tagging", "website", "accelerate",
+                             kPaymentSetting, access::kStripSlashesDocument}) {
       PREDA_CO_CHECK(co_await follow(name));
     }
     for (const char* name : {kRetentionSetting, kQuotaSetting, meta::kLifecycleDocument}) {

@@ -91,6 +91,19 @@ Task<Result<void>> fetch_setting_responses(Source* source, Environment env,
   co_return Result<void>{};
 }
 
+// SourceListing finds the omitted keys, but only those that have a current object.
+Task<Result<void>> check_version_listing(Source* source, SettingsTranslation* translation) {
+  const SourceBucket bucket = translation->result.bucket;
+  if (!source->is_seaweedfs() || !bucket.was_versioned) co_return Result<void>{};
+  const ListMarker start;
+  PREDA_CO_TRY(const SourcePage page, co_await source->list(bucket, start));
+  if (page.next)
+    translation->lose(kVersioningSetting,
+                      "the history of deleted objects can be incomplete, because SeaweedFS omits "
+                      "keys from long version listings. All current objects are imported");
+  co_return Result<void>{};
+}
+
 // `name` is empty for the default key.
 Task<Result<bool>> master_key_exists(kms::KeyService* keys, std::string name, Instant deadline) {
   if (keys == nullptr) co_return false;
@@ -135,6 +148,7 @@ Task<Result<SourceSettings>> fetch_settings(Source* source, std::string source_b
   translation.bucket = std::move(bucket);
   PREDA_CO_CHECK(co_await fetch_setting_responses(source, target.env, &translation));
   PREDA_CO_CHECK(translate_versioning(translation));
+  PREDA_CO_CHECK(co_await check_version_listing(source, &translation));
 
   const Instant deadline = target.env.clock.now() + kSettingsLookupTimeout;
   PREDA_CO_TRY(translation.identities, co_await target.identities.latest(deadline));
@@ -143,6 +157,10 @@ Task<Result<SourceSettings>> fetch_settings(Source* source, std::string source_b
   translation.owner = local ? local->owner : access::kFirstAccountOwner;
 
   translate_settings(translation);
+  PREDA_CO_TRY(const bool may_strip_slashes,
+               co_await target.meta.has_reached(feature::kMinioProfile, deadline));
+  if (translation.is_minio && may_strip_slashes)
+    translation.result.documents.try_emplace(access::kStripSlashesDocument);
   PREDA_CO_CHECK(co_await resolve_default_master_key(target.keys, &translation, deadline));
   co_return std::move(translation.result);
 }

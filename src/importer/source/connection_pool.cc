@@ -6,7 +6,8 @@
 namespace predastore::importer::s3source {
 namespace {
 
-constexpr Duration kIdleConnectionMax = 15s;  // AWS closes idle connections after about 20 s
+constexpr Duration kIdleConnectionMax = 15s;      // AWS closes idle connections after about 20 s
+constexpr std::size_t kCachedConnectorsMax = 16;  // each has a TLS context
 
 }  // namespace
 
@@ -66,28 +67,33 @@ void RequestWindow::on_served() {
   gate_.set_limit(gate_.limit() + 1);
 }
 
-PooledConnection::PooledConnection(ConnectionPool& pool, Gate::Permit slot)
-    : pool_(pool), slot_(std::move(slot)) {
+PooledConnection::PooledConnection(ConnectionPool& pool, Gate::Permit slot, std::string subdomain)
+    : pool_(pool), slot_(std::move(slot)), subdomain_(std::move(subdomain)) {
   pool_.in_use_.insert(this);
 }
 
 PooledConnection::~PooledConnection() {
   pool_.in_use_.erase(this);
   if (client_ != nullptr && client_->is_reusable())
-    pool_.idle_.push_back({std::move(client_), pool_.clock_.now()});
+    pool_.idle_.push_back({std::move(client_), pool_.env_.clock.now(), subdomain_});
 }
 
 Task<Result<void>> PooledConnection::open() {
   auto& idle = pool_.idle_;
-  const Instant now = pool_.clock_.now();
+  const Instant now = pool_.env_.clock.now();
   while (!idle.empty() && now - idle.front().since > kIdleConnectionMax) idle.pop_front();
-  is_reused_ = !idle.empty();
+  const auto newest = std::find_if(idle.rbegin(), idle.rend(), [this](const auto& each) {
+    return each.subdomain == subdomain_;
+  });
+  is_reused_ = newest != idle.rend();
   if (is_reused_) {
-    client_ = std::move(idle.back().client);
-    idle.pop_back();
+    client_ = std::move(newest->client);
+    idle.erase(std::next(newest).base());
     co_return Result<void>{};
   }
-  PREDA_CO_TRY(client_, co_await pool_.connector_->connect());
+  if (idle.size() >= pool_.slots_.limit()) idle.pop_front();
+  PREDA_CO_TRY(const auto connector, pool_.connector_for(subdomain_));
+  PREDA_CO_TRY(client_, co_await connector->connect());
   co_return Result<void>{};
 }
 
@@ -101,9 +107,23 @@ void PooledConnection::close() {
   if (client_ != nullptr) client_->close();
 }
 
+Result<std::shared_ptr<http::Connector>> ConnectionPool::connector_for(
+    const std::string& subdomain) {
+  if (is_stopped_) return stopped_error();
+  if (const auto found = connectors_.find(subdomain); found != connectors_.end())
+    return found->second;
+  if (connectors_.size() >= kCachedConnectorsMax)
+    std::erase_if(connectors_, [](const auto& entry) { return entry.second.use_count() == 1; });
+  HostPort server = target_.server;
+  server.host = subdomain + server.host;
+  PREDA_TRY(auto connector, http::Connector::create(env_, std::move(server), target_.client));
+  return connectors_.emplace(subdomain, std::move(connector)).first->second;
+}
+
 void ConnectionPool::stop() {
+  is_stopped_ = true;
   slots_.close();
-  connector_->cancel();
+  for (const auto& [subdomain, connector] : connectors_) connector->cancel();
   idle_.clear();
   for (PooledConnection* connection : in_use_) connection->close();
 }

@@ -2,7 +2,9 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
+#include <string>
 #include <unordered_set>
 
 #include "env/sync.h"
@@ -68,7 +70,7 @@ class ConnectionPool;
 // A slot of the pool. On destruction, a connection without unread data returns to the pool.
 class PooledConnection {
  public:
-  PooledConnection(ConnectionPool& pool, Gate::Permit slot);
+  PooledConnection(ConnectionPool& pool, Gate::Permit slot, std::string subdomain);
   ~PooledConnection();
   PooledConnection(const PooledConnection&) = delete;
   PooledConnection& operator=(const PooledConnection&) = delete;
@@ -83,17 +85,24 @@ class PooledConnection {
  private:
   ConnectionPool& pool_;
   Gate::Permit slot_;
+  std::string subdomain_;  // empty, or with its final dot
   std::unique_ptr<http::Client> client_;
   bool is_reused_ = false;
 };
 
-// Keep-alive connections to one server.
+// Keep-alive connections to one server and its subdomains.
 class ConnectionPool {
  public:
-  ConnectionPool(Clock& clock, std::unique_ptr<http::Connector> connector,
-                 std::size_t connections_max)
-      : clock_(clock), connector_(std::move(connector)), slots_(clock, connections_max) {}
+  struct Target {
+    HostPort server;
+    http::ClientOptions client;
+  };
 
+  ConnectionPool(Environment env, Target target, std::size_t connections_max)
+      : env_(env), target_(std::move(target)), slots_(env.clock, connections_max) {}
+
+  // Errors as of Connector::create, and Cancelled after stop().
+  Result<std::shared_ptr<http::Connector>> connector_for(const std::string& subdomain);
   Gate& slots() { return slots_; }
   void stop();  // interrupts all connections, and all who wait for one
 
@@ -102,10 +111,13 @@ class ConnectionPool {
   struct Idle {
     std::unique_ptr<http::Client> client;
     Instant since;
+    std::string subdomain;
   };
 
-  Clock& clock_;
-  std::unique_ptr<http::Connector> connector_;
+  Environment env_;
+  Target target_;
+  std::map<std::string, std::shared_ptr<http::Connector>> connectors_;  // by subdomain
+  bool is_stopped_ = false;
   Gate slots_;
   std::deque<Idle> idle_;  // oldest first
   std::unordered_set<PooledConnection*> in_use_;

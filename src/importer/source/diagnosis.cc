@@ -116,11 +116,16 @@ ServerKind server_kind_of(const Response& response) {
   const std::string_view server = response.headers.get("server");
   if (server == "Predastore") return ServerKind::predastore;
   if (server == "MinIO" || server.starts_with("MinIO/")) return ServerKind::minio;
+  if (server.starts_with("SeaweedFS")) return ServerKind::seaweedfs;
   // A reverse proxy replaces the Server header. MinIO's host id is a SHA-256 in hexadecimal.
   const std::string_view host_id = response.headers.get("x-amz-id-2");
-  const bool has_minio_ids = host_id.size() == 64 && from_hex(host_id).has_value() &&
-                             response.headers.get("x-amz-request-id").size() == 16;
-  return has_minio_ids ? ServerKind::minio : ServerKind::unknown;
+  const std::string_view request_id = response.headers.get("x-amz-request-id");
+  if (host_id.size() == 64 && from_hex(host_id).has_value() && request_id.size() == 16)
+    return ServerKind::minio;
+  const bool has_seaweedfs_ids =
+      host_id.empty() && request_id.size() == 24 && response.headers.find("vary") != nullptr &&
+      request_id.find_first_not_of("0123456789ABCDEF") == std::string_view::npos;
+  return has_seaweedfs_ids ? ServerKind::seaweedfs : ServerKind::unknown;
 }
 
 bool is_from_s3(const Response& response) {

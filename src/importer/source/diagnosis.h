@@ -7,7 +7,7 @@
 // Classifies the source's failures, and states the remedy. The errors do not name the request.
 namespace predastore::importer::s3source {
 
-enum class ServerKind : std::uint8_t { unknown, minio, predastore };
+enum class ServerKind : std::uint8_t { unknown, minio, predastore, seaweedfs };
 ServerKind server_kind_of(const Response& response);
 
 bool is_from_s3(const Response& response);  // not from a proxy or another kind of server

@@ -50,6 +50,7 @@ Task<Result<std::optional<ProbedPart>>> probe_part(Requester& requester, Request
                                                    const SourceVersion& version,
                                                    std::size_t ordinal, std::uint32_t count) {
   request.method = "HEAD";
+  request.stored_bytes = version.size_bytes;
   request.query["partNumber"] = std::to_string(ordinal);
   PREDA_CO_TRY(const Response response, co_await requester.send(request));
   std::optional<ProbedPart> part;

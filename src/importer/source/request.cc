@@ -3,7 +3,8 @@
 namespace predastore::importer::s3source {
 
 Request bucket_request(const std::string& bucket, std::string_view permission) {
-  return Request{.bucket = bucket, .path = "/" + bucket, .permission = permission};
+  return Request{
+      .bucket = bucket, .path = "/" + bucket, .permission = permission, .has_bucket_path = true};
 }
 
 Request object_request(const SourceBucket& bucket, const std::string& key,

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -24,6 +25,10 @@ struct Request {
   std::size_t body_max_bytes = kDocumentMaxBytes;
   bool is_streamed = false;       // the body of a successful response is left on the connection
   bool holds_connection = false;  // the caller has one, and must not wait for another
+  bool has_bucket_path = false;  // `path` starts with the bucket, which can move into the host name
+  // The listed size of the requested object. It reveals a response that was decompressed.
+  std::optional<std::uint64_t> stored_bytes{};
+  bool accepts_encodings = false;
 };
 
 struct Response {

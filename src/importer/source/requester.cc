@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "env/utc.h"
+#include "importer/source/version_checks.h"
+#include "model/bucket_name.h"
 #include "s3/dates.h"
 #include "s3/range.h"
 #include "s3client/transport.h"
@@ -67,6 +69,19 @@ s3client::ServiceError service_error_of(const Response& response) {
           s3client::printable(description)};
 }
 
+// A server that changes the encoding also changes or omits the length, or weakens the ETag.
+bool has_stored_bytes(const Response& response, std::uint64_t stored_bytes) {
+  if (response.headers.get("etag").starts_with("W/")) return false;
+  if (const auto range = parse_content_range(response.headers.get("content-range")))
+    return range->total_bytes == stored_bytes;
+  return s3::parse_decimal(response.headers.get("content-length")) == stored_bytes;
+}
+
+bool is_numeric_host(std::string_view host) {
+  return host.find(':') != std::string_view::npos ||
+         host.find_first_not_of("0123456789.") == std::string_view::npos;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<Requester>> Requester::create(Environment env, SourceSpec spec,
@@ -76,6 +91,9 @@ Result<std::unique_ptr<Requester>> Requester::create(Environment env, SourceSpec
   const bool uses_tls = endpoint.origin.starts_with("https:");
   const std::uint16_t default_port = uses_tls ? 443 : 80;
   PREDA_TRY(HostPort server, parse_host_port(endpoint.authority, default_port));
+  if (spec.is_virtual_hosted && is_numeric_host(server.host))
+    return make_error(ErrorCode::InvalidArgument,
+                      "--virtual-hosted needs a host name in the source's URL, not an IP address");
   // Proxies drop a default port from Host, which would break the signature.
   std::string host_header =
       server.port == default_port ? url_host(server.host) : server.to_string();
@@ -88,20 +106,22 @@ Result<std::unique_ptr<Requester>> Requester::create(Environment env, SourceSpec
     client.tls = http::TlsClientOptions{};
     client.tls->ca_pem = spec.ca_pem;
   }
-  PREDA_TRY(auto connector, http::Connector::create(env, std::move(server), std::move(client)));
   spec.endpoint = endpoint.origin;
   options.connections_max = std::max<std::size_t>(options.connections_max, 1);
-  return std::make_unique<Requester>(env, std::move(spec), options, std::move(host_header),
-                                     std::move(connector));
+  auto requester =
+      std::make_unique<Requester>(env, std::move(spec), options, std::move(host_header),
+                                  ConnectionPool::Target{std::move(server), std::move(client)});
+  PREDA_CHECK(requester->pool_.connector_for({}));  // validates the CA
+  return requester;
 }
 
 Requester::Requester(Environment env, SourceSpec spec, SourceOptions options,
-                     std::string host_header, std::unique_ptr<http::Connector> connector)
+                     std::string host_header, ConnectionPool::Target target)
     : env_(env),
       spec_(std::move(spec)),
       options_(options),
       host_header_(std::move(host_header)),
-      pool_(env.clock, std::move(connector), options.connections_max),
+      pool_(env, std::move(target), options.connections_max),
       window_(env.clock, options.connections_max),
       stopped_(env.clock) {}
 
@@ -110,7 +130,25 @@ Task<Result<Response>> Requester::send(const Request& request) {
   co_return co_await send(request, budget);
 }
 
+// Google Cloud Storage, Cloudflare R2 and some proxies decompress an object whose Content-Encoding
+// the client does not accept. Accepting encodings from the start would make other proxies compress.
 Task<Result<Response>> Requester::send(const Request& request, RetryBudget& budget) {
+  PREDA_CO_TRY(Response response, co_await send_with_retries(request, budget));
+  if (!request.stored_bytes || !response.is_success() ||
+      has_stored_bytes(response, *request.stored_bytes))
+    co_return response;
+  response.connection.reset();
+  Request accepting = request;
+  accepting.accepts_encodings = true;
+  PREDA_CO_TRY(response, co_await send_with_retries(accepting, budget));
+  if (response.headers.find("content-encoding") == nullptr ||
+      has_stored_bytes(response, *request.stored_bytes))
+    co_return response;
+  response.connection.reset();  // it may have been compressed in transit
+  co_return co_await send_with_retries(request, budget);
+}
+
+Task<Result<Response>> Requester::send_with_retries(const Request& request, RetryBudget& budget) {
   bool may_change_region = spec_.region.empty();
   while (true) {
     Result<Response> response = co_await attempt(request, budget);
@@ -154,7 +192,8 @@ Task<Result<Response>> Requester::attempt(const Request& request, RetryBudget& b
   budget.deadline += env_.clock.now() - queued_at;
 
   const std::uint64_t epoch = window_.epoch();
-  auto connection = std::make_unique<PooledConnection>(pool_, std::move(slot));
+  auto connection =
+      std::make_unique<PooledConnection>(pool_, std::move(slot), subdomain_of(request));
   PREDA_CO_CHECK(co_await connection->open());
   Result<Response> response = co_await exchange(request, connection->client());
   if (!response && connection->is_reused() && response.error().code != ErrorCode::TimedOut) {
@@ -191,9 +230,12 @@ Task<Result<Response>> Requester::exchange(const Request& request, http::Client&
 }
 
 http::RequestHead Requester::signed_head(const Request& request, const std::string& region) const {
-  s3client::SigningInput input{request.method, s3client::encode_path(request.path),
+  const std::string subdomain = subdomain_of(request);
+  std::string path = request.path.substr(subdomain.size());  // "/BUCKET" is as long as "BUCKET."
+  if (path.empty()) path.push_back('/');
+  s3client::SigningInput input{request.method, s3client::encode_path(path),
                                s3client::encode_query(request.query), region, request.headers};
-  input.headers["host"] = host_header_;
+  input.headers["host"] = subdomain + host_header_;
   input.headers["x-amz-content-sha256"] = kEmptyPayloadHash;
   input.headers["x-amz-date"] = amz_date(env_.clock.wall_now());
   if (!spec_.session_token.empty()) input.headers["x-amz-security-token"] = spec_.session_token;
@@ -205,9 +247,19 @@ http::RequestHead Requester::signed_head(const Request& request, const std::stri
                    s3client::sign_v4(input, {spec_.access_key_id, spec_.secret_access_key}));
   for (auto& [name, value] : input.headers) head.headers.add(name, std::move(value));
   // Not signed, because proxies change them.
-  head.headers.add("accept-encoding", "identity");
+  head.headers.add("accept-encoding",
+                   request.accepts_encodings ? "gzip, deflate, br, zstd" : "identity");
   head.headers.add("user-agent", "predastore-import");
   return head;
+}
+
+// As in the AWS SDKs, a name stays in the path unless DNS and a wildcard certificate can cover it.
+std::string Requester::subdomain_of(const Request& request) const {
+  if (!spec_.is_virtual_hosted || !request.has_bucket_path || !is_bucket_name(request.bucket))
+    return {};
+  if (spec_.endpoint.starts_with("https:") && request.bucket.find('.') != std::string::npos)
+    return {};
+  return request.bucket + ".";
 }
 
 std::string Requester::region_of(const std::string& bucket) const {

@@ -21,7 +21,7 @@ class Requester {
   static Result<std::unique_ptr<Requester>> create(Environment env, SourceSpec spec,
                                                    SourceOptions options);
   Requester(Environment env, SourceSpec spec, SourceOptions options, std::string host_header,
-            std::unique_ptr<http::Connector> connector);
+            ConnectionPool::Target target);
 
   // Returns every response that a retry would not change, including errors.
   Task<Result<Response>> send(const Request& request, RetryBudget& budget);
@@ -48,9 +48,11 @@ class Requester {
   void stop();
 
  private:
+  Task<Result<Response>> send_with_retries(const Request& request, RetryBudget& budget);
   Task<Result<Response>> attempt(const Request& request, RetryBudget& budget);
   Task<Result<Response>> exchange(const Request& request, http::Client& client);
   http::RequestHead signed_head(const Request& request, const std::string& region) const;
+  std::string subdomain_of(const Request& request) const;
   std::string region_of(const std::string& bucket) const;
   Duration retry_after(const Response& response) const;
 

@@ -19,6 +19,7 @@ ResumingBody::ResumingBody(Requester& requester, const SourceBucket& bucket, Sou
       remaining_bytes_(range.size_bytes),
       connection_(std::move(connection)) {
   request_.is_streamed = true;
+  request_.stored_bytes = version_.size_bytes;
   if (remaining_bytes_ == 0) connection_.reset();
 }
 

@@ -29,6 +29,7 @@ Request setting_request(const std::string& bucket, const std::string& subresourc
   Request request = bucket_request(bucket, {});
   if (subresource == kMinioQuotaSetting) {
     request.path = "/minio/admin/v3/get-bucket-quota";
+    request.has_bucket_path = false;
     request.query["bucket"] = bucket;
     request.permission = "admin:GetBucketQuota";
     return request;
@@ -44,6 +45,10 @@ bool reports_no_setting(const Response& response, const std::string& subresource
   if (subresource == kMinioQuotaSetting)
     return status == 400 || status == 404 || status == 426 || status == 501;
   if (response.is_success()) return status == 204 || is_object_listing(response.body.text());
+  // Garage sends no error document for these two.
+  if (status == 404 && response.body.empty() && !response.is_oversized &&
+      (subresource == "cors" || subresource == "lifecycle"))
+    return response.error.code != "NoSuchBucket";
   const std::string& code = response.error.code;
   return is_unimplemented(response) || code == "MethodNotAllowed" ||
          (status == 404 && !code.empty() && code != "NoSuchBucket");
@@ -55,6 +60,7 @@ Request listing_request(const SourceBucket& bucket, const ListMarker& after) {
   request.body_max_bytes = kListingMaxBytes;
   request.headers["x-amz-optional-object-attributes"] = "RestoreStatus";
   request.query["encoding-type"] = "url";
+  if (!after.prefix.empty()) request.query["prefix"] = after.prefix;
   if (bucket.was_versioned) {
     request.query["versions"] = "";
     const std::string& key_marker = after.token.empty() ? after.key : after.token;
@@ -74,6 +80,7 @@ Request listing_request(const SourceBucket& bucket, const ListMarker& after) {
 Request whole_version_request(const SourceBucket& bucket, const SourceVersion& version) {
   Request request = object_request(bucket, version.key, version.version_id);
   request.headers["x-amz-checksum-mode"] = "ENABLED";
+  request.stored_bytes = version.size_bytes;
   return request;
 }
 
@@ -138,8 +145,9 @@ class S3Source final : public Source {
     PREDA_CO_CHECK(check_source_bucket_name(bucket.name));
     const Request request = listing_request(bucket, after);
     const auto parse = [&](std::string_view xml) {
-      return bucket.was_versioned ? parse_version_listing(xml, after)
-                                  : parse_object_listing(xml, after);
+      if (bucket.was_versioned) return parse_version_listing(xml, after);
+      // A whole page of SeaweedFS can precede the previous one, so only its token must advance.
+      return parse_object_listing(xml, is_seaweedfs() ? ListMarker{.token = after.token} : after);
     };
     PREDA_CO_TRY(SourcePage page, co_await requester_->fetch_document<SourcePage>(request, parse));
     // MinIO lists the name of a remote tier as the class, and reads from every tier.
@@ -224,6 +232,7 @@ class S3Source final : public Source {
   }
 
   bool is_minio() const override { return requester_->server_kind() == ServerKind::minio; }
+  bool is_seaweedfs() const override { return requester_->server_kind() == ServerKind::seaweedfs; }
   void stop() override { requester_->stop(); }
 
  private:
@@ -247,7 +256,8 @@ class S3Source final : public Source {
   bool may_have_tags(const Request& request, const Response& response) const {
     if (const std::string* count = response.headers.find("x-amz-tagging-count"))
       return *count != "0";
-    return request.method == "HEAD" && requester_->server_kind() == ServerKind::unknown;
+    return request.method == "HEAD" && !is_minio() &&
+           requester_->server_kind() != ServerKind::predastore;
   }
 
   Task<Result<SourceTags>> fetch_tags(const Request& request, bool is_counted) {

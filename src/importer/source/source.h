@@ -39,7 +39,8 @@ BOOST_DESCRIBE_STRUCT(SourceBucket, (), (name, was_versioned, has_object_lock))
 struct ListMarker {
   std::string key{};  // alone: continue after all versions of this key
   std::string version_id{};
-  std::string token{};  // the source's own form of this marker
+  std::string token{};   // the source's own form of this marker
+  std::string prefix{};  // restricts this page, but not the next one
   friend bool operator==(const ListMarker&, const ListMarker&) = default;
 };
 struct SourcePage {
@@ -127,6 +128,9 @@ class Source {
 
   // Whether a response so far has identified the server as MinIO.
   virtual bool is_minio() const = 0;
+  // The same for SeaweedFS. It lists by directory, so a/b precedes a.txt, and it omits keys from a
+  // version listing of several pages.
+  virtual bool is_seaweedfs() const { return false; }
   // Makes waiting, running and later calls fail promptly. All must have returned before
   // destruction, and all bodies must have been destroyed.
   virtual void stop() = 0;
