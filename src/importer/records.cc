@@ -1,18 +1,16 @@
 #include "importer/records.h"
 
-#include <algorithm>
-
 namespace predastore::importer {
 
-// A source that has replaced many versions with others has not shrunk, so the next pass may make
-// the removals that this one has held.
-void RemovalBudget::renew(const PassCounts& pass) {
-  const std::uint64_t versions = pass.versions - pass.gone;
-  peak_versions = std::max(peak_versions, versions);
-  const std::uint64_t margin = std::max(kMarginMin, peak_versions / 10);
-  const std::uint64_t lost = peak_versions - versions;
-  has_shrunk = has_shrunk || lost > margin;
-  remaining = has_shrunk ? 0 : margin - lost + pass.held;
+MarkedFate fate_of_marked(const ImportSpec& spec, const FinishRequest& request,
+                          const ImportProgress& progress) {
+  if (request.keeps_deleted) return MarkedFate::kept;
+  if (request.accepts_deletes || spec.follows_emptied) return MarkedFate::removed;
+  Amount all{progress.source_versions.value_or(0), progress.source_bytes.value_or(0)};
+  all += progress.marked;
+  const Amount one_percent{all.versions / 100, all.bytes / 100};
+  if (!progress.marked.exceeds(one_percent)) return MarkedFate::removed;
+  return request.accepts_differences ? MarkedFate::kept : MarkedFate::undecided;
 }
 
 }  // namespace predastore::importer

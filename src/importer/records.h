@@ -30,23 +30,56 @@ struct FinishRequest {
   bool accepts_differences = false;
   bool checks_versions = true;  // false: compares only the listings
   bool is_dry_run = false;      // never opens the bucket
+  // From feature::kImportMarks on.
+  bool accepts_deletes = false;
+  bool keeps_deleted = false;
+  bool accepts_lost_settings = false;
   friend bool operator==(const FinishRequest&, const FinishRequest&) = default;
 };
 BOOST_DESCRIBE_STRUCT(FinishRequest, (),
-                      (id, verifies_bytes, accepts_differences, checks_versions, is_dry_run))
+                      (id, verifies_bytes, accepts_differences, checks_versions, is_dry_run,
+                       accepts_deletes, keeps_deleted, accepts_lost_settings))
+
+// Versions include delete markers.
+struct Amount {
+  std::uint64_t versions = 0;
+  std::uint64_t bytes = 0;
+
+  void operator+=(const Amount& other) {
+    versions += other.versions;
+    bytes += other.bytes;
+  }
+  bool exceeds(const Amount& limit) const {
+    return versions > limit.versions || bytes > limit.bytes;
+  }
+  friend bool operator==(const Amount&, const Amount&) = default;
+};
+BOOST_DESCRIBE_STRUCT(Amount, (), (versions, bytes))
+
+// Removes the marked versions before the cutover.
+struct RemovalRequest {
+  std::uint64_t id = 0;  // above ImportProgress::removal_id while the request is pending
+  Amount accepted{};     // nothing is removed if more is marked
+  friend bool operator==(const RemovalRequest&, const RemovalRequest&) = default;
+};
+BOOST_DESCRIBE_STRUCT(RemovalRequest, (), (id, accepted))
 
 // What the operator requested. It holds the credentials, and is deleted when the import ends.
 struct ImportSpec {
   SourceSpec source{};
   std::string source_bucket{};
   bool checks_etags = true;
-  bool follows_emptied = false;              // disables SourceGuard and RemovalBudget
+  bool follows_emptied = false;              // every finish request accepts the deletes
   std::vector<std::string> unlisted_keys{};  // readable at the source, but not in its listings
   FinishRequest finish{};
+  // From feature::kImportMarks on.
+  RemovalRequest removal{};
+  bool wants_all_buckets = false;  // the operator imports the whole source
   friend bool operator==(const ImportSpec&, const ImportSpec&) = default;
 };
 BOOST_DESCRIBE_STRUCT(ImportSpec, (),
-                      (source, source_bucket, checks_etags, follows_emptied, unlisted_keys, finish))
+                      (source, source_bucket, checks_etags, follows_emptied, unlisted_keys, finish,
+                       removal, wants_all_buckets))
 
 // Values of Difference::kind.
 inline constexpr const char* kSkipped = "skipped";  // cannot be imported
@@ -84,8 +117,10 @@ struct PassCounts {
   std::uint64_t changes = 0;  // versions copied or removed
   std::uint64_t skipped = 0;
   std::uint64_t failed = 0;
-  std::uint64_t gone = 0;  // listed, but deleted at the source before their copy
-  std::uint64_t held = 0;  // removals beyond the RemovalBudget; they count as failed too
+  std::uint64_t gone = 0;    // listed, but deleted at the source before their copy
+  std::uint64_t held = 0;    // only from a leader with a RemovalBudget; also counted as failed
+  Amount marked{};           // deleted at the source, and still here
+  std::uint64_t hidden = 0;  // objects behind delete markers that are newer than the import
 
   void operator+=(const PassCounts& other) {
     versions += other.versions;
@@ -95,23 +130,20 @@ struct PassCounts {
     failed += other.failed;
     gone += other.gone;
     held += other.held;
+    marked += other.marked;
+    hidden += other.hidden;
   }
 };
-BOOST_DESCRIBE_STRUCT(PassCounts, (), (versions, bytes, changes, skipped, failed, gone, held))
+BOOST_DESCRIBE_STRUCT(PassCounts, (),
+                      (versions, bytes, changes, skipped, failed, gone, held, marked, hidden))
 
-// Limits what an import removes if its source is emptied gradually, which to a single pass looks
-// like ordinary deletes.
+// A leader of a release before feature::kImportMarks removes versions while it catches up, within
+// this budget. These values are those of a budget that is spent for good.
 struct RemovalBudget {
-  static constexpr std::uint64_t kMarginMin = 10;
-
-  std::uint64_t remaining = kMarginMin;  // for the current pass
-  std::uint64_t peak_versions = 0;       // the most that the source has had
-  bool has_shrunk = false;               // too far below the peak; this is final
-
-  // After a complete pass.
-  void renew(const PassCounts& pass);
+  std::uint64_t remaining = 0;
+  bool has_shrunk = true;
 };
-BOOST_DESCRIBE_STRUCT(RemovalBudget, (), (remaining, peak_versions, has_shrunk))
+BOOST_DESCRIBE_STRUCT(RemovalBudget, (), (remaining, has_shrunk))
 
 // By setting, a digest of the value that the import last wrote. Any other local value is the
 // operator's, and is not overwritten.
@@ -137,6 +169,10 @@ struct ImportProgress {
 
   std::uint64_t versions_copied = 0;
   std::uint64_t versions_removed = 0;
+  std::uint64_t bytes_removed = 0;
+  Amount marked{};               // by the last walk over the whole bucket
+  std::uint64_t removal_id = 0;  // of the last RemovalRequest that has ended
+  std::string removal_error{};   // why it did not remove all that it accepted
   RemovalBudget removals{};
   std::uint64_t bytes_copied = 0;
   std::uint64_t bytes_per_second = 0;  // read from the source in the last seconds
@@ -149,6 +185,9 @@ struct ImportProgress {
   bool is_relisting = false;            // the comparison is in its second pass
   std::uint64_t difference_count = 0;
   std::uint32_t difference_pages = 0;
+  std::uint64_t accepted_settings =
+      0;                       // differences that FinishRequest::accepts_lost_settings covers
+  bool lacks_consent = false;  // the last FinishRequest neither accepted nor kept many deletes
 
   AppliedSettings applied_settings{};
 
@@ -160,6 +199,12 @@ BOOST_DESCRIBE_STRUCT(ImportProgress, (),
                        source_versions, source_bytes, versions_copied, versions_removed,
                        bytes_copied, bytes_per_second, problems, error, running_finish_id,
                        finish_id, finish_error, is_relisting, difference_count, difference_pages,
-                       applied_settings, removals))
+                       applied_settings, removals, bytes_removed, marked, removal_id, removal_error,
+                       accepted_settings, lacks_consent))
+
+// What the cutover does with the marked versions.
+enum class MarkedFate : std::uint8_t { removed, kept, undecided };
+MarkedFate fate_of_marked(const ImportSpec& spec, const FinishRequest& request,
+                          const ImportProgress& progress);
 
 }  // namespace predastore::importer

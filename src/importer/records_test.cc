@@ -5,30 +5,34 @@
 namespace predastore::importer {
 namespace {
 
-TEST(RemovalBudget, ends_a_tenth_below_the_peak_and_does_not_return) {
-  RemovalBudget budget;
-  budget.renew({.versions = 1200, .gone = 200});
-  EXPECT_EQ(budget.remaining, 100U);
-  budget.renew({.versions = 940});
-  EXPECT_EQ(budget.remaining, 40U);
-  budget.renew({.versions = 899, .held = 1});
-  EXPECT_EQ(budget.remaining, 0U);
-  budget.renew({.versions = 5000, .held = 1000});
-  EXPECT_EQ(budget.remaining, 0U);
+TEST(MarkedVersions, need_consent_above_one_percent_of_the_versions_or_the_bytes) {
+  struct Row {
+    Amount marked;
+    ImportSpec spec;
+    MarkedFate fate;
+  };
+  const std::vector<Row> rows{
+      {{0, 0}, {}, MarkedFate::removed},
+      {{10, 100}, {}, MarkedFate::removed},
+      {{11, 0}, {}, MarkedFate::undecided},
+      {{1, 101}, {}, MarkedFate::undecided},
+      {{11, 0}, {.finish = {.accepts_lost_settings = true}}, MarkedFate::undecided},
+      {{11, 0}, {.finish = {.accepts_differences = true}}, MarkedFate::kept},
+      {{11, 0}, {.finish = {.accepts_deletes = true}}, MarkedFate::removed},
+      {{11, 0}, {.follows_emptied = true}, MarkedFate::removed},
+      {{1, 0}, {.follows_emptied = true, .finish = {.keeps_deleted = true}}, MarkedFate::kept},
+  };
+  for (const Row& row : rows) {
+    const ImportProgress progress{
+        .source_versions = 990, .source_bytes = 9900, .marked = row.marked};
+    EXPECT_EQ(fate_of_marked(row.spec, row.spec.finish, progress), row.fate)
+        << encode_json(row.marked) << encode_json(row.spec);
+  }
 }
 
-TEST(RemovalBudget, follows_a_source_that_has_replaced_many_versions) {
-  RemovalBudget budget;
-  budget.renew({.versions = 1000});
-  budget.renew({.versions = 1000, .held = 400});
-  EXPECT_EQ(budget.remaining, 500U);
-}
-
-TEST(RemovalBudget, lets_a_small_bucket_lose_ten_versions) {
-  RemovalBudget budget;
-  budget.renew({.versions = 12});
-  budget.renew({.versions = 3});
-  EXPECT_EQ(budget.remaining, 1U);
+TEST(MarkedVersions, an_older_leader_finds_its_removal_budget_spent) {
+  EXPECT_NE(encode_json(ImportProgress{}).find(R"("removals":{"remaining":0,"has_shrunk":true})"),
+            std::string::npos);
 }
 
 }  // namespace

@@ -19,10 +19,10 @@ BOOST_DESCRIBE_STRUCT(ImportDifference, (), (bucket, kind, key, version_id, deta
 struct ImportPass {
   std::uint64_t versions = 0;  // Listed, including delete markers.
   std::uint64_t bytes = 0;
-  std::uint64_t changes = 0;  // Versions copied or removed.
+  std::uint64_t changes = 0;  // Versions copied.
   std::uint64_t skipped = 0;  // Cannot be imported.
   std::uint64_t failed = 0;   // The next pass retries them.
-  std::uint64_t held = 0;     // Of those: not removed here, because the source has lost too many.
+  std::uint64_t held = 0;     // Of those: kept here by a leader of an older release. Otherwise 0.
 };
 BOOST_DESCRIBE_STRUCT(ImportPass, (), (versions, bytes, changes, skipped, failed, held))
 
@@ -33,7 +33,7 @@ struct BucketImport {
   // One of: copying, catching-up, last-pass, comparing, finished, cancelled.
   std::string phase{};
   bool active = false;          // The import has not ended, and the bucket rejects clients' writes.
-  bool follow_emptied = false;  // Removals are not limited.
+  bool follow_emptied = false;  // Finishing accepts any number of deletes.
   std::int64_t started_ms = 0;
   std::int64_t updated_ms = 0;
   std::optional<double> percent{};  // Of the current pass. Absent until the source is counted.
@@ -57,6 +57,16 @@ struct BucketImport {
   std::string finish_error{};                // Why that request could not compare both sides.
   std::uint64_t difference_count = 0;        // Of the last comparison.
   std::uint32_t difference_pages = 0;
+  std::uint64_t accepted_settings = 0;  // Differences that `accept_lost_settings` has accepted.
+  std::uint64_t deleted_versions = 0;   // Deleted at the source, and still here.
+  std::uint64_t deleted_bytes = 0;
+  std::uint64_t hidden_objects = 0;  // Behind delete markers that are newer than the import.
+  std::uint64_t bytes_removed = 0;
+  bool deletes_need_consent = false;   // Finishing needs `accept_deletes` or `keep_deleted`.
+  bool finish_lacked_consent = false;  // The last finish request needed one of them.
+  bool removal_pending = false;        // A request to accept the deletes has not ended.
+  std::string removal_error{};         // Why the last such request did not remove all versions.
+  bool all_buckets = false;            // It is part of an import of the whole source.
 };
 BOOST_DESCRIBE_STRUCT(BucketImport, (),
                       (bucket, endpoint, source_bucket, phase, active, follow_emptied, started_ms,
@@ -64,7 +74,9 @@ BOOST_DESCRIBE_STRUCT(BucketImport, (),
                        caught_up_ms, source_versions, source_bytes, stored_versions, stored_bytes,
                        versions_copied, versions_removed, bytes_copied, bytes_per_second, problems,
                        error, pending_finish_id, finish_id, finish_error, difference_count,
-                       difference_pages))
+                       difference_pages, accepted_settings, deleted_versions, deleted_bytes,
+                       hidden_objects, bytes_removed, deletes_need_consent, finish_lacked_consent,
+                       removal_pending, removal_error, all_buckets))
 
 // Of all imports together. A request changes only the fields that it contains.
 struct ImportLimits {
@@ -79,8 +91,9 @@ struct ImportList {
   std::int64_t time_ms = 0;  // The clock of the responding node.
   ImportLimits limits{};
   std::vector<BucketImport> imports{};  // By bucket, including those that have ended.
+  bool supports_all_buckets = false;    // A request to start an import may have `all_buckets`.
 };
-BOOST_DESCRIBE_STRUCT(ImportList, (), (state, time_ms, limits, imports))
+BOOST_DESCRIBE_STRUCT(ImportList, (), (state, time_ms, limits, imports, supports_all_buckets))
 
 struct ImportDifferences {
   std::vector<ImportDifference> differences{};
@@ -94,10 +107,12 @@ struct ImportSource {
   std::string access_key_id{};      // Required.
   std::string secret_access_key{};  // Required.
   std::string session_token{};
-  std::string ca_pem{};  // Empty for the CAs of the nodes' operating system.
+  std::string ca_pem{};                  // Empty for the CAs of the nodes' operating system.
+  std::optional<bool> virtual_hosted{};  // Address buckets as BUCKET.HOST.
 };
 BOOST_DESCRIBE_STRUCT(ImportSource, (),
-                      (endpoint, region, access_key_id, secret_access_key, session_token, ca_pem))
+                      (endpoint, region, access_key_id, secret_access_key, session_token, ca_pem,
+                       virtual_hosted))
 
 struct SourceBucketList {
   std::vector<std::string> buckets{};
@@ -109,11 +124,13 @@ struct ImportRequest {
   std::string source_bucket{};               // Required.
   std::string bucket{};                      // Required. The local name.
   bool check_etags = true;                   // Verify the data against ETags that are MD5 digests.
-  bool follow_emptied = false;               // Remove versions here however many the source loses.
+  bool follow_emptied = false;               // Accept any number of deletes when finishing.
   std::vector<std::string> unlisted_keys{};  // Readable at the source, but not in its listings.
+  std::optional<bool> all_buckets{};         // It is part of an import of the whole source.
 };
 BOOST_DESCRIBE_STRUCT(ImportRequest, (),
-                      (source, source_bucket, bucket, check_etags, follow_emptied, unlisted_keys))
+                      (source, source_bucket, bucket, check_etags, follow_emptied, unlisted_keys,
+                       all_buckets))
 
 // A bucket setting that is translated, deferred or lost.
 struct ImportSettingNote {
@@ -132,10 +149,11 @@ struct ImportCheck {
   std::optional<std::uint64_t> quota_bytes{};         // Of the local bucket.
   std::optional<std::uint64_t> source_quota_bytes{};  // Applies when the import finishes.
   std::uint64_t imported_bytes = 0;                   // Copied so far, if the import is running.
+  bool minio_profile = false;                         // This cluster has the MinIO profile.
 };
 BOOST_DESCRIBE_STRUCT(ImportCheck, (),
                       (destination, errors, source_readable, minio, settings, quota_bytes,
-                       source_quota_bytes, imported_bytes))
+                       source_quota_bytes, imported_bytes, minio_profile))
 
 struct ImportScanRequest {
   ImportSource source{};        // Required.
@@ -174,17 +192,49 @@ struct ImportSpace {
 BOOST_DESCRIBE_STRUCT(ImportSpace, (), (free_bytes, nodes_down))
 
 struct FinishImport {
-  std::string verify = "metadata";  // One of: listing, metadata, bytes.
-  bool force = false;               // Open the bucket even if there are differences.
-  bool dry_run = false;             // Compare, but do not open the bucket.
+  std::string verify = "metadata";             // One of: listing, metadata, bytes.
+  bool force = false;                          // Open the bucket even if there are differences.
+  bool dry_run = false;                        // Compare, but do not open the bucket.
+  std::optional<bool> accept_deletes{};        // Remove all versions that the source has deleted.
+  std::optional<bool> keep_deleted{};          // Keep them.
+  std::optional<bool> accept_lost_settings{};  // Accept differences of the kind `setting`.
 };
-BOOST_DESCRIBE_STRUCT(FinishImport, (), (verify, force, dry_run))
+BOOST_DESCRIBE_STRUCT(FinishImport, (),
+                      (verify, force, dry_run, accept_deletes, keep_deleted, accept_lost_settings))
+
+// Nothing is removed if the import has counted more than this.
+struct AcceptImportDeletes {
+  std::uint64_t versions = 0;  // Required. The `deleted_versions` of the import.
+  std::uint64_t bytes = 0;     // Required. Its `deleted_bytes`.
+};
+BOOST_DESCRIBE_STRUCT(AcceptImportDeletes, (), (versions, bytes))
+
+// Empty for the first page.
+struct ImportDeletesCursor {
+  std::string key{};
+  std::string version_id{};
+};
+BOOST_DESCRIBE_STRUCT(ImportDeletesCursor, (), (key, version_id))
+
+struct ImportDeletedVersion {
+  std::string key{};
+  std::string version_id{};
+  std::uint64_t bytes = 0;
+  bool delete_marker = false;
+};
+BOOST_DESCRIBE_STRUCT(ImportDeletedVersion, (), (key, version_id, bytes, delete_marker))
+
+struct ImportDeletesPage {
+  std::vector<ImportDeletedVersion> deleted{};  // Can be empty before the last page.
+  std::optional<ImportDeletesCursor> next{};    // Absent on the last page.
+};
+BOOST_DESCRIBE_STRUCT(ImportDeletesPage, (), (deleted, next))
 
 inline constexpr Endpoint<Empty, ImportList> kListImports{"GET", "/v1/imports"};
 inline constexpr Endpoint<ImportRequest, BucketImport> kStartImport{"POST", "/v1/imports"};
 inline constexpr Endpoint<ImportLimits, ImportList> kSetImportLimits{"PUT", "/v1/imports/limits"};
 inline constexpr Endpoint<Empty, ImportList> kChangeImports{"POST", "/v1/imports/{verb}",
-                                                            "pause/resume"};
+                                                            "pause/resume/wake"};
 inline constexpr Endpoint<Empty, BucketImport> kGetImport{"GET", "/v1/buckets/{bucket}/import"};
 inline constexpr Endpoint<Empty, ImportDifferences> kGetImportDifferences{
     "GET", "/v1/buckets/{bucket}/import/differences/{page}"};
@@ -192,6 +242,12 @@ inline constexpr Endpoint<FinishImport, BucketImport> kFinishImport{
     "POST", "/v1/buckets/{bucket}/import/finish"};
 inline constexpr Endpoint<Empty, BucketImport> kCancelImport{"POST",
                                                              "/v1/buckets/{bucket}/import/cancel"};
+inline constexpr Endpoint<ImportDeletesCursor, ImportDeletesPage> kListImportDeletes{
+    "POST", "/v1/buckets/{bucket}/import/deletes"};
+inline constexpr Endpoint<AcceptImportDeletes, BucketImport> kAcceptImportDeletes{
+    "POST", "/v1/buckets/{bucket}/import/accept-deletes"};
+inline constexpr Endpoint<Empty, SourceBucketList> kListImportSiblings{
+    "GET", "/v1/buckets/{bucket}/import/source-buckets"};
 inline constexpr Endpoint<ImportSource, SourceBucketList> kListSourceBuckets{
     "POST", "/v1/import-plan/buckets"};
 inline constexpr Endpoint<ImportRequest, ImportCheck> kCheckImport{"POST", "/v1/import-plan/check"};

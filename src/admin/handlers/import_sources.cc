@@ -4,11 +4,13 @@
 
 #include "admin/handlers/imports.h"
 #include "admin/http_messages.h"
+#include "importer/control/deleted_versions.h"
+#include "importer/control/import_control.h"
 #include "importer/control/import_start.h"
 #include "importer/control/source_scan.h"
 #include "importer/control/space.h"
 
-// The routes that plan and start imports.
+// The routes that connect to a source.
 namespace predastore::admin {
 namespace {
 
@@ -24,8 +26,13 @@ Result<Response> import_response(Body body) {
 }
 
 importer::SourceSpec import_source_spec(const api::ImportSource& source) {
-  return {source.endpoint,          source.region,        source.access_key_id,
-          source.secret_access_key, source.session_token, source.ca_pem};
+  return {source.endpoint,
+          source.region,
+          source.access_key_id,
+          source.secret_access_key,
+          source.session_token,
+          source.ca_pem,
+          source.virtual_hosted.value_or(false)};
 }
 
 importer::ImportSpec import_spec(const api::ImportRequest& request) {
@@ -33,7 +40,8 @@ importer::ImportSpec import_spec(const api::ImportRequest& request) {
           .source_bucket = request.source_bucket,
           .checks_etags = request.check_etags,
           .follows_emptied = request.follow_emptied,
-          .unlisted_keys = request.unlisted_keys};
+          .unlisted_keys = request.unlisted_keys,
+          .wants_all_buckets = request.all_buckets.value_or(false)};
 }
 
 const char* import_destination_name(importer::Destination destination) {
@@ -53,6 +61,26 @@ Task<Result<Response>> list_importable_buckets(const Call& call, api::ImportSour
   co_return import_response(api::SourceBucketList{*std::move(buckets)});
 }
 
+Task<Result<Response>> list_import_siblings(const Call& call) {
+  PREDA_CO_TRY(const auto import,
+               co_await importer::require_running_import(import_context(call), call.parameters[0]));
+  auto buckets = co_await importer::list_source_buckets(import_context(call), import.spec->source);
+  if (!buckets) co_return import_failure(std::move(buckets).error());
+  co_return import_response(api::SourceBucketList{*std::move(buckets)});
+}
+
+Task<Result<Response>> list_import_deletes(const Call& call, api::ImportDeletesCursor cursor) {
+  const importer::DeletedCursor after{cursor.key, cursor.version_id};
+  auto page =
+      co_await importer::list_deleted_versions(import_context(call), call.parameters[0], after);
+  if (!page) co_return import_failure(std::move(page).error());
+  api::ImportDeletesPage body;
+  for (const importer::SourceVersion& each : page->versions)
+    body.deleted.push_back({each.key, each.version_id, each.size_bytes, each.is_delete_marker});
+  if (page->next) body.next = api::ImportDeletesCursor{page->next->key, page->next->version_id};
+  co_return import_response(std::move(body));
+}
+
 Task<Result<Response>> check_bucket_import(const Call& call, api::ImportRequest request) {
   importer::ImportSpec spec = import_spec(request);
   auto check =
@@ -63,6 +91,8 @@ Task<Result<Response>> check_bucket_import(const Call& call, api::ImportRequest 
                         .source_readable = check->is_source_readable,
                         .minio = check->is_minio,
                         .imported_bytes = check->imported_bytes};
+  PREDA_CO_TRY(const auto identities, co_await call.access_store->latest(call.deadline()));
+  body.minio_profile = identities->options().has_minio_profile;
   if (check->quota_bytes != 0) body.quota_bytes = check->quota_bytes;
   if (check->source_quota_bytes != 0) body.source_quota_bytes = check->source_quota_bytes;
   for (const importer::SettingNote& note : check->notes)
@@ -140,6 +170,12 @@ std::span<const Route> import_source_routes() {
                                 "Examine one page of a source bucket's versions.", kPlan),
       route<get_import_space>(api::kGetImportSpace, Audience::operators, "predastore:PlanImport",
                               "Show the space that an import can use.", kPlan),
+      route<list_import_siblings>(api::kListImportSiblings, Audience::operators,
+                                  "predastore:FinishImport",
+                                  "List the buckets at the source of a running import.", kPlan),
+      route<list_import_deletes>(
+          api::kListImportDeletes, Audience::operators, "predastore:GetImport",
+          "List one page of the imported versions that the source has deleted.", kPlan),
       route<start_bucket_import>(
           api::kStartImport, Audience::operators, "predastore:StartImport",
           "Start the import of a bucket. Repeating the request replaces the credentials and "

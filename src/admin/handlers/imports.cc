@@ -68,6 +68,8 @@ Task<Result<api::ImportList>> list_imports(const Call& call) {
                co_await meta::settings::kImportRate.get(call.meta, call.deadline()));
   PREDA_CO_TRY(const auto requests,
                co_await meta::settings::kImportRequests.get(call.meta, call.deadline()));
+  PREDA_CO_TRY(list.supports_all_buckets,
+               co_await call.meta.has_reached(feature::kImportMarks, call.deadline()));
   list.state = import_state_name(overview.state);
   list.limits = {rate.value_or(0), requests.value_or(kImportRequestsDefault)};
   std::size_t problems_left = kListedImportProblemsMax;
@@ -82,8 +84,9 @@ Task<Result<api::ImportList>> list_imports(const Call& call) {
 }
 
 Task<Result<api::ImportList>> change_imports(const Call& call) {
-  const auto change =
-      call.parameters[0] == "pause" ? importer::pause_imports : importer::resume_imports;
+  auto change = importer::wake_imports;
+  if (call.parameters[0] == "pause") change = importer::pause_imports;
+  if (call.parameters[0] == "resume") change = importer::resume_imports;
   PREDA_CO_CHECK(co_await change(import_context(call)));
   co_return co_await list_imports(call);
 }
@@ -135,12 +138,27 @@ Task<Result<api::BucketImport>> finish_bucket_import(const Call& call, api::Fini
                          "\"verify\" must be listing, metadata or bytes");
   if (options.force && options.dry_run)
     co_return make_error(ErrorCode::InvalidArgument, "\"force\" excludes \"dry_run\"");
-  const importer::FinishRequest request{.verifies_bytes = options.verify == "bytes",
-                                        .accepts_differences = options.force,
-                                        .checks_versions = options.verify != "listing",
-                                        .is_dry_run = options.dry_run};
+  const importer::FinishRequest request{
+      .verifies_bytes = options.verify == "bytes",
+      .accepts_differences = options.force,
+      .checks_versions = options.verify != "listing",
+      .is_dry_run = options.dry_run,
+      .accepts_deletes = options.accept_deletes.value_or(false),
+      .keeps_deleted = options.keep_deleted.value_or(false),
+      .accepts_lost_settings = options.accept_lost_settings.value_or(false)};
+  if (request.accepts_deletes && request.keeps_deleted)
+    co_return make_error(ErrorCode::InvalidArgument,
+                         "\"accept_deletes\" excludes \"keep_deleted\"");
   PREDA_CO_TRY(const auto import, co_await importer::request_finish(import_context(call),
                                                                     call.parameters[0], request));
+  co_return import_body(import);
+}
+
+Task<Result<api::BucketImport>> accept_import_deletes(const Call& call,
+                                                      api::AcceptImportDeletes request) {
+  const importer::Amount accepted{request.versions, request.bytes};
+  PREDA_CO_TRY(const auto import, co_await importer::request_removal(import_context(call),
+                                                                     call.parameters[0], accepted));
   co_return import_body(import);
 }
 
@@ -185,7 +203,20 @@ api::BucketImport import_body(const importer::BucketImport& import) {
                          .finish_id = progress.finish_id,
                          .finish_error = progress.finish_error,
                          .difference_count = progress.difference_count,
-                         .difference_pages = progress.difference_pages};
+                         .difference_pages = progress.difference_pages,
+                         .accepted_settings = progress.accepted_settings,
+                         .deleted_versions = progress.marked.versions,
+                         .deleted_bytes = progress.marked.bytes,
+                         .hidden_objects = progress.last_pass.value_or(progress.pass).hidden,
+                         .bytes_removed = progress.bytes_removed,
+                         .finish_lacked_consent = progress.lacks_consent,
+                         .removal_error = progress.removal_error};
+  if (import.spec) {
+    body.deletes_need_consent =
+        importer::fate_of_marked(*import.spec, {}, progress) == importer::MarkedFate::undecided;
+    body.removal_pending = import.spec->removal.id > progress.removal_id;
+    body.all_buckets = import.spec->wants_all_buckets;
+  }
   if (progress.last_pass) body.last_pass = import_pass_body(*progress.last_pass);
   for (const importer::Difference& problem : progress.problems)
     body.problems.push_back(import_difference_body(import.bucket, problem));
@@ -208,9 +239,11 @@ std::span<const Route> import_routes() {
       route<set_import_limits>(api::kSetImportLimits, Audience::operators,
                                "predastore:SetImportLimits",
                                "Limit the rate and concurrency of all imports.", kGated),
-      route<change_imports>(api::kChangeImports, Audience::operators, "predastore:ChangeImports",
-                            "Pause or resume all imports. Resuming also restarts a stopped job.",
-                            kGated),
+      route<change_imports>(
+          api::kChangeImports, Audience::operators, "predastore:ChangeImports",
+          "Pause, resume or wake all imports. Resuming also restarts a stopped job. Waking ends "
+          "the long pauses between the passes over an idle source.",
+          kGated),
       route<get_import>(api::kGetImport, Audience::operators, "predastore:GetImport",
                         "Show the import of a bucket.", kGated),
       route<get_import_differences>(
@@ -221,6 +254,11 @@ std::span<const Route> import_routes() {
           "Request the last pass and the comparison of an import. The request has ended when "
           "`finish_id` reaches the returned `pending_finish_id`.",
           kEnding),
+      route<accept_import_deletes>(api::kAcceptImportDeletes, Audience::operators,
+                                   "predastore:FinishImport",
+                                   "Remove the versions that the source has deleted so far. The "
+                                   "request has ended when `removal_pending` is false.",
+                                   {.feature = feature::kImportMarks, .sessions = Sessions::never}),
       route<cancel_bucket_import>(
           api::kCancelImport, Audience::operators, "predastore:CancelImport",
           "Cancel an import. The bucket keeps its objects and accepts writes.", kEnding),

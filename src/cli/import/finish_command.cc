@@ -5,6 +5,7 @@
 
 #include "cli/import/import_arguments.h"
 #include "cli/import/import_output.h"
+#include "cli/import/new_buckets.h"
 #include "cli/import/pass_watch.h"
 
 namespace predastore::cli {
@@ -113,32 +114,52 @@ std::string differences_advice(const std::vector<std::string>& buckets, bool is_
       is_dry_run ? "Resolve them before the cutover. Only those of the kind `changed` are expected "
                    "while clients write"
                  : "Fix their causes and repeat this command while no client writes to the source, "
-                   "or accept them with --force. Until then, clients cannot write here");
+                   "or accept them: settings with --accept-lost-settings, everything with --force. "
+                   "Until then, clients cannot write here");
+}
+
+std::string consent_advice(const api::BucketImport& import) {
+  return fmt::format(
+      "bucket {0} may hold the only copy of {1} that the source has deleted. Review them with "
+      "`predastore import deletes {0}`. Then finish with --accept-deletes to remove them, or with "
+      "--keep-deleted",
+      import.bucket, versions_text(import.deleted_versions, import.deleted_bytes));
 }
 
 CommandResult<void> conclude_finish(const std::vector<api::BucketImport>& imports,
-                                    const ImportArguments& arguments) {
+                                    const ImportArguments& arguments,
+                                    std::vector<std::string> errors) {
+  const bool has_all_buckets = errors.empty();
   const bool is_json = arguments.cluster.is_json();
   const bool is_dry_run = arguments.finish.dry_run;
   std::vector<std::string> opened;
   std::vector<std::string> different;
   std::uint64_t accepted = 0;
-  std::vector<std::string> errors;
   for (const api::BucketImport& import : imports) {
-    if (!is_json) fmt::print("{}\n", printable(import.bucket + ": " + finish_result_text(import)));
+    if (!is_json)
+      fmt::print("{}{}\n", deletes_line(import),
+                 printable(import.bucket + ": " + finish_result_text(import)));
+    const std::uint64_t differences = import.difference_count - import.accepted_settings;
     if (std::string held = held_removals_text(import); !held.empty())
       errors.push_back(std::move(held));
     if (import.phase == "finished") {
       opened.push_back(import.bucket);
-      accepted += import.difference_count;
+      accepted += differences;
+      if (arguments.finish.force && !arguments.finish.keep_deleted && import.deleted_versions > 0)
+        errors.push_back(fmt::format("--force kept {} in bucket {} that the source has deleted",
+                                     versions_text(import.deleted_versions, import.deleted_bytes),
+                                     import.bucket));
     } else if (!import.active) {
       errors.push_back(fmt::format("the import of bucket {} was cancelled", import.bucket));
+    } else if (import.finish_lacked_consent) {
+      errors.push_back(consent_advice(import));
+      if (import.finish_error.empty() && differences > 0) different.push_back(import.bucket);
     } else if (!import.finish_error.empty()) {
       errors.push_back(
           fmt::format("cannot compare bucket {}: {}. Then repeat this command. If the source is "
                       "lost, `predastore import cancel` opens the bucket as it is",
                       import.bucket, import.finish_error));
-    } else if (import.difference_count > 0) {
+    } else if (differences > 0) {
       different.push_back(import.bucket);
     } else if (!is_dry_run) {
       errors.push_back(fmt::format(
@@ -146,7 +167,8 @@ CommandResult<void> conclude_finish(const std::vector<api::BucketImport>& import
     }
   }
   if (!is_json && !opened.empty())
-    fmt::print("Clients can now write to {}. Point them at this cluster.\n", buckets_text(opened));
+    fmt::print("Clients can now write to {}.{}\n", buckets_text(opened),
+               has_all_buckets ? " Point them at this cluster." : "");
   if (!is_json && is_dry_run && opened.size() < imports.size())
     fmt::print("This dry run opened no bucket.\n");
   if (accepted > 0)
@@ -163,9 +185,16 @@ CommandResult<void> conclude_finish(const std::vector<api::BucketImport>& import
 CommandResult<void> import_finish(const ImportArguments& arguments) {
   ImportClient client{arguments.cluster};
   PREDA_TRY(const std::vector<std::string> buckets, buckets_to_finish(client, arguments));
+  NewBucketCheck check;
+  if (!arguments.ignores_new_buckets) {
+    PREDA_TRY(check, check_new_buckets(client, buckets));
+  }
+  // Finishing deletes the source's credentials, so a repeated command could not check again.
+  if (check.has_new_buckets && !arguments.finish.dry_run && !arguments.finish.force)
+    return errors_of_buckets("no import was finished", check.errors);
   PREDA_TRY(const api::ImportList list, compare_imports(client, buckets, arguments.finish));
   PREDA_CHECK(print_import_differences(client, list.imports));
-  return conclude_finish(list.imports, arguments);
+  return conclude_finish(list.imports, arguments, std::move(check.errors));
 }
 
 CommandResult<void> import_differences(const ImportArguments& arguments) {

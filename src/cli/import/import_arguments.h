@@ -20,6 +20,7 @@ struct ImportArguments {
   std::string secret_key_file;
   std::string region;
   std::string ca_file;
+  bool is_virtual_hosted = false;
 
   std::string keys_file;
   std::optional<std::string> rate;
@@ -28,6 +29,8 @@ struct ImportArguments {
   bool follows_emptied = false;
   bool is_quick = false;
   bool waits = false;
+  bool ignores_new_buckets = false;
+  bool is_confirmed = false;
   api::FinishImport finish;
 };
 
@@ -37,6 +40,8 @@ CommandResult<void> import_start(const ImportArguments& arguments);
 CommandResult<void> import_status(const ImportArguments& arguments);
 CommandResult<void> import_finish(const ImportArguments& arguments);
 CommandResult<void> import_differences(const ImportArguments& arguments);
+CommandResult<void> import_deletes(const ImportArguments& arguments);
+CommandResult<void> import_accept_deletes(const ImportArguments& arguments);
 
 // Prints the imports of `buckets` when each has completed a pass that started after `before`.
 CommandResult<void> wait_for_import_pass(ImportClient& client, const api::ImportList& before,

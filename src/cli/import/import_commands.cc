@@ -95,9 +95,8 @@ class ImportCommandTree {
                     "is BUCKET/KEY");
     app->add_flag("--no-etag-check", parsed_->ignores_etags,
                   "Accept data whose MD5 digest differs from the source's ETag");
-    app->add_flag(
-        "--follow-emptied", parsed_->follows_emptied,
-        "Remove deleted versions here even if the source bucket loses many or all of them");
+    app->add_flag("--follow-emptied", parsed_->follows_emptied,
+                  "Let `import finish` remove any number of versions that the source has deleted");
     add_wait_flag(*app);
     app->footer(
         "Creates missing buckets; existing ones must be empty. Until `import finish`, clients can\n"
@@ -119,15 +118,32 @@ class ImportCommandTree {
     app->add_flag("--dry-run", parsed_->finish.dry_run,
                   "Catch up and compare, but keep the buckets closed")
         ->excludes("--force");
+    add_finish_flag(*app, "--accept-deletes", parsed_->finish.accept_deletes,
+                    "Remove all versions that the source has deleted");
+    add_finish_flag(*app, "--keep-deleted", parsed_->finish.keep_deleted,
+                    "Keep all versions that the source has deleted")
+        ->excludes("--accept-deletes");
+    add_finish_flag(*app, "--accept-lost-settings", parsed_->finish.accept_lost_settings,
+                    "Accept differences of bucket settings, but not of objects");
+    app->add_flag("--ignore-new-buckets", parsed_->ignores_new_buckets,
+                  "Do not check the source for buckets that have no import");
     app->footer(
         "Stop writes to the source first. Prints every difference, and exits with 1 if there is\n"
-        "one. Without --force, a bucket with differences stays closed and keeps catching up.");
-    add("differences", "List the differences that the last `import finish` found",
-        import_differences)
-        ->add_option("BUCKET", parsed_->buckets, "Local bucket")
-        ->required()
-        ->expected(1)
-        ->allow_extra_args(false);
+        "one. Without --force, a bucket with differences stays closed and keeps catching up.\n"
+        "Versions that the source has deleted are removed if they are at most 1% of a bucket's\n"
+        "versions and bytes. Above that, choose --accept-deletes or --keep-deleted.");
+    add_one_bucket(*add("differences", "List the differences that the last `import finish` found",
+                        import_differences));
+  }
+
+  void add_deletes() {
+    add_one_bucket(
+        *add("deletes", "List the imported versions that the source has deleted", import_deletes));
+    CLI::App* app = add("accept-deletes",
+                        "Remove the versions that the source has deleted so far, to free space",
+                        import_accept_deletes);
+    add_one_bucket(*app);
+    app->add_flag("--yes", parsed_->is_confirmed, "Confirm the removal, which cannot be undone");
   }
 
   void add_controls() {
@@ -151,6 +167,19 @@ class ImportCommandTree {
     return app;
   }
 
+  void add_one_bucket(CLI::App& app) {
+    app.add_option("BUCKET", parsed_->buckets, "Local bucket")
+        ->required()
+        ->expected(1)
+        ->allow_extra_args(false);
+  }
+
+  // Older servers reject unknown fields, so the request omits an option that is not set.
+  static CLI::Option* add_finish_flag(CLI::App& app, const char* name, std::optional<bool>& field,
+                                      const char* help) {
+    return app.add_flag_callback(name, [&field] { field = true; }, help);
+  }
+
   void add_source_options(CLI::App& app) {
     app.add_option("URL", parsed_->url, "S3 endpoint of the source, which all nodes must reach")
         ->required();
@@ -162,6 +191,8 @@ class ImportCommandTree {
                    "Read the secret key from this file, or - for standard input (default: "
                    "PREDASTORE_SOURCE_SECRET_KEY)");
     app.add_option("--region", parsed_->region, "Sign requests for this region (default: detect)");
+    app.add_flag("--virtual-hosted", parsed_->is_virtual_hosted,
+                 "Address buckets as BUCKET.HOST instead of HOST/BUCKET");
     app.add_option("--source-ca", parsed_->ca_file,
                    "Trust the CAs in this PEM file (default: those of the nodes' system)");
   }
@@ -196,6 +227,7 @@ void add_import_commands(CLI::App& root, std::function<int()>* command) {
   tree.add_start();
   tree.add_controls();
   tree.add_finish();
+  tree.add_deletes();
   add_import_iam_command(*group, command);
   group->footer(
       "An import only reads the source. Temporary credentials also need\n"
@@ -209,6 +241,9 @@ void add_import_commands(CLI::App& root, std::function<int()>* command) {
       "    predastore import limit --rate 50MiB --requests 8\n"
       "    predastore import pause\n"
       "    predastore import resume\n"
+      "  Review what the source has deleted, and remove it here before the cutover:\n"
+      "    predastore import deletes photos\n"
+      "    predastore import accept-deletes photos --yes\n"
       "  Verify the data while clients still use the source:\n"
       "    predastore import finish --dry-run --verify bytes\n"
       "  After you have stopped writes to the source:\n"

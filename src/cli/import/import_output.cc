@@ -1,6 +1,7 @@
 #include "cli/import/import_output.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
@@ -67,13 +68,22 @@ std::string import_remarks_text(const api::BucketImport& import) {
   }
   if (const std::string held = held_removals_text(import); !held.empty())
     text += fmt::format("warning  {}\n", printable(held));
+  text += deletes_line(import);
+  if (import.deletes_need_consent)
+    text += fmt::format(
+        "warning  {0}: `import finish` needs --accept-deletes or --keep-deleted; see `predastore "
+        "import deletes {0}`\n",
+        bucket);
   if (import.follow_emptied)
     text += fmt::format(
-        "note     {}: follows any number of deletes, until you repeat `import start` without "
+        "note     {}: `import finish` follows any number of deletes, until you repeat `import "
+        "start` without "
         "--follow-emptied\n",
         bucket);
   if (import.pending_finish_id != 0 || import.phase == "cancelled") return text;
-  if (!import.finish_error.empty() && import.finish_error == import.error) return text;
+  if (!import.finish_error.empty() &&
+      (import.finish_lacked_consent || import.finish_error == import.error))
+    return text;
   if (!import.finish_error.empty())
     text += fmt::format("finish   {}: the last comparison failed: {}\n", bucket,
                         printable(import.finish_error));
@@ -92,6 +102,27 @@ std::string counted(std::uint64_t count, std::string_view noun) {
 std::string buckets_text(const std::vector<std::string>& buckets) {
   return buckets.size() == 1 ? "bucket " + printable(buckets.front())
                              : counted(buckets.size(), "bucket");
+}
+
+std::string versions_text(std::uint64_t versions, std::uint64_t bytes) {
+  return fmt::format("{} ({})", counted(versions, "version"), size_text(bytes));
+}
+
+std::string deletes_line(const api::BucketImport& import) {
+  std::vector<std::string> parts;
+  if (import.deleted_versions > 0)
+    parts.push_back(versions_text(import.deleted_versions, import.deleted_bytes) +
+                    " deleted at the source and kept here");
+  // Older releases did not count the bytes.
+  if (import.versions_removed > 0)
+    parts.push_back((import.bytes_removed > 0
+                         ? versions_text(import.versions_removed, import.bytes_removed)
+                         : counted(import.versions_removed, "version")) +
+                    " deleted at the source and removed here");
+  if (import.hidden_objects > 0)
+    parts.push_back(counted(import.hidden_objects, "object") + " hidden by new delete markers");
+  if (parts.empty()) return {};
+  return fmt::format("deletes  {}: {}\n", printable(import.bucket), fmt::join(parts, "; "));
 }
 
 std::string held_removals_text(const api::BucketImport& import) {
@@ -165,12 +196,16 @@ std::string difference_line(const api::ImportDifference& difference) {
 }
 
 void DifferencePrinter::add(const api::ImportDifference& difference) {
+  add(difference_line(difference), encode_json(difference));
+}
+
+void DifferencePrinter::add(const std::string& line, const std::string& json) {
   if (!is_json_)
-    fmt::print("{}", difference_line(difference));
+    fmt::print("{}", line);
   else if (count_ == 0)
-    fmt::print("{{\"{}\":[\n{}", member_, printable_json(encode_json(difference)));
+    fmt::print("{{\"{}\":[\n{}", member_, printable_json(json));
   else
-    fmt::print(",\n{}", printable_json(encode_json(difference)));
+    fmt::print(",\n{}", printable_json(json));
   ++count_;
 }
 

@@ -21,7 +21,11 @@ std::string counted(std::uint64_t count, std::string_view noun);
 // "bucket photos", or "3 buckets"
 std::string buckets_text(const std::vector<std::string>& buckets);
 
-// Empty unless the last pass has held removals.
+// "2 versions (1.5 MiB)"
+std::string versions_text(std::uint64_t versions, std::uint64_t bytes);
+// A line about the deletes at the source. Empty if there were none.
+std::string deletes_line(const api::BucketImport& import);
+// Empty unless a leader of an older release has held removals.
 std::string held_removals_text(const api::BucketImport& import);
 std::string import_limits_text(const api::ImportList& list);
 std::string import_list_text(const api::ImportList& list);
@@ -42,6 +46,7 @@ class DifferencePrinter {
   DifferencePrinter(bool is_json, const char* member) : is_json_(is_json), member_(member) {}
 
   void add(const api::ImportDifference& difference);
+  void add(const std::string& line, const std::string& json);  // of any other entry
   // `others` is a JSON object with the remaining members. It is ignored for a table.
   void close(const std::string& others);
   std::uint64_t count() const { return count_; }

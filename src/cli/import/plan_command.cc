@@ -92,6 +92,7 @@ class ImportPlanner {
     const api::ImportRequest request{source_, mapping.source_bucket, mapping.bucket};
     PREDA_TRY(const api::ImportCheck check, client_.call(api::kCheckImport, {}, request));
     is_minio_ = is_minio_ || check.minio;
+    has_minio_profile_ = check.minio_profile;
     PlannedBucket& planned = plan_.buckets.emplace_back(
         PlannedBucket{mapping.bucket, mapping.source_bucket, check.destination, check.errors,
                       check.settings, check.quota_bytes, check.source_readable});
@@ -163,6 +164,10 @@ class ImportPlanner {
           "--quick read only the listings. It did not check whether each version is readable, "
           "uses SSE-C, needs a master key, or has metadata that cannot be kept.");
     if (is_minio_) notes.emplace_back(kUnlistedKeysNote);
+    if (is_minio_ && !has_minio_profile_)
+      notes.emplace_back(
+          "Applications may rely on MinIO's defaults, such as any region and CORS for all origins. "
+          "To keep them, turn on the MinIO profile: `predastore cluster set --minio-profile on`.");
   }
 
   ImportClient client_;
@@ -172,6 +177,7 @@ class ImportPlanner {
   ProgressLine progress_;
   ImportPlan plan_;
   bool is_minio_ = false;
+  bool has_minio_profile_ = false;
   bool has_printed_ = false;
 };
 

@@ -50,6 +50,7 @@ CommandResult<api::ImportSource> load_import_source(const ImportArguments& argum
                         "the source's URL must be http(s)://HOST[:PORT], without a path or "
                         "credentials. Name buckets after it"};
   api::ImportSource source{endpoint->origin, arguments.region, arguments.access_key};
+  if (arguments.is_virtual_hosted) source.virtual_hosted = true;
   if (source.access_key_id.empty()) {
     PREDA_TRY(source.access_key_id, load_source_value({}, "PREDASTORE_SOURCE_ACCESS_KEY"));
   }

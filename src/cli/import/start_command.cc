@@ -118,7 +118,10 @@ CommandResult<void> import_start(const ImportArguments& arguments) {
     return {};
   }
   PREDA_CHECK(check_buckets_of_keys(client, source, selection.mappings, keys));
-  const auto requests = import_requests(arguments, source, selection.mappings, keys);
+  auto requests = import_requests(arguments, source, selection.mappings, keys);
+  if (arguments.buckets.empty() && before.supports_all_buckets) {
+    for (api::ImportRequest& request : requests) request.all_buckets = true;
+  }
   PREDA_CHECK(check_import_requests(client, requests, !arguments.keys_file.empty()));
   if (limits.bytes_per_second || limits.requests_per_node) {
     PREDA_TRY(const api::ImportList changed, client.call(api::kSetImportLimits, {}, limits));

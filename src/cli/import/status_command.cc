@@ -21,6 +21,7 @@ void print_imports(const ImportClient& client, const api::ImportList& list) {
 
 CommandResult<void> wait_for_import_pass(ImportClient& client, const api::ImportList& before,
                                          const std::vector<std::string>& buckets) {
+  (void)client.call(api::kChangeImports, {"wake"});  // older servers neither need nor know it
   const Instant since = client.now();
   PassWatch watch{before};
   for (ProgressLine progress;; client.pause_polling(since)) {

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "meta/settings.h"
+
 namespace predastore::importer {
 namespace {
 
@@ -88,6 +90,23 @@ Task<Result<BucketImport>> require_import(ControlContext context, std::string bu
       fmt::format("bucket {:.255} has no import; see `predastore import status`", bucket));
 }
 
+Task<Result<BucketImport>> require_running_import(ControlContext context, std::string bucket) {
+  PREDA_CO_TRY(BucketImport import, co_await require_import(context, bucket));
+  if (import.spec) co_return import;
+  co_return make_error(
+      ErrorCode::Conflict,
+      fmt::format("the import of bucket {} has ended; see `predastore import status`", bucket));
+}
+
+Task<Result<void>> require_import_marks(ControlContext context, const char* instead) {
+  PREDA_CO_TRY(const auto state, co_await context.meta.cluster_state(context.deadline()));
+  if (state.feature_level >= feature::kImportMarks) co_return Result<void>{};
+  co_return make_error(ErrorCode::Conflict,
+                       fmt::format("this option requires feature level {}; see `predastore cluster "
+                                   "set --upgrade`. Until then, {}",
+                                   static_cast<std::uint32_t>(feature::kImportMarks), instead));
+}
+
 Task<Result<void>> pause_imports(ControlContext context) {
   PREDA_CO_CHECK(co_await require_active_import(context));
   PREDA_CO_TRY(const auto job, co_await fetch_import_job(context));
@@ -102,6 +121,14 @@ Task<Result<void>> pause_imports(ControlContext context) {
 Task<Result<void>> resume_imports(ControlContext context) {
   PREDA_CO_CHECK(co_await require_active_import(context));
   co_return co_await run_import_job(context);
+}
+
+Task<Result<void>> wake_imports(ControlContext context) {
+  PREDA_CO_TRY(const bool may_back_off,
+               co_await context.meta.has_reached(feature::kImportMarks, context.deadline()));
+  if (!may_back_off) co_return Result<void>{};
+  const std::uint64_t value = context.env.random.next_u64();
+  co_return co_await meta::settings::kImportWakeUp.put(context.meta, value, context.deadline());
 }
 
 Task<Result<void>> run_import_job_unless_paused(ControlContext context) {
@@ -127,6 +154,12 @@ Task<Result<void>> run_import_job(ControlContext context) {
 
 Task<Result<BucketImport>> request_finish(ControlContext context, std::string bucket,
                                           FinishRequest request) {
+  if (request.accepts_deletes || request.keeps_deleted || request.accepts_lost_settings) {
+    PREDA_CO_CHECK(
+        co_await require_import_marks(context,
+                                      "`import start --follow-emptied` accepts the deletes, and "
+                                      "`import finish --force` accepts all differences"));
+  }
   for (int attempt = 1;; ++attempt) {
     PREDA_CO_TRY(BucketImport import, co_await require_import(context, bucket));
     if (!import.spec && import.progress.phase == kFinished) co_return import;
@@ -143,6 +176,27 @@ Task<Result<BucketImport>> request_finish(ControlContext context, std::string bu
 std::uint64_t pending_finish_id(const BucketImport& import) {
   if (!import.spec || import.spec->finish.id <= import.progress.finish_id) return 0;
   return import.spec->finish.id;
+}
+
+Task<Result<BucketImport>> request_removal(ControlContext context, std::string bucket,
+                                           Amount accepted) {
+  PREDA_CO_TRY(BucketImport import, co_await require_running_import(context, bucket));
+  PREDA_CO_TRY(const ImportJobState state, co_await fetch_import_job_state(context));
+  if (state != ImportJobState::running)
+    co_return make_error(ErrorCode::Conflict,
+                         "the import job is not running. Run `predastore import resume` first");
+  if (pending_finish_id(import) != 0)
+    co_return make_error(
+        ErrorCode::Conflict,
+        fmt::format("bucket {} is being compared. Wait until `import finish` has ended", bucket));
+  ImportSpec spec = *import.spec;
+  if (spec.removal.id > import.progress.removal_id && spec.removal.accepted == accepted)
+    co_return import;
+  spec.removal = {std::max(spec.removal.id, import.progress.removal_id) + 1, accepted};
+  ImportStore store{context.meta};
+  PREDA_CO_CHECK(co_await store.replace_spec(bucket, *import.spec, spec, context.deadline()));
+  import.spec = std::move(spec);
+  co_return import;
 }
 
 Task<Result<BucketImport>> cancel_import(ControlContext context, std::string bucket) {

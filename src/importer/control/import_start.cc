@@ -142,6 +142,9 @@ Task<Result<void>> read_source_bucket(ControlContext context, Source* source, st
 Task<Result<StartCheck>> run_start_checks(ControlContext context, std::string bucket,
                                           ImportSpec* spec) {
   PREDA_CO_CHECK(co_await validate_source(context, &spec->source));
+  if (spec->source.is_virtual_hosted || spec->wants_all_buckets) {
+    PREDA_CO_CHECK(co_await require_import_marks(context, "import without it"));
+  }
   PREDA_CO_CHECK(check_spec_limits(*spec));
   PREDA_CO_TRY(StartCheck check, co_await check_destination(context, bucket, spec));
   PREDA_CO_TRY(const auto lease, context.sources->acquire(spec->source));
@@ -182,6 +185,8 @@ Task<Result<void>> continue_import(ControlContext context, std::string bucket, I
     co_return make_error(ErrorCode::Conflict,
                          fmt::format("the import of bucket {} has just ended", bucket));
   spec.finish = import.spec->finish;
+  spec.removal = import.spec->removal;
+  spec.wants_all_buckets = spec.wants_all_buckets || import.spec->wants_all_buckets;
   if (spec != *import.spec) {
     ImportStore store{context.meta};
     PREDA_CO_CHECK(

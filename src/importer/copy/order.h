@@ -18,6 +18,8 @@ inline constexpr rpc::MessageType kImportOrder{55};
 inline constexpr const char* kCopyAction = "copy";
 inline constexpr const char* kRemoveAction = "remove";  // if the source confirms that it is gone
 inline constexpr const char* kCheckAction = "check";    // compares, and updates tags and lock
+// Only requests that confirmation. Other nodes get it from feature::kImportMarks on.
+inline constexpr const char* kMarkAction = "mark";
 
 struct VersionTask {
   std::string action{};
@@ -66,6 +68,10 @@ struct TaskResult {
   std::string detail{};
 };
 BOOST_DESCRIBE_STRUCT(TaskResult, (), (outcome, detail))
+
+// OrderStatus::abort_reason starts with one of these if space is short.
+inline constexpr const char* kQuotaExceeded = "the quota of the bucket is exceeded";
+inline constexpr const char* kClusterFull = "the cluster has no free space";
 
 struct OrderStatus {
   bool has_ended = false;

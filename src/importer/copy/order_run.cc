@@ -14,6 +14,7 @@ constexpr Duration kTaskRetryDelay = 500ms;  // doubles with each attempt
 Task<Result<TaskResult>> execute_task(OrderScope& scope, const VersionTask& task) {
   if (task.action == kCopyAction) return copy_version(scope, task);
   if (task.action == kRemoveAction) return remove_version(scope, task);
+  if (task.action == kMarkAction) return mark_version(scope, task);
   return check_version(scope, task);
 }
 
@@ -100,9 +101,9 @@ TaskResult OrderRun::after_local_error(const Error& error) {
   } else if (error.detail == meta::kImportFenced) {
     abort(error.detail);
   } else if (error.detail == meta::kQuotaDetail) {
-    abort("the quota of the bucket is exceeded; raise it with `predastore bucket set`");
+    abort(std::string{kQuotaExceeded} + "; raise it with `predastore bucket set`");
   } else if (error.code == ErrorCode::NoSpace) {
-    abort("the cluster has no free space (" + error.detail + "); add drives or nodes");
+    abort(std::string{kClusterFull} + " (" + error.detail + "); add drives or nodes");
   } else if (error.detail == meta::kProtectedByLock) {
     return {kFailed, "the version has changed at the source, but is locked here"};
   }

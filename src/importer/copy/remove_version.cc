@@ -21,14 +21,21 @@ bool is_protected(const Result<void>& deleted) {
 
 }  // namespace
 
-// A listing is no evidence of a deletion: it may be incomplete, and MinIO omits some keys.
+Task<Result<TaskResult>> mark_version(OrderScope& scope, const VersionTask& task) {
+  PREDA_CO_TRY(const SemaphoreHold slot, co_await scope.admit(0));
+  PREDA_CO_TRY(const bool is_deleted,
+               from_source(co_await confirm_deleted(&scope.source(), scope.context().source_bucket,
+                                                    task.version)));
+  co_return TaskResult{is_deleted ? kDone : kKept};
+}
+
 Task<Result<TaskResult>> remove_version(OrderScope& scope, const VersionTask& task) {
   const SourceVersion& version = task.version;
   PREDA_CO_TRY(const SemaphoreHold slot, co_await scope.admit(0));
-  PREDA_CO_TRY(const bool exists,
-               from_source(co_await scope.source().exists(scope.context().source_bucket,
-                                                          version.key, version.version_id)));
-  if (exists) co_return TaskResult{kKept};
+  PREDA_CO_TRY(const bool is_deleted,
+               from_source(co_await confirm_deleted(&scope.source(), scope.context().source_bucket,
+                                                    version)));
+  if (!is_deleted) co_return TaskResult{kKept};
   Result<void> deleted = co_await delete_local_version(scope, version);
   if (is_protected(deleted)) {
     // The source has deleted the version, so its legal hold was released there.

@@ -8,6 +8,7 @@ namespace predastore::importer {
 
 // Nothing is visible before the whole version is stored and verified.
 Task<Result<TaskResult>> copy_version(OrderScope& scope, const VersionTask& task);
+Task<Result<TaskResult>> mark_version(OrderScope& scope, const VersionTask& task);
 Task<Result<TaskResult>> remove_version(OrderScope& scope, const VersionTask& task);
 Task<Result<TaskResult>> check_version(OrderScope& scope, const VersionTask& task);
 

@@ -1,5 +1,7 @@
 #include "importer/job/bucket_run.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -17,11 +19,20 @@ constexpr int kRecoveredAfterSaves = 10;  // a large version may not advance the
 constexpr std::size_t kProblemsMax = 10;
 constexpr std::size_t kProblemsMaxBytes = 24'000;  // the progress must fit into 64 KiB
 constexpr std::size_t kRunErrorMaxBytes = 1000;
+constexpr std::size_t kSweepFailuresMax = 1000;
 
 // The next turn continues; nothing is wrong with the source or the import.
 bool is_interruption(const Error& error) {
   return error.code == ErrorCode::Cancelled || error.code == ErrorCode::NotLeader ||
          error.detail == meta::kImportFenced;
+}
+
+bool is_lack_of_space(const Error& error) {
+  return error.detail.starts_with(kQuotaExceeded) || error.detail.starts_with(kClusterFull);
+}
+
+Difference further_deletes() {
+  return {kChanged, {}, {}, "the source has deleted more versions since they were counted"};
 }
 
 void keep_first_problems(std::vector<Difference>& problems, const std::vector<Difference>& found) {
@@ -38,10 +49,12 @@ void keep_first_problems(std::vector<Difference>& problems, const std::vector<Di
 
 }  // namespace
 
-BucketRun::BucketRun(SettingsTarget target, WorkerPool& pool, std::string bucket, ImportSpec spec)
+BucketRun::BucketRun(SettingsTarget target, WorkerPool& pool, Marks& marks, std::string bucket,
+                     ImportSpec spec)
     : target_(target),
       env_(target.env),
       pool_(pool),
+      marks_(marks),
       store_(target.meta),
       spec_(std::move(spec)),
       pass_ended_(env_.clock),
@@ -51,6 +64,12 @@ BucketRun::BucketRun(SettingsTarget target, WorkerPool& pool, std::string bucket
 
 Task<Result<void>> BucketRun::run() {
   const Result<void> worked = co_await work();
+  if (!worked && is_lack_of_space(worked.error())) {
+    // No pass can complete, but the operator needs to know what accepting the deletes would free.
+    const Instant begin = env_.clock.now();
+    (void)co_await sweep(PassMode::mark);
+    survey_time_ = env_.clock.now() - begin;
+  }
   if (source_ != nullptr) source_->stop();
   (void)co_await tasks_.join();
   if (!worked) co_await record_failure(worked.error());
@@ -71,10 +90,12 @@ Task<Result<void>> BucketRun::open() {
   PREDA_CO_TRY(auto stored, co_await store_.find(bucket_.name, deadline()));
   if (is_cancelled_ || !stored || stored->spec != spec_) co_return make_error(ErrorCode::Cancelled);
   progress_ = std::move(stored->progress);
+  progress_.removals = {};
   may_save_ = true;
   if (is_finishing() && progress_.running_finish_id != spec_.finish.id) {
     progress_.running_finish_id = spec_.finish.id;
     progress_.finish_error.clear();
+    progress_.lacks_consent = false;
     enter(kLastPass);
   }
   if (progress_.cursor.empty()) enter(progress_.phase);
@@ -85,8 +106,14 @@ Task<Result<void>> BucketRun::open() {
 Task<Result<void>> BucketRun::work() {
   PREDA_CO_CHECK(co_await open());
   PREDA_CO_TRY(source_, make_source(env_, spec_.source));
+  if (is_removing()) {
+    PREDA_CO_CHECK(co_await serve_removal_request());
+  }
   PREDA_CO_CHECK(co_await make_pass());
   if (progress_.phase == kLastPass) {
+    if (!spec_.finish.is_dry_run && marked_fate() == MarkedFate::undecided)
+      co_return co_await reject_finish();
+    progress_.accepted_settings = 0;
     progress_.difference_count = 0;
     progress_.difference_pages = 0;
     progress_.is_relisting = !spec_.finish.checks_versions;
@@ -126,8 +153,7 @@ PassOptions BucketRun::pass_options() const {
       .source_bucket = settings_.bucket,
       .checks_etags = spec_.checks_etags,
       .verifies_bytes = options.mode == PassMode::compare && spec_.finish.verifies_bytes};
-  options.follows_emptied = spec_.follows_emptied;
-  options.removals_max = progress_.removals.remaining;
+  options.import_started_ms = progress_.started_ms;
   options.after_key = from_hex(progress_.cursor).value_or(std::string{});
   options.unlisted_keys.insert(spec_.unlisted_keys.begin(), spec_.unlisted_keys.end());
   return options;
@@ -150,7 +176,9 @@ Task<Result<void>> BucketRun::copy_settings(SettingsStage stage) {
 Task<Result<void>> BucketRun::make_pass() {
   PREDA_CO_CHECK(co_await copy_settings(SettingsStage::during_import));
   if (is_cancelled_) co_return make_error(ErrorCode::Cancelled);
-  pass_ = std::make_unique<Pass>(env_, target_.meta, *source_, pool_, pass_options());
+  // SeaweedFS does not list in key order, so a cursor would skip keys.
+  if (source_->is_seaweedfs() && !progress_.cursor.empty()) enter(progress_.phase);
+  pass_ = std::make_unique<Pass>(env_, target_.meta, *source_, pool_, marks_, pass_options());
   std::optional<Result<void>> passed;
   tasks_.spawn(run_pass(&passed));
 
@@ -171,6 +199,7 @@ Task<Result<void>> BucketRun::make_pass() {
   }
   if (auto tally = pass_->take_complete()) collect(*std::move(tally));
   progress_.bytes_per_second = 0;
+  if (*passed) marks_ = pass_->take_marks();
   pass_.reset();
   PREDA_CO_CHECK(saved);
   PREDA_CO_CHECK(*passed);
@@ -202,13 +231,98 @@ Task<void> BucketRun::count_source() {
   progress_.source_bytes = counts.bytes;
 }
 
-// The deferred settings can expire objects, so they apply only to a bucket that is about to open.
+// Before the comparison, which can keep the writers down for hours.
+Task<Result<void>> BucketRun::reject_finish() {
+  progress_.finish_id = spec_.finish.id;
+  progress_.lacks_consent = true;
+  progress_.finish_error = fmt::format(
+      "the source has deleted {} of the imported versions, with {} bytes. Choose --accept-deletes "
+      "or --keep-deleted",
+      progress_.marked.versions, progress_.marked.bytes);
+  enter(kCatchingUp);
+  co_return co_await save();
+}
+
+Task<Result<void>> BucketRun::serve_removal_request() {
+  PREDA_CO_CHECK(co_await copy_settings(SettingsStage::during_import));
+  enter(progress_.phase);  // the interrupted pass has counted versions that are now removed
+  PREDA_CO_TRY(const auto failures, co_await remove_marked(spec_.removal.accepted));
+  progress_.removal_id = spec_.removal.id;
+  progress_.removal_error.clear();
+  if (!failures.empty()) {
+    const Difference& first = failures.front();
+    progress_.removal_error = first.key.empty() ? first.detail : first.key + ": " + first.detail;
+  }
+  co_return co_await save();
+}
+
+// The only way in which an import deletes versions. Returns what has kept it from removing all.
+Task<Result<std::vector<Difference>>> BucketRun::remove_marked(Amount accepted) {
+  if (!marks_.covers_bucket()) {
+    PREDA_CO_CHECK(co_await sweep(PassMode::mark));
+  }
+  Amount limit{progress_.versions_removed, progress_.bytes_removed};
+  limit += accepted;
+  for (;;) {
+    Amount total{progress_.versions_removed, progress_.bytes_removed};
+    total += marks_.amount();
+    if (total.exceeds(limit)) co_return std::vector<Difference>(1, further_deletes());
+    const bool is_last = marks_.contains_all();
+    PREDA_CO_TRY(auto failures, co_await sweep(PassMode::remove));
+    if (is_last || !failures.empty()) co_return failures;
+  }
+}
+
+// A walk over the whole bucket that leaves the cursor of the current pass alone. Returns the first
+// versions that failed.
+Task<Result<std::vector<Difference>>> BucketRun::sweep(PassMode mode) {
+  if (is_cancelled_) co_return make_error(ErrorCode::Cancelled);
+  PassOptions options = pass_options();
+  options.mode = mode;
+  options.after_key.clear();
+  pass_ = std::make_unique<Pass>(env_, target_.meta, *source_, pool_, marks_, std::move(options));
+  std::optional<Result<void>> passed;
+  tasks_.spawn(run_pass(&passed));
+
+  std::vector<Difference> failures;
+  Result<void> saved;
+  for (bool has_ended = false; !has_ended;) {
+    if (!passed) (void)co_await pass_ended_.wait_until(env_.clock.now() + kSaveInterval);
+    has_ended = passed.has_value();
+    Tally tally = pass_->take_complete().value_or(Tally{});
+    progress_.versions_removed += tally.removed.versions;
+    progress_.bytes_removed += tally.removed.bytes;
+    if (failures.size() < kSweepFailuresMax)
+      std::ranges::move(tally.differences, std::back_inserter(failures));
+    if (has_ended || !saved) continue;
+    saved = co_await save();
+    if (!saved) cancel();
+  }
+  if (*passed) marks_ = pass_->take_marks();
+  pass_.reset();
+  PREDA_CO_CHECK(saved);
+  PREDA_CO_CHECK(*passed);
+  progress_.marked = marks_.amount();
+  co_return failures;
+}
+
+bool BucketRun::may_open() const {
+  const FinishRequest& request = spec_.finish;
+  if (request.is_dry_run || progress_.lacks_consent) return false;
+  return request.accepts_differences ||
+         (progress_.difference_count == 0 &&
+          (request.accepts_lost_settings || setting_differences_.empty()));
+}
+
+// Removals are final, and the deferred settings can expire objects, so both apply only to a bucket
+// that is about to open.
 Task<Result<void>> BucketRun::conclude_comparison() {
-  const auto may_open = [this] {
-    if (spec_.finish.is_dry_run) return false;
-    return spec_.finish.accepts_differences ||
-           (progress_.difference_count == 0 && setting_differences_.empty());
-  };
+  progress_.lacks_consent = marked_fate() == MarkedFate::undecided;
+  if (may_open() && marked_fate() == MarkedFate::removed && progress_.marked.versions > 0) {
+    PREDA_CO_TRY(auto failures, co_await remove_marked(progress_.marked));
+    progress_.pass.marked = progress_.marked;  // for a turn that resumes here
+    add_differences(std::move(failures));
+  }
   if (may_open()) {
     PREDA_CO_CHECK(co_await copy_settings(SettingsStage::at_end));
   }
@@ -216,6 +330,7 @@ Task<Result<void>> BucketRun::conclude_comparison() {
   for (const SettingNote& note : setting_differences_)
     unsaved_differences_.push_back({kSetting, note.setting, {}, note.detail.substr(0, 4096)});
   progress_.difference_count += setting_differences_.size();
+  if (spec_.finish.accepts_lost_settings) progress_.accepted_settings = setting_differences_.size();
   progress_.finish_id = spec_.finish.id;
   enter(opens ? kFinished : kCatchingUp);
   progress_.updated_ms = now_ms();
@@ -226,6 +341,7 @@ Task<Result<void>> BucketRun::conclude_comparison() {
   telemetry::log_info("finished the import of a bucket",
                       {{"bucket", bucket_.name},
                        {"versions", progress_.source_versions.value_or(0)},
+                       {"removed", progress_.versions_removed},
                        {"differences", progress_.difference_count}});
   co_return Result<void>{};
 }
@@ -236,6 +352,15 @@ Task<void> BucketRun::record_failure(Error error) {
     error.detail.resize(std::min(error.detail.size(), kRunErrorMaxBytes));
     if (error.code == ErrorCode::Unauthorized)
       error.detail += ". To use another key, repeat `predastore import start`";
+    if (is_lack_of_space(error) && progress_.marked.bytes > 0)
+      error.detail += fmt::format(
+          ", or remove the versions that the source has deleted with `predastore import "
+          "accept-deletes {}`",
+          bucket_.name);
+    if (is_removing()) {
+      progress_.removal_id = spec_.removal.id;
+      progress_.removal_error = error.detail;
+    }
     if (progress_.error != error.detail)
       telemetry::log_warn("failed to continue the import of a bucket; retrying",
                           {{"bucket", bucket_.name}, {"error", error.to_string()}});
@@ -268,8 +393,13 @@ void BucketRun::complete_pass() {
   const std::uint64_t absent =
       std::min(counts.versions, counts.skipped + counts.failed + counts.gone);
   progress_.versions_copied = std::max(progress_.versions_copied, counts.versions - absent);
-  if (spec_.follows_emptied) progress_.removals = {};
-  progress_.removals.renew(counts);
+  // After a failover, the pass cannot tell which of its marks are new.
+  if (progress_.phase == kComparing && progress_.difference_count == 0 &&
+      counts.marked.exceeds(progress_.marked))
+    add_differences({further_deletes()});
+  has_found_changes_ =
+      has_found_changes_ || counts.changes + counts.gone > 0 || counts.marked != progress_.marked;
+  progress_.marked = counts.marked;
   if (counts.failed == 0) progress_.caught_up_ms = progress_.pass_started_ms;
   if (counts.failed + counts.skipped == 0) progress_.problems.clear();
   progress_.error.clear();
@@ -279,7 +409,7 @@ void BucketRun::complete_pass() {
 void BucketRun::collect(Tally tally) {
   const std::string cursor = to_hex(as_bytes(tally.through_key.value_or(std::string{})));
   if (cursor != std::exchange(progress_.cursor, cursor)) {
-    has_advanced_ = true;
+    has_advanced_ = !source_->is_seaweedfs();  // whose passes start again
     progress_.error.clear();
   }
   const auto has_problems = [](const PassCounts& counts) {
@@ -290,11 +420,12 @@ void BucketRun::collect(Tally tally) {
     keep_first_problems(progress_.problems, tally.differences);
   }
   progress_.pass += tally.counts;
-  progress_.versions_removed += tally.versions_removed;
-  progress_.removals.remaining -= std::min(progress_.removals.remaining, tally.versions_removed);
-  if (progress_.phase != kComparing) return;
-  progress_.difference_count += tally.differences.size();
-  std::ranges::move(tally.differences, std::back_inserter(unsaved_differences_));
+  if (progress_.phase == kComparing) add_differences(std::move(tally.differences));
+}
+
+void BucketRun::add_differences(std::vector<Difference> differences) {
+  progress_.difference_count += differences.size();
+  std::ranges::move(differences, std::back_inserter(unsaved_differences_));
 }
 
 Task<Result<void>> BucketRun::save() {

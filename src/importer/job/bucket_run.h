@@ -16,13 +16,17 @@ namespace predastore::importer {
 // loop.
 class BucketRun {
  public:
-  // `pool` and what `target` refers to outlive this.
-  BucketRun(SettingsTarget target, WorkerPool& pool, std::string bucket, ImportSpec spec);
+  // `pool`, `marks` and what `target` refers to outlive this.
+  BucketRun(SettingsTarget target, WorkerPool& pool, Marks& marks, std::string bucket,
+            ImportSpec spec);
 
   Task<Result<void>> run();
   void cancel();
   const ImportSpec& spec() const { return spec_; }
   bool has_repeated_pass() const { return has_repeated_pass_; }
+  bool has_found_changes() const { return has_found_changes_; }
+  // How long a turn that ran out of space has then listed the source.
+  Duration survey_time() const { return survey_time_; }
 
  private:
   Task<Result<void>> open();
@@ -33,20 +37,29 @@ class BucketRun {
   Task<Result<void>> make_pass();
   Task<void> run_pass(std::optional<Result<void>>* result);
   Task<void> count_source();
+  Task<Result<void>> reject_finish();
+  Task<Result<void>> serve_removal_request();
+  Task<Result<std::vector<Difference>>> remove_marked(Amount accepted);
+  Task<Result<std::vector<Difference>>> sweep(PassMode mode);
+  bool may_open() const;
   Task<Result<void>> conclude_comparison();
   Task<void> record_failure(Error error);
 
   void enter(std::string phase);
   void complete_pass();
   void collect(Tally tally);
+  void add_differences(std::vector<Difference> differences);
   Task<Result<void>> save();
   bool is_finishing() const { return spec_.finish.id > progress_.finish_id; }
+  bool is_removing() const { return spec_.removal.id > progress_.removal_id; }
+  MarkedFate marked_fate() const { return fate_of_marked(spec_, spec_.finish, progress_); }
   Instant deadline() const;
   std::int64_t now_ms() const;
 
   SettingsTarget target_;
   Environment env_;
   WorkerPool& pool_;
+  Marks& marks_;
   ImportStore store_;
   const ImportSpec spec_;
   BucketRecord bucket_;
@@ -57,8 +70,10 @@ class BucketRun {
   std::vector<SettingNote> setting_differences_;
   std::unique_ptr<Pass> pass_;
   Signal pass_ended_;
+  Duration survey_time_{};
   bool has_advanced_ = false;       // the cursor, in this turn
   bool has_repeated_pass_ = false;  // it was a catch-up pass
+  bool has_found_changes_ = false;
   bool is_cancelled_ = false;
   bool may_save_ = false;  // `progress_` was loaded, and no save has failed since
   TaskGroup tasks_;

@@ -5,6 +5,8 @@
 #include <set>
 #include <utility>
 
+#include "meta/settings.h"
+
 namespace predastore::importer {
 namespace {
 
@@ -66,6 +68,7 @@ Task<Result<void>> ImportJob::supervise(repair::JobControl* control, TaskGroup* 
     if (imports.empty()) co_return Result<void>{};
     control->progress() = job_progress_of(imports);
     PREDA_CO_CHECK(co_await pool_.refresh());
+    PREDA_CO_CHECK(co_await follow_wake_ups());
     follow_specs(imports);
     const Instant next_look = clock.now() + kSuperviseInterval;
     do {
@@ -87,6 +90,7 @@ void ImportJob::follow_specs(const std::vector<BucketImport>& imports) {
     slot.spec = *spec;
     slot.due = {};
     slot.backoff = {};
+    slot.idle_since.reset();
     if (slot.running != nullptr) slot.running->cancel();
   }
   std::erase_if(slots_, [&active](const auto& entry) {
@@ -97,25 +101,40 @@ void ImportJob::follow_specs(const std::vector<BucketImport>& imports) {
   });
 }
 
+// Below the feature level, no operator could end a back-off.
+Task<Result<void>> ImportJob::follow_wake_ups() {
+  const Instant deadline = target_.env.clock.now() + kSuperviseTimeout;
+  PREDA_CO_TRY(const bool may_back_off,
+               co_await target_.meta.has_reached(feature::kImportMarks, deadline));
+  PREDA_CO_TRY(const auto wake_up,
+               co_await meta::settings::kImportWakeUp.get(target_.meta, deadline));
+  if (std::exchange(wake_up_, wake_up) != wake_up || !may_back_off) {
+    for (auto& [bucket, slot] : slots_) slot.idle_since.reset();
+  }
+  co_return Result<void>{};
+}
+
 void ImportJob::start_due_turns(TaskGroup& turns) {
   std::array<std::size_t, 2> running{};  // by is_finishing
   std::multimap<Instant, std::pair<const std::string, Slot>*> due;
+  const Instant now = target_.env.clock.now();
   for (auto& entry : slots_) {
     const Slot& slot = entry.second;
     if (slot.running != nullptr)
       ++running.at(slot.is_finishing ? 1 : 0);
-    else if (slot.due <= target_.env.clock.now())
+    else if (slot.due <= now && (!slot.idle_since || slot.idle_until <= now))
       due.emplace(slot.due, &entry);
   }
   for (const auto& [time, entry] : due) {
     Slot& slot = entry->second;
     if (running.at(slot.is_finishing ? 1 : 0)++ >= kConcurrentTurns) continue;
-    slot.running = std::make_unique<BucketRun>(target_, pool_, entry->first, slot.spec);
+    slot.running = std::make_unique<BucketRun>(target_, pool_, slot.marks, entry->first, slot.spec);
     turns.spawn(run_turn(&slot));
   }
 }
 
-// The source lists for at most half of the time, unless it is very large.
+// The source lists for at most half of the time, unless it is very large. An idle source is left
+// alone for as long as it has been idle, so the pauses double.
 Task<void> ImportJob::run_turn(Slot* slot) {
   Clock& clock = target_.env.clock;
   const Instant begin = clock.now();
@@ -125,7 +144,10 @@ Task<void> ImportJob::run_turn(Slot* slot) {
   if (slot->running->has_repeated_pass()) pause = std::max(pause, clock.now() - begin);
   slot->backoff =
       ran ? Duration{} : std::clamp(2 * slot->backoff, kTurnBackoffMin, kTurnBackoffMax);
-  if (!ran) pause = slot->backoff;
+  if (!ran) pause = std::max(slot->backoff, slot->running->survey_time());
+  if (!ran || !slot->idle_since || slot->running->has_found_changes())
+    slot->idle_since = clock.now();
+  slot->idle_until = clock.now() + std::min(clock.now() - *slot->idle_since, kCatchUpPauseMax);
   if (slot->running->spec() == slot->spec)
     slot->due = clock.now() + std::min(pause, kCatchUpPauseMax);
   slot->running.reset();

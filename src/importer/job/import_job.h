@@ -23,20 +23,25 @@ class ImportJob {
  private:
   struct Slot {
     ImportSpec spec;  // of the last turn
+    Marks marks;
     std::unique_ptr<BucketRun> running;
     bool is_finishing = false;
     Instant due{};
-    Duration backoff{};  // after the last turn, if it failed
+    Duration backoff{};                 // after the last turn, if it failed
+    std::optional<Instant> idle_since;  // the end of the last turn that found changes
+    Instant idle_until{};               // postpones `due`
   };
 
   Task<Result<void>> supervise(repair::JobControl* control, TaskGroup* turns);
   void follow_specs(const std::vector<BucketImport>& imports);
+  Task<Result<void>> follow_wake_ups();
   void start_due_turns(TaskGroup& turns);
   Task<void> run_turn(Slot* slot);
 
   SettingsTarget target_;
   WorkerPool pool_;
-  std::map<std::string, Slot> slots_;  // by bucket
+  std::map<std::string, Slot> slots_;     // by bucket
+  std::optional<std::uint64_t> wake_up_;  // as last read
   Signal turn_ended_;
 };
 

@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 
 #include "base/text.h"
@@ -55,6 +56,16 @@ void spread_between(Rank lower, Rank upper, std::span<Rank> ranks) {
   }
 }
 
+// Marked versions keep their positions. A new version of the same time goes above them.
+void avoid_taken_ranks(const std::set<Rank>& taken, std::span<Rank> ranks) {
+  Rank upper = ~Rank{0};
+  for (auto rank = ranks.rbegin(); rank != ranks.rend(); ++rank) {
+    while (taken.contains(*rank) && upper - *rank > 1)
+      *rank += std::min(kRankStep, (upper - *rank) / 2);
+    upper = *rank;
+  }
+}
+
 bool is_same_listing(const SourceVersion& left, const SourceVersion& right) {
   return left.is_delete_marker == right.is_delete_marker && left.etag == right.etag &&
          left.size_bytes == right.size_bytes && left.last_modified_ms == right.last_modified_ms;
@@ -67,6 +78,8 @@ std::vector<VersionTask> plan_key(const std::vector<SourceVersion>& source,
   std::map<std::string_view, const LocalVersion*> unlisted;
   for (const LocalVersion& each : local) unlisted.emplace(each.version.version_id, &each);
 
+  std::set<Rank> taken;
+
   // Oldest first. A local version that is out of order is copied again.
   std::vector<Rank> ranks;
   std::vector<bool> is_present;
@@ -77,6 +90,8 @@ std::vector<VersionTask> plan_key(const std::vector<SourceVersion>& source,
     const Rank rank = found ? rank_of(found.mapped()->position) : 0;
     is_present.push_back(rank > lower && rank - lower > ranks.size() - gap_begin &&
                          is_same_listing(found.mapped()->version, *version));
+    if (found && version->is_delete_marker && !found.mapped()->version.is_delete_marker)
+      taken.insert(rank);
     if (is_present.back()) {
       spread_between(lower, rank, std::span{ranks}.subspan(gap_begin));
       lower = rank;
@@ -85,6 +100,8 @@ std::vector<VersionTask> plan_key(const std::vector<SourceVersion>& source,
     ranks.push_back(is_present.back() ? rank : natural_rank(*version));
   }
   spread_between(lower, ~Rank{0}, std::span{ranks}.subspan(gap_begin));
+  for (const auto& [id, each] : unlisted) taken.insert(rank_of(each->position));
+  avoid_taken_ranks(taken, ranks);
 
   std::vector<VersionTask> tasks;
   for (auto each = local.rbegin(); each != local.rend(); ++each) {
@@ -102,6 +119,25 @@ std::vector<VersionTask> plan_key(const std::vector<SourceVersion>& source,
     if (is_present[source.size() - 1 - i] && !source[i].is_delete_marker) add(kCheckAction, i);
   }
   return tasks;
+}
+
+const SourceVersion* version_deleted_by(const VersionTask& task,
+                                        const std::vector<LocalVersion>& local) {
+  if (task.action == kRemoveAction) return &task.version;
+  if (!task.version.is_delete_marker || task.version.version_id != kNullVersionId) return nullptr;
+  for (const LocalVersion& each : local) {
+    if (each.version.version_id == kNullVersionId && !each.version.is_delete_marker)
+      return &each.version;
+  }
+  return nullptr;
+}
+
+// Some sources list whole seconds.
+bool is_hidden_since(const std::vector<SourceVersion>& source, std::int64_t time_ms) {
+  const auto object = std::ranges::find(source, false, &SourceVersion::is_delete_marker);
+  if (object == source.begin() || object == source.end()) return false;
+  const std::int64_t marker_ms = std::prev(object)->last_modified_ms;
+  return marker_ms >= time_ms || marker_ms == time_ms - time_ms % 1000;
 }
 
 }  // namespace predastore::importer

@@ -18,4 +18,12 @@ struct LocalVersion {
 std::vector<VersionTask> plan_key(const std::vector<SourceVersion>& source,
                                   const std::vector<LocalVersion>& local, bool checks);
 
+// The version that `task` deletes here, or null. While versioning is suspended, that includes a
+// null version that a delete marker replaces.
+const SourceVersion* version_deleted_by(const VersionTask& task,
+                                        const std::vector<LocalVersion>& local);
+
+// Whether the key has an object that only delete markers from `time_ms` on hide.
+bool is_hidden_since(const std::vector<SourceVersion>& source, std::int64_t time_ms);
+
 }  // namespace predastore::importer

@@ -75,6 +75,16 @@ TEST(KeyPlan, a_replaced_null_version_is_copied_and_only_objects_are_checked) {
   EXPECT_EQ(tasks[1].action + " " + tasks[1].version.version_id, "check v");
 }
 
+TEST(KeyPlan, a_new_version_goes_above_marked_versions_of_the_same_second) {
+  KeyModel local;
+  for (std::size_t count = 1; count <= 100; ++count) {
+    const std::vector<SourceVersion> source{{"k", std::to_string(count), 1000}};
+    local.execute(plan_key(source, local.listing(), false).back());
+    ASSERT_EQ(local.listing().size(), count);
+    ASSERT_EQ(local.listing().front().version.version_id, source.front().version_id);
+  }
+}
+
 TEST(PassLedger, the_cursor_passes_only_whole_keys_whose_orders_have_ended) {
   PassLedger ledger;
   const auto first = ledger.begin();
@@ -82,7 +92,7 @@ TEST(PassLedger, the_cursor_passes_only_whole_keys_whose_orders_have_ended) {
   const auto third = ledger.begin();
   ledger.end(third, {"c", {.versions = 4}});
   EXPECT_FALSE(ledger.take_complete());
-  ledger.end(first, {std::nullopt, {.versions = 1}, 0, {{kSkipped}}});
+  ledger.end(first, {std::nullopt, {.versions = 1}, {}, {{kSkipped}}});
   EXPECT_FALSE(ledger.take_complete());
   ledger.end(second, {"b", {.versions = 2}});
   const Tally complete = ledger.take_complete().value();

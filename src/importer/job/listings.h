@@ -31,7 +31,6 @@ class SourceListing {
   // None at the end. A key is returned only when all its versions are listed.
   // Keys are not always in order. For SeaweedFS, `after_key` must be empty.
   Task<Result<std::optional<SourceKey>>> next();
-  std::uint64_t page_count() const { return page_count_; }
 
  private:
   Task<Result<std::optional<SourceKey>>> next_listed();

@@ -28,7 +28,7 @@ meta::VersionQuery local_query(const PassOptions& options) {
 }  // namespace
 
 Pass::Pass(Environment env, meta::MetaService& meta, Source& source, WorkerPool& pool,
-           PassOptions options)
+           const Marks& previous, PassOptions options)
     : env_(env),
       meta_(meta),
       source_(source),
@@ -36,7 +36,7 @@ Pass::Pass(Environment env, meta::MetaService& meta, Source& source, WorkerPool&
       options_(std::move(options)),
       listing_(source, options_.context.source_bucket, options_.after_key),
       local_(meta, env.clock, local_query(options_)),
-      guard_(meta, env.clock, source, options_.context),
+      previous_(previous),
       last_key_(options_.after_key),
       next_unlisted_(options_.unlisted_keys.upper_bound(options_.after_key)),
       may_continue_(env.clock),
@@ -59,6 +59,11 @@ void Pass::cancel() {
 std::optional<Tally> Pass::take_complete() {
   may_continue_.notify_all();
   return ledger_.take_complete();
+}
+
+Marks Pass::take_marks() {
+  marks_.seal(options_.after_key.empty());
+  return std::move(marks_);
 }
 
 Task<Result<void>> Pass::walk() {
@@ -140,19 +145,21 @@ Task<Result<void>> Pass::add_key(SourceKey found, std::vector<LocalVersion> loca
   } else {
     tasks = plan_key(found.versions, local, options_.mode == PassMode::compare);
   }
-  if (!found.skip_reason.empty())
+  if (is_hidden_since(found.versions, options_.import_started_ms)) of_key.counts.hidden = 1;
+  if (!found.skip_reason.empty() && copies())
     count({kCopyAction, {found.key}}, {kSkipped, found.skip_reason}, of_key);
   for (VersionTask& task : tasks) {
-    const bool is_copy = task.action == kCopyAction;
-    if (const auto importable = check_importable(task.version); is_copy && !importable) {
-      count(task, {kSkipped, importable.error().detail}, of_key);
+    // A key that is listed out of order has already been visited as one that is only here.
+    if (task.action == kRemoveAction && found.key <= last_key_) continue;
+    const SourceVersion* deleted = version_deleted_by(task, local);
+    if (!(deleted != nullptr ? prepare_delete(task, *deleted, of_key) : prepare_copy(task, of_key)))
       continue;
-    }
-    if (holds_removal(task, of_key)) continue;
     if (is_batch_full()) {
       PREDA_CO_CHECK(co_await dispatch());
     }
-    if (is_copy || options_.context.verifies_bytes)
+    if (deleted != nullptr)
+      batch_.deleted.emplace(batch_.order.tasks.size(), *deleted);
+    else if (task.action == kCopyAction || options_.context.verifies_bytes)
       batch_.transfer_bytes += task.version.size_bytes;
     batch_.order.tasks.push_back(std::move(task));
     batch_.tally.through_key.reset();
@@ -164,27 +171,44 @@ Task<Result<void>> Pass::add_key(SourceKey found, std::vector<LocalVersion> loca
   co_return Result<void>{};
 }
 
-bool Pass::holds_removal(const VersionTask& task, Tally& tally) {
-  if (task.action != kRemoveAction || options_.follows_emptied ||
-      ++removals_ <= options_.removals_max)
+// This and the next return whether a worker must run the task.
+bool Pass::prepare_copy(const VersionTask& task, Tally& tally) const {
+  if (!copies()) return false;
+  const Result<void> importable = check_importable(task.version);
+  if (importable || task.action != kCopyAction) return true;
+  count(task, {kSkipped, importable.error().detail}, tally);
+  return false;
+}
+
+bool Pass::prepare_delete(VersionTask& task, const SourceVersion& deleted, Tally& tally) {
+  const bool was_marked = previous_.contains(deleted);
+  if (was_marked && options_.mode == PassMode::remove) return true;
+  // A delete marker in the place of the version needs no confirmation.
+  if (was_marked || task.action == kCopyAction) {
+    mark(deleted, tally);
     return false;
-  tally.counts.held += 1;
-  count(task, {kFailed, "is kept here, because many versions have disappeared from the source"},
-        tally);
+  }
+  task.action = kMarkAction;
   return true;
 }
+
+void Pass::mark(const SourceVersion& version, Tally& tally) {
+  marks_.add(version);
+  tally.counts.marked += {1, version.size_bytes};
+  if (compares() && previous_.contains_all() && !previous_.contains(version))
+    tally.differences.push_back(
+        difference_of(kChanged, version, "was deleted at the source after the last pass"));
+}
+
+bool Pass::copies() const {
+  return options_.mode != PassMode::mark && options_.mode != PassMode::remove;
+}
+
+bool Pass::compares() const { return copies() && options_.mode != PassMode::copy; }
 
 bool Pass::is_batch_full() const {
   return batch_.order.tasks.size() >= kBatchTasks || batch_.transfer_bytes >= kBatchTransferBytes ||
          batch_.tally.counts.versions >= kBatchListedVersions;
-}
-
-// An order needs a check that is later than the listing that has caused it. That includes copies:
-// one from an emptied source would satisfy all later checks.
-Task<Result<void>> Pass::check_source() {
-  if (options_.follows_emptied || guarded_pages_ == listing_.page_count()) co_return Result<void>{};
-  guarded_pages_ = listing_.page_count();
-  co_return co_await guard_.check();
 }
 
 Task<Result<void>> Pass::dispatch() {
@@ -193,8 +217,7 @@ Task<Result<void>> Pass::dispatch() {
   if (batch.order.tasks.empty()) {
     ledger_.end(ledger_.begin(), std::move(batch.tally));
   } else {
-    PREDA_CO_CHECK(co_await check_source());
-    PREDA_CO_TRY(const NodeId node, co_await pool_.reserve(&caller_));
+    PREDA_CO_TRY(const NodeId node, co_await pool_.reserve(&caller_, &batch.order));
     batch.order.context = options_.context;
     batches_.spawn(run_batch(node, ledger_.begin(), std::move(batch)));
   }
@@ -211,8 +234,12 @@ Task<void> Pass::run_batch(NodeId node, PassLedger::Ticket ticket, Batch batch) 
     fail(make_error(ErrorCode::Unavailable, status->abort_reason));
     co_return;
   }
-  for (std::size_t i = 0; i < status->results.size(); ++i)
-    count(batch.order.tasks[i], status->results[i], batch.tally);
+  for (std::size_t i = 0; i < status->results.size(); ++i) {
+    if (const auto deleted = batch.deleted.find(i); deleted != batch.deleted.end())
+      count_delete(batch.order.tasks[i], deleted->second, status->results[i], batch.tally);
+    else
+      count(batch.order.tasks[i], status->results[i], batch.tally);
+  }
   ledger_.end(ticket, std::move(batch.tally));
 }
 
@@ -222,10 +249,7 @@ void Pass::count(const VersionTask& task, const TaskResult& result, Tally& tally
       tally.differences.push_back(difference_of(kind, task.version, detail));
   };
   const bool is_change = result.outcome == kDone && task.action != kCheckAction;
-  if (is_change) {
-    tally.counts.changes += 1;
-    if (task.action == kRemoveAction) tally.versions_removed += 1;
-  }
+  if (is_change) tally.counts.changes += 1;
   if (result.outcome == kGone && task.action == kCopyAction) tally.counts.gone += 1;
   if (result.outcome == kSkipped) {
     tally.counts.skipped += 1;
@@ -233,20 +257,32 @@ void Pass::count(const VersionTask& task, const TaskResult& result, Tally& tally
   } else if (result.outcome == kFailed) {
     tally.counts.failed += 1;
     report(kFailed, result.detail);
-  } else if (options_.mode == PassMode::copy) {
+  } else if (!compares()) {
     return;
   } else if (result.outcome == kContent) {
     report(kContent, result.detail);
   } else if (result.outcome == kGone) {
     report(kChanged, "was replaced or deleted at the source during the comparison");
   } else if (is_change) {
-    report(kChanged, task.action == kCopyAction
-                         ? "was written at the source after the last pass, and has been copied now"
-                         : "was deleted at the source after the last pass, and now here too");
-  } else if (result.outcome == kKept && !options_.unlisted_keys.contains(task.version.key)) {
+    report(kChanged, "was written at the source after the last pass, and has been copied now");
+  } else if (result.outcome == kKept && !source_.is_seaweedfs() &&
+             !options_.unlisted_keys.contains(task.version.key)) {
     report(kFailed,
            "exists at the source, but is missing from its listing; if the source never lists it, "
            "name it in `import start --keys`");
+  }
+}
+
+void Pass::count_delete(const VersionTask& task, const SourceVersion& deleted,
+                        const TaskResult& result, Tally& tally) {
+  const bool is_removal = task.action != kMarkAction;
+  if (result.outcome != kDone) {
+    count(task, result, tally);
+    if (is_removal && result.outcome != kKept) mark(deleted, tally);
+  } else if (is_removal) {
+    tally.removed += {1, deleted.size_bytes};
+  } else {
+    mark(deleted, tally);
   }
 }
 

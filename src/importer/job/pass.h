@@ -1,13 +1,14 @@
 #pragma once
 
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "importer/job/listings.h"
+#include "importer/job/marks.h"
 #include "importer/job/pass_ledger.h"
-#include "importer/job/source_guard.h"
 #include "importer/job/worker_pool.h"
 
 namespace predastore::importer {
@@ -18,6 +19,8 @@ enum class PassMode : std::uint8_t {
   // Finds the writes that a comparison has missed, without repeating its other findings.
   report_changes,
   report_all,  // the same after a comparison without findings
+  mark,        // copies nothing
+  remove,      // copies nothing, and removes the versions that the previous pass has marked
 };
 
 struct PassOptions {
@@ -25,8 +28,7 @@ struct PassOptions {
   std::string after_key;
   std::set<std::string> unlisted_keys;
   PassMode mode = PassMode::copy;
-  bool follows_emptied = false;
-  std::uint64_t removals_max = 0;  // unless it follows an emptied source
+  std::int64_t import_started_ms = 0;
 };
 
 // One walk over both listings of a bucket. It turns their differences into orders, and the results
@@ -35,7 +37,7 @@ class Pass {
  public:
   // The references outlive this.
   Pass(Environment env, meta::MetaService& meta, Source& source, WorkerPool& pool,
-       PassOptions options);
+       const Marks& previous, PassOptions options);
 
   // Returns when all its orders have ended.
   Task<Result<void>> run();
@@ -44,12 +46,14 @@ class Pass {
   // What was completed since the last call. The pass pauses if nobody takes its differences.
   std::optional<Tally> take_complete();
   WorkerPool::Transfer take_transfer() { return std::exchange(caller_.transfer, {}); }
+  Marks take_marks();  // after run() has succeeded
 
  private:
   struct Batch {
     Order order;
     Tally tally;
     std::uint64_t transfer_bytes = 0;
+    std::map<std::size_t, SourceVersion> deleted;  // what a task marks or removes, by its index
   };
 
   Task<Result<void>> walk();
@@ -57,12 +61,17 @@ class Pass {
   Task<Result<void>> visit_local_before(std::optional<std::string> key);
   Task<Result<std::vector<LocalVersion>>> local_versions(std::string key);
   Task<Result<void>> add_key(SourceKey found, std::vector<LocalVersion> local);
-  bool holds_removal(const VersionTask& task, Tally& tally);
+  bool prepare_copy(const VersionTask& task, Tally& tally) const;
+  bool prepare_delete(VersionTask& task, const SourceVersion& deleted, Tally& tally);
+  void mark(const SourceVersion& version, Tally& tally);
+  bool copies() const;
+  bool compares() const;
   bool is_batch_full() const;
-  Task<Result<void>> check_source();
   Task<Result<void>> dispatch();
   Task<void> run_batch(NodeId node, PassLedger::Ticket ticket, Batch batch);
   void count(const VersionTask& task, const TaskResult& result, Tally& tally) const;
+  void count_delete(const VersionTask& task, const SourceVersion& deleted, const TaskResult& result,
+                    Tally& tally);
   void fail(Error error);
 
   Environment env_;
@@ -72,11 +81,10 @@ class Pass {
   const PassOptions options_;
   SourceListing listing_;
   LocalListing local_;
-  SourceGuard guard_;
-  std::optional<std::uint64_t> guarded_pages_;  // of `listing_`, at the last check
-  std::string last_key_;                        // the highest that was visited
+  const Marks& previous_;
+  Marks marks_;
+  std::string last_key_;  // the highest that was visited
   std::set<std::string>::const_iterator next_unlisted_;
-  std::uint64_t removals_ = 0;  // ordered so far
   Batch batch_;
   PassLedger ledger_;
   Signal may_continue_;  // differences were taken, or the pass was cancelled

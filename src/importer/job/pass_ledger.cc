@@ -9,7 +9,7 @@ namespace predastore::importer {
 void Tally::append(Tally later) {
   through_key = std::move(later.through_key);
   counts += later.counts;
-  versions_removed += later.versions_removed;
+  removed += later.removed;
   std::ranges::move(later.differences, std::back_inserter(differences));
 }
 

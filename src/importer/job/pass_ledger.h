@@ -15,7 +15,7 @@ struct Tally {
   // The range ends with the last version of this key. Absent if it ends within a key.
   std::optional<std::string> through_key{};
   PassCounts counts{};
-  std::uint64_t versions_removed = 0;
+  Amount removed{};
   std::vector<Difference> differences{};
 
   void append(Tally later);

@@ -32,17 +32,19 @@ Task<Result<void>> WorkerPool::refresh() {
                co_await meta::settings::kImportRequests.get(parts_.meta, deadline));
   bytes_per_second_ = rate.value_or(0);
   requests_max_ = requests.value_or(kDefaultRequestsPerNode);
+  PREDA_CO_TRY(can_all_nodes_mark_,
+               co_await parts_.meta.has_reached(feature::kImportMarks, deadline));
   up_ = co_await parts_.nodes.up(deadline);
   co_return Result<void>{};
 }
 
-Task<Result<NodeId>> WorkerPool::reserve(Caller* caller) {
+Task<Result<NodeId>> WorkerPool::reserve(Caller* caller, const Order* order) {
   while (!caller->is_cancelled) {
     const auto admitted = co_await admission_.acquire(1, env_.clock.now() + kPoolCallTimeout);
     if (!admitted) continue;
     const SemaphoreHold turn{admission_, 1};
     while (!caller->is_cancelled) {
-      if (const std::optional<NodeId> node = least_busy()) {
+      if (const std::optional<NodeId> node = least_busy(*order)) {
         ++busy_[*node];
         last_reserved_ = *node;
         co_return *node;
@@ -54,10 +56,15 @@ Task<Result<NodeId>> WorkerPool::reserve(Caller* caller) {
 }
 
 // Equally busy nodes take turns.
-std::optional<NodeId> WorkerPool::least_busy() const {
+std::optional<NodeId> WorkerPool::least_busy(const Order& order) const {
+  const bool stays_here =
+      !can_all_nodes_mark_ && std::ranges::any_of(order.tasks, [](const VersionTask& task) {
+        return task.action == kMarkAction;
+      });
+  const std::set<NodeId> only_self{parts_.self};
   std::optional<NodeId> best;
   std::pair best_rank{std::max<std::size_t>(kOrdersPerNodeMin, requests_max_ / 2), false};
-  for (const NodeId node : up_) {
+  for (const NodeId node : stays_here ? only_self : up_) {
     const auto paused = paused_until_.find(node);
     if (paused != paused_until_.end() && env_.clock.now() < paused->second) continue;
     const auto orders = busy_.find(node);
@@ -80,7 +87,7 @@ Task<Result<OrderStatus>> WorkerPool::run(Caller* caller, NodeId node, const Ord
         "failed to run an import order on a node; sending it again",
         {{"worker", telemetry::node_name(node)}, {"error", status.error().to_string()}});
     paused_until_[node] = env_.clock.now() + kFailedNodePause;
-    PREDA_CO_TRY(node, co_await reserve(caller));
+    PREDA_CO_TRY(node, co_await reserve(caller, order));
   }
 }
 

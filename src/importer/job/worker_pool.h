@@ -42,12 +42,12 @@ class WorkerPool {
   Task<Result<void>> refresh();
 
   // Waits until a node can take another order, and reserves it. The only error is Cancelled.
-  Task<Result<NodeId>> reserve(Caller* caller);
+  Task<Result<NodeId>> reserve(Caller* caller, const Order* order);
   // Runs the order on the reserved node, and on others if that fails. The only error is Cancelled.
   Task<Result<OrderStatus>> run(Caller* caller, NodeId node, const Order* order);
 
  private:
-  std::optional<NodeId> least_busy() const;
+  std::optional<NodeId> least_busy(const Order& order) const;
   Task<Result<OrderStatus>> follow(Caller* caller, NodeId node, const Order* order);
   Task<Result<OrderStatus>> send(NodeId node, OrderRequest request);
 
@@ -55,6 +55,7 @@ class WorkerPool {
   Parts parts_;
   std::uint64_t bytes_per_second_ = 0;
   std::uint32_t requests_max_ = kDefaultRequestsPerNode;
+  bool can_all_nodes_mark_ = false;
   std::set<NodeId> up_;
   std::map<NodeId, Instant> paused_until_;  // after a failure
   std::map<NodeId, std::size_t> busy_;      // orders, by node; none is 0

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <set>
 #include <utility>
 
@@ -297,6 +298,18 @@ class S3Source final : public Source {
 }  // namespace predastore::importer::s3source
 
 namespace predastore::importer {
+
+// SeaweedFS also responds with NoSuchKey for a delete marker that exists.
+Task<Result<bool>> confirm_deleted(Source* source, SourceBucket bucket, SourceVersion version) {
+  PREDA_CO_TRY(const bool exists, co_await source->exists(bucket, version.key, version.version_id));
+  if (exists || !version.is_delete_marker || !source->is_seaweedfs()) co_return !exists;
+  const ListMarker of_key{.prefix = version.key};
+  PREDA_CO_TRY(const SourcePage page, co_await source->list(bucket, of_key));
+  const bool is_listed = std::ranges::any_of(page.versions, [&version](const SourceVersion& each) {
+    return each.key == version.key && each.version_id == version.version_id;
+  });
+  co_return !is_listed && !page.next;
+}
 
 Result<std::unique_ptr<Source>> make_source(Environment env, SourceSpec spec,
                                             SourceOptions options) {

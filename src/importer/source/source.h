@@ -144,6 +144,10 @@ struct SourceOptions {
 Result<std::unique_ptr<Source>> make_source(Environment env, SourceSpec spec,
                                             SourceOptions options = {});
 
+// Whether the source denies a version that it has not listed. A listing alone is no evidence: it
+// may be incomplete, and MinIO omits some keys. `source` outlives the task.
+Task<Result<bool>> confirm_deleted(Source* source, SourceBucket bucket, SourceVersion version);
+
 inline constexpr std::size_t kKeyVersionsMax = 100'000;  // a pass holds those of one key in memory
 
 // Unsupported, with the reason, if the listing shows that the version cannot be imported.

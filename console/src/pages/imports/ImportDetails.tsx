@@ -48,6 +48,14 @@ export function ImportDetails({ list, item }: ImportProps) {
           <Message text={item.finish_error} />
         </Notice>
       )}
+      {item.deletes_need_consent && (
+        <Notice tone="warning" title="This bucket may hold the only copy of versions that the source has deleted">
+          <Command
+            title="Finishing needs --accept-deletes or --keep-deleted. To review the versions, run"
+            words={["predastore", "import", "deletes", item.bucket]}
+          />
+        </Notice>
+      )}
       <Summary list={list} item={item} />
       <div class="import-differences stack">
         {item.active && skipped + failed > 0 && <Problems bucket={item.bucket} total={skipped + failed} />}
@@ -76,6 +84,11 @@ function Summary({ list, item }: ImportProps) {
           versions !== undefined && ["Data at source", formatBytes(bytes)],
           ["Versions copied", formatCount(item.versions_copied)],
           ["Transferred", formatBytes(item.bytes_copied)],
+          item.deleted_versions > 0 && [
+            "Deleted at source, kept here",
+            `${plural(item.deleted_versions, "version")} (${formatBytes(item.deleted_bytes)})`,
+          ],
+          item.hidden_objects > 0 && ["Hidden by new delete markers", plural(item.hidden_objects, "object")],
           item.versions_removed > 0 && ["Versions removed", formatCount(item.versions_removed)],
           item.active && ["Rate", rateOf({ list, item })],
           item.active && ["Last complete pass", lastPassAge({ list, item })],

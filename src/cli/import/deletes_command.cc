@@ -1,0 +1,102 @@
+#include <fmt/format.h>
+
+#include "cli/cluster/answer_fields.h"
+#include "cli/import/import_arguments.h"
+#include "cli/import/import_output.h"
+#include "cli/import/pass_watch.h"
+
+namespace predastore::cli {
+
+// The members of the JSON output that follow "deleted".
+struct DeletedTotal {
+  std::uint64_t versions = 0;
+  std::uint64_t bytes = 0;
+  std::optional<std::string> error{};  // the list is incomplete
+};
+BOOST_DESCRIBE_STRUCT(DeletedTotal, (), (versions, bytes, error))
+
+namespace {
+
+std::string deleted_version_line(const api::ImportDeletedVersion& version) {
+  std::string line =
+      fmt::format("{:>13}  {}", version.delete_marker ? "delete marker" : size_text(version.bytes),
+                  version.key);
+  if (version.version_id != "null") line += fmt::format(" (version {})", version.version_id);
+  return printable(line) + "\n";
+}
+
+CommandResult<void> print_deleted_versions(ImportClient& client, const std::string& bucket,
+                                           DifferencePrinter& printer, DeletedTotal& total) {
+  for (api::ImportDeletesCursor cursor;;) {
+    PREDA_TRY(const api::ImportDeletesPage page,
+              client.call(api::kListImportDeletes, {bucket}, cursor));
+    for (const api::ImportDeletedVersion& version : page.deleted) {
+      printer.add(deleted_version_line(version), encode_json(version));
+      total.versions += 1;
+      total.bytes += version.bytes;
+    }
+    if (!page.next) return {};
+    cursor = *page.next;
+  }
+}
+
+CommandResult<api::BucketImport> wait_for_removal(ImportClient& client,
+                                                  const api::BucketImport& before) {
+  const Instant since = client.now();
+  ImportJobWatch job;
+  for (ProgressLine progress;; client.pause_polling(since)) {
+    PREDA_TRY(api::ImportList list, client.call(api::kListImports));
+    PREDA_TRY(list, select_imports(std::move(list), {before.bucket}));
+    const api::BucketImport& import = list.imports.front();
+    if (!import.removal_pending) return import;
+    PREDA_CHECK(job.observe(list, client.now()));
+    progress.show(fmt::format("removed {} of {}", import.versions_removed - before.versions_removed,
+                              counted(before.deleted_versions, "version")),
+                  client.now());
+  }
+}
+
+}  // namespace
+
+CommandResult<void> import_deletes(const ImportArguments& arguments) {
+  ImportClient client{arguments.cluster};
+  DifferencePrinter printer{client.is_json(), "deleted"};
+  DeletedTotal total;
+  CommandResult<void> printed =
+      print_deleted_versions(client, arguments.buckets.front(), printer, total);
+  if (!printed) total.error = printed.error().message;
+  printer.close(encode_json(total));
+  if (printed && !client.is_json())
+    fmt::print("The bucket holds {} that the source has deleted.\n",
+               versions_text(total.versions, total.bytes));
+  return printed;
+}
+
+CommandResult<void> import_accept_deletes(const ImportArguments& arguments) {
+  ImportClient client{arguments.cluster};
+  const std::string& bucket = arguments.buckets.front();
+  PREDA_TRY(const api::BucketImport before, client.call(api::kGetImport, {bucket}));
+  if (before.active && !arguments.is_confirmed)
+    return CommandError{
+        kExitUsage,
+        fmt::format("this permanently removes {} that the source has deleted. Review them with "
+                    "`predastore import deletes {}`, and confirm with --yes",
+                    versions_text(before.deleted_versions, before.deleted_bytes), bucket)};
+  const api::AcceptImportDeletes accepted{before.deleted_versions, before.deleted_bytes};
+  PREDA_CHECK(client.call(api::kAcceptImportDeletes, {bucket}, accepted));
+  PREDA_TRY(const api::BucketImport after, wait_for_removal(client, before));
+  if (client.is_json())
+    print_as_json(after);
+  else
+    fmt::print("Removed {}.\n", versions_text(after.versions_removed - before.versions_removed,
+                                              after.bytes_removed - before.bytes_removed));
+  if (after.phase == "cancelled")
+    return CommandError{kExitFailed, fmt::format("the import of bucket {} was cancelled", bucket)};
+  if (after.removal_error.empty()) return {};
+  return CommandError{kExitFailed,
+                      fmt::format("cannot remove all deleted versions of bucket {0}: {1}. Review "
+                                  "`predastore import deletes {0}`, and repeat this command",
+                                  bucket, printable(after.removal_error))};
+}
+
+}  // namespace predastore::cli
