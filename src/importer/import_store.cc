@@ -126,6 +126,24 @@ Task<Result<void>> ImportStore::end(BucketRecord bucket, ImportProgress progress
   co_return co_await meta_.submit(std::move(command), import_deadline(fenced, deadline));
 }
 
+// The new epoch ends the leader's turn, and its next turn loads the progress again.
+Task<Result<void>> ImportStore::spend_removal_budgets(Instant deadline) {
+  PREDA_CO_TRY(const bool is_upgraded, co_await meta_.has_reached(feature::kImportMarks, deadline));
+  if (is_upgraded) co_return Result<void>{};
+  PREDA_CO_TRY(const std::vector<BucketImport> imports, co_await list(deadline));
+  for (const BucketImport& each : imports) {
+    if (!each.spec || each.spec->follows_emptied || each.progress.removals.has_shrunk) continue;
+    PREDA_CO_TRY(const BucketRecord current, co_await meta_.get_bucket(each.bucket, deadline));
+    PREDA_CO_TRY(const BucketRecord fenced, co_await advance_epoch(current, deadline));
+    PREDA_CO_TRY(auto stored, co_await find(each.bucket, deadline));
+    if (!stored) continue;
+    stored->progress.removals = {};
+    const std::vector<Difference> none;
+    PREDA_CO_CHECK(co_await save(fenced, stored->progress, none, deadline));
+  }
+  co_return Result<void>{};
+}
+
 Task<Result<BucketRecord>> ImportStore::advance_epoch(BucketRecord bucket, Instant deadline) {
   meta::pb::UpdateImport command;
   command.set_bucket(bucket.name);

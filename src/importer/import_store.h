@@ -43,6 +43,9 @@ class ImportStore {
   Task<Result<void>> end(BucketRecord bucket, ImportProgress progress, Instant deadline,
                          std::vector<Difference> added = {});
 
+  // Keeps a leader of an older release from removing versions; see RemovalBudget.
+  Task<Result<void>> spend_removal_budgets(Instant deadline);
+
   // For the job. These fail like end() if the import epoch has changed.
   Task<Result<BucketRecord>> advance_epoch(BucketRecord bucket, Instant deadline);
   // Stores `added` after the first `progress.difference_pages` pages, and deletes later pages.

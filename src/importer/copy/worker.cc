@@ -5,12 +5,14 @@
 
 #include "env/call_on.h"
 #include "importer/copy/loop_worker.h"
+#include "importer/import_store.h"
 
 namespace predastore::importer {
 namespace {
 
 // With so many loops, the home loop is left to the metadata and the drives, as it is by S3.
 constexpr std::size_t kLoopsToSpareHome = 4;
+constexpr Duration kSpendBudgetsTimeout = 2s;  // a shutdown waits for it
 
 Task<std::unique_ptr<LoopWorker>> make_loop_worker(LocalStore store,
                                                    std::shared_ptr<SharedCount> shares) {
@@ -27,6 +29,7 @@ Task<void> destroy_loop_worker(std::unique_ptr<LoopWorker>* worker) {
 Worker::Worker(const LocalStore& home)
     : PeriodicTask(home.env.clock, {.name = "import-worker", .interval = 30s}),
       home_clock_(home.env.clock),
+      meta_(home.meta),
       shares_(std::make_shared<SharedCount>(WorkerLimits::kShares)),
       call_ended_(home.env.clock) {
   loops_.push_back({home.env.executor, std::make_unique<LoopWorker>(home, shares_)});
@@ -99,6 +102,9 @@ Task<Result<void>> Worker::run_once() {
     auto sweep = [worker = loops_[i].worker.get()] { return worker->sweep(); };
     co_await call_on(loops_[i].executor, std::move(sweep));
   }
+  // The next run continues after a failure.
+  ImportStore store{meta_};
+  (void)co_await store.spend_removal_budgets(home_clock_.now() + kSpendBudgetsTimeout);
   co_return Result<void>{};
 }
 

@@ -44,6 +44,7 @@ class Worker final : public PeriodicTask {
   std::vector<std::size_t> count_orders_by_loop();
 
   Clock& home_clock_;
+  meta::MetaService& meta_;
   std::shared_ptr<SharedCount> shares_;
   std::vector<Loop> loops_;                // the home loop is first
   std::map<std::uint64_t, Route> routes_;  // by order

@@ -66,6 +66,13 @@ class ScriptedSource : public ::testing::Test {
   const std::string content = "fifteen letters";
 };
 
+TEST_F(ScriptedSource, an_empty_404_is_an_absent_setting_only_where_garage_sends_it) {
+  script = [](const http::RequestHead&) { return ScriptedReply{404}; };
+  EXPECT_EQ(run(source->fetch_setting("b", "cors")).value(), std::nullopt);
+  EXPECT_FALSE(run(source->fetch_setting("b", "versioning")));
+  EXPECT_FALSE(run(source->fetch_setting("b", "policy")));
+}
+
 TEST_F(ScriptedSource, reads_tags_while_the_body_holds_the_only_connection) {
   script = [this](const http::RequestHead& request) {
     if (request.query() == "tagging=") return ScriptedReply{200, {}, kOneTag};
