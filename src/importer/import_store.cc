@@ -127,7 +127,7 @@ Task<Result<void>> ImportStore::end(BucketRecord bucket, ImportProgress progress
 }
 
 // The new epoch ends the leader's turn, and its next turn loads the progress again.
-Task<Result<void>> ImportStore::spend_removal_budgets(Instant deadline) {
+Task<Result<void>> ImportStore::disable_legacy_removals(Instant deadline) {
   PREDA_CO_TRY(const bool is_upgraded, co_await meta_.has_reached(feature::kImportMarks, deadline));
   if (is_upgraded) co_return Result<void>{};
   PREDA_CO_TRY(const std::vector<BucketImport> imports, co_await list(deadline));

@@ -44,7 +44,7 @@ class ImportStore {
                          std::vector<Difference> added = {});
 
   // Keeps a leader of an older release from removing versions; see RemovalBudget.
-  Task<Result<void>> spend_removal_budgets(Instant deadline);
+  Task<Result<void>> disable_legacy_removals(Instant deadline);
 
   // For the job. These fail like end() if the import epoch has changed.
   Task<Result<BucketRecord>> advance_epoch(BucketRecord bucket, Instant deadline);

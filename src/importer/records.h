@@ -49,6 +49,9 @@ struct Amount {
     versions += other.versions;
     bytes += other.bytes;
   }
+  Amount operator+(const Amount& other) const {
+    return {versions + other.versions, bytes + other.bytes};
+  }
   bool exceeds(const Amount& limit) const {
     return versions > limit.versions || bytes > limit.bytes;
   }
@@ -59,10 +62,11 @@ BOOST_DESCRIBE_STRUCT(Amount, (), (versions, bytes))
 // Removes the marked versions before the cutover.
 struct RemovalRequest {
   std::uint64_t id = 0;  // above ImportProgress::removal_id while the request is pending
-  Amount accepted{};     // nothing is removed if more is marked
+  Amount accepted{};
+  Amount limit{};  // of ImportProgress::removed(), so that an interruption does not renew it
   friend bool operator==(const RemovalRequest&, const RemovalRequest&) = default;
 };
-BOOST_DESCRIBE_STRUCT(RemovalRequest, (), (id, accepted))
+BOOST_DESCRIBE_STRUCT(RemovalRequest, (), (id, accepted, limit))
 
 // What the operator requested. It holds the credentials, and is deleted when the import ends.
 struct ImportSpec {
@@ -114,7 +118,7 @@ inline constexpr const char* kCancelled = "cancelled";
 struct PassCounts {
   std::uint64_t versions = 0;
   std::uint64_t bytes = 0;
-  std::uint64_t changes = 0;  // versions copied or removed
+  std::uint64_t changes = 0;  // versions copied
   std::uint64_t skipped = 0;
   std::uint64_t failed = 0;
   std::uint64_t gone = 0;    // listed, but deleted at the source before their copy
@@ -185,12 +189,13 @@ struct ImportProgress {
   bool is_relisting = false;            // the comparison is in its second pass
   std::uint64_t difference_count = 0;
   std::uint32_t difference_pages = 0;
-  std::uint64_t accepted_settings =
-      0;                       // differences that FinishRequest::accepts_lost_settings covers
+  std::uint64_t accepted_settings = 0;    // of the differences
+  std::optional<Amount> cutover_limit{};  // as RemovalRequest::limit, for the FinishRequest
   bool lacks_consent = false;  // the last FinishRequest neither accepted nor kept many deletes
 
   AppliedSettings applied_settings{};
 
+  Amount removed() const { return {versions_removed, bytes_removed}; }
   bool has_ended() const { return phase == kFinished || phase == kCancelled; }
 };
 BOOST_DESCRIBE_STRUCT(ImportProgress, (),
@@ -200,11 +205,11 @@ BOOST_DESCRIBE_STRUCT(ImportProgress, (),
                        bytes_copied, bytes_per_second, problems, error, running_finish_id,
                        finish_id, finish_error, is_relisting, difference_count, difference_pages,
                        applied_settings, removals, bytes_removed, marked, removal_id, removal_error,
-                       accepted_settings, lacks_consent))
+                       accepted_settings, cutover_limit, lacks_consent))
 
 // What the cutover does with the marked versions.
-enum class MarkedFate : std::uint8_t { removed, kept, undecided };
-MarkedFate fate_of_marked(const ImportSpec& spec, const FinishRequest& request,
-                          const ImportProgress& progress);
+enum class MarkedAction : std::uint8_t { remove, keep, undecided };
+MarkedAction action_for_marked(const ImportSpec& spec, const FinishRequest& request,
+                               const ImportProgress& progress);
 
 }  // namespace predastore::importer

@@ -9,23 +9,23 @@ TEST(MarkedVersions, need_consent_above_one_percent_of_the_versions_or_the_bytes
   struct Row {
     Amount marked;
     ImportSpec spec;
-    MarkedFate fate;
+    MarkedAction action;
   };
   const std::vector<Row> rows{
-      {{0, 0}, {}, MarkedFate::removed},
-      {{10, 100}, {}, MarkedFate::removed},
-      {{11, 0}, {}, MarkedFate::undecided},
-      {{1, 101}, {}, MarkedFate::undecided},
-      {{11, 0}, {.finish = {.accepts_lost_settings = true}}, MarkedFate::undecided},
-      {{11, 0}, {.finish = {.accepts_differences = true}}, MarkedFate::kept},
-      {{11, 0}, {.finish = {.accepts_deletes = true}}, MarkedFate::removed},
-      {{11, 0}, {.follows_emptied = true}, MarkedFate::removed},
-      {{1, 0}, {.follows_emptied = true, .finish = {.keeps_deleted = true}}, MarkedFate::kept},
+      {{0, 0}, {}, MarkedAction::remove},
+      {{10, 100}, {}, MarkedAction::remove},
+      {{11, 0}, {}, MarkedAction::undecided},
+      {{1, 101}, {}, MarkedAction::undecided},
+      {{11, 0}, {.finish = {.accepts_lost_settings = true}}, MarkedAction::undecided},
+      {{11, 0}, {.finish = {.accepts_differences = true}}, MarkedAction::keep},
+      {{11, 0}, {.finish = {.accepts_deletes = true}}, MarkedAction::remove},
+      {{11, 0}, {.follows_emptied = true}, MarkedAction::remove},
+      {{1, 0}, {.follows_emptied = true, .finish = {.keeps_deleted = true}}, MarkedAction::keep},
   };
   for (const Row& row : rows) {
     const ImportProgress progress{
         .source_versions = 990, .source_bytes = 9900, .marked = row.marked};
-    EXPECT_EQ(fate_of_marked(row.spec, row.spec.finish, progress), row.fate)
+    EXPECT_EQ(action_for_marked(row.spec, row.spec.finish, progress), row.action)
         << encode_json(row.marked) << encode_json(row.spec);
   }
 }

@@ -246,7 +246,7 @@ inline constexpr Endpoint<ImportDeletesCursor, ImportDeletesPage> kListImportDel
     "POST", "/v1/buckets/{bucket}/import/deletes"};
 inline constexpr Endpoint<AcceptImportDeletes, BucketImport> kAcceptImportDeletes{
     "POST", "/v1/buckets/{bucket}/import/accept-deletes"};
-inline constexpr Endpoint<Empty, SourceBucketList> kListImportSiblings{
+inline constexpr Endpoint<Empty, SourceBucketList> kListImportSourceBuckets{
     "GET", "/v1/buckets/{bucket}/import/source-buckets"};
 inline constexpr Endpoint<ImportSource, SourceBucketList> kListSourceBuckets{
     "POST", "/v1/import-plan/buckets"};

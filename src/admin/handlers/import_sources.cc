@@ -61,7 +61,7 @@ Task<Result<Response>> list_importable_buckets(const Call& call, api::ImportSour
   co_return import_response(api::SourceBucketList{*std::move(buckets)});
 }
 
-Task<Result<Response>> list_import_siblings(const Call& call) {
+Task<Result<Response>> list_import_source_buckets(const Call& call) {
   PREDA_CO_TRY(const auto import,
                co_await importer::require_running_import(import_context(call), call.parameters[0]));
   auto buckets = co_await importer::list_source_buckets(import_context(call), import.spec->source);
@@ -170,9 +170,9 @@ std::span<const Route> import_source_routes() {
                                 "Examine one page of a source bucket's versions.", kPlan),
       route<get_import_space>(api::kGetImportSpace, Audience::operators, "predastore:PlanImport",
                               "Show the space that an import can use.", kPlan),
-      route<list_import_siblings>(api::kListImportSiblings, Audience::operators,
-                                  "predastore:FinishImport",
-                                  "List the buckets at the source of a running import.", kPlan),
+      route<list_import_source_buckets>(
+          api::kListImportSourceBuckets, Audience::operators, "predastore:FinishImport",
+          "List the buckets at the source of a running import.", kPlan),
       route<list_import_deletes>(
           api::kListImportDeletes, Audience::operators, "predastore:GetImport",
           "List one page of the imported versions that the source has deleted.", kPlan),

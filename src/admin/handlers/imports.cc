@@ -212,8 +212,8 @@ api::BucketImport import_body(const importer::BucketImport& import) {
                          .finish_lacked_consent = progress.lacks_consent,
                          .removal_error = progress.removal_error};
   if (import.spec) {
-    body.deletes_need_consent =
-        importer::fate_of_marked(*import.spec, {}, progress) == importer::MarkedFate::undecided;
+    body.deletes_need_consent = importer::action_for_marked(*import.spec, {}, progress) ==
+                                importer::MarkedAction::undecided;
     body.removal_pending = import.spec->removal.id > progress.removal_id;
     body.all_buckets = import.spec->wants_all_buckets;
   }

@@ -1,5 +1,7 @@
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "cli/cluster/answer_fields.h"
 #include "cli/import/import_arguments.h"
 #include "cli/import/import_output.h"
@@ -80,9 +82,12 @@ CommandResult<void> import_accept_deletes(const ImportArguments& arguments) {
     return CommandError{
         kExitUsage,
         fmt::format("this permanently removes {} that the source has deleted. Review them with "
-                    "`predastore import deletes {}`, and confirm with --yes",
-                    versions_text(before.deleted_versions, before.deleted_bytes), bucket)};
-  const api::AcceptImportDeletes accepted{before.deleted_versions, before.deleted_bytes};
+                    "`predastore import deletes {}`, and confirm with --yes --max-versions {}",
+                    versions_text(before.deleted_versions, before.deleted_bytes), bucket,
+                    before.deleted_versions)};
+  const api::AcceptImportDeletes accepted{
+      std::min(before.deleted_versions, arguments.versions_max.value_or(before.deleted_versions)),
+      before.deleted_bytes};
   PREDA_CHECK(client.call(api::kAcceptImportDeletes, {bucket}, accepted));
   PREDA_TRY(const api::BucketImport after, wait_for_removal(client, before));
   if (client.is_json())

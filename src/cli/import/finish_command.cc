@@ -121,15 +121,14 @@ std::string differences_advice(const std::vector<std::string>& buckets, bool is_
 std::string consent_advice(const api::BucketImport& import) {
   return fmt::format(
       "bucket {0} may hold the only copy of {1} that the source has deleted. Review them with "
-      "`predastore import deletes {0}`. Then finish with --accept-deletes to remove them, or with "
-      "--keep-deleted",
+      "`predastore import deletes {0}`. Then run `import finish {0}` with --accept-deletes to "
+      "remove them, or with --keep-deleted",
       import.bucket, versions_text(import.deleted_versions, import.deleted_bytes));
 }
 
 CommandResult<void> conclude_finish(const std::vector<api::BucketImport>& imports,
-                                    const ImportArguments& arguments,
-                                    std::vector<std::string> errors) {
-  const bool has_all_buckets = errors.empty();
+                                    const ImportArguments& arguments, NewBucketCheck check) {
+  std::vector<std::string> errors = std::move(check.errors);
   const bool is_json = arguments.cluster.is_json();
   const bool is_dry_run = arguments.finish.dry_run;
   std::vector<std::string> opened;
@@ -168,7 +167,7 @@ CommandResult<void> conclude_finish(const std::vector<api::BucketImport>& import
   }
   if (!is_json && !opened.empty())
     fmt::print("Clients can now write to {}.{}\n", buckets_text(opened),
-               has_all_buckets ? " Point them at this cluster." : "");
+               check.is_complete ? " Point them at this cluster." : "");
   if (!is_json && is_dry_run && opened.size() < imports.size())
     fmt::print("This dry run opened no bucket.\n");
   if (accepted > 0)
@@ -190,11 +189,11 @@ CommandResult<void> import_finish(const ImportArguments& arguments) {
     PREDA_TRY(check, check_new_buckets(client, buckets));
   }
   // Finishing deletes the source's credentials, so a repeated command could not check again.
-  if (check.has_new_buckets && !arguments.finish.dry_run && !arguments.finish.force)
+  if (!check.errors.empty() && !arguments.finish.dry_run && !arguments.finish.force)
     return errors_of_buckets("no import was finished", check.errors);
   PREDA_TRY(const api::ImportList list, compare_imports(client, buckets, arguments.finish));
   PREDA_CHECK(print_import_differences(client, list.imports));
-  return conclude_finish(list.imports, arguments, std::move(check.errors));
+  return conclude_finish(list.imports, arguments, std::move(check));
 }
 
 CommandResult<void> import_differences(const ImportArguments& arguments) {

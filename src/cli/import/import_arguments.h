@@ -25,6 +25,7 @@ struct ImportArguments {
   std::string keys_file;
   std::optional<std::string> rate;
   std::optional<std::uint32_t> requests;
+  std::optional<std::uint64_t> versions_max;
   bool ignores_etags = false;
   bool follows_emptied = false;
   bool is_quick = false;

@@ -124,7 +124,7 @@ class ImportCommandTree {
                     "Keep all versions that the source has deleted")
         ->excludes("--accept-deletes");
     add_finish_flag(*app, "--accept-lost-settings", parsed_->finish.accept_lost_settings,
-                    "Accept differences of bucket settings, but not of objects");
+                    "Accept differences of the kind `setting`, but no failed or skipped object");
     app->add_flag("--ignore-new-buckets", parsed_->ignores_new_buckets,
                   "Do not check the source for buckets that have no import");
     app->footer(
@@ -143,6 +143,8 @@ class ImportCommandTree {
                         "Remove the versions that the source has deleted so far, to free space",
                         import_accept_deletes);
     add_one_bucket(*app);
+    app->add_option("--max-versions", parsed_->versions_max,
+                    "Remove nothing if the source has deleted more versions than this");
     app->add_flag("--yes", parsed_->is_confirmed, "Confirm the removal, which cannot be undone");
   }
 

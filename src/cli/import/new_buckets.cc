@@ -36,26 +36,28 @@ void check_imported_source(ImportClient& client, ImportedSource& source, NewBuck
   for (const api::BucketImport* import : source.finishing) {
     if (listed.contains(import->source_bucket)) continue;
     const bool is_required = import->all_buckets && !source.continues;
-    const auto list = client.call(api::kListImportSiblings, {import->bucket});
-    if (!list && is_required)
-      check.errors.push_back(fmt::format("cannot check {} for new buckets: {}", import->endpoint,
-                                         list.error().message));
-    if (!list) return;
+    const auto report = [&](const std::string& text, const char* advice) {
+      check.is_complete = false;
+      if (is_required)
+        check.errors.push_back(text + advice);
+      else
+        fmt::print(stderr, "warning: {}\n", printable(text));
+    };
+    const auto list = client.call(api::kListImportSourceBuckets, {import->bucket});
+    if (!list) {
+      report("cannot check the source for new buckets: " + list.error().message,
+             ". Then repeat this command, or omit the check with --ignore-new-buckets");
+      return;
+    }
     std::vector<std::string> missing;
     for (const std::string& name : list->buckets) {
       listed.insert(name);
       if (source.known.insert(name).second) missing.push_back(name);
     }
-    if (missing.empty()) continue;
-    const std::string text = new_buckets_text(import->endpoint, std::move(missing));
-    if (!is_required) {
-      fmt::print(stderr, "warning: {}\n", printable(text));
-      continue;
-    }
-    check.has_new_buckets = true;
-    check.errors.push_back(text +
-                           ". Repeat `predastore import start` to add new buckets, or leave them "
-                           "out with --ignore-new-buckets");
+    if (!missing.empty())
+      report(new_buckets_text(import->endpoint, std::move(missing)),
+             ". Repeat `predastore import start` to add new buckets, or leave them out with "
+             "--ignore-new-buckets");
   }
 }
 

@@ -10,7 +10,7 @@ namespace predastore::cli {
 struct NewBucketCheck {
   // About sources that are imported as a whole, and whose last imports are about to finish.
   std::vector<std::string> errors;
-  bool has_new_buckets = false;  // false: the errors are only about lists that could not be read
+  bool is_complete = true;  // every bucket of the sources has an import
 };
 
 // Searches the sources of `finishing` for buckets without an import. Prints a warning about those

@@ -49,6 +49,7 @@ Task<Result<void>> store_finish_request(ControlContext context, BucketImport* im
   request.id = std::max(import->spec->finish.id, import->progress.finish_id) + 1;
   ImportSpec spec = *import->spec;
   spec.finish = request;
+  if (request.keeps_deleted) spec.removal = {};
   ImportStore store{context.meta};
   PREDA_CO_CHECK(
       co_await store.replace_spec(import->bucket, *import->spec, spec, context.deadline()));
@@ -192,7 +193,8 @@ Task<Result<BucketImport>> request_removal(ControlContext context, std::string b
   ImportSpec spec = *import.spec;
   if (spec.removal.id > import.progress.removal_id && spec.removal.accepted == accepted)
     co_return import;
-  spec.removal = {std::max(spec.removal.id, import.progress.removal_id) + 1, accepted};
+  spec.removal = {std::max(spec.removal.id, import.progress.removal_id) + 1, accepted,
+                  import.progress.removed() + accepted};
   ImportStore store{context.meta};
   PREDA_CO_CHECK(co_await store.replace_spec(bucket, *import.spec, spec, context.deadline()));
   import.spec = std::move(spec);

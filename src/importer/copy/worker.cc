@@ -12,7 +12,7 @@ namespace {
 
 // With so many loops, the home loop is left to the metadata and the drives, as it is by S3.
 constexpr std::size_t kLoopsToSpareHome = 4;
-constexpr Duration kSpendBudgetsTimeout = 2s;  // a shutdown waits for it
+constexpr Duration kLegacyRemovalsTimeout = 2s;  // a shutdown waits for it
 
 Task<std::unique_ptr<LoopWorker>> make_loop_worker(LocalStore store,
                                                    std::shared_ptr<SharedCount> shares) {
@@ -104,7 +104,7 @@ Task<Result<void>> Worker::run_once() {
   }
   // The next run continues after a failure.
   ImportStore store{meta_};
-  (void)co_await store.spend_removal_budgets(home_clock_.now() + kSpendBudgetsTimeout);
+  (void)co_await store.disable_legacy_removals(home_clock_.now() + kLegacyRemovalsTimeout);
   co_return Result<void>{};
 }
 

@@ -96,6 +96,7 @@ Task<Result<void>> BucketRun::open() {
     progress_.running_finish_id = spec_.finish.id;
     progress_.finish_error.clear();
     progress_.lacks_consent = false;
+    progress_.cutover_limit.reset();
     enter(kLastPass);
   }
   if (progress_.cursor.empty()) enter(progress_.phase);
@@ -111,7 +112,7 @@ Task<Result<void>> BucketRun::work() {
   }
   PREDA_CO_CHECK(co_await make_pass());
   if (progress_.phase == kLastPass) {
-    if (!spec_.finish.is_dry_run && marked_fate() == MarkedFate::undecided)
+    if (!spec_.finish.is_dry_run && marked_action() == MarkedAction::undecided)
       co_return co_await reject_finish();
     progress_.accepted_settings = 0;
     progress_.difference_count = 0;
@@ -154,6 +155,7 @@ PassOptions BucketRun::pass_options() const {
       .checks_etags = spec_.checks_etags,
       .verifies_bytes = options.mode == PassMode::compare && spec_.finish.verifies_bytes};
   options.import_started_ms = progress_.started_ms;
+  options.keeps_marked = marked_action() == MarkedAction::keep;
   options.after_key = from_hex(progress_.cursor).value_or(std::string{});
   options.unlisted_keys.insert(spec_.unlisted_keys.begin(), spec_.unlisted_keys.end());
   return options;
@@ -246,7 +248,7 @@ Task<Result<void>> BucketRun::reject_finish() {
 Task<Result<void>> BucketRun::serve_removal_request() {
   PREDA_CO_CHECK(co_await copy_settings(SettingsStage::during_import));
   enter(progress_.phase);  // the interrupted pass has counted versions that are now removed
-  PREDA_CO_TRY(const auto failures, co_await remove_marked(spec_.removal.accepted));
+  PREDA_CO_TRY(const auto failures, co_await remove_marked(spec_.removal.limit));
   progress_.removal_id = spec_.removal.id;
   progress_.removal_error.clear();
   if (!failures.empty()) {
@@ -257,15 +259,12 @@ Task<Result<void>> BucketRun::serve_removal_request() {
 }
 
 // The only way in which an import deletes versions. Returns what has kept it from removing all.
-Task<Result<std::vector<Difference>>> BucketRun::remove_marked(Amount accepted) {
+Task<Result<std::vector<Difference>>> BucketRun::remove_marked(Amount limit) {
   if (!marks_.covers_bucket()) {
     PREDA_CO_CHECK(co_await sweep(PassMode::mark));
   }
-  Amount limit{progress_.versions_removed, progress_.bytes_removed};
-  limit += accepted;
   for (;;) {
-    Amount total{progress_.versions_removed, progress_.bytes_removed};
-    total += marks_.amount();
+    const Amount total = progress_.removed() + marks_.amount();
     if (total.exceeds(limit)) co_return std::vector<Difference>(1, further_deletes());
     const bool is_last = marks_.contains_all();
     PREDA_CO_TRY(auto failures, co_await sweep(PassMode::remove));
@@ -280,6 +279,8 @@ Task<Result<std::vector<Difference>>> BucketRun::sweep(PassMode mode) {
   PassOptions options = pass_options();
   options.mode = mode;
   options.after_key.clear();
+  // A forgotten client can also write during the removal.
+  options.expects_no_changes = progress_.phase == kComparing && progress_.difference_count == 0;
   pass_ = std::make_unique<Pass>(env_, target_.meta, *source_, pool_, marks_, std::move(options));
   std::optional<Result<void>> passed;
   tasks_.spawn(run_pass(&passed));
@@ -317,10 +318,11 @@ bool BucketRun::may_open() const {
 // Removals are final, and the deferred settings can expire objects, so both apply only to a bucket
 // that is about to open.
 Task<Result<void>> BucketRun::conclude_comparison() {
-  progress_.lacks_consent = marked_fate() == MarkedFate::undecided;
-  if (may_open() && marked_fate() == MarkedFate::removed && progress_.marked.versions > 0) {
-    PREDA_CO_TRY(auto failures, co_await remove_marked(progress_.marked));
-    progress_.pass.marked = progress_.marked;  // for a turn that resumes here
+  progress_.lacks_consent = marked_action() == MarkedAction::undecided;
+  if (may_open() && marked_action() == MarkedAction::remove && progress_.marked.versions > 0) {
+    if (!progress_.cutover_limit) progress_.cutover_limit = progress_.removed() + progress_.marked;
+    PREDA_CO_CHECK(co_await save());
+    PREDA_CO_TRY(auto failures, co_await remove_marked(*progress_.cutover_limit));
     add_differences(std::move(failures));
   }
   if (may_open()) {

@@ -39,7 +39,7 @@ class BucketRun {
   Task<void> count_source();
   Task<Result<void>> reject_finish();
   Task<Result<void>> serve_removal_request();
-  Task<Result<std::vector<Difference>>> remove_marked(Amount accepted);
+  Task<Result<std::vector<Difference>>> remove_marked(Amount limit);
   Task<Result<std::vector<Difference>>> sweep(PassMode mode);
   bool may_open() const;
   Task<Result<void>> conclude_comparison();
@@ -52,7 +52,7 @@ class BucketRun {
   Task<Result<void>> save();
   bool is_finishing() const { return spec_.finish.id > progress_.finish_id; }
   bool is_removing() const { return spec_.removal.id > progress_.removal_id; }
-  MarkedFate marked_fate() const { return fate_of_marked(spec_, spec_.finish, progress_); }
+  MarkedAction marked_action() const { return action_for_marked(spec_, spec_.finish, progress_); }
   Instant deadline() const;
   std::int64_t now_ms() const;
 

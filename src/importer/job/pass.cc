@@ -146,6 +146,7 @@ Task<Result<void>> Pass::add_key(SourceKey found, std::vector<LocalVersion> loca
     tasks = plan_key(found.versions, local, options_.mode == PassMode::compare);
   }
   if (is_hidden_since(found.versions, options_.import_started_ms)) of_key.counts.hidden = 1;
+  report_shadowed(found, local, of_key);
   if (!found.skip_reason.empty() && copies())
     count({kCopyAction, {found.key}}, {kSkipped, found.skip_reason}, of_key);
   for (VersionTask& task : tasks) {
@@ -173,6 +174,9 @@ Task<Result<void>> Pass::add_key(SourceKey found, std::vector<LocalVersion> loca
 
 // This and the next return whether a worker must run the task.
 bool Pass::prepare_copy(const VersionTask& task, Tally& tally) const {
+  if (options_.expects_no_changes)
+    tally.differences.push_back(
+        difference_of(kChanged, task.version, "was written at the source after the comparison"));
   if (!copies()) return false;
   const Result<void> importable = check_importable(task.version);
   if (importable || task.action != kCopyAction) return true;
@@ -195,9 +199,24 @@ bool Pass::prepare_delete(VersionTask& task, const SourceVersion& deleted, Tally
 void Pass::mark(const SourceVersion& version, Tally& tally) {
   marks_.add(version);
   tally.counts.marked += {1, version.size_bytes};
-  if (compares() && previous_.contains_all() && !previous_.contains(version))
+  if ((compares() || options_.expects_no_changes) && previous_.contains_all() &&
+      !previous_.contains(version))
     tally.differences.push_back(
         difference_of(kChanged, version, "was deleted at the source after the last pass"));
+}
+
+// The source has restored an object by deleting a newer version or a delete marker.
+void Pass::report_shadowed(const SourceKey& found, const std::vector<LocalVersion>& local,
+                           Tally& tally) const {
+  if (!options_.keeps_marked || !compares() || options_.mode == PassMode::report_changes) return;
+  if (local.empty() || found.versions.empty() || found.versions.front().is_delete_marker) return;
+  const SourceVersion& current = local.front().version;
+  if (std::ranges::count(found.versions, current.version_id, &SourceVersion::version_id) > 0)
+    return;
+  tally.differences.push_back(difference_of(
+      kContent, current,
+      "was deleted at the source, and hides the source's current version here. If you keep it with "
+      "--force, delete it before a lifecycle rule expires that version"));
 }
 
 bool Pass::copies() const {

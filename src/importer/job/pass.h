@@ -29,6 +29,8 @@ struct PassOptions {
   std::set<std::string> unlisted_keys;
   PassMode mode = PassMode::copy;
   std::int64_t import_started_ms = 0;
+  bool keeps_marked = false;        // the bucket will open with them
+  bool expects_no_changes = false;  // a pass that copies nothing reports them
 };
 
 // One walk over both listings of a bucket. It turns their differences into orders, and the results
@@ -64,6 +66,8 @@ class Pass {
   bool prepare_copy(const VersionTask& task, Tally& tally) const;
   bool prepare_delete(VersionTask& task, const SourceVersion& deleted, Tally& tally);
   void mark(const SourceVersion& version, Tally& tally);
+  void report_shadowed(const SourceKey& found, const std::vector<LocalVersion>& local,
+                       Tally& tally) const;
   bool copies() const;
   bool compares() const;
   bool is_batch_full() const;
