@@ -43,7 +43,7 @@ export function ImportDetails({ list, item }: ImportProps) {
           <Message text={item.error} />
         </Notice>
       )}
-      {item.active && item.finish_error && (
+      {item.active && item.finish_error && !item.finish_lacked_consent && (
         <Notice tone="danger" title="The last attempt to finish could not compare both sides">
           <Message text={item.finish_error} />
         </Notice>
