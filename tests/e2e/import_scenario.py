@@ -37,7 +37,7 @@ class Scenario(JoinedClusterTest):
             log("catch up")
             self.importer.run("status", "--wait")
         log("finish")
-        finished = self.importer.query("finish", "--verify", "bytes")
+        finished = self.importer.query("finish", "--verify", "bytes", "--accept-deletes")
         self.assertEqual(finished["differences"], [])
         phases = {each["bucket"]: each["phase"] for each in finished["imports"]}
         self.assertEqual(phases, dict.fromkeys(BUCKETS, "finished"))

@@ -155,9 +155,15 @@ class Imports(ConsoleTest):
         expect(page.get_by_text("3.raw")).to_be_visible()
         expect(page.get_by_text(READ_ONLY)).to_have_count(0)
 
-    def test_4_an_error_of_the_source_is_shown(self) -> None:
+    def test_4_deletes_and_an_error_of_the_source_are_shown(self) -> None:
         self.importer.run("start", "reports", "--wait")
-        page = self.open("imports")
+        self.importer.source.delete("reports", "a.csv")
+        self.importer.run("finish", "reports", code=1)
+        page = self.open("imports/reports")
+        expect(fact(page, "Deleted at source, kept here")).to_have_text("1 version (4 B)")
+        expect(page.get_by_text("may hold the only copy")).to_be_visible()
+        self.importer.run("accept-deletes", "reports", "--yes")
+        go(page, "imports")
         expect(row(page, "photos")).to_contain_text("Finished")
         key = self.importer.source.access_key
         self.old.run("key", "disable", key, "--dir", self.old.dir)

@@ -93,9 +93,11 @@ class SourceFaults(ImportTest):
             for bucket in changes:
                 self.source.delete(bucket, "k5", self.source.versions(bucket)[-1].version_id)
             imports = self.importer.query("status", *changes, "--wait", code=None)["imports"]
+            for bucket in changes:
+                self.importer.run("accept-deletes", bucket, "--yes")
         for each in imports:
             self.assertLess(each["last_pass"]["versions"], 5, "the proxy changed no listing")
-            self.assertEqual(each["versions_removed"], 1, each["bucket"])
+            self.assertEqual(each["deleted_versions"], 1, each["bucket"])
             self.assert_imported(each["bucket"])
 
     def test_a_key_that_is_not_utf8_is_skipped_and_reported(self) -> None:
@@ -144,19 +146,20 @@ class SourceFaults(ImportTest):
     def test_a_source_bucket_that_was_created_again_is_followed_only_on_request(self) -> None:
         buckets = [self.create_source("new-plain"), self.create_source("new-history", "Enabled")]
         self.importer.run("start", *buckets, "--wait")
-        before = [self.copy.versions(bucket) for bucket in buckets]
+        before = [set(self.keys(bucket)) for bucket in buckets]
         for bucket, versioning in zip(buckets, ("", "Enabled"), strict=True):
             self.delete_source(bucket)
             self.source.create_bucket(bucket, versioning)
             self.source.put(bucket, "a-new-object", b"new")
             self.source.put(bucket, "k1", b"has the key of an imported object")
 
-        for bucket in buckets:
-            done = self.importer.run("finish", bucket, "--force", code=1)
-            self.assertIn("none of the imported versions", done.stderr)
-        self.assertEqual([self.copy.versions(bucket) for bucket in buckets], before)
+        for bucket, keys, count in zip(buckets, before, (5, 6), strict=True):
+            done = self.importer.run("finish", bucket, code=1)
+            self.assertIn(f"only copy of {count} versions", done.stderr)
+            self.assertLessEqual(keys, set(self.keys(bucket)))
 
-        self.importer.run("start", *buckets, "--follow-emptied")
+        imports = self.importer.query("start", *buckets, "--follow-emptied", "--wait")["imports"]
+        self.assertEqual([each["versions_removed"] for each in imports], [0, 0])
         self.assertEqual(self.finish(*buckets, code=0), [])
         for bucket in buckets:
             self.assert_imported(bucket)
@@ -186,33 +189,8 @@ class SourceFaults(ImportTest):
             self.source.create_bucket(bucket, "Enabled")
             self.source.put(bucket, "written-later", b"new")
 
-        error = wait_for("an error", lambda: self.importer.status(bucket)["error"], TIMEOUT)
-        self.assertIn("none of the imported versions", error)
-        self.assertEqual(self.keys(bucket), [f"k{number:02}" for number in range(32)])
-
-    def test_a_source_bucket_that_is_emptied_gradually_takes_at_most_a_tenth(self) -> None:
-        bucket, old = "emptied-slowly", [f"old{number:03}" for number in range(150)]
-        self.source.create_bucket(bucket)
-        for key in old:
-            self.source.put(bucket, key, b"data")
-        self.importer.run("start", bucket, "--wait")
-        # Every pass finds an imported version at the source, at last one of the new ones.
-        for first, end, code in ((0, 8, 0), (8, 149, 1), (149, 150, 1)):
-            self.source.put(bucket, f"new{first}", b"data")
-            for key in old[first:end]:
-                self.source.delete(bucket, key)
-            status = self.importer.query("status", bucket, "--wait", code=code)["imports"][0]
-        kept = [key for key in self.keys(bucket) if key in old]
-        self.assertIn(len(kept), range(150 - 15 - 3, 150 - 8 + 1))
-        self.assertEqual(status["stored_versions"], len(kept) + 3)
-        warning = f"only copy of {len(kept)} versions .* {150 - len(kept)} had been removed"
-        self.assertRegex(self.importer.run("status", bucket).stdout, warning)
-        self.assertEqual(self.finish(bucket, code=1), [("failed", key) for key in kept])
-
-        self.importer.run("start", bucket, "--follow-emptied")
-        self.assertIn("follows any number of deletes", self.importer.run("status", bucket).stdout)
-        self.assertEqual(self.finish(bucket, code=0), [])
-        self.assert_imported(bucket)
+        self.assertIn("only copy of 32 versions", self.importer.run("finish", bucket, code=1).stderr)
+        self.assertEqual(self.keys(bucket), [*(f"k{n:02}" for n in range(32)), "written-later"])
 
 
 if __name__ == "__main__":

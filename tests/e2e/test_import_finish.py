@@ -26,7 +26,7 @@ class Comparison(ImportTest):
                 self.source.delete(bucket, "k5")
             self.assertEqual(set(finish.result()), {("changed", k) for k in ("added", "k1", "k5")})
         self.assert_closed(bucket)
-        self.assertEqual(self.finish(bucket, code=0), [])
+        self.assertEqual(self.finish(bucket, "--accept-deletes", code=0), [])
         self.assert_imported(bucket)
         self.assert_open(bucket)
 
@@ -78,8 +78,18 @@ class Comparison(ImportTest):
             lock = {"Mode": mode, "RetainUntilDate": until}
             s3.put_object_retention(**ids[key], Retention=lock, BypassGovernanceRetention=True)
 
-        self.assertEqual(self.finish(bucket, code=0), [])
+        self.assertEqual(self.finish(bucket, "--accept-deletes", code=0), [])
         self.assert_imported(bucket)
+
+    @minio_server.needs_minio
+    def test_leading_slashes_work_as_at_minio_and_the_plan_recommends_the_profile(self) -> None:
+        self.source.create_bucket("slashes")
+        self.source.put("slashes", "/a/b", b"data")
+        self.assertIn("--minio-profile on", self.importer.run("plan", "slashes").stdout)
+        self.importer.run("start", "slashes")
+        self.assertEqual(self.finish("slashes", code=0), [])
+        self.assertEqual(self.keys("slashes"), ["a/b"])
+        self.assertEqual(self.copy.call("GET", "slashes", "/a/b").body, b"data")
 
     @minio_server.needs_minio
     def test_keys_that_minio_does_not_list_are_imported_from_a_file(self) -> None:
