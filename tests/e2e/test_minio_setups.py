@@ -205,9 +205,12 @@ class Setups(unittest.TestCase):
         secret = "A" * 43 + "="
         self.start(*ROOT, f"--env=MINIO_KMS_SECRET_KEY=app-key:{secret}",
                    "--env=MINIO_API_CORS_ALLOW_ORIGIN=https://app.test,https://admin.test",
+                   "--env=MINIO_KMS_AUTO_ENCRYPTION=on",
                    "--env=MINIO_NOTIFY_WEBHOOK_ENABLE_APP=on", self.image, "server", "/data",
                    health=CURL)
-        self.run_mc("mc mb store/files; mc encrypt set sse-kms app-key store/files")
+        self.run_mc("mc mb store/files store/other; mc encrypt set sse-kms app-key store/files")
+        self.assert_stores(sdk(), "other")
+        self.assertIn("x-amz-server-side-encryption", sdk().stat_object("other", "file").metadata)
         self.assert_stores(sdk(), "files")
         headers = sdk().stat_object("files", "file").metadata
         self.assertIn("app-key", headers["x-amz-server-side-encryption-aws-kms-key-id"])

@@ -128,7 +128,7 @@ class MinioStartup(DeclaredServerTest):
         self.assertIn("MINIO_KMS_SECRET_KEY: must be NAME:KEY", self.log())
         self.assertNotIn("hunter22", self.log())
 
-    def test_unusable_directories_are_rejected_before_any_write(self):
+    def test_unusable_setups_are_rejected_before_any_write(self):
         for path in ("plain/uploads", "filled/uploads", "upper/Uploads", "own/keyring", "certs"):
             (self.base / path).mkdir(parents=True)
         (self.base / "filled/uploads/photo.png").touch()
@@ -141,6 +141,8 @@ class MinioStartup(DeclaredServerTest):
                 (["upper"], MINIO_KEY, 'such as "Uploads"'),
                 (["own"], MINIO_KEY, 'such as "keyring"'),
                 (["-S", "certs"], MINIO_KEY, "certs/private.key"),
+                ([], IMAGE | {"MINIO_CONFIG_ENV_FILE": "config.env"}, "no root key is set"),
+                ([], IMAGE | {"PREDASTORE_ROOT_PASSWORD": "password"}, "no root key is set"),
                 ([], IMAGE | {"MINIO_ROOT_PASSWORD": "password"}, "MINIO_ROOT_USER must be set")):
             with self.subTest(words):
                 done = self.execute([BINARY, "server", *words], self.local | variables)

@@ -6,7 +6,7 @@
 #include "cli/server/server_settings.h"
 
 // Setups for MinIO create a bucket with `mkdir DIR/NAME`. The directory only declares the bucket:
-// the server neither writes to it nor removes it.
+// its objects are not stored there. DIR/data also becomes the data directory of a new node.
 namespace predastore::cli {
 
 // The sorted names of the subdirectories that declare a bucket. None unless the setup is for MinIO.

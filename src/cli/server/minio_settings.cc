@@ -29,6 +29,38 @@ bool has_minio_defaults(const ServerFlags& flags, Variables& variables) {
   return variables.get(kMinioDefaultsVariable) == "on" && flags.config_file.empty();
 }
 
+// An operator who tried to set a root key must not get the public one instead.
+Result<void> check_no_key_was_intended(Variables& variables) {
+  NamedValue unread{"MINIO_CONFIG_ENV_FILE"};
+  if (variables.get(unread.name).empty()) unread.name.clear();
+  for (const auto& [name, meant] : variables.misspellings()) {
+    if (meant.find("_ROOT_") != std::string::npos || meant.starts_with("MINIO_SECRET_KEY"))
+      unread.name = name;
+  }
+  if (unread.name.empty()) return {};
+  return unread.invalid(
+      "this variable is not supported, and no root key is set. Set MINIO_ROOT_USER and "
+      "MINIO_ROOT_PASSWORD");
+}
+
+// A variable that is not loaded is reported as ignored.
+Result<void> load_minio_encryption(Variables& variables, node::StartupOptions& startup) {
+  if (startup.minio.has_image_defaults && !startup.encrypts_by_default.has_value()) {
+    PREDA_TRY(const NamedValue mode, variables.load({"MINIO_KMS_AUTO_ENCRYPTION"}));
+    if (!mode.text.empty() && mode.text != "on" && mode.text != "off")
+      return mode.invalid("must be on or off");
+    if (mode.text == "on") startup.encrypts_by_default = true;
+  }
+  if (!startup.root_key) return {};
+  // Earlier releases ignored this variable, so it must not prevent a start.
+  if (auto name = load_master_key_name(variables)) {
+    startup.minio.master_key_name = *std::move(name);
+  } else {
+    telemetry::log_warn("ignored an invalid MinIO setting", {{"reason", name.error().detail}});
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<void> load_minio_settings(const ServerFlags& flags, Variables& variables,
@@ -39,21 +71,20 @@ Result<void> load_minio_settings(const ServerFlags& flags, Variables& variables,
   node::MinioStartup& minio = settings.startup.minio;
   minio.has_image_defaults = has_minio_defaults(flags, variables);
   if (minio.has_image_defaults && !settings.startup.root_key) {
+    PREDA_CHECK(check_no_key_was_intended(variables));
     settings.startup.root_key = node::RootKey{node::kMinioDefaultKey, node::kMinioDefaultKey};
     minio.supplies_root_key = true;
     minio.uses_default_key = true;
   }
   settings.certs_directory = certs_directory_of(flags, variables);
   PREDA_CHECK(load_certs_directory(settings.certs_directory, settings.startup));
+  if (!flags.certs_directory.empty() && settings.startup.s3_tls_certificate_file.empty())
+    telemetry::log_warn(
+        "ignored --certs-dir, because it has no public.crt and private.key for HTTPS",
+        {{"directory", flags.certs_directory}});
   PREDA_TRY(const NamedValue origins, variables.load({"MINIO_API_CORS_ALLOW_ORIGIN"}));
   if (!origins.text.empty()) minio.cors_origins = origins.items();
-  // Earlier releases ignored this variable, so it must not prevent a start.
-  if (auto name = load_master_key_name(variables)) {
-    minio.master_key_name = *std::move(name);
-  } else {
-    telemetry::log_warn("ignored an invalid MinIO setting", {{"reason", name.error().detail}});
-  }
-  return {};
+  return load_minio_encryption(variables, settings.startup);
 }
 
 std::string certs_directory_of(const ServerFlags& flags, Variables& variables) {

@@ -19,6 +19,7 @@
 #include "model/rs_scheme.h"
 #include "node/drives/new_drive.h"
 #include "node/drives/saved_files.h"
+#include "telemetry/log.h"
 
 namespace predastore::cli {
 namespace {
@@ -145,6 +146,11 @@ Result<node::Config> create_node(const ServerSettings& settings, DriveSurvey& su
                             directory == directories.front()));
   }
   FirstNode wanted;
+  if (std::ranges::count(buckets, wanted.data_dir) > 0)
+    telemetry::log_warn(
+        "used the directory of a bucket as the data directory. It stores all buckets, so never "
+        "delete it",
+        {{"directory", directories.front() + "/" + wanted.data_dir}});
   wanted.expected_entries = expected_entries(settings, directories.front(), buckets);
   wanted.directory = directories.front();
   wanted.more_drives.assign(directories.begin() + 1, directories.end());

@@ -70,9 +70,8 @@ Task<Result<void>> MinioSetup::initialize_new_cluster() {
 }
 
 Task<Result<void>> MinioSetup::finish() {
-  // Without any declaration, the S3 port opens before the metadata is available.
-  if (!node_.config().startup.root_key && wanted_.master_key_name.empty() && !wanted_.cors_origins)
-    co_return Result<void>{};
+  // Without a declared key, the S3 port must not wait for the metadata.
+  if (!node_.config().startup.root_key) co_return Result<void>{};
   PREDA_CO_TRY(const auto state, co_await node_.access().latest(deadline()));
   const bool has_profile = state->options().has_minio_profile;
   // An existing cluster changes only if its operator has chosen the profile or the image.
