@@ -28,7 +28,7 @@ DEFAULT_KEY = ("minioadmin", "minioadmin")
 ROOT = (f"--env=MINIO_ROOT_USER={KEY[0]}", f"--env=MINIO_ROOT_PASSWORD={KEY[1]}")
 RUN = ("run", "--network=host", "--http-proxy=false", *containers.CGROUP_OPTIONS)
 URL = "http://127.0.0.1:9000"
-MC_READY = json.dumps(["CMD", "mc", "ready", "local"])
+MC_READY = "mc ready local"
 CURL = "curl -f http://localhost:9000/minio/health/live"
 DATA = bytes(range(256)) * 400
 
