@@ -213,6 +213,8 @@ predastore_folder(importer USES s3 s3client lifecycle kms repair object access m
                   LINKS Boost::json ${PUGIXML_LIBRARY} PkgConfig::LIBZIP TEST_USES kv)
 predastore_folder(admin USES importer activity backup cluster kms lifecycle object repair access meta shard http crypto model env telemetry LINKS Boost::json
                   ${PROMETHEUS_LIBRARY})
+predastore_folder(minio_admin USES admin iam importer s3 cluster access crypto model env
+                  LINKS Boost::json OpenSSL::Crypto PkgConfig::ARGON2)
 include(${CMAKE_SOURCE_DIR}/console/embed.cmake)
 predastore_folder(console USES admin iam s3 s3client access meta http crypto model env telemetry LINKS predastore_console_files
                   PkgConfig::ISAL TEST_USES kv)
@@ -223,7 +225,7 @@ if(PREDASTORE_SANITIZE)
   endforeach()
 endif()
 # assembly and tools
-predastore_folder(node USES console admin importer iam s3 kms journal backup cluster repair object access chunk meta shard raft rpc net http kv crypto model env telemetry)
+predastore_folder(node USES console minio_admin admin importer iam s3 kms journal backup cluster repair object access chunk meta shard raft rpc net http kv crypto model env telemetry)
 predastore_folder(sim LONG_TESTS USES node)
 predastore_folder(cli READS_TIMES USES node http shard LINKS Boost::json)
 

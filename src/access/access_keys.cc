@@ -77,7 +77,15 @@ Task<Result<void>> AccessKeys::create(AccessKey key, Instant deadline) {
 
 Task<Result<void>> AccessKeys::put(AccessKey key, Instant deadline) {
   Edit edit = [&](Transaction& transaction) -> Result<void> {
-    if (!get_key(transaction.state(), key.id)) return create_root_key(transaction, key);
+    const auto stored = get_key(transaction.state(), key.id);
+    if (!stored) return create_root_key(transaction, key);
+    // With MinIO's admin API, tenants and users choose the ids of their keys.
+    if ((*stored)->key().account() != transaction.state().first_account().id ||
+        (*stored)->key().is_service_account())
+      return make_error(ErrorCode::InvalidArgument,
+                        "cannot use " + key.id +
+                            " as the root key: it is a service account, or belongs to another "
+                            "account. Choose another id");
     PREDA_CHECK(modify_key(transaction, key.id, key.secret, key.is_enabled));
     return {};
   };

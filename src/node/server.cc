@@ -220,6 +220,7 @@ class Process {
     S3Service::Options options;
     options.connections_max = files_.s3_connections;
     options.audit = audit_.gateway_hook();
+    options.dispatcher = &admin_api_->dispatcher();
     if (!config_.s3_tls_certificate_file.empty()) {
       s3_certificate_ = std::make_unique<cluster::CertificateFiles>(
           env_, "S3", config_.s3_tls_certificate_file, config_.s3_tls_key_file);

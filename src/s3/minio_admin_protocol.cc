@@ -5,6 +5,8 @@
 #include <utility>
 #include <variant>
 
+#include "base/text.h"
+#include "base/utf8.h"
 #include "s3/gateway_trace.h"
 #include "s3/router.h"
 #include "s3/throttling/paced_exchange.h"
@@ -14,6 +16,10 @@ namespace {
 
 constexpr std::size_t kMinioAdminBodyMaxBytes = std::size_t{128} << 10;
 constexpr std::string_view kMinioAdminListParameters = "user users userDNs group policy";
+
+bool has_payload_hash(const http::RequestHead& head) {
+  return from_hex(head.headers.get("x-amz-content-sha256")).value_or("").size() == 32;
+}
 
 S3Error minio_admin_body_error(const RequestBody& body) {
   const std::optional<AuthError>& failure = body.failure();
@@ -36,11 +42,13 @@ Task<S3Result<bool>> Gateway::is_minio_admin(const http::RequestHead& head) {
       bucket_of_host(head.headers.get("host"), options_.domains))
     co_return false;
   if (authorization.find("//s3/aws4_request") != std::string_view::npos) co_return true;
+  // Admin clients sign their bodies. The console, which signs a browser's requests, does not.
+  if (!has_payload_hash(head)) co_return false;
   const Instant deadline = services_.env.clock.now() + options_.auth_timeout;
   const std::string name = "minio";
   const auto bucket = co_await authorizer_.find_bucket(name, Freshness::current, deadline);
   if (!bucket && bucket.error().code != S3Code::NoSuchBucket) co_return bucket.error();
-  co_return !bucket || *bucket == nullptr;
+  co_return !bucket;
 }
 
 Task<S3Result<MinioAdminRequest>> Gateway::read_minio_admin(http::Exchange& exchange,
@@ -55,6 +63,9 @@ Task<S3Result<MinioAdminRequest>> Gateway::read_minio_admin(http::Exchange& exch
   auto& authenticated = *std::get<std::unique_ptr<AuthenticatedRequest>>(outcome);
   trace.caller = authenticated.signer().credential;
   PREDA_CO_CHECK(throttle(trace));
+  if (!has_payload_hash(head))
+    co_return S3Error{S3Code::InvalidRequest,
+                      "An admin request must have the hash of its body in x-amz-content-sha256."};
   const Result<Buffer> body = co_await authenticated.body().read_all(kMinioAdminBodyMaxBytes);
   if (!body) co_return minio_admin_body_error(authenticated.body());
   trace.bytes_in = body->size();
@@ -98,7 +109,7 @@ Task<S3Result<Reply>> Gateway::serve_minio_admin(http::Exchange& exchange, Trace
   if (!response.error_code.empty()) {
     boost::json::object error;
     error["Code"] = response.error_code;
-    error["Message"] = reply.body;
+    error["Message"] = to_valid_utf8(reply.body);
     error["Resource"] = exchange.request().path();
     error["RequestId"] = trace.request_id;
     reply.body = boost::json::serialize(error);

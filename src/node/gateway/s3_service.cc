@@ -8,6 +8,7 @@
 #include "env/call_on.h"
 #include "iam/service.h"
 #include "kms/key_service.h"
+#include "minio_admin/service.h"
 #include "node/config/console_config.h"
 #include "node/gateway/activity_hooks.h"
 #include "node/gateway/loop_store.h"
@@ -95,6 +96,8 @@ S3Loop::Parts S3Service::parts(const Options& options, s3::Services services,
   gateway.on_decided = options.audit;
   gateway.rate_limiter = rate_limiter_;
   gateway.query_service = iam::make_service(services.env, identities, provider_keys_);
+  gateway.minio_admin_service = minio_admin::make_service(
+      {services.env, identities, admin_keys_, {env_.clock, *options.dispatcher, node_.view()}});
   s3::AccessLogOptions log;
   log.region = config().region;
   log.account_id = config().s3_account_id;
@@ -195,6 +198,7 @@ Task<Result<void>> S3Service::open_other(const Options* options, const OtherLoop
 
 // The one with the port first, so that the others get no more connections.
 Task<void> S3Service::stop(Instant deadline) {
+  admin_keys_.stop();
   TaskGroup stopping{env_.executor, env_.clock};
   if (own_) stopping.spawn(own_->stop(deadline));
   for (Other& other : others_) {

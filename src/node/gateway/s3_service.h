@@ -7,12 +7,17 @@
 #include <vector>
 
 #include "iam/oidc/provider_keys.h"
+#include "minio_admin/key_deriver.h"
 #include "node/config/config.h"
 #include "node/gateway/health.h"
 #include "node/gateway/s3_loop.h"
 #include "node/gateway/s3_metrics.h"
 #include "node/listen_address.h"
 #include "node/node.h"
+
+namespace predastore::admin {
+class Dispatcher;
+}
 
 namespace predastore::node {
 
@@ -30,6 +35,7 @@ class S3Service {
     std::optional<http::TlsServerOptions> tls;
     std::vector<OtherLoop> other_loops;
     std::function<void(const s3::DecidedRequest&)> audit;
+    admin::Dispatcher* dispatcher = nullptr;      // outlives this
     console::Backend* console_backend = nullptr;  // outlives this; null: the console is off
     std::size_t console_connections_max = 0;
   };
@@ -67,6 +73,7 @@ class S3Service {
   Environment env_;
   Node& node_;
   iam::oidc::ProviderKeys provider_keys_{env_};
+  minio_admin::KeyDeriver admin_keys_{env_, {}};
   S3Metrics metrics_;
   Health health_;
   // Of all loops.

@@ -1,0 +1,27 @@
+#pragma once
+
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "base/result.h"
+
+namespace predastore::minio_admin {
+
+struct PolicyDocument {
+  std::string original{};    // as MinIO's clients read and write it
+  std::string translated{};  // as IAM evaluates it
+};
+
+// As `import iam`, but a policy that would lose a part of its meaning is InvalidArgument.
+Result<PolicyDocument> translate_policy(std::string_view text);
+
+// An account stores a built-in policy when it first attaches it.
+struct BuiltInPolicy {
+  std::string name;
+  PolicyDocument document;
+};
+std::span<const BuiltInPolicy> built_in_policies();
+const BuiltInPolicy* find_built_in_policy(std::string_view name);
+
+}  // namespace predastore::minio_admin

@@ -1,0 +1,31 @@
+#include <cstddef>
+#include <cstdint>
+
+#include "access/policy/parse.h"
+#include "minio_admin/policy_documents.h"
+#include "minio_admin/requests.h"
+
+// The JSON bodies of all routes.
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  using namespace predastore;
+  using namespace predastore::minio_admin;
+  const std::string_view input{reinterpret_cast<const char*>(data), size};
+  const auto check_policy = [](std::string_view text) {
+    const auto document = translate_policy(text);
+    if (!document || document->translated.size() > access::policy::kDocumentMaxBytes) return;
+    PREDA_ASSERT(access::policy::parse_policy(document->translated, {}).has_value());
+  };
+  check_policy(input);
+  for (const auto& key : {parse_new_key_request(input), parse_key_update_request(input)}) {
+    if (key && key->policy) check_policy(*key->policy);
+  }
+  const auto user = parse_user_request(input);
+  PREDA_ASSERT(!user || !user->secret.empty());
+  const auto members = parse_members_request(input);
+  PREDA_ASSERT(!members || !members->group.empty());
+  const auto attachment = parse_attachment_request(input);
+  PREDA_ASSERT(!attachment || (!attachment->holder.empty() && !attachment->policies.empty()));
+  const auto quota = parse_quota_request(input);
+  PREDA_ASSERT(!quota || !user);
+  return 0;
+}
