@@ -33,8 +33,12 @@ std::vector<RawParameter> split_query(std::string_view query) {
   return parameters;
 }
 
-std::string join_query(std::vector<std::pair<std::string, std::string>> parameters) {
-  std::ranges::sort(parameters);
+std::string join_query(std::vector<std::pair<std::string, std::string>> parameters,
+                       bool sorts_values = true) {
+  if (sorts_values)
+    std::ranges::sort(parameters);
+  else
+    std::ranges::stable_sort(parameters, {}, &std::pair<std::string, std::string>::first);
   std::string joined;
   for (const auto& [name, value] : parameters) {
     if (!joined.empty()) joined += '&';
@@ -53,7 +57,8 @@ std::string raw_query(const SigV4Claim& claim, std::string_view query) {
     if (is_signature_parameter(claim, parameter.name)) continue;
     parameters.emplace_back(parameter.name, parameter.value);
   }
-  return join_query(std::move(parameters));
+  // `mc admin` signs the values of a repeated parameter in the order in which it sends them.
+  return join_query(std::move(parameters), !claim.region.empty());
 }
 
 // None when an escape is invalid.
