@@ -142,7 +142,7 @@ class Clients(OneServerTest):
         self.assertNotEqual(self.admin.edit_key("job", newStatus="on"), "ok")
         self.assertEqual([self.write(name) for name in names], [UNKNOWN_KEY] * 4)
         self.assertEqual(json.loads(self.admin.sdk.user_info("app"))["status"], "disabled")
-        self.iam.update_access_key(UserName="app", AccessKeyId="leaked", Status="Inactive")
+        self.cli("key", "disable", "leaked")
         self.admin.sdk.user_enable("app")
         self.assertEqual([self.write(name) for name in names], ["ok"] * 2 + [UNKNOWN_KEY] * 2)
         self.admin.add_user("app", "new-secret")

@@ -117,6 +117,22 @@ class Access(OneServerTest):
         self.assertNotIn("policyName", self.root.sdk.user_info("app"))
         self.assertEqual(helpdesk.attach("app", "rw"), "ok")
 
+    def test_creating_policies_does_not_allow_defining_the_built_in_ones(self) -> None:
+        author = self.user("author", statement("Allow", ["iam:CreatePolicy", "iam:TagPolicy"]))
+        route = "PUT add-canned-policy?name=readonly"
+        self.assertEqual(self.admin(author).send(route, EVERYTHING).outcome, DENIED)
+        self.client("iam", author).create_policy(
+            PolicyName="readonly",
+            PolicyDocument=policy(statement("Allow", "*")),
+            Tags=[{"Key": "minio-name", "Value": "readonly"}],
+        )
+        self.assertEqual(self.root.attach("app", "readonly"), INVALID)
+        self.root.sdk.policy_remove("readonly")
+        administration = minio.policy({"Effect": "Allow", "Action": ["admin:*"]}, minio.ALL)
+        exported = {"readwrite": EVERYTHING, "consoleAdmin": administration}
+        self.cli("import", "iam", minio.write_export(self.base / "iam.zip", policies=exported))
+        self.assertEqual(self.root.attach("app", "readonly", *exported), "ok")
+
     def test_keys_and_sessions_cannot_escape_their_limits(self) -> None:
         (self.base / "iam.json").write_text(policy(statement("Allow", "iam:*")))
         limited = self.admin(self.cli_key("key", "create", "--root", "--policy", "iam.json"))

@@ -70,11 +70,28 @@ Result<void> replace_policy(const Call& call, const Record& managed,
   return store_original(call, managed.entity().name(), document.original);
 }
 
+// IAM does not reserve the built-in names, so iam:CreatePolicy alone could define their meaning. An
+// imported policy is recognized by its text, because its tag can be forged.
+Result<void> check_stored_built_in(const Record& managed, const BuiltInPolicy& built_in) {
+  PREDA_TRY(const pb::PolicyVersion* version, default_version(managed));
+  const BuiltInPolicy& as_imported =
+      built_in.name == "consoleAdmin" ? *find_built_in_policy("readwrite") : built_in;
+  if (!version->minio_document().empty() || version->document() == as_imported.document.translated)
+    return {};
+  return invalid(
+      "the account's policy " + built_in.name +
+      " differs from the built-in one. Check it with `mc admin policy info`. Then remove it, "
+      "replace it with `mc admin policy create`, or attach it with `predastore policy attach`");
+}
+
 Result<void> put_policy(const Call& call) {
   PREDA_TRY(const std::string name, call.parameter("name"));
   PREDA_TRY(const PolicyDocument document, translate_policy(call.request.body));
   call.audit("policy", document.translated);
   const Record* managed = call.find(Entity::POLICY, name);
+  if (managed == nullptr && find_built_in_policy(name) != nullptr) {
+    PREDA_CHECK(call.authorize("CreatePolicyVersion", {{"PolicyArn", policy_arn(call, name)}}));
+  }
   return managed == nullptr ? create_policy(call, name, document)
                             : replace_policy(call, *managed, document);
 }
@@ -148,7 +165,11 @@ Result<const Record*> get_or_create_policy(const Call& call, const std::string& 
   if (built_in != nullptr && call.find(Entity::POLICY, name) == nullptr) {
     PREDA_CHECK(create_policy(call, name, built_in->document));
   }
-  return call.get(Entity::POLICY, name);
+  PREDA_TRY(const Record* managed, call.get(Entity::POLICY, name));
+  if (built_in != nullptr) {
+    PREDA_CHECK(check_stored_built_in(*managed, *built_in));
+  }
+  return managed;
 }
 
 std::span<const IdentityRoute> policy_routes() {
