@@ -372,7 +372,7 @@ Result<IamPlan> plan_iam_import(const IamExport& source, const std::string& root
   for (const access::Record* record : trial.state().list(""))
     bytes += record->stored.ByteSizeLong();
   if (!plan.records.empty() && bytes > kClusterIdentitiesMaxBytes) return too_many_identities();
-  if (!trial.state().options().has_minio_clients)
+  if (!trial.state().options().serves_minio_clients())
     plan.report.notes.emplace_back(
         "MinIO lets users without s3:ListAllMyBuckets list their buckets, and call AssumeRole "
         "without a role. To allow both, run `predastore cluster set --minio-clients on`.");
