@@ -52,7 +52,9 @@ class PeerServer:
     def _spawn(self, program: str, *words: str) -> None:
         command = ["setpriv", "--pdeathsig=KILL", self._programs / program, *words]
         with (self._dir / "log").open("a") as log:
-            self._process = subprocess.Popen(command, stdout=log, stderr=log, env=self._env, cwd=self._dir)
+            self._process = subprocess.Popen(
+                command, stdout=log, stderr=log, env=self._env, cwd=self._dir
+            )
 
     def _is_ready(self) -> bool:
         try:

@@ -51,7 +51,9 @@ class Deletes(ImportTest):
         self.importer.run("start", *map(self.create_source, ("kept", "forced")), "--wait")
         for bucket, option, code in ("kept", "--keep-deleted", 0), ("forced", "--force", 1):
             self.source.delete(bucket, "k5")
-            self.assertIn("kept here", self.importer.run("finish", bucket, option, code=code).stdout)
+            self.assertIn(
+                "kept here", self.importer.run("finish", bucket, option, code=code).stdout
+            )
             self.assertIn("k5", self.keys(bucket))
             self.assert_open(bucket)
 

@@ -189,7 +189,9 @@ class SourceFaults(ImportTest):
             self.source.create_bucket(bucket, "Enabled")
             self.source.put(bucket, "written-later", b"new")
 
-        self.assertIn("only copy of 32 versions", self.importer.run("finish", bucket, code=1).stderr)
+        self.assertIn(
+            "only copy of 32 versions", self.importer.run("finish", bucket, code=1).stderr
+        )
         self.assertEqual(self.keys(bucket), [*(f"k{n:02}" for n in range(32)), "written-later"])
 
 
