@@ -47,6 +47,18 @@ class Deletes(ImportTest):
         for bucket in buckets:
             self.assert_imported(bucket)
 
+    def test_consent_covers_only_the_deletes_that_finish_has_reported(self) -> None:
+        bucket = self.create_source("reviewed")
+        self.importer.run("start", bucket, "--wait")
+        self.source.delete(bucket, "k5")
+        self.importer.run("finish", code=1)
+        self.source.delete(bucket, "k4")
+        done = self.importer.run("finish", "--accept-deletes", code=1)
+        self.assertRegex(done.stderr, "further deletes.* 2 versions")
+        self.assertEqual(self.listed(bucket), ["k4", "k5"])
+        self.importer.run("finish", "--accept-deletes")
+        self.assert_imported(bucket)
+
     def test_keep_and_force_open_the_bucket_with_the_deleted_versions(self) -> None:
         self.importer.run("start", *map(self.create_source, ("kept", "forced")), "--wait")
         for bucket, option, code in ("kept", "--keep-deleted", 0), ("forced", "--force", 1):

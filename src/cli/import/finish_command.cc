@@ -112,7 +112,7 @@ std::string differences_advice(const std::vector<std::string>& buckets, bool is_
   return fmt::format(
       "found differences in {}. {}", buckets_text(buckets),
       is_dry_run ? "Resolve them before the cutover. Only those of the kind `changed` are expected "
-                   "while clients write"
+                   "while clients write. --accept-lost-settings accepts those of settings"
                  : "Fix their causes and repeat this command while no client writes to the source, "
                    "or accept them: settings with --accept-lost-settings, everything with --force. "
                    "Until then, clients cannot write here");
@@ -151,7 +151,8 @@ CommandResult<void> conclude_finish(const std::vector<api::BucketImport>& import
     } else if (!import.active) {
       errors.push_back(fmt::format("the import of bucket {} was cancelled", import.bucket));
     } else if (import.finish_lacked_consent) {
-      errors.push_back(consent_advice(import));
+      const bool has_grown = arguments.finish.accept_deletes.value_or(false);
+      errors.push_back((has_grown ? "there are further deletes: " : "") + consent_advice(import));
       if (import.finish_error.empty() && differences > 0) different.push_back(import.bucket);
     } else if (!import.finish_error.empty()) {
       errors.push_back(

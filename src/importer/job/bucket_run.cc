@@ -95,8 +95,9 @@ Task<Result<void>> BucketRun::open() {
   if (is_finishing() && progress_.running_finish_id != spec_.finish.id) {
     progress_.running_finish_id = spec_.finish.id;
     progress_.finish_error.clear();
+    // Consent that answers a rejection covers only the deletes that the rejection reported.
+    if (!progress_.lacks_consent || !spec_.finish.accepts_deletes) progress_.cutover_limit.reset();
     progress_.lacks_consent = false;
-    progress_.cutover_limit.reset();
     enter(kLastPass);
   }
   if (progress_.cursor.empty()) enter(progress_.phase);
@@ -112,7 +113,9 @@ Task<Result<void>> BucketRun::work() {
   }
   PREDA_CO_CHECK(co_await make_pass());
   if (progress_.phase == kLastPass) {
-    if (!spec_.finish.is_dry_run && marked_action() == MarkedAction::undecided)
+    const std::optional<Amount>& limit = progress_.cutover_limit;
+    const bool has_grown = limit && (progress_.removed() + progress_.marked).exceeds(*limit);
+    if (has_grown || (!spec_.finish.is_dry_run && marked_action() == MarkedAction::undecided))
       co_return co_await reject_finish();
     progress_.accepted_settings = 0;
     progress_.difference_count = 0;
@@ -237,6 +240,7 @@ Task<void> BucketRun::count_source() {
 Task<Result<void>> BucketRun::reject_finish() {
   progress_.finish_id = spec_.finish.id;
   progress_.lacks_consent = true;
+  progress_.cutover_limit = progress_.removed() + progress_.marked;
   progress_.finish_error = fmt::format(
       "the source has deleted {} of the imported versions, with {} bytes. Choose --accept-deletes "
       "or --keep-deleted",
@@ -319,6 +323,7 @@ bool BucketRun::may_open() const {
 // that is about to open.
 Task<Result<void>> BucketRun::conclude_comparison() {
   progress_.lacks_consent = marked_action() == MarkedAction::undecided;
+  if (progress_.lacks_consent) progress_.cutover_limit = progress_.removed() + progress_.marked;
   if (may_open() && marked_action() == MarkedAction::remove && progress_.marked.versions > 0) {
     if (!progress_.cutover_limit) progress_.cutover_limit = progress_.removed() + progress_.marked;
     PREDA_CO_CHECK(co_await save());
