@@ -21,6 +21,10 @@ from one_server import OneServerTest, statement
 RETAIN_UNTIL = datetime.datetime(2099, 1, 1, tzinfo=datetime.UTC)
 
 
+def last_index(journal_file):
+    return int(journal_file.name.split("-")[4])
+
+
 def snapshot(directory):
     return {path: (path.stat().st_size, path.stat().st_ctime_ns) for path in directory.rglob("*")}
 
@@ -124,9 +128,7 @@ class TwoDrives(OneServerTest):
         return self.query("status")
 
     def journal_files(self, pattern="*"):
-        """Sorted by their last entry."""
-        paths = self.base.rglob(f"journal/psj1-{pattern}")
-        return sorted(paths, key=lambda path: int(path.name.split("-")[4]))
+        return sorted(self.base.rglob(f"journal/psj1-{pattern}"), key=last_index)
 
     def put(self, key):
         """Returns the last entry of the segment that records the object."""
@@ -201,7 +203,7 @@ class TwoDrives(OneServerTest):
 
         with self.damaged(self.journal_files("e-*")):
             self.assert_unchanged(1, "no checkpoint is readable", "--yes")
-        segment = [path for path in self.journal_files("s-*") if path.name.split("-")[4] == str(gap)]
+        segment = [each for each in self.journal_files("s-*") if last_index(each) == gap]
         with self.damaged([path for path in segment if path.suffix == ".0"]):
             self.assert_unchanged(0, "has 1 unreadable journal file", "--dry-run")
         with self.damaged(segment):
@@ -244,7 +246,8 @@ class TwoDrives(OneServerTest):
         self.restore("--keyring", self.base / "exported")
         self.cli("kms", "import", "exported")
         for key in ("a-telling-name", "another-telling-name"):
-            self.assertEqual(self.s3.get_object(Bucket="data", Key=key)["Body"].read().decode(), key)
+            body = self.s3.get_object(Bucket="data", Key=key)["Body"].read()
+            self.assertEqual(body.decode(), key)
 
 
 if __name__ == "__main__":
