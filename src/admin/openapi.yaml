@@ -527,6 +527,24 @@ paths:
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/BucketImport" } } }
         default: { $ref: "#/components/responses/Error" }
+  /v1/buckets/{bucket}/import/accept-deletes:
+    post:
+      operationId: finishImport2
+      summary: "Remove the versions that the source has deleted so far"
+      description: "The request has ended when `removal_pending` is false."
+      x-audience: operators
+      x-action: predastore:FinishImport
+      x-sessions: never
+      x-feature-level: 14
+      parameters:
+        - { name: bucket, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/AcceptImportDeletes" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/BucketImport" } } }
+        default: { $ref: "#/components/responses/Error" }
   /v1/buckets/{bucket}/import/cancel:
     post:
       operationId: cancelImport
@@ -542,6 +560,23 @@ paths:
         "200":
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/BucketImport" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/buckets/{bucket}/import/deletes:
+    post:
+      operationId: getImport3
+      summary: "List one page of the imported versions that the source has deleted"
+      x-audience: operators
+      x-action: predastore:GetImport
+      x-sessions: never
+      x-feature-level: 11
+      parameters:
+        - { name: bucket, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/ImportDeletesCursor" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/ImportDeletesPage" } } }
         default: { $ref: "#/components/responses/Error" }
   /v1/buckets/{bucket}/import/differences/{page}:
     get:
@@ -576,6 +611,21 @@ paths:
         "200":
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/BucketImport" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/buckets/{bucket}/import/source-buckets:
+    get:
+      operationId: finishImport3
+      summary: "List the buckets at the source of a running import"
+      x-audience: operators
+      x-action: predastore:FinishImport
+      x-sessions: never
+      x-feature-level: 11
+      parameters:
+        - { name: bucket, in: path, required: true, schema: { type: string } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/SourceBucketList" } } }
         default: { $ref: "#/components/responses/Error" }
   /v1/buckets/{name}:
     get:
@@ -978,13 +1028,13 @@ paths:
   /v1/imports/{verb}:
     post:
       operationId: changeImports
-      summary: "Pause or resume all imports"
-      description: "Resuming also restarts a stopped job."
+      summary: "Pause, resume or wake all imports"
+      description: "Resuming also restarts a stopped job. Waking ends the long pauses between the passes over an idle source."
       x-audience: operators
       x-action: predastore:ChangeImports
       x-feature-level: 11
       parameters:
-        - { name: verb, in: path, required: true, schema: { type: string, enum: [pause, resume] } }
+        - { name: verb, in: path, required: true, schema: { type: string, enum: [pause, resume, wake] } }
       responses:
         "200":
           description: Success
@@ -1566,6 +1616,14 @@ components:
         502: the source of an import failed.
       content: { application/json: { schema: { $ref: "#/components/schemas/ErrorBody" } } }
   schemas:
+    AcceptImportDeletes:
+      type: object
+      description: "Nothing is removed if the import has counted more than this."
+      additionalProperties: false
+      required: [versions, bytes]
+      properties:
+        versions: { type: integer, minimum: 0, description: "The `deleted_versions` of the import." }
+        bytes: { type: integer, minimum: 0, description: "Its `deleted_bytes`." }
     Account:
       type: object
       required: [id, name, canonical_id]
@@ -1708,16 +1766,17 @@ components:
         kms_key: { type: string, description: "Absent for the default master key." }
         account: { type: string, description: "The name of the owner." }
         account_id: { type: string }
+        leading_slashes: { type: string, enum: ["keep", "strip"], description: "With `strip`, a request for /key addresses key. Absent in lists." }
     BucketImport:
       type: object
-      required: [bucket, endpoint, source_bucket, phase, active, follow_emptied, started_ms, updated_ms, pass_started_ms, pass, last_pass_started_ms, caught_up_ms, versions_copied, versions_removed, bytes_copied, bytes_per_second, problems, error, pending_finish_id, finish_id, finish_error, difference_count, difference_pages]
+      required: [bucket, endpoint, source_bucket, phase, active, follow_emptied, started_ms, updated_ms, pass_started_ms, pass, last_pass_started_ms, caught_up_ms, versions_copied, versions_removed, bytes_copied, bytes_per_second, problems, error, pending_finish_id, finish_id, finish_error, difference_count, difference_pages, accepted_settings, deleted_versions, deleted_bytes, hidden_objects, bytes_removed, deletes_need_consent, finish_lacked_consent, removal_pending, removal_error, all_buckets]
       properties:
         bucket: { type: string }
         endpoint: { type: string }
         source_bucket: { type: string }
         phase: { type: string, enum: ["copying", "catching-up", "last-pass", "comparing", "finished", "cancelled"] }
         active: { type: boolean, description: "The import has not ended, and the bucket rejects clients' writes." }
-        follow_emptied: { type: boolean, description: "Removals are not limited." }
+        follow_emptied: { type: boolean, description: "Finishing accepts any number of deletes." }
         started_ms: { type: integer }
         updated_ms: { type: integer }
         percent: { type: number, description: "Of the current pass. Absent until the source is counted." }
@@ -1741,6 +1800,16 @@ components:
         finish_error: { type: string, description: "Why that request could not compare both sides." }
         difference_count: { type: integer, minimum: 0, description: "Of the last comparison." }
         difference_pages: { type: integer, minimum: 0 }
+        accepted_settings: { type: integer, minimum: 0, description: "Differences that `accept_lost_settings` has accepted." }
+        deleted_versions: { type: integer, minimum: 0, description: "Deleted at the source, and still here." }
+        deleted_bytes: { type: integer, minimum: 0 }
+        hidden_objects: { type: integer, minimum: 0, description: "Behind delete markers that are newer than the import." }
+        bytes_removed: { type: integer, minimum: 0 }
+        deletes_need_consent: { type: boolean, description: "Finishing needs `accept_deletes` or `keep_deleted`." }
+        finish_lacked_consent: { type: boolean, description: "The last finish request needed one of them." }
+        removal_pending: { type: boolean, description: "A request to accept the deletes has not ended." }
+        removal_error: { type: string, description: "Why the last such request did not remove all versions." }
+        all_buckets: { type: boolean, description: "It is part of an import of the whole source." }
     BucketList:
       type: object
       required: [buckets]
@@ -1783,7 +1852,7 @@ components:
         shards: { type: array, items: { $ref: "#/components/schemas/ShardPlacement" } }
     Cluster:
       type: object
-      required: [admin, compression, sweep, inline_max_bytes, write_epoch, commit_epochs, garbage_epochs, feature_level, new_buckets, minio_clients, rebuild_after_seconds, drive_bytes_per_second, bulk_transport, encryption, degraded_writes]
+      required: [admin, compression, sweep, inline_max_bytes, write_epoch, commit_epochs, garbage_epochs, feature_level, new_buckets, minio_clients, rebuild_after_seconds, drive_bytes_per_second, bulk_transport, encryption, degraded_writes, minio_profile]
       properties:
         admin: { type: string, enum: ["operators", "nodes"], description: "Whose certificates may administer; `nodes` includes operators." }
         compression: { type: string, enum: ["none", "lz4", "snappy", "zstd"], description: "The default for buckets." }
@@ -1800,6 +1869,7 @@ components:
         bulk_transport: { type: string, enum: ["quic", "tcp"], description: "For shard data between nodes." }
         encryption: { type: boolean, description: "Whether new objects are encrypted in all buckets." }
         degraded_writes: { type: string, enum: ["protect", "allow", "reject"], description: "What a write does if only K nodes can store it." }
+        minio_profile: { type: boolean, description: "Whether S3 requests follow MinIO's rules. Includes minio_clients." }
     ConfirmExport:
       type: object
       additionalProperties: false
@@ -1983,6 +2053,9 @@ components:
         verify: { type: string, enum: ["listing", "metadata", "bytes"] }
         force: { type: boolean, description: "Open the bucket even if there are differences." }
         dry_run: { type: boolean, description: "Compare, but do not open the bucket." }
+        accept_deletes: { type: boolean, description: "Remove all versions that the source has deleted." }
+        keep_deleted: { type: boolean, description: "Keep them." }
+        accept_lost_settings: { type: boolean, description: "Accept differences of the kind `setting`." }
     FinishOidc:
       type: object
       additionalProperties: false
@@ -2065,7 +2138,7 @@ components:
         notes: { type: array, items: { type: string } }
     ImportCheck:
       type: object
-      required: [destination, errors, source_readable, minio, settings, imported_bytes]
+      required: [destination, errors, source_readable, minio, settings, imported_bytes, minio_profile]
       properties:
         destination: { type: string, enum: ["new", "empty", "importing", "unusable"] }
         errors: { type: array, items: { type: string }, description: "Why the import cannot start. Empty if it can." }
@@ -2075,6 +2148,7 @@ components:
         quota_bytes: { type: integer, minimum: 0, description: "Of the local bucket." }
         source_quota_bytes: { type: integer, minimum: 0, description: "Applies when the import finishes." }
         imported_bytes: { type: integer, minimum: 0, description: "Copied so far, if the import is running." }
+        minio_profile: { type: boolean, description: "This cluster has the MinIO profile." }
     ImportCounts:
       type: object
       required: [objects, versions, delete_markers, bytes, stored_bytes, skipped, failed, losses]
@@ -2087,6 +2161,27 @@ components:
         skipped: { type: integer, minimum: 0, description: "Versions that cannot be imported." }
         failed: { type: integer, minimum: 0, description: "Versions that could not be read." }
         losses: { type: integer, minimum: 0, description: "Versions that are imported without some attribute." }
+    ImportDeletedVersion:
+      type: object
+      required: [key, version_id, bytes, delete_marker]
+      properties:
+        key: { type: string }
+        version_id: { type: string }
+        bytes: { type: integer, minimum: 0 }
+        delete_marker: { type: boolean }
+    ImportDeletesCursor:
+      type: object
+      description: "Empty for the first page."
+      additionalProperties: false
+      properties:
+        key: { type: string }
+        version_id: { type: string }
+    ImportDeletesPage:
+      type: object
+      required: [deleted]
+      properties:
+        deleted: { type: array, items: { $ref: "#/components/schemas/ImportDeletedVersion" }, description: "Can be empty before the last page." }
+        next: { $ref: "#/components/schemas/ImportDeletesCursor", description: "Absent on the last page." }
     ImportDifference:
       type: object
       description: "Something that is not imported as it is at the source."
@@ -2137,12 +2232,13 @@ components:
         requests_per_node: { type: integer, minimum: 0, description: "Concurrent requests, from 1 to 256." }
     ImportList:
       type: object
-      required: [state, time_ms, limits, imports]
+      required: [state, time_ms, limits, imports, supports_all_buckets]
       properties:
         state: { type: string, enum: ["idle", "running", "paused", "stopped"], description: "The job is stopped if it was cancelled or has failed." }
         time_ms: { type: integer, description: "The clock of the responding node." }
         limits: { $ref: "#/components/schemas/ImportLimits" }
         imports: { type: array, items: { $ref: "#/components/schemas/BucketImport" }, description: "By bucket, including those that have ended." }
+        supports_all_buckets: { type: boolean, description: "A request to start an import may have `all_buckets`." }
     ImportPass:
       type: object
       description: "One pass over the source's listing."
@@ -2150,10 +2246,10 @@ components:
       properties:
         versions: { type: integer, minimum: 0, description: "Listed, including delete markers." }
         bytes: { type: integer, minimum: 0 }
-        changes: { type: integer, minimum: 0, description: "Versions copied or removed." }
+        changes: { type: integer, minimum: 0, description: "Versions copied." }
         skipped: { type: integer, minimum: 0, description: "Cannot be imported." }
         failed: { type: integer, minimum: 0, description: "The next pass retries them." }
-        held: { type: integer, minimum: 0, description: "Of those: not removed here, because the source has lost too many." }
+        held: { type: integer, minimum: 0, description: "Of those: kept here by a leader of an older release. Otherwise 0." }
     ImportRequest:
       type: object
       additionalProperties: false
@@ -2163,8 +2259,9 @@ components:
         source_bucket: { type: string }
         bucket: { type: string, description: "The local name." }
         check_etags: { type: boolean, description: "Verify the data against ETags that are MD5 digests." }
-        follow_emptied: { type: boolean, description: "Remove versions here however many the source loses." }
+        follow_emptied: { type: boolean, description: "Accept any number of deletes when finishing." }
         unlisted_keys: { type: array, items: { type: string }, description: "Readable at the source, but not in its listings." }
+        all_buckets: { type: boolean, description: "It is part of an import of the whole source." }
     ImportScanPage:
       type: object
       required: [counts, findings]
@@ -2202,6 +2299,7 @@ components:
         secret_access_key: { type: string }
         session_token: { type: string }
         ca_pem: { type: string, description: "Empty for the CAs of the nodes' operating system." }
+        virtual_hosted: { type: boolean, description: "Address buckets as BUCKET.HOST." }
     ImportSpace:
       type: object
       required: [free_bytes, nodes_down]
@@ -2259,6 +2357,17 @@ components:
         state: { type: string }
         drives_of: { type: string }
         identity: { type: string, description: "As registered." }
+    JournalStatus:
+      type: object
+      description: "What `predastore meta restore --from-drives` would restore now."
+      required: [index, lag_seconds, stored_bytes, encrypted]
+      properties:
+        recovery_point_ms: { type: integer, description: "The drives have every change up to this time, since 1970. Absent without a complete checkpoint." }
+        index: { type: integer, minimum: 0, description: "The last log entry that a restore would reach." }
+        lag_seconds: { type: integer, minimum: 0, description: "How long the oldest later change has waited." }
+        checkpoint_ms: { type: integer, description: "The time of the newest checkpoint, since 1970." }
+        stored_bytes: { type: integer, minimum: 0, description: "Of checkpoints and journal on all drives, including parity." }
+        encrypted: { type: boolean, description: "A restore needs the default master key." }
     Key:
       type: object
       required: [access_key_id, enabled, created_ms, secret_changed_ms, description]
@@ -2795,6 +2904,7 @@ components:
         rs: { type: string, description: "Such as 3+2. Rejected if the ring is too small." }
         quota: { type: string, description: "Such as 10GiB, or `none`. Existing objects are kept." }
         is_public: { type: boolean, description: "True lets everyone read the objects. False blocks all public access." }
+        leading_slashes: { type: string, enum: ["keep", "strip"], description: "`strip` is rejected while a key starts with a slash." }
     SetCluster:
       type: object
       description: "At least one field must be present."
@@ -2813,6 +2923,7 @@ components:
         bulk_transport: { type: string, enum: ["quic", "tcp"], description: "From feature level 9." }
         encryption: { type: boolean, description: "Requires a master key. From feature level 10." }
         degraded_writes: { type: string, enum: ["protect", "allow", "reject"] }
+        minio_profile: { type: boolean, description: "From feature level 14." }
     SetStorageClass:
       type: object
       description: "At least one field must be present."
@@ -2929,6 +3040,7 @@ components:
         conversion_pending: { type: integer, minimum: 0, description: "Keys that were written with a narrower scheme." }
         misplaced_chunks: { type: integer, minimum: 0, description: "Chunks with too many shards in one zone." }
         file_system_failures_left: { type: integer, minimum: 0, description: "How many file systems may fail. Present only if that is less than `drive_failures_left`, because drives share a file system." }
+        journal: { $ref: "#/components/schemas/JournalStatus", description: "Absent if the leader has not reported one." }
     StorageClass:
       type: object
       required: [name, rs, compression]
