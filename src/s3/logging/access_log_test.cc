@@ -10,7 +10,6 @@
 namespace predastore::s3 {
 namespace {
 
-using testing::Answer;
 using testing::GatewayTest;
 
 TEST(AccessRecord, is_written_as_aws_writes_it) {
