@@ -83,8 +83,8 @@ def retention(mode: str, days: int = 30) -> dict[str, str]:
 
 def fill(source: Store, is_minio: bool) -> None:
     keys = ODD_KEYS if is_minio else ODD_KEYS + PATH_LIKE_KEYS
-    _fill_plain(source, keys)
-    _fill_versioned(source, keys)
+    _fill_plain(source, keys, is_minio)
+    _fill_versioned(source, keys, is_minio)
     _fill_suspended(source)
     _fill_locked(source)
     for (bucket, key), (sizes, headers) in MULTIPART.items():
@@ -92,7 +92,7 @@ def fill(source: Store, is_minio: bool) -> None:
         source.put_parts(bucket, key, parts, headers)
 
 
-def _fill_plain(source: Store, odd_keys: tuple[str, ...]) -> None:
+def _fill_plain(source: Store, odd_keys: tuple[str, ...], is_minio: bool) -> None:
     source.create_bucket("plain")
     for key in odd_keys:
         source.put("plain", key, b"" if key.endswith("/") else key.encode())
@@ -106,8 +106,8 @@ def _fill_plain(source: Store, odd_keys: tuple[str, ...]) -> None:
         "sha256": sha256_header(body),
         "sse-s3": SSE_S3,
         "sse-kms": SSE_KMS,
-        # MinIO lists the object with this time. Predastore ignores the header.
-        "old": {"x-minio-source-mtime": "2015-06-07T08:09:10.123456Z"},
+        # MinIO lists the object with this time. Predastore rejects the header.
+        "old": {"x-minio-source-mtime": "2015-06-07T08:09:10.123456Z"} if is_minio else {},
     }.items():
         source.put("plain", f"attributes/{key}", body, headers)
     with concurrent.futures.ThreadPoolExecutor(4) as pool:
@@ -115,7 +115,7 @@ def _fill_plain(source: Store, odd_keys: tuple[str, ...]) -> None:
         list(pool.map(lambda key: source.put("plain", key, data(key, 4 * KIB)), keys))
 
 
-def _fill_versioned(source: Store, odd_keys: tuple[str, ...]) -> None:
+def _fill_versioned(source: Store, odd_keys: tuple[str, ...], is_minio: bool) -> None:
     bucket = "versioned"
     source.create_bucket(bucket)
     for key in ("preexisting/only", "preexisting/oldest", "preexisting/deleted"):
@@ -138,7 +138,7 @@ def _fill_versioned(source: Store, odd_keys: tuple[str, ...]) -> None:
     # On MinIO these share a millisecond, and on Predastore at least some share a second.
     for number in range(8):
         time = {"x-minio-source-mtime": f"2020-01-02T03:04:05.006{number // 2}Z"}
-        source.put(bucket, "same-time", str(number).encode(), time)
+        source.put(bucket, "same-time", str(number).encode(), time if is_minio else {})
     with concurrent.futures.ThreadPoolExecutor(4) as pool:
         bodies = [str(number).encode() for number in range(LONG_HISTORY)]
         list(pool.map(lambda body: source.put(bucket, "long-history", body), bodies))
