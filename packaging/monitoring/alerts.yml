@@ -105,7 +105,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.job }} fails to copy its metadata to the data drives."
-          runbook: reference/backups.md#checkpoints-and-journal
+          runbook: guides/runbooks.md#the-metadata-journal-has-stalled
 
       - alert: PredastoreBackupFailing
         expr: max by (job) (predastore_backup_failing) == 1

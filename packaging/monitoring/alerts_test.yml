@@ -205,7 +205,7 @@ tests:
           - exp_labels: {job: predastore, severity: warning}
             exp_annotations:
               summary: predastore fails to copy its metadata to the data drives.
-              runbook: reference/backups.md#checkpoints-and-journal
+              runbook: guides/runbooks.md#the-metadata-journal-has-stalled
 
   - interval: 1m
     input_series:

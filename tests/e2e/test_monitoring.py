@@ -98,7 +98,7 @@ class ExportedMetrics(harness.ClusterTest):
         url = f"https://127.0.0.1:{cls.cluster.s3_port - harness.ADMIN_BELOW}/metrics"
         with urllib.request.urlopen(url, context=context, timeout=30) as response:
             page = response.read().decode()
-        optional = ("backup_age", "bucket_quota", "heal_paused", "multipart_uploads")
+        optional = ("backup_age", "bucket_quota", "heal_paused", "journal_lag", "multipart_uploads")
         return all(f"predastore_{name}" in page for name in optional) and page
 
     def test_the_reference_lists_exactly_the_exported_metrics(self):
