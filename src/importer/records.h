@@ -142,7 +142,7 @@ BOOST_DESCRIBE_STRUCT(PassCounts, (),
                       (versions, bytes, changes, skipped, failed, gone, held, marked, hidden))
 
 // A leader of a release before feature::kImportMarks removes versions while it catches up, within
-// this budget. These values are those of a budget that is spent for good.
+// this budget. These values represent a permanently exhausted budget.
 struct RemovalBudget {
   std::uint64_t remaining = 0;
   bool has_shrunk = true;

@@ -160,7 +160,7 @@ TEST_P(SimulatedCheckpointCrash, loses_nothing_older_than_15_seconds) {
   lose_metadata();
   cluster_->disk(static_cast<std::size_t>(GetParam()) % cluster_->size()).wipe("/data/drives/0");
   restore();
-  // Whatever else has returned has its data.
+  // Every other restored object has its data.
   EXPECT_EQ(layouts().size(), 2 * 10 + 3 * (stored_.size() - required.size() - count_unreadable()));
   stored_ = required;
   EXPECT_EQ(count_unreadable(), 0U);

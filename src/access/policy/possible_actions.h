@@ -6,7 +6,7 @@
 
 namespace predastore::access::policy {
 
-// False if the caller's own policies deny `action` whatever the resource and the condition keys
+// False if the caller's own policies deny `action` regardless of resource and condition keys
 // are. This rejects a request before costly work reveals its resource. True grants nothing.
 bool can_be_allowed(const Caller& caller, const Policies& policies, std::string_view action);
 

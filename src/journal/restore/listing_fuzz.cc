@@ -3,7 +3,7 @@
 #include "journal/restore/restore_plan.h"
 #include "journal/storage/messages.h"
 
-// Whatever a node lists, a plan has no gap.
+// No listing yields a plan with a gap.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace predastore;
   const Buffer input = Buffer::copy_of(std::as_bytes(std::span{data, size}));
