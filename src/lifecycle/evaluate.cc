@@ -33,7 +33,7 @@ bool selects(const Filter& filter, const ObjectRecord& version) {
   if (filter.size_greater_than && version.size_bytes <= *filter.size_greater_than) return false;
   if (filter.size_less_than && version.size_bytes >= *filter.size_less_than) return false;
   return std::ranges::all_of(filter.tags, [&version](const std::string& tag) {
-    return has_tag(header_of(version, meta::kTaggingHeader), tag);
+    return has_tag(header_of(version, kTaggingHeader), tag);
   });
 }
 

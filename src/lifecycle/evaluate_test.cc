@@ -64,7 +64,7 @@ TEST(Evaluate, a_filter_needs_all_tags_and_excludes_its_size_bounds) {
   rule.filter = {.tags = {"a=1", "b="}, .size_greater_than = 10U, .size_less_than = 12U};
   const auto expires = [&rule](const char* tags, std::uint64_t size_bytes) {
     ObjectRecord version = version_of_day("v", 0, size_bytes);
-    version.headers[meta::kTaggingHeader] = tags;
+    version.headers[kTaggingHeader] = tags;
     return !outcome_of({rule}, {version}, start_of(9)).actions.empty();
   };
   EXPECT_TRUE(expires("a=1&b=&c=3", 11));

@@ -92,7 +92,7 @@ class LifecycleModel : public LifecycleTest {
     const bool is_locked =
         version.lock.legal_hold == LegalHold::on || !has_aged(version.lock.retention.until_ms, 0);
     return std::ranges::any_of(rules_.rules, [&](const Rule& rule) {
-      const auto tags = version.headers.find(meta::kTaggingHeader);
+      const auto tags = version.headers.find(kTaggingHeader);
       if (!key.starts_with(rule.filter.key_prefix()) ||
           (!rule.filter.tags.empty() && tags == version.headers.end()) ||
           (rule.filter.size_greater_than && version.size_bytes <= 1))

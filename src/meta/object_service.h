@@ -16,8 +16,6 @@
 
 namespace predastore::meta {
 
-// Where the tags of an object are among its headers.
-inline constexpr const char* kTaggingHeader = "x-amz-tagging";
 inline constexpr const char* kAclHeader = "x-amz-acl";
 
 struct SetObjectAcl {

@@ -19,10 +19,6 @@ inline constexpr const char* kNoObjectLock = "no object lock";    // InvalidArgu
 inline constexpr const char* kProtectedByLock = "object lock";    // Unauthorized
 inline constexpr const char* kBucketState = "bucket state";       // Conflict
 
-struct DeleteMarker {
-  std::string version_id;
-  std::int64_t last_modified_ms = 0;
-};
 // A request that selects a delete marker fails with NotFound, and the error names the marker.
 Error delete_marker_error(const DeleteMarker& marker);
 std::optional<DeleteMarker> delete_marker_in(const Error& error);

@@ -194,4 +194,12 @@ struct NodeRecord {
   friend bool operator==(const NodeRecord&, const NodeRecord&) = default;
 };
 
+// Where the tags of an object are among its headers.
+inline constexpr const char* kTaggingHeader = "x-amz-tagging";
+
+struct ByteRange {
+  std::uint64_t first = 0;
+  std::uint64_t last = 0;  // inclusive
+};
+
 }  // namespace predastore

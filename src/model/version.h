@@ -48,4 +48,9 @@ struct LifecycleSummary {
   friend bool operator==(const LifecycleSummary&, const LifecycleSummary&) = default;
 };
 
+struct DeleteMarker {
+  std::string version_id;
+  std::int64_t last_modified_ms = 0;
+};
+
 }  // namespace predastore

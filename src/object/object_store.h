@@ -65,10 +65,6 @@ struct PutPartRequest {
   crypto::Secret data_key{};  // of the upload; required if it is encrypted
   ImportEpoch import_epoch{};
 };
-struct ByteRange {
-  std::uint64_t first = 0;
-  std::uint64_t last = 0;  // inclusive
-};
 
 struct ObjectName {
   std::string bucket;

@@ -4,6 +4,7 @@
 
 #include "base/overload.h"
 #include "s3/authorization/authorizer.h"
+#include "s3/error_translation.h"
 
 namespace predastore::s3 {
 namespace {

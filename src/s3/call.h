@@ -14,6 +14,7 @@
 #include "s3/auth/authenticate.h"
 #include "s3/authorization/permit.h"
 #include "s3/error_table.h"
+#include "s3/error_translation.h"
 #include "s3/listing.h"
 #include "s3/operation.h"
 #include "s3/query.h"

@@ -65,7 +65,7 @@ Task<void> CopyBody::stop() {
 Task<void> CopyBody::send() {
   Sink sink{*this};
   if (size_bytes_ > 0) {
-    const object::ByteRange range{first_, first_ + size_bytes_ - 1};
+    const ByteRange range{first_, first_ + size_bytes_ - 1};
     Result<void> sent = co_await reader_.send(range, sink);
     if (!sent) source_error_ = sent.error();
   }

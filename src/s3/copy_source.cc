@@ -5,6 +5,7 @@
 
 #include "s3/checksums.h"
 #include "s3/conditions.h"
+#include "s3/error_translation.h"
 #include "s3/names.h"
 #include "s3/query.h"
 #include "s3/versioning.h"

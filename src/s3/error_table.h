@@ -5,13 +5,12 @@
 #include <span>
 #include <string>
 #include <string_view>
-#include <type_traits>
 #include <utility>
 #include <variant>
 #include <vector>
 
 #include "base/result.h"
-#include "meta/versions.h"
+#include "model/version.h"
 
 namespace predastore::s3 {
 
@@ -135,7 +134,7 @@ struct S3Error {
   std::string message;
   std::vector<std::pair<std::string, std::string>> details;
   std::string log_detail;  // what the inside said: for the log, never for the client
-  std::optional<meta::DeleteMarker> delete_marker;  // what the request found instead of an object
+  std::optional<DeleteMarker> delete_marker;  // what the request found instead of an object
 
   S3Error() = default;
   S3Error(S3Code c) : code(c) {}  // NOLINT: a code alone is an error
@@ -159,25 +158,7 @@ S3Error missing_object_lock();
 // For a feature above the level of the cluster.
 S3Error needs_upgrade(std::string_view feature_name);
 
-// What was being done, for errors whose meaning depends on it.
-enum class ErrorContext : std::uint8_t { other, create_bucket, delete_bucket, write, complete };
-
-// An error of the metadata or the object store as S3 has it. NotFound says in its detail what was
-// missing ("bucket", "key", "upload", "part").
-S3Error to_s3_error(const Error& error, ErrorContext context = ErrorContext::other);
-
 template <class T>
 using S3Result = Result<T, S3Error>;
-
-// Applies to_s3_error() to the result of a call.
-template <class T>
-S3Result<T> as_s3(Result<T> result, ErrorContext context = ErrorContext::other) {
-  if (!result) return to_s3_error(result.error(), context);
-  if constexpr (std::is_void_v<T>) {
-    return {};
-  } else {
-    return *std::move(result);
-  }
-}
 
 }  // namespace predastore::s3

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "base/overload.h"
+#include "s3/error_translation.h"
 
 namespace predastore::s3 {
 namespace {

@@ -40,7 +40,7 @@ ObjectRecord small_record() {
 class SmallReader final : public object::ObjectReader {
  public:
   const ObjectRecord& record() const override { return record_; }
-  Task<Result<void>> send(object::ByteRange, object::BodySink& sink) override {
+  Task<Result<void>> send(ByteRange, object::BodySink& sink) override {
     static const Buffer bytes = Buffer::take(std::string(kObjectBytes, 'x'));
     co_return co_await sink.write(bytes);
   }

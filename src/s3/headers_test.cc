@@ -5,6 +5,7 @@
 #include "s3/dates.h"
 #include "s3/object_headers.h"
 #include "s3/range.h"
+#include "s3/read_plan.h"
 
 namespace predastore::s3 {
 namespace {

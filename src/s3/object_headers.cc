@@ -4,11 +4,8 @@
 #include <array>
 #include <utility>
 
-#include "access/bucket/acl.h"
 #include "base/utf8.h"
-#include "meta/object_service.h"
 #include "model/storage_class.h"
-#include "s3/dates.h"
 #include "s3/encoded_words.h"
 #include "s3/encryption/headers.h"
 #include "s3/header_syntax.h"
@@ -22,15 +19,6 @@ constexpr std::string_view kRedirectHeader = "x-amz-website-redirect-location";
 constexpr auto kContentHeaders = std::to_array<std::string_view>(
     {"cache-control", "content-disposition", "content-encoding", "content-language", "content-type",
      "expires", kRedirectHeader});
-constexpr std::string_view kMetaPrefix = "x-amz-meta-";
-
-constexpr auto kOverrides = std::to_array<std::pair<std::string_view, std::string_view>>(
-    {{"response-cache-control", "cache-control"},
-     {"response-content-disposition", "content-disposition"},
-     {"response-content-encoding", "content-encoding"},
-     {"response-content-language", "content-language"},
-     {"response-content-type", "content-type"},
-     {"response-expires", "expires"}});
 
 // It tells how the body was sent, not what the object is. All else stays as it was sent.
 std::string without_aws_chunked(std::string_view encodings) {
@@ -48,18 +36,6 @@ std::string without_aws_chunked(std::string_view encodings) {
     encodings.remove_prefix(end);
   }
   return std::string(trim_header_value(kept));
-}
-
-// As answers spell them; stored names are in lower case.
-std::string canonical_name(std::string_view name) {
-  if (name.starts_with("x-amz-")) return std::string(name);
-  std::string out(name);
-  bool upper = true;
-  for (char& c : out) {
-    if (upper && c >= 'a' && c <= 'z') c = static_cast<char>(c - 'a' + 'A');
-    upper = c == '-';
-  }
-  return out;
 }
 
 S3Result<void> check_value(std::string_view name, std::string_view value) {
@@ -114,9 +90,9 @@ S3Result<ObjectHeaders> object_headers(const http::Headers& headers, ObjectHeade
       metadata_size += (is_new ? short_name.size() : 1) + text.size();
     }
   }
-  if (const std::string* tagging = headers.find(meta::kTaggingHeader)) {
+  if (const std::string* tagging = headers.find(kTaggingHeader)) {
     PREDA_TRY(const Tags tags, parse_tagging_header(*tagging));
-    if (!tags.empty()) found.headers.emplace(meta::kTaggingHeader, encode_tagging(tags));
+    if (!tags.empty()) found.headers.emplace(kTaggingHeader, encode_tagging(tags));
   }
   const std::string_view storage_class = headers.get(kStorageClassHeader);
   if (!storage_class.empty() && storage_class != kStandardClass)
@@ -143,40 +119,6 @@ S3Result<void> refuse_unbuilt(const http::Headers& headers) {
     }
   }
   return {};
-}
-
-S3Result<http::Headers> answer_headers(const ObjectRecord& record, const Query& query) {
-  std::map<std::string_view, std::string_view> content{record.headers.begin(),
-                                                       record.headers.end()};
-  content.try_emplace("content-type", "binary/octet-stream");
-  for (const auto& [parameter, name] : kOverrides) {
-    const std::string* value = query.find(parameter);
-    if (value == nullptr) continue;
-    if (!is_header_value(*value))
-      return invalid_argument("Header value cannot be represented.", parameter, "");
-    content[name] = *value;
-  }
-  http::Headers headers;
-  headers.reserve(content.size() + record.user_metadata.size() + 6);
-  headers.add("ETag", quoted_etag(record.etag));
-  headers.add("Last-Modified", http_date(record.last_modified_ms));
-  headers.add("Accept-Ranges", "bytes");
-  content.erase(meta::kTaggingHeader);
-  for (const auto& [name, value] : content) {
-    if (!access::is_access_header(name)) headers.add(canonical_name(name), std::string(value));
-  }
-  if (const std::size_t count = tags_of(record).size(); count > 0)
-    headers.add("x-amz-tagging-count", std::to_string(count));
-  // Stored objects can have metadata names that HTTP cannot express. AWS reports their number.
-  std::size_t missing_count = 0;
-  for (const auto& [name, value] : record.user_metadata) {
-    if (is_header_name(name))
-      headers.add(std::string(kMetaPrefix) + name, encode_words(value));
-    else
-      ++missing_count;
-  }
-  if (missing_count > 0) headers.add("x-amz-missing-meta", std::to_string(missing_count));
-  return headers;
 }
 
 std::string quoted_etag(std::string_view etag) { return '"' + std::string(etag) + '"'; }

@@ -10,6 +10,7 @@
 
 namespace predastore::s3 {
 
+inline constexpr std::string_view kMetaPrefix = "x-amz-meta-";
 inline constexpr std::size_t kUserMetadataMaxBytes = 2048;  // names and values, as AWS counts
 inline constexpr std::size_t kContentHeadersMaxBytes = 8192;
 inline constexpr std::size_t kRedirectLocationMaxBytes = 2048;
@@ -35,11 +36,6 @@ S3Result<ObjectHeaders> object_headers(const http::Headers& headers,
 // Headers that ask for what is not built, on a write (event holds, other storage
 // classes): refused, never left out of account.
 S3Result<void> refuse_unbuilt(const http::Headers& headers);
-
-// The headers of an answer to GET or HEAD that come from the object: ETag, Last-Modified,
-// Accept-Ranges, the content headers with the response-* parameters of the query over them, and
-// x-amz-meta-*. InvalidArgument for an override that cannot be a header.
-S3Result<http::Headers> answer_headers(const ObjectRecord& record, const Query& query);
 
 std::string quoted_etag(std::string_view etag);
 

@@ -7,17 +7,9 @@
 #include "env/task.h"
 #include "model/feature_level.h"
 #include "s3/error_table.h"
+#include "s3/level.h"
 
 namespace predastore::s3 {
-
-// What a request is addressed to.
-enum class Level : std::uint8_t {
-  service,
-  bucket,
-  object,
-  control,  // a bucket, by the API of S3 Control
-  account,  // the public access block of an account, also in S3 Control
-};
 
 struct Call;
 struct Reply;

@@ -39,9 +39,8 @@ std::optional<std::uint64_t> parse_decimal(std::string_view text) {
   return value;
 }
 
-S3Result<std::optional<object::ByteRange>> parse_range(std::string_view header,
-                                                       std::uint64_t size_bytes) {
-  const std::optional<object::ByteRange> whole;
+S3Result<std::optional<ByteRange>> parse_range(std::string_view header, std::uint64_t size_bytes) {
+  const std::optional<ByteRange> whole;
   const std::string_view text = trim_blanks(header);
   const std::size_t equals = text.find('=');
   if (equals == std::string_view::npos) return whole;
@@ -59,16 +58,16 @@ S3Result<std::optional<object::ByteRange>> parse_range(std::string_view header,
     if (saturated(last) == 0) return unsatisfiable(header, size_bytes);
     if (size_bytes == 0) return whole;  // satisfiable, but Content-Range cannot describe it
     const std::uint64_t suffix = std::min(saturated(last), size_bytes);
-    return std::optional{object::ByteRange{size_bytes - suffix, size_bytes - 1}};
+    return std::optional{ByteRange{size_bytes - suffix, size_bytes - 1}};
   }
   const std::uint64_t from = saturated(first);
   if (!last.empty() && saturated(last) < from) return whole;
   if (from >= size_bytes) return unsatisfiable(header, size_bytes);
   const std::uint64_t to = last.empty() ? size_bytes - 1 : saturated(last);
-  return std::optional{object::ByteRange{from, std::min(to, size_bytes - 1)}};
+  return std::optional{ByteRange{from, std::min(to, size_bytes - 1)}};
 }
 
-std::optional<object::ByteRange> parse_absolute_range(std::string_view header) {
+std::optional<ByteRange> parse_absolute_range(std::string_view header) {
   constexpr std::uint64_t kAnySize = std::numeric_limits<std::uint64_t>::max();
   const auto range = parse_range(header, kAnySize);
   // One with an open end, or of the last bytes, ends with the object.
@@ -76,7 +75,7 @@ std::optional<object::ByteRange> parse_absolute_range(std::string_view header) {
   return **range;
 }
 
-S3Result<object::ByteRange> parse_copy_range(std::string_view header, std::uint64_t size_bytes) {
+S3Result<ByteRange> parse_copy_range(std::string_view header, std::uint64_t size_bytes) {
   const auto malformed = [&] {
     return invalid_argument(
         "The x-amz-copy-source-range value must be of the form bytes=first-last where first and "
@@ -95,7 +94,7 @@ S3Result<object::ByteRange> parse_copy_range(std::string_view header, std::uint6
         "Range specified is not valid for source object of size: " + std::to_string(size_bytes),
         "x-amz-copy-source-range", header);
   }
-  return object::ByteRange{*first, *last};
+  return ByteRange{*first, *last};
 }
 
 S3Result<PartNumber> parse_part_number(std::string_view text) {

@@ -4,11 +4,16 @@
 #include <optional>
 #include <string>
 
+#include "access/bucket/acl.h"
 #include "model/limits.h"
 #include "s3/checksums.h"
 #include "s3/conditions.h"
+#include "s3/dates.h"
+#include "s3/encoded_words.h"
+#include "s3/header_syntax.h"
 #include "s3/object_headers.h"
 #include "s3/range.h"
+#include "s3/tagging.h"
 
 namespace predastore::s3 {
 namespace {
@@ -91,7 +96,7 @@ S3Result<void> plan_range(const ObjectRecord& record, const http::Headers& heade
                           bool with_checksum, std::uint64_t parts_begin, ReadPlan& plan) {
   plan.size_bytes = record.size_bytes;
   if (range_still_applies(headers, record.etag, record.last_modified_ms)) {
-    PREDA_TRY(const std::optional<object::ByteRange> range,
+    PREDA_TRY(const std::optional<ByteRange> range,
               parse_range(headers.get("range"), record.size_bytes));
     if (range) {
       plan.status = 206;
@@ -112,6 +117,26 @@ S3Result<void> plan_range(const ObjectRecord& record, const http::Headers& heade
   });
   if (found) add_part_checksum(record, found->part->checksum, plan);
   return {};
+}
+
+constexpr auto kOverrides = std::to_array<std::pair<std::string_view, std::string_view>>(
+    {{"response-cache-control", "cache-control"},
+     {"response-content-disposition", "content-disposition"},
+     {"response-content-encoding", "content-encoding"},
+     {"response-content-language", "content-language"},
+     {"response-content-type", "content-type"},
+     {"response-expires", "expires"}});
+
+// As answers spell them; stored names are in lower case.
+std::string canonical_name(std::string_view name) {
+  if (name.starts_with("x-amz-")) return std::string(name);
+  std::string out(name);
+  bool upper = true;
+  for (char& c : out) {
+    if (upper && c >= 'a' && c <= 'z') c = static_cast<char>(c - 'a' + 'A');
+    upper = c == '-';
+  }
+  return out;
 }
 
 }  // namespace
@@ -171,6 +196,40 @@ S3Result<ReadPlan> plan_read(const ObjectRecord& record, const Query& query,
   }
   PREDA_CHECK(plan_part(record, *part_number, wants_checksums(headers), parts_begin, plan));
   return plan;
+}
+
+S3Result<http::Headers> answer_headers(const ObjectRecord& record, const Query& query) {
+  std::map<std::string_view, std::string_view> content{record.headers.begin(),
+                                                       record.headers.end()};
+  content.try_emplace("content-type", "binary/octet-stream");
+  for (const auto& [parameter, name] : kOverrides) {
+    const std::string* value = query.find(parameter);
+    if (value == nullptr) continue;
+    if (!is_header_value(*value))
+      return invalid_argument("Header value cannot be represented.", parameter, "");
+    content[name] = *value;
+  }
+  http::Headers headers;
+  headers.reserve(content.size() + record.user_metadata.size() + 6);
+  headers.add("ETag", quoted_etag(record.etag));
+  headers.add("Last-Modified", http_date(record.last_modified_ms));
+  headers.add("Accept-Ranges", "bytes");
+  content.erase(kTaggingHeader);
+  for (const auto& [name, value] : content) {
+    if (!access::is_access_header(name)) headers.add(canonical_name(name), std::string(value));
+  }
+  if (const std::size_t count = tags_of(record).size(); count > 0)
+    headers.add("x-amz-tagging-count", std::to_string(count));
+  // Stored objects can have metadata names that HTTP cannot express. AWS reports their number.
+  std::size_t missing_count = 0;
+  for (const auto& [name, value] : record.user_metadata) {
+    if (is_header_name(name))
+      headers.add(std::string(kMetaPrefix) + name, encode_words(value));
+    else
+      ++missing_count;
+  }
+  if (missing_count > 0) headers.add("x-amz-missing-meta", std::to_string(missing_count));
+  return headers;
 }
 
 }  // namespace predastore::s3

@@ -36,4 +36,9 @@ bool wants_checksums(const http::Headers& headers);
 // The part that a request asks for, if it does and the number makes sense.
 std::optional<PartNumber> part_wanted(const Query& query);
 
+// The headers of an answer to GET or HEAD that come from the object: ETag, Last-Modified,
+// Accept-Ranges, the content headers with the response-* parameters of the query over them, and
+// x-amz-meta-*. InvalidArgument for an override that cannot be a header.
+S3Result<http::Headers> answer_headers(const ObjectRecord& record, const Query& query);
+
 }  // namespace predastore::s3

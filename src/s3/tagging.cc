@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/utf8.h"
-#include "meta/object_service.h"
 #include "s3/query.h"
 #include "s3/xml_reader.h"
 #include "s3/xml_writer.h"
@@ -104,7 +103,7 @@ S3Result<Tags> parse_tagging_header(std::string_view header) {
       return invalid_argument(
           "The header 'x-amz-tagging' shall be encoded as UTF-8 then URLEncoded "
           "URL query parameters without tag name duplicates.",
-          meta::kTaggingHeader, whole);
+          kTaggingHeader, whole);
     }
     PREDA_CHECK(add_tag(tags, std::move(*key), std::move(*value), kObjectTagsMax));
   }
@@ -155,7 +154,7 @@ std::string tagging_xml(const Tags& tags) {
 }
 
 Tags tags_of(const ObjectRecord& record) {
-  const auto at = record.headers.find(meta::kTaggingHeader);
+  const auto at = record.headers.find(kTaggingHeader);
   if (at == record.headers.end()) return {};
   S3Result<Tags> tags = parse_tagging_header(at->second);
   return tags ? *std::move(tags) : Tags{};

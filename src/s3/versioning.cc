@@ -73,17 +73,4 @@ void add_delete_marker_headers(http::Headers& headers, const S3Error& error) {
     headers.add("Last-Modified", http_date(error.delete_marker->last_modified_ms));
 }
 
-S3Error about_version(S3Error error, const OperationInfo& operation, std::string_view version_id) {
-  // For a plain read, a current delete marker means that the key does not exist.
-  const bool selects_marker =
-      !version_id.empty() || (operation.takes_version() && !operation.is_read());
-  if (error.delete_marker && selects_marker) {
-    error.code = S3Code::MethodNotAllowed;
-    error.with("Method", std::string(operation.method)).with("ResourceType", "DeleteMarker");
-  }
-  if (error.code == S3Code::NoSuchVersion && !version_id.empty())
-    error.with("VersionId", std::string(version_id));
-  return error;
-}
-
 }  // namespace predastore::s3

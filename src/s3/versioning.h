@@ -6,7 +6,6 @@
 #include "http/message.h"
 #include "model/layout.h"
 #include "s3/error_table.h"
-#include "s3/operation.h"
 
 // The wire syntax of versioning: the bucket's configuration, version ids and delete markers.
 namespace predastore::s3 {
@@ -25,8 +24,5 @@ S3Result<void> check_version_id(std::string_view version_id);
 void add_version_header(http::Headers& headers, const ObjectRecord& record);
 // The headers of an error that reports a delete marker.
 void add_delete_marker_headers(http::Headers& headers, const S3Error& error);
-
-// Completes the error of an operation with the version that the request named, if any.
-S3Error about_version(S3Error error, const OperationInfo& operation, std::string_view version_id);
 
 }  // namespace predastore::s3

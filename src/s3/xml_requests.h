@@ -9,6 +9,7 @@
 #include "model/ids.h"
 #include "s3/checksums.h"
 #include "s3/error_table.h"
+#include "s3/range.h"
 #include "s3/tagging.h"
 
 namespace predastore::s3 {
@@ -19,7 +20,6 @@ inline constexpr std::size_t kDeleteBodyMaxBytes = 8 * 1024 * 1024;
 inline constexpr std::size_t kCompleteBodyMaxBytes = 4 * 1024 * 1024;
 inline constexpr std::size_t kSmallBodyMaxBytes = 64 * 1024;
 inline constexpr std::size_t kDeleteKeysMax = 1000;
-inline constexpr std::size_t kPartsMax = 10'000;
 
 struct DeleteEntry {
   std::string key;

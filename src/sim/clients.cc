@@ -261,7 +261,7 @@ Task<Result<std::uint64_t>> Clients::read_version(Door at, std::string key) {
   }
   PREDA_CO_TRY(const std::uint64_t number, number_of((*reader)->record(), key));
   const std::string content = history_.find(number)->content();
-  object::ByteRange range{0, content.empty() ? 0 : content.size() - 1};
+  ByteRange range{0, content.empty() ? 0 : content.size() - 1};
   if (!content.empty() && random_.below(3) == 0) {
     range.first = random_.below(content.size());
     range.last = random_.between(range.first, content.size() - 1);

@@ -146,7 +146,7 @@ class RebuildRun {
   Task<Result<void>> get(std::size_t machine, std::string key) {
     PREDA_CO_TRY(auto reader, co_await node(machine).objects().get("bucket", key));
     object::testing::TextSink sink;
-    const object::ByteRange range{0, kObjectBytes - 1};
+    const ByteRange range{0, kObjectBytes - 1};
     co_return co_await reader->send(range, sink);
   }
   Task<void> read_continuously(std::size_t machine) {

@@ -85,7 +85,7 @@ class Rules : public ::testing::Test {
   }
   static Task<Result<std::string>> send(std::unique_ptr<object::ObjectReader> reader) {
     TextSink sink;
-    object::ByteRange range{0, reader->record().size_bytes - 1};
+    ByteRange range{0, reader->record().size_bytes - 1};
     PREDA_CO_CHECK(co_await reader->send(range, sink));
     co_return std::move(sink.text);
   }

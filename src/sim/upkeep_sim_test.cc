@@ -104,7 +104,7 @@ class UpkeepRules : public ::testing::Test {
   Task<Result<std::string>> get(std::string key, std::size_t machine = 0) {
     PREDA_CO_TRY(auto reader, co_await node(machine).objects().get("bucket", std::move(key)));
     TextSink sink;
-    object::ByteRange range{0, reader->record().size_bytes - 1};
+    ByteRange range{0, reader->record().size_bytes - 1};
     PREDA_CO_CHECK(co_await reader->send(range, sink));
     co_return std::move(sink.text);
   }

@@ -263,7 +263,7 @@ Task<Result<void>> VersionClients::read(std::string id, Door at) {
   const std::uint64_t number = std::stoull(known.record.user_metadata.at("version"));
   const std::string content = contents_.find(number)->content();
   object::testing::TextSink sink;
-  const object::ByteRange range{0, content.size() - 1};
+  const ByteRange range{0, content.size() - 1};
   PREDA_CO_CHECK(co_await (*reader)->send(range, sink));
   PREDA_CO_CHECK(check_alive(at));
   ++counts_.reads;

@@ -124,7 +124,7 @@ class VoterMoves : public ::testing::Test {
       const std::string key = std::to_string(i);
       PREDA_CO_TRY(auto reader, co_await node(number).objects().get("bucket", key));
       object::testing::TextSink sink;
-      const object::ByteRange range{0, kObjectBytes - 1};
+      const ByteRange range{0, kObjectBytes - 1};
       PREDA_CO_CHECK(co_await reader->send(range, sink));
     }
     co_return Result<void>{};

@@ -89,7 +89,7 @@ class WideRing : public ::testing::Test {
     PREDA_CO_TRY(auto reader, co_await node(machine).objects().get(
                                   "bucket", "object-" + std::to_string(number)));
     TextSink sink;
-    object::ByteRange range{0, kSize - 1};
+    ByteRange range{0, kSize - 1};
     PREDA_CO_CHECK(co_await reader->send(range, sink));
     co_return std::move(sink.text);
   }

@@ -49,14 +49,14 @@ Task<Result<std::optional<std::uint64_t>>> compare_bytes(OrderScope& scope, obje
     PREDA_CO_CHECK(reader->unlock(std::move(key)));
   }
   ComparingSink sink{scope, body};
-  const object::ByteRange range{0, record.size_bytes - 1};
+  const ByteRange range{0, record.size_bytes - 1};
   const Result<void> sent = co_await reader->send(range, sink);
   if (!sent && !sink.first_difference()) co_return sent.error();
   co_return sink.first_difference();
 }
 
 std::string take_tagging(std::map<std::string, std::string>& headers) {
-  auto node = headers.extract(meta::kTaggingHeader);
+  auto node = headers.extract(kTaggingHeader);
   return node ? std::move(node.mapped()) : std::string{};
 }
 

@@ -93,8 +93,8 @@ void take_tags(const SourceTags& tags, VersionDetails& details) {
           fmt::format("tag '{}' violates S3's tag rules, and was omitted", printable(key)));
     }
   }
-  details.headers.erase(meta::kTaggingHeader);
-  if (!kept.empty()) details.headers.emplace(meta::kTaggingHeader, s3::encode_tagging(kept));
+  details.headers.erase(kTaggingHeader);
+  if (!kept.empty()) details.headers.emplace(kTaggingHeader, s3::encode_tagging(kept));
 }
 
 Result<void> take_lock(const SourceBucket& bucket, const http::Headers& response,

@@ -6,7 +6,6 @@
 #include "importer/source/source.h"
 #include "model/limits.h"
 #include "s3/range.h"
-#include "s3/xml_requests.h"
 
 namespace predastore::importer {
 namespace {

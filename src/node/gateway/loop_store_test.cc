@@ -31,7 +31,7 @@ Task<Result<std::string>> put_and_get(LoopStore* store, std::string key, std::st
   PREDA_CO_CHECK(co_await store->objects().put(std::move(request)));
   PREDA_CO_TRY(auto reader, co_await store->objects().get("bucket", key));
   object::testing::TextSink sink;
-  object::ByteRange range;
+  ByteRange range;
   range.last = text.size() - 1;
   PREDA_CO_CHECK(co_await reader->send(range, sink));
   co_return std::move(sink.text);

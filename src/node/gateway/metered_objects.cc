@@ -96,7 +96,7 @@ class MeteredReader final : public object::ObjectReader {
   Result<void> unlock(crypto::Secret data_key) override {
     return reader_->unlock(std::move(data_key));
   }
-  Task<Result<void>> send(object::ByteRange range, object::BodySink& sink) override {
+  Task<Result<void>> send(ByteRange range, object::BodySink& sink) override {
     const ClientMeter::Request request{meter_};
     MeteredSink metered{sink, meter_};
     co_return co_await reader_->send(range, metered);

@@ -14,7 +14,7 @@ using object::BodySink;
 class PiecesReader final : public object::ObjectReader {
  public:
   const ObjectRecord& record() const override { return record_; }
-  Task<Result<void>> send(object::ByteRange, BodySink& sink) override {
+  Task<Result<void>> send(ByteRange, BodySink& sink) override {
     std::vector<Buffer> pieces{Buffer::copy_of("a"), Buffer::copy_of("b"), Buffer::copy_of("c")};
     co_return co_await sink.write_all(std::move(pieces));
   }

@@ -116,7 +116,7 @@ class TestCluster : public ::testing::Test {
   Task<Result<std::string>> get(Node& node, std::string key) {
     PREDA_CO_TRY(auto reader, co_await node.objects().get("bucket", std::move(key)));
     object::testing::TextSink sink;
-    object::ByteRange range;
+    ByteRange range;
     if (reader->record().size_bytes == 0) co_return std::string{};
     range.last = reader->record().size_bytes - 1;
     PREDA_CO_CHECK(co_await reader->send(range, sink));

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "s3/error_translation.h"
 #include "s3/xml_requests.h"
 
 namespace predastore::s3 {

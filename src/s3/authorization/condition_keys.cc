@@ -40,7 +40,7 @@ std::string_view stored_header(ObjectFact& fact, const std::string& name) {
 }
 
 Tags stored_tags(ObjectFact& fact) {
-  return valid_tags(parse_tagging_header(stored_header(fact, meta::kTaggingHeader)));
+  return valid_tags(parse_tagging_header(stored_header(fact, kTaggingHeader)));
 }
 
 KeyValues tag_values(const Tags& tags, std::string_view name) {
@@ -199,7 +199,7 @@ Tags ConditionKeys::requested_object_tags() const {
   if (request_.continues_upload()) return stored_tags(facts_.upload);
   if (request_.copies_tags() || request_.is_rename()) return stored_tags(facts_.source);
   if (!request_.starts_object()) return {};
-  return valid_tags(parse_tagging_header(request_.headers().get(meta::kTaggingHeader)));
+  return valid_tags(parse_tagging_header(request_.headers().get(kTaggingHeader)));
 }
 
 const CreateBucketDocument& ConditionKeys::requested_bucket() const {

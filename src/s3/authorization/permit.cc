@@ -131,15 +131,14 @@ S3Result<void> Permit::check_source() {
     return require({"s3:DeleteObject", *source_bucket_, source.key});
   }
   const access::StoredHeaders* stored = facts_.source.peek();
-  if (!request_.copies_tags() || stored == nullptr || !stored->contains(meta::kTaggingHeader))
-    return {};
+  if (!request_.copies_tags() || stored == nullptr || !stored->contains(kTaggingHeader)) return {};
   PREDA_CHECK(require({"s3:GetObjectTagging", *source_bucket_, source.key}, scope));
   return require({"s3:PutObjectTagging", *bucket_, object_key(), nullptr, true});
 }
 
 S3Result<void> Permit::check_new_object() {
   const http::Headers& headers = request_.headers();
-  if (!request_.copies_tags() && !headers.get(meta::kTaggingHeader).empty()) {
+  if (!request_.copies_tags() && !headers.get(kTaggingHeader).empty()) {
     PREDA_CHECK(require({"s3:PutObjectTagging", *bucket_, object_key(), nullptr, true}));
   }
   if (headers.find(kLockModeHeader) != nullptr) {
@@ -312,7 +311,7 @@ S3Result<void> Permit::confirm_source(const ObjectRecord& source) {
 
 S3Result<void> Permit::reevaluate(ObjectFact& fact, const ObjectRecord& record) {
   if (!fact.value && !record.headers.contains(access::kObjectOwnerHeader) &&
-      !record.headers.contains(meta::kTaggingHeader) && record.lock == ObjectLock{})
+      !record.headers.contains(kTaggingHeader) && record.lock == ObjectLock{})
     return {};
   fact.value = record.headers;
   fact.is_missing = false;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "kms/key_service.h"
+#include "s3/error_translation.h"
 
 namespace predastore::s3 {
 namespace {

@@ -5,6 +5,7 @@
 
 #include "base/overload.h"
 #include "meta/object_service.h"
+#include "s3/error_translation.h"
 #include "s3/tagging.h"
 
 namespace predastore::s3 {
@@ -69,12 +70,12 @@ S3Result<http::Headers> FormUpload::headers() {
       headers.add("x-amz-acl", field.value);
     } else if (field.name == "tagging") {
       PREDA_TRY(const Tags tags, parse_tagging_document(field.value));
-      headers.add(meta::kTaggingHeader, encode_tagging(tags));
+      headers.add(kTaggingHeader, encode_tagging(tags));
     } else {
       headers.add(field.name, field.value);
     }
   }
-  for (const char* aliased : {"x-amz-acl", meta::kTaggingHeader}) {
+  for (const char* aliased : {"x-amz-acl", kTaggingHeader}) {
     if (headers.count(aliased) > 1) return repeated_field(aliased);
   }
   return headers;

@@ -46,7 +46,7 @@ std::string listed_metadata_xml(Permit& permit, std::string_view key, const Obje
       (mode == EncryptionMode::sse_kms && permit.request().authenticated.signer().is_anonymous());
   if (!needs_key && permit.may_read_listed("s3:GetObject", key, record, version))
     write_user_metadata(xml, record);
-  const auto tags = record.headers.find(meta::kTaggingHeader);
+  const auto tags = record.headers.find(kTaggingHeader);
   if (tags != record.headers.end() &&
       permit.may_read_listed("s3:GetObjectTagging", key, record, version))
     xml.element("UserTags", tags->second);

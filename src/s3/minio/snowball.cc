@@ -15,6 +15,7 @@
 #include "model/limits.h"
 #include "s3/authorization/authorizer.h"
 #include "s3/encryption/data_keys.h"
+#include "s3/error_translation.h"
 #include "s3/minio/tar_decoder.h"
 #include "s3/names.h"
 #include "s3/operations/operations.h"

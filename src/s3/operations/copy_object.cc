@@ -54,7 +54,7 @@ S3Result<ObjectHeaders> headers_of_copy(const Call& call, const ObjectRecord& so
   };
   take(asked.headers, "x-amz-website-redirect-location");
   take(asked.headers, kStorageClassHeader);
-  take(has_new_tags ? asked.headers : source.headers, meta::kTaggingHeader);
+  take(has_new_tags ? asked.headers : source.headers, kTaggingHeader);
   return made;
 }
 

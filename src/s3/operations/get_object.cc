@@ -52,7 +52,7 @@ http::ResponseHead head_of(Call& call, ReadPlan& plan) {
 }
 
 // With If-Range it may be the whole object.
-std::optional<object::ByteRange> needed_range(const Call& call) {
+std::optional<ByteRange> needed_range(const Call& call) {
   if (call.headers().find("if-range") != nullptr) return std::nullopt;
   return parse_absolute_range(call.headers().get("range"));
 }
@@ -83,7 +83,7 @@ Task<S3Result<Reply>> get_object(Call& call) {
   }
   AnswerSink sink{call, head_of(call, plan), plan.size_bytes};
   if (plan.size_bytes > 0) {
-    const object::ByteRange range{plan.first, plan.first + plan.size_bytes - 1};
+    const ByteRange range{plan.first, plan.first + plan.size_bytes - 1};
     Result<void> sent = co_await reader->send(range, sink);
     if (!sent && !sink.has_begun()) co_return to_s3_error(sent.error());
     if (!sent) {

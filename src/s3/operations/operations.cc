@@ -89,7 +89,7 @@ S3Result<ReadPlan> plan_permitted_read(Call& call, const ObjectRecord& record,
     // Otherwise a browser reuses the response to an <img> for a CORS request, which then fails.
     if (call.headers().find("origin") == nullptr) plan.headers.add("Vary", "Origin");
   }
-  if (record.headers.contains(meta::kTaggingHeader) && !permit.may_read("s3:GetObjectTagging"))
+  if (record.headers.contains(kTaggingHeader) && !permit.may_read("s3:GetObjectTagging"))
     plan.headers.remove("x-amz-tagging-count");
   const ObjectLock& lock = record.lock;
   if (lock.retention.mode != RetentionMode::none && permit.may_read("s3:GetObjectRetention"))

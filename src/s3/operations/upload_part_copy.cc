@@ -18,8 +18,8 @@
 namespace predastore::s3 {
 namespace {
 
-S3Result<object::ByteRange> range_of_part(const http::Headers& headers, std::uint64_t size_bytes) {
-  object::ByteRange range{0, size_bytes == 0 ? 0 : size_bytes - 1};
+S3Result<ByteRange> range_of_part(const http::Headers& headers, std::uint64_t size_bytes) {
+  ByteRange range{0, size_bytes == 0 ? 0 : size_bytes - 1};
   if (const std::string* asked = headers.find("x-amz-copy-source-range")) {
     PREDA_TRY(range, parse_copy_range(*asked, size_bytes));
   }
@@ -57,7 +57,7 @@ Task<S3Result<Reply>> upload_part_copy(Call& call) {
 
   PREDA_CO_TRY(const auto reader, co_await open_source(call));
   const ObjectRecord& record = reader->record();
-  PREDA_CO_TRY(object::ByteRange range, range_of_part(call.headers(), record.size_bytes));
+  PREDA_CO_TRY(ByteRange range, range_of_part(call.headers(), record.size_bytes));
   const std::uint64_t size_bytes = record.size_bytes == 0 ? 0 : range.last - range.first + 1;
   const ObjectChecksum whole = size_bytes == record.size_bytes ? record.checksum : ObjectChecksum{};
 

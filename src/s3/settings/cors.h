@@ -6,7 +6,7 @@
 
 #include "http/message.h"
 #include "s3/error_table.h"
-#include "s3/operation.h"
+#include "s3/level.h"
 
 namespace predastore::s3 {
 

@@ -32,7 +32,7 @@ class MemoryReader final : public object::ObjectReader {
     missing_key_ = {};
     return object::open_checksums(data_key, record_);
   }
-  Task<Result<void>> send(object::ByteRange range, object::BodySink& sink) override;
+  Task<Result<void>> send(ByteRange range, object::BodySink& sink) override;
 
  private:
   MemoryObjects& store_;
@@ -169,7 +169,7 @@ class MemoryObjects final : public object::ObjectStore {
   std::map<ObjectId, crypto::Secret> data_keys_;
 };
 
-inline Task<Result<void>> MemoryReader::send(object::ByteRange range, object::BodySink& sink) {
+inline Task<Result<void>> MemoryReader::send(ByteRange range, object::BodySink& sink) {
   if (!missing_key_.empty())
     co_return make_error(ErrorCode::InvalidArgument, object::kDataKeyRequired);
   std::uint64_t at = range.first;

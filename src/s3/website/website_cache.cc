@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "s3/error_translation.h"
+
 namespace predastore::s3 {
 
 Task<S3Result<WebsiteCache::WebsitePtr>> WebsiteCache::find(access::BucketAccessPtr bucket,

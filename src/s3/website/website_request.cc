@@ -3,6 +3,7 @@
 #include <utility>
 #include <variant>
 
+#include "s3/error_translation.h"
 #include "s3/gateway_trace.h"
 #include "s3/logging/redaction.h"
 #include "s3/names.h"
