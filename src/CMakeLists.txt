@@ -158,7 +158,8 @@ predastore_folder(segment USES model digest LINKS PkgConfig::LZ4 PkgConfig::ZSTD
 # plumbing
 predastore_folder(kv USES model env telemetry LINKS ${ROCKSDB_LIBRARY})
 predastore_folder(http READS_TIMES USES model env telemetry crypto LINKS OpenSSL::SSL)
-predastore_folder(s3client USES env digest LINKS PkgConfig::CURL ${PUGIXML_LIBRARY})
+predastore_folder(s3wire READS_TIMES USES http model env digest crypto LINKS Boost::json ${PUGIXML_LIBRARY})
+predastore_folder(s3client USES s3wire env digest LINKS PkgConfig::CURL ${PUGIXML_LIBRARY})
 predastore_folder(net USES model env telemetry crypto LINKS PkgConfig::NGTCP2 OpenSSL::SSL)
 predastore_folder(rpc USES net model env telemetry digest)
 set_source_files_properties(raft/log/log_golden_test.cc PROPERTIES COMPILE_DEFINITIONS
@@ -197,7 +198,7 @@ predastore_folder(object USES chunk meta model env telemetry digest crypto)
 predastore_folder(access USES meta model env telemetry digest crypto LINKS Boost::json TEST_USES kv)
 predastore_folder(kms USES meta rpc http model env telemetry digest crypto LINKS Boost::json TEST_USES kv)
 predastore_folder(repair USES chunk meta shard ring segment model env telemetry digest)
-predastore_folder(lifecycle USES repair chunk meta model env LINKS Boost::json)
+predastore_folder(lifecycle USES s3wire repair chunk meta model env LINKS Boost::json)
 predastore_folder(activity USES rpc model env)
 # control plane
 set_source_files_properties(cluster/members/golden_replica_test.cc cluster/message_golden_test.cc PROPERTIES COMPILE_DEFINITIONS
@@ -206,7 +207,7 @@ predastore_folder(cluster USES kms lifecycle repair object chunk meta shard raft
 predastore_folder(backup USES cluster kms repair meta raft kv segment s3client model env telemetry LINKS Boost::json)
 predastore_folder(journal USES backup cluster kms meta raft rpc ring erasure crypto model env telemetry digest)
 # faces
-predastore_folder(s3 READS_TIMES USES lifecycle kms object access http model env telemetry digest LINKS Boost::json ${PUGIXML_LIBRARY}
+predastore_folder(s3 READS_TIMES USES s3wire lifecycle kms object access http model env telemetry digest LINKS Boost::json ${PUGIXML_LIBRARY}
                   PkgConfig::ZLIB TEST_USES meta kv)
 predastore_folder(iam USES s3 s3client access model env telemetry LINKS Boost::json OpenSSL::Crypto PkgConfig::CJOSE)
 predastore_folder(importer USES s3 s3client lifecycle kms repair object access meta rpc http crypto model env telemetry digest

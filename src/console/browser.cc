@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "base/text.h"
-#include "s3/query.h"
 #include "s3client/transport.h"
+#include "s3wire/query.h"
 
 namespace predastore::console {
 namespace {

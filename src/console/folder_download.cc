@@ -12,8 +12,8 @@
 #include "console/signing.h"
 #include "console/xml_elements.h"
 #include "console/zip_writer.h"
-#include "s3/dates.h"
-#include "s3/query.h"
+#include "s3wire/dates.h"
+#include "s3wire/query.h"
 #include "telemetry/log.h"
 
 namespace predastore::console {

@@ -7,7 +7,7 @@
 #include "console/s3_relay.h"
 #include "console/single_sign_on.h"
 #include "console/zip_writer.h"
-#include "s3/query.h"
+#include "s3wire/query.h"
 
 // Everything that the console parses from a browser: the input as a header, a query and a key.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

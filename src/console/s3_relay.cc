@@ -9,7 +9,7 @@
 #include "console/page_files.h"
 #include "console/signing.h"
 #include "digest/hash.h"
-#include "s3/query.h"
+#include "s3wire/query.h"
 
 namespace predastore::console {
 namespace {

@@ -7,8 +7,8 @@
 
 #include "access/identity/session_token.h"
 #include "env/utc.h"
-#include "s3/auth/sigv4.h"
 #include "s3/parsed_request.h"
+#include "s3wire/sigv4.h"
 
 namespace predastore::console {
 namespace {

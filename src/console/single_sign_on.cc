@@ -13,7 +13,7 @@
 #include "env/thread_pool.h"
 #include "iam/oidc/jwt.h"
 #include "iam/service.h"
-#include "s3/query.h"
+#include "s3wire/query.h"
 #include "telemetry/log.h"
 
 namespace predastore::console {

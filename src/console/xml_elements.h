@@ -4,7 +4,7 @@
 #include <string_view>
 #include <vector>
 
-#include "s3/xml_reader.h"
+#include "s3wire/xml_reader.h"
 
 // Reads the responses of the node's own S3 gateway and STS.
 namespace predastore::console {

@@ -8,7 +8,7 @@
 #include "access/identity/transaction.h"
 #include "iam/parameters.h"
 #include "s3/authorization/decided_request.h"
-#include "s3/xml_writer.h"
+#include "s3wire/xml_writer.h"
 
 namespace predastore::iam {
 

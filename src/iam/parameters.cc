@@ -9,7 +9,7 @@
 
 #include "access/rules/entities.h"
 #include "base/utf8.h"
-#include "s3/query.h"
+#include "s3wire/query.h"
 
 namespace predastore::iam {
 namespace {

@@ -10,7 +10,7 @@
 
 #include "access/testing/access_fixture.h"
 #include "iam/action.h"
-#include "s3/query.h"
+#include "s3wire/query.h"
 
 namespace predastore::iam {
 namespace {

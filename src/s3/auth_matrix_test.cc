@@ -1,9 +1,9 @@
 #include <functional>
 #include <set>
 
-#include "s3/auth/sigv4.h"
 #include "s3/auth/test_support.h"
 #include "s3/testing/gateway_fixture.h"
+#include "s3wire/sigv4.h"
 
 // Every operation of the table, by every way to sign a request, good and with everything that can
 // be wrong with it. The table is what the router goes by, so an operation cannot be added without

@@ -13,12 +13,12 @@
 #include "object/object_store.h"
 #include "s3/auth/authenticate.h"
 #include "s3/authorization/permit.h"
-#include "s3/error_table.h"
 #include "s3/error_translation.h"
 #include "s3/listing.h"
 #include "s3/operation.h"
-#include "s3/query.h"
 #include "s3/router.h"
+#include "s3wire/error_table.h"
+#include "s3wire/query.h"
 
 namespace predastore::kms {
 class KeyService;

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "base/text.h"
-#include "s3/checksums.h"
-#include "s3/range.h"
+#include "s3wire/checksums.h"
+#include "s3wire/range.h"
 
 namespace predastore::s3 {
 namespace {

@@ -5,8 +5,8 @@
 
 #include "http/message.h"
 #include "meta/object_service.h"
-#include "s3/error_table.h"
 #include "s3/xml_requests.h"
+#include "s3wire/error_table.h"
 
 namespace predastore::s3 {
 

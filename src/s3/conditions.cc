@@ -5,7 +5,7 @@
 #include <string>
 
 #include "base/text.h"
-#include "s3/dates.h"
+#include "s3wire/dates.h"
 
 namespace predastore::s3 {
 namespace {

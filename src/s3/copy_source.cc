@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <optional>
 
-#include "s3/checksums.h"
 #include "s3/conditions.h"
 #include "s3/error_translation.h"
 #include "s3/names.h"
-#include "s3/query.h"
-#include "s3/versioning.h"
+#include "s3wire/checksums.h"
+#include "s3wire/query.h"
+#include "s3wire/versioning.h"
 
 namespace predastore::s3 {
 namespace {

@@ -1,4 +1,4 @@
-#include "s3/error_table.h"
+#include "s3wire/error_table.h"
 
 #include <gtest/gtest.h>
 

@@ -4,8 +4,8 @@
 #include <type_traits>
 #include <utility>
 
-#include "s3/error_table.h"
 #include "s3/operation.h"
+#include "s3wire/error_table.h"
 
 namespace predastore::s3 {
 

@@ -15,9 +15,9 @@
 #include "s3/names.h"
 #include "s3/refusals.h"
 #include "s3/throttling/paced_exchange.h"
-#include "s3/versioning.h"
 #include "s3/website/website_request.h"
-#include "s3/xml_writer.h"
+#include "s3wire/versioning.h"
+#include "s3wire/xml_writer.h"
 #include "telemetry/log.h"
 
 namespace predastore::s3 {

@@ -2,10 +2,10 @@
 #include <gtest/gtest.h>
 
 #include "s3/conditions.h"
-#include "s3/dates.h"
-#include "s3/object_headers.h"
-#include "s3/range.h"
 #include "s3/read_plan.h"
+#include "s3wire/dates.h"
+#include "s3wire/object_headers.h"
+#include "s3wire/range.h"
 
 namespace predastore::s3 {
 namespace {

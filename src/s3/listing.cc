@@ -9,10 +9,10 @@
 #include "base/utf8.h"
 #include "digest/crc.h"
 #include "model/storage_class.h"
-#include "s3/checksums.h"
-#include "s3/dates.h"
-#include "s3/object_headers.h"
-#include "s3/range.h"
+#include "s3wire/checksums.h"
+#include "s3wire/dates.h"
+#include "s3wire/object_headers.h"
+#include "s3wire/range.h"
 
 namespace predastore::s3 {
 namespace {

@@ -9,9 +9,9 @@
 #include "access/bucket/acl.h"
 #include "access/identity/access_state.h"
 #include "meta/object_service.h"
-#include "s3/error_table.h"
-#include "s3/query.h"
-#include "s3/xml_writer.h"
+#include "s3wire/error_table.h"
+#include "s3wire/query.h"
+#include "s3wire/xml_writer.h"
 
 namespace predastore::s3 {
 

@@ -8,7 +8,7 @@
 #include "access/decision.h"
 #include "env/task.h"
 #include "s3/authorization/decided_request.h"
-#include "s3/query.h"
+#include "s3wire/query.h"
 
 // The transport of MinIO's admin API, which `mc admin` calls on the S3 endpoint.
 namespace predastore::s3 {

@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "model/bucket_name.h"
-#include "s3/error_table.h"
+#include "s3wire/error_table.h"
 
 namespace predastore::s3 {
 

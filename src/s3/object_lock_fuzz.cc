@@ -4,9 +4,9 @@
 
 #include "base/assert.h"
 #include "s3/copy_source.h"
-#include "s3/dates.h"
-#include "s3/object_lock.h"
-#include "s3/versioning.h"
+#include "s3wire/dates.h"
+#include "s3wire/object_lock.h"
+#include "s3wire/versioning.h"
 
 namespace {
 

@@ -6,8 +6,8 @@
 
 #include "env/task.h"
 #include "model/feature_level.h"
-#include "s3/error_table.h"
-#include "s3/level.h"
+#include "s3wire/error_table.h"
+#include "s3wire/level.h"
 
 namespace predastore::s3 {
 

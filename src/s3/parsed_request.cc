@@ -7,9 +7,9 @@
 #include <string>
 #include <utility>
 
-#include "s3/header_syntax.h"
 #include "s3/operation.h"
 #include "s3/router.h"
+#include "s3wire/header_syntax.h"
 
 namespace predastore::s3 {
 namespace {

@@ -4,8 +4,8 @@
 #include <string_view>
 
 #include "http/message.h"
-#include "s3/error_table.h"
-#include "s3/query.h"
+#include "s3wire/error_table.h"
+#include "s3wire/query.h"
 
 namespace predastore::s3 {
 

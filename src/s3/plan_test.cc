@@ -3,9 +3,9 @@
 
 #include "base/text.h"
 #include "model/limits.h"
-#include "s3/checksums.h"
 #include "s3/complete_plan.h"
 #include "s3/read_plan.h"
+#include "s3wire/checksums.h"
 
 namespace predastore::s3 {
 namespace {

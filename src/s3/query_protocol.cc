@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "s3/xml_writer.h"
+#include "s3wire/xml_writer.h"
 
 namespace predastore::s3 {
 

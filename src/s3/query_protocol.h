@@ -9,7 +9,7 @@
 #include "env/task.h"
 #include "s3/authorization/client.h"
 #include "s3/authorization/decided_request.h"
-#include "s3/error_table.h"
+#include "s3wire/error_table.h"
 
 // AWS's query protocol, which IAM and STS use on the S3 endpoint.
 namespace predastore::s3 {

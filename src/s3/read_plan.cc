@@ -6,14 +6,14 @@
 
 #include "access/bucket/acl.h"
 #include "model/limits.h"
-#include "s3/checksums.h"
 #include "s3/conditions.h"
-#include "s3/dates.h"
-#include "s3/encoded_words.h"
-#include "s3/header_syntax.h"
-#include "s3/object_headers.h"
-#include "s3/range.h"
-#include "s3/tagging.h"
+#include "s3wire/checksums.h"
+#include "s3wire/dates.h"
+#include "s3wire/encoded_words.h"
+#include "s3wire/header_syntax.h"
+#include "s3wire/object_headers.h"
+#include "s3wire/range.h"
+#include "s3wire/tagging.h"
 
 namespace predastore::s3 {
 namespace {

@@ -6,8 +6,8 @@
 #include "http/message.h"
 #include "model/layout.h"
 #include "object/object_store.h"
-#include "s3/error_table.h"
-#include "s3/query.h"
+#include "s3wire/error_table.h"
+#include "s3wire/query.h"
 
 namespace predastore::s3 {
 

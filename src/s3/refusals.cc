@@ -3,7 +3,7 @@
 #include <array>
 #include <utility>
 
-#include "s3/error_table.h"
+#include "s3wire/error_table.h"
 #include "telemetry/log.h"
 
 namespace predastore::s3 {

@@ -3,12 +3,12 @@
 #include <cstdint>
 
 #include "base/assert.h"
-#include "s3/dates.h"
 #include "s3/listing.h"
 #include "s3/logging/redaction.h"
-#include "s3/query.h"
-#include "s3/range.h"
 #include "s3/router.h"
+#include "s3wire/dates.h"
+#include "s3wire/query.h"
+#include "s3wire/range.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace predastore::s3;

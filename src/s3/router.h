@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "http/message.h"
-#include "s3/error_table.h"
 #include "s3/operation.h"
-#include "s3/query.h"
+#include "s3wire/error_table.h"
+#include "s3wire/query.h"
 
 namespace predastore::s3 {
 

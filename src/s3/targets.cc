@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "s3/names.h"
-#include "s3/versioning.h"
+#include "s3wire/versioning.h"
 
 namespace predastore::s3 {
 namespace {

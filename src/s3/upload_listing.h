@@ -4,9 +4,9 @@
 #include <string>
 
 #include "meta/object_service.h"
-#include "s3/error_table.h"
 #include "s3/listing.h"
-#include "s3/query.h"
+#include "s3wire/error_table.h"
+#include "s3wire/query.h"
 
 namespace predastore::s3 {
 

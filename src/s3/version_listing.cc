@@ -4,10 +4,10 @@
 
 #include "base/utf8.h"
 #include "model/storage_class.h"
-#include "s3/checksums.h"
-#include "s3/dates.h"
-#include "s3/object_headers.h"
-#include "s3/versioning.h"
+#include "s3wire/checksums.h"
+#include "s3wire/dates.h"
+#include "s3wire/object_headers.h"
+#include "s3wire/versioning.h"
 
 namespace predastore::s3 {
 namespace {

@@ -3,10 +3,10 @@
 #include <cstdint>
 
 #include "base/assert.h"
-#include "s3/tagging.h"
-#include "s3/xml_reader.h"
 #include "s3/xml_requests.h"
-#include "s3/xml_writer.h"
+#include "s3wire/tagging.h"
+#include "s3wire/xml_reader.h"
+#include "s3wire/xml_writer.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace predastore::s3;

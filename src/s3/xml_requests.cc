@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "s3/conditions.h"
-#include "s3/range.h"
-#include "s3/xml_reader.h"
+#include "s3wire/range.h"
+#include "s3wire/xml_reader.h"
 
 namespace predastore::s3 {
 namespace {

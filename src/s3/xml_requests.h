@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "model/ids.h"
-#include "s3/checksums.h"
-#include "s3/error_table.h"
-#include "s3/range.h"
-#include "s3/tagging.h"
+#include "s3wire/checksums.h"
+#include "s3wire/error_table.h"
+#include "s3wire/range.h"
+#include "s3wire/tagging.h"
 
 namespace predastore::s3 {
 

@@ -2,9 +2,9 @@
 
 #include <pugixml.hpp>
 
-#include "s3/xml_reader.h"
 #include "s3/xml_requests.h"
-#include "s3/xml_writer.h"
+#include "s3wire/xml_reader.h"
+#include "s3wire/xml_writer.h"
 
 namespace predastore::s3 {
 namespace {

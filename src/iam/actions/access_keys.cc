@@ -1,7 +1,7 @@
 #include "access/rules/keys.h"
 #include "iam/actions/handlers.h"
 #include "iam/actions/responses.h"
-#include "s3/dates.h"
+#include "s3wire/dates.h"
 
 namespace predastore::iam {
 namespace {

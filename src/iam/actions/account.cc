@@ -3,7 +3,7 @@
 #include "access/rules/keys.h"
 #include "iam/actions/handlers.h"
 #include "iam/actions/responses.h"
-#include "s3/dates.h"
+#include "s3wire/dates.h"
 
 namespace predastore::iam {
 

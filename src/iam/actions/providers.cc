@@ -2,7 +2,7 @@
 #include "iam/actions/handlers.h"
 #include "iam/actions/responses.h"
 #include "iam/oidc/fetch.h"
-#include "s3/dates.h"
+#include "s3wire/dates.h"
 
 namespace predastore::iam {
 namespace {

@@ -5,8 +5,8 @@
 
 #include "access/identity/principals.h"
 #include "access/rules/entities.h"
-#include "s3/dates.h"
-#include "s3/query.h"
+#include "s3wire/dates.h"
+#include "s3wire/query.h"
 
 namespace predastore::iam {
 namespace {

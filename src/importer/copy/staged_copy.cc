@@ -11,7 +11,7 @@
 #include "meta/client/requests.h"
 #include "meta/state/records.h"
 #include "model/limits.h"
-#include "s3/checksums.h"
+#include "s3wire/checksums.h"
 
 namespace predastore::importer {
 namespace {

@@ -11,7 +11,7 @@
 #include "importer/settings/translation.h"
 #include "s3/authorization/acl_syntax.h"
 #include "s3/listing.h"
-#include "s3/settings/settings.h"
+#include "s3wire/settings/settings.h"
 
 namespace predastore::importer {
 namespace {

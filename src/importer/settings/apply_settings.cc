@@ -10,9 +10,9 @@
 #include "importer/settings/translation.h"
 #include "lifecycle/rules.h"
 #include "meta/imports.h"
-#include "s3/encryption/configuration.h"
-#include "s3/object_lock.h"
-#include "s3/versioning.h"
+#include "s3wire/encryption/configuration.h"
+#include "s3wire/object_lock.h"
+#include "s3wire/versioning.h"
 
 namespace predastore::importer {
 namespace {

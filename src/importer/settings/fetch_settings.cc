@@ -7,7 +7,7 @@
 #include "env/sync.h"
 #include "importer/settings/bucket_settings.h"
 #include "importer/settings/translation.h"
-#include "s3/encryption/headers.h"
+#include "s3wire/encryption/headers.h"
 
 namespace predastore::importer {
 namespace {

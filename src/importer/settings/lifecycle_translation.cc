@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "importer/settings/translation.h"
-#include "s3/lifecycle/lifecycle_xml.h"
+#include "lifecycle/lifecycle_xml.h"
 
 namespace predastore::importer {
 namespace {

@@ -6,12 +6,12 @@
 #include <array>
 #include <vector>
 
-#include "s3/encryption/configuration.h"
-#include "s3/object_lock.h"
-#include "s3/settings/settings.h"
-#include "s3/tagging.h"
-#include "s3/versioning.h"
-#include "s3/xml_reader.h"
+#include "s3wire/encryption/configuration.h"
+#include "s3wire/object_lock.h"
+#include "s3wire/settings/settings.h"
+#include "s3wire/tagging.h"
+#include "s3wire/versioning.h"
+#include "s3wire/xml_reader.h"
 
 namespace predastore::importer {
 

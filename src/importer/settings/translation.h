@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "importer/settings/bucket_settings.h"
-#include "s3/settings/schema.h"
+#include "s3wire/settings/schema.h"
 
 // The translation of a source's documents into SourceSettings. It does no I/O.
 namespace predastore::importer {

@@ -9,9 +9,9 @@
 #include <utility>
 
 #include "http/message.h"
-#include "s3/dates.h"
-#include "s3/query.h"
-#include "s3/range.h"
+#include "s3wire/dates.h"
+#include "s3wire/query.h"
+#include "s3wire/range.h"
 
 namespace predastore::importer::s3source {
 namespace {

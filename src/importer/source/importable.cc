@@ -5,7 +5,7 @@
 #include "base/utf8.h"
 #include "importer/source/source.h"
 #include "model/limits.h"
-#include "s3/range.h"
+#include "s3wire/range.h"
 
 namespace predastore::importer {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "importer/source/documents.h"
 #include "importer/source/version_checks.h"
-#include "s3/range.h"
+#include "s3wire/range.h"
 
 namespace predastore::importer::s3source {
 namespace {

@@ -8,9 +8,9 @@
 #include "env/utc.h"
 #include "importer/source/version_checks.h"
 #include "model/bucket_name.h"
-#include "s3/dates.h"
-#include "s3/range.h"
 #include "s3client/transport.h"
+#include "s3wire/dates.h"
+#include "s3wire/range.h"
 
 namespace predastore::importer::s3source {
 namespace {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "importer/source/version_checks.h"
-#include "s3/object_headers.h"
+#include "s3wire/object_headers.h"
 
 namespace predastore::importer::s3source {
 

@@ -11,8 +11,8 @@
 #include "importer/source/source.h"
 #include "importer/source/version_checks.h"
 #include "model/storage_class.h"
-#include "s3/dates.h"
-#include "s3/range.h"
+#include "s3wire/dates.h"
+#include "s3wire/range.h"
 
 namespace predastore::importer::s3source {
 namespace {

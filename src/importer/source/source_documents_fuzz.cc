@@ -3,7 +3,7 @@
 #include "importer/source/details.h"
 #include "importer/source/documents.h"
 #include "importer/source/version_checks.h"
-#include "s3/tagging.h"
+#include "s3wire/tagging.h"
 
 namespace {
 

@@ -4,7 +4,7 @@
 
 #include "importer/source/diagnosis.h"
 #include "importer/source/documents.h"
-#include "s3/range.h"
+#include "s3wire/range.h"
 
 namespace predastore::importer::s3source {
 namespace {

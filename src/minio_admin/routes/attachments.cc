@@ -12,7 +12,7 @@
 #include "minio_admin/route.h"
 #include "minio_admin/routes/holder.h"
 #include "minio_admin/routes/policies.h"
-#include "s3/dates.h"
+#include "s3wire/dates.h"
 
 namespace predastore::minio_admin {
 namespace {

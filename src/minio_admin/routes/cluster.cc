@@ -9,7 +9,7 @@
 #include "minio_admin/requests.h"
 #include "minio_admin/route.h"
 #include "model/rs_scheme.h"
-#include "s3/dates.h"
+#include "s3wire/dates.h"
 
 namespace predastore::minio_admin {
 namespace {

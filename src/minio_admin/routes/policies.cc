@@ -12,7 +12,7 @@
 #include "minio_admin/policy_documents.h"
 #include "minio_admin/requests.h"
 #include "minio_admin/route.h"
-#include "s3/dates.h"
+#include "s3wire/dates.h"
 
 namespace predastore::minio_admin {
 namespace {

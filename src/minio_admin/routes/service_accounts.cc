@@ -10,7 +10,7 @@
 #include "minio_admin/requests.h"
 #include "minio_admin/route.h"
 #include "minio_admin/routes/keys.h"
-#include "s3/auth/sigv4.h"
+#include "s3wire/sigv4.h"
 
 namespace predastore::minio_admin {
 namespace {

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "base/host_port.h"
-#include "s3/dates.h"
 #include "s3/logging/redaction.h"
+#include "s3wire/dates.h"
 #include "telemetry/log.h"
 
 namespace predastore::node {

@@ -10,7 +10,7 @@
 #include "digest/hash.h"
 #include "s3/auth/request_body.h"
 #include "s3/auth/sigv2.h"
-#include "s3/auth/sigv4.h"
+#include "s3wire/sigv4.h"
 
 namespace predastore::s3 {
 namespace {

@@ -13,9 +13,9 @@
 #include "env/environment.h"
 #include "http/server.h"
 #include "object/object_store.h"
-#include "s3/auth/auth_error.h"
 #include "s3/forms/form_upload.h"
 #include "s3/parsed_request.h"
+#include "s3wire/auth_error.h"
 
 namespace predastore::s3 {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/buffer.h"
-#include "s3/auth/auth_error.h"
+#include "s3wire/auth_error.h"
 
 namespace predastore::s3 {
 

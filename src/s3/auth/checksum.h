@@ -8,7 +8,7 @@
 
 #include "http/message.h"
 #include "model/checksum.h"
-#include "s3/auth/auth_error.h"
+#include "s3wire/auth_error.h"
 
 namespace predastore::s3 {
 

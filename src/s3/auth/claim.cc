@@ -5,8 +5,8 @@
 #include <charconv>
 
 #include "base/text.h"
-#include "s3/auth/sigv4.h"
 #include "s3/parsed_request.h"
+#include "s3wire/sigv4.h"
 
 namespace predastore::s3 {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "env/environment.h"
 #include "s3/auth/checksum.h"
-#include "s3/auth/sigv4.h"
+#include "s3wire/sigv4.h"
 
 namespace predastore::s3 {
 

@@ -8,12 +8,12 @@
 
 #include "base/text.h"
 #include "digest/hash.h"
-#include "s3/auth/sigv4.h"
-#include "s3/dates.h"
-#include "s3/header_syntax.h"
-#include "s3/query.h"
-#include "s3/range.h"
 #include "s3/router.h"
+#include "s3wire/dates.h"
+#include "s3wire/header_syntax.h"
+#include "s3wire/query.h"
+#include "s3wire/range.h"
+#include "s3wire/sigv4.h"
 
 namespace predastore::s3 {
 namespace {

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "env/clock.h"
-#include "s3/auth/auth_error.h"
 #include "s3/parsed_request.h"
+#include "s3wire/auth_error.h"
 
 // Signature Version 2, pure. boto3 and version 1 of the AWS command line make presigned links of it
 // in us-east-1 unless they are told otherwise.

@@ -7,7 +7,7 @@
 #include "base/assert.h"
 #include "s3/auth/checksum.h"
 #include "s3/auth/sigv2.h"
-#include "s3/auth/sigv4.h"
+#include "s3wire/sigv4.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace predastore;

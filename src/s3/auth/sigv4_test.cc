@@ -1,4 +1,4 @@
-#include "s3/auth/sigv4.h"
+#include "s3wire/sigv4.h"
 
 #include "s3/auth/test_support.h"
 

@@ -9,7 +9,7 @@
 #include "env/host.h"
 #include "env/run_task.h"
 #include "s3/auth/authenticate.h"
-#include "s3/auth/sigv4.h"
+#include "s3wire/sigv4.h"
 
 // Only for tests: requests of AWS's documentation, a signer, and an exchange without a socket.
 namespace predastore::s3::auth_testing {

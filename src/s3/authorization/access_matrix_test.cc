@@ -3,8 +3,8 @@
 #include <set>
 
 #include "access/policy/s3_actions.h"
-#include "s3/auth/sigv4.h"
 #include "s3/testing/access_fixture.h"
+#include "s3wire/sigv4.h"
 
 namespace predastore::s3 {
 namespace {

@@ -4,10 +4,10 @@
 #include <array>
 #include <utility>
 
-#include "s3/header_syntax.h"
 #include "s3/listing.h"
-#include "s3/settings/schema.h"
-#include "s3/xml_writer.h"
+#include "s3wire/header_syntax.h"
+#include "s3wire/settings/schema.h"
+#include "s3wire/xml_writer.h"
 
 namespace predastore::s3 {
 namespace {

@@ -7,7 +7,7 @@
 #include "access/bucket/acl.h"
 #include "access/identity/access_state.h"
 #include "http/message.h"
-#include "s3/error_table.h"
+#include "s3wire/error_table.h"
 
 // ACLs in requests and responses. Clients name accounts by their canonical ids.
 namespace predastore::s3 {

@@ -6,8 +6,8 @@
 #include <boost/asio/write.hpp>
 
 #include "object/buffer_body.h"
-#include "s3/settings/settings.h"
 #include "s3/testing/access_fixture.h"
+#include "s3wire/settings/settings.h"
 
 namespace predastore::s3 {
 namespace {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/host_port.h"
-#include "s3/header_syntax.h"
+#include "s3wire/header_syntax.h"
 
 namespace predastore::s3 {
 namespace {

@@ -3,11 +3,11 @@
 #include <chrono>
 #include <utility>
 
-#include "s3/auth/sigv4.h"
 #include "s3/authorization/acl_syntax.h"
-#include "s3/dates.h"
-#include "s3/encryption/headers.h"
-#include "s3/object_lock.h"
+#include "s3wire/dates.h"
+#include "s3wire/encryption/headers.h"
+#include "s3wire/object_lock.h"
+#include "s3wire/sigv4.h"
 
 namespace predastore::s3 {
 namespace {

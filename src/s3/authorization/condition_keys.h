@@ -9,8 +9,8 @@
 #include "access/policy/ip_range.h"
 #include "s3/authorization/access_request.h"
 #include "s3/authorization/client.h"
-#include "s3/tagging.h"
 #include "s3/xml_requests.h"
+#include "s3wire/tagging.h"
 
 namespace predastore::s3 {
 

@@ -9,9 +9,9 @@
 #include "s3/authorization/acl_syntax.h"
 #include "s3/conditions.h"
 #include "s3/logging/redaction.h"
-#include "s3/object_lock.h"
-#include "s3/range.h"
 #include "s3/xml_requests.h"
+#include "s3wire/object_lock.h"
+#include "s3wire/range.h"
 
 namespace predastore::s3 {
 namespace {

@@ -1,8 +1,8 @@
 // Access decisions about versions and their locks.
-#include "s3/dates.h"
-#include "s3/object_lock.h"
 #include "s3/testing/access_fixture.h"
-#include "s3/versioning.h"
+#include "s3wire/dates.h"
+#include "s3wire/object_lock.h"
+#include "s3wire/versioning.h"
 
 namespace predastore::s3 {
 namespace {

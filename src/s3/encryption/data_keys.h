@@ -5,7 +5,7 @@
 
 #include "object/data_key.h"
 #include "s3/call.h"
-#include "s3/encryption/headers.h"
+#include "s3wire/encryption/headers.h"
 
 // How a request obtains the data key of an object: from the key service, or with the customer's
 // key. Call these only for records that the permit has confirmed.

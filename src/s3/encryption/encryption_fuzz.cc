@@ -5,9 +5,9 @@
 #include <cstdint>
 
 #include "base/assert.h"
-#include "s3/encryption/configuration.h"
-#include "s3/encryption/headers.h"
-#include "s3/header_syntax.h"
+#include "s3wire/encryption/configuration.h"
+#include "s3wire/encryption/headers.h"
+#include "s3wire/header_syntax.h"
 
 namespace {
 

@@ -1,10 +1,10 @@
 #include <gmock/gmock.h>
 
 #include "base/text.h"
-#include "s3/encryption/configuration.h"
 #include "s3/encryption/data_keys.h"
-#include "s3/encryption/headers.h"
 #include "s3/testing/access_fixture.h"
+#include "s3wire/encryption/configuration.h"
+#include "s3wire/encryption/headers.h"
 
 namespace predastore::s3 {
 namespace {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/buffer.h"
-#include "s3/error_table.h"
+#include "s3wire/error_table.h"
 
 namespace predastore::s3 {
 

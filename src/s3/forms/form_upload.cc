@@ -6,7 +6,7 @@
 #include "base/overload.h"
 #include "meta/object_service.h"
 #include "s3/error_translation.h"
-#include "s3/tagging.h"
+#include "s3wire/tagging.h"
 
 namespace predastore::s3 {
 namespace {

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "http/server.h"
-#include "s3/auth/auth_error.h"
 #include "s3/forms/form_decoder.h"
 #include "s3/forms/post_policy.h"
+#include "s3wire/auth_error.h"
 
 namespace predastore::s3 {
 

@@ -10,8 +10,8 @@
 
 #include "base/text.h"
 #include "http/message.h"
-#include "s3/dates.h"
-#include "s3/range.h"
+#include "s3wire/dates.h"
+#include "s3wire/range.h"
 
 namespace predastore::s3 {
 namespace {

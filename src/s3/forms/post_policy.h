@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "env/clock.h"
-#include "s3/error_table.h"
 #include "s3/forms/form_decoder.h"
+#include "s3wire/error_table.h"
 
 namespace predastore::s3 {
 

@@ -6,7 +6,7 @@
 
 #include "lifecycle/evaluate.h"
 #include "lifecycle/rules_cache.h"
-#include "s3/dates.h"
+#include "s3wire/dates.h"
 
 namespace predastore::s3 {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "base/assert.h"
 #include "lifecycle/evaluate.h"
-#include "s3/lifecycle/lifecycle_xml.h"
+#include "lifecycle/lifecycle_xml.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace predastore;

@@ -11,7 +11,7 @@
 #include "env/environment.h"
 #include "env/periodic_task.h"
 #include "s3/call.h"
-#include "s3/settings/logging.h"
+#include "s3wire/settings/logging.h"
 
 namespace predastore::s3 {
 

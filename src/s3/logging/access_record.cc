@@ -9,7 +9,7 @@
 
 #include "base/host_port.h"
 #include "s3/logging/redaction.h"
-#include "s3/query.h"
+#include "s3wire/query.h"
 
 namespace predastore::s3 {
 namespace {

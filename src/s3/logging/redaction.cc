@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 
-#include "s3/query.h"
+#include "s3wire/query.h"
 
 namespace predastore::s3 {
 namespace {

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/buffer.h"
-#include "s3/error_table.h"
+#include "s3wire/error_table.h"
 
 struct z_stream_s;
 

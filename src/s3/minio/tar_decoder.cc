@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "model/limits.h"
-#include "s3/query.h"
-#include "s3/range.h"
+#include "s3wire/query.h"
+#include "s3wire/range.h"
 
 namespace predastore::s3 {
 namespace {

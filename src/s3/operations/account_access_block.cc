@@ -3,7 +3,7 @@
 
 #include "s3/authorization/authorizer.h"
 #include "s3/operations/operations.h"
-#include "s3/settings/settings.h"
+#include "s3wire/settings/settings.h"
 
 namespace predastore::s3 {
 namespace {

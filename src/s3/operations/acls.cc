@@ -4,8 +4,8 @@
 #include "meta/imports.h"
 #include "s3/authorization/acl_syntax.h"
 #include "s3/operations/operations.h"
-#include "s3/versioning.h"
 #include "s3/xml_requests.h"
+#include "s3wire/versioning.h"
 
 namespace predastore::s3 {
 namespace {

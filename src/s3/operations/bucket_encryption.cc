@@ -1,9 +1,9 @@
 #include <utility>
 
-#include "s3/encryption/configuration.h"
 #include "s3/encryption/data_keys.h"
 #include "s3/operations/operations.h"
 #include "s3/xml_requests.h"
+#include "s3wire/encryption/configuration.h"
 
 namespace predastore::s3 {
 namespace {

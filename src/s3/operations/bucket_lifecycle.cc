@@ -1,7 +1,7 @@
 #include <utility>
 
+#include "lifecycle/lifecycle_xml.h"
 #include "lifecycle/rules_cache.h"
-#include "s3/lifecycle/lifecycle_xml.h"
 #include "s3/operations/operations.h"
 
 namespace predastore::s3 {

@@ -3,7 +3,7 @@
 #include "access/policy/parse.h"
 #include "s3/authorization/authorizer.h"
 #include "s3/operations/operations.h"
-#include "s3/xml_writer.h"
+#include "s3wire/xml_writer.h"
 
 namespace predastore::s3 {
 

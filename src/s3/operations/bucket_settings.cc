@@ -2,9 +2,9 @@
 
 #include "s3/authorization/authorizer.h"
 #include "s3/operations/operations.h"
-#include "s3/settings/logging.h"
-#include "s3/settings/settings.h"
 #include "s3/xml_requests.h"
+#include "s3wire/settings/logging.h"
+#include "s3wire/settings/settings.h"
 
 namespace predastore::s3 {
 namespace {

@@ -1,16 +1,16 @@
 #include <utility>
 
-#include "s3/checksums.h"
 #include "s3/complete_plan.h"
 #include "s3/encryption/data_keys.h"
-#include "s3/encryption/headers.h"
 #include "s3/lifecycle/expiry_headers.h"
-#include "s3/object_headers.h"
 #include "s3/operations/operations.h"
 #include "s3/operations/write_condition.h"
 #include "s3/slow_answer.h"
 #include "s3/xml_requests.h"
-#include "s3/xml_writer.h"
+#include "s3wire/checksums.h"
+#include "s3wire/encryption/headers.h"
+#include "s3wire/object_headers.h"
+#include "s3wire/xml_writer.h"
 
 namespace predastore::s3 {
 namespace {

@@ -3,19 +3,19 @@
 
 #include "model/limits.h"
 #include "model/storage_class.h"
-#include "s3/checksums.h"
 #include "s3/copy_body.h"
 #include "s3/copy_source.h"
-#include "s3/dates.h"
 #include "s3/encryption/data_keys.h"
-#include "s3/encryption/headers.h"
 #include "s3/lifecycle/expiry_headers.h"
-#include "s3/object_headers.h"
 #include "s3/operations/operations.h"
 #include "s3/operations/write_condition.h"
 #include "s3/read_plan.h"
 #include "s3/slow_answer.h"
-#include "s3/xml_writer.h"
+#include "s3wire/checksums.h"
+#include "s3wire/dates.h"
+#include "s3wire/encryption/headers.h"
+#include "s3wire/object_headers.h"
+#include "s3wire/xml_writer.h"
 
 namespace predastore::s3 {
 namespace {

@@ -2,14 +2,14 @@
 
 #include "s3/authorization/acl_syntax.h"
 #include "s3/authorization/authorizer.h"
-#include "s3/encryption/headers.h"
 #include "s3/names.h"
-#include "s3/object_headers.h"
-#include "s3/object_lock.h"
 #include "s3/operations/operations.h"
-#include "s3/settings/settings.h"
-#include "s3/tagging.h"
 #include "s3/xml_requests.h"
+#include "s3wire/encryption/headers.h"
+#include "s3wire/object_headers.h"
+#include "s3wire/object_lock.h"
+#include "s3wire/settings/settings.h"
+#include "s3wire/tagging.h"
 
 namespace predastore::s3 {
 namespace {

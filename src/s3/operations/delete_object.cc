@@ -1,6 +1,6 @@
 #include "s3/conditions.h"
 #include "s3/operations/operations.h"
-#include "s3/versioning.h"
+#include "s3wire/versioning.h"
 
 namespace predastore::s3 {
 

@@ -5,9 +5,9 @@
 #include "s3/names.h"
 #include "s3/operations/operations.h"
 #include "s3/time_slice.h"
-#include "s3/versioning.h"
 #include "s3/xml_requests.h"
-#include "s3/xml_writer.h"
+#include "s3wire/versioning.h"
+#include "s3wire/xml_writer.h"
 
 namespace predastore::s3 {
 namespace {

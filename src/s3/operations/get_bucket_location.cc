@@ -1,5 +1,5 @@
 #include "s3/operations/operations.h"
-#include "s3/xml_writer.h"
+#include "s3wire/xml_writer.h"
 
 namespace predastore::s3 {
 

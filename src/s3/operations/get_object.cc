@@ -3,8 +3,8 @@
 #include "s3/encryption/data_keys.h"
 #include "s3/lifecycle/expiry_headers.h"
 #include "s3/operations/operations.h"
-#include "s3/range.h"
 #include "s3/read_plan.h"
+#include "s3wire/range.h"
 
 namespace predastore::s3 {
 namespace {

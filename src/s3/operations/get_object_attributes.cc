@@ -3,14 +3,14 @@
 
 #include "base/text.h"
 #include "model/storage_class.h"
-#include "s3/checksums.h"
-#include "s3/dates.h"
 #include "s3/encryption/data_keys.h"
 #include "s3/operations/operations.h"
-#include "s3/range.h"
 #include "s3/read_plan.h"
-#include "s3/versioning.h"
-#include "s3/xml_writer.h"
+#include "s3wire/checksums.h"
+#include "s3wire/dates.h"
+#include "s3wire/range.h"
+#include "s3wire/versioning.h"
+#include "s3wire/xml_writer.h"
 
 namespace predastore::s3 {
 namespace {

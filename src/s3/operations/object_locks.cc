@@ -1,10 +1,10 @@
 // The Object Lock configuration of a bucket, and the retention and legal hold of a version.
 #include <utility>
 
-#include "s3/object_lock.h"
 #include "s3/operations/operations.h"
-#include "s3/versioning.h"
 #include "s3/xml_requests.h"
+#include "s3wire/object_lock.h"
+#include "s3wire/versioning.h"
 
 namespace predastore::s3 {
 namespace {

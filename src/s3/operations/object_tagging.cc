@@ -1,9 +1,9 @@
 #include <utility>
 
 #include "s3/operations/operations.h"
-#include "s3/tagging.h"
-#include "s3/versioning.h"
 #include "s3/xml_requests.h"
+#include "s3wire/tagging.h"
+#include "s3wire/versioning.h"
 
 namespace predastore::s3 {
 namespace {

@@ -1,15 +1,15 @@
 #include "s3/operations/operations.h"
 
 #include "s3/authorization/authorizer.h"
-#include "s3/dates.h"
-#include "s3/encoded_words.h"
 #include "s3/encryption/data_keys.h"
-#include "s3/encryption/headers.h"
-#include "s3/header_syntax.h"
-#include "s3/object_lock.h"
 #include "s3/read_plan.h"
-#include "s3/versioning.h"
 #include "s3/website/page_read.h"
+#include "s3wire/dates.h"
+#include "s3wire/encoded_words.h"
+#include "s3wire/encryption/headers.h"
+#include "s3wire/header_syntax.h"
+#include "s3wire/object_lock.h"
+#include "s3wire/versioning.h"
 
 namespace predastore::s3 {
 namespace {

@@ -2,8 +2,8 @@
 
 #include "env/task.h"
 #include "s3/call.h"
-#include "s3/object_headers.h"
 #include "s3/read_plan.h"
+#include "s3wire/object_headers.h"
 
 // Steps that several operations share. The handlers are declared in s3/operation_table.cc.
 namespace predastore::s3 {

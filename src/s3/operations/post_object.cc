@@ -2,12 +2,12 @@
 #include <optional>
 #include <utility>
 
-#include "s3/checksums.h"
-#include "s3/encryption/headers.h"
 #include "s3/lifecycle/expiry_headers.h"
-#include "s3/object_headers.h"
 #include "s3/operations/operations.h"
-#include "s3/xml_writer.h"
+#include "s3wire/checksums.h"
+#include "s3wire/encryption/headers.h"
+#include "s3wire/object_headers.h"
+#include "s3wire/xml_writer.h"
 
 namespace predastore::s3 {
 namespace {

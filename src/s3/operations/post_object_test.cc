@@ -1,6 +1,6 @@
 #include "s3/auth/sigv2.h"
-#include "s3/auth/sigv4.h"
 #include "s3/testing/gateway_fixture.h"
+#include "s3wire/sigv4.h"
 
 namespace predastore::s3 {
 namespace {

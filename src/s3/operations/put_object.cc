@@ -1,13 +1,13 @@
 #include "model/limits.h"
-#include "s3/checksums.h"
 #include "s3/encryption/data_keys.h"
-#include "s3/encryption/headers.h"
 #include "s3/lifecycle/expiry_headers.h"
 #include "s3/minio/extensions.h"
 #include "s3/minio/snowball.h"
-#include "s3/object_headers.h"
 #include "s3/operations/operations.h"
 #include "s3/operations/write_condition.h"
+#include "s3wire/checksums.h"
+#include "s3wire/encryption/headers.h"
+#include "s3wire/object_headers.h"
 
 namespace predastore::s3 {
 

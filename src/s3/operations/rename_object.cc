@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "s3/conditions.h"
-#include "s3/dates.h"
 #include "s3/operations/operations.h"
+#include "s3wire/dates.h"
 
 namespace predastore::s3 {
 namespace {

@@ -2,10 +2,10 @@
 #include <utility>
 
 #include "s3/operations/operations.h"
-#include "s3/settings/settings.h"
-#include "s3/tagging.h"
 #include "s3/xml_requests.h"
-#include "s3/xml_writer.h"
+#include "s3wire/settings/settings.h"
+#include "s3wire/tagging.h"
+#include "s3wire/xml_writer.h"
 
 namespace predastore::s3 {
 namespace {

@@ -1,12 +1,12 @@
 #include "base/text.h"
 #include "model/limits.h"
 #include "s3/auth/checksum.h"
-#include "s3/checksums.h"
 #include "s3/encryption/data_keys.h"
-#include "s3/encryption/headers.h"
-#include "s3/object_headers.h"
 #include "s3/operations/operations.h"
-#include "s3/range.h"
+#include "s3wire/checksums.h"
+#include "s3wire/encryption/headers.h"
+#include "s3wire/object_headers.h"
+#include "s3wire/range.h"
 
 namespace predastore::s3 {
 namespace {

@@ -2,18 +2,18 @@
 
 #include "base/text.h"
 #include "model/limits.h"
-#include "s3/checksums.h"
 #include "s3/copy_body.h"
 #include "s3/copy_source.h"
-#include "s3/dates.h"
 #include "s3/encryption/data_keys.h"
-#include "s3/encryption/headers.h"
-#include "s3/object_headers.h"
 #include "s3/operations/operations.h"
-#include "s3/range.h"
 #include "s3/read_plan.h"
 #include "s3/slow_answer.h"
-#include "s3/xml_writer.h"
+#include "s3wire/checksums.h"
+#include "s3wire/dates.h"
+#include "s3wire/encryption/headers.h"
+#include "s3wire/object_headers.h"
+#include "s3wire/range.h"
+#include "s3wire/xml_writer.h"
 
 namespace predastore::s3 {
 namespace {

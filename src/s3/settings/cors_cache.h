@@ -7,7 +7,7 @@
 
 #include "env/environment.h"
 #include "meta/bucket_service.h"
-#include "s3/settings/cors.h"
+#include "s3wire/settings/cors.h"
 
 namespace predastore::s3 {
 

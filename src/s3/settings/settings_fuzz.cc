@@ -4,9 +4,9 @@
 #include <cstdint>
 
 #include "base/assert.h"
-#include "s3/settings/cors.h"
-#include "s3/settings/logging.h"
-#include "s3/settings/settings.h"
+#include "s3wire/settings/cors.h"
+#include "s3wire/settings/logging.h"
+#include "s3wire/settings/settings.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace predastore::s3;

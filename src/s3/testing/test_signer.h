@@ -10,7 +10,7 @@
 #include "env/clock.h"
 #include "http/message.h"
 #include "s3/auth/sigv2.h"
-#include "s3/query.h"
+#include "s3wire/query.h"
 
 // Only for tests: signs requests as a client does, after AWS's description of Signature Version 4.
 namespace predastore::s3::testing {

@@ -9,7 +9,7 @@
 
 #include "access/identity/identity.h"
 #include "env/clock.h"
-#include "s3/error_table.h"
+#include "s3wire/error_table.h"
 
 namespace predastore::s3 {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "http/message.h"
-#include "s3/settings/website.h"
+#include "s3wire/settings/website.h"
 
 // The addresses, redirects and error pages of websites, without I/O.
 namespace predastore::s3 {

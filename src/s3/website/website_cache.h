@@ -6,7 +6,7 @@
 #include <string>
 
 #include "access/bucket/bucket_access.h"
-#include "s3/settings/website.h"
+#include "s3wire/settings/website.h"
 
 namespace predastore::s3 {
 
