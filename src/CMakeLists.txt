@@ -197,7 +197,8 @@ set_source_files_properties(object/encryption_vectors_test.cc PROPERTIES COMPILE
 predastore_folder(object USES chunk meta model env telemetry digest crypto)
 predastore_folder(access USES meta model env telemetry digest crypto LINKS Boost::json TEST_USES kv)
 predastore_folder(kms USES meta rpc http model env telemetry digest crypto LINKS Boost::json TEST_USES kv)
-predastore_folder(repair USES chunk meta shard ring segment model env telemetry digest)
+predastore_folder(jobs USES meta rpc model env telemetry TEST_USES chunk)
+predastore_folder(repair USES jobs chunk meta shard ring segment model env telemetry digest)
 predastore_folder(lifecycle USES s3wire repair chunk meta model env LINKS Boost::json)
 predastore_folder(activity USES rpc model env)
 # control plane

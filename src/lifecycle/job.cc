@@ -15,7 +15,7 @@ namespace predastore::lifecycle {
 
 // What the transitions of one claim could not do.
 struct Setbacks {
-  repair::JobPass pass;
+  jobs::JobPass pass;
   std::optional<std::int64_t> waiting_since_ms;  // safe times
   std::int64_t waits_until_ms = 0;
 };
@@ -39,7 +39,7 @@ bool is_obsolete(const Error& error) {
 // row is settled, so a crash repeats work and loses none.
 class PageRun {
  public:
-  PageRun(Environment env, meta::MetaService& meta, repair::JobControl& control,
+  PageRun(Environment env, meta::MetaService& meta, jobs::JobControl& control,
           const Transitioner& transitioner, std::size_t concurrency,
           const meta::LifecyclePage& page, Setbacks& setbacks)
       : env_(std::move(env)),
@@ -142,20 +142,20 @@ class PageRun {
   // One object must not stop the others, and expirations may be what frees a full node. The delay
   // of a transition that waits for a node grows with the time that the job has waited.
   void postpone(const PendingTransition& pending, const Error& error) {
-    const repair::Setback setback = repair::setback_of(error);
+    const jobs::Setback setback = jobs::setback_of(error);
     std::int64_t delay_ms = page_.basis.calendar.day_ms / kTransitionRetriesPerDay;
-    if (setback == repair::Setback::waiting) {
+    if (setback == jobs::Setback::waiting) {
       if (!setbacks_.waiting_since_ms) setbacks_.waiting_since_ms = page_.safe_time_ms;
       delay_ms = std::min(delay_ms, (page_.safe_time_ms - *setbacks_.waiting_since_ms) / 4);
     }
-    if (setback != repair::Setback::overtaken) delay_ms = std::max(delay_ms, kWaitMinMs);
+    if (setback != jobs::Setback::overtaken) delay_ms = std::max(delay_ms, kWaitMinMs);
     const std::int64_t retry_ms = page_.safe_time_ms + 1 + delay_ms;
     std::optional<std::int64_t>& next_due_ms = batch_.keys[pending.update_index].next_due_ms;
     next_due_ms = std::min(retry_ms, next_due_ms.value_or(retry_ms));
     setbacks_.pass.note(control_.progress(), page_.basis.bucket + "/" + pending.order.key, error);
-    if (setback == repair::Setback::overtaken) {
+    if (setback == jobs::Setback::overtaken) {
       ++batch_.reported.actions_skipped;
-    } else if (setback == repair::Setback::waiting) {
+    } else if (setback == jobs::Setback::waiting) {
       setbacks_.waits_until_ms = std::max(setbacks_.waits_until_ms, retry_ms);
       control_.progress().detail += "; retried every " + std::to_string(delay_ms / 1000) + " s";
     } else {
@@ -165,7 +165,7 @@ class PageRun {
 
   Environment env_;
   meta::MetaService& meta_;
-  repair::JobControl& control_;
+  jobs::JobControl& control_;
   const Transitioner& transitioner_;
   std::size_t concurrency_;  // of transitions
   const meta::LifecyclePage& page_;
@@ -177,7 +177,7 @@ class PageRun {
 };
 
 Result<void> result_of(Result<void> outcome, const Setbacks& setbacks, JobProgress& progress) {
-  if (repair::is_waiting(progress)) progress.detail.clear();
+  if (jobs::is_waiting(progress)) progress.detail.clear();
   if (!outcome || setbacks.pass.damaged == 0) return outcome;
   return setbacks.pass.summary(progress, "transitions failed");
 }
@@ -186,7 +186,7 @@ Result<void> result_of(Result<void> outcome, const Setbacks& setbacks, JobProgre
 
 Transitioner class_transitioner(Environment env, meta::MetaService& meta,
                                 chunk::ChunkService& chunks, repair::CopyWorkers& workers) {
-  return [env, &meta, &chunks, &workers](repair::JobControl* control, TransitionOrder order) {
+  return [env, &meta, &chunks, &workers](jobs::JobControl* control, TransitionOrder order) {
     return repair::transition_version(
         env, &meta, &chunks, control,
         {std::move(order.basis.bucket), std::move(order.key), std::move(order.version),
@@ -195,7 +195,7 @@ Transitioner class_transitioner(Environment env, meta::MetaService& meta,
   };
 }
 
-Task<Result<void>> LifecycleJob::run(repair::JobControl* control) {
+Task<Result<void>> LifecycleJob::run(jobs::JobControl* control) {
   meta::LifecycleClient client{meta_};
   RulesCache cache{meta_};
   std::set<std::string> failed_buckets;
@@ -236,7 +236,7 @@ Task<Result<void>> LifecycleJob::run(repair::JobControl* control) {
   }
 }
 
-Task<Result<void>> LifecycleJob::run_turn(repair::JobControl* control, RulesCache* cache,
+Task<Result<void>> LifecycleJob::run_turn(jobs::JobControl* control, RulesCache* cache,
                                           Setbacks* setbacks, std::string bucket) {
   meta::LifecycleClient client{meta_};
   for (int count = 0; count < kPagesPerTurn; ++count) {

@@ -6,11 +6,11 @@
 
 #include "chunk/chunk_service.h"
 #include "env/environment.h"
+#include "jobs/job_runner.h"
 #include "lifecycle/evaluate.h"
 #include "lifecycle/rules_cache.h"
 #include "meta/meta_service.h"
 #include "repair/jobs/copy_workers.h"
-#include "repair/jobs/job_runner.h"
 
 namespace predastore::lifecycle {
 
@@ -24,7 +24,7 @@ struct TransitionOrder {
 };
 // Moves a version to another class. NotFound or Conflict if the version or the rules have changed.
 using Transitioner =
-    std::function<Task<Result<std::uint64_t>>(repair::JobControl* control, TransitionOrder order)>;
+    std::function<Task<Result<std::uint64_t>>(jobs::JobControl* control, TransitionOrder order)>;
 // All references outlive the result.
 Transitioner class_transitioner(Environment env, meta::MetaService& meta,
                                 chunk::ChunkService& chunks, repair::CopyWorkers& workers);
@@ -44,10 +44,10 @@ class LifecycleJob {
         workers_(workers) {}
 
   // `control` outlives the call.
-  Task<Result<void>> run(repair::JobControl* control);
+  Task<Result<void>> run(jobs::JobControl* control);
 
  private:
-  Task<Result<void>> run_turn(repair::JobControl* control, RulesCache* cache, Setbacks* setbacks,
+  Task<Result<void>> run_turn(jobs::JobControl* control, RulesCache* cache, Setbacks* setbacks,
                               std::string bucket);
 
   Environment env_;

@@ -159,7 +159,7 @@ TEST_F(LifecycleTest, daily_jobs_do_not_displace_the_job_history) {
   EXPECT_EQ(run(service().jobs(soon())).value().size(), 8U);
 }
 
-Task<Result<std::uint64_t>> failing_transition(repair::JobControl* /*control*/,
+Task<Result<std::uint64_t>> failing_transition(jobs::JobControl* /*control*/,
                                                TransitionOrder /*order*/) {
   co_return make_error(ErrorCode::Corruption, "too few shards");
 }

@@ -35,7 +35,7 @@ double DriveBudget::seconds_for(const DriveUse& use, std::size_t drives,
 }
 
 Duration DriveBudget::try_charge(const std::vector<DriveUse>& uses, bool is_urgent) {
-  const ClientLoad clients = load();
+  const jobs::ClientLoad clients = load();
   if (clients.in_flight == 0) return {};
   const Instant now = clock_.now();
   for (const DriveUse& use : uses) {

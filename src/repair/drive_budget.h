@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "env/clock.h"
+#include "jobs/throttle.h"
 #include "model/ids.h"
-#include "repair/throttle.h"
 
 namespace predastore::repair {
 
@@ -40,7 +40,7 @@ struct DriveUse {
 class DriveBudget {
  public:
   // `load` may be empty.
-  DriveBudget(Clock& clock, Throttle::Load load) : clock_(clock), load_(std::move(load)) {}
+  DriveBudget(Clock& clock, jobs::Throttle::Load load) : clock_(clock), load_(std::move(load)) {}
 
   void configure(NodeCapacities capacities, std::uint64_t drive_bytes_per_second);
   // Charges the nodes and returns zero if all have budget. Otherwise returns how long to wait
@@ -56,11 +56,11 @@ class DriveBudget {
                             std::uint64_t drive_bytes_per_second);
 
  private:
-  ClientLoad load() const { return load_ ? load_() : ClientLoad{}; }
+  jobs::ClientLoad load() const { return load_ ? load_() : jobs::ClientLoad{}; }
   std::size_t drives_of(NodeId node) const;
 
   Clock& clock_;
-  Throttle::Load load_;
+  jobs::Throttle::Load load_;
   NodeCapacities capacities_;
   std::uint64_t drive_bytes_per_second_ = kDefaultDriveBytesPerSecond;
   std::map<NodeId, Instant> paid_at_;  // when the charges of each node are paid off

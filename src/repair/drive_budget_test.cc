@@ -27,7 +27,7 @@ class DriveBudgetTest : public ::testing::Test {
   }
 
   chunk::testing::TestCluster cluster_{1};
-  ClientLoad load_{1, 0};
+  jobs::ClientLoad load_{1, 0};
   DriveBudget budget_{cluster_.clock(), [this] { return load_; }};
 };
 

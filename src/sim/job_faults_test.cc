@@ -2,11 +2,11 @@
 #include <gmock/gmock.h>
 
 #include "cluster/keys/key_rotation.h"
+#include "jobs/job_pass.h"
 #include "kms/key_manager.h"
 #include "lifecycle/rules.h"
 #include "meta/settings.h"
 #include "model/job_kinds.h"
-#include "repair/jobs/job_pass.h"
 #include "repair/restore/restore_plan.h"
 #include "sim/testing/object_cluster.h"
 

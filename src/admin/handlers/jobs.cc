@@ -9,9 +9,9 @@
 #include "admin/handlers/jobs.h"
 #include "admin/route.h"
 #include "env/utc.h"
+#include "jobs/job_pass.h"
 #include "meta/settings.h"
 #include "model/job_kinds.h"
-#include "repair/jobs/job_pass.h"
 #include "repair/restore/restore_plan.h"
 #include "telemetry/log.h"
 
@@ -148,15 +148,15 @@ api::Job job_body(const JobRecord& job) {
                 .detail = progress.detail};
   // A waiting job may have examined every item, and completed none.
   const std::uint64_t items =
-      repair::is_waiting(progress) ? progress.items_done : progress.items_seen;
+      jobs::is_waiting(progress) ? progress.items_done : progress.items_seen;
   double share = job.state == JobState::done ? 1.0 : 0.0;
   if (job.state != JobState::done && progress.items_total > 0)
     share = std::min(1.0, static_cast<double>(items) / static_cast<double>(progress.items_total));
   body.percent = share * 100.0;
-  if (job.state != JobState::running && repair::is_waiting(progress)) body.detail.clear();
+  if (job.state != JobState::running && jobs::is_waiting(progress)) body.detail.clear();
   const double seconds = static_cast<double>(job.updated_ms - job.started_ms) / 1000.0;
   if (seconds > 0) body.bytes_per_second = static_cast<double>(progress.bytes_done) / seconds;
-  if (is_active(job.state) && share > 0 && !repair::is_waiting(progress))
+  if (is_active(job.state) && share > 0 && !jobs::is_waiting(progress))
     body.seconds_left = seconds * (1 - share) / share;
   return body;
 }

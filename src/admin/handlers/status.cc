@@ -11,9 +11,9 @@
 #include "cluster/keys/key_health.h"
 #include "cluster/members/registry.h"
 #include "importer/control/import_health.h"
+#include "jobs/job_pass.h"
 #include "kms/key_manager.h"
 #include "model/job_kinds.h"
-#include "repair/jobs/job_pass.h"
 
 namespace predastore::admin {
 namespace {
@@ -61,7 +61,7 @@ Task<void> poll_jobs(const Call* call, std::vector<std::string>* warnings) {
     };
     const bool has_failed =
         job.state == JobState::failed && std::ranges::none_of(*jobs, supersedes);
-    const bool waits = job.state == JobState::running && repair::is_waiting(job.progress);
+    const bool waits = job.state == JobState::running && jobs::is_waiting(job.progress);
     if (job.kind == JobKind::bucket_import || !(has_failed || waits)) continue;
     warnings->push_back(fmt::format(
         "job {} ({}) {}; `predastore job ls` shows why", job.id.value(), name_of(job.kind),

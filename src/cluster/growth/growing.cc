@@ -9,8 +9,8 @@ namespace {
 
 constexpr Duration kCallTimeout = 10s;
 
-repair::JobRunnerOptions runner_options(NodeId self) {
-  repair::JobRunnerOptions options;
+jobs::JobRunnerOptions runner_options(NodeId self) {
+  jobs::JobRunnerOptions options;
   options.self = self;
   return options;
 }
@@ -41,15 +41,15 @@ Growing::Growing(Environment env, const Peers& peers, Services services)
           &copy_workers_),
       lifecycle_scheduler_(env, services.meta, runner_, peers.self().is_leader) {
   runner_.handle(JobKind::rs_migrate,
-                 [this](repair::JobControl* control) { return migration_.run(control); });
+                 [this](jobs::JobControl* control) { return migration_.run(control); });
   runner_.handle(JobKind::lifecycle,
-                 [this](repair::JobControl* control) { return lifecycle_job_.run(control); });
+                 [this](jobs::JobControl* control) { return lifecycle_job_.run(control); });
   runner_.handle(JobKind::rebalance,
-                 [this](repair::JobControl* control) { return rebalancer_.run(control); });
+                 [this](jobs::JobControl* control) { return rebalancer_.run(control); });
   runner_.handle(JobKind::conversion,
-                 [this](repair::JobControl* control) { return conversion_.run(control); });
+                 [this](jobs::JobControl* control) { return conversion_.run(control); });
   runner_.handle(JobKind::bucket_restore,
-                 [this](repair::JobControl* control) { return bucket_restore_.run(control); });
+                 [this](jobs::JobControl* control) { return bucket_restore_.run(control); });
 }
 
 void Growing::start(TaskList& tasks) {

@@ -4,12 +4,12 @@
 
 #include "cluster/health/peers.h"
 #include "env/task_list.h"
+#include "jobs/job_runner.h"
 #include "lifecycle/job.h"
 #include "lifecycle/scheduler.h"
 #include "meta/meta_service.h"
 #include "repair/jobs/conversion.h"
 #include "repair/jobs/copy_workers.h"
-#include "repair/jobs/job_runner.h"
 #include "repair/jobs/rebalancer.h"
 #include "repair/jobs/rs_migration.h"
 #include "repair/restore/bucket_restore.h"
@@ -71,19 +71,19 @@ class Growing {
     shard::ShardService& shards;
     repair::HealNodes& nodes;
     std::function<void(const ShardKey&)> on_damage;
-    repair::Throttle::Load load;   // what clients want of the cluster; may be empty
+    jobs::Throttle::Load load;     // what clients want of the cluster; may be empty
     bool is_rs_automatic = false;  // see automatic_growth.h: a migration goes before a rebalance
   };
   // All outlive this.
   Growing(Environment env, const Peers& peers, Services services);
 
   void start(TaskList& tasks);
-  repair::JobRunner& job_runner() { return runner_; }
+  jobs::JobRunner& job_runner() { return runner_; }
 
  private:
   RingCleanup ring_cleanup_;
   LateChunks late_chunks_;
-  repair::JobRunner runner_;
+  jobs::JobRunner runner_;
   repair::CopyWorkers copy_workers_;
   repair::RsMigration migration_;
   repair::Rebalancer rebalancer_;

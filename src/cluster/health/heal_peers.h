@@ -46,7 +46,7 @@ class HealPeers final : public PeriodicTask, public repair::HealNodes {
   Task<Result<repair::CopiedChunk>> copy_chunk(NodeId worker, repair::CopyOrder order,
                                                Instant deadline) override;
   // Of the last look; of this node alone as long as it does not lead.
-  repair::ClientLoad load() const { return load_; }
+  jobs::ClientLoad load() const { return load_; }
 
   // Answers an order of another node.
   Task<void> answer(rpc::Call call);
@@ -61,7 +61,7 @@ class HealPeers final : public PeriodicTask, public repair::HealNodes {
   Access access_;
   std::set<NodeId> up_;
   repair::NodeCapacities capacities_;
-  repair::ClientLoad load_;
+  jobs::ClientLoad load_;
   Instant looked_{};
 };
 

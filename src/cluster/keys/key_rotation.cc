@@ -15,7 +15,7 @@ constexpr Duration kRotationCallTimeout = 30s;
 
 class KeyRotation {
  public:
-  KeyRotation(kms::KeyManager& keys, Clock& clock, repair::JobControl& control)
+  KeyRotation(kms::KeyManager& keys, Clock& clock, jobs::JobControl& control)
       : keys_(keys),
         clock_(clock),
         control_(control),
@@ -27,8 +27,8 @@ class KeyRotation {
     for (const auto& [version, count] : counts) {
       if (version.key == name_) control_.progress().items_total += count;
     }
-    const repair::JobPassOptions options{.failure = "bucket keys could not be rewrapped"};
-    std::function<Task<Result<repair::JobPass>>()> pass = [this] { return run_pass(); };
+    const jobs::JobPassOptions options{.failure = "bucket keys could not be rewrapped"};
+    std::function<Task<Result<jobs::JobPass>>()> pass = [this] { return run_pass(); };
     PREDA_CO_CHECK(co_await control_.repeat(options, std::move(pass)));
     control_.progress().detail.clear();
     co_return Result<void>{};
@@ -37,9 +37,9 @@ class KeyRotation {
  private:
   Instant deadline() const { return clock_.now() + kRotationCallTimeout; }
 
-  Task<Result<repair::JobPass>> run_pass() {
+  Task<Result<jobs::JobPass>> run_pass() {
     JobProgress& progress = control_.progress();
-    repair::JobPass pass;
+    jobs::JobPass pass;
     do {
       PREDA_CO_TRY(const kms::BucketKeyPage page,
                    co_await keys_.catalog().list_bucket_keys(progress.cursor, kRotationPageKeys,
@@ -55,7 +55,7 @@ class KeyRotation {
   }
 
   // One key that does not unwrap must not keep the others on the old version.
-  Task<void> rewrap(kms::BucketKey key, repair::JobPass* pass) {
+  Task<void> rewrap(kms::BucketKey key, jobs::JobPass* pass) {
     const Result<bool> is_changed = co_await keys_.rewrap(key, deadline());
     JobProgress& progress = control_.progress();
     progress.items_seen += 1;
@@ -71,7 +71,7 @@ class KeyRotation {
 
   kms::KeyManager& keys_;
   Clock& clock_;
-  repair::JobControl& control_;
+  jobs::JobControl& control_;
   const std::string name_;
 };
 
@@ -82,7 +82,7 @@ std::string rotation_argument(const kms::VersionName& version) {
 }
 
 Task<Result<void>> run_key_rotation(kms::KeyManager* keys, Clock* clock,
-                                    repair::JobControl* control) {
+                                    jobs::JobControl* control) {
   KeyRotation rotation{*keys, *clock, *control};
   co_return co_await rotation.run();
 }

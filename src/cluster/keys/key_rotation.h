@@ -3,8 +3,8 @@
 #include <string>
 
 #include "env/clock.h"
+#include "jobs/job_runner.h"
 #include "kms/key_report.h"
-#include "repair/jobs/job_runner.h"
 
 namespace predastore::kms {
 class KeyManager;
@@ -18,7 +18,6 @@ std::string rotation_argument(const kms::VersionName& version);
 
 // Rewraps the bucket keys of one master key with its current version. Objects are not touched.
 // Each key is replaced by compare-and-set, so the job can be interrupted at any point.
-Task<Result<void>> run_key_rotation(kms::KeyManager* keys, Clock* clock,
-                                    repair::JobControl* control);
+Task<Result<void>> run_key_rotation(kms::KeyManager* keys, Clock* clock, jobs::JobControl* control);
 
 }  // namespace predastore::cluster

@@ -6,9 +6,9 @@
 
 #include "cluster/topology/enrollment.h"
 #include "cluster/topology/staged_ring.h"
+#include "jobs/job_runner.h"
 #include "model/node_digest.h"
 #include "repair/jobs/empty_node.h"
-#include "repair/jobs/job_runner.h"
 #include "repair/jobs/ring_change.h"
 #include "repair/shape/shape_looks.h"
 #include "repair/shape/shape_steps.h"
@@ -267,7 +267,7 @@ Task<Result<double>> TopologyChanges::present_rate() {
           static_cast<double>(taken_ms);
   }
   PREDA_CO_TRY(const auto rate, co_await meta::settings::kJobRate.get(meta_, deadline()));
-  co_return static_cast<double>(rate.value_or(repair::JobRunnerOptions{}.bytes_per_second));
+  co_return static_cast<double>(rate.value_or(jobs::JobRunnerOptions{}.bytes_per_second));
 }
 
 // ---- steps that are no part of the command

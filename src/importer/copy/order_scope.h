@@ -8,7 +8,7 @@
 #include "env/sync.h"
 #include "importer/copy/local_store.h"
 #include "importer/copy/order.h"
-#include "repair/throttle.h"
+#include "jobs/throttle.h"
 
 namespace predastore::importer {
 
@@ -21,7 +21,7 @@ struct WorkerLimits {
   WorkerLimits(const Environment& env, StopSignal& stop, std::shared_ptr<SharedCount> of_node)
       : rate(env, stop, 0), shares(env.executor, env.clock, std::move(of_node)) {}
 
-  repair::Throttle rate;
+  jobs::Throttle rate;
   Semaphore shares;  // of the node; a request takes kShares / requests_max of them
   std::uint32_t requests_max = 1;
 };

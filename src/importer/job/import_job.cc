@@ -47,7 +47,7 @@ JobProgress job_progress_of(const std::vector<BucketImport>& imports) {
 ImportJob::ImportJob(SettingsTarget target, WorkerPool::Parts workers)
     : target_(target), pool_(target.env, workers), turn_ended_(target.env.clock) {}
 
-Task<Result<void>> ImportJob::run(repair::JobControl* control) {
+Task<Result<void>> ImportJob::run(jobs::JobControl* control) {
   TaskGroup turns{target_.env.executor, target_.env.clock};
   const Result<void> supervised = co_await supervise(control, &turns);
   for (const auto& [bucket, slot] : slots_) {
@@ -58,7 +58,7 @@ Task<Result<void>> ImportJob::run(repair::JobControl* control) {
   co_return supervised;
 }
 
-Task<Result<void>> ImportJob::supervise(repair::JobControl* control, TaskGroup* turns) {
+Task<Result<void>> ImportJob::supervise(jobs::JobControl* control, TaskGroup* turns) {
   Clock& clock = target_.env.clock;
   ImportStore store{target_.meta};
   for (;;) {

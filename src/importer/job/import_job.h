@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "importer/job/bucket_run.h"
-#include "repair/jobs/job_runner.h"
+#include "jobs/job_runner.h"
 
 namespace predastore::importer {
 
@@ -18,7 +18,7 @@ class ImportJob {
   ImportJob(SettingsTarget target, WorkerPool::Parts workers);
 
   // `control` outlives the call.
-  Task<Result<void>> run(repair::JobControl* control);
+  Task<Result<void>> run(jobs::JobControl* control);
 
  private:
   struct Slot {
@@ -32,7 +32,7 @@ class ImportJob {
     Instant idle_until{};               // postpones `due`
   };
 
-  Task<Result<void>> supervise(repair::JobControl* control, TaskGroup* turns);
+  Task<Result<void>> supervise(jobs::JobControl* control, TaskGroup* turns);
   void follow_specs(const std::vector<BucketImport>& imports);
   Task<Result<void>> follow_wake_ups();
   void start_due_turns(TaskGroup& turns);

@@ -47,10 +47,10 @@ class LifecycleTest : public meta::MetaTest {
 
   Result<void> try_job() {
     EXPECT_TRUE(run(client().start_job(soon())));
-    repair::JobRunnerOptions options;
+    jobs::JobRunnerOptions options;
     options.bytes_per_second = 0;
-    repair::JobRunner runner{host_.environment(), options, service(), [] { return true; }};
-    repair::JobControl control{runner, run(service().jobs(soon())).value().back()};
+    jobs::JobRunner runner{host_.environment(), options, service(), [] { return true; }};
+    jobs::JobControl control{runner, run(service().jobs(soon())).value().back()};
     LifecycleJob job{host_.environment(), service(), transitioner_};
     return run(job.run(&control));
   }

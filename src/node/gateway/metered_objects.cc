@@ -32,13 +32,13 @@ ClientMeter::Request::~Request() {
   meter_.active_ = meter_.clock_.now();
 }
 
-repair::ClientLoad ClientMeter::load() const {
+jobs::ClientLoad ClientMeter::load() const {
   const std::lock_guard lock(mutex_);
   const Instant now = clock_.now();
   const auto is_recent = [now](Instant time) {
     return time != Instant{} && now - time < kRememberedFor;
   };
-  repair::ClientLoad load;
+  jobs::ClientLoad load;
   load.in_flight = in_flight_;
   if (load.in_flight == 0 && is_recent(active_)) load.in_flight = 1;
   for (const auto& [since, nothing] : waiting_) {

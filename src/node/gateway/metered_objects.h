@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "env/environment.h"
+#include "jobs/throttle.h"
 #include "object/object_store.h"
-#include "repair/throttle.h"
 
 namespace predastore::node {
 
@@ -48,7 +48,7 @@ class ClientMeter {
     ClientMeter& meter_;
   };
 
-  repair::ClientLoad load() const;
+  jobs::ClientLoad load() const;
 
  private:
   Clock& clock_;

@@ -7,9 +7,9 @@
 
 #include "env/environment.h"
 #include "env/periodic_task.h"
+#include "jobs/throttle.h"
 #include "repair/drives/balance_plan.h"
 #include "repair/drives/shard_moves.h"
-#include "repair/throttle.h"
 
 namespace predastore::repair {
 
@@ -17,9 +17,9 @@ struct DriveBalanceOptions {
   NodeId self;
   std::string note_path;  // see ShardMoves
   Watermarks watermarks;
-  Throttle::Load load;      // may be empty
-  Duration interval = 10s;  // between looks at the drives
-  Duration rest = 10min;    // after a pass that could move nothing, unless the drives change
+  jobs::Throttle::Load load;  // may be empty
+  Duration interval = 10s;    // between looks at the drives
+  Duration rest = 10min;      // after a pass that could move nothing, unless the drives change
   std::uint64_t bytes_per_second = 64u << 20;  // at most; 0: no limit
   std::size_t page_size = 200;                 // shards whose layouts are read together
   std::size_t moves_at_once = 4;
@@ -74,7 +74,7 @@ class DriveBalance final : public PeriodicTask {
   meta::MetaService& meta_;
   shard::DriveSet& drives_;
   ShardMoves moves_;
-  Throttle throttle_;
+  jobs::Throttle throttle_;
   std::map<DriveId, std::string> obstacles_;
   Instant rests_until_{};
   Shape shape_at_rest_;

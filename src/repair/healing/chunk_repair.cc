@@ -44,7 +44,7 @@ RepairAnswer answer_of(RepairOutcome outcome) {
 
 ChunkRepair::ChunkRepair(Environment env, ChunkRepairOptions options, meta::RepairService& meta,
                          chunk::ChunkService& chunks, shard::ShardService& shards,
-                         OnDamage on_damage, Throttle::Load load)
+                         OnDamage on_damage, jobs::Throttle::Load load)
     : env_(env),
       options_(options),
       meta_(meta),
@@ -76,7 +76,8 @@ Task<Result<RepairAnswer>> ChunkRepair::repair_chunk(RepairOrder order) {
   const ChunkLayout& current = item->layout;
   const bool is_distributed = cluster.feature_level >= feature::kDistributedRepair;
   // With drive budgets, the leader has already yielded to clients.
-  Throttle throttle{env_, stop_, order.bytes_per_second, is_distributed ? Throttle::Load{} : load_};
+  jobs::Throttle throttle{env_, stop_, order.bytes_per_second,
+                          is_distributed ? jobs::Throttle::Load{} : load_};
   const Examination found = start_examination(order, *item, cluster);
   if (found.targets.empty() && !found.is_complete && !order.is_damaged)
     co_return answer_of(RepairOutcome::waiting);
@@ -152,7 +153,7 @@ Task<bool> ChunkRepair::add_absent_shards(const meta::RepairItem& item, Examinat
 // Reads every shard: a reported one exists, or those that were read were not good enough.
 Task<Result<RepairAnswer>> ChunkRepair::examine_and_rebuild(meta::RepairItem item,
                                                             Examination found, Instant deadline,
-                                                            Throttle* throttle) {
+                                                            jobs::Throttle* throttle) {
   const ChunkLayout& current = item.layout;
   const std::vector<chunk::RebuildTarget> missing = std::exchange(found.targets, {});
   co_await examine(current, &found, deadline);
@@ -256,7 +257,7 @@ meta::SwapLayout ChunkRepair::swap_of(ChunkLayout layout, const Examination& fou
 }
 
 Task<Result<RepairAnswer>> ChunkRepair::rebuild(ChunkLayout layout, Examination found,
-                                                Instant deadline, Throttle* throttle) {
+                                                Instant deadline, jobs::Throttle* throttle) {
   if (found.targets.empty()) {
     const bool is_news = found.is_complete || (found.nameable_since && found.is_any_report_good);
     if (!is_news) co_return answer_of(RepairOutcome::waiting);

@@ -11,9 +11,9 @@
 #include "env/environment.h"
 #include "env/periodic_task.h"
 #include "env/sync.h"
+#include "jobs/throttle.h"
 #include "meta/repair_service.h"
 #include "repair/healing/repair_order.h"
-#include "repair/throttle.h"
 #include "shard/shard_service.h"
 
 namespace predastore::repair {
@@ -40,7 +40,7 @@ class ChunkRepair {
   // clients want of this node.
   ChunkRepair(Environment env, ChunkRepairOptions options, meta::RepairService& meta,
               chunk::ChunkService& chunks, shard::ShardService& shards, OnDamage on_damage,
-              Throttle::Load load);
+              jobs::Throttle::Load load);
 
   // An error: try again later. The order's word may be old; what is changed is what is read here.
   Task<Result<RepairAnswer>> repair(RepairOrder order);
@@ -71,9 +71,9 @@ class ChunkRepair {
                                        const meta::ClusterState& cluster);
   Task<bool> add_absent_shards(const meta::RepairItem& item, Examination* found, Instant deadline);
   Task<Result<RepairAnswer>> examine_and_rebuild(meta::RepairItem item, Examination found,
-                                                 Instant deadline, Throttle* throttle);
+                                                 Instant deadline, jobs::Throttle* throttle);
   Task<Result<RepairAnswer>> rebuild(ChunkLayout layout, Examination found, Instant deadline,
-                                     Throttle* throttle);
+                                     jobs::Throttle* throttle);
   Result<RepairAnswer> not_rebuilt(const ChunkLayout& layout, const Examination& found,
                                    Error error);
   static meta::SwapLayout swap_of(ChunkLayout layout, const Examination& found);
@@ -91,7 +91,7 @@ class ChunkRepair {
   chunk::ChunkService& chunks_;
   shard::ShardService& shards_;
   OnDamage on_damage_;
-  Throttle::Load load_;
+  jobs::Throttle::Load load_;
   Semaphore slots_;
   StopSignal stop_{env_.clock};
   bool is_room_told_ = false;  // that it is wanting, until there is some again

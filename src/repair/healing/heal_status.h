@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <vector>
 
+#include "jobs/throttle.h"
 #include "model/ids.h"
-#include "repair/throttle.h"
 
 namespace predastore::repair {
 
@@ -46,7 +46,7 @@ struct HealStatus {
   std::uint64_t chunks_repaired = 0;  // by this node, since its process began
   std::uint64_t bytes_repaired = 0;
   std::uint64_t reports_waiting = 0;  // damaged shards that are not in the repair queue yet
-  ClientLoad clients;                 // of this node
+  jobs::ClientLoad clients;           // of this node
 };
 
 // The place of a redundancy in chunks_by_redundancy.

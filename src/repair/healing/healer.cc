@@ -21,7 +21,7 @@ std::set<NodeId> full_nodes(const NodeCapacities& capacities) {
 }  // namespace
 
 Healer::Healer(Environment env, HealOptions options, meta::MetaService& meta, HealNodes& nodes,
-               std::function<bool()> is_active, Throttle::Load load)
+               std::function<bool()> is_active, jobs::Throttle::Load load)
     : PeriodicTask(env.clock, {"heal", options.interval, true}),
       env_(env),
       options_(options),
@@ -31,7 +31,7 @@ Healer::Healer(Environment env, HealOptions options, meta::MetaService& meta, He
       load_(std::move(load)),
       // Where the budget yields to clients, the rate limit is a plain cap.
       throttle_(env, *this, options.bytes_per_second,
-                [this] { return load_ && !is_distributed() ? load_() : ClientLoad{}; }),
+                [this] { return load_ && !is_distributed() ? load_() : jobs::ClientLoad{}; }),
       budget_(env.clock, load_),
       worker_freed_(env.clock),
       settings_read_(env.clock.now() - kSettingsFor),

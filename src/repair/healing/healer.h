@@ -11,6 +11,7 @@
 #include "env/environment.h"
 #include "env/periodic_task.h"
 #include "env/sync.h"
+#include "jobs/throttle.h"
 #include "meta/meta_service.h"
 #include "repair/healing/evacuation.h"
 #include "repair/healing/heal_options.h"
@@ -20,7 +21,6 @@
 #include "repair/healing/repair_backlog.h"
 #include "repair/healing/repair_order.h"
 #include "repair/jobs/copy_order.h"
-#include "repair/throttle.h"
 
 namespace predastore::repair {
 
@@ -50,7 +50,7 @@ class Healer final : public PeriodicTask {
  public:
   // Everything given by reference outlives this. `load`: what clients want of the whole cluster.
   Healer(Environment env, HealOptions options, meta::MetaService& meta, HealNodes& nodes,
-         std::function<bool()> is_active, Throttle::Load load);
+         std::function<bool()> is_active, jobs::Throttle::Load load);
 
   // One round, whoever is active; how many chunks were repaired. Everything is tried.
   Task<Result<std::size_t>> heal_once();
@@ -79,8 +79,8 @@ class Healer final : public PeriodicTask {
   meta::MetaService& meta_;
   HealNodes& nodes_;
   std::function<bool()> is_active_;
-  Throttle::Load load_;
-  Throttle throttle_;
+  jobs::Throttle::Load load_;
+  jobs::Throttle throttle_;
   DriveBudget budget_;
   Signal worker_freed_;
   std::map<NodeId, std::size_t> busy_;  // chunks that a node repairs now

@@ -59,7 +59,7 @@ class HealerTest : public testing::StoredChunksTest {
   }
 
   bool is_leading_ = true;
-  ClientLoad load_;
+  jobs::ClientLoad load_;
   Healer healer_{cluster_.env(),
                  heal_options(),
                  meta_.service(),

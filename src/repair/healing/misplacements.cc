@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "jobs/job_pass.h"
 #include "meta/redundancy.h"
-#include "repair/jobs/job_pass.h"
 
 namespace predastore::repair {
 namespace {
@@ -47,7 +47,8 @@ Task<Result<void>> Misplacements::check_layouts() {
   PREDA_CO_TRY(const std::vector<JobRecord> jobs,
                co_await meta_.jobs(clock_.now() + options_.call_timeout));
   const bool is_rebalancing = std::ranges::any_of(jobs, [](const JobRecord& job) {
-    return job.kind == JobKind::rebalance && is_active(job.state) && !is_waiting(job.progress);
+    return job.kind == JobKind::rebalance && is_active(job.state) &&
+           !jobs::is_waiting(job.progress);
   });
   const Instant until = clock_.now() + kPlacementWorkPerRound;
   while (!is_rebalancing && clock_.now() < until) {

@@ -43,8 +43,8 @@ class Repairer {
  public:
   // What clients want of this node, and of the whole cluster; may be empty.
   struct Loads {
-    Throttle::Load node;
-    Throttle::Load cluster;
+    jobs::Throttle::Load node;
+    jobs::Throttle::Load cluster;
   };
 
   // Everything given by reference outlives this.

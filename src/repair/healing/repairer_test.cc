@@ -293,7 +293,7 @@ TEST_F(RepairTest, collecting_garbage_takes_a_quarter_of_the_time_while_clients_
     RepairOptions options = testing::unlimited();
     options.garbage_pending_max = pending_max;
     Repairer::Loads loads;
-    loads.cluster = [clients] { return ClientLoad{clients, 0}; };
+    loads.cluster = [clients] { return jobs::ClientLoad{clients, 0}; };
     Repairer repairer{cluster_.env(), options, meta_.service(),     chunks_,
                       cluster_,       nodes_,  [] { return true; }, loads};
     TaskGroup tasks{cluster_.env().executor, cluster_.clock()};

@@ -5,9 +5,9 @@
 
 #include "chunk/chunk_service.h"
 #include "env/environment.h"
+#include "jobs/job_runner.h"
 #include "meta/meta_service.h"
 #include "repair/jobs/copy_order.h"
-#include "repair/jobs/job_runner.h"
 
 namespace predastore::repair {
 
@@ -23,7 +23,8 @@ inline std::uint64_t bytes_with_parity(std::uint64_t size_bytes, RsConfig rs) {
 class ChunkCopy {
  public:
   // `control` paces and cancels the copy, and may be null. It and `chunks` outlive this.
-  ChunkCopy(Environment env, chunk::ChunkService& chunks, JobControl* control, CopyOrder order)
+  ChunkCopy(Environment env, chunk::ChunkService& chunks, jobs::JobControl* control,
+            CopyOrder order)
       : env_(env), chunks_(chunks), control_(control), order_(std::move(order)) {
     order_.target.needs_all_shards = true;
   }
@@ -39,7 +40,7 @@ class ChunkCopy {
 
   Environment env_;
   chunk::ChunkService& chunks_;
-  JobControl* control_;
+  jobs::JobControl* control_;
   CopyOrder order_;
 };
 

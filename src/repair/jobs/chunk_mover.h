@@ -10,9 +10,9 @@
 #include "chunk/chunk_service.h"
 #include "chunk/stored_shard.h"
 #include "env/environment.h"
+#include "jobs/job_runner.h"
 #include "meta/meta_service.h"
 #include "repair/healing/repair_order.h"
-#include "repair/jobs/job_runner.h"
 #include "repair/jobs/placement.h"
 #include "shard/shard_service.h"
 
@@ -41,7 +41,7 @@ class ChunkMover {
     std::set<NodeId> departed;
     // From the second feature level on, see chunk::RebuildRequest.
     std::optional<WriteEpoch> nameable_since;
-    JobControl* control = nullptr;  // paces and cancels the move; may be null
+    jobs::JobControl* control = nullptr;  // paces and cancels the move; may be null
     std::uint64_t bytes_done = 0;
   };
 

@@ -8,8 +8,9 @@
 namespace predastore::repair {
 
 Task<Result<std::uint64_t>> transition_version(Environment env, meta::MetaService* meta,
-                                               chunk::ChunkService* chunks, JobControl* control,
-                                               Transition transition, PartCopyOptions copy) {
+                                               chunk::ChunkService* chunks,
+                                               jobs::JobControl* control, Transition transition,
+                                               PartCopyOptions copy) {
   if (!is_storage_class(transition.storage_class))
     co_return make_error(ErrorCode::InvalidArgument,
                          "unsupported storage class " + transition.storage_class);

@@ -5,8 +5,8 @@
 
 #include "chunk/chunk_service.h"
 #include "env/environment.h"
+#include "jobs/job_runner.h"
 #include "meta/meta_service.h"
-#include "repair/jobs/job_runner.h"
 #include "repair/jobs/part_copy.h"
 
 namespace predastore::repair {
@@ -27,7 +27,8 @@ struct Transition {
 // NotFound or Conflict: the version was deleted or replaced, or the rules have changed.
 // Cancelled: from `control`, which also paces the copy. The pointers outlive the call.
 Task<Result<std::uint64_t>> transition_version(Environment env, meta::MetaService* meta,
-                                               chunk::ChunkService* chunks, JobControl* control,
-                                               Transition transition, PartCopyOptions copy = {});
+                                               chunk::ChunkService* chunks,
+                                               jobs::JobControl* control, Transition transition,
+                                               PartCopyOptions copy = {});
 
 }  // namespace predastore::repair

@@ -12,7 +12,7 @@ class ClassTransitionTest : public JobTest {
  protected:
   Result<std::uint64_t> move(const ObjectRecord& version, const std::string& storage_class,
                              std::uint64_t lifecycle_generation = 0) {
-    JobControl control = claimed();
+    jobs::JobControl control = claimed();
     return run(transition_version(cluster_.env(), &meta(), &chunks_, &control,
                                   {"b", "k", version, storage_class, lifecycle_generation}));
   }
@@ -85,7 +85,7 @@ TEST_F(ClassTransitionTest, a_replaced_object_changed_rules_and_archive_classes_
   EXPECT_EQ(move(replaced, "STANDARD_IA").error().code, ErrorCode::Conflict);
   EXPECT_EQ(move(current, "STANDARD_IA", 7).error().code, ErrorCode::Conflict);
   EXPECT_EQ(move(current, "GLACIER").error().code, ErrorCode::InvalidArgument);
-  JobControl control = claimed();
+  jobs::JobControl control = claimed();
   meta::MoveParts owner;
   owner.bucket = "b";
   owner.key = "k";
@@ -105,7 +105,7 @@ TEST_F(ClassTransitionTest, a_migration_follows_the_class_of_each_object) {
   RsMigrationOptions options = few_passes();
   options.moves.batch_layouts = 1;
   RsMigration migration{cluster_.env(), options, meta(), chunks_};
-  JobControl control = claimed();
+  jobs::JobControl control = claimed();
   ASSERT_TRUE(run(migration.run(&control)));
   expect_scheme("standard", {1, 1});
   expect_scheme("k", {3, 2});

@@ -26,17 +26,17 @@ ConversionJob::ConversionJob(Environment env, PartMoverOptions options, meta::Me
   options_.is_conversion = true;
 }
 
-Task<Result<void>> ConversionJob::run(JobControl* control) {
-  const JobPassOptions options{.failure = "objects could not be converted"};
+Task<Result<void>> ConversionJob::run(jobs::JobControl* control) {
+  const jobs::JobPassOptions options{.failure = "objects could not be converted"};
   const auto pass = [this, control] { return run_pass(control); };
   co_return co_await control->repeat(options, pass);
 }
 
 // A finished key leaves the queue, so a pass needs no stored cursor.
-Task<Result<JobPass>> ConversionJob::run_pass(JobControl* control) {
+Task<Result<jobs::JobPass>> ConversionJob::run_pass(jobs::JobControl* control) {
   PREDA_CO_TRY(const meta::ClusterState state, co_await meta_.cluster_state(call_deadline()));
   if (state.conversion_pending > 0) control->progress().items_total = state.conversion_pending;
-  JobPass pass;
+  jobs::JobPass pass;
   for (std::string after;;) {
     PREDA_CO_TRY(const auto page,
                  co_await meta::fetch_conversions(&meta_, after, kConversionPage, call_deadline()));
@@ -62,7 +62,7 @@ Task<Result<JobPass>> ConversionJob::run_pass(JobControl* control) {
 }
 
 // Uploads come first: one that completes meanwhile is then found among the versions.
-Task<void> ConversionJob::run_entry(JobControl* control, JobPass* pass,
+Task<void> ConversionJob::run_entry(jobs::JobControl* control, jobs::JobPass* pass,
                                     [[maybe_unused]] SemaphoreHold slot, meta::Conversion entry) {
   JobProgress& progress = control->progress();
   const auto context = co_await meta_.fetch_write_context(entry.bucket, call_deadline());
@@ -85,7 +85,7 @@ Task<void> ConversionJob::run_entry(JobControl* control, JobPass* pass,
   ++progress.items_done;
 }
 
-Task<Result<std::uint64_t>> ConversionJob::convert_uploads(JobControl* control,
+Task<Result<std::uint64_t>> ConversionJob::convert_uploads(jobs::JobControl* control,
                                                            meta::Conversion entry) {
   meta::ListUploadsQuery query;
   query.bucket = entry.bucket;
@@ -107,7 +107,7 @@ Task<Result<std::uint64_t>> ConversionJob::convert_uploads(JobControl* control,
 }
 
 // A damaged version does not keep the others of its key from being converted.
-Task<Result<std::uint64_t>> ConversionJob::convert_versions(JobControl* control,
+Task<Result<std::uint64_t>> ConversionJob::convert_versions(jobs::JobControl* control,
                                                             meta::Conversion entry) {
   meta::VersionQuery query;
   query.bucket = entry.bucket;
@@ -122,7 +122,7 @@ Task<Result<std::uint64_t>> ConversionJob::convert_versions(JobControl* control,
       if (version.record.is_delete_marker) continue;
       PartMover mover{env_, options_, meta_, chunks_, *control, owner_of(entry.bucket, version)};
       const Result<std::uint64_t> moved = co_await mover.migrate_version();
-      if (!moved && setback_of(moved.error()) != Setback::damaged) co_return moved;
+      if (!moved && jobs::setback_of(moved.error()) != jobs::Setback::damaged) co_return moved;
       if (moved) bytes += *moved;
       if (!moved) damage = moved.error();
     }

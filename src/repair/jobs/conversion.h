@@ -6,9 +6,9 @@
 #include <string>
 
 #include "env/periodic_task.h"
+#include "jobs/job_runner.h"
 #include "meta/redundancy.h"
 #include "repair/healing/healer.h"
-#include "repair/jobs/job_runner.h"
 #include "repair/jobs/part_mover.h"
 
 namespace predastore::repair {
@@ -22,14 +22,14 @@ class ConversionJob {
                 chunk::ChunkService& chunks);
 
   // The work of a JobKind::conversion. `control` outlives the call.
-  Task<Result<void>> run(JobControl* control);
+  Task<Result<void>> run(jobs::JobControl* control);
 
  private:
-  Task<Result<JobPass>> run_pass(JobControl* control);
-  Task<void> run_entry(JobControl* control, JobPass* pass, SemaphoreHold slot,
+  Task<Result<jobs::JobPass>> run_pass(jobs::JobControl* control);
+  Task<void> run_entry(jobs::JobControl* control, jobs::JobPass* pass, SemaphoreHold slot,
                        meta::Conversion entry);
-  Task<Result<std::uint64_t>> convert_uploads(JobControl* control, meta::Conversion entry);
-  Task<Result<std::uint64_t>> convert_versions(JobControl* control, meta::Conversion entry);
+  Task<Result<std::uint64_t>> convert_uploads(jobs::JobControl* control, meta::Conversion entry);
+  Task<Result<std::uint64_t>> convert_versions(jobs::JobControl* control, meta::Conversion entry);
   Instant call_deadline() const { return env_.clock.now() + options_.call_timeout; }
 
   Environment env_;

@@ -36,7 +36,7 @@ std::vector<DriveUse> drive_uses_of(const ChunkLayout& source, const chunk::Chun
 }  // namespace
 
 CopyWorkers::CopyWorkers(Environment env, meta::MetaService& meta, HealNodes& nodes,
-                         Throttle::Load load)
+                         jobs::Throttle::Load load)
     : env_(env),
       meta_(meta),
       nodes_(nodes),
@@ -77,7 +77,7 @@ std::size_t CopyWorkers::slot_count() const {
   return count;
 }
 
-Task<Result<CopiedChunk>> CopyWorkers::copy(JobControl* control, ChunkLayout source,
+Task<Result<CopiedChunk>> CopyWorkers::copy(jobs::JobControl* control, ChunkLayout source,
                                             CopyOrder order) {
   PREDA_CO_TRY(const NodeId worker, co_await admit(control, source, order.target));
   const Instant deadline = env_.clock.now() + kCopyOrderTimeout;
@@ -98,7 +98,7 @@ Task<Result<CopiedChunk>> CopyWorkers::copy(JobControl* control, ChunkLayout sou
 
 // Waits for the rate limit, the drive budget and a free slot, and occupies that slot. The
 // references are the caller's.
-Task<Result<NodeId>> CopyWorkers::admit(JobControl* control, const ChunkLayout& source,
+Task<Result<NodeId>> CopyWorkers::admit(jobs::JobControl* control, const ChunkLayout& source,
                                         const chunk::ChunkTarget& target) {
   PREDA_CO_CHECK(co_await admission_.acquire(1, kNever));
   const SemaphoreHold turn{admission_, 1};

@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "env/sync.h"
+#include "jobs/job_runner.h"
 #include "repair/drive_budget.h"
 #include "repair/healing/healer.h"
 #include "repair/jobs/copy_order.h"
-#include "repair/jobs/job_runner.h"
 
 namespace predastore::repair {
 
@@ -20,7 +20,8 @@ namespace predastore::repair {
 class CopyWorkers {
  public:
   // The references outlive this. `load`: the client load of the cluster; may be empty.
-  CopyWorkers(Environment env, meta::MetaService& meta, HealNodes& nodes, Throttle::Load load = {});
+  CopyWorkers(Environment env, meta::MetaService& meta, HealNodes& nodes,
+              jobs::Throttle::Load load = {});
 
   // Reads the settings and the nodes that are up, at most once a second.
   Task<Result<void>> refresh();
@@ -29,10 +30,10 @@ class CopyWorkers {
 
   // Waits for a free worker and has it copy the chunk. Cancelled comes only from `control`. After
   // an error the worker may still be writing, so a retry must use a new object id.
-  Task<Result<CopiedChunk>> copy(JobControl* control, ChunkLayout source, CopyOrder order);
+  Task<Result<CopiedChunk>> copy(jobs::JobControl* control, ChunkLayout source, CopyOrder order);
 
  private:
-  Task<Result<NodeId>> admit(JobControl* control, const ChunkLayout& source,
+  Task<Result<NodeId>> admit(jobs::JobControl* control, const ChunkLayout& source,
                              const chunk::ChunkTarget& target);
   std::optional<NodeId> free_worker(const chunk::ChunkTarget& target) const;
   std::size_t slots_of(NodeId node) const;
@@ -40,7 +41,7 @@ class CopyWorkers {
   Environment env_;
   meta::MetaService& meta_;
   HealNodes& nodes_;
-  Throttle::Load load_;
+  jobs::Throttle::Load load_;
   DriveBudget budget_;
   Semaphore admission_;  // chunks are admitted one by one, in order of arrival
   Signal copy_ended_;

@@ -89,12 +89,12 @@ class CopyWorkersTest : public JobTest, public HealNodes {
     for (unsigned i = 0; i < count; ++i) put("k" + std::to_string(i), {size_bytes}, i);
   }
   Result<void> migrate_to(RsConfig rs) { return migrate_to(rs, runner_); }
-  Result<void> migrate_to(RsConfig rs, JobRunner& runner) {
+  Result<void> migrate_to(RsConfig rs, jobs::JobRunner& runner) {
     set_scheme(rs);
     RsMigrationOptions options = few_passes();
     options.moves.copy.workers = &workers_;
     RsMigration migration{cluster_.env(), options, meta(), leader().chunks};
-    JobControl control = claimed(runner);
+    jobs::JobControl control = claimed(runner);
     auto done = run(migration.run(&control));
     progress_ = control.progress();
     return done;
@@ -102,7 +102,7 @@ class CopyWorkersTest : public JobTest, public HealNodes {
 
   std::map<NodeId, MeteredNode> nodes_;
   NodeCapacities capacities_;
-  ClientLoad load_;
+  jobs::ClientLoad load_;
   NodeId stopping_;
   std::set<std::string> targets_;
   std::size_t in_flight_ = 0;
@@ -178,9 +178,9 @@ TEST_F(CopyWorkersTest, objects_of_a_worker_that_stops_are_migrated_by_others) {
 
 TEST_F(CopyWorkersTest, the_job_rate_limits_all_workers_together) {
   put_many(6, 100'000);
-  JobRunnerOptions limited = runner_options();
+  jobs::JobRunnerOptions limited = runner_options();
   limited.bytes_per_second = 100'000;
-  JobRunner runner{cluster_.env(), limited, meta(), [] { return true; }};
+  jobs::JobRunner runner{cluster_.env(), limited, meta(), [] { return true; }};
   ASSERT_TRUE(run(meta::settings::kJobRate.put(meta(), limited.bytes_per_second, soon())));
   const Instant began = cluster_.clock().now();
   ASSERT_TRUE(migrate_to({1, 1}, runner));
@@ -191,7 +191,7 @@ TEST_F(CopyWorkersTest, a_class_transition_runs_on_the_workers) {
   constexpr std::size_t kBytes = 4 * kChunkBytes;
   ASSERT_TRUE(set_class("STANDARD_IA", RsConfig{3, 2}, Compression::zstd));
   const ObjectRecord version = put("k", {kBytes}, 1);
-  JobControl control = claimed();
+  jobs::JobControl control = claimed();
   const auto moved = run(transition_version(cluster_.env(), &meta(), &leader().chunks, &control,
                                             {"b", "k", version, "STANDARD_IA"}, {&workers_}));
   EXPECT_EQ(moved.value(), kBytes);

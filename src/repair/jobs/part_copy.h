@@ -5,9 +5,9 @@
 
 #include "chunk/chunk_service.h"
 #include "env/environment.h"
+#include "jobs/job_runner.h"
 #include "meta/object_service.h"
 #include "repair/jobs/copy_order.h"
-#include "repair/jobs/job_runner.h"
 
 namespace predastore::repair {
 
@@ -34,7 +34,7 @@ class PartCopy {
  public:
   // All outlive this.
   PartCopy(Environment env, PartCopyOptions options, meta::MetaService& meta,
-           chunk::ChunkService& chunks, JobControl& control, PartTarget target)
+           chunk::ChunkService& chunks, jobs::JobControl& control, PartTarget target)
       : env_(env),
         options_(options),
         meta_(meta),
@@ -63,7 +63,7 @@ class PartCopy {
   PartCopyOptions options_;
   meta::MetaService& meta_;
   chunk::ChunkService& chunks_;
-  JobControl& control_;
+  jobs::JobControl& control_;
   PartTarget target_;
   digest::Md5Stream md5_;
   std::vector<ChunkLayout> copied_;

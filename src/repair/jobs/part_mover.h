@@ -7,8 +7,8 @@
 
 #include "chunk/chunk_service.h"
 #include "env/environment.h"
+#include "jobs/job_runner.h"
 #include "meta/meta_service.h"
-#include "repair/jobs/job_runner.h"
 #include "repair/jobs/part_copy.h"
 
 namespace predastore::repair {
@@ -42,7 +42,7 @@ class PartMover {
  public:
   // `owner` names the version or upload. All references outlive this.
   PartMover(Environment env, PartMoverOptions options, meta::MetaService& meta,
-            chunk::ChunkService& chunks, JobControl& control, meta::MoveParts owner)
+            chunk::ChunkService& chunks, jobs::JobControl& control, meta::MoveParts owner)
       : env_(env),
         options_(options),
         meta_(meta),
@@ -81,7 +81,7 @@ class PartMover {
   PartMoverOptions options_;
   meta::MetaService& meta_;
   chunk::ChunkService& chunks_;
-  JobControl& control_;
+  jobs::JobControl& control_;
   meta::MoveParts command_;  // with the moves of the current batch
   std::string storage_class_;
   meta::WriteContext context_;  // fetched before the first shard of the batch was written

@@ -43,7 +43,7 @@ Detour detour_of(const meta::Topology& topology, const std::set<NodeId>& up,
 
 Rebalancer::Rebalancer(Environment env, RebalanceOptions options, meta::MetaService& meta,
                        chunk::ChunkService& chunks, shard::ShardService& shards, HealNodes& nodes,
-                       std::function<void(const ShardKey&)> on_damage, Throttle::Load load)
+                       std::function<void(const ShardKey&)> on_damage, jobs::Throttle::Load load)
     : env_(env),
       options_(options),
       meta_(meta),
@@ -54,7 +54,7 @@ Rebalancer::Rebalancer(Environment env, RebalanceOptions options, meta::MetaServ
       budget_(env.clock, std::move(load)),
       move_ended_(env.clock) {}
 
-Task<Result<void>> Rebalancer::run(JobControl* control) {
+Task<Result<void>> Rebalancer::run(jobs::JobControl* control) {
   std::optional<meta::RingSettlement> seen;
   const auto pass = [this, control, &seen] { return one_pass(control, &seen); };
   for (;;) {
@@ -68,8 +68,8 @@ Task<Result<void>> Rebalancer::run(JobControl* control) {
 }
 
 // `seen` gets the state at the start of the pass.
-Task<Result<JobPass>> Rebalancer::one_pass(JobControl* control,
-                                           std::optional<meta::RingSettlement>* seen) {
+Task<Result<jobs::JobPass>> Rebalancer::one_pass(jobs::JobControl* control,
+                                                 std::optional<meta::RingSettlement>* seen) {
   Pass pass;
   pass.control = control;
   PREDA_CO_TRY(const meta::ClusterState cluster, co_await meta_.cluster_state(call_deadline()));
@@ -90,7 +90,7 @@ Task<Result<JobPass>> Rebalancer::one_pass(JobControl* control,
   (void)co_await tasks.join();
   PREDA_CO_CHECK(scanned);
   co_await report_damage(&pass);
-  co_return static_cast<const JobPass&>(pass);
+  co_return static_cast<const jobs::JobPass&>(pass);
 }
 
 // A layout does not name its object, so the names are searched for.
@@ -262,10 +262,10 @@ Task<void> Rebalancer::run_move(Pass* pass, Plan plan) {
   // A worker that is stopping has not moved the chunk. A full node needs the operator.
   if (plan.worker && moved.error().code == ErrorCode::Cancelled)
     moved = chunk::node_obstacle(*plan.worker, moved.error());
-  Setback setback = setback_of(moved.error());
-  if (setback == Setback::cancelled) setback = Setback::overtaken;
-  if (moved.error().code == ErrorCode::NoSpace) setback = Setback::failed;
-  if (setback == Setback::damaged && pass->damaged_ids.size() < kNamedDamageMax) {
+  jobs::Setback setback = jobs::setback_of(moved.error());
+  if (setback == jobs::Setback::cancelled) setback = jobs::Setback::overtaken;
+  if (moved.error().code == ErrorCode::NoSpace) setback = jobs::Setback::failed;
+  if (setback == jobs::Setback::damaged && pass->damaged_ids.size() < kNamedDamageMax) {
     pass->damaged_ids.emplace(plan.layout.object_id, moved.error());
   } else {
     pass->note(progress, chunk_name(plan.layout.object_id), moved.error(), setback);

@@ -22,7 +22,7 @@ struct RebalanceOptions {
   std::size_t at_once = 8;
   Duration call_timeout = 10s;
   Duration order_timeout = 650s;  // longer than MoveOptions allow a node
-  JobPassOptions passes{.failure = "chunks could not be moved"};
+  jobs::JobPassOptions passes{.failure = "chunks could not be moved"};
 };
 
 // Brings every chunk to where the current ring wants it, whichever epoch its layout names: after
@@ -39,15 +39,15 @@ class Rebalancer {
   // All outlive this. `on_damage`: into the repair queue. `load` may be empty.
   Rebalancer(Environment env, RebalanceOptions options, meta::MetaService& meta,
              chunk::ChunkService& chunks, shard::ShardService& shards, HealNodes& nodes,
-             std::function<void(const ShardKey&)> on_damage, Throttle::Load load = {});
+             std::function<void(const ShardKey&)> on_damage, jobs::Throttle::Load load = {});
 
   // The work of a JobKind::rebalance. `control` outlives the call. Its progress counts in items the
   // shards that were moved.
-  Task<Result<void>> run(JobControl* control);
+  Task<Result<void>> run(jobs::JobControl* control);
 
  private:
-  struct Pass : JobPass {
-    JobControl* control = nullptr;
+  struct Pass : jobs::JobPass {
+    jobs::JobControl* control = nullptr;
     ring::Ring ring;
     std::set<NodeId> closed;  // draining or departed
     std::set<NodeId> up;
@@ -69,7 +69,8 @@ class Rebalancer {
     bool is_optional = false;      // a failure does not count
   };
 
-  Task<Result<JobPass>> one_pass(JobControl* control, std::optional<meta::RingSettlement>* seen);
+  Task<Result<jobs::JobPass>> one_pass(jobs::JobControl* control,
+                                       std::optional<meta::RingSettlement>* seen);
   Task<Result<void>> scan(Pass* pass, TaskGroup* tasks);
   Task<Result<void>> refresh(Pass* pass);
   Task<void> report_damage(Pass* pass);

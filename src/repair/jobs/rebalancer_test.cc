@@ -51,7 +51,7 @@ class RebalanceTest : public testing::StoredChunksTest {
   RingRecord with(std::uint64_t id) { return *with_node(topology().ring, NodeId{id}, 100, ""); }
   RingRecord without(std::uint64_t id) { return *without_node(topology().ring, NodeId{id}); }
 
-  JobControl claimed() {
+  jobs::JobControl claimed() {
     const auto jobs = run(meta().jobs(soon())).value();
     JobRecord job = jobs.empty() || !is_active(jobs.back().state)
                         ? run(meta().start_job(JobKind::rebalance, "", soon())).value()
@@ -60,7 +60,7 @@ class RebalanceTest : public testing::StoredChunksTest {
   }
   Result<void> rebalance() {
     cluster_.advance(60s);  // nodes that failed are asked again
-    JobControl control = claimed();
+    jobs::JobControl control = claimed();
     auto done = run(rebalancer_.run(&control));
     progress_ = control.progress();
     (void)run(meta().set_job_state(control.job().id, JobState::cancelled, soon()));
@@ -94,8 +94,8 @@ class RebalanceTest : public testing::StoredChunksTest {
     }
     EXPECT_TRUE(run(meta().garbage_done(ids, soon())));
   }
-  static JobRunnerOptions runner_options() {
-    JobRunnerOptions options;
+  static jobs::JobRunnerOptions runner_options() {
+    jobs::JobRunnerOptions options;
     options.self = NodeId{1};
     options.bytes_per_second = 0;
     return options;
@@ -108,7 +108,7 @@ class RebalanceTest : public testing::StoredChunksTest {
   }
 
   bool is_active_ = true;
-  JobRunner runner_{cluster_.env(), runner_options(), meta(), [this] { return is_active_; }};
+  jobs::JobRunner runner_{cluster_.env(), runner_options(), meta(), [this] { return is_active_; }};
   int damage_ = 0;
   Rebalancer rebalancer_{
       cluster_.env(), few_passes(), meta(), chunks_, cluster_, nodes_, [this](const ShardKey&) {
@@ -145,7 +145,7 @@ TEST_F(RebalanceTest, every_chunk_is_readable_while_it_moves) {
   put_all(6);
   apply(with(4));
   apply(with(5));
-  JobControl control = claimed();
+  jobs::JobControl control = claimed();
   TaskGroup tasks{cluster_.env().executor, cluster_.clock()};
   tasks.spawn(rebalancer_.run(&control));
   while (tasks.running() > 0) {
@@ -427,7 +427,7 @@ TEST_F(RebalanceTest, what_cannot_be_moved_stays_readable_and_is_said) {
   put_all(10);
   apply(with(4));
   cluster_.node(4).faults.is_down = true;
-  JobControl control = claimed();
+  jobs::JobControl control = claimed();
   TaskGroup tasks{cluster_.env().executor, cluster_.clock()};
   tasks.spawn(rebalancer_.run(&control));
   for (int i = 0; i < 600; ++i) cluster_.advance(1s);
@@ -474,7 +474,7 @@ TEST_F(RebalanceTest, the_next_worker_goes_on_after_a_crash_at_any_step) {
   for (std::uint64_t calls = 1; calls < 60; calls += 7) {
     // The worker's world ends after so many calls to a store.
     cluster_.node(4).faults.dies_after = calls;
-    JobControl control = claimed();
+    jobs::JobControl control = claimed();
     TaskGroup tasks{cluster_.env().executor, cluster_.clock()};
     tasks.spawn(rebalancer_.run(&control));
     cluster_.advance(1ms);

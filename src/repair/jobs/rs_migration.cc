@@ -30,7 +30,7 @@ Place place_of(const std::string& cursor) {
 
 }  // namespace
 
-Task<Result<void>> RsMigration::run(JobControl* control) {
+Task<Result<void>> RsMigration::run(jobs::JobControl* control) {
   if (control->progress().cursor.empty()) {
     PREDA_CO_CHECK(co_await count(control));
   }
@@ -38,14 +38,14 @@ Task<Result<void>> RsMigration::run(JobControl* control) {
   co_return co_await control->repeat(options_.passes, pass);
 }
 
-Task<Result<JobPass>> RsMigration::one_pass(JobControl* control) {
-  JobPass pass;
+Task<Result<jobs::JobPass>> RsMigration::one_pass(jobs::JobControl* control) {
+  jobs::JobPass pass;
   PREDA_CO_CHECK(co_await run_pass(control, &pass));
   co_return pass;
 }
 
 // What a pass will look at, for the per cent.
-Task<Result<void>> RsMigration::count(JobControl* control) {
+Task<Result<void>> RsMigration::count(jobs::JobControl* control) {
   PREDA_CO_TRY(const std::vector<BucketRecord> buckets,
                co_await meta_.list_buckets(call_deadline()));
   const std::string only = control->job().argument;
@@ -67,7 +67,7 @@ Task<Result<void>> RsMigration::count(JobControl* control) {
   co_return Result<void>{};
 }
 
-Task<Result<void>> RsMigration::run_pass(JobControl* control, JobPass* pass) {
+Task<Result<void>> RsMigration::run_pass(jobs::JobControl* control, jobs::JobPass* pass) {
   const Place from = place_of(control->progress().cursor);
   PREDA_CO_TRY(std::vector<BucketRecord> buckets, co_await meta_.list_buckets(call_deadline()));
   const std::string only = control->job().argument;
@@ -84,8 +84,8 @@ Task<Result<void>> RsMigration::run_pass(JobControl* control, JobPass* pass) {
   co_return Result<void>{};
 }
 
-Task<Result<void>> RsMigration::run_objects(JobControl* control, JobPass* pass, std::string bucket,
-                                            std::string after) {
+Task<Result<void>> RsMigration::run_objects(jobs::JobControl* control, jobs::JobPass* pass,
+                                            std::string bucket, std::string after) {
   // The cached context can predate the change for which this job was started.
   PREDA_CO_CHECK(co_await meta_.fetch_write_context(bucket, call_deadline()));
   PREDA_CO_TRY(std::size_t worker_slots, co_await fetch_worker_slots());
@@ -123,7 +123,7 @@ Task<Result<std::size_t>> RsMigration::fetch_worker_slots() const {
   co_return workers->slot_count();
 }
 
-Task<void> RsMigration::move_object(JobControl* control, JobPass* pass,
+Task<void> RsMigration::move_object(jobs::JobControl* control, jobs::JobPass* pass,
                                     [[maybe_unused]] SemaphoreHold slots, std::string bucket,
                                     meta::ListedVersion version) {
   std::string name = bucket + "/" + version.key;
@@ -133,7 +133,7 @@ Task<void> RsMigration::move_object(JobControl* control, JobPass* pass,
   note(control, pass, name, moved);
 }
 
-void RsMigration::note(JobControl* control, JobPass* pass, const std::string& name,
+void RsMigration::note(jobs::JobControl* control, jobs::JobPass* pass, const std::string& name,
                        const Result<std::uint64_t>& moved) {
   JobProgress& progress = control->progress();
   ++progress.items_seen;
@@ -149,7 +149,7 @@ void RsMigration::note(JobControl* control, JobPass* pass, const std::string& na
 
 // ---- uploads in progress
 
-Task<Result<void>> RsMigration::run_uploads(JobControl* control, JobPass* pass,
+Task<Result<void>> RsMigration::run_uploads(jobs::JobControl* control, jobs::JobPass* pass,
                                             std::string bucket) {
   meta::ListUploadsQuery query;
   query.bucket = bucket;
@@ -167,7 +167,8 @@ Task<Result<void>> RsMigration::run_uploads(JobControl* control, JobPass* pass,
   }
 }
 
-Task<void> RsMigration::move_upload(JobControl* control, JobPass* pass, meta::UploadRecord upload) {
+Task<void> RsMigration::move_upload(jobs::JobControl* control, jobs::JobPass* pass,
+                                    meta::UploadRecord upload) {
   const std::string name = upload.bucket + "/" + upload.key + " (upload)";
   PartMover mover{env_, options_.moves, meta_, chunks_, *control, owner_of(upload)};
   const auto moved = co_await mover.migrate_upload(std::move(upload));

@@ -6,8 +6,8 @@
 
 #include "chunk/chunk_service.h"
 #include "env/environment.h"
+#include "jobs/job_runner.h"
 #include "meta/meta_service.h"
-#include "repair/jobs/job_runner.h"
 #include "repair/jobs/part_mover.h"
 
 namespace predastore::repair {
@@ -18,7 +18,7 @@ struct RsMigrationOptions {
   std::size_t at_once = 4;          // objects that are copied at the same time
   PartMoverOptions moves;
   Duration call_timeout = 10s;
-  JobPassOptions passes{.failure = "objects could not be migrated"};
+  jobs::JobPassOptions passes{.failure = "objects could not be migrated"};
 };
 
 // Brings all versions and uploads of a bucket (or of all buckets) to the scheme of their storage
@@ -32,20 +32,21 @@ class RsMigration {
       : env_(env), options_(options), meta_(meta), chunks_(chunks) {}
 
   // The work of a JobKind::rs_migrate. `control` outlives the call.
-  Task<Result<void>> run(JobControl* control);
+  Task<Result<void>> run(jobs::JobControl* control);
 
  private:
-  Task<Result<JobPass>> one_pass(JobControl* control);
-  Task<Result<void>> run_pass(JobControl* control, JobPass* pass);
-  Task<Result<void>> run_objects(JobControl* control, JobPass* pass, std::string bucket,
+  Task<Result<jobs::JobPass>> one_pass(jobs::JobControl* control);
+  Task<Result<void>> run_pass(jobs::JobControl* control, jobs::JobPass* pass);
+  Task<Result<void>> run_objects(jobs::JobControl* control, jobs::JobPass* pass, std::string bucket,
                                  std::string after);
-  Task<Result<void>> run_uploads(JobControl* control, JobPass* pass, std::string bucket);
-  Task<void> move_object(JobControl* control, JobPass* pass, SemaphoreHold slots,
+  Task<Result<void>> run_uploads(jobs::JobControl* control, jobs::JobPass* pass,
+                                 std::string bucket);
+  Task<void> move_object(jobs::JobControl* control, jobs::JobPass* pass, SemaphoreHold slots,
                          std::string bucket, meta::ListedVersion version);
   Task<Result<std::size_t>> fetch_worker_slots() const;
-  Task<Result<void>> count(JobControl* control);
-  Task<void> move_upload(JobControl* control, JobPass* pass, meta::UploadRecord upload);
-  void note(JobControl* control, JobPass* pass, const std::string& name,
+  Task<Result<void>> count(jobs::JobControl* control);
+  Task<void> move_upload(jobs::JobControl* control, jobs::JobPass* pass, meta::UploadRecord upload);
+  void note(jobs::JobControl* control, jobs::JobPass* pass, const std::string& name,
             const Result<std::uint64_t>& moved);
   Instant call_deadline() const { return env_.clock.now() + options_.call_timeout; }
 

@@ -35,7 +35,7 @@ class RelinkTest : public RsMigrationTest, public OwnShards {
     cluster_.random().fill(target.object_id.bytes);
     target.object_id =
         migrated_id(layouts.front().object_id, target.context.bucket, target.object_id);
-    JobControl control = claimed();
+    jobs::JobControl control = claimed();
     PartCopy copy{cluster_.env(), PartCopyOptions{}, meta(), chunks_, control, target};
     return run(copy.run(ObjectPart{}, layouts)).value();
   }
@@ -68,7 +68,7 @@ TEST_F(RsMigrationTest, after_a_full_node_a_copy_starts_only_if_the_whole_part_f
   put("k", {2 * kChunkBytes}, 1);
   PartTarget target{"b", "k", run(meta().write_context("b", soon())).value(), ObjectId{}};
   target.context.bucket.rs = {4, 2};
-  JobControl control = claimed();
+  jobs::JobControl control = claimed();
   const auto copy = [&] {
     cluster_.advance(1min);
     cluster_.random().fill(target.object_id.bytes);
@@ -191,7 +191,7 @@ TEST_F(RsMigrationTest, all_versions_are_migrated_across_pages_of_delete_markers
   RsMigrationOptions options = few_passes();
   options.page_objects = 2;
   RsMigration migration{cluster_.env(), options, meta(), chunks_};
-  JobControl control = claimed();
+  jobs::JobControl control = claimed();
   ASSERT_TRUE(run(migration.run(&control)));
   EXPECT_EQ(control.progress().items_total, 6U);
   EXPECT_EQ(control.progress().items_done, 6U);
@@ -242,9 +242,9 @@ TEST_F(RsMigrationTest, objects_change_their_scheme_and_nothing_else) {
 // moves shards at the same rate.
 TEST_F(RsMigrationTest, the_rate_counts_what_is_written_with_its_parity) {
   put("plain", {3 * kChunkBytes}, 10);
-  JobRunnerOptions limited = runner_options();
+  jobs::JobRunnerOptions limited = runner_options();
   limited.bytes_per_second = kChunkBytes;
-  JobRunner runner{cluster_.env(), limited, meta(), [this] { return is_active_; }};
+  jobs::JobRunner runner{cluster_.env(), limited, meta(), [this] { return is_active_; }};
   const auto seconds_of_change_to = [&](RsConfig rs) {
     return std::chrono::duration<double>(time_of_change(runner, rs)).count();
   };
@@ -258,11 +258,11 @@ TEST_F(RsMigrationTest, the_rate_counts_what_is_written_with_its_parity) {
 TEST_F(RsMigrationTest, beside_clients_one_object_is_copied_at_a_time) {
   for (int i = 0; i < 8; ++i) put("plain" + std::to_string(i), {kChunkBytes}, 10);
   for (std::uint64_t i = 1; i <= cluster_.node_count(); ++i) cluster_.node(i).faults.delay = 20ms;
-  ClientLoad load;
-  JobRunnerOptions options = runner_options();
+  jobs::ClientLoad load;
+  jobs::JobRunnerOptions options = runner_options();
   options.bytes_per_second = 1u << 30;  // the rate is not what it waits for
-  JobRunner runner{cluster_.env(), options, meta(), [this] { return is_active_; },
-                   [&load] { return load; }};
+  jobs::JobRunner runner{cluster_.env(), options, meta(), [this] { return is_active_; },
+                         [&load] { return load; }};
   const Duration alone = time_of_change(runner, {1, 2});
   EXPECT_EQ(progress_.items_done, 8U);
   load.in_flight = 1;
@@ -344,14 +344,14 @@ TEST_F(RsMigrationTest, the_next_worker_goes_on_where_the_last_one_was) {
   for (int i = 0; i < 6; ++i) put("k" + std::to_string(i), {100'000}, 100 + i);
   set_scheme({3, 2});
   {
-    JobControl control = claimed();
+    jobs::JobControl control = claimed();
     is_active_ = false;  // it does not lead any more
     const auto stopped = run(migration_.run(&control));
     ASSERT_FALSE(stopped);
     EXPECT_EQ(stopped.error().code, ErrorCode::Cancelled);
   }
   is_active_ = true;
-  JobControl control = claimed();
+  jobs::JobControl control = claimed();
   control.progress().cursor = "b/k2";  // reported by the first
   ASSERT_TRUE(run(migration_.run(&control)));
   for (int i = 0; i < 6; ++i) {
@@ -364,7 +364,7 @@ TEST_F(RsMigrationTest, the_runner_claims_a_job_and_reports_its_end) {
   put("k", {100'000}, 1);
   set_scheme({3, 2});
   runner_.handle(JobKind::rs_migrate,
-                 [this](JobControl* control) { return migration_.run(control); });
+                 [this](jobs::JobControl* control) { return migration_.run(control); });
   ASSERT_TRUE(run(meta().start_job(JobKind::rs_migrate, "b", soon())));
   TaskGroup tasks{cluster_.env().executor, cluster_.clock()};
   tasks.spawn(runner_.run());

@@ -22,7 +22,7 @@ bool exceeds_quota(const Error& error) {
 
 }  // namespace
 
-Task<Result<void>> BucketRestore::run(JobControl* control) {
+Task<Result<void>> BucketRestore::run(jobs::JobControl* control) {
   auto spec = RestoreSpec::decode(control->job().argument);
   if (!spec) co_return make_error(ErrorCode::InvalidArgument, "invalid argument of a restore job");
   Pass pass{control, *std::move(spec)};
@@ -75,7 +75,7 @@ Task<Result<void>> BucketRestore::count(Pass* pass) {
   co_return Result<void>{};
 }
 
-Task<Result<JobPass>> BucketRestore::run_pass(Pass* pass) {
+Task<Result<jobs::JobPass>> BucketRestore::run_pass(Pass* pass) {
   *pass = Pass{.control = pass->control, .spec = pass->spec, .staged = std::move(pass->staged)};
   JobProgress& progress = pass->control->progress();
   for (;;) {
@@ -125,7 +125,7 @@ Task<void> BucketRestore::restore_key(Pass* pass, [[maybe_unused]] SemaphoreHold
   }
   const Error& error = done.error();
   if (restorer.has_staged_parts()) {
-    const bool waits = setback_of(error) == Setback::waiting && !exceeds_quota(error);
+    const bool waits = jobs::setback_of(error) == jobs::Setback::waiting && !exceeds_quota(error);
     if (waits && (pass->staged.size() < kStagedKeysMax || pass->staged.contains(change->key))) {
       pass->staged.try_emplace(change->key, *change);
     } else {
@@ -134,7 +134,7 @@ Task<void> BucketRestore::restore_key(Pass* pass, [[maybe_unused]] SemaphoreHold
   }
   const std::string name = pass->spec.bucket + "/" + change->key;
   if (!exceeds_quota(error)) co_return pass->result.note(progress, name, error);
-  pass->result.note(progress, name, error, Setback::failed);
+  pass->result.note(progress, name, error, jobs::Setback::failed);
   pass->rejected_bytes = std::min(pass->rejected_bytes, change->copied_bytes());
   progress.detail = "the copies exceed the quota; raise it with `predastore bucket set --quota`";
 }

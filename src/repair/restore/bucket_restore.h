@@ -7,8 +7,8 @@
 #include "chunk/chunk_service.h"
 #include "env/environment.h"
 #include "env/sync.h"
+#include "jobs/job_runner.h"
 #include "meta/meta_service.h"
-#include "repair/jobs/job_runner.h"
 #include "repair/restore/restore_plan.h"
 
 namespace predastore::repair {
@@ -16,7 +16,7 @@ namespace predastore::repair {
 struct BucketRestoreOptions {
   std::uint32_t page_versions = 1000;  // of one listing
   Duration call_timeout = 60s;
-  JobPassOptions passes{.futile_max = 3, .failure = "keys could not be restored"};
+  jobs::JobPassOptions passes{.futile_max = 3, .failure = "keys could not be restored"};
 };
 
 // Returns the keys of a versioned bucket to their state at an earlier time. It adds versions and
@@ -30,13 +30,13 @@ class BucketRestore {
       : env_(env), options_(options), meta_(meta), chunks_(chunks) {}
 
   // The work of a JobKind::bucket_restore. `control` outlives the call.
-  Task<Result<void>> run(JobControl* control);
+  Task<Result<void>> run(jobs::JobControl* control);
 
  private:
   struct Pass {
-    JobControl* control = nullptr;
+    jobs::JobControl* control = nullptr;
     RestoreSpec spec;
-    JobPass result{};  // `changed` stays 0, because a restored key needs no further pass
+    jobs::JobPass result{};  // `changed` stays 0, because a restored key needs no further pass
     std::uint64_t skipped_keys = 0;
     // The smallest copy that the quota has rejected. Larger ones are not attempted in this pass.
     std::uint64_t rejected_bytes = std::numeric_limits<std::uint64_t>::max();
@@ -45,7 +45,7 @@ class BucketRestore {
   };
 
   Task<Result<void>> count(Pass* pass);
-  Task<Result<JobPass>> run_pass(Pass* pass);
+  Task<Result<jobs::JobPass>> run_pass(Pass* pass);
   Task<Result<RestorePage>> next_page(const RestoreSpec* spec, std::string after_key);
   Task<Result<void>> restore_page(Pass* pass, const RestorePage* page);
   Task<void> restore_key(Pass* pass, SemaphoreHold slots, const KeyRestore* change);

@@ -23,12 +23,12 @@ class BucketRestoreTest : public JobTest {
     cluster_.advance(10ms);
     return {"b", run(meta().get_bucket("b", soon()))->incarnation, prefix, at_ms};
   }
-  JobControl start(const RestoreSpec& spec) {
+  jobs::JobControl start(const RestoreSpec& spec) {
     EXPECT_TRUE(run(meta().start_job(JobKind::bucket_restore, spec.encode(), soon())));
     cluster_.advance(10ms);
     return claimed();
   }
-  Result<void> finish(JobControl& control) {
+  Result<void> finish(jobs::JobControl& control) {
     BucketRestoreOptions options;
     options.page_versions = 3;
     BucketRestore restore{cluster_.env(), options, meta(), chunks_};
@@ -38,13 +38,14 @@ class BucketRestoreTest : public JobTest {
     return done;
   }
   Result<void> restore(const RestoreSpec& spec) {
-    JobControl control = start(spec);
+    jobs::JobControl control = start(spec);
     return finish(control);
   }
   KeyRestore first_change(const RestoreSpec& spec) {
     return run(plan_restore(&meta(), spec, "", 10'000, soon()))->changes.at(0);
   }
-  Result<void> execute(JobControl& control, const RestoreSpec& spec, const KeyRestore& change) {
+  Result<void> execute(jobs::JobControl& control, const RestoreSpec& spec,
+                       const KeyRestore& change) {
     KeyRestorer restorer{cluster_.env(), meta(), chunks_, control, spec, change};
     Result<void> done = run(restorer.run());
     if (!done && restorer.has_staged_parts()) run(restorer.give_up());
@@ -147,7 +148,7 @@ TEST_F(BucketRestoreTest, skips_keys_that_were_written_after_the_job_started) {
   for (const char* key : {"deleted", "restored", "written"}) put_inline(key, "old");
   const RestoreSpec spec = mark();
   for (const char* key : {"deleted", "restored", "written"}) put_inline(key, "mistake");
-  JobControl control = start(spec);
+  jobs::JobControl control = start(spec);
   put_inline("written", "new");
   delete_key("deleted");
   ASSERT_TRUE(finish(control));
@@ -158,7 +159,7 @@ TEST_F(BucketRestoreTest, skips_keys_that_were_written_after_the_job_started) {
 TEST_F(BucketRestoreTest, apply_rejects_a_plan_that_a_client_has_overtaken) {
   const ObjectRecord old = put("k", {100, 100}, 1);
   const RestoreSpec spec = mark();
-  JobControl control = start(spec);
+  jobs::JobControl control = start(spec);
   delete_key("k");
   const KeyRestore undelete = first_change(spec);
   put_inline("k", "mistake");
@@ -183,7 +184,7 @@ TEST_F(BucketRestoreTest, markers_stay_if_the_version_behind_them_was_deleted_me
   delete_key("k");
   const KeyRestore undelete = first_change(spec);
   ASSERT_TRUE(run(meta().delete_versions("b", {{"k", wanted.version_id}}, soon())));
-  JobControl control = start(spec);
+  jobs::JobControl control = start(spec);
   EXPECT_EQ(execute(control, spec, undelete).error().code, ErrorCode::Conflict);
   EXPECT_TRUE(contents().empty());
 }
@@ -212,8 +213,9 @@ TEST_F(BucketRestoreTest, the_next_worker_continues_a_multipart_copy) {
   put_inline("k", "mistake");
   (void)start(spec);
   int steps_left = 4;
-  JobRunner failing{cluster_.env(), runner_options(), meta(), [&] { return --steps_left > 0; }};
-  JobControl first = claimed(failing);
+  jobs::JobRunner failing{cluster_.env(), runner_options(), meta(),
+                          [&] { return --steps_left > 0; }};
+  jobs::JobControl first = claimed(failing);
   ASSERT_EQ(execute(first, spec, first_change(spec)).error().code, ErrorCode::Cancelled);
   meta::ListUploadsQuery query;
   query.bucket = "b";
@@ -225,7 +227,7 @@ TEST_F(BucketRestoreTest, the_next_worker_continues_a_multipart_copy) {
   for (std::uint64_t id = 1; id <= cluster_.node_count(); ++id)
     cluster_.node(id).faults.is_full = true;
   (void)cluster_.clock().call_at(cluster_.in(20s), [this] { cluster_.heal(); });
-  JobControl second = claimed();
+  jobs::JobControl second = claimed();
   ASSERT_TRUE(finish(second));
   EXPECT_EQ(find("k").record.parts.front(), staged);
   expect_bytes("k", bytes_of(1000, 2) + bytes_of(2000, 3) + bytes_of(3000, 4));
@@ -249,7 +251,7 @@ TEST_F(BucketRestoreTest, nothing_changes_while_versioning_is_suspended) {
   const RestoreSpec spec = mark();
   ASSERT_TRUE(run(meta().set_versioning("b", Versioning::suspended, soon())));
   put_inline("k", "null version");
-  JobControl control = start(spec);
+  jobs::JobControl control = start(spec);
   EXPECT_EQ(execute(control, spec, first_change(spec)).error().code, ErrorCode::Conflict);
   EXPECT_EQ(finish(control).error().code, ErrorCode::InvalidArgument);
   EXPECT_EQ(contents().size(), 1U);

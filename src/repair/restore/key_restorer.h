@@ -5,8 +5,8 @@
 
 #include "chunk/chunk_service.h"
 #include "env/environment.h"
+#include "jobs/job_runner.h"
 #include "meta/meta_service.h"
-#include "repair/jobs/job_runner.h"
 #include "repair/jobs/part_copy.h"
 #include "repair/restore/restore_plan.h"
 
@@ -26,7 +26,7 @@ class KeyRestorer {
  public:
   // All references outlive this.
   KeyRestorer(Environment env, meta::MetaService& meta, chunk::ChunkService& chunks,
-              JobControl& control, const RestoreSpec& spec, const KeyRestore& change)
+              jobs::JobControl& control, const RestoreSpec& spec, const KeyRestore& change)
       : env_(env), meta_(meta), chunks_(chunks), control_(control), spec_(spec), change_(change) {}
 
   // Conflict or NotFound: the key or the bucket has changed since the plan. NoSpace: the quota,
@@ -59,7 +59,7 @@ class KeyRestorer {
   Environment env_;
   meta::MetaService& meta_;
   chunk::ChunkService& chunks_;
-  JobControl& control_;
+  jobs::JobControl& control_;
   const RestoreSpec& spec_;
   const KeyRestore& change_;
   bool has_staged_parts_ = false;

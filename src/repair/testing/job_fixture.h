@@ -154,8 +154,8 @@ class JobTest : public ::testing::Test {
   void expect_scheme(const std::string& key, RsConfig rs, const std::string& version_id = {}) {
     for (const ChunkLayout& layout : find(key, version_id).layouts) EXPECT_EQ(layout.rs, rs) << key;
   }
-  JobControl claimed() { return claimed(runner_); }
-  JobControl claimed(JobRunner& runner) {
+  jobs::JobControl claimed() { return claimed(runner_); }
+  jobs::JobControl claimed(jobs::JobRunner& runner) {
     const auto jobs = run(meta().jobs(soon())).value();
     JobRecord job = jobs.empty() || !is_active(jobs.back().state)
                         ? run(meta().start_job(JobKind::rs_migrate, "b", soon())).value()
@@ -163,14 +163,14 @@ class JobTest : public ::testing::Test {
     return {runner, run(meta().claim_job(job.id, job.claim, NodeId{1}, soon())).value()};
   }
   Result<void> migrate() { return migrate(runner_); }
-  Result<void> migrate(JobRunner& runner) {
-    JobControl control = claimed(runner);
+  Result<void> migrate(jobs::JobRunner& runner) {
+    jobs::JobControl control = claimed(runner);
     auto done = run(migration_.run(&control));
     progress_ = control.progress();
     (void)run(meta().set_job_state(control.job().id, JobState::cancelled, soon()));
     return done;
   }
-  Duration time_of_change(JobRunner& runner, RsConfig rs) {
+  Duration time_of_change(jobs::JobRunner& runner, RsConfig rs) {
     set_scheme(rs);
     const Instant began = cluster_.clock().now();
     EXPECT_TRUE(migrate(runner));
@@ -209,8 +209,8 @@ class JobTest : public ::testing::Test {
     options.passes.futile_max = 2;
     return options;
   }
-  static JobRunnerOptions runner_options() {
-    JobRunnerOptions options;
+  static jobs::JobRunnerOptions runner_options() {
+    jobs::JobRunnerOptions options;
     options.self = NodeId{1};
     options.bytes_per_second = 0;
     return options;
@@ -220,7 +220,7 @@ class JobTest : public ::testing::Test {
   meta::TestMeta meta_;
   chunk::ChunkService chunks_{cluster_.env(), cluster_, chunk::ChunkOptions{}, {}};
   bool is_active_ = true;
-  JobRunner runner_{cluster_.env(), runner_options(), meta(), [this] { return is_active_; }};
+  jobs::JobRunner runner_{cluster_.env(), runner_options(), meta(), [this] { return is_active_; }};
   RsMigration migration_{cluster_.env(), few_passes(), meta(), chunks_};
   JobProgress progress_;
 };

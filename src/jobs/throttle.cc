@@ -1,8 +1,8 @@
-#include "repair/throttle.h"
+#include "jobs/throttle.h"
 
 #include <algorithm>
 
-namespace predastore::repair {
+namespace predastore::jobs {
 namespace {
 
 constexpr double kShareWithClients = 0.25;
@@ -62,4 +62,4 @@ Task<void> Throttle::pass(std::uint64_t bytes, Instant until) {
   paid_bytes_ = std::max(paid_bytes_, goal);
 }
 
-}  // namespace predastore::repair
+}  // namespace predastore::jobs

@@ -1,4 +1,4 @@
-#include "repair/jobs/job_runner.h"
+#include "jobs/job_runner.h"
 
 #include <gtest/gtest.h>
 
@@ -10,7 +10,7 @@
 #include "chunk/testing/test_cluster.h"
 #include "meta/testing/test_meta.h"
 
-namespace predastore::repair {
+namespace predastore::jobs {
 namespace {
 
 // Two workers over the same metadata; which of them leads is told by the test.
@@ -178,4 +178,4 @@ TEST_F(JobRunnerTest, a_job_that_failed_and_was_cancelled_stays_so) {
 }
 
 }  // namespace
-}  // namespace predastore::repair
+}  // namespace predastore::jobs

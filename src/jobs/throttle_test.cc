@@ -1,10 +1,10 @@
-#include "repair/throttle.h"
+#include "jobs/throttle.h"
 
 #include <gtest/gtest.h>
 
 #include "chunk/testing/test_cluster.h"
 
-namespace predastore::repair {
+namespace predastore::jobs {
 namespace {
 
 class ThrottleTest : public ::testing::Test {
@@ -78,4 +78,4 @@ TEST_F(ThrottleTest, who_waits_goes_on_when_the_limit_is_lifted_or_it_is_stopped
 }
 
 }  // namespace
-}  // namespace predastore::repair
+}  // namespace predastore::jobs

@@ -6,7 +6,7 @@
 #include "env/environment.h"
 #include "env/periodic_task.h"
 
-namespace predastore::repair {
+namespace predastore::jobs {
 
 // What clients want of the cluster, as far as it is known here.
 struct ClientLoad {
@@ -49,4 +49,4 @@ class Throttle {
   StopSignal& stop_;
 };
 
-}  // namespace predastore::repair
+}  // namespace predastore::jobs

@@ -8,11 +8,11 @@
 #include "env/environment.h"
 #include "env/periodic_task.h"
 #include "env/sync.h"
+#include "jobs/job_pass.h"
+#include "jobs/throttle.h"
 #include "meta/meta_service.h"
-#include "repair/jobs/job_pass.h"
-#include "repair/throttle.h"
 
-namespace predastore::repair {
+namespace predastore::jobs {
 
 struct JobRunnerOptions {
   NodeId self;
@@ -115,4 +115,4 @@ class JobRunner final : public PeriodicTask {
   TaskGroup tasks_;
 };
 
-}  // namespace predastore::repair
+}  // namespace predastore::jobs

@@ -1,11 +1,11 @@
-#include "repair/jobs/job_runner.h"
+#include "jobs/job_runner.h"
 
 #include <algorithm>
 
 #include "meta/settings.h"
 #include "telemetry/log.h"
 
-namespace predastore::repair {
+namespace predastore::jobs {
 namespace {
 
 // Another try, a little later, may do.
@@ -199,4 +199,4 @@ Task<void> JobRunner::run_job(JobRecord job) {
   running_.erase({job.kind, job.argument});
 }
 
-}  // namespace predastore::repair
+}  // namespace predastore::jobs

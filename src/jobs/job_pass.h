@@ -8,7 +8,7 @@
 #include "base/result.h"
 #include "model/job.h"
 
-namespace predastore::repair {
+namespace predastore::jobs {
 
 // Why an item of a job was not completed.
 enum class Setback : std::uint8_t {
@@ -40,4 +40,4 @@ struct JobPass {
 std::string waiting_text(std::string_view reason);
 bool is_waiting(const JobProgress& progress);
 
-}  // namespace predastore::repair
+}  // namespace predastore::jobs

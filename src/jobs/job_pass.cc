@@ -1,11 +1,11 @@
-#include "repair/jobs/job_pass.h"
+#include "jobs/job_pass.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include "telemetry/log.h"
 
-namespace predastore::repair {
+namespace predastore::jobs {
 namespace {
 
 constexpr std::size_t kDamagedNamesMax = 5;
@@ -73,4 +73,4 @@ Error JobPass::summary(const JobProgress& progress, const char* failure) const {
   return make_error(ErrorCode::Internal, std::move(text));
 }
 
-}  // namespace predastore::repair
+}  // namespace predastore::jobs
