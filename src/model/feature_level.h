@@ -24,9 +24,10 @@ enum class FeatureLevel : std::uint32_t {
   twelfth = 12,
   thirteenth = 13,
   fourteenth = 14,
+  fifteenth = 15,
 };
 
-inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::fourteenth;  // the highest known
+inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::fifteenth;  // the highest known
 
 // The level that each feature requires. Code compares with these names, not with numbers.
 namespace feature {
@@ -80,6 +81,7 @@ inline constexpr FeatureLevel kMetadataJournal = FeatureLevel::fourteenth;
 inline constexpr FeatureLevel kImportMarks = FeatureLevel::fourteenth;
 inline constexpr FeatureLevel kMinioProfile = FeatureLevel::fourteenth;
 inline constexpr FeatureLevel kMinioAdmin = FeatureLevel::fourteenth;
+inline constexpr FeatureLevel kShardLane = FeatureLevel::fifteenth;
 }  // namespace feature
 
 }  // namespace predastore

@@ -46,7 +46,8 @@ void DualTransport::set_address(NodeId node, std::string address) {
 
 Task<Result<std::unique_ptr<Stream>>> DualTransport::open(NodeId peer, Lane lane,
                                                           Instant deadline) {
-  if (lane == Lane::bulk && pool_->is_enabled()) return open_bulk(lane_, pool_, peer, deadline);
+  if ((lane == Lane::bulk || lane == Lane::shard) && pool_->is_enabled())
+    return open_bulk(lane_, pool_, peer, deadline);
   return quic_->open(peer, lane, deadline);
 }
 

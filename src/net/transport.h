@@ -14,10 +14,16 @@ namespace predastore::net {
 
 // `data` and `raft` are separate connections, so shards never delay a heartbeat. `bulk` shares the
 // data connection, but leaves an eighth of its streams free for metadata and liveness requests.
-enum class Lane : std::uint8_t { data = 0, raft = 1, bulk = 2 };
+// `shard` is `bulk` for shard fetches and stores only. A transport may give it dedicated
+// connections, which any event loop of the peer serves and which can be unencrypted.
+enum class Lane : std::uint8_t { data = 0, raft = 1, bulk = 2, shard = 3 };
 
-// The lane whose connection carries `lane`. Streams report this lane.
-constexpr Lane connection_lane(Lane lane) { return lane == Lane::bulk ? Lane::data : lane; }
+// The lane whose connection carries `lane`. Streams report this lane, except that those of a
+// dedicated shard connection report Lane::shard.
+constexpr Lane connection_lane(Lane lane) { return lane == Lane::raft ? lane : Lane::data; }
+
+// On Lane::shard, a larger buffer can arrive damaged, so its content needs its own checksum.
+inline constexpr std::size_t kCheckedBufferMaxBytes = 4096;
 
 // One bidirectional byte stream to an authenticated peer. Used on the loop that made it; one reader
 // and one writer at a time. Destruction without a clean end in both directions resets it.
