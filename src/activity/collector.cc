@@ -68,7 +68,7 @@ Task<void> Collector::fetch_slots(NodeId node) {
   request.le(static_cast<std::uint16_t>(std::clamp<SlotNumber>(count, 1, kSlotCount)));
   std::string body = std::move(request).take();
   const Result<Buffer> response =
-      co_await call_node(node, kFetchSlots, std::move(body), kSlotsTimeout);
+      co_await call_node(node, rpc::MessageType::fetch_activity, std::move(body), kSlotsTimeout);
   source.has_failed = true;
   if (response) {
     const Result<SlotReport> report = decode_slot_report(response->bytes());
@@ -110,7 +110,8 @@ Task<ClusterTrace> Collector::fetch_trace(std::vector<NodeId> nodes, TraceFilter
 Task<void> Collector::read_trace(NodeId node, TraceRead request, ClusterTrace* trace) {
   const Duration timeout = unreachable_.contains(node) ? kUnreachableTraceTimeout : kTraceTimeout;
   std::string body = encode_trace_read(request);
-  const Result<Buffer> response = co_await call_node(node, kReadTrace, std::move(body), timeout);
+  const Result<Buffer> response =
+      co_await call_node(node, rpc::MessageType::read_trace, std::move(body), timeout);
   if (!response) {
     unreachable_.insert(node);
     trace->batches.emplace(node, response.error());
@@ -137,7 +138,7 @@ Task<Result<Buffer>> Collector::call_node(NodeId node, rpc::MessageType type, st
 }
 
 Result<std::string> Collector::execute(rpc::MessageType type, ByteSpan request) {
-  if (type == kFetchSlots)
+  if (type == rpc::MessageType::fetch_activity)
     return encode_slot_report(recorder_.report(Decoder{request}.le<std::uint16_t>()));
   PREDA_TRY(const TraceRead read, decode_trace_read(request));
   PREDA_TRY(const TraceBatch batch, tracer_.read(read));

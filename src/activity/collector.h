@@ -11,10 +11,6 @@
 
 namespace predastore::activity {
 
-// From feature::kLiveActivity on.
-inline constexpr rpc::MessageType kFetchSlots{49};
-inline constexpr rpc::MessageType kReadTrace{50};
-
 // The slots from `first` to `first + kSlotCount`, summed over the nodes.
 struct ClusterActivity {
   SlotNumber first = 0;

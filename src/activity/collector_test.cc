@@ -42,7 +42,8 @@ struct TestNode {
         server(env, *transport),
         client(env, *transport),
         collector(env, id, client, tasks) {
-    for (const rpc::MessageType type : {kFetchSlots, kReadTrace}) {
+    for (const rpc::MessageType type :
+         {rpc::MessageType::fetch_activity, rpc::MessageType::read_trace}) {
       server.handle(type, [this](rpc::Call call) {
         ++calls;
         return respond_late(&clock, delay, &collector, std::move(call));

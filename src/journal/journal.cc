@@ -29,8 +29,10 @@ Journal::Journal(Environment env, Parts parts)
                           parts_.has_clients, parts_.checkpoint_interval}) {}
 
 void Journal::attach(rpc::Server& server) {
-  for (const rpc::MessageType type : {kSurveyDrives, kListFragments, kFetchFragment, kStoreFragment,
-                                      kRemoveFragments, kFetchHealth})
+  for (const rpc::MessageType type :
+       {rpc::MessageType::survey_drives, rpc::MessageType::list_fragments,
+        rpc::MessageType::fetch_fragment, rpc::MessageType::store_fragment,
+        rpc::MessageType::remove_fragments, rpc::MessageType::journal_health})
     server.handle(type, std::bind_front(&Journal::answer, this));
 }
 
@@ -68,7 +70,7 @@ Task<Result<Response>> Journal::execute(rpc::MessageType type, Buffer body, Inst
   PREDA_CO_TRY(Request request, decode_message<Request>(body));
   if (request.retained_after && !is_leader()) appender_.set_retained_after(*request.retained_after);
   Response response;
-  if (type == kFetchHealth) {
+  if (type == rpc::MessageType::journal_health) {
     PREDA_CO_TRY(response.health, health());
   } else {
     PREDA_CO_TRY(response, co_await client_.call(parts_.self, type, std::move(request), deadline));
@@ -127,7 +129,7 @@ Task<Result<std::optional<cluster::JournalHealth>>> Journal::fetch_health(Instan
   if (!leader || leader == parts_.self) co_return health();
   const Request request;
   PREDA_CO_TRY(const Response response,
-               co_await client_.call(*leader, kFetchHealth, request, deadline));
+               co_await client_.call(*leader, rpc::MessageType::journal_health, request, deadline));
   co_return response.health;
 }
 

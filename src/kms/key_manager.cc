@@ -458,7 +458,8 @@ Task<void> KeyManager::fetch_status(NodeKeys* node, Instant deadline) {
     node->is_up = true;
     co_return;
   }
-  const auto response = co_await parts_.client.call(node->node, kKeyringStatus, {}, deadline);
+  const auto response =
+      co_await parts_.client.call(node->node, rpc::MessageType::keyring_status, {}, deadline);
   node->is_up = response && decode_json(response->text(), node->keyring);
 }
 

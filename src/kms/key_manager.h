@@ -22,8 +22,6 @@ namespace predastore::kms {
 
 class KeyringProvider;
 
-inline constexpr rpc::MessageType kKeyringStatus{54};  // from feature::kEncryption on
-
 struct NewKeyVersion {
   std::string name;
   // Empty: that of the current version; for a new key, the node's external provider if it has one.
@@ -93,7 +91,7 @@ class KeyManager final : public PeriodicTask {
 
   // Which node holds which key. Waits at most a second for nodes that are down.
   Task<Result<KeyReport>> fetch_report(Instant deadline);
-  Task<void> answer(rpc::Call call);  // kKeyringStatus
+  Task<void> answer(rpc::Call call);  // keyring_status
 
   // For VersionCheck. verify() returns the provider's own error.
   Task<Result<void>> verify(MasterKey master, BucketKey key, Instant deadline);

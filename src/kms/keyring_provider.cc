@@ -164,7 +164,8 @@ Task<void> KeyringProvider::fetch_missing(std::set<std::string> needed, Instant 
 
 Task<void> KeyringProvider::fetch_from(NodeId node, Instant deadline) {
   const Instant call_deadline = std::min(deadline, env_.clock.now() + kKeyPeerTimeout);
-  const Result<Buffer> response = co_await client_.call(node, kFetchKeys, {}, call_deadline);
+  const Result<Buffer> response =
+      co_await client_.call(node, rpc::MessageType::fetch_keys, {}, call_deadline);
   if (!response) co_return;
   Result<Keyring> keys = decode_keyring(response->text());
   if (!keys) co_return;
@@ -247,7 +248,8 @@ Task<void> KeyringProvider::store_on(NodeId node, Keyring keys, StoreResults* re
     stored = co_await store_here(std::move(keys), deadline);
   } else {
     BufferChain body = secret_body(encode_keyring(keys));
-    const auto response = co_await client_.call(node, kStoreKeys, std::move(body), deadline);
+    const auto response =
+        co_await client_.call(node, rpc::MessageType::store_keys, std::move(body), deadline);
     if (!response) stored = response.error();
   }
   results->insert_or_assign(node, std::move(stored));
@@ -294,7 +296,7 @@ Task<Result<crypto::Secret>> KeyringProvider::respond(rpc::Call* call) {
   PREDA_CO_TRY(const std::vector<NodeRecord> nodes, co_await fetch_members(&meta_, deadline));
   if (std::ranges::count(nodes, call->peer(), &NodeRecord::node) == 0)
     co_return make_error(ErrorCode::Unauthorized, "only members of the cluster exchange keys");
-  if (call->type() == kStoreKeys) {
+  if (call->type() == rpc::MessageType::store_keys) {
     PREDA_CO_TRY(Keyring keys, decode_keyring(call->body().text()));
     PREDA_CO_CHECK(co_await store_here(std::move(keys), deadline));
     co_return crypto::Secret{};

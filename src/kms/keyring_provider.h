@@ -16,10 +16,6 @@
 
 namespace predastore::kms {
 
-// From feature::kEncryption on. Keys travel as the text of a keyring.
-inline constexpr rpc::MessageType kFetchKeys{52};
-inline constexpr rpc::MessageType kStoreKeys{53};
-
 // The AES key with which a master key of a keyring wraps the keys of `context`.
 crypto::Secret wrapping_key_for(const crypto::Secret& master_key, const std::string& context);
 
@@ -50,7 +46,7 @@ class KeyringProvider final : public KeyProvider, public PeriodicTask {
   Task<void> notify_nodes(Instant deadline);
 
   const LocalKeyring& local() const { return local_; }
-  Task<void> answer(rpc::Call call);  // kFetchKeys and kStoreKeys
+  Task<void> answer(rpc::Call call);  // fetch_keys and store_keys
 
  private:
   using StoreResults = std::map<NodeId, Result<void>>;

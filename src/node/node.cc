@@ -80,7 +80,7 @@ void Node::note_damage(const ShardKey& key) {
 // A copy of another machine is to find out what it is before it votes, stores or answers anything.
 Task<void> Node::run() {
   Parts& parts = *parts_;
-  parts.server.serve_only(cluster::kPresence);
+  parts.server.serve_only(rpc::MessageType::presence);
   parts.serving.spawn(parts.server.run());
   parts.tasks.start(parts.groups);
   parts.tasks.start(*parts.identity, options_.presence.has_value());

@@ -237,17 +237,17 @@ void Node::attach_handlers() {
                           [&handler](rpc::Call call) { return handler.answer(std::move(call)); });
   };
   attach(rpc::MessageType::ping, parts_->peers);
-  attach(cluster::kClock, parts_->clocks);
-  attach(cluster::kRepairChunk, *parts_->heal_peers);
-  attach(cluster::kMoveChunk, *parts_->heal_peers);
-  attach(cluster::kCopyChunk, *parts_->heal_peers);
-  attach(cluster::kPresence, *parts_->identity);
-  attach(cluster::kLocateShards, *parts_->locator);
-  attach(activity::kFetchSlots, *parts_->collector);
-  attach(activity::kReadTrace, *parts_->collector);
+  attach(rpc::MessageType::clock, parts_->clocks);
+  attach(rpc::MessageType::repair_chunk, *parts_->heal_peers);
+  attach(rpc::MessageType::move_chunk, *parts_->heal_peers);
+  attach(rpc::MessageType::copy_chunk, *parts_->heal_peers);
+  attach(rpc::MessageType::presence, *parts_->identity);
+  attach(rpc::MessageType::locate_shards, *parts_->locator);
+  attach(rpc::MessageType::fetch_activity, *parts_->collector);
+  attach(rpc::MessageType::read_trace, *parts_->collector);
   parts_->server.admit_by([this](NodeId peer, rpc::MessageType type) -> Result<void> {
     if (journal::is_restore_request(type)) return {};
-    if (type != cluster::kPresence) {
+    if (type != rpc::MessageType::presence) {
       PREDA_CHECK(parts_->groups.admit(peer, type));
     }
     parts_->callers.insert(peer);

@@ -16,7 +16,7 @@ void Node::open_import() {
                                             *parts.heal_peers, meta()};
   parts.import_job = std::make_unique<importer::ImportJob>(
       importer::SettingsTarget{env_, meta(), parts.key_service.get(), *parts.identities}, workers);
-  parts.server.handle(importer::kImportOrder,
+  parts.server.handle(rpc::MessageType::import_order,
                       std::bind_front(&importer::Worker::answer, parts.import_worker.get()));
   parts.growing->job_runner().handle(
       JobKind::bucket_import, std::bind_front(&importer::ImportJob::run, parts.import_job.get()));

@@ -34,9 +34,9 @@ void Node::open_keys() {
   }
   parts.key_service = std::make_unique<kms::CachedKeyService>(env_, *parts.key_manager);
   parts.saver->on_drive_change = [this] { parts_->keyring->wake(); };
-  for (const rpc::MessageType type : {kms::kFetchKeys, kms::kStoreKeys})
+  for (const rpc::MessageType type : {rpc::MessageType::fetch_keys, rpc::MessageType::store_keys})
     parts.server.handle(type, std::bind_front(&kms::KeyringProvider::answer, parts.keyring.get()));
-  parts.server.handle(kms::kKeyringStatus,
+  parts.server.handle(rpc::MessageType::keyring_status,
                       std::bind_front(&kms::KeyManager::answer, parts.key_manager.get()));
 }
 

@@ -170,12 +170,14 @@ Task<Result<std::unique_ptr<Replica>>> open_replica(Environment env, ReplicaOpti
   auto voter = std::make_shared<Voter>(env, std::move(parts), client, state_machine);
   // The server may outlive the replica.
   const std::weak_ptr<Voter> weak = voter;
-  server.handle(rpc::MessageType::raft,
-                [weak](rpc::Call call) { return receive(weak.lock(), std::move(call)); });
-  server.handle(rpc::MessageType::read_index,
-                [weak](rpc::Call call) { return answer_read_point(weak.lock(), std::move(call)); });
-  server.handle(rpc::MessageType::snapshot,
-                [weak](rpc::Call call) { return serve_snapshot(weak.lock(), std::move(call)); });
+  server.replace_handler(rpc::MessageType::raft,
+                         [weak](rpc::Call call) { return receive(weak.lock(), std::move(call)); });
+  server.replace_handler(rpc::MessageType::read_index, [weak](rpc::Call call) {
+    return answer_read_point(weak.lock(), std::move(call));
+  });
+  server.replace_handler(rpc::MessageType::snapshot, [weak](rpc::Call call) {
+    return serve_snapshot(weak.lock(), std::move(call));
+  });
   co_return std::unique_ptr<Replica>(std::make_unique<ReplicaHandle>(std::move(voter)));
 }
 

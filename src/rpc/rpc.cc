@@ -132,7 +132,10 @@ Server::Server(Environment env, net::Transport& transport, std::size_t in_flight
       released_(env.clock),
       tasks_(env.executor, env.clock) {}
 
-void Server::handle(MessageType type, Handler handler) { handlers_[type] = std::move(handler); }
+void Server::handle(MessageType type, Handler handler) {
+  PREDA_ASSERT(!handlers_.contains(type));
+  replace_handler(type, std::move(handler));
+}
 
 void Server::serve_all() {
   only_.reset();

@@ -9,6 +9,7 @@
 #include "env/environment.h"
 #include "env/sync.h"
 #include "net/transport.h"
+#include "rpc/message_type.h"
 
 namespace predastore::rpc {
 
@@ -17,22 +18,6 @@ namespace predastore::rpc {
 // body, then (store only) a raw stream of further bytes. The answer begins with {status u8, length
 // u32}; with status 0 the body follows, otherwise u8 ErrorCode is the status (code + 1) and the
 // body is its detail.
-enum class MessageType : std::uint16_t {
-  ping = 1,
-  fetch_shard = 2,  // its answer has a head of its own: shard/service/shard_messages.h
-  store_shard = 3,
-  delete_shards = 4,
-  stat_shards = 5,
-  store_shard_apart = 6,  // from the fourth feature level on
-  raft = 16,              // one way: a long-lived stream of length-prefixed messages
-  propose = 17,
-  read_index = 18,
-  query = 19,              // a metadata read at the leader
-  snapshot = 20,           // a piece of a replica's state
-  members = 21,            // who belongs to the raft group
-  pass_proposal = 22,      // a proposal for the leader, which its proposer cannot reach
-  relay_fetch_shard = 47,  // from the sixth feature level on
-};
 inline constexpr std::uint32_t kBodyMaxBytes = 16 * 1024 * 1024;
 
 // One incoming request on the server. The handler answers exactly once, or destroys the call, which
@@ -71,7 +56,9 @@ using Handler = std::function<Task<void>(Call)>;
 class Server {
  public:
   Server(Environment env, net::Transport& transport, std::size_t in_flight_max = 1024);
-  void handle(MessageType type, Handler handler);  // before run()
+  void handle(MessageType type, Handler handler);  // once for each type, before run()
+  // For a part that is reopened while the server runs, such as the Raft replica.
+  void replace_handler(MessageType type, Handler handler) { handlers_[type] = std::move(handler); }
   // Requests of other types wait until serve_all(). Before run().
   void serve_only(MessageType type) { only_ = type; }
   void serve_all();

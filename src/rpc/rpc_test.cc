@@ -80,5 +80,13 @@ TEST_F(RpcSlots, excess_writes_are_rejected_only_for_the_peer_that_sends_them) {
   EXPECT_TRUE(call(client_, MessageType::store_shard));
 }
 
+TEST_F(RpcSlots, a_second_handler_of_a_type_must_replace_the_first_explicitly) {
+  EXPECT_DEATH(server_.handle(MessageType::ping, respond_at_end), "handlers_");
+  server_.replace_handler(MessageType::ping, [](Call request) -> Task<void> {
+    co_await request.answer(make_error(ErrorCode::Unsupported, "replaced"));
+  });
+  EXPECT_EQ(call(client_, MessageType::ping).error().code, ErrorCode::Unsupported);
+}
+
 }  // namespace
 }  // namespace predastore::rpc

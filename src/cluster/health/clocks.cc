@@ -106,7 +106,7 @@ Task<std::vector<Duration>> Clocks::offsets(std::vector<NodeId> nodes, Instant d
 Task<void> Clocks::ask(NodeId node, Instant deadline, std::vector<Duration>* offsets) {
   const Instant asked = env_.clock.now();
   BufferChain none;
-  auto answer = co_await client_.call(node, kClock, std::move(none), deadline);
+  auto answer = co_await client_.call(node, rpc::MessageType::clock, std::move(none), deadline);
   if (!answer) co_return;  // of a version that does not know the question, perhaps
   Decoder in{*answer};
   const WallTime theirs{std::chrono::milliseconds{in.le<std::uint64_t>()}};

@@ -14,10 +14,6 @@
 
 namespace predastore::cluster {
 
-// How the clocks of the nodes differ. The answer to the message is the time in milliseconds since
-// 1970, u64 little-endian.
-inline constexpr rpc::MessageType kClock{23};
-
 // Compares the clocks, and logs when this node's is wrong.
 class Clocks final : public PeriodicTask {
  public:

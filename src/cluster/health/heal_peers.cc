@@ -77,8 +77,8 @@ Task<Result<repair::RepairAnswer>> HealPeers::repair(NodeId worker, repair::Repa
                                                      Instant deadline) {
   if (worker == access_.peers.self().id) co_return co_await access_.repair_here(order);
   BufferChain body{Buffer::take(encode(order))};
-  PREDA_CO_TRY(const Buffer answer,
-               co_await client_.call(worker, kRepairChunk, std::move(body), deadline));
+  PREDA_CO_TRY(const Buffer answer, co_await client_.call(worker, rpc::MessageType::repair_chunk,
+                                                          std::move(body), deadline));
   co_return repair::decode_repair_answer(answer);
 }
 
@@ -86,8 +86,8 @@ Task<Result<std::uint64_t>> HealPeers::move_chunk(NodeId worker, repair::MoveOrd
                                                   Instant deadline) {
   if (worker == access_.peers.self().id) co_return co_await access_.move_here(order);
   BufferChain body{Buffer::take(repair::encode_move_order(order))};
-  PREDA_CO_TRY(const Buffer response,
-               co_await client_.call(worker, kMoveChunk, std::move(body), deadline));
+  PREDA_CO_TRY(const Buffer response, co_await client_.call(worker, rpc::MessageType::move_chunk,
+                                                            std::move(body), deadline));
   Decoder in{response.bytes()};
   const auto bytes = in.le<std::uint64_t>();
   if (!in.ok()) co_return make_error(ErrorCode::Corruption, "malformed move response");
@@ -98,19 +98,19 @@ Task<Result<repair::CopiedChunk>> HealPeers::copy_chunk(NodeId worker, repair::C
                                                         Instant deadline) {
   if (worker == access_.peers.self().id) co_return co_await access_.copy_here(std::move(order));
   BufferChain body{Buffer::take(repair::encode_copy_order(order))};
-  PREDA_CO_TRY(const Buffer response,
-               co_await client_.call(worker, kCopyChunk, std::move(body), deadline));
+  PREDA_CO_TRY(const Buffer response, co_await client_.call(worker, rpc::MessageType::copy_chunk,
+                                                            std::move(body), deadline));
   co_return repair::decode_copied_chunk(response);
 }
 
 // Returns the body of the response.
 Task<Result<std::string>> HealPeers::execute(rpc::MessageType type, Buffer request) {
-  if (type == kRepairChunk) {
+  if (type == rpc::MessageType::repair_chunk) {
     PREDA_CO_TRY(const auto order, repair::decode_repair_order(request));
     PREDA_CO_TRY(const auto answer, co_await access_.repair_here(order));
     co_return encode(answer);
   }
-  if (type == kCopyChunk) {
+  if (type == rpc::MessageType::copy_chunk) {
     PREDA_CO_TRY(auto order, repair::decode_copy_order(request));
     PREDA_CO_TRY(const auto copied, co_await access_.copy_here(std::move(order)));
     co_return repair::encode_copied_chunk(copied);

@@ -12,12 +12,6 @@
 
 namespace predastore::cluster {
 
-// A chunk that is to be repaired. The numbers of the messages of the parts of a node are in
-// rpc/rpc.h, those of the node itself begin with 32.
-inline constexpr rpc::MessageType kRepairChunk{32};
-inline constexpr rpc::MessageType kMoveChunk{34};  // from feature::kDistributedRepair on
-inline constexpr rpc::MessageType kCopyChunk{35};  // from feature::kDistributedMigration on
-
 // The nodes of the cluster for whoever leads the background work: who answers, what clients want of
 // all of them together, and how one is asked to repair a chunk. On one loop.
 class HealPeers final : public PeriodicTask, public repair::HealNodes {

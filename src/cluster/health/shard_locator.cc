@@ -16,8 +16,8 @@ Task<Result<ShardDrives>> ShardLocator::locate(NodeId node, std::vector<WrittenS
                                                Instant deadline) {
   if (node == self_) co_return co_await locate_here(std::move(shards), deadline);
   BufferChain request{Buffer::take(encode_locate_request(shards))};
-  PREDA_CO_TRY(const Buffer response,
-               co_await client_.call(node, kLocateShards, std::move(request), deadline));
+  PREDA_CO_TRY(const Buffer response, co_await client_.call(node, rpc::MessageType::locate_shards,
+                                                            std::move(request), deadline));
   PREDA_CO_TRY(ShardDrives drives, decode_locate_response(response.bytes()));
   if (drives.size() != shards.size())
     co_return make_error(ErrorCode::Corruption, "incomplete shard locations");

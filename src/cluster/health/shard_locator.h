@@ -12,8 +12,6 @@ class DriveSet;
 
 namespace predastore::cluster {
 
-inline constexpr rpc::MessageType kLocateShards{51};  // from feature::kLiveActivity on
-
 struct WrittenShard {
   ShardKey key;
   WriteId write_id;

@@ -99,7 +99,8 @@ Task<void> Identity::ask(NodeId node, Instant deadline, PresenceRound* round) {
   Presence own = *presence_;
   own.groups = news();
   BufferChain body{Buffer::take(encode_presence(own))};
-  const auto bytes = co_await client_.call(node, kPresence, std::move(body), deadline);
+  const auto bytes =
+      co_await client_.call(node, rpc::MessageType::presence, std::move(body), deadline);
   if (!bytes) co_return;
   const auto answer = decode_presence_answer(*bytes);
   if (!answer) co_return;

@@ -14,8 +14,6 @@
 
 namespace predastore::cluster {
 
-inline constexpr rpc::MessageType kPresence{33};
-
 // Keeps two live nodes from having one identity, as a machine and its copy do. Every node makes
 // itself known to a few others each second; who is told of another one that has had the identity
 // for longer ends itself. Before a node takes part in anything it waits until nobody names another

@@ -11,9 +11,6 @@
 // The messages between the leader and the workers of an import, as JSON.
 namespace predastore::importer {
 
-// OrderRequest, answered by OrderStatus. From feature::kImport on.
-inline constexpr rpc::MessageType kImportOrder{55};
-
 // Values of VersionTask::action.
 inline constexpr const char* kCopyAction = "copy";
 inline constexpr const char* kRemoveAction = "remove";  // if the source confirms that it is gone

@@ -119,7 +119,7 @@ Task<Result<OrderStatus>> WorkerPool::send(NodeId node, OrderRequest request) {
   if (node == parts_.self) co_return co_await parts_.worker.serve(std::move(request));
   BufferChain body{Buffer::take(encode_json(request))};
   PREDA_CO_TRY(const Buffer response,
-               co_await parts_.client.call(node, kImportOrder, std::move(body),
+               co_await parts_.client.call(node, rpc::MessageType::import_order, std::move(body),
                                            env_.clock.now() + kPoolCallTimeout));
   OrderStatus status;
   PREDA_CO_CHECK(decode_json(response.text(), status));

@@ -38,7 +38,8 @@ Task<Result<Buffer>> PieceReader::read(Piece piece) {
 Task<Result<Buffer>> PieceReader::fetch_fragment(FragmentName name, DriveAddress drive) {
   const Request request{.drive = drive.drive, .name = file_name_of(name)};
   PREDA_CO_TRY(const Response response,
-               co_await client_.call(drive.node, kFetchFragment, request, clock_.now() + 1min));
+               co_await client_.call(drive.node, rpc::MessageType::fetch_fragment, request,
+                                     clock_.now() + 1min));
   co_return verify_fragment(cluster_, name, response.file.flatten());
 }
 

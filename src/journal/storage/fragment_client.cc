@@ -17,7 +17,8 @@ Task<Result<Response>> FragmentClient::call(NodeId node, rpc::MessageType type, 
     co_return std::move(**pending);
   }
   request.retained_after = retained_after_;
-  const net::Lane lane = type == kStoreFragment ? net::Lane::bulk : net::Lane::data;
+  const net::Lane lane =
+      type == rpc::MessageType::store_fragment ? net::Lane::bulk : net::Lane::data;
   BufferChain body = encode_message(request);
   PREDA_CO_TRY(const Buffer response,
                co_await remote_->call(node, type, std::move(body), deadline, lane));
@@ -50,7 +51,7 @@ Task<std::map<NodeId, Result<Response>>> FragmentClient::survey(std::vector<Node
 Task<void> FragmentClient::survey_node(NodeId node, Instant deadline,
                                        std::map<NodeId, Result<Response>>* responses) {
   const Request request;
-  auto response = co_await call(node, kSurveyDrives, request, deadline);
+  auto response = co_await call(node, rpc::MessageType::survey_drives, request, deadline);
   responses->emplace(node, std::move(response));
 }
 
@@ -71,8 +72,8 @@ Task<Result<void>> FragmentClient::list_pages(DriveAddress drive, Duration page_
                                               Catalog* catalog) {
   Request request{.drive = drive.drive};
   for (;;) {
-    PREDA_CO_TRY(const Response page, co_await call(drive.node, kListFragments, request,
-                                                    env_.clock.now() + page_timeout));
+    PREDA_CO_TRY(const Response page, co_await call(drive.node, rpc::MessageType::list_fragments,
+                                                    request, env_.clock.now() + page_timeout));
     for (const std::string& name : page.names) {
       PREDA_CO_TRY(const FragmentName fragment, parse_file_name(name));
       catalog->add(fragment, drive);
@@ -101,7 +102,8 @@ Task<Result<void>> FragmentClient::remove_from(DriveAddress drive, std::vector<s
     Request request{.drive = drive.drive};
     request.names.assign(batch, names.end());
     names.erase(batch, names.end());
-    PREDA_CO_CHECK(co_await call(drive.node, kRemoveFragments, std::move(request), deadline));
+    PREDA_CO_CHECK(co_await call(drive.node, rpc::MessageType::remove_fragments, std::move(request),
+                                 deadline));
   }
   co_return Result<void>{};
 }

@@ -41,7 +41,7 @@ FileSystem& FragmentStore::files_of(const LocalDrive& drive) const {
 Task<Result<Response>> FragmentStore::execute(rpc::MessageType type, Request request,
                                               Instant deadline) {
   const std::vector<LocalDrive> drives = drives_();
-  if (type == kSurveyDrives) {
+  if (type == rpc::MessageType::survey_drives) {
     Response response;
     for (const LocalDrive& drive : drives) {
       if (drive.is_working)
@@ -55,10 +55,11 @@ Task<Result<Response>> FragmentStore::execute(rpc::MessageType type, Request req
                                        [](const LocalDrive& each) { return each.report.id; });
   if (drive == drives.end() || !drive->is_working)
     co_return make_error(ErrorCode::Unavailable, "the drive is offline");
-  if (type == kListFragments) co_return co_await list(*drive, request.name);
-  if (type == kFetchFragment) co_return co_await fetch(*drive, request.name);
-  if (type == kRemoveFragments) co_return co_await remove(*drive, std::move(request.names));
-  PREDA_ASSERT(type == kStoreFragment);
+  if (type == rpc::MessageType::list_fragments) co_return co_await list(*drive, request.name);
+  if (type == rpc::MessageType::fetch_fragment) co_return co_await fetch(*drive, request.name);
+  if (type == rpc::MessageType::remove_fragments)
+    co_return co_await remove(*drive, std::move(request.names));
+  PREDA_ASSERT(type == rpc::MessageType::store_fragment);
   co_return co_await store(*drive, std::move(request), deadline);
 }
 

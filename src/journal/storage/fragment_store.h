@@ -28,7 +28,7 @@ class FragmentStore {
   FragmentStore(Environment env, std::function<std::vector<LocalDrive>()> drives)
       : env_(env), drives_(std::move(drives)) {}
 
-  // Every type except kFetchHealth. Unavailable if the drive does not work.
+  // Every type except journal_health. Unavailable if the drive does not work.
   Task<Result<Response>> execute(rpc::MessageType type, Request request, Instant deadline);
   // Proves that the cluster exists, even if it has only inline objects.
   Task<bool> has_fragments();

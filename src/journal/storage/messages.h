@@ -14,16 +14,10 @@
 // From feature::kMetadataJournal on. A body is `json:string`, followed by the contents of a file.
 namespace predastore::journal {
 
-inline constexpr rpc::MessageType kSurveyDrives{60};
-inline constexpr rpc::MessageType kListFragments{61};
-inline constexpr rpc::MessageType kFetchFragment{62};
-inline constexpr rpc::MessageType kStoreFragment{63};
-inline constexpr rpc::MessageType kRemoveFragments{64};
-inline constexpr rpc::MessageType kFetchHealth{65};  // to the leader
-
 // The requests of `meta restore`, which belongs to no Raft group.
 constexpr bool is_restore_request(rpc::MessageType type) {
-  return type == kSurveyDrives || type == kListFragments || type == kFetchFragment;
+  return type == rpc::MessageType::survey_drives || type == rpc::MessageType::list_fragments ||
+         type == rpc::MessageType::fetch_fragment;
 }
 
 inline constexpr std::size_t kNamesPerMessageMax = 10'000;

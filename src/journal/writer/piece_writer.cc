@@ -88,8 +88,8 @@ Task<Result<void>> PieceWriter::store_fragment(ShardRole role, DriveAddress driv
   Request request{.drive = drive.drive,
                   .name = file_name_of({attempt->piece.name, role}),
                   .file = std::move(file)};
-  const auto stored =
-      co_await parts_.client.call(drive.node, kStoreFragment, std::move(request), deadline);
+  const auto stored = co_await parts_.client.call(drive.node, rpc::MessageType::store_fragment,
+                                                  std::move(request), deadline);
   if (!stored) {
     attempt->failed.push_back(drive);
     // A drive without space for a checkpoint can still take segments.

@@ -46,7 +46,7 @@ Task<Result<admin::api::DriveList>> DriveRouter::execute(std::string node_name,
                                  call.capacity_bytes};
   BufferChain body{Buffer::take(encode_json(message))};
   PREDA_CO_TRY(const Buffer response,
-               co_await client_.call(owner->node, kDriveCall, std::move(body),
+               co_await client_.call(owner->node, rpc::MessageType::drive_call, std::move(body),
                                      clock_.now() + kForwardTimeout));
   admin::api::DriveList drives;
   PREDA_CO_CHECK(decode_json(response.text(), drives));

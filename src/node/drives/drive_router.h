@@ -11,8 +11,6 @@ namespace predastore::node {
 class DriveManager;
 class Node;
 
-inline constexpr rpc::MessageType kDriveCall{48};
-
 // Delivers a drive command to the node that owns the drive. The caller has authorized it.
 class DriveRouter {
  public:

@@ -108,7 +108,7 @@ void Node::open_drive_tasks() {
   parts_->drive_manager = std::make_unique<DriveManager>(env_, parts);
   parts_->drive_router =
       std::make_unique<DriveRouter>(env_.clock, *this, *parts_->drive_manager, parts_->client);
-  parts_->server.handle(kDriveCall,
+  parts_->server.handle(rpc::MessageType::drive_call,
                         [this](rpc::Call call) { return drive_router().answer(std::move(call)); });
 }
 

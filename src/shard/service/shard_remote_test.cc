@@ -18,9 +18,11 @@ class ShardRemoteTest : public ::testing::Test {
  protected:
   void SetUp() override {
     ASSERT_TRUE(machine_.open());
-    store_server_.attach(rpc_server());
+    store_server_ = std::make_unique<ShardServer>(machine_.env(), served());
+    store_server_->attach(rpc_server());
     tasks_.spawn(server_->run());
   }
+  virtual LocalShards& served() { return *machine_.store; }
   void TearDown() override {
     ASSERT_TRUE(machine_.run(stop(*this)));
     machine_.settle();
@@ -58,15 +60,7 @@ class ShardRemoteTest : public ::testing::Test {
   std::unique_ptr<net::Transport> other_end_ = network_.endpoint(kOtherNode);
   std::unique_ptr<rpc::Server> server_;
   rpc::Client client_{machine_.env(), *other_end_};
-  struct LateStore {  // the store is opened in SetUp
-    TestMachine& machine;
-    std::unique_ptr<ShardServer> server;
-    void attach(rpc::Server& rpc) {
-      server = std::make_unique<ShardServer>(machine.env(), *machine.store);
-      server->attach(rpc);
-    }
-  };
-  LateStore store_server_{machine_, nullptr};
+  std::unique_ptr<ShardServer> store_server_;
   TaskGroup tasks_{machine_.loop.get_executor(), machine_.clock};
   RoutedShardService remote_{machine_.env(), kOtherNode, nullptr, client_};
 };
@@ -225,10 +219,15 @@ class TwoDrives final : public LocalShards {
   LocalShards& store_;
 };
 
-TEST_F(ShardRemoteTest, roles_to_keep_apart_reach_the_node_and_its_drives_come_back) {
-  TwoDrives drives{*machine_.store};
-  ShardServer server{machine_.env(), drives};
-  server.attach(*server_);
+class ShardRemoteDrivesTest : public ShardRemoteTest {
+ protected:
+  LocalShards& served() override { return drives_.emplace(*machine_.store); }
+
+  std::optional<TwoDrives> drives_;
+};
+
+TEST_F(ShardRemoteDrivesTest, roles_to_keep_apart_reach_the_node_and_its_drives_come_back) {
+  const TwoDrives& drives = *drives_;
   RoleSet apart;
   apart.add(ShardRole{2});
   for (const bool yields : {false, true}) {

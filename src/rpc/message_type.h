@@ -1,0 +1,48 @@
+#pragma once
+
+#include <cstdint>
+
+namespace predastore::rpc {
+
+// All requests between nodes. Numbers are never reused. A type with a feature
+// (model/feature_level.h) is sent only after the cluster has reached that feature.
+enum class MessageType : std::uint16_t {
+  ping = 1,
+  fetch_shard = 2,  // its answer has a head of its own: shard/service/shard_messages.h
+  store_shard = 3,
+  delete_shards = 4,
+  stat_shards = 5,
+  store_shard_apart = 6,  // from the fourth feature level on
+  raft = 16,              // one way: a long-lived stream of length-prefixed messages
+  propose = 17,
+  read_index = 18,
+  query = 19,          // a metadata read at the leader
+  snapshot = 20,       // a piece of a replica's state
+  members = 21,        // who belongs to the raft group
+  pass_proposal = 22,  // a proposal for the leader, which its proposer cannot reach
+  clock = 23,          // returns the milliseconds since 1970, u64 little-endian
+  repair_chunk = 32,
+  presence = 33,
+  move_chunk = 34,         // kDistributedRepair
+  copy_chunk = 35,         // kDistributedMigration
+  relay_fetch_shard = 47,  // kShardRelay
+  drive_call = 48,         // kDriveForwarding
+  // kLiveActivity
+  fetch_activity = 49,
+  read_trace = 50,
+  locate_shards = 51,
+  // kEncryption. Keys travel as the text of a keyring.
+  fetch_keys = 52,
+  store_keys = 53,
+  keyring_status = 54,
+  import_order = 55,  // kImport: an OrderRequest, which returns an OrderStatus
+  // kMetadataJournal: journal/storage/messages.h
+  survey_drives = 60,
+  list_fragments = 61,
+  fetch_fragment = 62,
+  store_fragment = 63,
+  remove_fragments = 64,
+  journal_health = 65,  // to the leader
+};
+
+}  // namespace predastore::rpc
