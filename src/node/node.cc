@@ -7,7 +7,6 @@
 #include "cluster/members/founders.h"
 #include "meta/queries/own_nodes.h"
 #include "model/node_digest.h"
-#include "node/copies/follow_drives.h"
 #include "node/node_parts.h"
 #include "raft/copies/copies.h"
 #include "telemetry/log.h"
@@ -129,7 +128,7 @@ void Node::start_tasks() {
   parts.tasks.start(*parts.key_manager, !options_.keyring_path.empty());
   parts.duties.spawn(store_root_key());
   parts.duties.spawn(watch_room());
-  if (options_.copies) parts.duties.spawn(follow_drives(metadata_env_, this, options_.copies));
+  if (options_.copies) parts.duties.spawn(follow_drives());
 }
 
 Task<void> Node::wait_until_running() {

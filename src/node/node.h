@@ -222,6 +222,7 @@ class Node {
   void attach_handlers();
   Task<void> store_root_key();
   Task<void> watch_room();
+  Task<void> follow_drives();
 
   Environment env_;
   Environment metadata_env_;

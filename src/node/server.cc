@@ -161,7 +161,7 @@ class Process {
   Task<Result<void>> open() {
     for (const std::string& exposed : exposed_secrets(config_))
       telemetry::log_warn("found an exposed secret", {{"reason", exposed}});
-    PREDA_CO_CHECK(audit_.open(config_));
+    PREDA_CO_CHECK(audit_.open(config_.node_name, audit_options_of(config_)));
     PREDA_CO_TRY(ca_pem_, load_text(config_.ca_file));
     PREDA_CO_TRY(certificate_, co_await node_certificate_.load(ca_pem_));
     PREDA_CO_CHECK(co_await open_transport());

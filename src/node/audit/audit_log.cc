@@ -111,22 +111,18 @@ std::string describe_request(std::string line, const admin::AuditedRequest& requ
 
 }  // namespace
 
-Result<void> AuditLog::open(const Config& config) {
-  node_name_ = config.node_name;
-  const AuditOptions& options = config.audit;
-  const StartupOptions& startup = config.startup;
-  const std::string& path = startup.audit_file.empty() ? options.file : startup.audit_file;
-  if (!path.empty()) {
-    PREDA_TRY(auto file, open_audit_file(path, options.file_bytes, options.old_files));
+Result<void> AuditLog::open(const std::string& node_name, const AuditOptions& options) {
+  node_name_ = node_name;
+  if (!options.file.empty()) {
+    PREDA_TRY(auto file, open_audit_file(options.file, options.file_bytes, options.old_files));
     add(std::move(file));
   }
-  const std::string& url = startup.audit_webhook.empty() ? options.webhook : startup.audit_webhook;
-  if (url.empty()) return {};
-  std::string token = startup.audit_webhook_token;
+  if (options.webhook.empty()) return {};
+  std::string token = options.webhook_token;
   if (token.empty() && !options.webhook_token_file.empty()) {
     PREDA_TRY(token, load_text(options.webhook_token_file));
   }
-  PREDA_TRY(auto webhook, open_audit_webhook(url, std::move(token)));
+  PREDA_TRY(auto webhook, open_audit_webhook(options.webhook, std::move(token)));
   add(std::move(webhook));
   return {};
 }

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "admin/audited_request.h"
+#include "node/audit/audit_options.h"
 #include "node/audit/audit_queue.h"
-#include "node/config/config.h"
 #include "s3/authorization/decided_request.h"
 
 namespace predastore::node {
@@ -18,7 +18,7 @@ class AuditLog {
  public:
   explicit AuditLog(const Clock& clock) : clock_(clock) {}
 
-  Result<void> open(const Config& config);
+  Result<void> open(const std::string& node_name, const AuditOptions& options);
   // Blocks while it delivers the queued lines. No hook may be called afterwards.
   void close() { queues_.clear(); }
 

@@ -16,6 +16,7 @@
 #include "model/ids.h"
 #include "model/layout.h"
 #include "model/limits.h"
+#include "node/audit/audit_options.h"
 
 namespace predastore::admin::api {
 struct Manifest;
@@ -76,15 +77,6 @@ struct RepairTimes {
   std::uint32_t garbage_epochs = 2;
   std::uint32_t sweep_seconds = 6 * 3600;
   std::uint32_t reconcile_seconds = 7 * 24 * 3600;
-};
-
-// The audit log is off without a file and a webhook.
-struct AuditOptions {
-  std::string file{};
-  std::uint64_t file_bytes = std::uint64_t{128} << 20;
-  std::uint32_t old_files = 7;
-  std::string webhook{};
-  std::string webhook_token_file{};
 };
 
 // The console is off without an address, and single sign-on without an issuer.
@@ -178,9 +170,9 @@ struct Config {
   bool s3_takes_signature_v2 = true;
   std::string s3_account_id;               // 12 digits
   std::uint32_t access_log_seconds = 300;  // between the objects of a bucket's access log
-  AuditOptions audit;
-  ConsoleOptions console;   // see console_options_of()
-  kms::VaultOptions vault;  // see vault_options_of()
+  AuditOptions audit;                      // see audit_options_of()
+  ConsoleOptions console;                  // see console_options_of()
+  kms::VaultOptions vault;                 // see vault_options_of()
   Limits limits;
   Tunables tunables;
   RepairTimes repair;
@@ -201,6 +193,14 @@ inline const std::string& website_address_of(const Config& config) {
 
 inline const kms::VaultOptions& vault_options_of(const Config& config) {
   return config.startup.vault.address.empty() ? config.vault : config.startup.vault;
+}
+
+inline AuditOptions audit_options_of(const Config& config) {
+  AuditOptions options = config.audit;
+  if (!config.startup.audit_file.empty()) options.file = config.startup.audit_file;
+  if (!config.startup.audit_webhook.empty()) options.webhook = config.startup.audit_webhook;
+  options.webhook_token = config.startup.audit_webhook_token;
+  return options;
 }
 
 struct ConfigProblem {

@@ -10,7 +10,6 @@
 #include "model/rs_scheme.h"
 #include "node/drives/drive_sections.h"
 #include "node/drives/drive_upkeep.h"
-#include "raft/copies/copies.h"
 #include "ring/ring.h"
 #include "telemetry/log.h"
 
@@ -69,7 +68,7 @@ Task<Result<admin::api::DriveList>> DriveManager::execute(admin::DriveCall call)
 
 admin::api::DriveList DriveManager::list() const {
   admin::api::DriveList all;
-  for (const shard::DriveInfo& drive : parts_.node.drives().drives()) {
+  for (const shard::DriveInfo& drive : parts_.drives.drives()) {
     admin::api::Drive& one = all.drives.emplace_back();
     one.place = drive.place;
     one.id = to_hex(drive.id.span());
@@ -87,7 +86,7 @@ admin::api::DriveList DriveManager::list() const {
 }
 
 bool DriveManager::is_enabled() const {
-  return std::ranges::any_of(parts_.node.drives().drives(), &shard::DriveInfo::is_leaving);
+  return std::ranges::any_of(parts_.drives.drives(), &shard::DriveInfo::is_leaving);
 }
 
 Task<Result<void>> DriveManager::run_once() {
@@ -145,10 +144,10 @@ Task<Result<std::string>> DriveManager::change(ConfigFile file, admin::DriveCall
 // Order of writes: the configuration file, the drive list, the metadata copies, the saved files.
 // After a crash in between, the next start applies the file.
 Task<Result<void>> DriveManager::commit(DriveVerb verb, DriveEdit edit, std::string replaced) {
-  PREDA_CO_CHECK(check_metadata_stays(parts_.node.config(), edit.after.config));
+  PREDA_CO_CHECK(check_metadata_stays(parts_.config, edit.after.config));
   PREDA_CO_CHECK(co_await check_enough_drives(edit.after.config));
   PREDA_CO_CHECK(co_await store_file(edit.before, edit.after));
-  shard::DriveSet& drives = parts_.node.drives();
+  shard::DriveSet& drives = parts_.drives;
   const std::size_t count = drives.drives().size();
   auto changed = co_await drives.change_to(drive_parts_of(edit.after.config), std::move(replaced));
   // A new drive that joined the set and then failed stays configured, so that it can be removed.
@@ -169,7 +168,7 @@ Task<Result<void>> DriveManager::commit(DriveVerb verb, DriveEdit edit, std::str
 // Chunks with several shards on this node need as many drives. Otherwise new chunks would lack a
 // shard as soon as the drain starts.
 Task<Result<void>> DriveManager::check_enough_drives(Config wanted) {
-  const std::vector<shard::DriveInfo> drives = parts_.node.drives().drives();
+  const std::vector<shard::DriveInfo> drives = parts_.drives.drives();
   std::size_t staying = 0;
   bool is_any_new = false;
   for (const shard::DrivePart& part : drive_parts_of(wanted)) {
@@ -181,16 +180,16 @@ Task<Result<void>> DriveManager::check_enough_drives(Config wanted) {
   }
   if (!is_any_new) co_return Result<void>{};
   const Instant deadline = env_.clock.now() + kDriveStepTimeout;
-  PREDA_CO_TRY(const meta::Topology topology, co_await parts_.node.meta().topology(deadline));
+  PREDA_CO_TRY(const meta::Topology topology, co_await parts_.meta.topology(deadline));
   PREDA_CO_TRY(const std::vector<BucketRecord> buckets,
-               co_await parts_.node.meta().list_buckets(deadline));
+               co_await parts_.meta.list_buckets(deadline));
   PREDA_CO_TRY(const ring::Ring ring, ring::Ring::make(topology.ring));
   std::set<RsConfig> schemes = topology.schemes;
   for (const BucketRecord& bucket : buckets) schemes.insert(bucket.rs);
   for (const StorageClass& each : topology.classes) {
     if (each.rs) schemes.insert(*each.rs);
   }
-  schemes.insert(parts_.node.rs());
+  schemes.insert(parts_.bucket_rs());
   for (const RsConfig scheme : schemes) {
     const std::size_t needed = std::max<std::size_t>(1, ring.shards_on_one_node(scheme.width()));
     if (staying >= needed) continue;
@@ -203,7 +202,7 @@ Task<Result<void>> DriveManager::check_enough_drives(Config wanted) {
 }
 
 Task<Result<ConfigFile>> DriveManager::load_file() {
-  const std::string path = parts_.node.config().path;
+  const std::string path = parts_.config.path;
   if (is_saved_config(path))
     co_return make_error(ErrorCode::Conflict,
                          "cannot change drives while the disk with predastore.toml is missing. "

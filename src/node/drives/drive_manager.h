@@ -7,10 +7,12 @@
 #include <string>
 
 #include "env/periodic_task.h"
+#include "meta/meta_service.h"
 #include "node/drives/drive_edit.h"
 #include "node/drives/node_saver.h"
 #include "node/drives/unmounted_drive.h"
-#include "node/node.h"
+#include "raft/copies/copies.h"
+#include "repair/drives/drive_balance.h"
 
 namespace predastore::node {
 
@@ -19,7 +21,10 @@ namespace predastore::node {
 class DriveManager final : public PeriodicTask {
  public:
   struct Parts {
-    Node& node;
+    const Config& config;
+    shard::DriveSet& drives;
+    meta::MetaService& meta;
+    std::function<RsConfig()> bucket_rs;  // of new buckets
     repair::DriveBalance& balance;
     NodeSaver& saver;
     raft::Copies* copies;     // may be null

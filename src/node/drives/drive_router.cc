@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/members/registry.h"
 #include "node/drives/drive_manager.h"
 
 namespace predastore::node {
@@ -28,17 +27,17 @@ constexpr Duration kForwardTimeout = 20s;
 
 Task<Result<admin::api::DriveList>> DriveRouter::execute(std::string node_name,
                                                          admin::DriveCall call) {
-  if (node_name == node_.config().node_name) co_return co_await local_.execute(std::move(call));
-  if (node_.state().feature_level() < feature::kDriveForwarding)
+  if (node_name == parts_.node_name) co_return co_await parts_.local.execute(std::move(call));
+  if (parts_.state.feature_level() < feature::kDriveForwarding)
     co_return make_error(ErrorCode::Conflict,
                          fmt::format("cannot forward the request to node {} until the cluster "
                                      "upgrade is finalized. Run the command on that node's machine",
                                      node_name));
-  const std::vector<NodeRecord> nodes = node_.registry().nodes();
+  const std::vector<NodeRecord> nodes = parts_.registry.nodes();
   const auto owner = std::ranges::find(nodes, node_name, &NodeRecord::name);
   if (owner == nodes.end())
     co_return make_error(ErrorCode::Conflict, "the cluster has no node " + node_name);
-  const auto reached = co_await node_.ping(owner->node, clock_.now() + kOwnerPingTimeout);
+  const auto reached = co_await parts_.peers.ping(owner->node, clock_.now() + kOwnerPingTimeout);
   if (!reached)
     co_return make_error(ErrorCode::Unavailable, fmt::format("node {} is unreachable", node_name));
 
@@ -46,8 +45,8 @@ Task<Result<admin::api::DriveList>> DriveRouter::execute(std::string node_name,
                                  call.capacity_bytes};
   BufferChain body{Buffer::take(encode_json(message))};
   PREDA_CO_TRY(const Buffer response,
-               co_await client_.call(owner->node, rpc::MessageType::drive_call, std::move(body),
-                                     clock_.now() + kForwardTimeout));
+               co_await parts_.client.call(owner->node, rpc::MessageType::drive_call,
+                                           std::move(body), clock_.now() + kForwardTimeout));
   admin::api::DriveList drives;
   PREDA_CO_CHECK(decode_json(response.text(), drives));
   co_return drives;
@@ -61,7 +60,7 @@ Task<void> DriveRouter::answer(rpc::Call call) {
       message.verb <= static_cast<std::uint32_t>(admin::DriveVerb::remove)) {
     const admin::DriveCall command{static_cast<admin::DriveVerb>(message.verb), message.path,
                                    message.capacity_bytes};
-    drives = co_await local_.execute(command);
+    drives = co_await parts_.local.execute(command);
   }
   if (drives) {
     BufferChain body{Buffer::take(encode_json(*drives))};

@@ -3,28 +3,35 @@
 #include <string>
 
 #include "admin/drive_call.h"
+#include "cluster/health/peers.h"
+#include "cluster/members/registry.h"
 #include "env/clock.h"
+#include "meta/state/state_machine.h"
 #include "rpc/rpc.h"
 
 namespace predastore::node {
 
 class DriveManager;
-class Node;
 
 // Delivers a drive command to the node that owns the drive. The caller has authorized it.
 class DriveRouter {
  public:
-  DriveRouter(Clock& clock, Node& node, DriveManager& local, rpc::Client& client)
-      : clock_(clock), node_(node), local_(local), client_(client) {}
+  struct Parts {
+    std::string node_name;
+    meta::StateMachine& state;
+    const cluster::Registry& registry;
+    cluster::Peers& peers;
+    DriveManager& local;
+    rpc::Client& client;
+  };
+  DriveRouter(Clock& clock, Parts parts) : clock_(clock), parts_(std::move(parts)) {}
 
   Task<Result<admin::api::DriveList>> execute(std::string node_name, admin::DriveCall call);
   Task<void> answer(rpc::Call call);
 
  private:
   Clock& clock_;
-  Node& node_;
-  DriveManager& local_;
-  rpc::Client& client_;
+  Parts parts_;
 };
 
 }  // namespace predastore::node

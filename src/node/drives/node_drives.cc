@@ -2,6 +2,7 @@
 #include <optional>
 
 #include "base/text.h"
+#include "node/copies/copy_plan.h"
 #include "node/drives/drive_upkeep.h"
 #include "node/drives/unmounted_drive.h"
 #include "node/node.h"
@@ -103,17 +104,41 @@ void Node::open_drive_tasks() {
   balance.load = [this] { return parts_->meter.load(); };
   parts_->balance = std::make_unique<repair::DriveBalance>(env_, std::move(balance), *parts_->meta,
                                                            *parts_->drives);
-  const DriveManager::Parts parts{*this, *parts_->balance, *parts_->saver, options_.copies.get(),
+  const DriveManager::Parts parts{config(),
+                                  drives(),
+                                  meta(),
+                                  [this] { return rs(); },
+                                  *parts_->balance,
+                                  *parts_->saver,
+                                  options_.copies.get(),
                                   options_.make_drive};
   parts_->drive_manager = std::make_unique<DriveManager>(env_, parts);
-  parts_->drive_router =
-      std::make_unique<DriveRouter>(env_.clock, *this, *parts_->drive_manager, parts_->client);
+  const DriveRouter::Parts router{config().node_name,     state(),       registry(), parts_->peers,
+                                  *parts_->drive_manager, parts_->client};
+  parts_->drive_router = std::make_unique<DriveRouter>(env_.clock, router);
   parts_->server.handle(rpc::MessageType::drive_call,
                         [this](rpc::Call call) { return drive_router().answer(std::move(call)); });
 }
 
 const repair::DriveBalance& Node::balance() const { return *parts_->balance; }
 DriveRouter& Node::drive_router() { return *parts_->drive_router; }
+
+// Makes the copies follow the node's drives and erasure coding scheme until Copies::close().
+Task<void> Node::follow_drives() {
+  const auto space = co_await metadata_env_.files.space(config().data_dir);
+  const std::uint64_t file_system = space ? space->file_system : 0;
+  options_.copies->follow([this, file_system] {
+    CopyFacts facts;
+    facts.configured = config().metadata.copies;
+    facts.rs = rs();
+    facts.level = state().feature_level();
+    facts.is_voter = replica().status().is_voter;
+    facts.data_dir = config().data_dir;
+    facts.file_system = file_system;
+    facts.drives = drives().drives();
+    return plan_copies(facts);
+  });
+}
 
 // Tells the chunk writers which nodes are short of space or drives.
 Task<void> Node::watch_room() {
