@@ -17,6 +17,7 @@
 #include <set>
 
 #include "admin/admin_api.h"
+#include "audit/audit_log.h"
 #include "backup/scheduled_backups.h"
 #include "base/build_name.h"
 #include "base/last_words.h"
@@ -35,7 +36,6 @@
 #include "http/server.h"
 #include "importer/control/source_lease.h"
 #include "net/dual_transport.h"
-#include "node/audit/audit_log.h"
 #include "node/bulk_transport.h"
 #include "node/config/console_config.h"
 #include "node/config/surroundings.h"
@@ -484,7 +484,7 @@ class Process {
   Config config_;
   std::shared_ptr<raft::Copies> copies_;
   const FileShares files_;
-  AuditLog audit_{env_.clock};
+  audit::AuditLog audit_{env_.clock};
   cluster::Admission admission_;
   cluster::NodeCertificate node_certificate_;
   std::string ca_pem_;

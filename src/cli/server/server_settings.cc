@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "access/access_keys.h"
+#include "audit/audit_sink.h"
 #include "cli/access/manifest_file.h"
 #include "cli/joining/host_check.h"
 #include "cli/server/console_settings.h"
@@ -18,7 +19,6 @@
 #include "cli/server/minio_settings.h"
 #include "cli/server/ranges.h"
 #include "model/bucket_name.h"
-#include "node/audit/audit_sink.h"
 #include "node/drives/saved_files.h"
 #include "shard/drives/drive_identity.h"
 
@@ -82,7 +82,7 @@ Result<void> load_audit_options(Variables& variables, node::StartupOptions& star
   PREDA_TRY(const NamedValue file, variables.load({"PREDASTORE_AUDIT_LOG"}));
   PREDA_TRY(const NamedValue webhook, variables.load({"PREDASTORE_AUDIT_WEBHOOK"}));
   PREDA_TRY(const NamedValue token, variables.load({"PREDASTORE_AUDIT_WEBHOOK_TOKEN"}));
-  if (!webhook.text.empty() && !node::is_webhook_url(webhook.text))
+  if (!webhook.text.empty() && !audit::is_webhook_url(webhook.text))
     return webhook.invalid("invalid URL. Use http(s)://HOST[:PORT][/PATH]");
   startup.audit_file = file.text;
   startup.audit_webhook = webhook.text;

@@ -9,9 +9,9 @@
 #include <stdexcept>
 #include <system_error>
 
+#include "audit/audit_sink.h"
 #include "model/limits.h"
 #include "model/rs_scheme.h"
-#include "node/audit/audit_sink.h"
 #include "node/config/config_reader.h"
 #include "node/config/console_config.h"
 #include "ring/ring.h"
@@ -311,13 +311,13 @@ class Checker : private ConfigReader {
   void read_audit(const toml::table& root) {
     const toml::table& audit = section(
         root, "audit", {"file", "file_bytes", "old_files", "webhook", "webhook_token_file"});
-    AuditOptions& out = config_.audit;
+    audit::AuditOptions& out = config_.audit;
     path(audit, "audit", "file", out.file, false);
     out.file_bytes = number(audit, "audit", "file_bytes", out.file_bytes, 1 << 20, INT64_MAX);
     out.old_files =
         static_cast<std::uint32_t>(number(audit, "audit", "old_files", out.old_files, 1, 1000));
     out.webhook = text(audit, "audit", "webhook", false).value_or("");
-    if (!out.webhook.empty() && !is_webhook_url(out.webhook))
+    if (!out.webhook.empty() && !audit::is_webhook_url(out.webhook))
       problem(audit.get("webhook")->source(), "audit.webhook must be http(s)://HOST[:PORT][/PATH]");
     path(audit, "audit", "webhook_token_file", out.webhook_token_file, false);
   }

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "access/policy/ip_range.h"
+#include "audit/audit_options.h"
 #include "base/result.h"
 #include "cluster/members/node_entry.h"
 #include "env/text_file.h"
@@ -16,7 +17,6 @@
 #include "model/ids.h"
 #include "model/layout.h"
 #include "model/limits.h"
-#include "node/audit/audit_options.h"
 
 namespace predastore::admin::api {
 struct Manifest;
@@ -170,7 +170,7 @@ struct Config {
   bool s3_takes_signature_v2 = true;
   std::string s3_account_id;               // 12 digits
   std::uint32_t access_log_seconds = 300;  // between the objects of a bucket's access log
-  AuditOptions audit;                      // see audit_options_of()
+  audit::AuditOptions audit;               // see audit_options_of()
   ConsoleOptions console;                  // see console_options_of()
   kms::VaultOptions vault;                 // see vault_options_of()
   Limits limits;
@@ -195,8 +195,8 @@ inline const kms::VaultOptions& vault_options_of(const Config& config) {
   return config.startup.vault.address.empty() ? config.vault : config.startup.vault;
 }
 
-inline AuditOptions audit_options_of(const Config& config) {
-  AuditOptions options = config.audit;
+inline audit::AuditOptions audit_options_of(const Config& config) {
+  audit::AuditOptions options = config.audit;
   if (!config.startup.audit_file.empty()) options.file = config.startup.audit_file;
   if (!config.startup.audit_webhook.empty()) options.webhook = config.startup.audit_webhook;
   options.webhook_token = config.startup.audit_webhook_token;

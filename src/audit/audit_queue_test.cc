@@ -1,4 +1,4 @@
-#include "node/audit/audit_queue.h"
+#include "audit/audit_queue.h"
 
 #include <gtest/gtest.h>
 
@@ -10,7 +10,7 @@
 
 #include "env/text_file.h"
 
-namespace predastore::node {
+namespace predastore::audit {
 namespace {
 
 struct ScriptedAuditSink final : AuditSink {
@@ -92,4 +92,4 @@ TEST(AuditSinkTest, webhook_settings_are_validated) {
 }
 
 }  // namespace
-}  // namespace predastore::node
+}  // namespace predastore::audit

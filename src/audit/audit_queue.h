@@ -9,11 +9,11 @@
 #include <string>
 #include <string_view>
 
+#include "audit/audit_sink.h"
 #include "env/clock.h"
 #include "env/thread_pool.h"
-#include "node/audit/audit_sink.h"
 
-namespace predastore::node {
+namespace predastore::audit {
 
 // Delivers lines in order to one sink, on a dedicated thread. A failed batch is retried; lines that
 // find the queue full are dropped and counted. Any thread.
@@ -50,4 +50,4 @@ class AuditQueue {
   ThreadPool thread_{1};  // last, so that it is joined first
 };
 
-}  // namespace predastore::node
+}  // namespace predastore::audit

@@ -1,4 +1,4 @@
-#include "node/audit/audit_log.h"
+#include "audit/audit_log.h"
 
 #include <algorithm>
 #include <initializer_list>
@@ -6,11 +6,12 @@
 #include <utility>
 
 #include "base/host_port.h"
+#include "env/text_file.h"
 #include "s3/logging/redaction.h"
 #include "s3wire/dates.h"
 #include "telemetry/log.h"
 
-namespace predastore::node {
+namespace predastore::audit {
 namespace {
 
 constexpr std::size_t kAuditedPathBytes = 3200;  // the longest key, percent-encoded
@@ -159,4 +160,4 @@ void AuditLog::push(const std::string& line) {
   for (const auto& queue : queues_) queue->push(line);
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::audit

@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string>
 
-namespace predastore::node {
+namespace predastore::audit {
 
 // The audit log is off without a file and a webhook.
 struct AuditOptions {
@@ -15,4 +15,4 @@ struct AuditOptions {
   std::string webhook_token_file{};
 };
 
-}  // namespace predastore::node
+}  // namespace predastore::audit

@@ -7,7 +7,7 @@
 
 #include "base/result.h"
 
-namespace predastore::node {
+namespace predastore::audit {
 
 // A destination of the audit log. One thread at a time, except for cancel().
 class AuditSink {
@@ -27,4 +27,4 @@ bool is_webhook_url(const std::string& url);
 // `token` is an optional bearer token. Errors contain neither the token nor the URL's path.
 Result<std::unique_ptr<AuditSink>> open_audit_webhook(std::string url, std::string token);
 
-}  // namespace predastore::node
+}  // namespace predastore::audit

@@ -7,11 +7,11 @@
 #include <vector>
 
 #include "admin/audited_request.h"
-#include "node/audit/audit_options.h"
-#include "node/audit/audit_queue.h"
+#include "audit/audit_options.h"
+#include "audit/audit_queue.h"
 #include "s3/authorization/decided_request.h"
 
-namespace predastore::node {
+namespace predastore::audit {
 
 // One JSON line for each request to this node: docs/guides/audit.md.
 class AuditLog {
@@ -37,4 +37,4 @@ class AuditLog {
   std::vector<std::unique_ptr<AuditQueue>> queues_;
 };
 
-}  // namespace predastore::node
+}  // namespace predastore::audit

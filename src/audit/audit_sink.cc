@@ -1,4 +1,4 @@
-#include "node/audit/audit_sink.h"
+#include "audit/audit_sink.h"
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -14,7 +14,7 @@
 
 #include "s3client/transport.h"
 
-namespace predastore::node {
+namespace predastore::audit {
 namespace {
 
 // Opens the file for each batch, so that other tools may rename or delete it at any time.
@@ -144,4 +144,4 @@ Result<std::unique_ptr<AuditSink>> open_audit_webhook(std::string url, std::stri
       std::make_unique<AuditWebhook>(std::move(request), std::move(options))};
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::audit

@@ -1,11 +1,11 @@
-#include "node/audit/audit_queue.h"
+#include "audit/audit_queue.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "telemetry/log.h"
 
-namespace predastore::node {
+namespace predastore::audit {
 namespace {
 
 constexpr std::size_t kAuditBatchBytes = std::size_t{512} << 10;
@@ -78,4 +78,4 @@ bool AuditQueue::deliver(std::string_view batch) {
   }
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::audit
