@@ -101,8 +101,8 @@ class Repository:
         return targets
 
     def find_keys(self):
-        """Keys of the configuration, as src/node/config/config.cc reads them."""
-        source = self.text["src/node/config/config.cc"]
+        """Keys of the configuration, as src/config/config.cc reads them."""
+        source = self.text["src/config/config.cc"]
         found = re.findall(r'(?:section|required)\(\s*root,\s*"(\w+)",\s*\{([^}]*)\}', source)
         found += re.findall(r'known_keys\(table, "(\w+)", \{([^}]*)\}', source)
         return {f"{section}.{key}" for section, keys in found for key in re.findall(r'"(\w+)"', keys)}

@@ -4,9 +4,9 @@
 #include "cli/commands.h"
 #include "cli/exit_codes.h"
 #include "cli/json_output.h"
+#include "config/config.h"
 #include "env/host.h"
 #include "env/run_task.h"
-#include "node/config/config.h"
 #include "node/copies/metadata_copies.h"
 #include "shard/checks/fsck.h"
 

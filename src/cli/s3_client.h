@@ -3,9 +3,9 @@
 #include <optional>
 #include <string>
 
+#include "config/config.h"
 #include "env/host.h"
 #include "http/tls.h"
-#include "node/config/config.h"
 #include "s3client/transport.h"
 
 namespace predastore::cli {

@@ -17,9 +17,9 @@
 #include "cli/joining/console_notice.h"
 #include "cli/json_output.h"
 #include "cli/server/https_settings.h"
-#include "node/config/config.h"
-#include "node/config/console_config.h"
-#include "node/config/surroundings.h"
+#include "config/config.h"
+#include "config/console_config.h"
+#include "config/surroundings.h"
 #include "telemetry/log.h"
 
 namespace predastore::cli {

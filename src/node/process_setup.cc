@@ -11,10 +11,10 @@
 #include <fstream>
 #include <utility>
 
+#include "config/surroundings.h"
 #include "digest/hash.h"
 #include "env/memory_limit.h"
 #include "model/limits.h"
-#include "node/config/surroundings.h"
 #include "node/drives/saved_files.h"
 #include "segment/record.h"
 #include "telemetry/log.h"

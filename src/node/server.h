@@ -1,7 +1,7 @@
 #pragma once
 
 #include "base/result.h"
-#include "node/config/config.h"
+#include "config/config.h"
 
 namespace predastore::node {
 

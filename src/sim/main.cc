@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "node/config/config.h"
+#include "config/config.h"
 #include "sim/scenario.h"
 #include "telemetry/log.h"
 

@@ -10,7 +10,7 @@
 #include <system_error>
 
 #include "access/policy/date.h"
-#include "node/config/config.h"
+#include "config/config.h"
 
 namespace predastore::cli {
 namespace {

@@ -13,9 +13,9 @@
 #include "base/text.h"
 #include "cli/access/grants.h"
 #include "cli/access/inputs.h"
+#include "config/config.h"
+#include "config/toml.h"
 #include "model/bucket_name.h"
-#include "node/config/config.h"
-#include "node/config/toml.h"
 
 namespace predastore::cli {
 namespace {

@@ -6,8 +6,8 @@
 #include "base/host_port.h"
 #include "cli/cluster/cluster_lookup.h"
 #include "cli/cluster/status_view.h"
+#include "config/config.h"
 #include "env/host.h"
-#include "node/config/config.h"
 
 namespace predastore::cli {
 

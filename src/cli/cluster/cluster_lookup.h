@@ -3,7 +3,7 @@
 #include <string>
 
 #include "base/result.h"
-#include "node/config/config.h"
+#include "config/config.h"
 
 namespace predastore::cli {
 

@@ -1,7 +1,7 @@
 #pragma once
 
+#include "config/config.h"
 #include "crypto/certificates.h"
-#include "node/config/config.h"
 
 namespace predastore::cli {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/json/codec.h"
-#include "node/config/config.h"
+#include "config/config.h"
 
 namespace predastore::cli {
 

@@ -10,7 +10,7 @@
 #include "cli/debug/bundle.h"
 #include "cli/examples.h"
 #include "cli/exit_codes.h"
-#include "node/config/config_schema.h"
+#include "config/config_schema.h"
 
 namespace predastore::cli {
 namespace {

@@ -19,8 +19,8 @@
 #include "cli/demo/demo_process.h"
 #include "cli/exit_codes.h"
 #include "cli/s3_client.h"
+#include "config/console_config.h"
 #include "env/host.h"
-#include "node/config/console_config.h"
 
 namespace predastore::cli {
 

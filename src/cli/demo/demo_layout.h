@@ -6,9 +6,9 @@
 
 #include "base/result.h"
 #include "cli/s3_client.h"
+#include "config/config.h"
 #include "crypto/certificates.h"
 #include "model/rs_scheme.h"
-#include "node/config/config.h"
 #include "node/drives/new_drive.h"
 
 namespace predastore::cli {

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "admin/drive_call.h"
+#include "config/config.h"
 #include "env/host.h"
-#include "node/config/config.h"
 
 namespace predastore::cli {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "node/config/config.h"
+#include "config/config.h"
 #include "node/drives/mount_points.h"
 #include "node/drives/saved_files.h"
 #include "shard/drives/drive_identity.h"

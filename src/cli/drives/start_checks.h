@@ -2,7 +2,7 @@
 
 #include "base/result.h"
 #include "cli/drives/drive_survey.h"
-#include "node/config/config.h"
+#include "config/config.h"
 
 // Read-only checks that a start must pass before it rewrites the configuration file.
 namespace predastore::cli {

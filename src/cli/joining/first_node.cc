@@ -15,9 +15,9 @@
 #include "cli/joining/console_notice.h"
 #include "cli/joining/host_check.h"
 #include "cli/joining/new_cluster.h"
+#include "config/console_config.h"
 #include "env/host.h"
 #include "model/rs_scheme.h"
-#include "node/config/console_config.h"
 #include "node/drives/new_drive.h"
 
 namespace predastore::cli {

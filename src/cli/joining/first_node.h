@@ -6,8 +6,8 @@
 
 #include "cli/joining/new_cluster.h"
 #include "cli/joining/node_files.h"
+#include "config/config.h"
 #include "model/layout.h"
-#include "node/config/config.h"
 
 namespace predastore::cli {
 

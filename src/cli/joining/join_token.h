@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "base/result.h"
+#include "config/config.h"
 #include "crypto/certificates.h"
-#include "node/config/config.h"
 
 namespace predastore::cli {
 

@@ -7,8 +7,8 @@
 
 #include "base/text.h"
 #include "cli/demo/demo_layout.h"
+#include "config/console_config.h"
 #include "env/system_random.h"
-#include "node/config/console_config.h"
 
 namespace predastore::cli {
 

@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
+#include "config/config.h"
 #include "crypto/certificates.h"
 #include "model/layout.h"
-#include "node/config/config.h"
 
 namespace predastore::cli {
 

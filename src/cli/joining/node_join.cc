@@ -22,10 +22,10 @@
 #include "cli/joining/join_token.h"
 #include "cli/joining/node_add.h"
 #include "cluster/growth/automatic_growth_plan.h"
+#include "config/console_config.h"
 #include "crypto/sealed.h"
 #include "env/run_task.h"
 #include "env/system_random.h"
-#include "node/config/console_config.h"
 #include "shard/drives/drive_handover.h"
 
 namespace predastore::cli {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "node/config/config.h"
+#include "config/config.h"
 
 namespace predastore::cli {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "cli/joining/host_check.h"
-#include "node/config/console_config.h"
+#include "config/console_config.h"
 
 namespace predastore::cli {
 namespace {

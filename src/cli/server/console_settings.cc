@@ -6,8 +6,8 @@
 #include <string>
 #include <utility>
 
+#include "config/console_config.h"
 #include "http/message.h"
-#include "node/config/console_config.h"
 #include "telemetry/log.h"
 
 namespace predastore::cli {

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "cli/server/variables.h"
-#include "node/config/config.h"
+#include "config/config.h"
 
 namespace predastore::cli {
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "cli/server/variables.h"
-#include "node/config/config.h"
+#include "config/config.h"
 
 // HTTPS and trusted proxies from the environment. They are not saved in the configuration file, so
 // removing a variable ends its effect.

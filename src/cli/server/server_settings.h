@@ -7,8 +7,8 @@
 
 #include "base/host_port.h"
 #include "cli/server/variables.h"
+#include "config/config.h"
 #include "crypto/secret.h"
-#include "node/config/config.h"
 
 namespace predastore::cli {
 

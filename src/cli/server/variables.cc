@@ -8,7 +8,7 @@
 #include <fstream>
 #include <system_error>
 
-#include "node/config/config.h"
+#include "config/config.h"
 
 namespace predastore::cli {
 namespace {

@@ -4,9 +4,9 @@
 #include <memory>
 #include <string>
 
+#include "config/config.h"
 #include "env/drive_access.h"
 #include "env/environment.h"
-#include "node/config/config.h"
 #include "raft/copies/copies.h"
 #include "raft/copies/copy_survey.h"
 

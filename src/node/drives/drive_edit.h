@@ -4,7 +4,7 @@
 
 #include "admin/drive_call.h"
 #include "base/result.h"
-#include "node/config/config.h"
+#include "config/config.h"
 
 // Decides how a drive command changes the configuration file. The server uses this, and so does the
 // CLI when the server cannot. File access is blocking.

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "node/config/config.h"
+#include "config/config.h"
 
 // Changes of the [[drive]] sections of a configuration file. Everything else in it stays, and so do
 // all comments. `text` is that of `config`, which was made of it. InvalidArgument: the text is

@@ -2,7 +2,7 @@
 
 #include <vector>
 
-#include "node/config/config.h"
+#include "config/config.h"
 #include "shard/drives/drive_set.h"
 
 namespace predastore::node {

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "node/config/config.h"
+#include "config/config.h"
 
 namespace predastore::node {
 

@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
+#include "config/config.h"
 #include "env/environment.h"
 #include "env/periodic_task.h"
 #include "env/sync.h"
-#include "node/config/config.h"
 #include "node/drives/saved_files.h"
 #include "shard/drives/drive_set.h"
 

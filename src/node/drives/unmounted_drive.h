@@ -5,8 +5,8 @@
 #include <string>
 
 #include "base/result.h"
+#include "config/config.h"
 #include "env/drive_access.h"
-#include "node/config/config.h"
 
 namespace predastore::node {
 

@@ -3,7 +3,7 @@
 #include <string_view>
 
 #include "activity/collector.h"
-#include "node/config/config.h"
+#include "config/config.h"
 #include "s3/gateway.h"
 
 namespace predastore::node {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/host_port.h"
-#include "node/config/console_config.h"
+#include "config/console_config.h"
 
 namespace predastore::node {
 

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/text.h"
-#include "node/config/console_config.h"
+#include "config/console_config.h"
 #include "node/listen_address.h"
 
 namespace predastore::node {

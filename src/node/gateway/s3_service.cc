@@ -5,11 +5,11 @@
 
 #include "cluster/health/catch_up.h"
 #include "cluster/members/registry.h"
+#include "config/console_config.h"
 #include "env/call_on.h"
 #include "iam/service.h"
 #include "kms/key_service.h"
 #include "minio_admin/service.h"
-#include "node/config/console_config.h"
 #include "node/gateway/activity_hooks.h"
 #include "node/gateway/loop_store.h"
 #include "s3/refusals.h"

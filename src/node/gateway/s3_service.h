@@ -6,9 +6,9 @@
 #include <optional>
 #include <vector>
 
+#include "config/config.h"
 #include "iam/oidc/provider_keys.h"
 #include "minio_admin/key_deriver.h"
-#include "node/config/config.h"
 #include "node/gateway/health.h"
 #include "node/gateway/s3_loop.h"
 #include "node/gateway/s3_metrics.h"

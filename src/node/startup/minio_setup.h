@@ -2,8 +2,8 @@
 
 #include <optional>
 
+#include "config/config.h"
 #include "env/environment.h"
-#include "node/config/config.h"
 
 namespace predastore::node {
 

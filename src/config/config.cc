@@ -1,4 +1,4 @@
-#include "node/config/config.h"
+#include "config/config.h"
 
 #include <fmt/format.h>
 
@@ -10,10 +10,10 @@
 #include <system_error>
 
 #include "audit/audit_sink.h"
+#include "config/config_reader.h"
+#include "config/console_config.h"
 #include "model/limits.h"
 #include "model/rs_scheme.h"
-#include "node/config/config_reader.h"
-#include "node/config/console_config.h"
 #include "ring/ring.h"
 #include "shard/drives/drive_identity.h"
 

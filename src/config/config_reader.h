@@ -13,9 +13,9 @@
 
 #include "base/host_port.h"
 #include "base/text.h"
-#include "node/config/config.h"
-#include "node/config/config_schema.h"
-#include "node/config/toml.h"
+#include "config/config.h"
+#include "config/config_schema.h"
+#include "config/toml.h"
 
 namespace predastore::node {
 

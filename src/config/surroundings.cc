@@ -1,4 +1,4 @@
-#include "node/config/surroundings.h"
+#include "config/surroundings.h"
 
 #include <fmt/format.h>
 #include <sys/stat.h>

@@ -1,5 +1,5 @@
-#include "node/config/config.h"
-#include "node/config/toml.h"
+#include "config/config.h"
+#include "config/toml.h"
 
 namespace predastore::node {
 namespace {

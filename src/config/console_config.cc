@@ -1,4 +1,4 @@
-#include "node/config/console_config.h"
+#include "config/console_config.h"
 
 #include <fmt/format.h>
 

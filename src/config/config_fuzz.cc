@@ -1,4 +1,4 @@
-#include "node/config/config.h"
+#include "config/config.h"
 
 // Any text: a configuration, or problems with places; never both, never neither.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <numeric>
 
-#include "node/config/config.h"
+#include "config/config.h"
 
 namespace predastore::node {
 

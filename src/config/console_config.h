@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "node/config/config.h"
+#include "config/config.h"
 
 namespace predastore::node {
 

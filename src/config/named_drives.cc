@@ -1,7 +1,7 @@
 // The drives of a node, wherever the configuration names them.
 #include <fmt/format.h>
 
-#include "node/config/config.h"
+#include "config/config.h"
 
 namespace predastore::node {
 

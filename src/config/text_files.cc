@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "node/config/config.h"
+#include "config/config.h"
 
 namespace predastore::node {
 

@@ -1,4 +1,4 @@
-#include "node/config/surroundings.h"
+#include "config/surroundings.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

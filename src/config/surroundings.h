@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "node/config/config.h"
+#include "config/config.h"
 
 namespace predastore::node {
 
