@@ -229,7 +229,8 @@ endif()
 # assembly and tools
 predastore_folder(audit USES admin s3 s3wire s3client crypto model env telemetry)
 predastore_folder(config USES audit cluster kms access shard ring s3client crypto model env telemetry)
-predastore_folder(node USES config audit console minio_admin admin importer iam s3 kms journal backup cluster repair object access chunk meta shard raft rpc net http kv crypto model env telemetry)
+predastore_folder(drives USES config admin cluster repair meta shard raft rpc ring crypto model env telemetry)
+predastore_folder(node USES drives config audit console minio_admin admin importer iam s3 kms journal backup cluster repair object access chunk meta shard raft rpc net http kv crypto model env telemetry)
 predastore_folder(sim LONG_TESTS USES node)
 predastore_folder(cli READS_TIMES USES node http shard LINKS Boost::json)
 

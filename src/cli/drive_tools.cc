@@ -5,9 +5,9 @@
 #include "cli/exit_codes.h"
 #include "cli/json_output.h"
 #include "config/config.h"
+#include "drives/copies/metadata_copies.h"
 #include "env/host.h"
 #include "env/run_task.h"
-#include "node/copies/metadata_copies.h"
 #include "shard/checks/fsck.h"
 
 namespace predastore::cli {
@@ -131,7 +131,7 @@ Task<Result<std::size_t>> check_drives(Environment env, FsckCommand options) {
     output.add_drive(place.place, *report);
   }
   PREDA_CO_TRY(const raft::CopiesReport copies,
-               co_await node::verify_metadata_copies(env, drives.config));
+               co_await drives::verify_metadata_copies(env, drives.config));
   add_copies(output, copies, !options.config_file.empty());
   node::Config active = drives.config;
   if (!copies.active_directory.empty()) active.data_dir = copies.active_directory;

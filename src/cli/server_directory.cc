@@ -18,9 +18,9 @@
 #include "cli/server/cluster_secret.h"
 #include "cli/server/config_update.h"
 #include "cli/server/new_node.h"
-#include "node/drives/drive_sections.h"
-#include "node/drives/mount_points.h"
-#include "node/drives/new_drive.h"
+#include "drives/drive_sections.h"
+#include "drives/mount_points.h"
+#include "drives/new_drive.h"
 
 namespace predastore::cli {
 namespace {
@@ -45,13 +45,13 @@ Result<void> mend(const node::Config& config) {
 // The node keeps its directories, and reads its keys from the drive that saved them.
 node::Config with_saved_keys(node::Config config, const StartPlan& plan) {
   const std::string& home = plan.files.home;
-  const std::string saved = plan.saved_on + node::kSavedDirectory;
+  const std::string saved = plan.saved_on + drives::kSavedDirectory;
   fmt::print(stderr, "{} cannot be used ({}): the node starts from {}\n", home, plan.home_problem,
              saved);
   for (std::string* const file :
        {&config.path, &config.ca_file, &config.certificate_file, &config.key_file,
         &config.root_key_file, &config.s3_tls_certificate_file, &config.s3_tls_key_file}) {
-    if (node::is_beneath(*file, home)) *file = saved + file->substr(home.size());
+    if (drives::is_beneath(*file, home)) *file = saved + file->substr(home.size());
   }
   return config;
 }
@@ -69,14 +69,14 @@ Result<void> check_cluster_secret(const ServerSettings& settings, const node::Co
 // Makes the first writes of a start, after all checks.
 Result<node::Config> apply_plan(const ServerSettings& settings, DriveSurvey& survey,
                                 StartPlan plan) {
-  std::string& text = plan.files.contents.at(node::kHomeConfigFile);
+  std::string& text = plan.files.contents.at(drives::kHomeConfigFile);
   PREDA_TRY(const node::Config planned, parse_startup_files(plan.files));
   PREDA_CHECK(check_cluster_secret(settings, planned));
   PREDA_TRY(text, with_settings(text, planned, settings));
   PREDA_TRY(node::Config config, parse_startup_files(plan.files));
   if (!plan.home_problem.empty()) return with_saved_keys(std::move(config), plan);
-  const std::optional<node::StartupFiles>& stored = survey.at(plan.files.home).home_files;
-  const bool is_changed = !stored || stored->contents.at(node::kHomeConfigFile) != text;
+  const std::optional<drives::StartupFiles>& stored = survey.at(plan.files.home).home_files;
+  const bool is_changed = !stored || stored->contents.at(drives::kHomeConfigFile) != text;
   if (is_changed) {
     PREDA_CHECK(check_not_running(survey, config));
   }
@@ -85,10 +85,10 @@ Result<node::Config> apply_plan(const ServerSettings& settings, DriveSurvey& sur
     PREDA_CHECK(check_has_metadata(survey, config));
   }
   for (const std::string& directory : plan.new_drives) {
-    PREDA_CHECK(node::prepare_drive(config, directory));
+    PREDA_CHECK(drives::prepare_drive(config, directory));
   }
   if (!plan.saved_on.empty()) {
-    const Result<void> restored = node::restore_files(plan.files);
+    const Result<void> restored = drives::restore_files(plan.files);
     if (!restored) {
       if (!plan.new_drives.empty()) return restored.error();
       plan.home_problem = restored.error().detail;

@@ -48,6 +48,10 @@ class ShardLocator;
 class Upgrades;
 }  // namespace predastore::cluster
 
+namespace predastore::drives {
+class DriveRouter;
+}  // namespace predastore::drives
+
 namespace predastore::kms {
 class KeyManager;
 class KeyService;
@@ -56,7 +60,6 @@ struct KeyringLocation;
 
 namespace predastore::node {
 
-class DriveRouter;
 class LoopStore;
 
 using cluster::OpenKv;
@@ -161,7 +164,7 @@ class Node {
   shard::DriveSet& drives();
   repair::DriveCare& care();
   const repair::DriveBalance& balance() const;
-  DriveRouter& drive_router();
+  drives::DriveRouter& drive_router();
   raft::Replica& replica();
   cluster::MemberReplica& members();
   cluster::Membership& membership();

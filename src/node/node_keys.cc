@@ -4,11 +4,11 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "drives/mount_points.h"
 #include "kms/cached_key_service.h"
 #include "kms/keyring_provider.h"
 #include "kms/vault_provider.h"
 #include "kms/version_check.h"
-#include "node/drives/mount_points.h"
 #include "node/node.h"
 #include "node/node_parts.h"
 
@@ -46,14 +46,14 @@ void Node::open_keys() {
 std::vector<kms::KeyringLocation> Node::keyring_locations() const {
   using Role = kms::KeyringLocation::Role;
   if (options_.keyring_path.empty()) return {};
-  const std::string default_path = absolute_path(default_keyring_path(config().path));
+  const std::string default_path = drives::absolute_path(default_keyring_path(config().path));
   const std::string home = std::filesystem::path{default_path}.parent_path().string();
   const bool is_default = config().keyring_file.empty();
   std::vector<kms::KeyringLocation> locations;
   locations.push_back({options_.keyring_path,
                        options_.is_keyring_read_only ? Role::read_only : Role::writable,
                        &env_.files, is_default ? config().path : std::string{}});
-  if (absolute_path(keyring_path_of(config())) != default_path)
+  if (drives::absolute_path(keyring_path_of(config())) != default_path)
     locations.push_back({default_path, Role::former, &env_.files});
   for (const std::string& path : options_.former_keyring_paths) {
     if (path != default_path) locations.push_back({path, Role::source, &env_.files});
@@ -64,14 +64,14 @@ std::vector<kms::KeyringLocation> Node::keyring_locations() const {
   // The keyring file itself counts as the copy of this drive. Further drives beneath the home
   // directory may be separate mounts.
   const auto home_drive = std::ranges::find_if(drives, [&home](const shard::DriveInfo& drive) {
-    return is_beneath(absolute_path(drive.directory), home);
+    return drives::is_beneath(drives::absolute_path(drive.directory), home);
   });
   for (const shard::DriveInfo& drive : drives) {
     if (drive.state == shard::DriveState::failed) continue;
     const bool is_home_drive = home_drive != drives.end() && &drive == &*home_drive;
     kms::KeyringLocation copy;
-    copy.drive = absolute_path(drive.directory);
-    copy.path = copy.drive + kSavedDirectory + "/" + kKeyringFile;
+    copy.drive = drives::absolute_path(drive.directory);
+    copy.path = copy.drive + drives::kSavedDirectory + "/" + kKeyringFile;
     if (copy.path == default_path) continue;  // the node runs from this drive's saved files
     copy.role = has_copies && !is_home_drive ? Role::writable : Role::former;
     copy.anchor = copy.drive + "/drive.id";
@@ -87,26 +87,26 @@ std::vector<kms::KeyringLocation> Node::keyring_locations() const {
 std::vector<std::string> Node::key_file_warnings() const {
   const kms::VaultOptions& vault = vault_options_of(config());
   const std::string home =
-      std::filesystem::path{absolute_path(config().path)}.parent_path().string();
+      std::filesystem::path{drives::absolute_path(config().path)}.parent_path().string();
   const std::vector<shard::DriveInfo> drives = parts_->drives->drives();
   const bool is_home_a_drive = std::ranges::any_of(drives, [&home](const shard::DriveInfo& drive) {
-    return is_beneath(absolute_path(drive.directory), home);
+    return drives::is_beneath(drives::absolute_path(drive.directory), home);
   });
   std::vector<std::string> warnings;
   if (!config().is_saved_on_drives || drives.size() < 2 || !is_home_a_drive) return warnings;
   for (const std::string& file : {vault.token_file, vault.ca_file}) {
-    if (file.empty() || !is_beneath(absolute_path(file), home)) continue;
+    if (file.empty() || !drives::is_beneath(drives::absolute_path(file), home)) continue;
     warnings.push_back(fmt::format(
         "{} is on a data drive, and encrypted objects get 503 if that drive fails. Move the file "
         "to the system disk, and update the [vault] section",
         file));
   }
-  const std::string keyring = absolute_path(keyring_path_of(config()));
+  const std::string keyring = drives::absolute_path(keyring_path_of(config()));
   const auto holds_keyring = [&keyring](const shard::DriveInfo& drive) {
-    return is_beneath(keyring, absolute_path(drive.directory));
+    return drives::is_beneath(keyring, drives::absolute_path(drive.directory));
   };
   if (!config().keyring_file.empty() &&
-      (is_beneath(keyring, home) || std::ranges::any_of(drives, holds_keyring)))
+      (drives::is_beneath(keyring, home) || std::ranges::any_of(drives, holds_keyring)))
     warnings.push_back(fmt::format(
         "its only keyring {} is on a data drive, and is lost if that drive fails. Set --keyring to "
         "a path on the system disk",

@@ -26,6 +26,9 @@
 #include "cluster/members/registry.h"
 #include "cluster/members/votes.h"
 #include "cluster/upgrades/upgrades.h"
+#include "drives/drive_manager.h"
+#include "drives/drive_router.h"
+#include "drives/node_saver.h"
 #include "env/buffer_pool.h"
 #include "env/sync.h"
 #include "importer/job/import_job.h"
@@ -34,9 +37,6 @@
 #include "kms/keyring_provider.h"
 #include "meta/service/replicated_meta_service.h"
 #include "meta/state/state_machine.h"
-#include "node/drives/drive_manager.h"
-#include "node/drives/drive_router.h"
-#include "node/drives/node_saver.h"
 #include "node/gateway/loop_store.h"
 #include "node/gateway/metered_objects.h"
 #include "node/node.h"
@@ -87,7 +87,7 @@ struct Node::Parts {
   std::unique_ptr<shard::DriveSet> drives;
   journal::FragmentStore fragments;
   bool had_data = false;  // at the start: shards or journal files
-  std::unique_ptr<NodeSaver> saver;
+  std::unique_ptr<drives::NodeSaver> saver;
   std::unique_ptr<shard::GatedShards> gate;
   std::unique_ptr<shard::ShardServer> shard_server;
   std::unique_ptr<shard::RoutedShardService> shards;
@@ -112,8 +112,8 @@ struct Node::Parts {
   std::unique_ptr<repair::Repairer> repairer;
   std::unique_ptr<repair::DriveCare> care;
   std::unique_ptr<repair::DriveBalance> balance;
-  std::unique_ptr<DriveManager> drive_manager;
-  std::unique_ptr<DriveRouter> drive_router;
+  std::unique_ptr<drives::DriveManager> drive_manager;
+  std::unique_ptr<drives::DriveRouter> drive_router;
   std::unique_ptr<repair::Adopter> adopter;
   std::unique_ptr<access::AccessStore> identities;
   std::unique_ptr<access::AccessCache> access_cache;

@@ -13,9 +13,9 @@
 
 #include "config/surroundings.h"
 #include "digest/hash.h"
+#include "drives/saved_files.h"
 #include "env/memory_limit.h"
 #include "model/limits.h"
-#include "node/drives/saved_files.h"
 #include "segment/record.h"
 #include "telemetry/log.h"
 
@@ -72,20 +72,20 @@ Result<std::optional<access::AccessKey>> root_key_of(const Config& config) {
 // write permission. A link to such a file is followed at each read, because its target may change.
 void set_keyring(NodeOptions& options, const std::string& path) {
   struct stat status{};
-  const std::string target = resolved_path(path);
+  const std::string target = drives::resolved_path(path);
   const std::string directory = std::filesystem::path{target}.parent_path().string();
   options.is_keyring_read_only =
       ::stat(path.c_str(), &status) == 0 &&
       ((status.st_mode & S_IWUSR) == 0 || ::access(target.c_str(), W_OK) != 0 ||
        ::access(directory.c_str(), W_OK) != 0);
-  options.keyring_path = options.is_keyring_read_only ? absolute_path(path) : target;
+  options.keyring_path = options.is_keyring_read_only ? drives::absolute_path(path) : target;
 }
 
 // A node that is started with another kms.keyring must still find the keys at the earlier paths.
 std::vector<std::string> remember_keyring(const Config& config) {
-  const std::string list = absolute_path(default_keyring_path(config.path)) + ".paths";
-  auto former =
-      remember_path(list, config.keyring_file.empty() ? "" : absolute_path(config.keyring_file));
+  const std::string list = drives::absolute_path(default_keyring_path(config.path)) + ".paths";
+  auto former = drives::remember_path(
+      list, config.keyring_file.empty() ? "" : drives::absolute_path(config.keyring_file));
   if (former) return *std::move(former);
   telemetry::log_warn("failed to record the keyring's path; copy the keyring before you change it",
                       {{"error", former.error().detail}});

@@ -29,6 +29,9 @@
 #include "config/console_config.h"
 #include "config/surroundings.h"
 #include "console/backend.h"
+#include "drives/copies/metadata_copies.h"
+#include "drives/drive_router.h"
+#include "drives/unmounted_drive.h"
 #include "env/host.h"
 #include "env/loop_threads.h"
 #include "env/memory_limit.h"
@@ -39,14 +42,11 @@
 #include "importer/control/source_lease.h"
 #include "net/dual_transport.h"
 #include "node/bulk_transport.h"
-#include "node/copies/metadata_copies.h"
-#include "node/drives/drive_router.h"
-#include "node/drives/metadata_care.h"
-#include "node/drives/unmounted_drive.h"
 #include "node/gateway/console_setup.h"
 #include "node/gateway/s3_service.h"
 #include "node/listen_address.h"
 #include "node/metadata_budget.h"
+#include "node/metadata_care.h"
 #include "node/node.h"
 #include "node/open_files.h"
 #include "node/process_end.h"
@@ -119,7 +119,8 @@ void limit_stores(NodeOptions& options, const FileShares& files) {
 // Everything of the process that has a life of its own, in the order in which it is made.
 class Process {
  public:
-  Process(ProductionHost& host, LoopThreads& other_loops, MetadataPlace place, FileShares files)
+  Process(ProductionHost& host, LoopThreads& other_loops, drives::MetadataPlace place,
+          FileShares files)
       : host_(host),
         other_loops_(other_loops),
         env_(host.environment()),
@@ -367,7 +368,7 @@ class Process {
     services.key_service = &node_->key_service();
     services.access_store = &node_->access_store();
     services.import_sources = &import_sources_;
-    services.drives = std::bind_front(&DriveRouter::execute, &node_->drive_router());
+    services.drives = std::bind_front(&drives::DriveRouter::execute, &node_->drive_router());
     admin_api_ =
         std::make_unique<admin::AdminApi>(std::move(services), admission_, audit_.admin_hook());
     http::ServerOptions options;
@@ -511,18 +512,18 @@ class Process {
 
 Task<Result<void>> run_process(ProductionHost& host, LoopThreads& other_loops, Config config,
                                FileShares files) {
-  MakeDrive make_drive = [&host](const std::string& reserve_in) {
+  drives::MakeDrive make_drive = [&host](const std::string& reserve_in) {
     return host.make_drive(reserve_in);
   };
-  make_drive = guard_mounts(config, std::move(make_drive));
-  auto search = find_metadata(host.environment(), std::move(config), std::move(make_drive),
-                              leave_to_next_start);
+  make_drive = drives::guard_mounts(config, std::move(make_drive));
+  auto search = drives::find_metadata(host.environment(), std::move(config), std::move(make_drive),
+                                      leave_to_next_start);
   auto place = co_await with_startup_progress(host.loop.clock(), std::move(search));
   if (!place) {
     telemetry::log_error("failed to start", {{"error", place.error().to_string()}});
     end_unserved(place.error());
   }
-  if (const auto mounted = check_mounted(place->config, place->config.data_dir); !mounted)
+  if (const auto mounted = drives::check_mounted(place->config, place->config.data_dir); !mounted)
     end_unserved(mounted.error());
   Process process{host, other_loops, *std::move(place), files};
   co_return co_await process.run();

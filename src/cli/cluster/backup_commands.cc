@@ -20,10 +20,10 @@
 #include "cli/exit_codes.h"
 #include "cli/kms/backup_keys.h"
 #include "cli/recovery/drive_restore_command.h"
+#include "drives/copies/metadata_copies.h"
 #include "env/host.h"
 #include "env/run_task.h"
 #include "kv/kv.h"
-#include "node/copies/metadata_copies.h"
 #include "node/local_node.h"
 
 namespace predastore::cli {
@@ -95,7 +95,7 @@ int backup(const Parsed& parsed) {
 // Copies of what was there before are old from then on.
 Task<Result<backup::BackupCheck>> restore_here(Environment env, node::Config config,
                                                std::string file) {
-  PREDA_CO_TRY(const auto copies, co_await node::ReplacedCopies::open(env, config));
+  PREDA_CO_TRY(const auto copies, co_await drives::ReplacedCopies::open(env, config));
   auto restored = co_await backup::restore_metadata(env, node::local_node(config), std::move(file),
                                                     kv::open_rocks);
   if (restored) {

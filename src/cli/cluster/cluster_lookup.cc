@@ -12,7 +12,7 @@
 #include "cli/demo/demo_layout.h"
 #include "cli/installed.h"
 #include "cli/terminal.h"
-#include "node/drives/drive_edit.h"
+#include "drives/drive_edit.h"
 
 namespace predastore::cli {
 namespace {
@@ -125,7 +125,7 @@ Result<node::Config> config_of_cluster(const std::string& config_file,
                                        const std::string& directory) {
   PREDA_TRY(const ClusterLocation location, locate_cluster(config_file, directory));
   if (location.demo_directory.empty()) {
-    PREDA_TRY(auto file, node::ConfigFile::load(location.config_file));
+    PREDA_TRY(auto file, drives::ConfigFile::load(location.config_file));
     return std::move(file.config);
   }
   PREDA_TRY(const DemoLayout layout, load_demo(location.demo_directory));

@@ -18,10 +18,10 @@
 #include "cli/commands.h"
 #include "cli/exit_codes.h"
 #include "cluster/members/recovery.h"
+#include "drives/copies/metadata_copies.h"
 #include "env/host.h"
 #include "env/run_task.h"
 #include "kv/kv.h"
-#include "node/copies/metadata_copies.h"
 #include "node/local_node.h"
 
 namespace predastore::cli {
@@ -92,8 +92,8 @@ int add_member(const Parsed& parsed) {
 
 // Copies of the replica before are of no use from then on: they are not of the new one.
 Task<Result<cluster::Recovered>> recover(Environment env, node::Config config) {
-  PREDA_CO_TRY(const node::MetadataPlace place,
-               co_await node::find_what_is_left(env, std::move(config)));
+  PREDA_CO_TRY(const drives::MetadataPlace place,
+               co_await drives::find_what_is_left(env, std::move(config)));
   auto recovered =
       co_await cluster::recover_metadata(env, node::local_node(place.config), kv::open_rocks);
   if (place.copies) co_await place.copies->close();

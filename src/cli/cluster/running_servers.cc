@@ -14,8 +14,8 @@
 #include "cli/server/ranges.h"
 #include "cli/server/server_commands.h"
 #include "cli/server/variables.h"
+#include "drives/saved_files.h"
 #include "env/text_file.h"
-#include "node/drives/saved_files.h"
 #include "shard/drives/drive_identity.h"
 
 namespace predastore::cli {
@@ -58,15 +58,16 @@ bool shares_root_and_network(const fs::path& process) {
 }
 
 std::string config_file_of(const ServerFlags& flags, const fs::path& working_directory) {
-  if (!flags.config_file.empty()) return node::absolute_path(working_directory / flags.config_file);
+  if (!flags.config_file.empty())
+    return drives::absolute_path(working_directory / flags.config_file);
   for (const std::string& pattern : flags.directories) {
     std::vector<std::string> directories{pattern};
     if (const auto expanded = expand_ranges(pattern, shard::kDrivesMax))
       directories.insert(directories.end(), expanded->begin(), expanded->end());
     for (const std::string& directory : directories) {
-      const fs::path file = working_directory / directory / node::kHomeConfigFile;
+      const fs::path file = working_directory / directory / drives::kHomeConfigFile;
       std::error_code ignored;
-      if (fs::exists(file, ignored)) return node::resolved_path(file);
+      if (fs::exists(file, ignored)) return drives::resolved_path(file);
     }
   }
   return {};

@@ -31,9 +31,9 @@
 #include "cli/installed.h"
 #include "cli/server/variables.h"
 #include "cli/terminal.h"
+#include "drives/saved_files.h"
 #include "env/text_file.h"
 #include "env/utc.h"
-#include "node/drives/saved_files.h"
 
 namespace predastore::cli {
 namespace {
@@ -108,7 +108,7 @@ class Bundle {
   }
 
   void add_log(const std::string& file) {
-    const fs::path path = node::resolved_path(file);
+    const fs::path path = drives::resolved_path(file);
     if (!logs_.insert(path).second) return;
     add("logs/" + archive_name(path.parent_path().filename() / path.filename()), file,
         load_log_tail(file));

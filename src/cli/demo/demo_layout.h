@@ -8,8 +8,8 @@
 #include "cli/s3_client.h"
 #include "config/config.h"
 #include "crypto/certificates.h"
+#include "drives/new_drive.h"
 #include "model/rs_scheme.h"
-#include "node/drives/new_drive.h"
 
 namespace predastore::cli {
 
@@ -64,7 +64,7 @@ Result<DemoLayout> load_demo(const std::string& directory);
 // the first node last. AlreadyExists when there is something in the way.
 Result<void> make_demo(const DemoPlan& plan);
 
-using node::is_unused;
+using drives::is_unused;
 // Makes durable which files are in it.
 Result<void> sync_directory(const std::string& directory);
 // operator.pem and operator.key, where the commands look for them: beside ca.pem.

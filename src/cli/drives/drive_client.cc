@@ -1,9 +1,9 @@
 #include "cli/drives/drive_client.h"
 
 #include "cli/cluster/admin_call.h"
+#include "drives/drive_edit.h"
+#include "drives/saved_files.h"
 #include "env/run_task.h"
-#include "node/drives/drive_edit.h"
-#include "node/drives/saved_files.h"
 
 namespace predastore::cli {
 namespace {
@@ -72,10 +72,10 @@ Result<api::DriveList> DriveClient::send(const admin::DriveCall& call) {
 Result<api::DriveList> DriveClient::edit_locally(const admin::DriveCall& call) {
   auto drives = send({DriveVerb::list});
   if (!drives && call.verb == DriveVerb::remove) return drives;
-  PREDA_TRY(const auto file, node::ConfigFile::load(config_.path));
+  PREDA_TRY(const auto file, drives::ConfigFile::load(config_.path));
   PREDA_TRY(const auto edit,
-            node::plan_drive_edit(file, call, drives ? *drives : api::DriveList{}));
-  PREDA_CHECK(node::rewrite_file(config_.path, file.text, edit.after.text));
+            drives::plan_drive_edit(file, call, drives ? *drives : api::DriveList{}));
+  PREDA_CHECK(drives::rewrite_file(config_.path, file.text, edit.after.text));
   const bool replaces = call.verb == DriveVerb::replace;
   drives = send({DriveVerb::reload, replaces ? edit.place : ""});
   if (drives) {
@@ -89,7 +89,7 @@ Result<api::DriveList> DriveClient::edit_locally(const admin::DriveCall& call) {
                       replaces ? "the node is unreachable. It will use the drive at its next start"
                                : "the configuration file was updated, but the node is unreachable. "
                                  "The change takes effect at its next start");
-  PREDA_CHECK(node::rewrite_file(config_.path, edit.after.text, file.text));
+  PREDA_CHECK(drives::rewrite_file(config_.path, edit.after.text, file.text));
   return make_error(ErrorCode::Conflict, drives.error().detail);
 }
 

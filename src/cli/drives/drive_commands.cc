@@ -13,10 +13,10 @@
 #include "cli/drives/drive_client.h"
 #include "cli/exit_codes.h"
 #include "cli/terminal.h"
-#include "node/drives/drive_edit.h"
-#include "node/drives/mount_points.h"
-#include "node/drives/new_drive.h"
-#include "node/drives/saved_files.h"
+#include "drives/drive_edit.h"
+#include "drives/mount_points.h"
+#include "drives/new_drive.h"
+#include "drives/saved_files.h"
 
 namespace predastore::cli {
 
@@ -68,24 +68,25 @@ void print_drives(admin::api::DriveList all, const DriveCommand& command) {
 }
 
 // Resolves the path as the shell would, and creates a new drive's directory, which may need root.
-Result<std::string> prepare_local_path(const node::ConfigFile& file, const admin::DriveCall& call) {
-  std::string path = node::absolute_path(call.path);
+Result<std::string> prepare_local_path(const drives::ConfigFile& file,
+                                       const admin::DriveCall& call) {
+  std::string path = drives::absolute_path(call.path);
   auto drive = file.find_drive(call.path);
   if (!drive) drive = file.find_drive(path);
-  if (drive && call.verb == DriveVerb::replace && node::is_unused(drive->directory)) {
-    PREDA_CHECK(node::prepare_drive(file.config, drive->directory));
+  if (drive && call.verb == DriveVerb::replace && drives::is_unused(drive->directory)) {
+    PREDA_CHECK(drives::prepare_drive(file.config, drive->directory));
   }
   if (drive) return drive->place;
   if (call.verb != DriveVerb::add) return call.path;
   std::error_code error;
   const bool existed = std::filesystem::exists(path, error);
-  PREDA_CHECK(node::prepare_drive(file.config, call.path));
+  PREDA_CHECK(drives::prepare_drive(file.config, call.path));
   // A typing error cannot be told from a new subdirectory of a mounted disk, so it is not rejected.
-  if (const std::string directory = node::resolved_path(path); !existed)
+  if (const std::string directory = drives::resolved_path(path); !existed)
     fmt::print(stderr,
                "predastore: warning: {0} did not exist and was created on the file system mounted "
                "at {1}. If that is not the intended disk, run `predastore drive remove {0}`\n",
-               directory, node::MountTable::load().mount_point_of(directory).value_or("/"));
+               directory, drives::MountTable::load().mount_point_of(directory).value_or("/"));
   return path;
 }
 
@@ -98,7 +99,7 @@ Result<admin::api::DriveList> wait_for_removal(DriveClient& client, const std::s
     if (drive != nullptr && !drive->leaving)
       return make_error(ErrorCode::Conflict, printable(drive->removal_error.value_or(fmt::format(
                                                  "the removal of {} was cancelled", place))));
-    if (drive == nullptr || node::has_drain_ended(*drive)) {
+    if (drive == nullptr || drives::has_drain_ended(*drive)) {
       auto removed = client.execute({DriveVerb::remove, place});
       if (removed && admin::drive_at(*removed, place) != nullptr) continue;
       const bool may_retry = !removed && removed.error().code == ErrorCode::Conflict &&
@@ -111,7 +112,7 @@ Result<admin::api::DriveList> wait_for_removal(DriveClient& client, const std::s
   }
 }
 
-Result<node::ConfigFile> load_node_config(const DriveCommand& command) {
+Result<drives::ConfigFile> load_node_config(const DriveCommand& command) {
   const ClusterChoice& cluster = command.cluster;
   PREDA_TRY(const ClusterLocation location,
             locate_cluster(cluster.config_file, cluster.directory, LookupOrder::node_first));
@@ -119,7 +120,7 @@ Result<node::ConfigFile> load_node_config(const DriveCommand& command) {
     return make_error(ErrorCode::NotFound,
                       fmt::format("{} is a demo cluster. Select a node with --node or --config",
                                   location.demo_directory));
-  return node::ConfigFile::load(node::resolved_path(location.config_file));
+  return drives::ConfigFile::load(drives::resolved_path(location.config_file));
 }
 
 Result<admin::api::DriveList> run_drive_command(DriveVerb verb, const DriveCommand& command) {

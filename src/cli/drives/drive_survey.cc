@@ -18,7 +18,7 @@ constexpr std::chrono::seconds kDirectoryReadTimeout{20};  // a disk may have to
 
 DirectoryContents read_contents(const std::string& directory) {
   DirectoryContents found;
-  found.path = node::resolved_path(directory);
+  found.path = drives::resolved_path(directory);
   std::error_code error;
   for (std::filesystem::directory_iterator entry{directory, error}, end; !error && entry != end;
        entry.increment(error))
@@ -29,10 +29,10 @@ DirectoryContents read_contents(const std::string& directory) {
     found.problem = fmt::format("cannot read {}: {}", directory, error.message());
     return found;
   }
-  found.identity = node::load_drive_identity(directory);
-  found.map = node::load_drive_map(directory);
-  if (auto saved = node::load_saved_files(directory)) found.saved_files = *std::move(saved);
-  auto home = node::load_home_files(found.path);
+  found.identity = drives::load_drive_identity(directory);
+  found.map = drives::load_drive_map(directory);
+  if (auto saved = drives::load_saved_files(directory)) found.saved_files = *std::move(saved);
+  auto home = drives::load_home_files(found.path);
   if (home) {
     found.home_files = *std::move(home);
   } else if (home.error().code != ErrorCode::NotFound) {
@@ -70,10 +70,10 @@ bool is_known_drive(const DirectoryContents& found, NodeId node, const shard::Dr
 
 }  // namespace
 
-DriveSurvey::DriveSurvey(node::MountTable mounts) : mounts_(std::move(mounts)) {}
+DriveSurvey::DriveSurvey(drives::MountTable mounts) : mounts_(std::move(mounts)) {}
 
 const DirectoryContents& DriveSurvey::at(const std::string& directory) {
-  const auto [entry, is_new] = directories_.try_emplace(node::absolute_path(directory));
+  const auto [entry, is_new] = directories_.try_emplace(drives::absolute_path(directory));
   if (is_new) entry->second = read_contents_in_time(entry->first);
   return entry->second;
 }
@@ -84,8 +84,8 @@ void DriveSurvey::read_all(const node::Config& config) {
 }
 
 // Not cached: reading a directory may trigger an automount.
-node::MountTable DriveSurvey::mounts() const {
-  return mounts_ ? *mounts_ : node::MountTable::load();
+drives::MountTable DriveSurvey::mounts() const {
+  return mounts_ ? *mounts_ : drives::MountTable::load();
 }
 
 const shard::DriveMap* DriveSurvey::newest_map(NodeId node) const {
@@ -126,13 +126,13 @@ std::vector<std::string> DriveSurvey::absent_mounts(const node::Config& config) 
                                  : map == nullptr && data.names.contains("drives.list");
   (has_data ? present : missing).push_back(data.path);
 
-  node::MountTable table = mounts();
+  drives::MountTable table = mounts();
   if (table.mounted.empty()) return {};
   if (map != nullptr) table.expected.insert(map->mount_points.begin(), map->mount_points.end());
   std::vector<std::string> absent;
   for (const std::string& point : table.expected) {
     const auto is_inside = [&point](const std::string& path) {
-      return node::is_beneath(path, point);
+      return drives::is_beneath(path, point);
     };
     if (!table.mounted.contains(point) && std::ranges::any_of(missing, is_inside) &&
         std::ranges::none_of(present, is_inside))
@@ -148,7 +148,7 @@ Result<void> DriveSurvey::check(const node::Config& config) {
   for (const node::DriveEntry& drive : node::drives_of(config)) {
     const DirectoryContents& found = at(drive.directory);
     const auto covers = [&found](const std::string& point) {
-      return node::is_beneath(found.path, point);
+      return drives::is_beneath(found.path, point);
     };
     if (std::ranges::any_of(absent, covers)) continue;
     is_any_mounted = true;
@@ -190,9 +190,9 @@ Result<void> DriveSurvey::check_roles(const node::Config& config) {
   return {};
 }
 
-Result<node::Config> parse_startup_files(const node::StartupFiles& files) {
-  const std::string path = files.home + "/" + node::kHomeConfigFile;
-  node::ConfigCheck check = node::check_config(files.contents.at(node::kHomeConfigFile), path);
+Result<node::Config> parse_startup_files(const drives::StartupFiles& files) {
+  const std::string path = files.home + "/" + drives::kHomeConfigFile;
+  node::ConfigCheck check = node::check_config(files.contents.at(drives::kHomeConfigFile), path);
   if (!check.config) return make_error(ErrorCode::InvalidArgument, check.report(path));
   return *std::move(check.config);
 }

@@ -8,8 +8,8 @@
 
 #include "base/result.h"
 #include "config/config.h"
-#include "node/drives/mount_points.h"
-#include "node/drives/saved_files.h"
+#include "drives/mount_points.h"
+#include "drives/saved_files.h"
 #include "shard/drives/drive_identity.h"
 
 namespace predastore::cli {
@@ -21,8 +21,8 @@ struct DirectoryContents {
   std::set<std::string> names;
   std::optional<shard::DriveIdentity> identity;
   std::optional<shard::DriveMap> map;
-  std::optional<node::StartupFiles> home_files;
-  std::optional<node::StartupFiles> saved_files;
+  std::optional<drives::StartupFiles> home_files;
+  std::optional<drives::StartupFiles> saved_files;
 };
 
 // A read-only view of a node's directories before it starts. Each directory is read once, with a
@@ -30,11 +30,11 @@ struct DirectoryContents {
 class DriveSurvey {
  public:
   DriveSurvey() = default;
-  explicit DriveSurvey(node::MountTable mounts);  // instead of the table of this machine
+  explicit DriveSurvey(drives::MountTable mounts);  // instead of the table of this machine
 
   const DirectoryContents& at(const std::string& directory);
   void read_all(const node::Config& config);  // the drives and the data directory
-  node::MountTable mounts() const;
+  drives::MountTable mounts() const;
 
   // Among the directories that were read so far; null if there is none.
   const shard::DriveMap* newest_map(NodeId node) const;
@@ -51,11 +51,11 @@ class DriveSurvey {
  private:
   Result<void> check_roles(const node::Config& config);
 
-  std::optional<node::MountTable> mounts_;
+  std::optional<drives::MountTable> mounts_;
   std::map<std::string, DirectoryContents> directories_;
 };
 
 // The node that a set of files configures, as if they were in their home directory.
-Result<node::Config> parse_startup_files(const node::StartupFiles& files);
+Result<node::Config> parse_startup_files(const drives::StartupFiles& files);
 
 }  // namespace predastore::cli

@@ -9,10 +9,10 @@
 #include <string>
 #include <utility>
 
+#include "drives/copies/metadata_copies.h"
+#include "drives/unmounted_drive.h"
 #include "env/host.h"
 #include "env/run_task.h"
-#include "node/copies/metadata_copies.h"
-#include "node/drives/unmounted_drive.h"
 
 namespace predastore::cli {
 
@@ -36,12 +36,12 @@ Result<void> check_has_metadata(DriveSurvey& survey, node::Config config) {
   config.absent_mounts = survey.absent_mounts(config);
   ProductionHost host{1};
   // Without a directory, no space reserve is created.
-  node::MakeDrive make_drive = [&host](const std::string& /*directory*/) {
+  drives::MakeDrive make_drive = [&host](const std::string& /*directory*/) {
     return host.make_drive({});
   };
-  make_drive = node::guard_mounts(config, std::move(make_drive));
+  make_drive = drives::guard_mounts(config, std::move(make_drive));
   Result<void> found = run_until_done(
-      host.loop, node::check_metadata_exists(host.environment(), config, std::move(make_drive)));
+      host.loop, drives::check_metadata_exists(host.environment(), config, std::move(make_drive)));
   if (found) return found;
   return make_error(
       found.error().code,

@@ -8,16 +8,16 @@
 #include <utility>
 
 #include "cli/drives/drive_matching.h"
-#include "node/drives/drive_sections.h"
-#include "node/drives/new_drive.h"
+#include "drives/drive_sections.h"
+#include "drives/new_drive.h"
 
 namespace predastore::cli {
 namespace {
 
 // Drives inside the home directory move with it.
 bool is_in_home(const node::Config& config, const std::string& directory) {
-  const std::filesystem::path file{node::absolute_path(config.path)};
-  return node::is_beneath(node::absolute_path(directory), file.parent_path().string());
+  const std::filesystem::path file{drives::absolute_path(config.path)};
+  return drives::is_beneath(drives::absolute_path(directory), file.parent_path().string());
 }
 
 class StartPlanner {
@@ -44,7 +44,7 @@ class StartPlanner {
   }
 
  private:
-  std::string& text() { return plan_.files.contents.at(node::kHomeConfigFile); }
+  std::string& text() { return plan_.files.contents.at(drives::kHomeConfigFile); }
 
   Result<void> parse() {
     PREDA_TRY(config_, parse_startup_files(plan_.files));
@@ -59,7 +59,7 @@ class StartPlanner {
           map || !survey_.at(other).home_files ? map : survey_.at(other + "/data/drives/0").map;
       if (!any || any->node == owner) continue;
       for (const std::string& point : any->mount_points) {
-        if (node::is_beneath(directory, point) && !node::is_beneath(other, point) &&
+        if (drives::is_beneath(directory, point) && !drives::is_beneath(other, point) &&
             !survey_.mounts().mounted.contains(point))
           return true;
       }
@@ -191,17 +191,17 @@ class StartPlanner {
       const bool is_new_path =
           std::ranges::find(expected, path, &ExpectedDirectory::path) == expected.end();
       if (is_new_path && !is_own_drive(path) && survey_.at(path).problem.empty()) {
-        PREDA_CHECK(node::check_new_drive(config_, path));
+        PREDA_CHECK(drives::check_new_drive(config_, path));
       }
     }
     if (!moves.empty()) {
-      PREDA_TRY(text(), node::with_moved_drives(text(), config_, moves));
+      PREDA_TRY(text(), drives::with_moved_drives(text(), config_, moves));
     }
     plan_.files.home = match.paths.front();
     PREDA_CHECK(parse());
     for (const std::string& directory : match.added) {
-      PREDA_CHECK(node::check_new_drive(config_, directory));
-      PREDA_TRY(text(), node::with_drive(text(), config_, directory, 0));
+      PREDA_CHECK(drives::check_new_drive(config_, directory));
+      PREDA_TRY(text(), drives::with_drive(text(), config_, directory, 0));
       PREDA_CHECK(parse());
     }
     plan_.new_drives = match.added;
@@ -212,7 +212,7 @@ class StartPlanner {
     const std::string& home = plan_.files.home;
     plan_.home_problem = survey_.at(home).problem;
     for (const std::string& point : survey_.absent_mounts(config_)) {
-      if (node::is_beneath(home, point)) plan_.home_problem = "nothing is mounted at " + point;
+      if (drives::is_beneath(home, point)) plan_.home_problem = "nothing is mounted at " + point;
     }
     if (!plan_.home_problem.empty() && !plan_.new_drives.empty())
       return make_error(
@@ -231,7 +231,7 @@ class StartPlanner {
                     "found. Mount the missing disks. If they are lost, copy the files of {3}{4} to "
                     "{0}; unless other nodes have the metadata, then run `predastore meta recover` "
                     "or `predastore meta restore --from-drives`",
-                    home, present, total, plan_.saved_on, node::kSavedDirectory));
+                    home, present, total, plan_.saved_on, drives::kSavedDirectory));
   }
 
   DriveSurvey& survey_;
@@ -268,14 +268,14 @@ Result<std::string> with_newest_drives(DriveSurvey& survey, std::string text,
   // The configuration was written after that map if it names a drive that the map does not have.
   for (const node::DriveEntry& drive : config.drives) {
     if (!is_in_home(config, drive.directory) &&
-        !own->drives.contains(node::absolute_path(drive.directory)))
+        !own->drives.contains(drives::absolute_path(drive.directory)))
       return text;
   }
   PREDA_TRY(const node::Config saved, parse_startup_files(*newest->saved_files));
   const bool is_same = std::ranges::equal(saved.drives, config.drives, {}, &node::DriveEntry::place,
                                           &node::DriveEntry::place);
   if (is_same || saved.drives.empty()) return text;
-  return node::with_only_drives(std::move(text), config, saved.drives);
+  return drives::with_only_drives(std::move(text), config, saved.drives);
 }
 
 }  // namespace predastore::cli

@@ -11,7 +11,7 @@
 namespace predastore::cli {
 
 struct StartPlan {
-  node::StartupFiles files;  // with the current paths of the home directory and the drives
+  drives::StartupFiles files;  // with the current paths of the home directory and the drives
   // The drive that the files come from, if the home directory has lost them.
   std::string saved_on;
   std::string home_problem;             // why they cannot be restored there

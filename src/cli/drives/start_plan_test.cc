@@ -8,7 +8,7 @@
 #include <fstream>
 
 #include "cli/joining/first_node.h"
-#include "node/drives/drive_sections.h"
+#include "drives/drive_sections.h"
 
 namespace predastore::cli {
 namespace {
@@ -43,7 +43,7 @@ class StartPlanTest : public ::testing::Test {
   }
   // Writes what a running node keeps on its drives.
   void save(char home) {
-    const node::StartupFiles files = node::load_home_files(at(home)).value();
+    const drives::StartupFiles files = drives::load_home_files(at(home)).value();
     const node::Config config = parse_startup_files(files).value();
     shard::DriveMap map;
     map.node = config.node_id;
@@ -58,19 +58,20 @@ class StartPlanTest : public ::testing::Test {
       fs::create_directories(directory);
       std::ofstream(directory + "/drive.id")
           << shard::encode_drive_identity({config.cluster_id, config.node_id, id, directory});
-      ASSERT_TRUE(node::store_drive_map(map, directory));
-      ASSERT_TRUE(node::is_beneath(directory, files.home) || node::save_files(files, directory));
+      ASSERT_TRUE(drives::store_drive_map(map, directory));
+      ASSERT_TRUE(drives::is_beneath(directory, files.home) ||
+                  drives::save_files(files, directory));
     }
   }
   void add_drive_d() {
     const node::Config config = stored_config();
     const std::string text =
-        node::with_drive(node::load_text(config.path).value(), config, at('d'), 0).value();
+        drives::with_drive(node::load_text(config.path).value(), config, at('d'), 0).value();
     std::ofstream(config.path) << text;
     save('a');
   }
   node::Config stored_config() const {
-    return parse_startup_files(node::load_home_files(at('a')).value()).value();
+    return parse_startup_files(drives::load_home_files(at('a')).value()).value();
   }
   void move(const std::string& from, const std::string& to) {
     for (const char name : from) fs::rename(at(name), at(name) + ".moving");
@@ -94,7 +95,7 @@ class StartPlanTest : public ::testing::Test {
   }
 
   std::string base_;
-  node::MountTable mounts_;
+  drives::MountTable mounts_;
   std::uint64_t generation_ = 0;
   StartPlan plan_;
   std::vector<std::string> absent_;

@@ -16,9 +16,9 @@
 #include "cli/joining/host_check.h"
 #include "cli/joining/new_cluster.h"
 #include "config/console_config.h"
+#include "drives/new_drive.h"
 #include "env/host.h"
 #include "model/rs_scheme.h"
-#include "node/drives/new_drive.h"
 
 namespace predastore::cli {
 namespace {
@@ -40,7 +40,7 @@ Result<void> prepare(const std::string& directory, const std::vector<std::string
   if (!is_unused(directory, expected))
     return make_error(ErrorCode::AlreadyExists,
                       fmt::format("{} is not empty: it has files{}. Use an empty or new directory",
-                                  directory, node::example_of_other_files(directory, expected)));
+                                  directory, drives::example_of_other_files(directory, expected)));
   if (!fs::exists(directory, error)) {
     fs::create_directories(directory, error);
     if (!error) fs::permissions(directory, fs::perms::owner_all, error);

@@ -14,10 +14,10 @@
 #include "cli/exit_codes.h"
 #include "cli/recovery/offline_node.h"
 #include "cli/terminal.h"
+#include "drives/copies/metadata_copies.h"
+#include "drives/new_drive.h"
 #include "env/run_task.h"
 #include "journal/restore/drive_restore.h"
-#include "node/copies/metadata_copies.h"
-#include "node/drives/new_drive.h"
 #include "node/local_node.h"
 #include "telemetry/log.h"
 
@@ -96,7 +96,7 @@ class DriveRestoreCommand {
   Task<Result<void>> verify_and_restore() {
     if (!options_.is_dry_run) {
       PREDA_CO_CHECK(check_user(config_));
-      PREDA_CO_CHECK(node::check_fstab(config_.data_dir));
+      PREDA_CO_CHECK(drives::check_fstab(config_.data_dir));
       PREDA_CO_CHECK(co_await backup::check_no_replica(&env_.files, config_.data_dir));
     }
     PREDA_CO_TRY(const journal::DriveScan scan, co_await node_.open());
@@ -117,7 +117,7 @@ class DriveRestoreCommand {
     if (options_.is_dry_run || !options_.is_confirmed) co_return Result<void>{};
 
     start_stage("restoring");
-    PREDA_CO_TRY(const auto copies, co_await node::ReplacedCopies::open(env_, config_));
+    PREDA_CO_TRY(const auto copies, co_await drives::ReplacedCopies::open(env_, config_));
     const cluster::LocalNode local = node::local_node(config_);
     auto state = co_await restore.restore(*verified, local, kv::open_rocks);
     if (state) {

@@ -9,10 +9,10 @@
 #include "cluster/identity/node_certificate.h"
 #include "cluster/members/members_file.h"
 #include "crypto/key_wrap.h"
+#include "drives/saved_files.h"
 #include "env/text_file.h"
 #include "kms/keyring_provider.h"
 #include "kms/vault_provider.h"
-#include "node/drives/saved_files.h"
 #include "node/listen_address.h"
 #include "shard/drives/drive_identity.h"
 
@@ -146,7 +146,7 @@ Task<Result<crypto::Secret>> OfflineNode::unwrap(journal::WrappedJournalKey key)
   std::vector<std::string> paths{node::keyring_path_of(config_)};
   if (!options_.keyring_file.empty()) paths.insert(paths.begin(), options_.keyring_file);
   for (const journal::LocalDrive& drive : drives_)
-    paths.push_back(drive.directory + node::kSavedDirectory + "/" + node::kKeyringFile);
+    paths.push_back(drive.directory + drives::kSavedDirectory + "/" + node::kKeyringFile);
   std::string problem = paths.front() + " lacks this key";
   for (const std::string& path : paths) {
     const Result<kms::Keyring> keyring = load_keyring_file(path);

@@ -6,10 +6,10 @@
 #include <string_view>
 #include <utility>
 
+#include "drives/mount_points.h"
+#include "drives/new_drive.h"
+#include "drives/saved_files.h"
 #include "model/bucket_name.h"
-#include "node/drives/mount_points.h"
-#include "node/drives/new_drive.h"
-#include "node/drives/saved_files.h"
 #include "telemetry/log.h"
 
 namespace predastore::cli {
@@ -18,7 +18,7 @@ namespace {
 // A directory with one of these names would keep the node from creating the file.
 constexpr auto kNodeFileNames = std::to_array<std::string_view>(
     {"ca.key", "ca.pem", "drive.id", "drives.map", node::kKeyringFile, "node.key", "node.pem",
-     "operator.key", "operator.pem", node::kHomeConfigFile});
+     "operator.key", "operator.pem", drives::kHomeConfigFile});
 
 std::vector<std::string> list_bucket_directories(const ServerSettings& settings,
                                                  const std::string& directory,
@@ -28,7 +28,7 @@ std::vector<std::string> list_bucket_directories(const ServerSettings& settings,
   used_paths.push_back(settings.certs_directory);
   used_paths.push_back(settings.keyring);
   std::erase(used_paths, "");
-  const node::MountTable mounts = node::MountTable::load();
+  const drives::MountTable mounts = drives::MountTable::load();
   std::vector<std::string> names;
   std::error_code error;
   for (std::filesystem::directory_iterator entry{directory, error}, end; !error && entry != end;
@@ -36,12 +36,12 @@ std::vector<std::string> list_bucket_directories(const ServerSettings& settings,
     const std::string path = entry->path();
     std::string name = entry->path().filename();
     const auto contains = [&path](const std::string& used) {
-      return node::is_beneath(node::absolute_path(used), path);
+      return drives::is_beneath(drives::absolute_path(used), path);
     };
     std::error_code ignored;
     if (!is_bucket_name(name) || std::ranges::count(kNodeFileNames, std::string_view{name}) > 0 ||
         std::ranges::any_of(used_paths, contains) ||
-        !std::filesystem::is_directory(entry->symlink_status(ignored)) || !node::is_unused(path))
+        !std::filesystem::is_directory(entry->symlink_status(ignored)) || !drives::is_unused(path))
       continue;
     if (mounts.mounted.contains(path) || mounts.expected.contains(path)) {
       telemetry::log_warn(
@@ -70,9 +70,9 @@ std::vector<std::string> find_bucket_directories(const ServerSettings& settings,
   for (const node::DriveEntry& drive : node::drives_of(config)) used.push_back(drive.directory);
   // The subdirectories of a drive are the node's own.
   const auto is_home = [&home](const std::string& path) {
-    return !path.empty() && node::absolute_path(path) == home;
+    return !path.empty() && drives::absolute_path(path) == home;
   };
-  if (node::is_saved_config(config.path) || std::ranges::any_of(used, is_home)) return {};
+  if (drives::is_saved_config(config.path) || std::ranges::any_of(used, is_home)) return {};
   return list_bucket_directories(settings, home, std::move(used));
 }
 

@@ -14,11 +14,11 @@
 #include "cli/json_output.h"
 #include "cli/server/https_settings.h"
 #include "cli/server/server_settings.h"
+#include "drives/new_drive.h"
 #include "env/host.h"
 #include "env/run_task.h"
 #include "env/sync.h"
 #include "http/client.h"
-#include "node/drives/new_drive.h"
 
 namespace predastore::cli {
 namespace {
@@ -41,7 +41,8 @@ Result<LocalNode> find_local_node(const HealthOptions& options) {
   if (config) {
     if (certificate_file.empty()) certificate_file = config->s3_tls_certificate_file;
     for (const RunningServer& server : find_running_servers().own) {
-      if (!server.certificate_file.empty() && node::is_same_place(server.config_file, config->path))
+      if (!server.certificate_file.empty() &&
+          drives::is_same_place(server.config_file, config->path))
         certificate_file = server.certificate_file;
     }
     return LocalNode{config->s3_address, certificate_file};

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "crypto/certificates.h"
-#include "node/drives/saved_files.h"
+#include "drives/saved_files.h"
 
 namespace predastore::cli {
 namespace {
@@ -24,8 +24,8 @@ Result<void> use_tls_files(const NamedValue& certificate, const NamedValue& key,
   if (const Result<void> usable = crypto::check_pair({certificate_pem, key_pem}); !usable)
     return certificate.invalid(fmt::format("cannot use {} with the key {}: {}", certificate.text,
                                            key.text, usable.error().detail));
-  startup.s3_tls_certificate_file = node::absolute_path(certificate.text);
-  startup.s3_tls_key_file = node::absolute_path(key.text);
+  startup.s3_tls_certificate_file = drives::absolute_path(certificate.text);
+  startup.s3_tls_key_file = drives::absolute_path(key.text);
   return {};
 }
 

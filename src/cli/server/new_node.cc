@@ -16,9 +16,9 @@
 #include "cli/server/config_update.h"
 #include "cli/server/discovery.h"
 #include "cli/server/https_settings.h"
+#include "drives/new_drive.h"
+#include "drives/saved_files.h"
 #include "model/rs_scheme.h"
-#include "node/drives/new_drive.h"
-#include "node/drives/saved_files.h"
 #include "telemetry/log.h"
 
 namespace predastore::cli {
@@ -38,7 +38,7 @@ Result<void> check_writable(const std::string& directory) {
 }
 
 Result<void> check_usable(DriveSurvey& survey, const std::string& directory) {
-  PREDA_CHECK(node::check_fstab(directory));
+  PREDA_CHECK(drives::check_fstab(directory));
   const DirectoryContents& contents = survey.at(directory);
   if (!contents.problem.empty()) return make_error(ErrorCode::Io, contents.problem);
   if (contents.names.contains(".minio.sys"))
@@ -59,7 +59,7 @@ std::vector<std::string> expected_entries(const ServerSettings& settings,
   std::erase_if(buckets,
                 [&](const std::string& name) { return !is_unused(directory + "/" + name); });
   if (settings.certs_directory.empty()) return buckets;
-  const std::filesystem::path certs = node::resolved_path(settings.certs_directory);
+  const std::filesystem::path certs = drives::resolved_path(settings.certs_directory);
   // Never the node's data directory, which may hold the remains of another node.
   const std::string entry = *certs.lexically_relative(directory).begin();
   if (entry != FirstNode{}.data_dir) buckets.push_back(entry);
@@ -73,7 +73,7 @@ Result<void> check_empty(const std::string& directory, const std::vector<std::st
     return make_error(
         ErrorCode::AlreadyExists,
         fmt::format("{} has other files{}, and no predastore.toml. Use an empty or new directory",
-                    directory, node::example_of_other_files(directory, expected)));
+                    directory, drives::example_of_other_files(directory, expected)));
   return check_writable(directory);
 }
 

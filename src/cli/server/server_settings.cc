@@ -18,8 +18,8 @@
 #include "cli/server/https_settings.h"
 #include "cli/server/minio_settings.h"
 #include "cli/server/ranges.h"
+#include "drives/saved_files.h"
 #include "model/bucket_name.h"
-#include "node/drives/saved_files.h"
 #include "shard/drives/drive_identity.h"
 
 namespace predastore::cli {
@@ -261,7 +261,7 @@ Result<void> load_keyring_path(const ServerFlags& flags, Variables& variables,
   std::error_code error;
   if (path.text.ends_with('/') || std::filesystem::is_directory(path.text, error))
     return path.invalid(fmt::format("{} is a directory. Specify a file", path.text));
-  settings.keyring = node::absolute_path(path.text);
+  settings.keyring = drives::absolute_path(path.text);
   return {};
 }
 

@@ -1,4 +1,4 @@
-#include "node/drives/mount_points.h"
+#include "drives/mount_points.h"
 
 #include <mntent.h>
 
@@ -7,7 +7,7 @@
 
 #include "env/text_file.h"
 
-namespace predastore::node {
+namespace predastore::drives {
 namespace {
 
 // `text` has the format of fstab(5).
@@ -70,4 +70,4 @@ std::optional<std::string> unmounted_point(std::string_view path) {
   return unmounted_point(path, read_mount_file("/etc/fstab"), read_mount_file("/proc/self/mounts"));
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::drives

@@ -6,15 +6,15 @@
 #include "base/result.h"
 #include "config/config.h"
 
-namespace predastore::node {
+namespace predastore::drives {
 
 // Whether a directory can be a new drive of a node, looked at before the node hears of it: a
 // configuration that names a foreign directory would keep the node from starting. Makes the
 // directory if it is not there, and gives it to the node's user. Refusals say why: other files, a
 // drive of another node, a mount point without its file system, a place within another drive.
-Result<void> prepare_drive(const Config& config, const std::string& path);
+Result<void> prepare_drive(const node::Config& config, const std::string& path);
 // The same checks, without any change.
-Result<void> check_new_drive(const Config& config, const std::string& path);
+Result<void> check_new_drive(const node::Config& config, const std::string& path);
 // Conflict if the absolute `path` is beneath a mount point of /etc/fstab where nothing is mounted.
 Result<void> check_fstab(const std::string& path);
 
@@ -28,4 +28,4 @@ std::string example_of_other_files(const std::string& directory,
 // Whether both are the same directory, however they are written.
 bool is_same_place(const std::string& left, const std::string& right);
 
-}  // namespace predastore::node
+}  // namespace predastore::drives

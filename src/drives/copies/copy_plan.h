@@ -9,7 +9,7 @@
 #include "raft/copies/copies.h"
 #include "shard/drives/drive_set.h"
 
-namespace predastore::node {
+namespace predastore::drives {
 
 struct CopyFacts {
   std::uint32_t configured = 0;  // metadata.copies. 0: not set; 1: disabled; more: a minimum
@@ -25,4 +25,4 @@ struct CopyFacts {
 // the objects, and determines which drives fail together with the active copy.
 raft::CopyPlan plan_copies(const CopyFacts& facts);
 
-}  // namespace predastore::node
+}  // namespace predastore::drives

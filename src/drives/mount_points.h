@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-namespace predastore::node {
+namespace predastore::drives {
 
 // Paths are absolute and normal.
 struct MountTable {
@@ -30,4 +30,4 @@ std::optional<std::string> unmounted_point(std::string_view path, std::string_vi
 // Of this machine.
 std::optional<std::string> unmounted_point(std::string_view path);
 
-}  // namespace predastore::node
+}  // namespace predastore::drives

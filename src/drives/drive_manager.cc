@@ -1,4 +1,4 @@
-#include "node/drives/drive_manager.h"
+#include "drives/drive_manager.h"
 
 #include <fmt/format.h>
 
@@ -7,13 +7,13 @@
 #include <vector>
 
 #include "base/text.h"
+#include "drives/drive_sections.h"
+#include "drives/drive_upkeep.h"
 #include "model/rs_scheme.h"
-#include "node/drives/drive_sections.h"
-#include "node/drives/drive_upkeep.h"
 #include "ring/ring.h"
 #include "telemetry/log.h"
 
-namespace predastore::node {
+namespace predastore::drives {
 namespace {
 
 using admin::DriveVerb;
@@ -22,12 +22,13 @@ constexpr Duration kRemovalInterval = 1s;
 constexpr Duration kDriveStepTimeout = 15s;
 
 // The active metadata copy cannot move while the node runs.
-Result<void> check_metadata_stays(const Config& running, const Config& wanted) {
-  for (const DriveEntry& drive : drives_of(running)) {
+Result<void> check_metadata_stays(const node::Config& running, const node::Config& wanted) {
+  for (const node::DriveEntry& drive : node::drives_of(running)) {
     if (!running.data_dir.starts_with(drive.directory + "/metadata/")) continue;
-    const bool stays = std::ranges::any_of(drives_of(wanted), [&drive](const DriveEntry& entry) {
-      return entry.directory == drive.directory && !entry.is_leaving;
-    });
+    const bool stays =
+        std::ranges::any_of(node::drives_of(wanted), [&drive](const node::DriveEntry& entry) {
+          return entry.directory == drive.directory && !entry.is_leaving;
+        });
     if (!stays)
       return make_error(
           ErrorCode::Conflict,
@@ -130,7 +131,7 @@ Task<Result<std::string>> DriveManager::change(ConfigFile file, admin::DriveCall
   PREDA_CO_TRY(const DriveEdit edit, co_await on_disk(std::move(plan)));
   std::string replaced;
   const bool replaces = call.verb == DriveVerb::replace || call.verb == DriveVerb::reload;
-  for (const DriveEntry& drive : drives_of(edit.after.config)) {
+  for (const node::DriveEntry& drive : node::drives_of(edit.after.config)) {
     if (replaces && drive.place == edit.place) replaced = drive.directory;
   }
   removal_errors_.erase(edit.place);
@@ -167,7 +168,7 @@ Task<Result<void>> DriveManager::commit(DriveVerb verb, DriveEdit edit, std::str
 
 // Chunks with several shards on this node need as many drives. Otherwise new chunks would lack a
 // shard as soon as the drain starts.
-Task<Result<void>> DriveManager::check_enough_drives(Config wanted) {
+Task<Result<void>> DriveManager::check_enough_drives(node::Config wanted) {
   const std::vector<shard::DriveInfo> drives = parts_.drives.drives();
   std::size_t staying = 0;
   bool is_any_new = false;
@@ -231,4 +232,4 @@ Task<Result<T>> DriveManager::on_disk(std::function<Result<T>()> work) {
       "cannot change drives: a disk of the node timed out. Remove failed drives first");
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::drives

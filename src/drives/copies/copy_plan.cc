@@ -1,10 +1,10 @@
-#include "node/copies/copy_plan.h"
+#include "drives/copies/copy_plan.h"
 
 #include <algorithm>
 
 #include "config/config.h"
 
-namespace predastore::node {
+namespace predastore::drives {
 namespace {
 
 std::size_t wanted_copies(const CopyFacts& facts) {
@@ -12,7 +12,7 @@ std::size_t wanted_copies(const CopyFacts& facts) {
   // Below this level the node can be downgraded to release 0.1.0, which would ignore the copies.
   // Release 0.2.0 reads their records and ends them safely.
   const bool is_automatic = facts.is_voter && facts.level >= feature::kAutomaticCopies;
-  const std::uint32_t derived = is_automatic ? copies_for(facts.rs, facts.drives.size()) : 1;
+  const std::uint32_t derived = is_automatic ? node::copies_for(facts.rs, facts.drives.size()) : 1;
   return std::min<std::size_t>(std::max(derived, facts.configured), facts.drives.size());
 }
 
@@ -49,4 +49,4 @@ raft::CopyPlan plan_copies(const CopyFacts& facts) {
   return plan;
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::drives

@@ -1,4 +1,4 @@
-#include "node/drives/drive_router.h"
+#include "drives/drive_router.h"
 
 #include <fmt/format.h>
 
@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
-#include "node/drives/drive_manager.h"
+#include "drives/drive_manager.h"
 
-namespace predastore::node {
+namespace predastore::drives {
 
 struct DriveCallMessage {
   std::uint32_t verb = 0;
@@ -70,4 +70,4 @@ Task<void> DriveRouter::answer(rpc::Call call) {
   }
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::drives

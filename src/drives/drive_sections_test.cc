@@ -1,11 +1,11 @@
-#include "node/drives/drive_sections.h"
+#include "drives/drive_sections.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "node/drives/drive_edit.h"
+#include "drives/drive_edit.h"
 
-namespace predastore::node {
+namespace predastore::drives {
 namespace {
 
 using ::testing::HasSubstr;
@@ -37,15 +37,15 @@ data_dir = "/data"
   return text + end;
 }
 
-Config config_of(const std::string& text) {
-  ConfigCheck check = check_config(text, "/etc/p.toml");
+node::Config config_of(const std::string& text) {
+  node::ConfigCheck check = node::check_config(text, "/etc/p.toml");
   EXPECT_TRUE(check.config) << check.report("/etc/p.toml");
-  return check.config.value_or(Config{});
+  return check.config.value_or(node::Config{});
 }
 
 std::vector<std::string> directories(const std::string& text) {
   std::vector<std::string> all;
-  for (const DriveEntry& drive : drives_of(config_of(text)))
+  for (const node::DriveEntry& drive : node::drives_of(config_of(text)))
     all.push_back(drive.directory + (drive.is_leaving ? " leaves" : ""));
   return all;
 }
@@ -85,7 +85,7 @@ TEST(DriveSections, a_drive_leaves_and_goes_and_all_else_stays) {
 
 TEST(DriveSections, drives_beside_the_file_are_named_from_there) {
   const std::string text = file("", "");
-  Config config = config_of(text);
+  node::Config config = config_of(text);
   config.path = "/data/predastore.toml";
   EXPECT_THAT(with_sections(text, config).value(), HasSubstr("path = \"drives/0\""));
 }
@@ -132,13 +132,14 @@ TEST(DriveEdits, sections_preserve_the_directories_however_the_file_is_named) {
     for (const char* const data : {"/data", "data", "../data"}) {
       std::string text = file("", "");
       text.replace(text.find("/data"), 5, data);
-      const Config before = ConfigFile::parse(text, path).value().config;
-      const Config after =
+      const node::Config before = ConfigFile::parse(text, path).value().config;
+      const node::Config after =
           ConfigFile::parse(with_sections(text, before).value(), path).value().config;
-      EXPECT_EQ(after.drives.at(0).directory, drives_of(before).at(0).directory) << path << data;
+      EXPECT_EQ(after.drives.at(0).directory, node::drives_of(before).at(0).directory)
+          << path << data;
     }
   }
 }
 
 }  // namespace
-}  // namespace predastore::node
+}  // namespace predastore::drives

@@ -8,16 +8,16 @@
 #include "config/config.h"
 #include "env/drive_access.h"
 
-namespace predastore::node {
+namespace predastore::drives {
 
 // Io if `directory` is beneath one of Config::absent_mounts and that disk is still not mounted.
-Result<void> check_mounted(const Config& config, const std::string& directory);
+Result<void> check_mounted(const node::Config& config, const std::string& directory);
 
 // An empty directory name stands for storage.data_dir.
 using DriveFactory = std::function<std::shared_ptr<DriveAccess>(const std::string& directory)>;
 
 // Wraps `factory` so that every file operation fails on a drive that check_mounted() rejects. The
 // drive then counts as failed, and nothing is written to the file system beneath its mount point.
-DriveFactory guard_mounts(const Config& config, DriveFactory factory);
+DriveFactory guard_mounts(const node::Config& config, DriveFactory factory);
 
-}  // namespace predastore::node
+}  // namespace predastore::drives

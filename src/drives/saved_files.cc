@@ -1,4 +1,4 @@
-#include "node/drives/saved_files.h"
+#include "drives/saved_files.h"
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -13,7 +13,7 @@
 #include <system_error>
 #include <utility>
 
-namespace predastore::node {
+namespace predastore::drives {
 namespace {
 
 constexpr const char* kHomePathFile = "home";
@@ -226,4 +226,4 @@ std::string resolved_path(const std::string& path) {
   return absolute_path(error ? path : resolved.string());
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::drives

@@ -9,7 +9,7 @@
 #include "meta/state/state_machine.h"
 #include "rpc/rpc.h"
 
-namespace predastore::node {
+namespace predastore::drives {
 
 class DriveManager;
 
@@ -34,4 +34,4 @@ class DriveRouter {
   Parts parts_;
 };
 
-}  // namespace predastore::node
+}  // namespace predastore::drives

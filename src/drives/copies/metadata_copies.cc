@@ -1,4 +1,4 @@
-#include "node/copies/metadata_copies.h"
+#include "drives/copies/metadata_copies.h"
 
 #include <fmt/format.h>
 #include <unistd.h>
@@ -13,7 +13,7 @@
 #include "raft/copies/copy_choice.h"
 #include "telemetry/log.h"
 
-namespace predastore::node {
+namespace predastore::drives {
 namespace {
 
 using Drives = std::vector<std::shared_ptr<raft::CopyDrive>>;
@@ -26,16 +26,16 @@ enum class SearchMode : std::uint8_t { start, recovery, dry_run };
   ::_exit(1);
 }
 
-Drives open_drives(Environment env, const Config& config, const MakeDrive& make_drive) {
+Drives open_drives(Environment env, const node::Config& config, const MakeDrive& make_drive) {
   Drives drives;
-  for (const DriveEntry& entry : drives_of(config)) {
+  for (const node::DriveEntry& entry : node::drives_of(config)) {
     auto access = make_drive ? make_drive(entry.directory) : nullptr;
     drives.push_back(std::make_shared<raft::CopyDrive>(env, entry.directory, std::move(access)));
   }
   return drives;
 }
 
-Task<Result<MetadataPlace>> find(Environment env, Config config, MakeDrive make_drive,
+Task<Result<MetadataPlace>> find(Environment env, node::Config config, MakeDrive make_drive,
                                  std::function<void(const std::string&)> on_left, SearchMode mode) {
   MetadataPlace place;
   place.config = config;
@@ -70,7 +70,7 @@ Task<Result<MetadataPlace>> find(Environment env, Config config, MakeDrive make_
   place.copies = std::move(chosen->copies);
   if (chosen->data_dir == config.data_dir) co_return std::move(place);
   // The drives stay where they are, wherever the metadata goes.
-  place.config.drives = drives_of(config);
+  place.config.drives = node::drives_of(config);
   place.config.data_dir = chosen->data_dir;
   co_return std::move(place);
 }
@@ -97,24 +97,26 @@ Task<Result<void>> refuse_newest(Environment env, std::string data_dir,
 
 }  // namespace
 
-Task<Result<MetadataPlace>> find_metadata(Environment env, Config config, MakeDrive make_drive,
+Task<Result<MetadataPlace>> find_metadata(Environment env, node::Config config,
+                                          MakeDrive make_drive,
                                           std::function<void(const std::string&)> on_left) {
   co_return co_await find(env, std::move(config), std::move(make_drive), std::move(on_left),
                           SearchMode::start);
 }
 
-Task<Result<void>> check_metadata_exists(Environment env, Config config, MakeDrive make_drive) {
+Task<Result<void>> check_metadata_exists(Environment env, node::Config config,
+                                         MakeDrive make_drive) {
   const auto found =
       co_await find(env, std::move(config), std::move(make_drive), nullptr, SearchMode::dry_run);
   if (!found) co_return found.error();
   co_return Result<void>{};
 }
 
-Task<Result<MetadataPlace>> find_what_is_left(Environment env, Config config) {
+Task<Result<MetadataPlace>> find_what_is_left(Environment env, node::Config config) {
   co_return co_await find(env, std::move(config), {}, {}, SearchMode::recovery);
 }
 
-Task<Result<raft::CopiesReport>> verify_metadata_copies(Environment env, Config config) {
+Task<Result<raft::CopiesReport>> verify_metadata_copies(Environment env, node::Config config) {
   const auto home = std::make_shared<raft::CopyDrive>(env, config.data_dir, nullptr);
   raft::CopyRecords records{env, config.cluster_id, config.node_id, open_drives(env, config, {})};
   const raft::LogLocator locate_log = cluster::raft_directory_of;
@@ -127,7 +129,8 @@ Task<Result<raft::CopiesReport>> verify_metadata_copies(Environment env, Config 
   co_return report;
 }
 
-Task<Result<std::unique_ptr<ReplacedCopies>>> ReplacedCopies::open(Environment env, Config config) {
+Task<Result<std::unique_ptr<ReplacedCopies>>> ReplacedCopies::open(Environment env,
+                                                                   node::Config config) {
   std::unique_ptr<ReplacedCopies> copies{new ReplacedCopies{env}};
   copies->records_ = std::make_unique<raft::CopyRecords>(env, config.cluster_id, config.node_id,
                                                          open_drives(env, config, {}));
@@ -151,4 +154,4 @@ Task<void> ReplacedCopies::close() {
   records_.reset();
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::drives

@@ -2,7 +2,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "node/drives/mount_points.h"
+#include "drives/mount_points.h"
 
 // Any text as either file: no crash, and what is found is a directory above the path.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -10,7 +10,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   constexpr std::string_view kPath = "/srv/drive1/data";
   const std::size_t middle = size / 2;
   const auto found =
-      predastore::node::unmounted_point(kPath, text.substr(0, middle), text.substr(middle));
+      predastore::drives::unmounted_point(kPath, text.substr(0, middle), text.substr(middle));
   if (found && !kPath.starts_with(*found)) __builtin_trap();
   return 0;
 }

@@ -1,4 +1,4 @@
-#include "node/drives/new_drive.h"
+#include "drives/new_drive.h"
 
 #include <fmt/format.h>
 #include <sys/stat.h>
@@ -11,11 +11,11 @@
 #include <filesystem>
 
 #include "base/text.h"
-#include "node/drives/mount_points.h"
-#include "node/drives/saved_files.h"
+#include "drives/mount_points.h"
+#include "drives/saved_files.h"
 #include "shard/drives/drive_identity.h"
 
-namespace predastore::node {
+namespace predastore::drives {
 namespace {
 
 namespace fs = std::filesystem;
@@ -25,7 +25,7 @@ bool is_within(const fs::path& path, const fs::path& directory) {
   return !relative.empty() && *relative.begin() != "..";
 }
 
-Result<void> check_identity(const Config& config, const std::string& path) {
+Result<void> check_identity(const node::Config& config, const std::string& path) {
   PREDA_TRY(const std::string text, load_text(path + "/drive.id"));
   const auto identity = shard::decode_drive_identity(text);
   if (!identity)
@@ -41,7 +41,7 @@ Result<void> check_identity(const Config& config, const std::string& path) {
 }
 
 // The service does not run as root, who adds drives.
-Result<void> give_to_node(const Config& config, const std::string& path) {
+Result<void> give_to_node(const node::Config& config, const std::string& path) {
   struct stat owner{};
   struct stat now{};
   if (::geteuid() != 0 || ::stat(config.data_dir.c_str(), &owner) != 0) return {};
@@ -95,10 +95,10 @@ Result<void> check_fstab(const std::string& path) {
   return {};
 }
 
-Result<void> check_new_drive(const Config& config, const std::string& path) {
+Result<void> check_new_drive(const node::Config& config, const std::string& path) {
   const fs::path place = resolved_path(path);
   PREDA_CHECK(check_fstab(place.string()));
-  for (const DriveEntry& drive : drives_of(config)) {
+  for (const node::DriveEntry& drive : node::drives_of(config)) {
     const fs::path other = resolved_path(drive.directory);
     if (place != other && is_within(place, other))
       return make_error(ErrorCode::Conflict,
@@ -115,7 +115,7 @@ Result<void> check_new_drive(const Config& config, const std::string& path) {
   return {};
 }
 
-Result<void> prepare_drive(const Config& config, const std::string& path) {
+Result<void> prepare_drive(const node::Config& config, const std::string& path) {
   PREDA_CHECK(check_new_drive(config, path));
   const fs::path place = resolved_path(path);
   std::error_code error;
@@ -126,4 +126,4 @@ Result<void> prepare_drive(const Config& config, const std::string& path) {
   return give_to_node(config, place.string());
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::drives

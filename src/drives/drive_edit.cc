@@ -1,4 +1,4 @@
-#include "node/drives/drive_edit.h"
+#include "drives/drive_edit.h"
 
 #include <fmt/format.h>
 #include <unistd.h>
@@ -9,27 +9,27 @@
 #include <utility>
 #include <vector>
 
-#include "node/drives/drive_sections.h"
-#include "node/drives/new_drive.h"
-#include "node/drives/saved_files.h"
+#include "drives/drive_sections.h"
+#include "drives/new_drive.h"
+#include "drives/saved_files.h"
 
-namespace predastore::node {
+namespace predastore::drives {
 namespace {
 
 // An edit can change the spelling of a drive, because numbered drives get sections first.
 Result<DriveEdit> edit_to(const ConfigFile& file, Result<std::string> text,
-                          const DriveEntry& drive) {
+                          const node::DriveEntry& drive) {
   if (!text) return text.error();
   PREDA_TRY(ConfigFile after, ConfigFile::parse(*std::move(text), file.config.path));
   DriveEdit edit{file, std::move(after), drive.place};
-  for (const DriveEntry& entry : edit.after.config.drives) {
+  for (const node::DriveEntry& entry : edit.after.config.drives) {
     if (absolute_path(entry.directory) == absolute_path(drive.directory)) edit.place = entry.place;
   }
   return edit;
 }
 
 // The server never creates the directory: a remote caller cannot see on which disk it would be.
-Result<void> check_usable(const Config& config, const std::string& path) {
+Result<void> check_usable(const node::Config& config, const std::string& path) {
   if (::access(path.c_str(), R_OK | W_OK) == 0) return check_new_drive(config, path);
   const std::string reason = std::generic_category().message(errno);
   return make_error(ErrorCode::Conflict,
@@ -54,10 +54,10 @@ Result<DriveEdit> plan_addition(const ConfigFile& file, const admin::DriveCall& 
   return edit_to(file, with_drive(file.text, file.config, path, call.capacity_bytes), {path, path});
 }
 
-Result<DriveEdit> plan_removal(const ConfigFile& file, const DriveEntry& drive,
+Result<DriveEdit> plan_removal(const ConfigFile& file, const node::DriveEntry& drive,
                                const admin::api::Drive* running) {
   const auto& [text, config] = file;
-  if (drives_of(config).size() == 1)
+  if (node::drives_of(config).size() == 1)
     return make_error(ErrorCode::Conflict, "the node has no other drive. Add one first");
   const bool is_dead = running == nullptr || running->state == "failed";
   if (!is_dead && !(running->leaving && has_drain_ended(*running)))
@@ -78,18 +78,18 @@ Result<ConfigFile> ConfigFile::load(const std::string& path) {
 }
 
 Result<ConfigFile> ConfigFile::parse(std::string text, const std::string& path) {
-  ConfigCheck check = check_config(text, path);
+  node::ConfigCheck check = node::check_config(text, path);
   if (!check.config) return make_error(ErrorCode::InvalidArgument, check.report(path));
   return ConfigFile{std::move(text), *std::move(check.config)};
 }
 
 // Spellings are compared first, because resolving a path on a failed disk can hang.
-Result<DriveEntry> ConfigFile::find_drive(const std::string& path) const {
-  const std::vector<DriveEntry> drives = drives_of(config);
-  for (const DriveEntry& drive : drives) {
+Result<node::DriveEntry> ConfigFile::find_drive(const std::string& path) const {
+  const std::vector<node::DriveEntry> drives = node::drives_of(config);
+  for (const node::DriveEntry& drive : drives) {
     if (drive.place == path) return drive;
   }
-  for (const DriveEntry& drive : drives) {
+  for (const node::DriveEntry& drive : drives) {
     if (path.starts_with('/') && is_same_place(drive.directory, path)) return drive;
   }
   return make_error(ErrorCode::NotFound, fmt::format("{} has no drive {}", config.path, path));
@@ -104,7 +104,7 @@ Result<DriveEdit> plan_drive_edit(const ConfigFile& file, const admin::DriveCall
     return make_error(ErrorCode::InvalidArgument,
                       "the drive path is empty or contains a control character");
   if (call.verb == DriveVerb::add) return plan_addition(file, call, running);
-  PREDA_TRY(const DriveEntry drive, file.find_drive(call.path));
+  PREDA_TRY(const node::DriveEntry drive, file.find_drive(call.path));
   if (call.verb == DriveVerb::remove)
     return plan_removal(file, drive, admin::drive_at(running, drive.place));
   // DriveSet decides whether a directory with files is a drive of this node.
@@ -119,4 +119,4 @@ bool has_drain_ended(const admin::api::Drive& drive) {
   return drive.state == "failed" || drive.live_bytes == 0 || !drive.obstacle.empty();
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::drives

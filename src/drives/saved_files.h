@@ -10,7 +10,7 @@
 
 // The files that a node needs to start, and their copies on its drives. The home directory of a
 // node is the one that contains its predastore.toml. File access is blocking.
-namespace predastore::node {
+namespace predastore::drives {
 
 inline constexpr const char* kHomeConfigFile = "predastore.toml";
 inline constexpr const char* kSavedDirectory = "/metadata/node";  // beneath a drive
@@ -52,4 +52,4 @@ Result<void> store_drive_map(const shard::DriveMap& map, const std::string& dire
 std::string absolute_path(const std::string& path);  // normal, without a trailing slash
 std::string resolved_path(const std::string& path);  // also follows the links that are readable
 
-}  // namespace predastore::node
+}  // namespace predastore::drives

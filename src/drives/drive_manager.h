@@ -6,22 +6,22 @@
 #include <set>
 #include <string>
 
+#include "drives/drive_edit.h"
+#include "drives/node_saver.h"
+#include "drives/unmounted_drive.h"
 #include "env/periodic_task.h"
 #include "meta/meta_service.h"
-#include "node/drives/drive_edit.h"
-#include "node/drives/node_saver.h"
-#include "node/drives/unmounted_drive.h"
 #include "raft/copies/copies.h"
 #include "repair/drives/drive_balance.h"
 
-namespace predastore::node {
+namespace predastore::drives {
 
 // Adds, replaces and removes the drives of this node, one change at a time. The periodic task
 // finishes removals. They are recorded in the configuration file, so they survive a restart.
 class DriveManager final : public PeriodicTask {
  public:
   struct Parts {
-    const Config& config;
+    const node::Config& config;
     shard::DriveSet& drives;
     meta::MetaService& meta;
     std::function<RsConfig()> bucket_rs;  // of new buckets
@@ -42,7 +42,7 @@ class DriveManager final : public PeriodicTask {
   Task<Result<void>> finish_removal(admin::api::Drive drive);
   Task<Result<std::string>> change(ConfigFile file, admin::DriveCall call);
   Task<Result<void>> commit(admin::DriveVerb verb, DriveEdit edit, std::string replaced);
-  Task<Result<void>> check_enough_drives(Config wanted);
+  Task<Result<void>> check_enough_drives(node::Config wanted);
   Task<Result<ConfigFile>> load_file();
   Task<Result<void>> store_file(const ConfigFile& from, const ConfigFile& to);
   template <class T>
@@ -57,4 +57,4 @@ class DriveManager final : public PeriodicTask {
   std::map<std::string, std::string> removal_errors_;  // by place
 };
 
-}  // namespace predastore::node
+}  // namespace predastore::drives

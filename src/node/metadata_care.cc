@@ -1,4 +1,4 @@
-#include "node/drives/metadata_care.h"
+#include "node/metadata_care.h"
 
 #include <unistd.h>
 

@@ -1,4 +1,4 @@
-#include "node/drives/unmounted_drive.h"
+#include "drives/unmounted_drive.h"
 
 #include <fmt/format.h>
 
@@ -6,10 +6,10 @@
 #include <utility>
 #include <vector>
 
-#include "node/drives/mount_points.h"
-#include "node/drives/saved_files.h"
+#include "drives/mount_points.h"
+#include "drives/saved_files.h"
 
-namespace predastore::node {
+namespace predastore::drives {
 namespace {
 
 class UnmountedFiles final : public FileSystem {
@@ -47,7 +47,7 @@ class UnmountedDrive final : public DriveAccess {
 
 }  // namespace
 
-Result<void> check_mounted(const Config& config, const std::string& directory) {
+Result<void> check_mounted(const node::Config& config, const std::string& directory) {
   for (const std::string& point : config.absent_mounts) {
     if (is_beneath(resolved_path(directory), point) && !MountTable::load().mounted.contains(point))
       return make_error(ErrorCode::Io,
@@ -58,7 +58,7 @@ Result<void> check_mounted(const Config& config, const std::string& directory) {
   return {};
 }
 
-DriveFactory guard_mounts(const Config& config, DriveFactory factory) {
+DriveFactory guard_mounts(const node::Config& config, DriveFactory factory) {
   if (!factory || config.absent_mounts.empty()) return factory;
   return [config, inner = std::move(factory)](
              const std::string& directory) -> std::shared_ptr<DriveAccess> {
@@ -68,4 +68,4 @@ DriveFactory guard_mounts(const Config& config, DriveFactory factory) {
   };
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::drives

@@ -2,9 +2,9 @@
 #include <optional>
 
 #include "base/text.h"
-#include "node/copies/copy_plan.h"
-#include "node/drives/drive_upkeep.h"
-#include "node/drives/unmounted_drive.h"
+#include "drives/copies/copy_plan.h"
+#include "drives/drive_upkeep.h"
+#include "drives/unmounted_drive.h"
 #include "node/node.h"
 #include "node/node_parts.h"
 #include "shard/drives/move_room.h"
@@ -53,7 +53,7 @@ Task<Result<void>> Node::open_drives() {
   shard::DriveSetOptions options;
   options.list_path = drive_list_of(config());
   options.has_metadata_copies = options_.copies && config().metadata.copies > 1;
-  options.drives = drive_parts_of(config());
+  options.drives = drives::drive_parts_of(config());
   options.store.cluster = config().cluster_id;
   options.store.node = config().node_id;
   options.store.near_full_share = config().near_full_percent / 100.0;
@@ -63,9 +63,9 @@ Task<Result<void>> Node::open_drives() {
   options.memory_limit_bytes = options_.memory_limit_bytes;
   options.store.direct_io = options_.direct_io;
   options.store.open_files_max = options_.shard_files_open_max;
-  set_upkeep(options.store, config().upkeep);
+  drives::set_upkeep(options.store, config().upkeep);
   options.give_up_after = options_.drive_give_up_after;
-  options.make_access = guard_mounts(config(), options_.make_drive);
+  options.make_access = drives::guard_mounts(config(), options_.make_drive);
   options.store.open_index = options_.open_kv;
   options.store.on_damage = [this](const shard::Damage& damage) {
     telemetry::log_warn("found damaged data on a drive", {{"drive", to_hex(damage.drive.span())},
@@ -78,7 +78,7 @@ Task<Result<void>> Node::open_drives() {
     return parts_->repairer != nullptr && parts_->repairer->reports_waiting() == 0;
   };
   PREDA_CO_TRY(parts_->drives, co_await shard::DriveSet::open(env_, std::move(options)));
-  parts_->saver = std::make_unique<NodeSaver>(metadata_env_, config(), *parts_->drives);
+  parts_->saver = std::make_unique<drives::NodeSaver>(metadata_env_, config(), *parts_->drives);
   parts_->gate = std::make_unique<shard::GatedShards>(*parts_->drives);
   parts_->shard_server = std::make_unique<shard::ShardServer>(env_, *parts_->gate);
   parts_->shard_server->attach(parts_->server);
@@ -104,31 +104,32 @@ void Node::open_drive_tasks() {
   balance.load = [this] { return parts_->meter.load(); };
   parts_->balance = std::make_unique<repair::DriveBalance>(env_, std::move(balance), *parts_->meta,
                                                            *parts_->drives);
-  const DriveManager::Parts parts{config(),
-                                  drives(),
-                                  meta(),
-                                  [this] { return rs(); },
-                                  *parts_->balance,
-                                  *parts_->saver,
-                                  options_.copies.get(),
-                                  options_.make_drive};
-  parts_->drive_manager = std::make_unique<DriveManager>(env_, parts);
-  const DriveRouter::Parts router{config().node_name,     state(),       registry(), parts_->peers,
-                                  *parts_->drive_manager, parts_->client};
-  parts_->drive_router = std::make_unique<DriveRouter>(env_.clock, router);
+  const drives::DriveManager::Parts parts{config(),
+                                          drives(),
+                                          meta(),
+                                          [this] { return rs(); },
+                                          *parts_->balance,
+                                          *parts_->saver,
+                                          options_.copies.get(),
+                                          options_.make_drive};
+  parts_->drive_manager = std::make_unique<drives::DriveManager>(env_, parts);
+  const drives::DriveRouter::Parts router{
+      config().node_name,     state(),       registry(), parts_->peers,
+      *parts_->drive_manager, parts_->client};
+  parts_->drive_router = std::make_unique<drives::DriveRouter>(env_.clock, router);
   parts_->server.handle(rpc::MessageType::drive_call,
                         [this](rpc::Call call) { return drive_router().answer(std::move(call)); });
 }
 
 const repair::DriveBalance& Node::balance() const { return *parts_->balance; }
-DriveRouter& Node::drive_router() { return *parts_->drive_router; }
+drives::DriveRouter& Node::drive_router() { return *parts_->drive_router; }
 
 // Makes the copies follow the node's drives and erasure coding scheme until Copies::close().
 Task<void> Node::follow_drives() {
   const auto space = co_await metadata_env_.files.space(config().data_dir);
   const std::uint64_t file_system = space ? space->file_system : 0;
   options_.copies->follow([this, file_system] {
-    CopyFacts facts;
+    drives::CopyFacts facts;
     facts.configured = config().metadata.copies;
     facts.rs = rs();
     facts.level = state().feature_level();
@@ -136,7 +137,7 @@ Task<void> Node::follow_drives() {
     facts.data_dir = config().data_dir;
     facts.file_system = file_system;
     facts.drives = drives().drives();
-    return plan_copies(facts);
+    return drives::plan_copies(facts);
   });
 }
 

@@ -8,13 +8,13 @@
 #include <vector>
 
 #include "config/config.h"
+#include "drives/saved_files.h"
 #include "env/environment.h"
 #include "env/periodic_task.h"
 #include "env/sync.h"
-#include "node/drives/saved_files.h"
 #include "shard/drives/drive_set.h"
 
-namespace predastore::node {
+namespace predastore::drives {
 
 // Keeps the drive map, the configuration and the keys current on every working drive, so that the
 // node can start without any one of them. Writes only to drives that the node has claimed. Saves at
@@ -23,7 +23,7 @@ namespace predastore::node {
 class NodeSaver final : public PeriodicTask {
  public:
   // `env` has the threads of the data directory. `config` and `drives` outlive this.
-  NodeSaver(Environment env, const Config& config, shard::DriveSet& drives);
+  NodeSaver(Environment env, const node::Config& config, shard::DriveSet& drives);
 
   bool is_enabled() const override { return config_.is_saved_on_drives; }
   // Returns when the drives are current, or after a few seconds if a drive is slow.
@@ -45,7 +45,7 @@ class NodeSaver final : public PeriodicTask {
   Task<void> erase_from_removed_drives();
 
   Environment env_;
-  const Config& config_;
+  const node::Config& config_;
   shard::DriveSet& drives_;
   Signal saved_;
   std::vector<Target> key_holders_;  // the drives that the last pass saved the keys on
@@ -53,4 +53,4 @@ class NodeSaver final : public PeriodicTask {
   std::uint64_t completed_ = 0;
 };
 
-}  // namespace predastore::node
+}  // namespace predastore::drives

@@ -1,14 +1,14 @@
-#include "node/drives/node_saver.h"
+#include "drives/node_saver.h"
 
 #include <filesystem>
 #include <map>
 #include <utility>
 
 #include "digest/crc.h"
-#include "node/drives/mount_points.h"
+#include "drives/mount_points.h"
 #include "telemetry/log.h"
 
-namespace predastore::node {
+namespace predastore::drives {
 namespace {
 
 constexpr Duration kSaveInterval = 60s;
@@ -34,7 +34,8 @@ std::uint64_t startup_checksum(const StartupFiles& files) {
 }
 
 // `locations` are those that could be read. The others keep their last known id and mount point.
-shard::DriveMap next_drive_map(const Config& config, const std::vector<shard::DriveInfo>& drives,
+shard::DriveMap next_drive_map(const node::Config& config,
+                               const std::vector<shard::DriveInfo>& drives,
                                const std::map<std::string, StoredLocation>& locations,
                                const std::optional<StartupFiles>& files) {
   shard::DriveMap last;
@@ -63,7 +64,7 @@ shard::DriveMap next_drive_map(const Config& config, const std::vector<shard::Dr
 
 }  // namespace
 
-NodeSaver::NodeSaver(Environment env, const Config& config, shard::DriveSet& drives)
+NodeSaver::NodeSaver(Environment env, const node::Config& config, shard::DriveSet& drives)
     : PeriodicTask(env.clock, {"save-configuration", kSaveInterval, true}),
       env_(env),
       config_(config),
@@ -117,7 +118,8 @@ Task<std::optional<StartupFiles>> NodeSaver::load_files() {
   auto load = [home = path.parent_path().string()] { return load_home_files(home); };
   auto files = co_await run_blocking(env_.blocking, std::move(load));
   if (!files) co_return result;
-  const ConfigCheck check = check_config(files->contents.at(kHomeConfigFile), config_.path);
+  const node::ConfigCheck check =
+      node::check_config(files->contents.at(kHomeConfigFile), config_.path);
   if (check.config && check.config->node_id == config_.node_id) result = *std::move(files);
   co_return result;
 }
@@ -187,4 +189,4 @@ Task<void> NodeSaver::erase_from_removed_drives() {
   }
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::drives

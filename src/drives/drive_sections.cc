@@ -1,4 +1,4 @@
-#include "node/drives/drive_sections.h"
+#include "drives/drive_sections.h"
 
 #include <fmt/format.h>
 
@@ -7,9 +7,9 @@
 #include <utility>
 #include <vector>
 
-#include "node/drives/saved_files.h"
+#include "drives/saved_files.h"
 
-namespace predastore::node {
+namespace predastore::drives {
 namespace {
 
 namespace fs = std::filesystem;
@@ -66,17 +66,17 @@ std::size_t end_of_section(const Lines& lines, std::size_t header) {
 }
 
 // The header of the drive's section: the sections are in the order of the configuration's drives.
-Result<std::size_t> find_section(const Lines& lines, const Config& config,
+Result<std::size_t> find_section(const Lines& lines, const node::Config& config,
                                  const std::string& directory) {
   std::vector<std::size_t> headers;
   for (std::size_t i = 0; i < lines.size(); ++i) {
     if (header_of(lines[i]) == "[[drive]]") headers.push_back(i);
   }
-  const std::vector<DriveEntry> drives = drives_of(config);
+  const std::vector<node::DriveEntry> drives = node::drives_of(config);
   if (headers.size() != drives.size())
     return make_error(ErrorCode::InvalidArgument,
                       "the drives in " + config.path + " are not in separate [[drive]] sections");
-  const auto found = std::ranges::find(drives, directory, &DriveEntry::directory);
+  const auto found = std::ranges::find(drives, directory, &node::DriveEntry::directory);
   if (found == drives.end())
     return make_error(
         ErrorCode::NotFound,
@@ -99,8 +99,8 @@ std::string section_of(const std::string& path, std::uint64_t capacity_bytes) {
   return section;
 }
 
-Result<std::string> checked(std::string text, const Config& config) {
-  const ConfigCheck check = check_config(text, config.path);
+Result<std::string> checked(std::string text, const node::Config& config) {
+  const node::ConfigCheck check = node::check_config(text, config.path);
   if (!check.config) return make_error(ErrorCode::InvalidArgument, check.report(config.path));
   return text;
 }
@@ -127,24 +127,24 @@ void drop_counts(Lines& lines) {
 
 }  // namespace
 
-Result<std::string> with_sections(std::string text, const Config& config) {
+Result<std::string> with_sections(std::string text, const node::Config& config) {
   if (!config.drives.empty()) return text;
   Lines lines = lines_of(text);
   drop_counts(lines);
   std::string sections;
-  for (const DriveEntry& drive : drives_of(config))
+  for (const node::DriveEntry& drive : node::drives_of(config))
     sections += section_of(beside(config.path, drive.directory), drive.capacity_bytes);
   return checked(text_of(lines) + sections, config);
 }
 
-Result<std::string> with_drive(std::string text, const Config& config, const std::string& path,
-                               std::uint64_t capacity_bytes) {
+Result<std::string> with_drive(std::string text, const node::Config& config,
+                               const std::string& path, std::uint64_t capacity_bytes) {
   PREDA_TRY(text, with_sections(std::move(text), config));
   return checked(text_of(lines_of(text)) + section_of(path, capacity_bytes), config);
 }
 
-Result<std::string> with_drain(std::string text, const Config& config, const std::string& directory,
-                               bool drains) {
+Result<std::string> with_drain(std::string text, const node::Config& config,
+                               const std::string& directory, bool drains) {
   PREDA_TRY(text, with_sections(std::move(text), config));
   Lines lines = lines_of(text);
   PREDA_TRY(const std::size_t header, find_section(lines, config, directory));
@@ -156,9 +156,9 @@ Result<std::string> with_drain(std::string text, const Config& config, const std
   return checked(text_of(lines), config);
 }
 
-bool is_marked_for_removal(const std::string& text, const Config& config,
+bool is_marked_for_removal(const std::string& text, const node::Config& config,
                            const std::string& place) {
-  const auto drive = std::ranges::find(config.drives, place, &DriveEntry::place);
+  const auto drive = std::ranges::find(config.drives, place, &node::DriveEntry::place);
   if (drive == config.drives.end()) return false;
   const Lines lines = lines_of(text);
   const auto header = find_section(lines, config, drive->directory);
@@ -169,7 +169,7 @@ bool is_marked_for_removal(const std::string& text, const Config& config,
   return false;
 }
 
-Result<std::string> without_drive(std::string text, const Config& config,
+Result<std::string> without_drive(std::string text, const node::Config& config,
                                   const std::string& directory) {
   PREDA_TRY(text, with_sections(std::move(text), config));
   Lines lines = lines_of(text);
@@ -187,7 +187,7 @@ Result<std::string> without_drive(std::string text, const Config& config,
   return checked(text_of(lines), config);
 }
 
-Result<std::string> with_moved_drives(std::string text, const Config& config,
+Result<std::string> with_moved_drives(std::string text, const node::Config& config,
                                       const std::map<std::string, std::string>& moves) {
   PREDA_TRY(text, with_sections(std::move(text), config));
   Lines lines = lines_of(text);
@@ -205,8 +205,8 @@ Result<std::string> with_moved_drives(std::string text, const Config& config,
   return checked(text_of(lines), config);
 }
 
-Result<std::string> with_only_drives(std::string text, const Config& config,
-                                     const std::vector<DriveEntry>& drives) {
+Result<std::string> with_only_drives(std::string text, const node::Config& config,
+                                     const std::vector<node::DriveEntry>& drives) {
   Lines lines = lines_of(text);
   drop_counts(lines);
   text.clear();
@@ -217,11 +217,11 @@ Result<std::string> with_only_drives(std::string text, const Config& config,
     if (section != "[[drive]]" || (first != std::string::npos && line[first] == '#'))
       text += line + "\n";
   }
-  for (const DriveEntry& drive : drives) {
+  for (const node::DriveEntry& drive : drives) {
     text += section_of(drive.place, drive.capacity_bytes);
     if (drive.is_leaving) text += "drain = true\n";
   }
   return checked(std::move(text), config);
 }
 
-}  // namespace predastore::node
+}  // namespace predastore::drives

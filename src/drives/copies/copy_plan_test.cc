@@ -1,8 +1,8 @@
-#include "node/copies/copy_plan.h"
+#include "drives/copies/copy_plan.h"
 
 #include <gtest/gtest.h>
 
-namespace predastore::node {
+namespace predastore::drives {
 namespace {
 
 // The data directory is on file system 1.
@@ -59,4 +59,4 @@ TEST(CopyPlan, a_standby_avoids_the_file_system_of_the_active_copy) {
 }
 
 }  // namespace
-}  // namespace predastore::node
+}  // namespace predastore::drives

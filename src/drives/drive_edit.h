@@ -8,17 +8,17 @@
 
 // Decides how a drive command changes the configuration file. The server uses this, and so does the
 // CLI when the server cannot. File access is blocking.
-namespace predastore::node {
+namespace predastore::drives {
 
 struct ConfigFile {
   static Result<ConfigFile> load(const std::string& path);
   static Result<ConfigFile> parse(std::string text, const std::string& path);
 
   // `path` is spelled as in the file, or is any absolute path of the directory.
-  Result<DriveEntry> find_drive(const std::string& path) const;
+  Result<node::DriveEntry> find_drive(const std::string& path) const;
 
   std::string text;
-  Config config;
+  node::Config config;
 };
 
 struct DriveEdit {
@@ -36,4 +36,4 @@ Result<DriveEdit> plan_drive_edit(const ConfigFile& file, const admin::DriveCall
 // True if the drive is empty or has failed, or if its shards have no destination.
 bool has_drain_ended(const admin::api::Drive& drive);
 
-}  // namespace predastore::node
+}  // namespace predastore::drives

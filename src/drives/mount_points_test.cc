@@ -1,8 +1,8 @@
-#include "node/drives/mount_points.h"
+#include "drives/mount_points.h"
 
 #include <gtest/gtest.h>
 
-namespace predastore::node {
+namespace predastore::drives {
 namespace {
 
 constexpr std::string_view kFstab =
@@ -31,4 +31,4 @@ TEST(MountPoints, what_lies_where_nothing_is_mounted_is_found) {
 }
 
 }  // namespace
-}  // namespace predastore::node
+}  // namespace predastore::drives
