@@ -27,6 +27,8 @@ BANNED = {
                    "std::chrono's calendar, as env/utc.cc does: UTC in every time zone"),
     # gcc 12 destroys temporaries twice where co_await is only one branch of an expression.
     "await-branch": (r"(\?|&&|\|\|)\s*[!(*]*co_await\b|\?.*:\s*[!(*]*co_await\b|^\s*:\s*co_await\b", set(), "an if around a statement of its own"),
+    "error-text": (r"(\w*error|error\(\)|reason|failure)(\.|->)detail(\s*[=!]=|\.(starts_with|ends_with|r?find|substr|compare)\b)"
+                   r"|(\"|\bk[A-Z]\w*)\s*[=!]=\s*[\w.()>-]*detail\b", {"base"}, "reason_of() and a row in src/base/reason.cc"),
     "todo": (r"\b(FIXME|XXX)\b|\bTODO(?!\(#\d+\))", set(), "TODO(#issue) or an entry in docs/reference/known_gaps.md"),
     "tab": (r"\t", set(), "spaces"),
     "path": (r"/work/|/home/\w", set(), "a path that every machine has"),
@@ -66,7 +68,7 @@ def check_source(path, found):
         if len(line) > LINE_MAX:
             found.append((path, number, "line-length", f"{len(line)} columns"))
         for rule, (pattern, folders, instead) in BANNED.items():
-            if folder in folders or (is_test and rule in ("thread", "file", "random", "clock", "timer", "sleep")):
+            if folder in folders or (is_test and rule in ("thread", "file", "random", "clock", "timer", "sleep", "error-text")):
                 continue
             where = line if rule in ("todo", "tab", "path") else strip_comment(line)
             if re.search(pattern, where):

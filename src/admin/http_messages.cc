@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "admin/error_text.h"
+#include "base/reason.h"
 #include "telemetry/log.h"
 
 namespace predastore::admin {

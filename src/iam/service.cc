@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "access/identity/session_token.h"
+#include "base/reason.h"
 #include "env/call_on.h"
 #include "iam/action.h"
 #include "iam/oidc/web_identity.h"
@@ -30,8 +31,8 @@ constexpr Api kStsApi{"sts", "2011-06-15"};
 std::pair<unsigned, std::string_view> status_and_code(const Error& error) {
   switch (error.code) {
     case ErrorCode::InvalidArgument:
-      return {400, error.detail.starts_with(access::kMalformedPolicy) ? "MalformedPolicyDocument"
-                                                                      : "ValidationError"};
+      return {400, reason_of(error) == Reason::malformed_policy ? "MalformedPolicyDocument"
+                                                                : "ValidationError"};
     case ErrorCode::Unauthorized: return {403, "AccessDenied"};
     case ErrorCode::NotFound: return {404, "NoSuchEntity"};
     case ErrorCode::AlreadyExists: return {409, "EntityAlreadyExists"};

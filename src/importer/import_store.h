@@ -39,7 +39,7 @@ class ImportStore {
   Task<Result<void>> replace_spec(std::string bucket, ImportSpec expected, ImportSpec spec,
                                   Instant deadline);
   // Deletes the spec, aborts staged uploads, and opens the bucket. `bucket` must be current:
-  // Conflict with meta::kImportFenced if its import epoch has changed.
+  // Conflict with Reason::import_fenced if its import epoch has changed.
   Task<Result<void>> end(BucketRecord bucket, ImportProgress progress, Instant deadline,
                          std::vector<Difference> added = {});
 

@@ -95,10 +95,10 @@ class BucketService : public virtual Client {
                                                          Instant deadline);
   // Unsupported until the cluster has reached the second feature level.
   Task<Result<void>> set_bucket_document(BucketDocumentChange change, WriteDeadline deadline);
-  // Conflict kBucketState: a bucket with Object Lock cannot be suspended.
+  // Conflict Reason::bucket_state: a bucket with Object Lock cannot be suspended.
   Task<Result<BucketRecord>> set_versioning(std::string bucket, Versioning versioning,
                                             WriteDeadline deadline);
-  // Enables Object Lock permanently. Conflict kBucketState unless versioning is enabled.
+  // Enables Object Lock permanently. Conflict Reason::bucket_state unless versioning is enabled.
   Task<Result<BucketRecord>> set_bucket_lock(std::string bucket, DefaultRetention retention,
                                              WriteDeadline deadline);
   // Applies on every node when it returns.

@@ -16,10 +16,6 @@
 //   EndImport      clears the epoch, and deletes the spec
 namespace predastore::meta {
 
-// Details of Conflict.
-inline constexpr const char* kBucketImporting = "the bucket is being imported";
-inline constexpr const char* kImportFenced = "the import has ended or restarted";
-
 // The id of a page in settings::kImportDifferences.
 inline std::string difference_page_id(std::string_view bucket, std::uint32_t page) {
   return fmt::format("{}/{:010}", bucket, page);

@@ -53,7 +53,7 @@ TEST_F(MetaImports, only_an_empty_bucket_can_be_imported) {
   EXPECT_EQ(detail_of(begin_import()), "the bucket has incomplete multipart uploads");
   run(meta_.abort_upload("b", "k", upload.upload_id, kNever)).value();
   ASSERT_TRUE(begin_import());
-  EXPECT_EQ(detail_of(begin_import()), kBucketImporting);
+  EXPECT_EQ(detail_of(begin_import()), "the bucket is being imported");
   EXPECT_EQ(run(meta_.jobs(kNever))->back().kind, JobKind::bucket_import);
 }
 
@@ -72,7 +72,7 @@ TEST_F(MetaImports, clients_cannot_write_until_the_import_ends) {
         detail_of(run(meta_.import_version(foreign("null", 2000), kNever))),
         detail_of(set_versioning(Versioning::enabled)),
         detail_of(run(meta_.delete_bucket("b", kNever)))})
-    EXPECT_EQ(detail, kBucketImporting);
+    EXPECT_EQ(detail, "the bucket is being imported");
   end_import();
   EXPECT_EQ(get("k")->record.last_modified_ms, 1000);
   EXPECT_TRUE(put("k"));
@@ -85,14 +85,18 @@ TEST_F(MetaImports, a_worker_of_an_earlier_epoch_changes_nothing) {
   advance.set_bucket("b");
   advance.set_advances_epoch(true);
   run(meta_.submit(advance, first)).value();
-  EXPECT_EQ(detail_of(run(meta_.import_version(foreign("null", 1), first))), kImportFenced);
+  EXPECT_EQ(detail_of(run(meta_.import_version(foreign("null", 1), first))),
+            "the import has ended or restarted");
 
   const WriteDeadline last = as_importer();
   end_import();
   const ObjectRecord of_client = put("k").value();
-  EXPECT_EQ(detail_of(run(meta_.import_version(foreign("null", 1), last))), kImportFenced);
-  EXPECT_EQ(detail_of(run(meta_.import_version(foreign("null", 1), kNever))), kImportFenced);
-  EXPECT_EQ(detail_of(run(meta_.delete_versions("b", {{"k", "null"}}, last))), kImportFenced);
+  EXPECT_EQ(detail_of(run(meta_.import_version(foreign("null", 1), last))),
+            "the import has ended or restarted");
+  EXPECT_EQ(detail_of(run(meta_.import_version(foreign("null", 1), kNever))),
+            "the import has ended or restarted");
+  EXPECT_EQ(detail_of(run(meta_.delete_versions("b", {{"k", "null"}}, last))),
+            "the import has ended or restarted");
   EXPECT_EQ(get("k")->record.etag, of_client.etag);
 }
 
@@ -103,7 +107,7 @@ TEST_F(MetaImports, a_null_version_is_replaced_even_by_an_older_one_but_not_by_i
   store_imported(foreign("null", 1000)).value();
   EXPECT_EQ(get("k")->record.etag, "etag-of-1000");
   EXPECT_EQ(usage().objects, 1U);
-  EXPECT_EQ(detail_of(store_imported(foreign("id", 3000))), kBucketState);
+  EXPECT_EQ(detail_of(store_imported(foreign("id", 3000))), "bucket state");
 }
 
 TEST_F(MetaImports, a_compliance_retention_protects_an_imported_version_from_its_import) {
@@ -112,7 +116,7 @@ TEST_F(MetaImports, a_compliance_retention_protects_an_imported_version_from_its
   PutObject locked = foreign("id", 1000);
   locked.record.lock.retention = {RetentionMode::compliance, meta_.time_ms + kTestDayMs};
   store_imported(locked).value();
-  EXPECT_EQ(detail_of(store_imported(foreign("id", 2000))), kProtectedByLock);
+  EXPECT_EQ(detail_of(store_imported(foreign("id", 2000))), "object lock");
   EXPECT_EQ(get("k", "id")->record.etag, "etag-of-1000");
 }
 

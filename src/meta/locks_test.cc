@@ -26,10 +26,10 @@ class MetaLocks : public VersionsFixture {
 };
 
 TEST_F(MetaLocks, object_lock_requires_versioning_and_keeps_it_enabled) {
-  EXPECT_EQ(detail_of(run(meta_.set_bucket_lock("b", {}, kNever))), kBucketState);
-  EXPECT_EQ(detail_of(put("k", 1, {{}, LegalHold::on})), kNoObjectLock);
+  EXPECT_EQ(detail_of(run(meta_.set_bucket_lock("b", {}, kNever))), "bucket state");
+  EXPECT_EQ(detail_of(put("k", 1, {{}, LegalHold::on})), "no object lock");
   enable_locks();
-  EXPECT_EQ(detail_of(set_versioning(Versioning::suspended)), kBucketState);
+  EXPECT_EQ(detail_of(set_versioning(Versioning::suspended)), "bucket state");
   EXPECT_FALSE(run(meta_.set_bucket_lock("b", {RetentionMode::governance, 1, 1}, kNever)));
 }
 

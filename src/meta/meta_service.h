@@ -13,12 +13,9 @@ namespace predastore::meta {
 // between structs and messages, and call Client.
 //
 // Every write returns after its command was committed by a majority and applied; every read is
-// linearizable. Errors of writes: Conflict (precondition, detail "If-Match" or "If-None-Match"),
-// NotFound (detail "bucket" or "upload" or "key" or "part"), AlreadyExists, InvalidArgument (detail
-// "part order" or "part too small" where it is the client's list of parts), StaleEpoch (detail
-// "write epoch" or "ring epoch"), NoSpace (detail "quota": the bucket's), Unavailable (nothing
-// happened, come again: SlowDown or no leader), TimedOut and Internal (outcome unknown). If-Match
-// on a key that is not there is NotFound "key". Used on one loop.
+// linearizable. A rejected write has a Reason (base/reason.h) where callers act on it; If-Match on
+// a missing key is Reason::no_key. After Unavailable nothing has happened. After TimedOut and
+// Internal the outcome is unknown. Used on one loop.
 class MetaService : public virtual BucketService,
                     public virtual ObjectService,
                     public virtual RepairService,

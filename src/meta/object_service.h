@@ -27,9 +27,6 @@ struct SetObjectAcl {
   std::string version_id{};  // empty: the current version
 };
 
-// What a write above a bucket's quota fails with, as NoSpace.
-inline constexpr const char* kQuotaDetail = "quota";
-
 struct PutObject {
   std::string bucket;
   std::string key;

@@ -5,25 +5,21 @@
 #include <charconv>
 #include <string_view>
 
+#include "base/reason.h"
+
 namespace predastore::meta {
-namespace {
-
-constexpr std::string_view kMarkerDetail = "delete marker ";
-
-}  // namespace
 
 Error delete_marker_error(const DeleteMarker& marker) {
-  return make_error(ErrorCode::NotFound, fmt::format("{}{} {}", kMarkerDetail,
-                                                     marker.last_modified_ms, marker.version_id));
+  return make_error(Reason::delete_marker,
+                    fmt::format("{} {}", marker.last_modified_ms, marker.version_id));
 }
 
 std::optional<DeleteMarker> delete_marker_in(const Error& error) {
-  if (error.code != ErrorCode::NotFound || !error.detail.starts_with(kMarkerDetail))
-    return std::nullopt;
+  if (reason_of(error) != Reason::delete_marker) return std::nullopt;
   DeleteMarker marker;
-  const char* end = error.detail.data() + error.detail.size();
-  const auto [rest, failure] =
-      std::from_chars(error.detail.data() + kMarkerDetail.size(), end, marker.last_modified_ms);
+  const std::string_view text = argument_of(error);
+  const char* end = text.data() + text.size();
+  const auto [rest, failure] = std::from_chars(text.data(), end, marker.last_modified_ms);
   if (failure != std::errc{} || rest == end) return std::nullopt;
   marker.version_id.assign(rest + 1, end);
   return marker;

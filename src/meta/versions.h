@@ -12,13 +12,6 @@
 // Requests and errors of versioning and Object Lock, for users of ObjectService.
 namespace predastore::meta {
 
-// Details of errors that callers act on.
-inline constexpr const char* kNoVersion = "version";              // NotFound
-inline constexpr const char* kMalformedVersionId = "version id";  // InvalidArgument
-inline constexpr const char* kNoObjectLock = "no object lock";    // InvalidArgument
-inline constexpr const char* kProtectedByLock = "object lock";    // Unauthorized
-inline constexpr const char* kBucketState = "bucket state";       // Conflict
-
 // A request that selects a delete marker fails with NotFound, and the error names the marker.
 Error delete_marker_error(const DeleteMarker& marker);
 std::optional<DeleteMarker> delete_marker_in(const Error& error);

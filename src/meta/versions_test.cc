@@ -33,9 +33,9 @@ TEST_F(MetaVersions, errors_distinguish_markers_missing_versions_and_malformed_i
   const auto named = delete_marker_in(get("k").error()).value_or(DeleteMarker{});
   EXPECT_EQ(named.version_id, marker.version_id);
   EXPECT_EQ(named.last_modified_ms, meta_.time_ms);
-  EXPECT_EQ(detail_of(get("k", std::string(32, 'a'))), kNoVersion);
+  EXPECT_EQ(detail_of(get("k", std::string(32, 'a'))), "version");
   EXPECT_FALSE(erase("k", std::string(32, 'a')).error);
-  EXPECT_EQ(detail_of(get("k", "not an id")), kMalformedVersionId);
+  EXPECT_EQ(detail_of(get("k", "not an id")), "version id");
   EXPECT_TRUE(erase("k", "not an id").error);
 }
 
@@ -52,7 +52,7 @@ TEST_F(MetaVersions, the_quota_includes_old_versions_and_never_rejects_a_delete)
   set_versioning(Versioning::enabled).value();
   const std::string first = put("k", 100)->version_id;
   run(meta_.set_bucket_options({"b", {}, {}, 150}, kNever)).value();
-  EXPECT_EQ(detail_of(put("k", 100)), kQuotaDetail);
+  EXPECT_EQ(detail_of(put("k", 100)), "quota");
   run(meta_.set_bucket_options({"b", {}, {}, 50}, kNever)).value();
   EXPECT_FALSE(erase("k").error);
   EXPECT_FALSE(erase("k", first).error);
@@ -63,7 +63,8 @@ TEST_F(MetaVersions, a_marker_prevents_deleting_the_bucket_and_versioning_preven
   set_versioning(Versioning::suspended).value();
   erase("k");
   EXPECT_EQ(run(meta_.delete_bucket("b", kNever)).error().code, ErrorCode::Conflict);
-  EXPECT_EQ(detail_of(run(meta_.rename_object({"b", "k", "l", {}, {}, {}}, kNever))), kBucketState);
+  EXPECT_EQ(detail_of(run(meta_.rename_object({"b", "k", "l", {}, {}, {}}, kNever))),
+            "bucket state");
   erase("k", "null");
   EXPECT_TRUE(run(meta_.delete_bucket("b", kNever)).has_value());
 }

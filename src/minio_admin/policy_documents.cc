@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "access/identity/record.h"
+#include "base/reason.h"
 #include "importer/iam/minio_actions.h"
 #include "importer/iam/minio_statement.h"
 #include "importer/iam/policy_translation.h"
@@ -17,7 +18,7 @@ namespace predastore::minio_admin {
 namespace {
 
 Error malformed_policy(std::string_view reason) {
-  return invalid(fmt::format("{}{}", access::kMalformedPolicy, reason));
+  return make_error(Reason::malformed_policy, reason);
 }
 
 // The translation drops all other actions, so a misspelled Deny would have no effect.

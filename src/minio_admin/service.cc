@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "access/identity/credentials.h"
+#include "base/reason.h"
 #include "env/call_on.h"
 
 namespace predastore::minio_admin {
@@ -18,9 +19,8 @@ constexpr std::string_view kVersionPrefix = "v3/";
 std::pair<unsigned, std::string_view> status_and_code(const Error& error) {
   switch (error.code) {
     case ErrorCode::InvalidArgument:
-      return {400, error.detail.starts_with(access::kMalformedPolicy)
-                       ? "XMinioMalformedIAMPolicy"
-                       : "XMinioAdminInvalidArgument"};
+      return {400, reason_of(error) == Reason::malformed_policy ? "XMinioMalformedIAMPolicy"
+                                                                : "XMinioAdminInvalidArgument"};
     case ErrorCode::Unauthorized: return {403, "AccessDenied"};
     case ErrorCode::NotFound: return {404, "NoSuchEntity"};
     case ErrorCode::AlreadyExists: return {409, "EntityAlreadyExists"};

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/overload.h"
+#include "base/reason.h"
 #include "base/text.h"
 #include "meta/imports.h"
 #include "meta/precondition.h"
@@ -27,15 +28,14 @@ bool is_refusal(const Error& error) {
   return code == ErrorCode::Conflict || code == ErrorCode::NotFound ||
          code == ErrorCode::Unauthorized || code == ErrorCode::StaleEpoch ||
          code == ErrorCode::Unavailable || code == ErrorCode::AlreadyExists ||
-         (code == ErrorCode::InvalidArgument && error.detail == meta::kNoObjectLock) ||
-         (code == ErrorCode::NoSpace && error.detail == meta::kQuotaDetail);
+         reason_of(error) == Reason::no_object_lock || reason_of(error) == Reason::quota_exceeded;
 }
 
 // What is larger than all that the bucket may hold is refused before it is read. Apply knows what
 // is there already.
 Result<void> check_quota(const BucketRecord& bucket, const BodySource& body) {
   if (bucket.quota_bytes == 0 || body.size_bytes().value_or(0) <= bucket.quota_bytes) return {};
-  return make_error(ErrorCode::NoSpace, meta::kQuotaDetail);
+  return make_error(Reason::quota_exceeded);
 }
 
 }  // namespace
@@ -142,14 +142,13 @@ bool ChunkedObjectStore::needs_shards(const meta::WriteContext& context,
 // Only a null version is ever replaced, and only while versioning is not enabled.
 Task<Result<void>> ChunkedObjectStore::check_shrinks(const PutRequest& request,
                                                      Versioning versioning) {
-  if (versioning == Versioning::enabled)
-    co_return make_error(ErrorCode::NoSpace, meta::kQuotaDetail);
+  if (versioning == Versioning::enabled) co_return make_error(Reason::quota_exceeded);
   ObjectName replaced{request.bucket, request.key, std::string{kNullVersionId}};
   const auto current = co_await find(std::move(replaced), PartList::omitted);
   if (!current && current.error().code != ErrorCode::NotFound) co_return current.error();
   if (current && request.body->size_bytes().value_or(0) <= current->size_bytes)
     co_return Result<void>{};
-  co_return make_error(ErrorCode::NoSpace, meta::kQuotaDetail);
+  co_return make_error(Reason::quota_exceeded);
 }
 
 // The cached context can describe a bucket that has since been deleted and created again (rule 8).
@@ -168,7 +167,7 @@ Task<Result<ObjectRecord>> ChunkedObjectStore::put(PutRequest request) {
   }
   // Apply would reject it too, but only after the whole body was stored.
   if (needs_current && context.bucket.is_importing() && request.import_epoch == ImportEpoch{})
-    co_return make_error(ErrorCode::Conflict, meta::kBucketImporting);
+    co_return make_error(Reason::bucket_importing);
   if (!check_quota(context.bucket, *request.body)) {
     PREDA_CO_CHECK(co_await check_shrinks(request, context.bucket.versioning));
   }

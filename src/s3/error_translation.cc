@@ -1,7 +1,6 @@
 #include "s3/error_translation.h"
 
-#include "base/overload.h"
-#include "meta/imports.h"
+#include "base/reason.h"
 #include "meta/versions.h"
 
 namespace predastore::s3 {
@@ -9,71 +8,29 @@ namespace {
 
 using enum S3Code;
 
-S3Error not_found(const Error& error, ErrorContext context) {
-  if (error.detail == "bucket") return NoSuchBucket;
-  if (error.detail == "upload") return NoSuchUpload;
-  if (error.detail == "part") return InvalidPart;
-  if (error.detail == "key") return NoSuchKey;
-  if (error.detail == meta::kNoVersion) return NoSuchVersion;
-  if (auto marker = meta::delete_marker_in(error)) {
-    S3Error deleted{NoSuchKey};
-    deleted.delete_marker = std::move(marker);
-    return deleted;
-  }
-  return context == ErrorContext::create_bucket || context == ErrorContext::delete_bucket
-             ? NoSuchBucket
-             : NoSuchKey;
-}
-
-S3Error conflict(const Error& error, ErrorContext context) {
-  if (error.detail == meta::kBucketImporting) {
-    return S3Error{InvalidBucketState,
-                   "The bucket is being imported, and is read-only until `predastore import "
-                   "finish` has completed."};
-  }
-  if (context == ErrorContext::delete_bucket) return BucketNotEmpty;
-  if (error.detail == meta::kBucketState) return InvalidBucketState;
-  S3Error failed{PreconditionFailed};
-  if (error.detail.starts_with("If-")) failed.with("Condition", error.detail);
-  return failed;
-}
-
-// What the state machine found wrong with a request that had looked right here.
-S3Error refused(const Error& error) {
-  if (error.detail == "part order") return InvalidPartOrder;
-  if (error.detail == "part too small") return EntityTooSmall;
-  if (error.detail == "client token") return IdempotencyParameterMismatch;
-  if (error.detail == meta::kNoObjectLock) return missing_object_lock();
-  if (error.detail == meta::kMalformedVersionId)
-    return S3Error{InvalidArgument, "Invalid version id specified"};
-  return S3Error{InvalidArgument, error.detail};
-}
-
-S3Error unauthorized(const Error& error) {
-  if (error.detail != meta::kProtectedByLock) return AccessDenied;
-  return S3Error{AccessDenied, "Access Denied because object protected by object lock."};
-}
-
-// SlowDown only if a lower request rate helps. Nested errors, after a colon, stay in the log.
+// Nested errors stay in the log.
 S3Error unavailable(const Error& error) {
-  if (is_overload(error)) return SlowDown;
-  std::string cause = error.detail.substr(0, error.detail.find(": "));
+  std::string cause{split_cause(error).first};
   if (error.code == ErrorCode::NotLeader) cause = "no metadata leader is reachable";
   if (cause.empty()) return ServiceUnavailable;
   return S3Error{ServiceUnavailable,
                  "The cluster cannot serve this request now (" + cause + "). Please retry."};
 }
 
-S3Error translated(const Error& error, ErrorContext context) {
+S3Error translate_code(const Error& error, ErrorContext context) {
   switch (error.code) {
-    case ErrorCode::NotFound: return not_found(error, context);
+    case ErrorCode::NotFound:
+      return context == ErrorContext::create_bucket || context == ErrorContext::delete_bucket
+                 ? NoSuchBucket
+                 : NoSuchKey;
     case ErrorCode::AlreadyExists:
       return context == ErrorContext::create_bucket ? BucketAlreadyOwnedByYou : OperationAborted;
-    case ErrorCode::Conflict: return conflict(error, context);
-    case ErrorCode::InvalidArgument: return refused(error);
-    case ErrorCode::Unauthorized: return unauthorized(error);
+    case ErrorCode::Conflict:
+      return context == ErrorContext::delete_bucket ? BucketNotEmpty : PreconditionFailed;
+    case ErrorCode::InvalidArgument: return S3Error{InvalidArgument, error.detail};
+    case ErrorCode::Unauthorized: return AccessDenied;
     case ErrorCode::Unsupported: return NotImplemented;
-    case ErrorCode::NoSpace: return error.detail == "quota" ? QuotaExceeded : InsufficientStorage;
+    case ErrorCode::NoSpace: return InsufficientStorage;
     // Nothing has happened and a client may try again at once; the SDKs back off for a 503.
     case ErrorCode::Unavailable:
     case ErrorCode::NotLeader:
@@ -89,10 +46,74 @@ S3Error translated(const Error& error, ErrorContext context) {
   return InternalError;
 }
 
+// The switch has no default, so a new reason does not compile until it is listed here.
+S3Error translate_reason(const Error& error, ErrorContext context) {
+  switch (reason_of(error)) {
+    case Reason::no_bucket: return NoSuchBucket;
+    case Reason::no_key:
+    case Reason::delete_marker: return NoSuchKey;
+    case Reason::no_version: return NoSuchVersion;
+    case Reason::no_upload: return NoSuchUpload;
+    case Reason::no_part: return InvalidPart;
+    case Reason::part_order: return InvalidPartOrder;
+    case Reason::part_too_small: return EntityTooSmall;
+    case Reason::client_token_reused: return IdempotencyParameterMismatch;
+    case Reason::malformed_version_id: return {InvalidArgument, "Invalid version id specified"};
+    case Reason::no_object_lock: return missing_object_lock();
+    case Reason::protected_by_lock:
+      return {AccessDenied, "Access Denied because object protected by object lock."};
+    case Reason::bucket_state: return InvalidBucketState;
+    case Reason::bucket_importing:
+      return {InvalidBucketState,
+              "The bucket is being imported, and is read-only until `predastore import finish` has "
+              "completed."};
+    case Reason::quota_exceeded: return QuotaExceeded;
+    case Reason::if_match:
+    case Reason::if_none_match:
+    case Reason::if_modified_since:
+    case Reason::if_unmodified_since:
+      return S3Error{PreconditionFailed}.with("Condition", error.detail);
+    case Reason::overloaded: return SlowDown;
+    // S3 has no specific code for these.
+    case Reason::below_write_quorum:
+    case Reason::encryption_required:
+    case Reason::tcp_failure:
+    case Reason::proposal_expired:
+    case Reason::malformed_policy:
+    case Reason::policy_syntax:
+    case Reason::import_fenced:
+    case Reason::import_over_quota:
+    case Reason::import_cluster_full:
+    case Reason::source_failed:
+    case Reason::no_job:
+    case Reason::no_node:
+    case Reason::node_name_taken:
+    case Reason::node_incomplete:
+    case Reason::setting_length:
+    case Reason::node_id_retired:
+    case Reason::node_removed:
+    case Reason::node_in_ring:
+    case Reason::ring_node_unknown:
+    case Reason::ring_node_draining:
+    case Reason::ring_epoch_changed:
+    case Reason::ring_changed:
+    case Reason::staged_ring_changed:
+    case Reason::node_state_changed:
+    case Reason::node_set_changed:
+    case Reason::setting_changed:
+    case Reason::job_superseded:
+    case Reason::encryption_needs_upgrade:
+    case Reason::job_exists:
+    case Reason::none: break;
+  }
+  return translate_code(error, context);
+}
+
 }  // namespace
 
 S3Error to_s3_error(const Error& error, ErrorContext context) {
-  S3Error translation = translated(error, context);
+  S3Error translation = translate_reason(error, context);
+  translation.delete_marker = meta::delete_marker_in(error);
   translation.log_detail = error.to_string();
   return translation;
 }

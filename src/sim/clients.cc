@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/reason.h"
+
 namespace predastore::sim {
 namespace {
 
@@ -254,8 +256,7 @@ Result<std::uint64_t> Clients::number_of(const ObjectRecord& record, const std::
 Task<Result<std::uint64_t>> Clients::read_version(Door at, std::string key) {
   auto reader = co_await at.objects().get(kBucket, key);
   if (!reader) {
-    const bool is_absent =
-        reader.error().code == ErrorCode::NotFound && reader.error().detail == "key";
+    const bool is_absent = reason_of(reader) == Reason::no_key;
     if (is_absent) co_return std::uint64_t{0};
     co_return reader.error();
   }

@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/reason.h"
 #include "lifecycle/rules.h"
 #include "object/testing/bodies.h"
 
@@ -237,7 +238,7 @@ Task<Result<void>> VersionClients::remove(std::string id, Door at) {
   if (!error) {
     ++counts_.deletes;
     ledger_.see_absent(id);
-  } else if (error->detail == meta::kProtectedByLock) {
+  } else if (reason_of(*error) == Reason::protected_by_lock) {
     ++counts_.locked;
     ledger_.reject_delete(id, bypasses);
   }
@@ -252,7 +253,7 @@ Task<Result<void>> VersionClients::read(std::string id, Door at) {
   const object::ReadScope everything;
   const auto reader = co_await at.objects().open(std::move(name), everything);
   PREDA_CO_CHECK(check_alive(at));
-  if (!reader && reader.error().detail == meta::kNoVersion) {
+  if (reason_of(reader) == Reason::no_version) {
     ledger_.see_absent(id);
     co_return Result<void>{};
   }

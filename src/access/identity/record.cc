@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "access/policy/denials.h"
+#include "base/reason.h"
 
 namespace predastore::access {
 namespace {
@@ -106,7 +107,7 @@ Result<policy::PolicyPtr> compile_policy(std::string_view text,
                                          const policy::ParseOptions& options) {
   auto compiled = policy::parse_policy(text, options);
   if (!compiled && compiled.error().code == ErrorCode::InvalidArgument)
-    compiled.error().detail = fmt::format("{}{}", kMalformedPolicy, compiled.error().detail);
+    return make_error(Reason::malformed_policy, compiled.error().detail);
   return compiled;
 }
 

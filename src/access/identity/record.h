@@ -42,8 +42,7 @@ std::string root_arn(std::string_view account);
 // Empty unless `arn` is an IAM ARN.
 std::string_view account_of_arn(std::string_view arn);
 
-// As policy::parse_policy, but a syntax error starts with kMalformedPolicy.
-inline constexpr std::string_view kMalformedPolicy = "malformed policy: ";
+// As policy::parse_policy, but a syntax error has Reason::malformed_policy.
 Result<policy::PolicyPtr> compile_policy(std::string_view text,
                                          const policy::ParseOptions& options = {});
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "access/identity/principals.h"
+#include "base/reason.h"
 
 namespace predastore::access {
 namespace {
@@ -55,8 +56,7 @@ Result<void> Transaction::check_denials(const Record& record) const {
     if (std::ranges::count(stored, text) > 0) continue;
     PREDA_TRY(const auto compiled, compile_policy(text.second, {.kind = text.first}));
     if (const auto problem = find_ineffective_denial(*compiled, state_))
-      return make_error(ErrorCode::InvalidArgument,
-                        fmt::format("{}{}", kMalformedPolicy, *problem));
+      return make_error(Reason::malformed_policy, *problem);
   }
   return {};
 }

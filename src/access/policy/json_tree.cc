@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/json/codec.h"
+#include "base/reason.h"
 
 namespace predastore::access::policy {
 namespace {
@@ -120,8 +121,7 @@ Result<void> reject_duplicates(const JsonNode& node) {
 }  // namespace
 
 Error Position::error(std::string_view message) const {
-  return make_error(ErrorCode::InvalidArgument,
-                    fmt::format("line {}, column {}: {}", line, column, message));
+  return make_error(Reason::policy_syntax, fmt::format("{}, column {}: {}", line, column, message));
 }
 
 const JsonNode* JsonNode::find(std::string_view member) const {

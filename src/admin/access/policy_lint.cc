@@ -12,6 +12,7 @@
 #include "access/policy/json_tree.h"
 #include "access/policy/parse.h"
 #include "access/policy/s3_actions.h"
+#include "base/reason.h"
 
 namespace predastore::admin {
 namespace {
@@ -112,15 +113,12 @@ std::optional<std::string> suggest_at(const JsonNode& node, std::string_view fie
 // Errors have the form "line L[, column C]: MESSAGE", except for the size limit.
 api::PolicyFinding finding_of(const Error& error) {
   api::PolicyFinding finding{.severity = "error", .message = error.detail};
-  const std::string_view text = error.detail;
-  if (!text.starts_with("line ")) return finding;
-  const auto read_after = [text](std::string_view label, std::uint32_t& number) {
-    std::from_chars(text.data() + text.find(label) + label.size(), text.data() + text.size(),
-                    number);
-  };
-  read_after("line ", finding.line);
-  if (text.find(", column ") < text.find(": ")) read_after("column ", finding.column);
-  finding.message = text.substr(text.find(": ") + 2);
+  if (reason_of(error) != Reason::policy_syntax) return finding;
+  const auto [position, message] = split_cause(error);
+  const char* end = position.data() + position.size();
+  if (std::from_chars(argument_of(error).begin(), end, finding.line).ptr != end)
+    std::from_chars(position.data() + position.rfind(' ') + 1, end, finding.column);
+  finding.message = message;
   return finding;
 }
 

@@ -6,6 +6,7 @@
 
 #include "admin/route.h"
 #include "backup/backup_source.h"
+#include "base/reason.h"
 #include "meta/settings.h"
 
 namespace predastore::admin {
@@ -52,8 +53,7 @@ Task<Result<api::Members>> change_member(const Call& call) {
   });
   if (node == topology.nodes.end())
     co_return make_error(ErrorCode::NotFound, "the cluster has no node \"" + name + "\"");
-  if (node->is_departed && verb != MemberVerb::remove)
-    co_return make_error(ErrorCode::Conflict, "the node has departed");
+  if (node->is_departed && verb != MemberVerb::remove) co_return make_error(Reason::node_removed);
   PREDA_CO_CHECK(
       co_await call.membership.change_by_operator(call.env.clock, call.meta, verb, node->node));
   co_return co_await list_members(call);

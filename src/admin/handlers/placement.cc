@@ -6,6 +6,7 @@
 #include <map>
 
 #include "admin/route.h"
+#include "base/reason.h"
 #include "cluster/health/shard_locator.h"
 #include "cluster/members/registry.h"
 #include "meta/state/state.h"
@@ -46,7 +47,7 @@ Task<Result<ObjectRecord>> fetch_record(const Call& call, const api::PlacementQu
   if (!query.version_id.empty()) name = fmt::format("version {} of {}", query.version_id, name);
   if (meta::delete_marker_in(error))
     error.detail = name + " is a delete marker, which has no data; specify another version";
-  else if (error.code == ErrorCode::NotFound || error.detail == meta::kMalformedVersionId)
+  else if (error.code == ErrorCode::NotFound || reason_of(error) == Reason::malformed_version_id)
     error = make_error(ErrorCode::NotFound, name + " does not exist");
   co_return error;
 }

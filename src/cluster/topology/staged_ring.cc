@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/json/codec.h"
+#include "base/reason.h"
 #include "base/text.h"
 #include "cluster/topology/enrollment.h"
 #include "digest/hash.h"
@@ -116,7 +117,7 @@ Task<Result<RingView>> stage_assignment(Clock& clock, meta::MetaService& meta,
   const auto replace =
       [&](const std::optional<StagedRing>& now) -> Result<std::optional<StagedRing>> {
     if ((now ? now->text : "") == (before ? before->text : "")) return view.staged;
-    return make_error(ErrorCode::Conflict, "another change of the ring was staged meanwhile");
+    return make_error(Reason::staged_ring_changed);
   };
   PREDA_CO_CHECK(co_await kStagedRing.update(meta, replace, deadline()));
   co_return view;

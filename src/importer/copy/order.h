@@ -66,16 +66,14 @@ struct TaskResult {
 };
 BOOST_DESCRIBE_STRUCT(TaskResult, (), (outcome, detail))
 
-// OrderStatus::abort_reason starts with one of these if space is short.
-inline constexpr const char* kQuotaExceeded = "the quota of the bucket is exceeded";
-inline constexpr const char* kClusterFull = "the cluster has no free space";
-
 struct OrderStatus {
   bool has_ended = false;
   std::uint64_t bytes_read = 0;       // from the source, so far
   std::uint64_t versions_copied = 0;  // so far
   std::vector<TaskResult> results{};  // one for each task, unless the order was aborted
   std::string abort_reason{};         // no other task of this bucket could succeed either
+
+  Error abort_error() const { return make_error(ErrorCode::Unavailable, abort_reason); }
 };
 BOOST_DESCRIBE_STRUCT(OrderStatus, (),
                       (has_ended, bytes_read, versions_copied, results, abort_reason))

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/reason.h"
 #include "importer/copy/version_tasks.h"
 #include "meta/imports.h"
 
@@ -90,7 +91,7 @@ Task<TaskResult> OrderRun::after_source_error(Error error) {
     std::string subresource = "versioning";
     const auto probe = co_await scope_.source().fetch_setting(bucket, subresource);
     is_probing_ = false;
-    if (!probe && scope_.check_wanted()) abort(probe.error().detail);
+    if (!probe && scope_.check_wanted()) abort(probe.error());
   }
   co_return TaskResult{kFailed, error.detail};
 }
@@ -98,13 +99,13 @@ Task<TaskResult> OrderRun::after_source_error(Error error) {
 TaskResult OrderRun::after_local_error(const Error& error) {
   if (error.code == ErrorCode::Cancelled) {
     scope_.cancel();
-  } else if (error.detail == meta::kImportFenced) {
-    abort(error.detail);
-  } else if (error.detail == meta::kQuotaDetail) {
-    abort(std::string{kQuotaExceeded} + "; raise it with `predastore bucket set`");
+  } else if (reason_of(error) == Reason::import_fenced) {
+    abort(error);
+  } else if (reason_of(error) == Reason::quota_exceeded) {
+    abort(make_error(Reason::import_over_quota, "; raise it with `predastore bucket set`"));
   } else if (error.code == ErrorCode::NoSpace) {
-    abort(std::string{kClusterFull} + " (" + error.detail + "); add drives or nodes");
-  } else if (error.detail == meta::kProtectedByLock) {
+    abort(make_error(Reason::import_cluster_full, " (" + error.detail + "); add drives or nodes"));
+  } else if (reason_of(error) == Reason::protected_by_lock) {
     return {kFailed, "the version has changed at the source, but is locked here"};
   }
   const bool is_explained =
@@ -112,8 +113,8 @@ TaskResult OrderRun::after_local_error(const Error& error) {
   return {kFailed, is_explained ? error.detail : "this cluster failed: " + error.detail};
 }
 
-void OrderRun::abort(std::string reason) {
-  abort_reason_ = std::move(reason);
+void OrderRun::abort(Error error) {
+  abort_reason_ = std::move(error.detail);
   scope_.cancel();
 }
 

@@ -27,7 +27,7 @@ class OrderRun {
   Task<void> run_task(std::size_t index);
   Task<TaskResult> after_source_error(Error error);
   TaskResult after_local_error(const Error& error);
-  void abort(std::string reason);
+  void abort(Error error);
 
   OrderScope scope_;
   std::vector<VersionTask> tasks_;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/reason.h"
+
 namespace predastore::importer {
 namespace {
 
@@ -10,7 +12,6 @@ constexpr Duration kOrderCallTimeout = 30s;
 constexpr std::uint64_t kLargeTransferBytes = 4U << 20;
 constexpr std::uint64_t kLargeTransferWeight = 2;
 constexpr std::uint64_t kPacedReadMinBytes = 1024;
-constexpr std::string_view kSourceErrorMark = "source: ";
 
 }  // namespace
 
@@ -64,13 +65,13 @@ Result<void> OrderScope::check_wanted() const {
 }
 
 Error source_error(Error error) {
-  error.detail.insert(0, kSourceErrorMark);
+  error.detail = make_error(Reason::source_failed, error.detail).detail;
   return error;
 }
 
 std::optional<Error> as_source_error(const Error& error) {
-  if (!error.detail.starts_with(kSourceErrorMark)) return std::nullopt;
-  return make_error(error.code, error.detail.substr(kSourceErrorMark.size()));
+  if (reason_of(error) != Reason::source_failed) return std::nullopt;
+  return make_error(error.code, std::string{argument_of(error)});
 }
 
 }  // namespace predastore::importer

@@ -1,5 +1,6 @@
 #include <utility>
 
+#include "base/reason.h"
 #include "importer/copy/version_tasks.h"
 
 namespace predastore::importer {
@@ -16,7 +17,7 @@ Task<Result<void>> delete_local_version(OrderScope& scope, const SourceVersion& 
 }
 
 bool is_protected(const Result<void>& deleted) {
-  return !deleted && deleted.error().detail == meta::kProtectedByLock;
+  return reason_of(deleted) == Reason::protected_by_lock;
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/reason.h"
 #include "base/text.h"
 #include "meta/imports.h"
 #include "telemetry/log.h"
@@ -24,11 +25,12 @@ constexpr std::size_t kSweepFailuresMax = 1000;
 // The next turn continues; nothing is wrong with the source or the import.
 bool is_interruption(const Error& error) {
   return error.code == ErrorCode::Cancelled || error.code == ErrorCode::NotLeader ||
-         error.detail == meta::kImportFenced;
+         reason_of(error) == Reason::import_fenced;
 }
 
 bool is_lack_of_space(const Error& error) {
-  return error.detail.starts_with(kQuotaExceeded) || error.detail.starts_with(kClusterFull);
+  const Reason reason = reason_of(error);
+  return reason == Reason::import_over_quota || reason == Reason::import_cluster_full;
 }
 
 Difference further_deletes() {
@@ -170,8 +172,7 @@ Task<Result<void>> BucketRun::copy_settings(SettingsStage stage) {
                                                     bucket_.name));
   }
   PREDA_CO_TRY(BucketRecord current, co_await target_.meta.get_bucket(bucket_.name, deadline()));
-  if (current.import_epoch != bucket_.import_epoch)
-    co_return make_error(ErrorCode::Conflict, meta::kImportFenced);
+  if (current.import_epoch != bucket_.import_epoch) co_return make_error(Reason::import_fenced);
   PREDA_CO_TRY(setting_differences_,
                co_await apply_settings(target_, std::move(current), &settings_, stage,
                                        &progress_.applied_settings));

@@ -250,7 +250,7 @@ Task<void> Pass::run_batch(NodeId node, PassLedger::Ticket ticket, Batch batch) 
   const Result<OrderStatus> status = co_await pool_.run(&caller_, node, &batch.order);
   if (!status) co_return;
   if (!status->abort_reason.empty()) {
-    fail(make_error(ErrorCode::Unavailable, status->abort_reason));
+    fail(status->abort_error());
     co_return;
   }
   for (std::size_t i = 0; i < status->results.size(); ++i) {

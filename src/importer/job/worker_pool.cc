@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/reason.h"
 #include "meta/imports.h"
 #include "meta/settings.h"
 #include "telemetry/log.h"
@@ -109,7 +110,7 @@ Task<Result<OrderStatus>> WorkerPool::follow(Caller* caller, NodeId node, const 
     if (status.abort_reason.empty() && status.results.size() != order->tasks.size())
       co_return make_error(ErrorCode::Unavailable, "the worker gave up the order");
     // Only this node may be unable to reach the source.
-    if (!status.abort_reason.empty() && status.abort_reason != meta::kImportFenced)
+    if (!status.abort_reason.empty() && reason_of(status.abort_error()) != Reason::import_fenced)
       status.abort_reason += " (on node " + telemetry::node_name(node) + ")";
     co_return status;
   }

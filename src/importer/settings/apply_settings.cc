@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "access/bucket/bucket_access.h"
+#include "base/reason.h"
 #include "base/text.h"
 #include "digest/hash.h"
 #include "importer/settings/bucket_settings.h"
@@ -246,7 +247,7 @@ class SettingsWriter {
     const meta::WriteDeadline deadline = write_deadline();
     Result<void> written = co_await target_.meta.set_bucket_document(std::move(document), deadline);
     if (written || written.error().code != ErrorCode::Conflict ||
-        written.error().detail == meta::kImportFenced)
+        reason_of(written) == Reason::import_fenced)
       co_return written;
     co_return make_error(ErrorCode::Unavailable, "a client changed the settings of bucket " +
                                                      bucket_.name +
@@ -260,7 +261,7 @@ class SettingsWriter {
                                                       bucket_.name, std::move(names), deadline));
     if (found.bucket.incarnation != bucket_.incarnation ||
         found.bucket.import_epoch != bucket_.import_epoch)
-      co_return make_error(ErrorCode::Conflict, meta::kImportFenced);
+      co_return make_error(Reason::import_fenced);
     local_ = setting_values(found.bucket, std::move(found.documents));
     record_ = std::move(found.bucket);
     changes_ = found.changes;

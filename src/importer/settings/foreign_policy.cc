@@ -14,6 +14,7 @@
 #include "access/policy/json_tree.h"
 #include "access/policy/parse.h"
 #include "access/policy/s3_actions.h"
+#include "base/reason.h"
 
 namespace predastore::importer {
 namespace {
@@ -301,10 +302,7 @@ class ForeignPolicyTranslator {
         boost::json::serialize(alone), {access::policy::PolicyKind::bucket, {}, bucket_.local});
     if (parsed) return {};
     // The position in this text would mean nothing to the operator.
-    const std::string& detail = parsed.error().detail;
-    const std::size_t colon = detail.find(": ");
-    return make_error(parsed.error().code,
-                      colon == std::string::npos ? detail : detail.substr(colon + 2));
+    return make_error(parsed.error().code, std::string{split_cause(parsed.error()).second});
   }
 
   void report(std::string_view detail, bool is_loss = true) {

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/reason.h"
 #include "meta/bucket_service.h"
 #include "meta/client/requests.h"
 #include "meta/client/version_ids.h"
@@ -45,7 +46,7 @@ Task<Result<std::vector<DeleteResult>>> delete_null_versions(ObjectService* obje
     results[i].version_id = entry.version_id;
     if (!entry.version_id.empty() && entry.version_id != kNullVersionId) {
       if (!position::from_id(entry.version_id))
-        results[i].error = make_error(ErrorCode::InvalidArgument, kMalformedVersionId);
+        results[i].error = make_error(Reason::malformed_version_id);
     } else if (entry.precondition.if_match) {
       std::vector<std::string> keys{entry.key};
       auto deleted =
@@ -90,8 +91,8 @@ Task<Result<std::string>> version_id_to_send(Client* client, std::string version
                co_await client->has_reached(feature::kVersioning, deadline));
   if (is_supported) co_return version_id;
   if (version_id == kNullVersionId) co_return std::string{};
-  if (position::from_id(version_id)) co_return make_error(ErrorCode::NotFound, kNoVersion);
-  co_return make_error(ErrorCode::InvalidArgument, kMalformedVersionId);
+  if (position::from_id(version_id)) co_return make_error(Reason::no_version);
+  co_return make_error(Reason::malformed_version_id);
 }
 
 // Apply may execute only the first entries. Each further command gets as much time as the first.

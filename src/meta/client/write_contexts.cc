@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/reason.h"
 #include "meta/state/state.h"
 
 namespace predastore::meta {
@@ -37,9 +38,9 @@ void WriteContexts::forget_all() {
 // Nobody commits fewer shards than the quorum, unless nodes were closed meanwhile: to be repeated
 // with the nodes that there are now, as after any other change of the ring.
 Error WriteContexts::after_refusal(const std::string& bucket, Error error) {
-  if (error.code == ErrorCode::InvalidArgument && error.detail == kBelowWriteQuorum)
+  if (reason_of(error) == Reason::below_write_quorum)
     error = make_error(ErrorCode::StaleEpoch, "nodes were drained during the upload");
-  if (error.code == ErrorCode::Conflict && error.detail == kEncryptionRequired) {
+  if (reason_of(error) == Reason::encryption_required) {
     forget(bucket);
     return make_error(ErrorCode::Unavailable, "default encryption was enabled during the request");
   }

@@ -2,6 +2,7 @@
 #include <string>
 #include <utility>
 
+#include "base/reason.h"
 #include "meta/queries/queries.h"
 #include "meta/state/part_scan.h"
 #include "meta/state/version_rows.h"
@@ -124,7 +125,7 @@ template <class Query>
 Result<UploadRecord> find_upload(State& state, const Query& query) {
   PREDA_TRY(const BucketRecord found, find_bucket(state, query.bucket()));
   auto record = state.find_upload(found.incarnation, query.key(), query.upload_id());
-  if (!record) return make_error(ErrorCode::NotFound, kNoUpload);
+  if (!record) return make_error(Reason::no_upload);
   return *std::move(record);
 }
 

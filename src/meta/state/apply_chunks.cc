@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "base/codec.h"
+#include "base/reason.h"
 #include "meta/state/transaction.h"
 #include "model/limits.h"
 
@@ -160,7 +161,7 @@ Result<std::vector<ChunkLayout>> new_layouts(
                                          [](const ShardPlace& place) { return place.is_missing; });
       if (layout.places.size() - static_cast<std::size_t>(missing) <
           required_shards(required, layout.rs))
-        return refused(kBelowWriteQuorum);
+        return make_error(Reason::below_write_quorum);
       if (txn.state.view().has(kLayouts, chunk_key(layout.object_id, layout.chunk_index)))
         return refused("an ObjectID that was used before");
       left -= expected;

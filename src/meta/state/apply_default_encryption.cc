@@ -1,3 +1,4 @@
+#include "base/reason.h"
 #include "meta/settings.h"
 #include "meta/state/transaction.h"
 
@@ -23,7 +24,7 @@ Result<void> check_default_encryption(Transaction& txn, const BucketRecord& buck
                                       const ObjectEncryption& encryption) {
   if (encryption.is_encrypted() || !txn.has_reached(feature::kEncryption)) return {};
   if (bucket.encryption.mode == EncryptionMode::none && !encrypts_by_default(txn.state)) return {};
-  return make_error(ErrorCode::Conflict, kEncryptionRequired);
+  return make_error(Reason::encryption_required);
 }
 
 }  // namespace predastore::meta

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/reason.h"
 #include "meta/imports.h"
 #include "meta/settings.h"
 #include "meta/state/versions.h"
@@ -38,7 +39,7 @@ void advance_import_epoch(Transaction& txn, BucketRecord& bucket) {
 
 Result<BucketRecord> find_importing_bucket(Transaction& txn, const std::string& name) {
   PREDA_TRY(BucketRecord bucket, find_writable_bucket(txn, name, txn.incarnation));
-  if (!bucket.is_importing()) return make_error(ErrorCode::Conflict, kImportFenced);
+  if (!bucket.is_importing()) return make_error(Reason::import_fenced);
   return bucket;
 }
 
@@ -47,7 +48,7 @@ Result<pb::Object> import_staged(Transaction& txn, const BucketRecord& bucket,
                                  const pb::ImportVersion& command, ObjectRecord record) {
   const std::string& key = command.put().key();
   const auto upload = txn.state.find_upload(bucket.incarnation, key, command.upload_id());
-  if (!upload) return make_error(ErrorCode::NotFound, kNoUpload);
+  if (!upload) return make_error(Reason::no_upload);
   record.encryption = upload->encryption;
   record.parts.clear();
   std::uint64_t size_bytes = 0;
@@ -69,15 +70,14 @@ Result<pb::Object> import_staged(Transaction& txn, const BucketRecord& bucket,
 
 Result<void> check_import_epoch(const Transaction& txn, const BucketRecord& bucket) {
   if (txn.import_epoch == ImportEpoch{} || txn.import_epoch == bucket.import_epoch) return {};
-  return make_error(ErrorCode::Conflict, kImportFenced);
+  return make_error(Reason::import_fenced);
 }
 
 Result<BucketRecord> find_writable_bucket(Transaction& txn, const std::string& name,
                                           std::optional<Incarnation> incarnation) {
   PREDA_TRY(BucketRecord bucket, find_bucket(txn.state, name, incarnation));
   PREDA_CHECK(check_import_epoch(txn, bucket));
-  if (txn.import_epoch != bucket.import_epoch)
-    return make_error(ErrorCode::Conflict, kBucketImporting);
+  if (txn.import_epoch != bucket.import_epoch) return make_error(Reason::bucket_importing);
   return bucket;
 }
 
@@ -152,7 +152,7 @@ Result<pb::Object> apply_import_version(Transaction& txn, pb::ImportVersion& com
   pb::PutObject& put = *command.mutable_put();
   PREDA_TRY(ObjectRecord record, from_message(put.object()));
   PREDA_TRY(BucketRecord bucket, find_importing_bucket(txn, put.bucket()));
-  if (record.incarnation != bucket.incarnation) return make_error(ErrorCode::NotFound, kNoBucket);
+  if (record.incarnation != bucket.incarnation) return make_error(Reason::no_bucket);
   admit_foreign_id(txn, bucket, put.object());
   if (!command.upload_id().empty()) return import_staged(txn, bucket, command, std::move(record));
   if (record.is_delete_marker) {

@@ -2,6 +2,7 @@
 #include <set>
 
 #include "base/codec.h"
+#include "base/reason.h"
 #include "meta/state/versions.h"
 #include "model/storage_class.h"
 
@@ -52,7 +53,7 @@ Result<void> apply_move_parts(Transaction& txn, pb::MoveParts& command) {
     for (ObjectPart& part : object->record.parts) owned.push_back(&part);
   } else {
     if (!txn.state.find_upload(incarnation, command.key(), command.upload_id()))
-      return make_error(ErrorCode::NotFound, kNoUpload);
+      return make_error(Reason::no_upload);
     stored = txn.state.parts_after(incarnation, command.upload_id(), 0, kChunksPerPartMax);
     for (PartRecord& record : stored) owned.push_back(&record.part);
   }

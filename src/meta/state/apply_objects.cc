@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "base/reason.h"
 #include "digest/hash.h"
 #include "meta/precondition.h"
 #include "meta/state/versions.h"
@@ -28,21 +29,20 @@ bool matches_any(const std::string& etag,
 Result<void> check_rename_condition(const std::optional<ObjectRecord>& current,
                                     const pb::RenameCondition& condition) {
   if (!current) {
-    if (condition.if_match_size() > 0) return make_error(ErrorCode::NotFound, kNoKey);
+    if (condition.if_match_size() > 0) return make_error(Reason::no_key);
     return {};
   }
   const std::int64_t modified_s = current->last_modified_ms / 1000;
   if (condition.if_match_size() > 0) {
-    if (!matches_any(current->etag, condition.if_match()))
-      return make_error(ErrorCode::Conflict, "If-Match");
+    if (!matches_any(current->etag, condition.if_match())) return make_error(Reason::if_match);
   } else if (condition.has_unmodified_since() && modified_s > condition.unmodified_since_s()) {
-    return make_error(ErrorCode::Conflict, "If-Unmodified-Since");
+    return make_error(Reason::if_unmodified_since);
   }
   if (condition.if_none_match_size() > 0) {
     if (matches_any(current->etag, condition.if_none_match()))
-      return make_error(ErrorCode::Conflict, "If-None-Match");
+      return make_error(Reason::if_none_match);
   } else if (condition.has_modified_since() && modified_s <= condition.modified_since_s()) {
-    return make_error(ErrorCode::Conflict, "If-Modified-Since");
+    return make_error(Reason::if_modified_since);
   }
   return {};
 }
@@ -204,14 +204,14 @@ Result<void> apply_rename_object(Transaction& txn, pb::RenameObject& command) {
             find_writable_bucket(txn, command.bucket(), txn.incarnation));
   if (command.key().empty() || command.source().empty())
     return make_error(ErrorCode::InvalidArgument, "an empty key");
-  if (bucket.was_versioned()) return make_error(ErrorCode::Conflict, kBucketState);
+  if (bucket.was_versioned()) return make_error(Reason::bucket_state);
   const std::string token_key =
       keys::completed(bucket.incarnation, "rename " + command.client_token());
   const std::string hash = hash_of(command);
   if (!command.client_token().empty()) {
     const auto done = txn.state.view().get_record<pb::CompletedUpload>(kCompleted, token_key);
     if (done && done->request_hash() == hash) return {};
-    if (done) return make_error(ErrorCode::InvalidArgument, kClientToken);
+    if (done) return make_error(Reason::client_token_reused);
   }
   Versions versions{txn, bucket};
   PREDA_TRY(StoredVersion moved, versions.find_object(command.source(), {}));

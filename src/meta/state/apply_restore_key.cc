@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/reason.h"
 #include "meta/state/versions.h"
 
 namespace predastore::meta {
@@ -63,7 +64,7 @@ Result<void> add_staged_copy(Transaction& txn, Versions& versions, const pb::Res
                              ObjectRecord source) {
   const Incarnation incarnation{command.incarnation()};
   const auto upload = txn.state.find_upload(incarnation, command.key(), command.upload_id());
-  if (!upload) return make_error(ErrorCode::NotFound, kNoUpload);
+  if (!upload) return make_error(Reason::no_upload);
   std::vector<ObjectPart> parts;
   for (PartRecord& staged :
        txn.state.parts_after(incarnation, upload->upload_id, 0, kChunksPerPartMax))
@@ -81,8 +82,7 @@ Result<void> apply_restore_key(Transaction& txn, pb::RestoreKey& command) {
   PREDA_TRY(const BucketRecord bucket,
             find_writable_bucket(txn, command.bucket(), Incarnation{command.incarnation()}));
   // While versioning is suspended, a new version would destroy the null version.
-  if (bucket.versioning != Versioning::enabled)
-    return make_error(ErrorCode::Conflict, kBucketState);
+  if (bucket.versioning != Versioning::enabled) return make_error(Reason::bucket_state);
   Versions versions{txn, bucket};
   PREDA_CHECK(expect_current(versions, command.key(), command.current_position()));
   if (command.version_id().empty()) {

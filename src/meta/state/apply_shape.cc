@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "base/reason.h"
 #include "meta/state/transaction.h"
 
 namespace predastore::meta {
@@ -8,8 +9,7 @@ namespace {
 Result<void> take_staged(Transaction& txn, const std::string& staged) {
   const std::string key = keys::setting(kStagedRing);
   const auto current = txn.state.view().get(kTopology, key);
-  if (!current || *current != staged)
-    return make_error(ErrorCode::Conflict, "another change of the ring was staged meanwhile");
+  if (!current || *current != staged) return make_error(Reason::staged_ring_changed);
   txn.state.view().put(kTopology, key, {});
   return {};
 }
@@ -18,8 +18,7 @@ Result<void> change_node(Transaction& txn, const pb::NodeChange& change) {
   const NodeId id{change.node()};
   const auto from = static_cast<NodeState>(change.from());
   const NodeState current = is_closed(txn, id) ? NodeState::draining : NodeState::active;
-  if (from != current)
-    return make_error(ErrorCode::Conflict, "the state of a node has changed meanwhile; look again");
+  if (from != current) return make_error(Reason::node_state_changed);
   pb::SetNodeState command;
   command.set_node(change.node());
   command.set_state(change.to());
@@ -34,12 +33,11 @@ Result<void> change_node(Transaction& txn, const pb::NodeChange& change) {
 Result<pb::Job> apply_change_shape(Transaction& txn, pb::ChangeShape& command) {
   if (!txn.has_reached(feature::kAtomicTopology))
     return make_error(ErrorCode::Conflict, "the cluster is below feature level 3");
-  if (command.from() != txn.system.ring_epoch())
-    return make_error(ErrorCode::Conflict, "the ring has changed meanwhile; look at it again");
+  if (command.from() != txn.system.ring_epoch()) return make_error(Reason::ring_changed);
   const auto departed = std::ranges::count_if(
       txn.state.nodes(), [](const NodeRecord& node) { return node.is_departed; });
   if (departed != static_cast<std::ptrdiff_t>(command.departed_count()))
-    return make_error(ErrorCode::Conflict, "another node was removed meanwhile; look again");
+    return make_error(Reason::node_set_changed);
   if (!command.staged().empty()) {
     PREDA_CHECK(take_staged(txn, command.staged()));
   }

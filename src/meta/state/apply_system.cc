@@ -1,4 +1,5 @@
 #include "base/codec.h"
+#include "base/reason.h"
 #include "meta/administration.h"
 #include "meta/settings.h"
 #include "meta/state/import_recovery.h"
@@ -25,7 +26,7 @@ Result<void> check_limits(const pb::Limits& limits) {
 
 Result<void> check_setting(const Transaction& txn, std::string_view name, std::string_view value) {
   if (name.empty() || name.size() > kSettingNameMaxBytes || value.size() > kSettingValueMaxBytes)
-    return make_error(ErrorCode::InvalidArgument, "name or value of a setting");
+    return make_error(Reason::setting_length);
   // A gateway of an older release must find no key, because it would ignore the key's policies.
   if (txn.has_reached(feature::kAccessControl) && name.starts_with(settings::kAccessKey.name))
     return make_error(ErrorCode::Conflict, "access keys are not settings from feature level 7 on");
@@ -146,7 +147,7 @@ Result<pb::Bucket> apply_create_bucket(Transaction& txn, pb::CreateBucket& comma
   if (bucket.rs.data_shards == 0 || bucket.rs.data_shards > kDataShardsMax ||
       bucket.rs.parity_shards > kParityShardsMax)
     return make_error(ErrorCode::InvalidArgument, "the RS scheme of a bucket");
-  if (txn.state.find_bucket(bucket.name)) return make_error(ErrorCode::AlreadyExists, kNoBucket);
+  if (txn.state.find_bucket(bucket.name)) return make_error(ErrorCode::AlreadyExists, "bucket");
   if (bucket.was_versioned() != (bucket.history.value() != 0) ||
       (bucket.has_object_lock && bucket.versioning != Versioning::enabled))
     return make_error(ErrorCode::InvalidArgument, "inconsistent versioning state of a new bucket");
@@ -187,7 +188,7 @@ Result<void> apply_change_setting(Transaction& txn, pb::ChangeSetting& command) 
   const auto current = txn.state.view().get(kTopology, keys::setting(command.name()));
   const bool is_expected =
       command.has_expected() ? current && *current == command.expected() : !current.has_value();
-  if (!is_expected) return make_error(ErrorCode::Conflict, "the setting is not what was expected");
+  if (!is_expected) return make_error(Reason::setting_changed);
   if (command.has_guard() &&
       txn.state.view().get(kTopology, keys::setting(command.guard().key())) !=
           command.guard().value())

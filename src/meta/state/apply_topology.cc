@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <map>
 
+#include "base/reason.h"
 #include "meta/state/storage_classes.h"
 #include "meta/state/transaction.h"
 
@@ -25,10 +26,8 @@ Result<void> check_ring(Transaction& txn, const RingRecord& record) {
     if (slot.weight == 0) continue;
     const bool is_known = std::ranges::any_of(
         nodes, [&](const NodeRecord& node) { return node.node == slot.node && !node.is_departed; });
-    if (!is_known)
-      return make_error(ErrorCode::Conflict, "a slot of a node that is not registered");
-    if (is_closed(txn, slot.node))
-      return make_error(ErrorCode::Conflict, "a slot of a node that drains");
+    if (!is_known) return make_error(Reason::ring_node_unknown);
+    if (is_closed(txn, slot.node)) return make_error(Reason::ring_node_draining);
   }
   const auto count = ring.place_count();
   const std::string places = ring.is_by_drive() ? " drives" : " nodes";
@@ -102,16 +101,15 @@ Result<void> apply_put_node(Transaction& txn, pb::PutNode& command) {
   if (node.node() == 0 || node.name().empty() || node.name().size() > kNameMaxBytes ||
       node.cluster_address().empty() || node.cluster_address().size() > kNameMaxBytes ||
       node.s3_address().size() > kNameMaxBytes || node.admin_address().size() > kNameMaxBytes)
-    return refused("a node without id, name or address");
+    return make_error(Reason::node_incomplete);
   const std::vector<NodeRecord> nodes = txn.state.nodes();
   node.set_is_voter(false);
   for (const NodeRecord& other : nodes) {
     if (other.node.value() == node.node()) {
-      if (other.is_departed)
-        return make_error(ErrorCode::Conflict, "a node that has departed gets a new id");
+      if (other.is_departed) return make_error(Reason::node_id_retired);
       node.set_is_voter(other.is_voter);
     } else if (!other.is_departed && other.name == node.name()) {
-      return make_error(ErrorCode::AlreadyExists, "a node of that name");
+      return make_error(Reason::node_name_taken);
     }
   }
   const auto others = std::ranges::count_if(nodes, [&node](const NodeRecord& other) {
@@ -136,8 +134,8 @@ bool is_closed(const Transaction& txn, NodeId node) {
 Result<void> apply_set_node_state(Transaction& txn, pb::SetNodeState& command) {
   const NodeId id{command.node()};
   auto node = txn.state.view().get_record<pb::Node>(kTopology, keys::node(id));
-  if (!node) return make_error(ErrorCode::NotFound, kNoNode);
-  if (node->is_departed()) return make_error(ErrorCode::Conflict, "the node has departed");
+  if (!node) return make_error(Reason::no_node);
+  if (node->is_departed()) return make_error(Reason::node_removed);
   const auto state = static_cast<NodeState>(command.state());
   auto* closed = txn.system.mutable_closed_nodes();
   if (state == NodeState::active) {
@@ -156,7 +154,7 @@ Result<void> apply_set_node_state(Transaction& txn, pb::SetNodeState& command) {
                             return slot.node == id;
                           });
   if (state == NodeState::departed) {
-    if (is_in_ring) return make_error(ErrorCode::Conflict, "the ring still names the node");
+    if (is_in_ring) return make_error(Reason::node_in_ring);
     node->set_is_departed(true);
     txn.state.view().put(kTopology, keys::node(id), encode_record(*std::move(node)));
   }
@@ -180,8 +178,7 @@ Result<void> apply_set_voters(Transaction& txn, pb::SetVoters& command) {
 // ---- rings
 
 Result<void> apply_new_ring(Transaction& txn, pb::NewRing& command) {
-  if (command.from() != txn.system.ring_epoch())
-    return make_error(ErrorCode::Conflict, "the ring is at another epoch");
+  if (command.from() != txn.system.ring_epoch()) return make_error(Reason::ring_epoch_changed);
   const RingEpoch before{txn.system.ring_epoch()};
   PREDA_TRY(RingRecord ring, from_message(command.ring()));
   ring.epoch = next(before);

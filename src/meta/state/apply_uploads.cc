@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/reason.h"
 #include "base/text.h"
 #include "digest/hash.h"
 #include "meta/state/locks.h"
@@ -37,17 +38,16 @@ Result<ObjectRecord> assemble(Transaction& txn, const pb::CompleteUpload& comman
   digest::Md5 md5;
   std::uint32_t last_number = 0;
   for (const pb::NamedPart& named : command.parts()) {
-    if (named.part_number() <= last_number)
-      return make_error(ErrorCode::InvalidArgument, kPartOrder);
+    if (named.part_number() <= last_number) return make_error(Reason::part_order);
     last_number = named.part_number();
-    if (last_number > kPartNumberMax) return make_error(ErrorCode::NotFound, kNoPart);
+    if (last_number > kPartNumberMax) return make_error(Reason::no_part);
     auto stored = txn.state.find_part(upload.incarnation, upload.upload_id,
                                       PartNumber{static_cast<PartNumber::raw_type>(last_number)});
     if (!stored || to_hex(as_bytes(stored->part.etag_md5)) != named.etag())
-      return make_error(ErrorCode::NotFound, kNoPart);
+      return make_error(Reason::no_part);
     if (!record.parts.empty() &&
         record.parts.back().size_bytes < txn.system.limits().part_size_min_bytes())
-      return make_error(ErrorCode::InvalidArgument, kPartTooSmall);
+      return make_error(Reason::part_too_small);
     md5.update(stored->part.etag_md5);
     record.size_bytes += stored->part.size_bytes;
     record.parts.push_back(std::move(stored->part));
@@ -61,7 +61,7 @@ Result<pb::Object> repeat_completed(Transaction& txn, const pb::CompleteUpload& 
   auto completed = txn.state.view().get_record<pb::CompletedUpload>(
       kCompleted, keys::completed(bucket.incarnation, command.upload_id()));
   if (!completed || completed->request_hash() != hash_of(command))
-    return make_error(ErrorCode::NotFound, kNoUpload);
+    return make_error(Reason::no_upload);
   return std::move(*completed->mutable_object());
 }
 
@@ -71,7 +71,7 @@ Result<pb::Upload> apply_create_upload(Transaction& txn, pb::CreateUpload& comma
   PREDA_TRY(UploadRecord upload, from_message(command.upload()));
   PREDA_TRY(const BucketRecord bucket, find_writable_bucket(txn, upload.bucket, txn.incarnation));
   if (upload.incarnation.value() != 0 && upload.incarnation != bucket.incarnation)
-    return make_error(ErrorCode::NotFound, kNoBucket);
+    return make_error(Reason::no_bucket);
   if (upload.key.empty() || upload.upload_id.empty() || upload.upload_id.size() > kUploadIdMaxBytes)
     return make_error(ErrorCode::InvalidArgument, "key or id of an upload");
   PREDA_CHECK(check_new_lock(bucket, upload.lock));
@@ -82,7 +82,7 @@ Result<pb::Upload> apply_create_upload(Transaction& txn, pb::CreateUpload& comma
   upload.incarnation = bucket.incarnation;
   upload.initiated_ms = txn.time_ms;
   if (txn.state.find_upload(upload.incarnation, upload.key, upload.upload_id))
-    return make_error(ErrorCode::AlreadyExists, kNoUpload);
+    return make_error(ErrorCode::AlreadyExists, "upload");
   txn.state.put_upload(upload);
   schedule_lifecycle(txn, bucket, upload.key, upload.initiated_ms);
   return to_message(upload);
@@ -92,7 +92,7 @@ Result<pb::StoredPart> apply_put_part(Transaction& txn, pb::PutPart& command) {
   PREDA_TRY(const BucketRecord bucket,
             find_writable_bucket(txn, command.bucket(), Incarnation{command.incarnation()}));
   const auto upload = txn.state.find_upload(bucket.incarnation, command.key(), command.upload_id());
-  if (!upload) return make_error(ErrorCode::NotFound, kNoUpload);
+  if (!upload) return make_error(Reason::no_upload);
   PREDA_CHECK(check_write_epoch(txn, command.write_epoch()));
   PartRecord record;
   PREDA_TRY(record.part, from_message(command.part()));
@@ -195,7 +195,7 @@ Result<void> apply_abort_upload(Transaction& txn, pb::AbortUpload& command) {
   PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
   PREDA_CHECK(check_import_epoch(txn, bucket));
   const auto upload = txn.state.find_upload(bucket.incarnation, command.key(), command.upload_id());
-  if (!upload) return make_error(ErrorCode::NotFound, kNoUpload);
+  if (!upload) return make_error(Reason::no_upload);
   erase_upload(txn, *upload);
   return {};
 }

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "base/reason.h"
 #include "meta/state/transaction.h"
 
 namespace predastore::meta {
@@ -132,7 +133,7 @@ Result<void> check_quota(Transaction& txn, const BucketRecord& bucket, std::uint
   const std::uint64_t grown = use->object_bytes() + use->noncurrent_bytes() + use->part_bytes() +
                               (added_bytes - replaced_bytes);
   if (grown <= bucket.quota_bytes) return {};
-  return make_error(ErrorCode::NoSpace, kQuotaDetail);
+  return make_error(Reason::quota_exceeded);
 }
 
 // ---- what was there before the level that counts

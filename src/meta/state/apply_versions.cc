@@ -1,5 +1,6 @@
 #include <utility>
 
+#include "base/reason.h"
 #include "meta/state/locks.h"
 #include "meta/state/versions.h"
 
@@ -37,7 +38,7 @@ Result<pb::Bucket> apply_set_versioning(Transaction& txn, pb::SetVersioning& com
   if (wanted != Versioning::enabled && wanted != Versioning::suspended)
     return make_error(ErrorCode::InvalidArgument, "versioning can only be enabled or suspended");
   if (wanted == Versioning::suspended && bucket.has_object_lock)
-    return make_error(ErrorCode::Conflict, kBucketState);
+    return make_error(Reason::bucket_state);
   if (!bucket.was_versioned()) {
     bucket.history = Incarnation{command.history()};
     if (bucket.history.value() == 0 || bucket.history == bucket.incarnation)
@@ -67,8 +68,7 @@ Result<pb::DeleteResults> apply_delete_versions(Transaction& txn, pb::DeleteVers
 
 Result<pb::Bucket> apply_set_bucket_lock(Transaction& txn, pb::SetBucketLock& command) {
   PREDA_TRY(BucketRecord bucket, find_writable_bucket(txn, command.bucket(), txn.incarnation));
-  if (bucket.versioning != Versioning::enabled)
-    return make_error(ErrorCode::Conflict, kBucketState);
+  if (bucket.versioning != Versioning::enabled) return make_error(Reason::bucket_state);
   PREDA_TRY(bucket.default_retention, from_message(command.default_retention()));
   PREDA_CHECK(check_default_retention(bucket.default_retention));
   bucket.has_object_lock = true;
@@ -79,7 +79,7 @@ Result<pb::Bucket> apply_set_bucket_lock(Transaction& txn, pb::SetBucketLock& co
 Result<void> apply_set_object_lock(Transaction& txn, pb::SetObjectLock& command) {
   PREDA_TRY(const BucketRecord bucket,
             find_writable_bucket(txn, command.bucket(), txn.incarnation));
-  if (!bucket.has_object_lock) return make_error(ErrorCode::InvalidArgument, kNoObjectLock);
+  if (!bucket.has_object_lock) return make_error(Reason::no_object_lock);
   PREDA_TRY(const ObjectLock wanted, from_message(command.lock()));
   Versions versions{txn, bucket};
   PREDA_TRY(StoredVersion version, versions.find_object(command.key(), command.version_id()));

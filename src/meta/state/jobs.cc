@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/reason.h"
 #include "meta/state/transaction.h"
 #include "model/job_kinds.h"
 
@@ -42,7 +43,7 @@ Result<pb::Job> add_job(Transaction& txn, JobKind kind, const std::string& argum
     }
     ++active;
     if (other.kind == job.kind && other.argument == job.argument)
-      return make_error(ErrorCode::AlreadyExists, "job " + std::to_string(other.id.value()));
+      return make_error(Reason::job_exists, std::to_string(other.id.value()));
   }
   if (active >= active_max) return make_error(ErrorCode::Conflict, "too many jobs");
   for (std::size_t i = 0; i + kJobsEndedMax < ended.size(); ++i) txn.state.erase_job(ended[i]);
@@ -73,7 +74,7 @@ Result<pb::Job> ensure_job(Transaction& txn, JobKind kind) {
 
 Result<pb::Job> apply_claim_job(Transaction& txn, pb::ClaimJob& command) {
   auto job = txn.state.find_job(JobId{command.id()});
-  if (!job) return make_error(ErrorCode::NotFound, kNoJob);
+  if (!job) return make_error(Reason::no_job);
   if (job->state != JobState::running || job->claim != command.claim_before())
     return make_error(ErrorCode::Conflict, "the job is another worker's, or does not run");
   job->claim += 1;
@@ -83,7 +84,7 @@ Result<pb::Job> apply_claim_job(Transaction& txn, pb::ClaimJob& command) {
 
 Result<pb::Job> apply_report_job(Transaction& txn, pb::ReportJob& command) {
   auto job = txn.state.find_job(JobId{command.id()});
-  if (!job) return make_error(ErrorCode::NotFound, kNoJob);
+  if (!job) return make_error(Reason::no_job);
   if (!is_active(job->state) || job->claim != command.claim())
     return make_error(ErrorCode::Conflict, "the job is another worker's, or has ended");
   auto state = static_cast<JobState>(command.state());
@@ -103,7 +104,7 @@ Result<pb::Job> apply_report_job(Transaction& txn, pb::ReportJob& command) {
 
 Result<pb::Job> apply_set_job_state(Transaction& txn, pb::SetJobState& command) {
   auto job = txn.state.find_job(JobId{command.id()});
-  if (!job) return make_error(ErrorCode::NotFound, kNoJob);
+  if (!job) return make_error(Reason::no_job);
   const auto state = static_cast<JobState>(command.state());
   if (state != JobState::running && state != JobState::paused && state != JobState::cancelled)
     return refused("a state that no operator gives");
@@ -111,7 +112,7 @@ Result<pb::Job> apply_set_job_state(Transaction& txn, pb::SetJobState& command) 
   if (job->state == JobState::failed && state != JobState::paused) {
     for (const JobRecord& other : txn.state.jobs()) {
       if (other.id > job->id && other.kind == job->kind && other.argument == job->argument)
-        return make_error(ErrorCode::Conflict, "a later job does the same");
+        return make_error(Reason::job_superseded);
     }
   } else if (!is_active(job->state)) {
     return make_error(ErrorCode::Conflict, "the job has ended");

@@ -3,12 +3,13 @@
 #include <algorithm>
 #include <chrono>
 
+#include "base/reason.h"
 #include "meta/versions.h"
 
 namespace predastore::meta {
 namespace {
 
-Error protected_by_lock() { return make_error(ErrorCode::Unauthorized, kProtectedByLock); }
+Error protected_by_lock() { return make_error(Reason::protected_by_lock); }
 
 bool is_binding(const Retention& retention, std::int64_t safe_time_ms, bool bypasses_governance) {
   return retention.is_active_at(safe_time_ms) &&
@@ -36,8 +37,7 @@ Result<Retention> change_retention(const Retention& current, Retention wanted,
 }
 
 Result<void> check_new_lock(const BucketRecord& bucket, const ObjectLock& lock) {
-  if (!bucket.has_object_lock && lock != ObjectLock{})
-    return make_error(ErrorCode::InvalidArgument, kNoObjectLock);
+  if (!bucket.has_object_lock && lock != ObjectLock{}) return make_error(Reason::no_object_lock);
   return {};
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/reason.h"
 #include "meta/state/keys.h"
 
 namespace predastore::meta {
@@ -57,7 +58,7 @@ pb::Answer Sessions::answer(pb::Proposal& proposal, const Execute& execute) {
   // The log's time never goes back and the limits of one number's tries only rise, so no earlier
   // try that is still on its way can be executed either.
   if (proposal.apply_until_ms() != 0 && proposal.apply_until_ms() < system_.log_time_ms()) {
-    set_error(answer, make_error(ErrorCode::Unavailable, "the proposal came too late"));
+    set_error(answer, make_error(Reason::proposal_expired));
     answer.set_is_late(true);
     return answer;
   }

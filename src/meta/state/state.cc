@@ -1,6 +1,7 @@
 #include "meta/state/state.h"
 
 #include "base/codec.h"
+#include "base/reason.h"
 
 namespace predastore::meta {
 namespace {
@@ -182,7 +183,7 @@ Result<BucketRecord> find_bucket(State& state, const std::string& name,
                                  std::optional<Incarnation> incarnation) {
   auto bucket = state.find_bucket(name);
   if (!bucket || (incarnation && bucket->incarnation != *incarnation))
-    return make_error(ErrorCode::NotFound, kNoBucket);
+    return make_error(Reason::no_bucket);
   return *std::move(bucket);
 }
 

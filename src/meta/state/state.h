@@ -80,20 +80,6 @@ class State {
   StateCache& cache_;
 };
 
-// Which details the errors of a refusal carry; meta_service.h promises them.
-inline constexpr const char* kNoBucket = "bucket";
-inline constexpr const char* kNoKey = "key";
-inline constexpr const char* kNoUpload = "upload";
-inline constexpr const char* kNoPart = "part";
-inline constexpr const char* kClientToken = "client token";
-inline constexpr const char* kPartOrder = "part order";
-inline constexpr const char* kNoNode = "node";
-// Of new layouts: nodes that they name were closed while they were written.
-inline constexpr const char* kBelowWriteQuorum = "fewer durable shards than the write quorum";
-inline constexpr const char* kEncryptionRequired = "encryption required";
-inline constexpr const char* kNoJob = "job";
-inline constexpr const char* kPartTooSmall = "part too small";
-
 inline constexpr std::uint32_t kChunksPerPartMax = 1u << 16;
 inline constexpr std::size_t kGarbageStep = 4096;  // layouts of one garbage entry at a time
 

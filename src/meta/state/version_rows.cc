@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/reason.h"
 #include "meta/state/position.h"
 
 namespace predastore::meta {
@@ -40,7 +41,7 @@ Result<std::optional<VersionRow>> VersionRows::find(const std::string& key,
   const bool is_null = version_id == kNullVersionId;
   if (!is_null && !position::from_id(version_id) &&
       (!bucket_.has_foreign_version_ids || version_id.size() > kVersionIdMaxBytes))
-    return make_error(ErrorCode::InvalidArgument, kMalformedVersionId);
+    return make_error(Reason::malformed_version_id);
   if (!bucket_.was_versioned()) return is_null ? find_current(key) : std::nullopt;
 
   // A query has no snapshot, and the version may become current between two reads. A miss is
@@ -57,7 +58,7 @@ Result<std::optional<VersionRow>> VersionRows::find(const std::string& key,
 
 Result<VersionRow> VersionRows::find_object(const std::string& key, const std::string& version_id) {
   PREDA_TRY(auto row, find(key, version_id));
-  if (!row) return make_error(ErrorCode::NotFound, version_id.empty() ? kNoKey : kNoVersion);
+  if (!row) return make_error(version_id.empty() ? Reason::no_key : Reason::no_version);
   if (row->object.is_delete_marker())
     return delete_marker_error({version_id_of(row->object), row->object.last_modified_ms()});
   return *std::move(row);

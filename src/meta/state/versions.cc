@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/codec.h"
+#include "base/reason.h"
 #include "digest/hash.h"
 #include "meta/state/locks.h"
 #include "meta/state/position.h"
@@ -23,7 +24,7 @@ Result<void> check_current(const std::optional<VersionRow>& current,
 
 Result<void> check_foreign_version(const ObjectRecord& record) {
   if (record.version_id.empty() || record.version_id.size() > kVersionIdMaxBytes)
-    return make_error(ErrorCode::InvalidArgument, kMalformedVersionId);
+    return make_error(Reason::malformed_version_id);
   if (record.is_delete_marker && (!record.parts.empty() || record.lock != ObjectLock{}))
     return make_error(ErrorCode::InvalidArgument, "a delete marker cannot have data or a lock");
   return {};
@@ -90,7 +91,7 @@ Result<ObjectRecord> Versions::add(const std::string& key, ObjectRecord record,
 // The result does not depend on the order in which versions arrive.
 Result<ObjectRecord> Versions::insert(const std::string& key, ObjectRecord record) {
   if (key.empty()) return make_error(ErrorCode::InvalidArgument, "an empty key");
-  if (!bucket_.was_versioned()) return make_error(ErrorCode::Conflict, kBucketState);
+  if (!bucket_.was_versioned()) return make_error(Reason::bucket_state);
   PREDA_CHECK(check_foreign_version(record));
   PREDA_CHECK(check_new_lock(bucket_, record.lock));
   if (record.position.empty())
@@ -98,7 +99,7 @@ Result<ObjectRecord> Versions::insert(const std::string& key, ObjectRecord recor
 
   PREDA_TRY(const auto same_id, find(key, record.version_id));
   if (same_id && (!record.is_null_version() || same_id->record.position >= record.position))
-    return make_error(ErrorCode::AlreadyExists, kNoVersion);
+    return make_error(ErrorCode::AlreadyExists, "version");
   std::optional<VersionRow> current = rows_.find_current(key);
   if ((current && current->object.position() == record.position) ||
       rows_.find_noncurrent(key, record.position))
@@ -120,7 +121,7 @@ Result<ObjectRecord> Versions::replace(const std::string& key, ObjectRecord reco
   if (!bucket_.was_versioned()) {
     if (key.empty()) return make_error(ErrorCode::InvalidArgument, "an empty key");
     if (!record.is_null_version() || record.is_delete_marker)
-      return make_error(ErrorCode::Conflict, kBucketState);
+      return make_error(Reason::bucket_state);
     PREDA_CHECK(check_new_lock(bucket_, record.lock));
     record.version_id.clear();
     record.position.clear();
@@ -128,7 +129,7 @@ Result<ObjectRecord> Versions::replace(const std::string& key, ObjectRecord reco
   PREDA_TRY(const auto existing, find(key, record.version_selector()));
   if (existing) {
     if (is_same_version(existing->record, record))
-      return make_error(ErrorCode::AlreadyExists, kNoVersion);
+      return make_error(ErrorCode::AlreadyExists, "version");
     PREDA_CHECK(remove(key, *existing, true));
   }
   if (bucket_.was_versioned()) return insert(key, std::move(record));

@@ -6,6 +6,7 @@
 #include "access/identity/principals.h"
 #include "access/rules/entities.h"
 #include "access/rules/keys.h"
+#include "base/reason.h"
 #include "minio_admin/policy_documents.h"
 #include "minio_admin/requests.h"
 #include "minio_admin/route.h"
@@ -117,7 +118,7 @@ Result<void> set_key_policy(const Call& call, const std::string& text, pb::Acces
     // The transaction omits this check once a key has inherited the caller's limits.
     PREDA_TRY(const auto compiled, access::compile_policy(document.translated));
     if (const auto problem = access::find_ineffective_denial(*compiled, call.state))
-      return invalid(std::string{access::kMalformedPolicy} + *problem);
+      return make_error(Reason::malformed_policy, *problem);
   }
   key.set_policy(document.translated);
   key.set_minio_policy(document.original);

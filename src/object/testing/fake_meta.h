@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/reason.h"
 #include "meta/object_service.h"
 #include "meta/state/records.h"
 
@@ -60,7 +61,7 @@ class FakeMeta final : public meta::ObjectService {
     if (command.has_put_object()) {
       const auto& put = command.put_object();
       if (put.precondition().if_none_match_any() && objects.contains(put.key()))
-        return make_error(ErrorCode::Conflict, "If-None-Match");
+        return make_error(Reason::if_none_match);
       keep(put.layouts());
       inline_bytes[put.key()] = put.inline_bytes();
       *answer.mutable_object() = put.object();
@@ -95,8 +96,7 @@ class FakeMeta final : public meta::ObjectService {
   Result<void> read(const meta::pb::Query& request, meta::pb::QueryAnswer& answer) {
     if (request.has_get_object()) return read(request.get_object(), *answer.mutable_object());
     if (request.has_write_context()) {
-      if (request.write_context().bucket() != bucket_.name)
-        return make_error(ErrorCode::NotFound, "bucket");
+      if (request.write_context().bucket() != bucket_.name) return make_error(Reason::no_bucket);
       auto& context = *answer.mutable_write_context();
       *context.mutable_bucket() = meta::to_message(bucket_);
       *context.mutable_ring() = meta::to_message(ring_);
@@ -108,7 +108,7 @@ class FakeMeta final : public meta::ObjectService {
       answer.mutable_cluster_state()->set_feature_level(static_cast<std::uint32_t>(feature_level));
     } else if (request.has_get_upload()) {
       const auto found = uploads_.find(request.get_upload().upload_id());
-      if (found == uploads_.end()) return make_error(ErrorCode::NotFound, "upload");
+      if (found == uploads_.end()) return make_error(Reason::no_upload);
       *answer.mutable_upload() = found->second.record;
     } else if (request.has_layouts_of()) {
       auto& named = *answer.mutable_named_layouts();
@@ -126,7 +126,7 @@ class FakeMeta final : public meta::ObjectService {
   Result<void> read(const meta::pb::GetObject& request, meta::pb::ObjectAnswer& out) {
     ++get_object_count;
     const auto found = objects.find(request.key());
-    if (found == objects.end()) return make_error(ErrorCode::NotFound, "key");
+    if (found == objects.end()) return make_error(Reason::no_key);
     *out.mutable_object() = meta::to_message(found->second);
     const std::uint64_t first = request.first_byte();
     const std::uint64_t last = request.last_byte();

@@ -5,6 +5,7 @@
 #include <limits>
 #include <utility>
 
+#include "base/reason.h"
 #include "chunk/new_object_id.h"
 #include "model/storage_class.h"
 #include "repair/jobs/migrated_id.h"
@@ -36,7 +37,7 @@ void discard_if_rejected(chunk::ChunkService& chunks, const Error& error,
                          const std::vector<ChunkLayout>& layouts) {
   const bool is_rejected = error.code == ErrorCode::Conflict || error.code == ErrorCode::NotFound ||
                            error.code == ErrorCode::StaleEpoch ||
-                           (error.code == ErrorCode::NoSpace && error.detail == meta::kQuotaDetail);
+                           reason_of(error) == Reason::quota_exceeded;
   if (!is_rejected) return;
   for (const ChunkLayout& layout : layouts) chunks.discard(layout);
 }

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/reason.h"
 #include "repair/restore/key_restorer.h"
 
 namespace predastore::repair {
@@ -16,9 +17,7 @@ constexpr std::uint64_t kRestoreSlots = 32;
 constexpr std::uint64_t kSlotsPerCopy = 8;
 constexpr std::size_t kStagedKeysMax = 64;
 
-bool exceeds_quota(const Error& error) {
-  return error.code == ErrorCode::NoSpace && error.detail == meta::kQuotaDetail;
-}
+bool exceeds_quota(const Error& error) { return reason_of(error) == Reason::quota_exceeded; }
 
 }  // namespace
 
@@ -52,7 +51,7 @@ Task<Result<void>> BucketRestore::run(jobs::JobControl* control) {
 Task<Result<RestorePage>> BucketRestore::next_page(const RestoreSpec* spec, std::string after_key) {
   const Instant deadline = env_.clock.now() + options_.call_timeout;
   PREDA_CO_TRY(const BucketRecord bucket, co_await meta_.get_bucket(spec->bucket, deadline));
-  if (bucket.incarnation != spec->incarnation) co_return make_error(ErrorCode::NotFound, "bucket");
+  if (bucket.incarnation != spec->incarnation) co_return make_error(Reason::no_bucket);
   if (bucket.versioning != Versioning::enabled)
     co_return make_error(ErrorCode::InvalidArgument,
                          "versioning of the bucket was suspended; enable it, or cancel the job");
@@ -115,7 +114,7 @@ Task<void> BucketRestore::restore_key(Pass* pass, [[maybe_unused]] SemaphoreHold
     co_await restorer.discard_staged_parts();
     co_return;
   }
-  Result<void> done = make_error(ErrorCode::NoSpace, meta::kQuotaDetail);
+  Result<void> done = make_error(Reason::quota_exceeded);
   if (change->copied_bytes() < pass->rejected_bytes) done = co_await restorer.run();
   if (done) {
     pass->staged.erase(change->key);

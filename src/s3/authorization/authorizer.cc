@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/reason.h"
 #include "s3/error_translation.h"
 #include "s3/xml_requests.h"
 
@@ -15,7 +16,7 @@ access::BucketAccessPtr default_bucket(const std::string& name, const access::Id
 
 // Nothing was committed, so no error may report an unknown outcome.
 Error commit_refusal(const S3Error& error) {
-  if (error.code == S3Code::NoSuchBucket) return make_error(ErrorCode::NotFound, "bucket");
+  if (error.code == S3Code::NoSuchBucket) return make_error(Reason::no_bucket);
   if (error.status() < 500) return make_error(ErrorCode::Unauthorized, error.log_detail);
   return make_error(ErrorCode::Unavailable,
                     "failed to read the access policies: " + error.log_detail);

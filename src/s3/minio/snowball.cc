@@ -8,6 +8,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/reason.h"
 #include "base/text.h"
 #include "base/utf8.h"
 #include "digest/hash.h"
@@ -169,14 +170,14 @@ class Extraction {
                                                                                call_.deadline()),
                        ErrorContext::write));
     if (context.bucket.is_importing())
-      co_return reader_.explain(make_error(ErrorCode::Conflict, meta::kBucketImporting));
+      co_return reader_.explain(make_error(Reason::bucket_importing));
     std::uint64_t total_bytes = 0;
     while (true) {
       PREDA_CO_TRY(const TarEvent entry, co_await reader_.next_member());
       if (entry.kind == TarEvent::Kind::end) co_return S3Result<void>{};
       total_bytes += entry.size_bytes;
       if (context.bucket.quota_bytes != 0 && total_bytes > context.bucket.quota_bytes)
-        co_return reader_.explain(make_error(ErrorCode::NoSpace, meta::kQuotaDetail));
+        co_return reader_.explain(make_error(Reason::quota_exceeded));
       std::string key = prefix_ + entry.path;
       if (entry.kind == TarEvent::Kind::directory) {
         if (skips_directories_ || entry.path.empty()) continue;

@@ -1,6 +1,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/reason.h"
 #include "meta/imports.h"
 #include "s3/authorization/acl_syntax.h"
 #include "s3/operations/operations.h"
@@ -77,7 +78,7 @@ Task<S3Result<Reply>> put_object_acl(Call& call) {
   const Result<void> stored =
       co_await call.objects().metadata().set_acl(std::move(command), call.write_deadline());
   if (!stored && stored.error().code == ErrorCode::Conflict &&
-      stored.error().detail != meta::kBucketImporting)
+      reason_of(stored) != Reason::bucket_importing)
     co_return S3Code::OperationAborted;
   PREDA_CO_CHECK(as_s3(stored));
   co_return reply;
