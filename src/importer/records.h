@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/json/codec.h"
+#include "importer/phase.h"
 
 // The stored state of a bucket's import, as JSON. See docs/internals/formats/import.md.
 namespace predastore::importer {
@@ -106,14 +107,6 @@ struct DifferencePage {
 };
 BOOST_DESCRIBE_STRUCT(DifferencePage, (), (differences))
 
-// Values of ImportProgress::phase.
-inline constexpr const char* kCopying = "copying";  // the first pass
-inline constexpr const char* kCatchingUp = "catching-up";
-inline constexpr const char* kLastPass = "last-pass";  // the first step of `import finish`
-inline constexpr const char* kComparing = "comparing";
-inline constexpr const char* kFinished = "finished";
-inline constexpr const char* kCancelled = "cancelled";
-
 // Counts of one pass over the source's listing. Versions include delete markers.
 struct PassCounts {
   std::uint64_t versions = 0;
@@ -157,7 +150,7 @@ using AppliedSettings = JsonMap<std::string>;
 struct ImportProgress {
   std::string endpoint{};
   std::string source_bucket{};
-  std::string phase = kCopying;
+  Phase phase = Phase::copying;
   std::int64_t started_ms = 0;
   std::int64_t updated_ms = 0;
 
@@ -196,7 +189,7 @@ struct ImportProgress {
   AppliedSettings applied_settings{};
 
   Amount removed() const { return {versions_removed, bytes_removed}; }
-  bool has_ended() const { return phase == kFinished || phase == kCancelled; }
+  bool has_ended() const { return is_final(phase); }
 };
 BOOST_DESCRIBE_STRUCT(ImportProgress, (),
                       (endpoint, source_bucket, phase, started_ms, updated_ms, cursor,

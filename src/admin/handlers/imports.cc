@@ -34,7 +34,7 @@ api::ImportPass import_pass_body(const importer::PassCounts& pass) {
 
 // Small versions take their time per request, and large ones per byte, so both shares count.
 std::optional<double> import_percent(const importer::ImportProgress& progress) {
-  if (progress.phase == importer::kFinished) return 100;
+  if (progress.phase == importer::Phase::finished) return 100;
   if (!progress.source_versions || !progress.source_bytes) return std::nullopt;
   const auto share = [](std::uint64_t done, std::uint64_t total) {
     return done >= total ? 1.0 : static_cast<double>(done) / static_cast<double>(total);
@@ -42,7 +42,7 @@ std::optional<double> import_percent(const importer::ImportProgress& progress) {
   const double versions = share(progress.pass.versions, *progress.source_versions);
   if (*progress.source_bytes == 0) return 100 * versions;
   std::uint64_t bytes = progress.pass.bytes;  // advances only when a version is complete
-  if (progress.phase == importer::kCopying) bytes = std::max(bytes, progress.bytes_copied);
+  if (progress.phase == importer::Phase::copying) bytes = std::max(bytes, progress.bytes_copied);
   return 50 * (versions + share(bytes, *progress.source_bytes));
 }
 
@@ -182,7 +182,7 @@ api::BucketImport import_body(const importer::BucketImport& import) {
   api::BucketImport body{.bucket = import.bucket,
                          .endpoint = progress.endpoint,
                          .source_bucket = progress.source_bucket,
-                         .phase = progress.phase,
+                         .phase = std::string{phase_name(progress.phase)},
                          .active = import.spec.has_value(),
                          .follow_emptied = import.spec && import.spec->follows_emptied,
                          .started_ms = progress.started_ms,

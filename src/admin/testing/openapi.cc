@@ -208,6 +208,7 @@ class OpenApiWriter {
       case Kind::uint64: return typed("integer") + ", minimum: 0";
       case Kind::int64: return typed("integer");
       case Kind::number: return typed("number");
+      case Kind::enumeration:
       case Kind::string: return typed("string");
       case Kind::optional: return schema(*type.item_type, use);
       case Kind::nullable: return schema(*type.item_type, use, true);

@@ -39,6 +39,8 @@ json::value to_value(const JsonType& type, const void* value) {
     case Kind::uint64: return *static_cast<const std::uint64_t*>(value);
     case Kind::number: return *static_cast<const double*>(value);
     case Kind::string: return to_json_string(*static_cast<const std::string*>(value));
+    case Kind::enumeration:
+      return json::string(type.names[*static_cast<const std::uint8_t*>(value)]);
     case Kind::optional:
     case Kind::nullable: return type.size(value) == 0 ? json::value() : item(0);
     case Kind::array: {
@@ -74,6 +76,7 @@ class JsonReader {
       case Kind::string:
         if (from.is_string()) *static_cast<std::string*>(to) = filtered(from.get_string());
         return from.is_string();
+      case Kind::enumeration: return from.is_string() && read_name(from.get_string(), type, to);
       case Kind::optional:
       case Kind::nullable:
         return (type.kind == Kind::nullable && from.is_null()) || append(from, type, to, {});
@@ -111,6 +114,13 @@ class JsonReader {
     // A mistyped optional string stays present but empty, so that validation still sees it.
     if (type.kind != Kind::optional || type.item_type->kind != Kind::string) type.remove_last(to);
     return !options_.is_strict;
+  }
+
+  static bool read_name(std::string_view name, const JsonType& type, void* to) {
+    const auto found = std::ranges::find(type.names, name);
+    if (found == type.names.end()) return false;
+    *static_cast<std::uint8_t*>(to) = static_cast<std::uint8_t>(found - type.names.begin());
+    return true;
   }
 
   template <class Number>

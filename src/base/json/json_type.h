@@ -8,6 +8,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <typeinfo>
 #include <utility>
 #include <vector>
@@ -34,6 +35,7 @@ struct JsonType {
     uint64,
     number,
     string,
+    enumeration,
     optional,
     nullable,
     array,
@@ -60,6 +62,8 @@ struct JsonType {
   Item (*item)(const void* container, std::size_t index) = nullptr;
   void* (*append)(void* container, std::string_view key) = nullptr;
   void (*remove_last)(void* container) = nullptr;
+  // Enumerations, by value.
+  std::span<const std::string_view> names{};
 };
 
 template <class T>
@@ -140,6 +144,14 @@ struct JsonTypeOf {
                              boost::describe::mod_public | boost::describe::mod_inherited > {});
   static constexpr JsonType kType{
       .kind = JsonType::Kind::object, .id = &typeid(T), .fields = kFields};
+};
+// An enumeration is a string. Declare `constexpr json_names(T)` beside it.
+template <class T>
+  requires std::is_enum_v<T>
+struct JsonTypeOf<T> {
+  static_assert(std::is_same_v<std::underlying_type_t<T>, std::uint8_t>);
+  static constexpr auto kNames = json_names(T{});
+  static constexpr JsonType kType{.kind = JsonType::Kind::enumeration, .names = kNames};
 };
 template <>
 struct JsonTypeOf<bool> : json_detail::Scalar<JsonType::Kind::boolean> {};

@@ -163,7 +163,7 @@ Task<Result<BucketImport>> request_finish(ControlContext context, std::string bu
   }
   for (int attempt = 1;; ++attempt) {
     PREDA_CO_TRY(BucketImport import, co_await require_import(context, bucket));
-    if (!import.spec && import.progress.phase == kFinished) co_return import;
+    if (!import.spec && import.progress.phase == Phase::finished) co_return import;
     if (!import.spec)
       co_return make_error(ErrorCode::Conflict,
                            fmt::format("the import of bucket {} was cancelled", bucket));
@@ -207,13 +207,13 @@ Task<Result<BucketImport>> cancel_import(ControlContext context, std::string buc
     // The epoch is read first. If it still applies, the progress belongs to the same import.
     auto record = co_await context.meta.get_bucket(bucket, context.deadline());
     PREDA_CO_TRY(BucketImport import, co_await require_import(context, bucket));
-    if (!import.spec && import.progress.phase == kCancelled) co_return import;
+    if (!import.spec && import.progress.phase == Phase::cancelled) co_return import;
     if (!import.spec)
       co_return make_error(ErrorCode::Conflict,
                            fmt::format("the import of bucket {} has already finished", bucket));
     if (!record) co_return record.error();
     import.spec.reset();
-    import.progress.phase = kCancelled;
+    import.progress.phase = next_phase(import.progress.phase, PhaseEvent::cancel_requested);
     import.progress.updated_ms = context.env.clock.wall_now().time_since_epoch().count();
     import.progress.bytes_per_second = 0;
     import.progress.error.clear();

@@ -106,7 +106,8 @@ Task<Result<StartCheck>> check_destination(ControlContext context, std::string n
     check.destination = Destination::empty;
     co_return check;
   }
-  if (has_same_source) contents += fmt::format(" (its import is {})", import->progress.phase);
+  if (has_same_source)
+    contents += fmt::format(" (its import is {})", phase_name(import->progress.phase));
   check.errors.push_back(
       fmt::format("bucket {} {}, and an import needs an empty bucket. {}", name, contents, rename));
   co_return check;

@@ -100,10 +100,10 @@ Task<Result<void>> BucketRun::open() {
     // Consent that answers a rejection covers only the deletes that the rejection reported.
     if (!progress_.lacks_consent || !spec_.finish.accepts_deletes) progress_.cutover_limit.reset();
     progress_.lacks_consent = false;
-    enter(kLastPass);
+    advance(PhaseEvent::finish_requested);
   }
-  if (progress_.cursor.empty()) enter(progress_.phase);
-  has_repeated_pass_ = progress_.phase == kCatchingUp;
+  if (progress_.cursor.empty()) restart_pass();
+  has_repeated_pass_ = progress_.phase == Phase::catching_up;
   co_return Result<void>{};
 }
 
@@ -114,7 +114,7 @@ Task<Result<void>> BucketRun::work() {
     PREDA_CO_CHECK(co_await serve_removal_request());
   }
   PREDA_CO_CHECK(co_await make_pass());
-  if (progress_.phase == kLastPass) {
+  if (progress_.phase == Phase::last_pass) {
     const std::optional<Amount>& limit = progress_.cutover_limit;
     const bool has_grown = limit && (progress_.removed() + progress_.marked).exceeds(*limit);
     if (has_grown || (!spec_.finish.is_dry_run && marked_action() == MarkedAction::undecided))
@@ -125,8 +125,8 @@ Task<Result<void>> BucketRun::work() {
     progress_.is_relisting = !spec_.finish.checks_versions;
     PREDA_CO_CHECK(co_await make_comparing_pass());
   }
-  if (progress_.phase != kComparing) {
-    enter(kCatchingUp);
+  if (progress_.phase != Phase::comparing) {
+    advance(PhaseEvent::pass_completed);
     co_return co_await save();
   }
   // A comparison can take hours, in which a forgotten client may write behind its cursor.
@@ -139,7 +139,7 @@ Task<Result<void>> BucketRun::work() {
 
 // The new epoch stops the workers that the leader has lost, which could change what was compared.
 Task<Result<void>> BucketRun::make_comparing_pass() {
-  enter(kComparing);
+  advance(PhaseEvent::pass_completed);
   PREDA_CO_CHECK(co_await save());
   PREDA_CO_TRY(bucket_, co_await store_.advance_epoch(bucket_, deadline()));
   co_return co_await make_pass();
@@ -147,7 +147,7 @@ Task<Result<void>> BucketRun::make_comparing_pass() {
 
 PassOptions BucketRun::pass_options() const {
   PassOptions options;
-  if (progress_.phase == kComparing) options.mode = PassMode::compare;
+  if (progress_.phase == Phase::comparing) options.mode = PassMode::compare;
   const bool has_findings = spec_.finish.checks_versions && progress_.difference_count > 0;
   if (progress_.is_relisting)
     options.mode = has_findings ? PassMode::report_changes : PassMode::report_all;
@@ -183,7 +183,7 @@ Task<Result<void>> BucketRun::make_pass() {
   PREDA_CO_CHECK(co_await copy_settings(SettingsStage::during_import));
   if (is_cancelled_) co_return make_error(ErrorCode::Cancelled);
   // SeaweedFS does not list in key order, so a cursor would skip keys.
-  if (source_->is_seaweedfs() && !progress_.cursor.empty()) enter(progress_.phase);
+  if (source_->is_seaweedfs() && !progress_.cursor.empty()) restart_pass();
   pass_ = std::make_unique<Pass>(env_, target_.meta, *source_, pool_, marks_, pass_options());
   std::optional<Result<void>> passed;
   tasks_.spawn(run_pass(&passed));
@@ -194,7 +194,7 @@ Task<Result<void>> BucketRun::make_pass() {
     (void)co_await pass_ended_.wait_until(begin + kSaveInterval);
     const auto [bytes, versions] = pass_->take_transfer();
     progress_.versions_copied += versions;
-    if (progress_.phase != kComparing) progress_.bytes_copied += bytes;
+    if (progress_.phase != Phase::comparing) progress_.bytes_copied += bytes;
     progress_.bytes_per_second = saves == 1 ? bytes : (3 * progress_.bytes_per_second + bytes) / 4;
     if (bytes > 0 && saves >= kRecoveredAfterSaves) progress_.error.clear();
     if (saves == kCountAfterSaves && !progress_.source_versions) tasks_.spawn(count_source());
@@ -246,13 +246,13 @@ Task<Result<void>> BucketRun::reject_finish() {
       "the source has deleted {} of the imported versions, with {} bytes. Choose --accept-deletes "
       "or --keep-deleted",
       progress_.marked.versions, progress_.marked.bytes);
-  enter(kCatchingUp);
+  advance(PhaseEvent::finish_failed);
   co_return co_await save();
 }
 
 Task<Result<void>> BucketRun::serve_removal_request() {
   PREDA_CO_CHECK(co_await copy_settings(SettingsStage::during_import));
-  enter(progress_.phase);  // the interrupted pass has counted versions that are now removed
+  restart_pass();  // the interrupted pass has counted versions that are now removed
   PREDA_CO_TRY(const auto failures, co_await remove_marked(spec_.removal.limit));
   progress_.removal_id = spec_.removal.id;
   progress_.removal_error.clear();
@@ -285,7 +285,8 @@ Task<Result<std::vector<Difference>>> BucketRun::sweep(PassMode mode) {
   options.mode = mode;
   options.after_key.clear();
   // A forgotten client can also write during the removal.
-  options.expects_no_changes = progress_.phase == kComparing && progress_.difference_count == 0;
+  options.expects_no_changes =
+      progress_.phase == Phase::comparing && progress_.difference_count == 0;
   pass_ = std::make_unique<Pass>(env_, target_.meta, *source_, pool_, marks_, std::move(options));
   std::optional<Result<void>> passed;
   tasks_.spawn(run_pass(&passed));
@@ -340,7 +341,7 @@ Task<Result<void>> BucketRun::conclude_comparison() {
   progress_.difference_count += setting_differences_.size();
   if (spec_.finish.accepts_lost_settings) progress_.accepted_settings = setting_differences_.size();
   progress_.finish_id = spec_.finish.id;
-  enter(opens ? kFinished : kCatchingUp);
+  advance(opens ? PhaseEvent::comparison_accepted : PhaseEvent::finish_failed);
   progress_.updated_ms = now_ms();
   may_save_ = false;  // after a failure, the next turn resumes the stored comparison
   if (!opens) co_return co_await save();
@@ -376,19 +377,23 @@ Task<void> BucketRun::record_failure(Error error) {
     if (is_finishing() && !has_advanced_) {
       progress_.finish_id = spec_.finish.id;
       progress_.finish_error = error.detail;
-      enter(progress_.last_pass ? kCatchingUp : kCopying);
+      advance(progress_.last_pass ? PhaseEvent::finish_failed
+                                  : PhaseEvent::finish_failed_in_first_pass);
     }
   }
   if (may_save_) (void)co_await save();
 }
 
-// Starts a pass from the beginning.
-void BucketRun::enter(std::string phase) {
-  progress_.phase = std::move(phase);
+void BucketRun::advance(PhaseEvent event) {
+  progress_.phase = next_phase(progress_.phase, event);
+  restart_pass();
+}
+
+void BucketRun::restart_pass() {
   progress_.cursor.clear();
   progress_.pass = {};
   progress_.pass_started_ms = now_ms();
-  if (progress_.phase != kComparing) progress_.is_relisting = false;
+  if (progress_.phase != Phase::comparing) progress_.is_relisting = false;
 }
 
 void BucketRun::complete_pass() {
@@ -402,7 +407,7 @@ void BucketRun::complete_pass() {
       std::min(counts.versions, counts.skipped + counts.failed + counts.gone);
   progress_.versions_copied = std::max(progress_.versions_copied, counts.versions - absent);
   // After a failover, the pass cannot tell which of its marks are new.
-  if (progress_.phase == kComparing && progress_.difference_count == 0 &&
+  if (progress_.phase == Phase::comparing && progress_.difference_count == 0 &&
       counts.marked.exceeds(progress_.marked))
     add_differences({further_deletes()});
   has_found_changes_ =
@@ -428,7 +433,7 @@ void BucketRun::collect(Tally tally) {
     keep_first_problems(progress_.problems, tally.differences);
   }
   progress_.pass += tally.counts;
-  if (progress_.phase == kComparing) add_differences(std::move(tally.differences));
+  if (progress_.phase == Phase::comparing) add_differences(std::move(tally.differences));
 }
 
 void BucketRun::add_differences(std::vector<Difference> differences) {

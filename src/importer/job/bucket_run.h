@@ -45,7 +45,8 @@ class BucketRun {
   Task<Result<void>> conclude_comparison();
   Task<void> record_failure(Error error);
 
-  void enter(std::string phase);
+  void advance(PhaseEvent event);
+  void restart_pass();
   void complete_pass();
   void collect(Tally tally);
   void add_differences(std::vector<Difference> differences);
