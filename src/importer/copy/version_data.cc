@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/text.h"
-#include "s3/encryption/data_keys.h"
+#include "kms/object_keys.h"
 
 namespace predastore::importer {
 namespace {
@@ -61,13 +61,12 @@ void set_identity(const VersionTask& task, ObjectRecord& record) {
 Task<Result<object::NewEncryption>> choose_encryption(OrderScope& scope,
                                                       const VersionDetails& details) {
   const LocalStore& local = scope.local();
-  const s3::Services services{local.env, local.objects, local.meta, local.keys};
   std::string key_name;
   if (details.encryption == EncryptionMode::sse_kms) key_name = local_key_name(details.kms_key_id);
   for (;;) {
     s3::RequestedEncryption requested{details.encryption, key_name};
-    auto chosen = co_await s3::default_encryption(services, scope.context().bucket,
-                                                  scope.deadline(), std::move(requested));
+    auto chosen = co_await kms::default_encryption(local.meta, local.keys, scope.context().bucket,
+                                                   scope.deadline(), std::move(requested));
     if (chosen) co_return chosen;
     if (chosen.error().code == ErrorCode::Unsupported)
       co_return make_error(ErrorCode::Unsupported,

@@ -2,13 +2,11 @@
 
 #include <utility>
 
-#include "kms/key_service.h"
+#include "kms/object_keys.h"
 #include "s3/error_translation.h"
 
 namespace predastore::s3 {
 namespace {
-
-Error no_key_service() { return make_error(ErrorCode::Unsupported, "this node has no keys"); }
 
 // `key_id` is the master key that the client named, if any.
 S3Error from_key_error(const Error& error, std::string_view key_id) {
@@ -26,50 +24,8 @@ S3Error from_key_error(const Error& error, std::string_view key_id) {
   return translation;
 }
 
-kms::KeyScope key_scope(std::string bucket, Incarnation incarnation, std::string_view key_id) {
-  return {std::move(bucket), incarnation, std::string{master_key_name(key_id)}};
-}
-
-void set_wrapped_key(ObjectEncryption& record, kms::WrappedKey wrapped) {
-  record.bucket_key_id = std::move(wrapped.bucket_key_id);
-  record.wrapped_key = std::move(wrapped.wrapped_key);
-}
-
-// The settings of a new object, still without a key.
-ObjectEncryption choose_encryption(const RequestedEncryption& requested,
-                                   const meta::WriteContext& context) {
-  const BucketEncryption& of_bucket = context.bucket.encryption;
-  ObjectEncryption chosen;
-  if (requested.mode != EncryptionMode::none) {
-    chosen.mode = requested.mode;
-    chosen.kms_key_id = requested.kms_key_id;
-    chosen.kms_context = requested.kms_context;
-  } else if (of_bucket.mode != EncryptionMode::none) {
-    chosen.mode = of_bucket.mode;
-    chosen.kms_key_id = of_bucket.kms_key_id;
-  } else if (context.encrypts_by_default) {
-    chosen.mode = EncryptionMode::sse_s3;
-  }
-  chosen.is_bucket_key_enabled =
-      chosen.mode == EncryptionMode::sse_kms &&
-      requested.is_bucket_key_enabled.value_or(of_bucket.is_bucket_key_enabled);
-  return chosen;
-}
-
-Task<Result<object::NewEncryption>> generate_data_key(Services services, const BucketRecord& bucket,
-                                                      ObjectEncryption record, Instant deadline) {
-  if (!record.is_encrypted()) co_return object::NewEncryption{};
-  if (services.keys == nullptr) co_return no_key_service();
-  kms::KeyScope scope = key_scope(bucket.name, bucket.incarnation, record.kms_key_id);
-  PREDA_CO_TRY(kms::DataKey key, co_await services.keys->generate(std::move(scope), deadline));
-  set_wrapped_key(record, std::move(key.wrapped));
-  if (record.mode == EncryptionMode::sse_kms && record.kms_key_id.empty())
-    record.kms_key_id = std::move(key.master_key);
-  co_return object::NewEncryption{std::move(record), std::move(key.plaintext), bucket.incarnation};
-}
-
 Task<S3Result<crypto::Secret>> unwrap_data_key(Call& call, const ObjectEncryption& encryption) {
-  if (call.services.keys == nullptr) co_return from_key_error(no_key_service(), {});
+  if (call.services.keys == nullptr) co_return from_key_error(kms::no_key_service(), {});
   kms::WrappedKey wrapped{encryption.bucket_key_id, encryption.wrapped_key};
   auto key = co_await call.services.keys->unwrap(std::move(wrapped), call.deadline());
   if (!key) co_return from_key_error(key.error(), {});
@@ -168,37 +124,16 @@ Task<S3Result<object::NewEncryption>> new_encryption(Call& call) {
     }
     co_return as_s3(object::encrypt_for_customer(requested.customer_key));
   }
-  const ObjectEncryption chosen = choose_encryption(requested, context);
+  const ObjectEncryption chosen = kms::choose_encryption(requested, context);
   if (!chosen.is_encrypted()) co_return object::NewEncryption{};
   auto generated =
-      co_await generate_data_key(call.services, context.bucket, chosen, call.deadline());
+      co_await kms::generate_data_key(call.services.keys, context.bucket, chosen, call.deadline());
   if (!generated) co_return from_key_error(generated.error(), chosen.kms_key_id);
   co_return *std::move(generated);
 }
 
-Task<Result<object::NewEncryption>> default_encryption(Services services, std::string bucket,
-                                                       Instant deadline,
-                                                       RequestedEncryption requested) {
-  PREDA_CO_TRY(const meta::WriteContext context,
-               co_await services.objects.metadata().write_context(std::move(bucket), deadline));
-  ObjectEncryption chosen = choose_encryption(requested, context);
-  co_return co_await generate_data_key(services, context.bucket, std::move(chosen), deadline);
-}
-
-Task<Result<void>> follow_bucket(Services services, const std::string& bucket,
-                                 const object::NewEncryption& encryption, ObjectRecord& record,
-                                 Instant deadline) {
-  if (encryption.incarnation == Incarnation{} || encryption.incarnation == record.incarnation)
-    co_return Result<void>{};
-  kms::KeyScope scope = key_scope(bucket, record.incarnation, encryption.record.kms_key_id);
-  auto key = co_await services.keys->wrap(std::move(scope), encryption.data_key, deadline);
-  if (!key) co_return make_error(ErrorCode::Unavailable, key.error().detail);
-  set_wrapped_key(record.encryption, std::move(key->wrapped));
-  co_return Result<void>{};
-}
-
 Task<S3Result<void>> check_master_key(Call& call, std::string key_id) {
-  if (call.services.keys == nullptr) co_return from_key_error(no_key_service(), key_id);
+  if (call.services.keys == nullptr) co_return from_key_error(kms::no_key_service(), key_id);
   std::string name{master_key_name(key_id)};
   const auto checked = co_await call.services.keys->check_key(std::move(name), call.deadline());
   if (!checked) co_return from_key_error(checked.error(), key_id);

@@ -14,15 +14,6 @@ namespace predastore::s3 {
 // The encryption of the object or upload that the request starts. Its headers override the default
 // of the bucket, which overrides that of the cluster.
 Task<S3Result<object::NewEncryption>> new_encryption(Call& call);
-// The same for an object that the node itself writes. `requested` is not SSE-C.
-Task<Result<object::NewEncryption>> default_encryption(Services services, std::string bucket,
-                                                       Instant deadline,
-                                                       RequestedEncryption requested);
-// Before a commit: wraps the data key again if the bucket was deleted and created again, because a
-// bucket key belongs to one incarnation. The references outlive the task.
-Task<Result<void>> follow_bucket(Services services, const std::string& bucket,
-                                 const object::NewEncryption& encryption, ObjectRecord& record,
-                                 Instant deadline);
 // Fails unless new objects can use this master key. Empty: the default key.
 Task<S3Result<void>> check_master_key(Call& call, std::string key_id);
 

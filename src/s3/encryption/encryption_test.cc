@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 
 #include "base/text.h"
+#include "kms/object_keys.h"
 #include "s3/encryption/data_keys.h"
 #include "s3/testing/access_fixture.h"
 #include "s3wire/encryption/configuration.h"
@@ -150,11 +151,14 @@ TEST_F(EncryptedRequests, a_data_key_follows_a_bucket_that_was_created_again) {
   const auto old_bucket = wait(meta_->service().get_bucket("bucket", deadline())).value();
   ASSERT_EQ(code("PUT", "/bucket?encryption", {}, encryption_default("AES256")), "200 ");
   const Services services{host_.environment(), *objects_, meta_->service(), &key_service_};
-  const auto encryption = wait(default_encryption(services, "bucket", deadline(), {})).value();
+  const auto encryption = wait(kms::default_encryption(services.objects.metadata(), services.keys,
+                                                       "bucket", deadline(), {}))
+                              .value();
   ObjectRecord record;
   record.encryption = encryption.record;
   record.incarnation = Incarnation{old_bucket.incarnation.value() + 1};
-  ASSERT_TRUE(wait(follow_bucket(services, old_bucket.name, encryption, record, deadline())));
+  ASSERT_TRUE(
+      wait(kms::follow_bucket(services.keys, old_bucket.name, encryption, record, deadline())));
   EXPECT_NE(record.encryption.bucket_key_id, encryption.record.bucket_key_id);
   const kms::WrappedKey wrapped{record.encryption.bucket_key_id, record.encryption.wrapped_key};
   EXPECT_TRUE(wait(key_service_.unwrap(wrapped, deadline())).value() == encryption.data_key);

@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "base/utf8.h"
+#include "kms/object_keys.h"
 #include "model/limits.h"
 #include "object/buffer_body.h"
-#include "s3/encryption/data_keys.h"
 #include "s3/minio/leading_slashes.h"
 #include "telemetry/log.h"
 
@@ -197,10 +197,11 @@ Task<Result<void>> AccessLog::deliver(const std::string& bucket, const Batch& ba
   put.body = &body;
   const RequestedEncryption nothing_requested;
   PREDA_CO_TRY(const object::NewEncryption encryption,
-               co_await default_encryption(services_, target.name, deadline, nothing_requested));
+               co_await kms::default_encryption(services_.objects.metadata(), services_.keys,
+                                                target.name, deadline, nothing_requested));
   put.encryption = encryption;
   put.approve = [&](ObjectRecord& record) {
-    return follow_bucket(services_, target.name, encryption, record, deadline);
+    return kms::follow_bucket(services_.keys, target.name, encryption, record, deadline);
   };
   PREDA_CO_CHECK(co_await services_.objects.put(std::move(put)));
   co_return Result<void>{};

@@ -1,5 +1,6 @@
 #include "s3/operations/operations.h"
 
+#include "kms/object_keys.h"
 #include "s3/authorization/authorizer.h"
 #include "s3/encryption/data_keys.h"
 #include "s3/read_plan.h"
@@ -18,8 +19,8 @@ Task<Result<void>> approve_encrypted(Call& call, Permit& permit,
                                      const object::NewEncryption& encryption,
                                      ObjectRecord& record) {
   PREDA_CO_CHECK(co_await call.authorizer.approve_commit(permit, record, call.deadline()));
-  co_return co_await follow_bucket(call.services, call.bucket(), encryption, record,
-                                   call.deadline());
+  co_return co_await kms::follow_bucket(call.services.keys, call.bucket(), encryption, record,
+                                        call.deadline());
 }
 
 // Replaces the RFC 2047 form wherever a header can carry the text itself.
