@@ -30,6 +30,12 @@ class BodySource {
   virtual std::optional<std::uint64_t> size_bytes() const = 0;  // logical, when announced
   // After the end: the checksum that the client sent and that was verified, or none.
   virtual ObjectChecksum checksum() const = 0;
+
+  // For a reader that computes the MD5 anyway; call it before the first read. If it returns a
+  // function, the body computes no MD5 and is verified only when that function has succeeded. Call
+  // it once, after the end, with the 16 raw bytes.
+  using Md5Check = std::function<Result<void>(const std::string& md5)>;
+  virtual Md5Check delegate_md5() { return {}; }
 };
 // Where the bytes of a download go. An error ends the download.
 class BodySink {

@@ -41,6 +41,7 @@ Task<Result<Uploaded>> Upload::run() {
   // Before the client is told to send its body.
   if (needs_budget() && store_.put_budget_.is_crowded())
     co_return make_overload_error("too many requests are waiting for memory");
+  const BodySource::Md5Check check_md5 = body_.delegate_md5();
   Result<void> written;
   while (written && !is_at_end_) {
     auto stripe = co_await read_stripe();
@@ -51,6 +52,11 @@ Task<Result<Uploaded>> Upload::run() {
     }
   }
   hash_->end();
+  // Before the last chunk is committed, so that a wrong digest takes precedence over its errors.
+  if (written && check_md5) {
+    md5_ = co_await hash_->finish();
+    written = check_md5(md5_);
+  }
   if (written && encoder_ && !encoder_->is_complete())
     written = make_error(ErrorCode::InvalidArgument, "the body is shorter than its declared size");
   if (written && writer_ != nullptr) written = co_await end_chunk();
@@ -269,8 +275,8 @@ Task<Result<Uploaded>> Upload::finish() {
   uploaded.inline_bytes = inline_bytes_;
   uploaded.inline_plaintext = inline_plaintext_;
   uploaded.part.salt = salt_;
-  std::string md5 = co_await hash_->finish();
-  uploaded.part.etag_md5 = etag_of_part(encryption_.record, encryption_.data_key, std::move(md5));
+  if (md5_.empty()) md5_ = co_await hash_->finish();
+  uploaded.part.etag_md5 = etag_of_part(encryption_.record, encryption_.data_key, md5_);
   const Result<void> summed = add_checksums(uploaded);
   if (!summed) {
     finishing_->layouts = std::move(uploaded.layouts);  // to be given up

@@ -84,6 +84,7 @@ class Upload {
   std::uint64_t in_chunk_bytes_ = 0;  // as stored
   std::uint64_t size_bytes_ = 0;      // of the plaintext
   bool is_at_end_ = false;
+  std::string md5_;  // of the plaintext; empty until the hash has finished
   // Only with encryption.
   std::string salt_;
   std::optional<PackageEncoder> encoder_;

@@ -120,6 +120,7 @@ class LimitedBody : public object::BodySource {
   Task<Result<Buffer>> read(std::size_t max_bytes) override;
   std::optional<std::uint64_t> size_bytes() const override;
   ObjectChecksum checksum() const override;
+  Md5Check delegate_md5() override { return call_.request.body().delegate_md5(); }
   // What the client is to hear when an operation that read this body failed with `error`: the
   // body's own fault, if it was that.
   S3Error explain(const Error& error, ErrorContext context) const;

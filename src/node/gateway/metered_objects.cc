@@ -62,6 +62,7 @@ class MeteredSource final : public object::BodySource {
   }
   std::optional<std::uint64_t> size_bytes() const override { return body_.size_bytes(); }
   ObjectChecksum checksum() const override { return body_.checksum(); }
+  Md5Check delegate_md5() override { return body_.delegate_md5(); }
 
  private:
   object::BodySource& body_;

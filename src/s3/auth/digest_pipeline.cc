@@ -3,6 +3,14 @@
 #include "env/sync.h"
 
 namespace predastore::s3 {
+namespace {
+
+bool computes_nothing(const DigestPlan& plan) {
+  return !plan.payload_sha256 && !plan.md5 && plan.checksum == ChecksumAlgorithm::none &&
+         !plan.chunk_signer;
+}
+
+}  // namespace
 
 // While `is_busy`, only the batch touches anything but `is_busy` and `done`.
 struct DigestPipeline::State {
@@ -24,9 +32,16 @@ struct DigestPipeline::State {
 };
 
 DigestPipeline::DigestPipeline(Environment env, std::size_t aside_bytes, DigestPlan plan)
-    : env_(env), aside_bytes_(aside_bytes), plan_(std::move(plan)) {
-  is_idle_ = !plan_.payload_sha256 && !plan_.md5 && plan_.checksum == ChecksumAlgorithm::none &&
-             !plan_.chunk_signer;
+    : env_(env),
+      aside_bytes_(aside_bytes),
+      is_idle_(computes_nothing(plan)),
+      plan_(std::move(plan)) {}
+
+bool DigestPipeline::try_skip_md5() {
+  if (state_ != nullptr) return false;
+  plan_.md5 = false;
+  is_idle_ = computes_nothing(plan_);
+  return true;
 }
 
 DigestPipeline::State& DigestPipeline::state() {

@@ -32,6 +32,9 @@ class DigestPipeline {
  public:
   DigestPipeline(Environment env, std::size_t aside_bytes, DigestPlan plan);
 
+  // Removes the MD5 from the plan. False if hashing has already started.
+  bool try_skip_md5();
+
   // Waits for the batch before this one first. False when a chunk's signature was wrong by then;
   // finish() tells for the last ones.
   Task<bool> submit(std::vector<DigestStep> steps);

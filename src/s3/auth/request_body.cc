@@ -163,9 +163,28 @@ Task<Result<void>> VerifiedBody::verify_end() {
   // What is signed first: then the client knows that a mismatch is not a matter of its key.
   if (auto error = check_trailer_signature()) co_return refuse(*std::move(error));
   if (auto error = check_payload_hash()) co_return refuse(*std::move(error));
-  if (auto error = check_md5()) co_return refuse(*std::move(error));
-  if (auto error = check_checksum()) co_return refuse(*std::move(error));
-  co_return Result<void>{};
+  if (is_md5_delegated_) co_return Result<void>{};
+  std::string md5;
+  if (plan_.promise.content_md5) md5 = digests_.md5();
+  co_return verify_content(md5);
+}
+
+// A delegated MD5 also postpones the checksum, so the order of errors is the same either way.
+Result<void> VerifiedBody::verify_content(const std::string& md5) {
+  if (auto error = check_md5(md5)) return refuse(*std::move(error));
+  if (auto error = check_checksum()) return refuse(*std::move(error));
+  return {};
+}
+
+VerifiedBody::Md5Check VerifiedBody::delegate_md5() {
+  // A second reader would get no check, and accept a body that was never verified.
+  PREDA_ASSERT(!is_md5_delegated_);
+  if (!plan_.promise.content_md5 || !digests_.try_skip_md5()) return {};
+  is_md5_delegated_ = true;
+  return [this](const std::string& md5) {
+    PREDA_ASSERT(is_done_);
+    return verify_content(md5);
+  };
 }
 
 std::optional<AuthError> VerifiedBody::check_trailer_signature() {
@@ -189,9 +208,8 @@ std::optional<AuthError> VerifiedBody::check_payload_hash() {
                     {"S3ComputedContentSHA256", to_hex(as_bytes(computed))}}};
 }
 
-std::optional<AuthError> VerifiedBody::check_md5() {
+std::optional<AuthError> VerifiedBody::check_md5(const std::string& computed) {
   if (!plan_.promise.content_md5) return std::nullopt;
-  const std::string computed = digests_.md5();
   if (computed == *plan_.promise.content_md5) return std::nullopt;
   return AuthError{AuthErrorKind::BadDigest,
                    "The Content-MD5 you specified did not match what we received.",

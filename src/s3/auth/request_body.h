@@ -28,6 +28,7 @@ class VerifiedBody final : public RequestBody {
   Task<Result<Buffer>> read(std::size_t max_bytes) override;
   std::optional<std::uint64_t> size_bytes() const override;
   ObjectChecksum checksum() const override { return checksum_; }
+  Md5Check delegate_md5() override;
   const std::optional<AuthError>& failure() const override { return failure_; }
   Task<Result<Buffer>> read_all(std::size_t max_bytes) override;
 
@@ -42,8 +43,9 @@ class VerifiedBody final : public RequestBody {
   Task<Result<Piece>> next_chunked_piece(std::size_t max_bytes);
   Task<Result<Buffer>> read_raw(std::size_t max_bytes);
   Task<Result<void>> verify_end();
+  Result<void> verify_content(const std::string& md5);
   std::optional<AuthError> check_payload_hash();
-  std::optional<AuthError> check_md5();
+  std::optional<AuthError> check_md5(const std::string& computed);
   std::optional<AuthError> check_checksum();
   std::optional<AuthError> check_trailer_signature();
   Error refuse(AuthError error);
@@ -57,6 +59,7 @@ class VerifiedBody final : public RequestBody {
   std::optional<AuthError> failure_;
   bool has_failed_ = false;
   bool is_done_ = false;
+  bool is_md5_delegated_ = false;
 };
 
 }  // namespace predastore::s3

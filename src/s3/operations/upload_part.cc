@@ -42,6 +42,7 @@ class SummedBody final : public object::BodySource {
   }
   std::optional<std::uint64_t> size_bytes() const override { return body_.size_bytes(); }
   ObjectChecksum checksum() const override { return sum_; }
+  Md5Check delegate_md5() override { return body_.delegate_md5(); }
 
  private:
   object::BodySource& body_;
