@@ -12,6 +12,9 @@ namespace {
 constexpr std::size_t kInputIdleBytes = 4 * 1024;
 constexpr std::size_t kInputChunkedBytes = 64 * 1024;
 constexpr std::size_t kReadMaxBytes = 1024 * 1024;
+// A large read from a slow sender returns early, so that the bytes keep moving to their consumer.
+constexpr std::size_t kPartialReadMinBytes = std::size_t{128} * 1024;
+constexpr Duration kPartialReadAfter = 100ms;
 constexpr std::size_t kChunkLineMaxBytes = 16 + 256 + 2;  // a size, extensions, CRLF
 constexpr std::size_t kTrailerMaxBytes = 8 * 1024;
 
@@ -125,6 +128,7 @@ Task<Result<Buffer>> WireBodyReader::read(std::size_t max_bytes) {
 
 Task<Result<Buffer>> WireBodyReader::read_plain(std::size_t max_bytes) {
   const auto want = static_cast<std::size_t>(std::min<std::uint64_t>(max_bytes, remaining_));
+  const Instant partial_at = clock_.now() + kPartialReadAfter;
   MutableBuffer target(want);
   std::size_t filled = 0;
   while (filled < want) {
@@ -138,6 +142,7 @@ Task<Result<Buffer>> WireBodyReader::read_plain(std::size_t max_bytes) {
     remaining_ -= count;
     // Without an announced end nobody knows whether more comes: hand on what is there.
     if (framing_.framing == Framing::until_close) break;
+    if (filled >= kPartialReadMinBytes && clock_.now() >= partial_at) break;
   }
   if (remaining_ == 0) is_at_end_ = true;
   co_return std::move(target).freeze(filled);

@@ -88,8 +88,9 @@ struct BodyFraming {
 class BodyReader {
  public:
   virtual ~BodyReader() = default;
-  // 1..max_bytes bytes, empty at the end. Fewer than asked for only at the end or when the sender
-  // frames them so; at most 1 MiB at once. Errors: TimedOut (nothing came for the idle time),
+  // 1..max_bytes bytes, empty at the end. Fewer than asked for only at the end, when the sender
+  // frames them so, or after 128 KiB from a slow sender; at most 1 MiB at once.
+  // Errors: TimedOut (nothing came for the idle time),
   // InvalidArgument (bad framing), Unavailable (the connection ended before the body did),
   // Cancelled (the server stops). After an error the connection is closed.
   virtual Task<Result<Buffer>> read(std::size_t max_bytes) = 0;

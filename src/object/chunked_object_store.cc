@@ -42,6 +42,7 @@ Result<void> check_quota(const BucketRecord& bucket, const BodySource& body) {
 
 ChunkedObjectStore::Shared::Shared(const ObjectOptions& options)
     : put_budget(std::make_shared<MemoryBudget::Shared>(options.put_budget_bytes)),
+      put_batches(std::make_shared<SharedCount>(options.put_budget_bytes / 4)),
       get_reserve(std::make_shared<MemoryBudget::Shared>(options.get_reserve_bytes)),
       get_ahead(std::make_shared<SharedCount>(options.get_ahead_bytes)),
       hashes(std::make_shared<HashPool::Queue>(options.hash_batches_max)) {}
@@ -56,6 +57,7 @@ ChunkedObjectStore::ChunkedObjectStore(Environment env, meta::ObjectService& met
       uploads_(shared.uploads),
       flights_(env, chunks),
       put_budget_(env, shared.put_budget, patience_of(options)),
+      put_batches_(env.executor, env.clock, shared.put_batches),
       get_reserve_(env, shared.get_reserve, patience_of(options)),
       get_ahead_(env.executor, env.clock, shared.get_ahead),
       staged_(env.executor, env.clock, shared.staged),

@@ -36,6 +36,7 @@ class ChunkedObjectStore final : public ObjectStore {
   struct Shared {
     explicit Shared(const ObjectOptions& options);
     std::shared_ptr<MemoryBudget::Shared> put_budget;
+    std::shared_ptr<SharedCount> put_batches;  // the part of put_budget that BatchReader may use
     std::shared_ptr<MemoryBudget::Shared> get_reserve;
     std::shared_ptr<SharedCount> get_ahead;
     std::shared_ptr<HashPool::Queue> hashes;
@@ -105,6 +106,7 @@ class ChunkedObjectStore final : public ObjectStore {
   std::shared_ptr<UploadTracker> uploads_;
   ChunkFlights flights_;
   MemoryBudget put_budget_;
+  Semaphore put_batches_;
   MemoryBudget get_reserve_;
   Semaphore get_ahead_;
   Semaphore staged_;

@@ -120,7 +120,7 @@ void HashLane::add_inline(ByteSpan bytes) {
   md5_.update(bytes);
 }
 
-Task<void> HashLane::add(Buffer bytes, std::shared_ptr<void> hold) {
+Task<void> HashLane::add(Buffer bytes, std::shared_ptr<void> hold, bool has_more) {
   HashPool::Lock held = lock();
   queue_.push_back({std::move(bytes), std::move(hold)});
   if (!is_known_) {
@@ -130,8 +130,8 @@ Task<void> HashLane::add(Buffer bytes, std::shared_ptr<void> hold) {
   if (!is_busy_) {
     is_busy_ = true;
     pool_.queue_->waiting_.push_back(shared_from_this());
-    pool_.consider(std::move(held));
-  } else if (is_urgent()) {
+  }
+  if (!has_more || is_urgent() || pool_.memory_.is_short()) {
     pool_.consider(std::move(held));
   } else {
     held.unlock();

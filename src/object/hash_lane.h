@@ -78,7 +78,8 @@ class HashLane : public std::enable_shared_from_this<HashLane> {
   // On the loop, at once; only as long as add() was not called.
   void add_inline(ByteSpan bytes);
   // Keeps `bytes` and `hold` until they are hashed. Returns when the backlog has room again.
-  Task<void> add(Buffer bytes, std::shared_ptr<void> hold);
+  // With `has_more`, the next call follows immediately, and only that one wakes a thread.
+  Task<void> add(Buffer bytes, std::shared_ptr<void> hold, bool has_more);
   // No more comes, or nobody wants the hash any more: what is here waits for no other body.
   void end();
   // After end(): of everything, 16 raw bytes.

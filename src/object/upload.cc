@@ -26,6 +26,7 @@ Upload::Upload(ChunkedObjectStore& store, std::string bucket, std::string key,
       part_number_(part_number),
       context_(std::move(context)),
       body_(body),
+      batches_(store.env_.clock, body, store.put_budget_, store.put_batches_),
       encryption_(encryption),
       chunk_size_bytes_(store.options_.chunk_size_bytes),
       object_id_(chunk::new_object_id(store.env_, context_.feature_level, context_.bucket, key_)),
@@ -119,16 +120,18 @@ Task<Result<chunk::Hold>> Upload::acquire(std::size_t data_bytes) {
   if (encoder_) bytes += data_bytes;  // the plaintext stays until it is hashed
   using Caller = MemoryBudget::Caller;
   const Caller caller = size_bytes_ == 0 ? Caller::newcomer : Caller::under_way;
-  if (store_.put_budget_.available_bytes() < bytes) store_.hashes_.hurry();
+  if (store_.put_budget_.available_bytes() < bytes || store_.put_budget_.is_short())
+    store_.hashes_.hurry();
   PREDA_CO_TRY(SemaphoreHold memory, co_await store_.put_budget_.acquire(bytes, caller));
   chunk::Hold hold = std::make_shared<SemaphoreHold>(std::move(memory));
   co_return hold;
 }
 
 // A stripe ends with the chunk, too. Its memory counts from when all of it is there, so that
-// clients that send slowly take none of the others'. A piece that is a whole stripe is used as it
-// is.
+// clients that send slowly take none of the others', except within the quota of BatchReader. A
+// piece that is a whole stripe is used as it is.
 Task<Result<Upload::Stripe>> Upload::read_stripe() {
+  using Position = BatchReader::Position;
   std::uint64_t room =
       std::min<std::uint64_t>(chunk::stripe_size_bytes(rs_), chunk_size_bytes_ - in_chunk_bytes_);
   if (encoder_) room = plain_capacity(room);
@@ -141,7 +144,8 @@ Task<Result<Upload::Stripe>> Upload::read_stripe() {
   while (filled < capacity) {
     Buffer piece = std::exchange(lookahead_, {});
     if (piece.empty()) {
-      PREDA_CO_TRY(piece, co_await body_.read(capacity - filled));
+      const Position position = filled == 0 ? Position::stripe_start : Position::inside_stripe;
+      PREDA_CO_TRY(piece, co_await batches_.read(capacity - filled, position));
     }
     if (piece.empty()) {
       is_at_end_ = true;
@@ -159,7 +163,7 @@ Task<Result<Upload::Stripe>> Upload::read_stripe() {
   if (filled > 0) stripe.bytes = std::move(memory).freeze(filled);
   if (stripe.bytes.empty()) co_return stripe;
   if (needs_lookahead(stripe.bytes.size())) {
-    PREDA_CO_TRY(lookahead_, co_await body_.read(1));
+    PREDA_CO_TRY(lookahead_, co_await batches_.read(1, Position::inside_stripe));
     is_at_end_ = lookahead_.empty();
   }
   PREDA_CO_TRY(stripe.hold, co_await acquire(capacity));
@@ -190,7 +194,8 @@ Task<Result<void>> Upload::write_stripe(Stripe stripe) {
       co_return Result<void>{};
     }
   } else {
-    co_await hash_->add(std::move(stripe.bytes), stripe.hold);
+    const bool has_more = batches_.buffered_bytes() >= size;
+    co_await hash_->add(std::move(stripe.bytes), stripe.hold, has_more);
   }
   if (finishing_->error) co_return *finishing_->error;
   if (writer_ == nullptr) {

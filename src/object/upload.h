@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "object/batch_reader.h"
 #include "object/chunked_object_store.h"
 #include "object/hash_lane.h"
 #include "object/packages.h"
@@ -71,6 +72,7 @@ class Upload {
   PartNumber part_number_;
   meta::WriteContext context_;
   BodySource& body_;
+  BatchReader batches_;
   const NewEncryption& encryption_;
   std::uint64_t chunk_size_bytes_;
   ObjectId object_id_;
