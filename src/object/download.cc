@@ -4,12 +4,14 @@
 
 #include "digest/crc.h"
 #include "env/blocking.h"
+#include "object/client_pace.h"
 
 namespace predastore::object {
 namespace {
 
 constexpr std::size_t kSliceBytes = 256 * 1024;  // of one write to the client
-constexpr Duration kSlowAfter = 500ms;           // for a slice
+constexpr std::size_t kLargeSliceBytes = 4 * kSliceBytes;
+constexpr Duration kSlowAfter = 500ms;  // for a slice
 // A slow client that takes so much within a second is slow no longer.
 constexpr std::uint64_t kPaceBytes = 1024 * 1024;
 constexpr Duration kPaceTime = 1s;
@@ -18,6 +20,14 @@ constexpr Duration kPaceTime = 1s;
 Error unreadable(Error error) {
   if (error.code != ErrorCode::NotFound) return error;
   return make_error(ErrorCode::Corruption, std::move(error.detail));
+}
+
+// Ends at a stripe boundary, so that no stripe is fetched twice.
+ChunkedObjectReader::Piece first_stripes(ChunkedObjectReader::Piece piece, RsConfig rs,
+                                         std::uint64_t count) {
+  const std::uint64_t stripe = chunk::stripe_size_bytes(rs);
+  piece.size_bytes = std::min(piece.size_bytes, count * stripe - piece.offset_bytes % stripe);
+  return piece;
 }
 
 }  // namespace
@@ -48,10 +58,8 @@ Task<Result<void>> Download::run() {
     if (!sent) break;
     sent = co_await write(*window);
     windows_.pop_front();
-    if (window->has_reserve) {
-      is_reserve_used_ = false;
-      share_reserve();
-    }
+    if (window->has_reserve) is_reserve_used_ = false;
+    if (!is_reserve_used_) share_reserve();
   }
   for (const auto& window : windows_) window->is_abandoned = true;
   co_return sent;
@@ -120,49 +128,88 @@ Task<Result<void>> Download::acquire_reserve(std::uint64_t bytes) {
   co_return Result<void>{};
 }
 
+// A client that stalls keeps this memory, so a quarter of the budget is left for normal windows.
+std::optional<SemaphoreHold> Download::try_acquire_large_step(std::uint64_t bytes) {
+  if (is_slow_ || !keeps_up_ || store_.get_reserve_.is_short()) return std::nullopt;
+  Semaphore& budget = store_.get_ahead_;
+  if (budget.available() < bytes + store_.options_.get_ahead_bytes / 4 ||
+      !budget.try_acquire(bytes))
+    return std::nullopt;
+  return SemaphoreHold{budget, bytes};
+}
+
+// Reading ahead then hides no latency, and only evicts the data from the CPU cache. A download
+// whose reserve has shrunk to one stripe still needs it to get larger windows.
+bool Download::is_reading_cache() const { return was_fetch_immediate_ && surplus_bytes_ > 0; }
+
+// The first window of a long download competes with large ones, and determines the first byte's
+// time.
+bool Download::wants_small_window() const {
+  if (is_admitted_) return is_reading_cache();
+  return end_byte_ - next_byte_ > 4 * store_.options_.read_window_bytes;
+}
+
+// `window.piece` reaches to the end of the chunk or range. On a slow path, a large fetch would risk
+// its timeout.
+bool Download::try_enlarge(Window& window, const WindowSizes& sizes) {
+  if (!is_admitted_ || is_reading_cache() || read_ahead_.is_path_slow()) return false;
+  const RsConfig rs = window.layout.rs;
+  const ChunkedObjectReader::Piece large = first_stripes(window.piece, rs, sizes.large);
+  if (large.size_bytes == first_stripes(window.piece, rs, sizes.normal).size_bytes) return false;
+  auto memory = try_acquire_large_step(memory_of(large, rs));
+  if (!memory) return false;
+  window.piece = large;
+  window.ahead = std::move(*memory);
+  window.is_large = true;
+  return true;
+}
+
+bool Download::try_charge(Window& window) {
+  const std::uint64_t memory = memory_of(window.piece, window.layout.rs);
+  if (!is_reserve_used_ && memory <= reserve_bytes_) {
+    is_reserve_used_ = window.has_reserve = true;
+    return true;
+  }
+  if (!store_.get_ahead_.try_acquire(memory)) return false;
+  window.ahead = SemaphoreHold{store_.get_ahead_, memory};
+  return true;
+}
+
 Task<Result<void>> Download::fill() {
-  const std::size_t windows_max = is_slow_ ? 1 : read_ahead_.windows();
-  while (next_byte_ < end_byte_ && windows_.size() < windows_max) {
-    PREDA_CO_TRY(ChunkedObjectReader::Piece piece, reader_.piece_at(next_byte_, end_byte_));
-    PREDA_CO_TRY(ChunkLayout layout, co_await reader_.layout_of(piece));
-    // Up to a boundary of stripes, so that no stripe is fetched twice.
-    const std::uint64_t stripe = chunk::stripe_size_bytes(layout.rs);
-    const std::uint64_t stripes =
-        std::max<std::uint64_t>(store_.options_.read_window_bytes / stripe, 1);
-    const std::uint64_t window_end = (piece.offset_bytes / stripe + stripes) * stripe;
-    piece.size_bytes = std::min(piece.size_bytes, window_end - piece.offset_bytes);
-    if (is_slow_)
-      piece.size_bytes = std::min<std::uint64_t>(
-          piece.size_bytes, kSegmentSizeBytes - piece.offset_bytes % kSegmentSizeBytes);
-    const std::uint64_t full = stripes * layout.rs.width() * kSegmentSizeBytes;
+  while (next_byte_ < end_byte_) {
+    const std::size_t windows_max = is_slow_ || is_reading_cache() ? 1 : read_ahead_.windows();
+    if (windows_.size() >= windows_max) break;
+    auto window = std::make_shared<Window>(store_.env_.clock);
+    ChunkedObjectReader::Piece& piece = window->piece;
+    PREDA_CO_TRY(piece, reader_.piece_at(next_byte_, end_byte_));
+    PREDA_CO_TRY(window->layout, co_await reader_.layout_of(piece));
+    const RsConfig rs = window->layout.rs;
+    const WindowSizes sizes{store_.options_.read_window_bytes / chunk::stripe_size_bytes(rs)};
+    const std::uint64_t full = sizes.normal * rs.width() * kSegmentSizeBytes;
     const std::uint64_t ahead = store_.options_.get_ahead_bytes - store_.get_ahead_.available();
     if (!read_ahead_.allows(windows_.size(), ahead / full)) break;
-    std::uint64_t memory = memory_of(piece, layout.rs);
-    auto window = std::make_shared<Window>(store_.env_.clock);
-    if (windows_.empty() && memory > reserve_bytes_) {
+    if (!try_enlarge(*window, sizes)) {
+      piece = first_stripes(piece, rs, wants_small_window() ? sizes.small : sizes.normal);
+      if (is_slow_)
+        piece.size_bytes = std::min<std::uint64_t>(
+            piece.size_bytes, kSegmentSizeBytes - piece.offset_bytes % kSegmentSizeBytes);
+      std::uint64_t memory = memory_of(piece, rs);
       const bool is_last = next_byte_ + piece.size_bytes >= end_byte_;
-      const std::uint64_t wanted = is_last ? memory : std::max(memory, full);
-      if (is_slow_ || !try_acquire_reserve(wanted, layout.rs)) {
+      const bool needs_reserve = windows_.empty() && memory > reserve_bytes_;
+      if (needs_reserve && (is_slow_ || !try_acquire_reserve(is_last ? memory : full, rs))) {
         // Many are served at the same time: a stripe each is better than to be sent away.
-        piece.size_bytes = std::min(piece.size_bytes, stripe - piece.offset_bytes % stripe);
-        memory = memory_of(piece, layout.rs);
+        piece = first_stripes(piece, rs, 1);
+        memory = memory_of(piece, rs);
         if (memory > reserve_bytes_) {
           PREDA_CO_CHECK(co_await acquire_reserve(memory));
         }
       }
-    }
-    if (!is_reserve_used_ && memory <= reserve_bytes_) {
-      is_reserve_used_ = window->has_reserve = true;
-    } else if (store_.get_ahead_.try_acquire(memory)) {
-      window->ahead = SemaphoreHold{store_.get_ahead_, memory};
-    } else {
-      break;
+      if (!try_charge(*window)) break;
     }
     next_byte_ += piece.size_bytes;
-    window->piece = piece;
-    window->layout = std::move(layout);
     windows_.push_back(window);
     store_.tasks_.spawn(fetch(store_, window));
+    was_fetch_immediate_ = window->is_done;
   }
   co_return Result<void>{};
 }
@@ -270,26 +317,36 @@ Task<Result<void>> Download::write(Window& window) {
 
 // `window.piece` is the slice that is being written.
 Task<Result<void>> Download::write_slices(Window& window) {
-  window.piece.size_bytes = 0;
+  std::uint64_t unsent_bytes = std::exchange(window.piece.size_bytes, 0);
   while (!unsent_.empty()) {
-    Segments slice = take_slice(window);
+    // The first slice is always small, because it is verified before the first byte is sent.
+    std::optional<SemaphoreHold> slice_memory;
+    if (has_written_ && !window.is_large && unsent_bytes > kSliceBytes)
+      slice_memory =
+          try_acquire_large_step(std::min<std::uint64_t>(unsent_bytes, kLargeSliceBytes));
+    const bool is_large = slice_memory || (window.is_large && keeps_up_);
+    Segments slice = take_slice(window, is_large ? kLargeSliceBytes : kSliceBytes);
+    unsent_bytes -= window.piece.size_bytes;
     if (is_plaintext_) {
       begin_part(window);
       PREDA_CO_CHECK(verify_chunk(window, slice));
       PREDA_CO_CHECK(co_await verify_bytes(window, slice));
     }
-    timer_ = store_.env_.clock.call_at(store_.env_.clock.now() + kSlowAfter,
+    const Instant started = store_.env_.clock.now();
+    timer_ = store_.env_.clock.call_at(started + kSlowAfter,
                                        [this, &window] { look_at_client(&window); });
     std::vector<Buffer> buffers = chunk::buffers_of(std::move(slice));
     const Result<void> written = co_await sink_.write_all(std::move(buffers));
     store_.env_.clock.cancel(std::exchange(timer_, 0));
     if (!written) co_return written;
+    has_written_ = true;
+    keeps_up_ = keeps_up(window.piece.size_bytes, store_.env_.clock.now() - started);
     if (is_slow_) note_pace(window.piece.size_bytes);
   }
   co_return Result<void>{};
 }
 
-Download::Segments Download::take_slice(Window& window) {
+Download::Segments Download::take_slice(Window& window, std::size_t max_bytes) {
   ChunkedObjectReader::Piece& piece = window.piece;
   piece.offset_bytes += std::exchange(piece.size_bytes, 0);
   Segments slice;
@@ -297,7 +354,7 @@ Download::Segments Download::take_slice(Window& window) {
     piece.size_bytes += unsent_.front().bytes.size();
     slice.push_back(std::move(unsent_.front()));
     unsent_.pop_front();
-  } while (!unsent_.empty() && piece.size_bytes + unsent_.front().bytes.size() <= kSliceBytes);
+  } while (!unsent_.empty() && piece.size_bytes + unsent_.front().bytes.size() <= max_bytes);
   return slice;
 }
 
@@ -321,7 +378,8 @@ void Download::give_back(Window& window) {
     }
     windows_.pop_back();
   }
-  window.ahead.release();
+  // The slice keeps the buffers of a large window alive, so they remain charged.
+  if (!window.is_large) window.ahead.release();
   window.has_reserve = false;
   release_reserve();
   is_slow_ = true;

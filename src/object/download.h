@@ -11,6 +11,7 @@
 #include "object/long_reads.h"
 #include "object/object_verifier.h"
 #include "object/read_ahead.h"
+#include "object/window_sizes.h"
 
 namespace predastore::object {
 
@@ -73,6 +74,7 @@ class ChunkedObjectReader final : public ObjectReader {
 
 // One send(): pieces are fetched side by side within the budgets and written in order. The next one
 // to be written always has memory, the reserve; what is read ahead of it takes only what is free.
+// Large windows and slices are charged to the read-ahead budget, for which no request waits.
 class Download {
  public:
   Download(ChunkedObjectStore& store, ChunkedObjectReader& reader, ByteRange range, BodySink& sink);
@@ -91,6 +93,7 @@ class Download {
     bool is_done = false;
     bool is_abandoned = false;
     SemaphoreHold ahead;
+    bool is_large = false;
     bool has_reserve = false;
     SemaphoreHold reserve;  // of a window that was given back while it was fetched
     SemaphoreHold surplus;
@@ -101,11 +104,16 @@ class Download {
   void share_reserve();
   bool try_acquire_reserve(std::uint64_t bytes, RsConfig rs);
   Task<Result<void>> acquire_reserve(std::uint64_t bytes);
+  std::optional<SemaphoreHold> try_acquire_large_step(std::uint64_t bytes);
+  bool is_reading_cache() const;
+  bool wants_small_window() const;
+  bool try_enlarge(Window& window, const WindowSizes& sizes);
+  bool try_charge(Window& window);
   Task<Result<void>> fill();
   Task<Result<void>> wait_for(Window& window);
   Task<Result<void>> write(Window& window);
   Task<Result<void>> write_slices(Window& window);
-  Segments take_slice(Window& window);
+  Segments take_slice(Window& window, std::size_t max_bytes);
   void look_at_client(Window* window);
   void give_back(Window& window);
   void release_reserve();
@@ -132,6 +140,9 @@ class Download {
   // The client takes its bytes slowly, and others needed the memory: it gets a segment at a time,
   // which counts only while it is fetched.
   bool is_slow_ = false;
+  bool keeps_up_ = true;  // the client, with the last slice
+  bool has_written_ = false;
+  bool was_fetch_immediate_ = false;  // the last one
   Instant paced_since_{};
   std::uint64_t paced_bytes_ = 0;
   Clock::TimerId timer_ = 0;

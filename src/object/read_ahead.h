@@ -24,6 +24,7 @@ class ReadAhead {
       : windows_max_(windows_max), windows_(std::min(kWindowsMin, windows_max)) {}
 
   std::size_t windows() const { return windows_; }
+  bool is_path_slow() const { return is_path_slow_; }
 
   // Whether a download that holds `own` windows may fetch another, while all downloads of the node
   // hold `all_ahead` in addition to their first.
