@@ -19,6 +19,10 @@ constexpr auto kAwait = asio::as_tuple(asio::use_awaitable);
 
 // What the kernel holds of a response that the client does not take yet. It would hold 4 MiB.
 constexpr int kUnsentBytesMax = 512 * 1024;
+constexpr int kBulkUnsentBytesMax = 2 * 1024 * 1024;
+constexpr std::size_t kBulkWriteMinBytes = std::size_t{384} * 1024;
+// More than the socket buffers accept from a new connection whose client never reads.
+constexpr std::uint64_t kBulkAfterBytes = std::uint64_t{2} * 1024 * 1024;
 
 void take_off(std::size_t count, std::span<asio::const_buffer>& rest) {
   while (!rest.empty() && count >= rest.front().size()) {
@@ -37,6 +41,7 @@ class PlainStream final : public TcpStream {
     return receive(into, deadline);
   }
   Task<Result<void>> write(BufferChain chain, Duration idle) override {
+    prepare_write(chain.size());
     std::vector<asio::const_buffer> pieces;
     pieces.reserve(chain.buffers().size());
     for (const Buffer& buffer : chain.buffers()) pieces.emplace_back(buffer.data(), buffer.size());
@@ -56,8 +61,20 @@ TcpStream::TcpStream(Clock& clock, TcpSocket socket)
   boost::system::error_code ignored;
   socket_.set_option(asio::ip::tcp::no_delay(true), ignored);
   socket_.non_blocking(true, ignored);
-  (void)::setsockopt(descriptor(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &kUnsentBytesMax,
-                     sizeof kUnsentBytesMax);
+  limit_unsent(kUnsentBytesMax);
+}
+
+void TcpStream::limit_unsent(int size_bytes) {
+  (void)::setsockopt(descriptor(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &size_bytes, sizeof size_bytes);
+}
+
+// Downloads use large writes only for fast clients and within their memory budget, so the size of a
+// write also decides on the buffers below it.
+bool TcpStream::prepare_write(std::size_t size_bytes) {
+  const bool is_bulk = size_bytes >= kBulkWriteMinBytes && transferred_bytes() >= kBulkAfterBytes;
+  if (std::exchange(is_bulk_, is_bulk) != is_bulk)
+    limit_unsent(is_bulk ? kBulkUnsentBytesMax : kUnsentBytesMax);
+  return is_bulk;
 }
 
 Task<Result<std::size_t>> TcpStream::receive(MutableByteSpan into, Instant deadline) {

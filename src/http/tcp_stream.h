@@ -32,11 +32,14 @@ class TcpStream : public ByteStream {
   Task<Result<std::size_t>> receive(MutableByteSpan into, Instant deadline);
   // What is there already; 0 when nothing is, or when receive() has to tell why.
   std::size_t receive_at_once(MutableByteSpan into);
+  // Sets how much unsent data the kernel accepts, for a write of this size. True for a bulk write.
+  bool prepare_write(std::size_t size_bytes);
   // All of `pieces`; every `idle` long the peer must take some of it.
   Task<Result<void>> send(Pieces pieces, Duration idle);
   bool is_closed() const { return is_closed_; }
 
  private:
+  void limit_unsent(int size_bytes);
   int untaken_bytes() const;
   void look_at_peer();
   int descriptor() const;
@@ -49,6 +52,7 @@ class TcpStream : public ByteStream {
   bool is_closed_ = false;
   Watchdog read_watchdog_;
   Watchdog write_watchdog_;
+  bool is_bulk_ = false;  // the last write
   Duration write_idle_{};
   int untaken_bytes_ = 0;  // when the write began to wait, or was looked at
 };

@@ -23,6 +23,7 @@ constexpr std::size_t kRecordBytes = std::size_t{16} * 1024;  // the most that T
 // several records.
 constexpr std::size_t kSealedBytes = 4 * kRecordBytes;
 constexpr std::size_t kReceivedBytes = 4 * kRecordBytes;
+constexpr std::size_t kBulkBytes = 16 * kRecordBytes;  // replaces both in large reads and writes
 // Who waits for a peer that may stay silent holds no more than this.
 constexpr std::size_t kFirstReceivedBytes = std::size_t{4} * 1024;
 // For answers that TLS gives by itself.
@@ -114,7 +115,7 @@ class TlsStream final : public TcpStream {
       if (reason == SSL_ERROR_NONE) co_return sent;
       if (reason != SSL_ERROR_WANT_READ) co_return error;
       PREDA_CO_CHECK(sent);
-      PREDA_CO_CHECK(co_await fill(deadline));
+      PREDA_CO_CHECK(co_await fill(kReceivedBytes, deadline));
     }
   }
 
@@ -126,18 +127,20 @@ class TlsStream final : public TcpStream {
         PREDA_CO_CHECK(co_await flush(kAnswerIdle));
       }
       if (!opened || *opened > 0 || has_ended_) co_return opened;
-      PREDA_CO_CHECK(co_await fill(deadline));
+      const std::size_t max_bytes = std::clamp(into.size(), kReceivedBytes, kBulkBytes);
+      PREDA_CO_CHECK(co_await fill(max_bytes, deadline));
     }
   }
 
   Task<Result<void>> write(BufferChain chain, Duration idle) override {
+    const std::size_t step_bytes = prepare_write(chain.size()) ? kBulkBytes : kSealedBytes;
     std::vector<ByteSpan> pieces;
     pieces.reserve(chain.buffers().size());
     for (const Buffer& buffer : chain.buffers()) pieces.push_back(buffer.bytes());
     std::span<ByteSpan> rest{pieces};
     while (!rest.empty()) {
       if (is_closed()) co_return ErrorCode::Cancelled;
-      PREDA_CO_CHECK(seal(rest));
+      PREDA_CO_CHECK(seal(rest, step_bytes));
       PREDA_CO_CHECK(co_await flush(idle));
     }
     co_return Result<void>{};
@@ -178,9 +181,9 @@ class TlsStream final : public TcpStream {
   }
 
   // Returns when bytes of the peer are there.
-  Task<Result<void>> fill(Instant deadline) {
+  Task<Result<void>> fill(std::size_t max_bytes, Instant deadline) {
     if (std::exchange(is_more_likely_, false)) {
-      MutableBuffer received(kReceivedBytes);
+      MutableBuffer received(max_bytes);
       const std::size_t count = receive_at_once(received.bytes());
       if (count > 0) {
         is_more_likely_ = true;
@@ -198,10 +201,10 @@ class TlsStream final : public TcpStream {
   }
 
   // Encrypts some of `rest` and takes it off.
-  Result<void> seal(std::span<ByteSpan>& rest) {
+  Result<void> seal(std::span<ByteSpan>& rest, std::size_t max_bytes) {
     std::size_t size = 0;
     for (const ByteSpan piece : rest) size += piece.size();
-    size = std::min(size, kSealedBytes);
+    size = std::min(size, max_bytes);
     memory_.sealed.reserve(memory_.sealed.size() + size + size / 64 + 512);
     std::array<std::byte, kRecordBytes> gathered;
     for (std::size_t sealed = 0; sealed < size;) {
