@@ -44,6 +44,13 @@ Task<Result<void>> File::write_durably(std::uint64_t offset_bytes, BufferChain c
   co_return co_await sync();
 }
 
+Task<Result<void>> File::write_prepared(PreparedWrite request) {
+  PREDA_CO_CHECK(request.prepare());
+  BufferChain chain{std::move(request.bytes)};
+  if (request.is_durable) co_return co_await write_durably(request.offset_bytes, std::move(chain));
+  co_return co_await write(request.offset_bytes, std::move(chain));
+}
+
 Task<Result<Buffer>> read_file(FileSystem& files, std::string path, std::size_t limit_bytes) {
   PREDA_CO_TRY(auto file, co_await files.open(path, FileMode{}));
   PREDA_CO_TRY(std::uint64_t size_bytes, co_await file->size_bytes());

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -10,6 +11,25 @@
 
 namespace predastore {
 
+class BufferPool;
+
+// Makes a read cheaper, and never changes its result.
+struct ReadHints {
+  BufferPool* pool = nullptr;  // of the calling loop, for bytes from the page cache
+  // A range around the read that is immutable and likely to be read too.
+  std::uint64_t extent_begin_bytes = 0;
+  std::uint64_t extent_end_bytes = 0;
+};
+
+// A write whose buffer is filled by the thread that writes it, which spares the loop the copy.
+struct PreparedWrite {
+  std::uint64_t offset_bytes = 0;
+  Buffer bytes;
+  bool is_durable = false;  // as File::write_durably()
+  // Completes `bytes` on any thread, and owns what it uses. After an error nothing is written.
+  std::function<Result<void>()> prepare;
+};
+
 // One open file. Any number of reads may be under way beside one write or sync. Closed by
 // destruction (which syncs nothing).
 class File {
@@ -17,6 +37,10 @@ class File {
   virtual ~File() = default;
   // Fewer bytes than asked for only at the end of the file.
   virtual Task<Result<Buffer>> read(std::uint64_t offset_bytes, std::size_t size_bytes) = 0;
+  virtual Task<Result<Buffer>> read_hinted(std::uint64_t offset_bytes, std::size_t size_bytes,
+                                           ReadHints /*hints*/) {
+    return read(offset_bytes, size_bytes);
+  }
   // Not durable until sync. With FileMode::direct, offset and every buffer must be aligned to 4096.
   virtual Task<Result<void>> write(std::uint64_t offset_bytes, BufferChain chain) = 0;
   // After an error assume nothing about what was written since the last good sync, and never try
@@ -25,6 +49,7 @@ class File {
   // A write, and a sync that is only promised for what it writes: in one step where the system has
   // one. Errors are those of a sync.
   virtual Task<Result<void>> write_durably(std::uint64_t offset_bytes, BufferChain chain);
+  virtual Task<Result<void>> write_prepared(PreparedWrite request);
   virtual Task<Result<void>> preallocate(std::uint64_t size_bytes) = 0;  // may be a no-op
   virtual Task<Result<void>> truncate(std::uint64_t size_bytes) = 0;
   virtual Task<Result<std::uint64_t>> size_bytes() = 0;

@@ -19,6 +19,7 @@
 
 #include "env/direct_read.h"
 #include "env/kernel.h"
+#include "env/large_folios.h"
 #include "env/open_path.h"
 #include "env/ring_transfer.h"
 
@@ -46,6 +47,8 @@ constexpr std::size_t kCachedReadMax =
 constexpr std::size_t kBlockBytes = 4096;  // the smallest page size
 constexpr std::uint64_t kInodesMin = 64;   // below that a drive takes no new shards
 constexpr std::size_t kViewStepBytes = 64u << 20;
+// Up to this size, copying on the loop and using the ring costs less than waking a thread.
+constexpr std::size_t kRingPrepareMaxBytes = 256 * 1024;
 
 // How many pages of a stretch of a file are in the page cache; none where the kernel (before 6.5)
 // or a sandbox has no cachestat(2).
@@ -102,7 +105,7 @@ Result<Descriptor> open_descriptor(const std::string& path, int flags, IoMonitor
 }
 
 Result<Buffer> read_at(const OpenPath& file, std::uint64_t offset_bytes, std::size_t size_bytes,
-                       bool prefers_direct) {
+                       bool prefers_direct, const ReadHints& hints) {
   PREDA_CHECK(file.monitor->available());
   const IoMonitor::Call call{*file.monitor, "read"};
   const int fd = file.read.get();
@@ -118,6 +121,7 @@ Result<Buffer> read_at(const OpenPath& file, std::uint64_t offset_bytes, std::si
     auto bytes = try_read_direct(file, offset_bytes, size_bytes);
     if (bytes) return *std::move(bytes);
   }
+  if (size_bytes >= kDirectReadMinBytes) load_large_folios(fd, offset_bytes, size_bytes, hints);
   MutableBuffer buffer = file.pool->take(size_bytes);
   std::size_t done = 0;
   while (done < size_bytes) {
@@ -138,9 +142,9 @@ Result<Buffer> read_at(const OpenPath& file, std::uint64_t offset_bytes, std::si
 // RWF_NOWAIT alone could wait: the kernel begins to read what is not there, and first looks up
 // where it lies on the drive.
 std::optional<Buffer> read_if_cached(const OpenPath& file, std::uint64_t offset_bytes,
-                                     std::size_t size_bytes) {
+                                     std::size_t size_bytes, BufferPool& pool) {
   if (!file.cached.has(offset_bytes, size_bytes)) return std::nullopt;
-  MutableBuffer buffer = file.pool->take(size_bytes);
+  MutableBuffer buffer = pool.take(size_bytes);
   const iovec vector{buffer.data(), size_bytes};
   const ssize_t count =
       ::preadv2(file.read.get(), &vector, 1, static_cast<off_t>(offset_bytes), RWF_NOWAIT);
@@ -269,11 +273,16 @@ class PosixFile final : public File {
   ~PosixFile() override { let_go_(std::move(state_)); }
 
   Task<Result<Buffer>> read(std::uint64_t offset_bytes, std::size_t size_bytes) override {
+    return read_hinted(offset_bytes, size_bytes, ReadHints{});
+  }
+  Task<Result<Buffer>> read_hinted(std::uint64_t offset_bytes, std::size_t size_bytes,
+                                   ReadHints hints) override {
     IoRing* ring = lane_.ring();
     if (ring != nullptr && !ring->is_on_loop()) ring = nullptr;  // for other loops: the threads
     const bool is_tampered = ring != nullptr && ring->is_tampered();
     if (size_bytes <= kCachedReadMax && !is_tampered) {
-      auto cached = read_if_cached(*state_, offset_bytes, size_bytes);
+      BufferPool& pool = hints.pool != nullptr ? *hints.pool : *state_->pool;
+      auto cached = read_if_cached(*state_, offset_bytes, size_bytes, pool);
       if (cached) co_return *std::move(cached);
     }
     const bool prefers_direct = direct_reads_ != nullptr && size_bytes >= kDirectReadMinBytes &&
@@ -283,8 +292,8 @@ class PosixFile final : public File {
       auto result = co_await read_by_ring(*ring, state_, offset_bytes, size_bytes);
       if (!is_for_threads(result)) co_return result;
     }
-    auto work = [state = state_, offset_bytes, size_bytes, prefers_direct] {
-      return read_at(*state, offset_bytes, size_bytes, prefers_direct);
+    auto work = [state = state_, offset_bytes, size_bytes, prefers_direct, hints] {
+      return read_at(*state, offset_bytes, size_bytes, prefers_direct, hints);
     };
     co_return co_await run_blocking(lane_.threads(), std::move(work));
   }
@@ -307,6 +316,16 @@ class PosixFile final : public File {
       return write_durably_at(*state, offset_bytes, held);
     };
     co_return co_await run_blocking(lane_.threads(), std::move(work));
+  }
+  Task<Result<void>> write_prepared(PreparedWrite request) override {
+    if (lane_.ring() != nullptr && request.bytes.size() <= kRingPrepareMaxBytes)
+      return File::write_prepared(std::move(request));
+    auto work = [state = state_, held = std::move(request)]() -> Result<void> {
+      PREDA_CHECK(held.prepare());
+      if (held.is_durable) return write_durably_at(*state, held.offset_bytes, held.bytes);
+      return write_at(*state, held.offset_bytes, held.bytes, 0);
+    };
+    return run_blocking(lane_.threads(), std::move(work));
   }
   Task<Result<void>> sync() override {
     if (lane_.ring() != nullptr) co_return co_await sync_by_ring(*lane_.ring(), state_);
