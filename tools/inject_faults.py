@@ -34,7 +34,7 @@ FAULTS = {
         "src/env/posix_files.cc", "::fdatasync(file.writer()) != 0", "file.writer() < 0",
         "unit/env", "FAILED  ] Posix/PowerCut.a_synced_write_survives/threads"),
     "removed_shard_sync": Fault(
-        "src/shard/store/drive_group.cc", "file->write_durably(", "file->write(",
+        "src/shard/store/drive_group.cc", "bytes, is_at_once,", "bytes, false,",
         "unit/shard", "FAILED  ] Shard"),
     "stale_read": Fault(
         "src/meta/service/query_client.cc", "  if (!is_leader) {\n    if (now < local_again_at_)",

@@ -6,6 +6,7 @@
 #include "env/blocking.h"
 #include "env/huge_pages.h"
 #include "shard/store/drive_writer.h"
+#include "shard/store/group_payloads.h"
 
 namespace predastore::shard {
 namespace {
@@ -125,99 +126,92 @@ MutableByteSpan DriveWriter::group_memory(std::size_t size_bytes) {
   return {static_cast<std::byte*>(memory_.get()), size_bytes};
 }
 
-// Returns the group's memory with the payloads in place, or nothing if no record is written. Each
-// copy is checked while it is in the CPU cache, which also covers the time that the segment was
-// queued. A mismatch fails its shard.
-Result<MutableByteSpan> DriveWriter::copy_payloads(const Group& group) {
-  std::uint64_t at = open_->end_bytes == 0 ? kFileHeaderSizeBytes : 0;
+// Assigns offsets and sequence numbers, and returns the group's buffer with everything but the
+// payloads; empty if no record is written. The group starts at a block boundary, so that no durable
+// block is rewritten.
+Buffer DriveWriter::lay_out(Group& group, GroupPayloads& payloads) {
+  const std::uint64_t base = open_->end_bytes;
+  std::uint64_t at = base == 0 ? kFileHeaderSizeBytes : 0;
   std::uint64_t size_bytes = 0;
   for (const Placed& placed : group) {
     if (!placed.is_refused) size_bytes += placed.record.header.record_size_bytes();
   }
-  if (size_bytes == 0) return MutableByteSpan{};
+  if (size_bytes == 0) return Buffer{};
   const MutableByteSpan out = group_memory(round_up_to_block(at + size_bytes));
-  for (const Placed& placed : group) {
-    if (placed.is_refused) continue;
-    const QueuedRecord& record = placed.record;
-    if (record.header.kind == RecordKind::segment) {
-      const MutableByteSpan copy = out.subspan(at + kRecordHeaderSizeBytes, record.payload.size());
-      std::memcpy(copy.data(), record.payload.data(), copy.size());
-      if (!segment::is_payload_good(record.header, copy)) {
-        record.attempt->error =
-            make_error(ErrorCode::Corruption, "checksum mismatch in a received segment");
-        return *record.attempt->error;
-      }
-    }
-    at += record.header.record_size_bytes();
-  }
-  return out;
-}
-
-// Decides which records are written, and assigns their offsets and sequence numbers. The group
-// starts at a block boundary, so that no durable block is rewritten.
-Buffer DriveWriter::lay_out(Group& group, const KeyStates& states) {
-  // Other decisions may depend on the commit of a shard that turns out to be damaged. Each
-  // repetition excludes one more shard.
-  Result<MutableByteSpan> copied = MutableByteSpan{};
-  do {
-    refuse_conflicts(group, states);
-    copied = copy_payloads(group);
-  } while (!copied);
-  const MutableByteSpan out = *copied;
-  if (out.empty()) return Buffer{};
-  const std::uint64_t base = open_->end_bytes;
   if (base == 0) {
     const std::string header =
         encode_file_header({options_->cluster, options_->node, options_->drive, open_->id,
                             options_->shard_file_size_bytes});
     std::memcpy(out.data(), header.data(), header.size());
   }
-  std::uint64_t at = base == 0 ? kFileHeaderSizeBytes : 0;
-  for (Placed& placed : group) {
-    if (placed.is_refused) continue;
-    RecordHeader& header = placed.record.header;
+  payloads.payloads.reserve(group.size());
+  for (std::size_t i = 0; i < group.size(); ++i) {
+    if (group[i].is_refused) continue;
+    RecordHeader& header = group[i].record.header;
     header.file_id = open_->id;
     header.own_offset_bytes = base + at;
     header.sequence = Sequence{next_sequence_++};
-    const MutableByteSpan encoded = out.subspan(at, kRecordHeaderSizeBytes);
-    segment::encode_record_header(header, encoded);
-    open_->footer.add(header, encoded);
+    segment::encode_record_header(header, out.subspan(at, kRecordHeaderSizeBytes));
+    if (header.kind == RecordKind::segment)
+      payloads.payloads.push_back(
+          {i, header, std::move(group[i].record.payload),
+           out.subspan(at + kRecordHeaderSizeBytes, header.stored_size_bytes)});
     at += header.record_size_bytes();
   }
   std::memset(out.data() + at, 0, out.size() - at);
   return Buffer{memory_, out};
 }
 
-Task<Result<void>> DriveWriter::store_group(Group& group, Buffer bytes) {
-  if (bytes.empty()) co_return Result<void>{};
-  const std::size_t size_bytes = bytes.size();
-  const bool has_decisions = std::ranges::any_of(
-      group, [](const Placed& placed) { return !placed.is_refused && placed.record.decision; });
-  // With all before it durable, a small shard takes one step of the disk and not two.
-  const bool is_at_once = has_decisions && open_->durable_end_bytes == open_->end_bytes;
-  BufferChain chain{std::move(bytes)};
+// A damaged segment fails its shard before anything is written. Other decisions may depend on that
+// shard's commit, so the group is then decided again.
+Task<Result<void>> DriveWriter::store_group(Group& group, const KeyStates& states) {
   const std::shared_ptr<File> file = open_->file;
-  if (is_at_once) {
-    PREDA_CO_CHECK(co_await file->write_durably(open_->end_bytes, std::move(chain)));
-  } else {
-    PREDA_CO_CHECK(co_await file->write(open_->end_bytes, std::move(chain)));
+  const std::uint64_t first_sequence = next_sequence_;
+  for (;;) {
+    refuse_conflicts(group, states);
+    const auto payloads = std::make_shared<GroupPayloads>();
+    const Buffer bytes = lay_out(group, *payloads);
+    if (bytes.empty()) co_return Result<void>{};
+    const bool has_decisions = std::ranges::any_of(
+        group, [](const Placed& placed) { return !placed.is_refused && placed.record.decision; });
+    // With all before it durable, a small shard takes one step of the disk and not two.
+    const bool is_at_once = has_decisions && open_->durable_end_bytes == open_->end_bytes;
+    PreparedWrite request{open_->end_bytes, bytes, is_at_once,
+                          [payloads] { return payloads->copy(); }};
+    const Result<void> written = co_await file->write_prepared(std::move(request));
+    // After any other error, a thread that hangs may still be using `payloads`.
+    if (!written && written.error().code == ErrorCode::Corruption && payloads->damaged_position) {
+      group[*payloads->damaged_position].record.attempt->error = written.error();
+      for (GroupPayloads::Payload& payload : payloads->payloads)
+        group[payload.position].record.payload = std::move(payload.source);
+      next_sequence_ = first_sequence;
+      continue;
+    }
+    if (!written) co_return written;
+    note_written(group, bytes);
+    if (!has_decisions) co_return Result<void>{};
+    if (!is_at_once) {
+      PREDA_CO_CHECK(co_await file->sync());
+    }
+    ++counters_.sync_count;
+    open_->durable_end_bytes = open_->end_bytes;
+    co_return Result<void>{};
   }
-  open_->end_bytes += size_bytes;
+}
+
+void DriveWriter::note_written(const Group& group, ByteSpan bytes) {
+  for (const Placed& placed : group) {
+    if (placed.is_refused) continue;
+    const RecordHeader& header = placed.record.header;
+    const std::uint64_t at = header.own_offset_bytes - open_->end_bytes;
+    open_->footer.add(header, bytes.subspan(at, kRecordHeaderSizeBytes));
+    if (header.kind == RecordKind::segment) add_segment(placed.record.attempt->extents, header);
+  }
+  open_->end_bytes += bytes.size();
   usage_.set_size(open_->id, open_->end_bytes);
-  used_bytes_ += size_bytes;
-  counters_.written_bytes += size_bytes;
+  used_bytes_ += bytes.size();
+  counters_.written_bytes += bytes.size();
   ++counters_.group_count;
-  for (Placed& placed : group) {
-    if (!placed.is_refused && placed.record.header.kind == RecordKind::segment)
-      add_segment(placed.record.attempt->extents, placed.record.header);
-  }
-  if (!has_decisions) co_return Result<void>{};
-  if (!is_at_once) {
-    PREDA_CO_CHECK(co_await file->sync());
-  }
-  ++counters_.sync_count;
-  open_->durable_end_bytes = open_->end_bytes;
-  co_return Result<void>{};
 }
 
 Task<Result<void>> DriveWriter::update_index(const Group& group, KeyStates states) {

@@ -128,8 +128,7 @@ Task<void> DriveWriter::write_group(Group& group) {
     answer(group, make_error(ErrorCode::Unavailable, "the drive's index cannot be read"));
     co_return;
   }
-  Buffer bytes = lay_out(group, *states);
-  const auto stored = co_await store_group(group, std::move(bytes));
+  const auto stored = co_await store_group(group, *states);
   if (!stored) {
     note_error(stored.error());
     const ShardFileId file_id = open_->id;
@@ -232,11 +231,13 @@ Task<Result<void>> DriveWriter::append(std::shared_ptr<ShardTry> attempt, Segmen
   const auto checked = check_segment(*attempt, segment);
   if (!checked) co_return fail(checked.error());
   const std::uint64_t size_bytes = kRecordHeaderSizeBytes + segment.stored.size();
-  const auto within_window = co_await attempt->window.acquire(size_bytes, deadline);
-  if (!within_window) co_return fail(within_window.error());
+  Result<void> admitted;
+  if (!attempt->window.try_acquire(size_bytes))
+    admitted = co_await attempt->window.acquire(size_bytes, deadline);
+  if (!admitted) co_return fail(admitted.error());
   SemaphoreHold window{attempt->window, size_bytes};
-  const auto within_budget = co_await budget_.acquire(size_bytes, deadline);
-  if (!within_budget) co_return fail(within_budget.error());
+  if (!budget_.try_acquire(size_bytes)) admitted = co_await budget_.acquire(size_bytes, deadline);
+  if (!admitted) co_return fail(admitted.error());
   SemaphoreHold budget{budget_, size_bytes};
   if (attempt->error) co_return *attempt->error;
   if (stopping_ || failed_)

@@ -21,6 +21,8 @@
 
 namespace predastore::shard {
 
+struct GroupPayloads;
+
 // One try at writing one shard, shared by its writer and its records in the queue.
 struct ShardTry {
   ShardTry(Clock& clock, ShardKey shard_key, ShardStamp shard_stamp, std::uint64_t window_bytes)
@@ -144,9 +146,9 @@ class DriveWriter {
   Task<Result<KeyStates>> look_up(const Group& group);
   void refuse_conflicts(Group& group, const KeyStates& states) const;
   void decide(Placed& placed, HeldTries& held) const;
-  Result<MutableByteSpan> copy_payloads(const Group& group);
-  Buffer lay_out(Group& group, const KeyStates& states);
-  Task<Result<void>> store_group(Group& group, Buffer bytes);
+  Buffer lay_out(Group& group, GroupPayloads& payloads);
+  Task<Result<void>> store_group(Group& group, const KeyStates& states);
+  void note_written(const Group& group, ByteSpan bytes);
   Task<Result<void>> update_index(const Group& group, KeyStates states);
   Task<void> note_failed_commits(const Group& group, KeyStates states, ShardFileId file_id);
   void answer(Group& group, const Result<void>& result);
