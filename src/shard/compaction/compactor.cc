@@ -333,8 +333,6 @@ Task<void> Compactor::pace(std::uint64_t size_bytes) {
 // ---- the switch
 
 Task<Result<void>> Compactor::switch_over(Round& round) {
-  (void)co_await writer_->index_lock().acquire(1, kNever);
-  SemaphoreHold lock{writer_->index_lock(), 1};
   // From here on the index may refer to the outputs, whatever is answered: they are not discarded.
   const auto outputs = std::move(round.outputs);
   round.outputs.clear();
@@ -342,20 +340,16 @@ Task<Result<void>> Compactor::switch_over(Round& round) {
   change->moved = std::move(round.moved);
   change->given_up = round.given_up;
   for (const Victim& victim : round.victims) change->victims.push_back(victim.file.id);
-  for (const auto& output : outputs)
+  for (const auto& output : outputs) {
     change->outputs[output->id()] = row_of(output->size_bytes(), output->totals());
-  auto write = [index = index_, change] { return switch_index(*index, *change); };
-  const auto written = co_await run_blocking(env_.blocking, std::move(write));
-  if (!written) {
-    writer_->fail_index(written.error());
-    co_return written;
+    change->result.added_file_bytes[output->id()] = output->size_bytes();
   }
-  for (const auto& output : outputs) writer_->file_added(output->id(), output->size_bytes());
-  for (const auto& [before, after] : change->changes) {
-    writer_->usage().subtract(before);
-    writer_->usage().add(after);
-  }
-  lock.release();
+  DriveWriter::CompactionStep step =
+      [change](kv::KeyValueStore& index) -> Result<DriveWriter::Compacted> {
+    PREDA_CHECK(switch_index(index, *change));
+    return std::move(change->result);
+  };
+  PREDA_CO_CHECK(co_await writer_->commit_compaction(std::move(step)));
   co_return co_await flush_index();
 }
 
@@ -414,7 +408,7 @@ Result<void> Compactor::move_entry(kv::KeyValueStore& index, Switch& change, con
       }
     }
     batch.put(kShardFamily, encoded, encode_entry(*changed));
-    change.changes.emplace_back(*entry, *changed);
+    change.result.entries.emplace_back(*entry, *changed);
   }
   if (is_dead_changed) batch.put(kDeadFamily, encoded, encode_dead(dead));
   return {};
@@ -466,9 +460,8 @@ Task<void> Compactor::give_back(std::shared_ptr<File> file, std::uint64_t size_b
 }
 
 Task<Result<void>> Compactor::strike_out(std::vector<Victim> victims) {
-  (void)co_await writer_->index_lock().acquire(1, kNever);
-  const SemaphoreHold lock{writer_->index_lock(), 1};
-  auto strike = [index = index_, victims = std::move(victims)]() -> Result<void> {
+  DriveWriter::CompactionStep strike =
+      [victims = std::move(victims)](kv::KeyValueStore& index) -> Result<DriveWriter::Compacted> {
     std::set<ShardFileId> removed;
     std::set<ShardKey> keys;
     for (const Victim& victim : victims) {
@@ -479,7 +472,7 @@ Task<Result<void>> Compactor::strike_out(std::vector<Victim> victims) {
     kv::Batch batch;
     for (const ShardKey& key : keys) {
       const std::string encoded = encode_shard_key(key);
-      PREDA_TRY(const auto value, index->get(kDeadFamily, encoded));
+      PREDA_TRY(const auto value, index.get(kDeadFamily, encoded));
       if (!value) continue;
       PREDA_TRY(std::vector<ShardFileId> dead, decode_dead(*value));
       std::erase_if(dead, [&](ShardFileId id) { return removed.contains(id); });
@@ -489,9 +482,12 @@ Task<Result<void>> Compactor::strike_out(std::vector<Victim> victims) {
         batch.put(kDeadFamily, encoded, encode_dead(dead));
       }
     }
-    return batch.empty() ? Result<void>{} : index->write(batch);
+    if (!batch.empty()) {
+      PREDA_CHECK(index.write(batch));
+    }
+    return DriveWriter::Compacted{};
   };
-  co_return co_await run_blocking(env_.blocking, std::move(strike));
+  return writer_->commit_compaction(std::move(strike));
 }
 
 Result<std::vector<ShardFileId>> Compactor::find_leftovers(kv::KeyValueStore& index) {

@@ -87,7 +87,7 @@ class Compactor {
     std::set<ShardFileId> given_up;
     std::vector<ShardFileId> victims;
     FileTable outputs;
-    std::vector<std::pair<IndexEntry, IndexEntry>> changes;  // made: before, after
+    DriveWriter::Compacted result;
   };
 
   bool is_pressed() const;

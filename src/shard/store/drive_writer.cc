@@ -434,11 +434,26 @@ std::set<ShardFileId> DriveWriter::files_of_open_shards() const {
   return files;
 }
 
-void DriveWriter::file_added(ShardFileId id, std::uint64_t size_bytes) {
-  usage_.set_size(id, size_bytes);
-  usage_.seal(id);
-  used_bytes_ += size_bytes;
-  ++counters_.shard_file_count;
+Task<Result<void>> DriveWriter::commit_compaction(CompactionStep step) {
+  (void)co_await index_lock_.acquire(1, kNever);
+  const SemaphoreHold lock{index_lock_, 1};
+  auto write = [index = index_, change = std::move(step)] { return change(*index); };
+  const Result<Compacted> compacted = co_await run_blocking(env_.blocking, std::move(write));
+  if (!compacted) {
+    fail_index(compacted.error());
+    co_return compacted.error();
+  }
+  for (const auto& [id, size_bytes] : compacted->added_file_bytes) {
+    usage_.set_size(id, size_bytes);
+    usage_.seal(id);
+    used_bytes_ += size_bytes;
+    ++counters_.shard_file_count;
+  }
+  for (const auto& [before, after] : compacted->entries) {
+    usage_.subtract(before);
+    usage_.add(after);
+  }
+  co_return Result<void>{};
 }
 
 void DriveWriter::file_removed(ShardFileId id) {

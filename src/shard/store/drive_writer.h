@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -85,16 +86,21 @@ class DriveWriter {
   Task<void> doubt_index();               // so that the next open rebuilds it
   void fill(DriveStatus& status) const;
 
-  // For compaction. Whoever holds the lock is alone with index and usage: no group is decided
-  // meanwhile.
-  Semaphore& index_lock() { return index_lock_; }
-  FileUsage& usage() { return usage_; }
+  // What a step of compaction changed in the index.
+  struct Compacted {
+    std::map<ShardFileId, std::uint64_t> added_file_bytes;   // sealed files
+    std::vector<std::pair<IndexEntry, IndexEntry>> entries;  // before, after
+  };
+  using CompactionStep = std::function<Result<Compacted>(kv::KeyValueStore&)>;
+  // Runs `step` on a drive thread and accounts for its changes, while no group is decided. An error
+  // fails the index.
+  Task<Result<void>> commit_compaction(CompactionStep step);
+  const FileUsage& usage() const { return usage_; }
   Sequence last_decision() const { return last_decision_; }
   std::uint64_t used_bytes() const { return used_bytes_; }
   std::uint64_t capacity_bytes() const { return capacity_bytes_; }
   // Files that hold segments of shards without a commit so far: they look like garbage and are not.
   std::set<ShardFileId> files_in_use() const;
-  void file_added(ShardFileId id, std::uint64_t size_bytes);  // sealed
   void file_removed(ShardFileId id);
   // The drive rejects writes from now on, and reads too unless the error is NoSpace.
   void fail_index(Error error);
