@@ -46,11 +46,16 @@ bool DriveSet::PlacedWriter::is_on(const Drive* drive) const {
 
 // ---- what is kept
 
+bool DriveSet::PlacedWriter::Shard::can_keep(const Segment& segment) const {
+  return kept_bytes + segment.stored.size() <= kKeptOfOneMaxBytes &&
+         (*set)->kept_bytes_ + segment.stored.size() <= kKeptMaxBytes;
+}
+
 void DriveSet::PlacedWriter::Shard::add(Segment segment) {
+  is_whole = is_whole && can_keep(segment);
   kept_bytes += segment.stored.size();
   (*set)->kept_bytes_ += segment.stored.size();
   segments.push_back(std::move(segment));
-  if (kept_bytes > kKeptOfOneMaxBytes || (*set)->kept_bytes_ > kKeptMaxBytes) is_whole = false;
 }
 
 void DriveSet::PlacedWriter::Shard::let_go(std::size_t end) {
@@ -180,16 +185,22 @@ Task<Result<void>> DriveSet::PlacedWriter::wait_until(std::shared_ptr<Shard> sha
 
 Task<Result<void>> DriveSet::PlacedWriter::append(std::vector<Segment> segments, Instant deadline) {
   auto shard = shard_;
-  DriveSet* const set = *shard->set;
-  if (set == nullptr || set->closed_)
-    co_return make_error(ErrorCode::Unavailable, "the drives are closed");
   shard->deadline = deadline;
-  for (Segment& segment : segments) shard->add(std::move(segment));
-  start_all(shard);
   const auto has_taken_all = [shard](const std::shared_ptr<Copy>& copy) {
     return !copy->outcome && copy->next == shard->end();
   };
-  co_return co_await wait_until(shard, has_taken_all);
+  for (auto next = segments.begin(); next != segments.end();) {
+    const DriveSet* const set = *shard->set;
+    if (set == nullptr || set->closed_)
+      co_return make_error(ErrorCode::Unavailable, "the drives are closed");
+    // Wait for the drive before exceeding the limit, while the shard can still move to another one.
+    do {
+      shard->add(std::move(*next++));
+    } while (next != segments.end() && (!shard->is_whole || shard->can_keep(*next)));
+    start_all(shard);
+    PREDA_CO_CHECK(co_await wait_until(shard, has_taken_all));
+  }
+  co_return Result<void>{};
 }
 
 Task<Result<void>> DriveSet::PlacedWriter::commit(Instant deadline) {

@@ -66,6 +66,7 @@ class DriveSet::PlacedWriter final : public ShardWriter {
     Signal progress;
 
     std::size_t end() const { return first + segments.size(); }
+    bool can_keep(const Segment& segment) const;
     void add(Segment segment);
     void let_go(std::size_t end);
     void finish();

@@ -33,6 +33,7 @@ class RemoteShardWriter final : public ShardWriter {
     if (failed_) co_return *failed_;
     slot_.mark_busy(clock_.now());
     std::uint64_t size_bytes = 0;
+    BufferChain frames;
     for (Segment& segment : segments) {
       if (is_committed_ || segment.index.value() != segment_count_ || segment.stored.empty() ||
           segment.stored.size() > kSegmentSizeBytes) {
@@ -41,13 +42,13 @@ class RemoteShardWriter final : public ShardWriter {
       ++segment_count_;
       size_bytes += segment.logical_size_bytes;
       crc32_ = segment::extend_commit_crc(crc32_, segment.crc32);
-      BufferChain frame{Buffer::take(encode_segment_frame(segment))};
-      frame.append(std::move(segment.stored));
-      auto written = co_await stream_->write(std::move(frame), deadline);
-      if (!written) {
-        auto reason = co_await reason_of(written.error());
-        co_return fail(std::move(reason));
-      }
+      frames.append(Buffer::take(encode_segment_frame(segment)));
+      frames.append(std::move(segment.stored));
+    }
+    auto written = co_await stream_->write(std::move(frames), deadline);
+    if (!written) {
+      auto reason = co_await reason_of(written.error());
+      co_return fail(std::move(reason));
     }
     slot_.mark_idle(clock_.now(), size_bytes);
     co_return Result<void>{};

@@ -18,6 +18,24 @@ Task<void> drain(net::Stream& stream, Instant deadline) {
   }
 }
 
+// A frame with its type and without its payload. Only the commit is shorter than a segment header,
+// and nothing follows it, so one read usually suffices.
+Task<Result<Buffer>> read_frame_header(net::Stream& stream, Instant deadline) {
+  PREDA_CO_TRY(Buffer start, co_await stream.read(1 + kSegmentFrameSizeBytes, deadline));
+  if (start.empty()) co_return make_error(ErrorCode::Unavailable, "the stream ended early");
+  const auto type = std::to_integer<std::uint8_t>(start.bytes()[0]);
+  if (type != kSegmentFrame && type != kCommitFrame && type != kYieldingCommitFrame)
+    co_return make_error(ErrorCode::InvalidArgument, "unknown frame type");
+  const std::size_t size_bytes =
+      1 + (type == kSegmentFrame ? kSegmentFrameSizeBytes : kCommitFrameSizeBytes);
+  if (start.size() >= size_bytes) co_return start.slice(0, size_bytes);
+  PREDA_CO_TRY(Buffer rest,
+               co_await rpc::read_exactly(stream, size_bytes - start.size(), deadline));
+  BufferChain header{std::move(start)};
+  header.append(std::move(rest));
+  co_return header.flatten();
+}
+
 }  // namespace
 
 void ShardServer::attach(rpc::Server& server) {
@@ -98,11 +116,10 @@ Task<Result<BufferChain>> ShardServer::receive_shard(rpc::Call& call, StoreReque
   std::uint32_t crc = 0;
   for (;;) {
     const Instant idle_deadline = env_.clock.now() + idle_timeout_;
-    PREDA_CO_TRY(const Buffer kind, co_await rpc::read_exactly(stream, 1, idle_deadline));
-    const bool yields = kind.bytes()[0] == std::byte{kYieldingCommitFrame};
-    if (yields || kind.bytes()[0] == std::byte{kCommitFrame}) {
-      PREDA_CO_TRY(const Buffer bytes,
-                   co_await rpc::read_exactly(stream, kCommitFrameSizeBytes, idle_deadline));
+    PREDA_CO_TRY(const Buffer header, co_await read_frame_header(stream, idle_deadline));
+    const ByteSpan bytes = header.bytes().subspan(1);
+    if (header.bytes()[0] != std::byte{kSegmentFrame}) {
+      const bool yields = header.bytes()[0] == std::byte{kYieldingCommitFrame};
       PREDA_CO_TRY(const CommitFrame frame, decode_commit_frame(bytes));
       if (frame.segment_count != segment_count || frame.crc32 != crc) {
         co_return make_error(ErrorCode::Corruption,
@@ -124,10 +141,6 @@ Task<Result<BufferChain>> ShardServer::receive_shard(rpc::Call& call, StoreReque
       if (!yields) co_return BufferChain{};
       co_return BufferChain{Buffer::take(encode_stored_try(stored.write_id))};
     }
-    if (kind.bytes()[0] != std::byte{kSegmentFrame})
-      co_return make_error(ErrorCode::InvalidArgument, "unknown frame type");
-    PREDA_CO_TRY(const Buffer bytes,
-                 co_await rpc::read_exactly(stream, kSegmentFrameSizeBytes, idle_deadline));
     PREDA_CO_TRY(SegmentFrame frame, decode_segment_frame(bytes));
     PREDA_CO_TRY(frame.segment.stored,
                  co_await rpc::read_exactly(stream, frame.stored_size_bytes, idle_deadline));
