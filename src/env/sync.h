@@ -59,8 +59,9 @@ class SharedCount {
 // A count of something bounded (bytes, slots). First come, first served, so that a large request is
 // not starved.
 //
-// Loops that take from the same count have a semaphore each, made with one SharedCount. What was
-// acquired there may be released on any thread; all else, and a count of its own, is for one loop.
+// Loops that take from the same count have a semaphore each, made with one SharedCount. There,
+// try_acquire() and release() work on any thread; all else, and a count of its own, is for one
+// loop.
 class Semaphore {
  public:
   Semaphore(Clock& clock, std::uint64_t available);

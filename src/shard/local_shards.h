@@ -10,6 +10,8 @@
 
 namespace predastore::shard {
 
+struct ReadLease;
+
 // The shards of this node: one drive (ShardStore) or all of them (DriveSet). On the loop of its
 // owner. What a call promises is said at ShardService.
 class LocalShards {
@@ -23,24 +25,30 @@ class LocalShards {
     SemaphoreHold budget;
   };
 
+  using Lease = std::shared_ptr<const ReadLease>;
+
   virtual ~LocalShards() = default;
   // NoSpace: no drive has room for more. Unavailable: none takes part. `apart`: see
   // ShardService::create().
   virtual Task<Result<std::unique_ptr<ShardWriter>>> begin(ShardKey key, ShardStamp stamp,
                                                            RoleSet apart, Instant deadline) = 0;
+  // As begin(), but a later call of the writer may report the rejection instead.
+  virtual Task<Result<std::unique_ptr<ShardWriter>>> begin_lazily(ShardKey key, ShardStamp stamp,
+                                                                  RoleSet apart, Instant deadline) {
+    return begin(key, stamp, apart, deadline);
+  }
   // At most kFetchSegmentsMax segments; fewer than asked for only at the shard's end; `first` past
   // the end: none.
   virtual Task<Result<std::vector<Segment>>> fetch(ShardKey key, WriteId write_id,
                                                    SegmentIndex first, std::uint16_t count,
                                                    Instant deadline) = 0;
-  // The same for somebody on another loop of this node. Where it can be, the bytes are read and
-  // checked on that one.
-  virtual Task<Result<std::vector<Segment>>> fetch_on(Executor reader, ShardKey key,
-                                                      WriteId write_id, SegmentIndex first,
-                                                      std::uint16_t count, Instant deadline) {
-    (void)reader;
-    return fetch(key, write_id, first, count, deadline);
+  // Locates a shard for a reader on any loop, and opens the files of the given segments. Errors are
+  // those of fetch(). Null: leases are not supported.
+  virtual Task<Result<Lease>> lease(ShardKey, WriteId, SegmentIndex, std::uint16_t, Instant) {
+    co_return Lease{};
   }
+  // False while no lease may be used. Any thread.
+  virtual bool is_readable() const { return true; }
   // For another node, which checks the payloads against the headers. Here the headers are checked,
   // and the payload only of a segment that is asked for alone: as the other node does when it finds
   // damage, so that this one knows and counts what is damaged here.

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "base/overload.h"
-#include "env/call_on.h"
 
 namespace predastore::node {
 namespace {
@@ -16,8 +15,7 @@ constexpr Duration kPeerProbeInterval = 10s;
 LoopShards::LoopShards(Environment env, Way way, std::unique_ptr<net::Transport> transport)
     : env_(env),
       self_(way.self),
-      home_(way.home),
-      own_(way.own),
+      own_(env, way.home, way.own, std::move(way.pool)),
       is_open_(std::move(way.is_open)),
       health_(way.health),
       at_home_(std::move(way.home), way.shards),
@@ -41,6 +39,7 @@ Task<Result<std::unique_ptr<shard::ShardWriter>>> LoopShards::create(NodeId node
                                                                      shard::ShardStamp stamp,
                                                                      RoleSet apart,
                                                                      Instant deadline) {
+  if (node == self_) return own_.begin(key, stamp, apart, deadline);
   // Retrying a failed node on both paths would wait for two timeouts.
   if (health_ != nullptr && !health_->is_good(node, chunk::NodeUse::write))
     return at_home_.create(node, key, stamp, apart, deadline);
@@ -53,12 +52,7 @@ Task<Result<std::unique_ptr<shard::ShardWriter>>> LoopShards::create(NodeId node
 Task<Result<std::vector<shard::Segment>>> LoopShards::fetch(NodeId node, ShardKey key,
                                                             WriteId write_id, SegmentIndex first,
                                                             std::uint16_t count, Instant deadline) {
-  if (node == self_) {
-    auto call = [&own = own_, reader = env_.executor, key, write_id, first, count, deadline] {
-      return own.fetch_on(reader, key, write_id, first, count, deadline);
-    };
-    return call_on(home_, std::move(call));
-  }
+  if (node == self_) return own_.fetch(key, write_id, first, count, deadline);
   const auto call = [=](shard::ShardService& shards) {
     return shards.fetch(node, key, write_id, first, count, deadline);
   };

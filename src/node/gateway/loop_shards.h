@@ -8,16 +8,16 @@
 #include "chunk/node_health.h"
 #include "net/transport.h"
 #include "rpc/rpc.h"
-#include "shard/local_shards.h"
+#include "shard/service/loop_local_shards.h"
 #include "shard/service/routed_shard_service.h"
 #include "shard/service/shard_proxy.h"
 
 namespace predastore::node {
 
 // The shards of all nodes for one of the other loops of a node. It talks to other nodes over
-// connections of its own, so that their bytes never change loop. Shards of this node are read here,
-// after the home loop has found them. It writes them, and calls nodes that this may not or cannot
-// call itself. Made, used and destroyed on the loop of `env`.
+// connections of its own, so that their bytes never change loop. Shards of this node go through
+// LoopLocalShards. The home loop calls the nodes that this may not or cannot call itself.
+// Made, used and destroyed on the loop of `env`.
 //
 // A firewall may pass only packets from the cluster port, which belongs to the home loop. Requests
 // therefore use the home loop until a background probe has reached the node from this loop.
@@ -31,12 +31,14 @@ class LoopShards final : public shard::ShardService {
     std::function<bool()> is_open;  // whether other nodes may be called from here; any thread
     std::size_t peer_streams_max = shard::kPeerStreamsDefault;
     const chunk::NodeHealth* health = nullptr;  // shared by all loops; may be null
+    std::shared_ptr<BufferPool> pool{};         // of this loop; may be null
   };
   // Without a transport everything goes home.
   LoopShards(Environment env, Way way, std::unique_ptr<net::Transport> transport);
 
   void set_address(NodeId node, const std::string& address);
   Task<void> stop();
+  Task<void> join_writes() { return own_.stop(); }  // after all writers were destroyed
 
   Task<Result<std::unique_ptr<shard::ShardWriter>>> create(NodeId node, ShardKey key,
                                                            shard::ShardStamp stamp, RoleSet apart,
@@ -77,8 +79,7 @@ class LoopShards final : public shard::ShardService {
 
   Environment env_;
   NodeId self_;
-  Executor home_;
-  shard::LocalShards& own_;
+  shard::LoopLocalShards own_;
   std::function<bool()> is_open_;
   const chunk::NodeHealth* health_;
   shard::ShardProxy at_home_;

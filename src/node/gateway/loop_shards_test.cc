@@ -37,19 +37,11 @@ class HomeShards final : public shard::ShardService {
   }
 };
 
-// Remembers for which loop it was asked.
 class OwnShards final : public shard::LocalShards {
  public:
-  std::vector<Executor> readers;
-  Task<Result<std::vector<shard::Segment>>> fetch_on(Executor reader, ShardKey, WriteId,
-                                                     SegmentIndex, std::uint16_t,
-                                                     Instant) override {
-    readers.push_back(std::move(reader));
-    co_return std::vector<shard::Segment>(3);
-  }
   Task<Result<std::vector<shard::Segment>>> fetch(ShardKey, WriteId, SegmentIndex, std::uint16_t,
                                                   Instant) override {
-    return refuse<std::vector<shard::Segment>>();
+    co_return std::vector<shard::Segment>(3);
   }
   Task<Result<std::unique_ptr<shard::ShardWriter>>> begin(ShardKey, shard::ShardStamp, RoleSet,
                                                           Instant) override {
@@ -172,7 +164,7 @@ TEST(LoopShards, requests_use_the_home_loop_until_a_probe_succeeds) {
   EXPECT_TRUE(world.run(tasks.join()));
 }
 
-TEST(LoopShards, shards_of_this_node_are_read_on_the_loop_that_asks) {
+TEST(LoopShards, shards_of_this_node_bypass_the_shard_service_of_the_home_loop) {
   ProductionHost host{1};
   HomeShards home;
   OwnShards own;
@@ -181,7 +173,6 @@ TEST(LoopShards, shards_of_this_node_are_read_on_the_loop_that_asks) {
   const auto fetched = run_until_done(
       host.loop, shards.fetch(kSelf, ShardKey{}, WriteId{}, SegmentIndex{0}, 3, kNever));
   EXPECT_TRUE(fetched && fetched->size() == 3);
-  EXPECT_EQ(own.readers, std::vector<Executor>{env.executor});
   EXPECT_EQ(home.calls, 0);
 }
 

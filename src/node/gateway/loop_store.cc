@@ -26,6 +26,7 @@ Task<void> LoopStore::stop() {
   co_await shards_.stop();
   co_await objects_.stop();
   co_await chunks_.stop();
+  co_await shards_.join_writes();
 }
 
 }  // namespace predastore::node

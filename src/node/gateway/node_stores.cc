@@ -13,6 +13,13 @@ namespace {
 // takes less of the processor, as what that needs stays in the caches of one core.
 constexpr std::uint32_t kLoopsReadAtHome = 4;
 
+// For the stripes and cached reads of one loop, so that loops share neither a lock nor cache lines.
+std::shared_ptr<BufferPool> make_loop_pool(std::size_t loop_count) {
+  constexpr std::size_t kStepBytes = std::size_t{16} * 1024;
+  const std::size_t pool_bytes = chunk::ChunkOptions{}.pool_bytes;
+  return std::make_shared<BufferPool>(loop_count < 4 ? pool_bytes : pool_bytes / 2, kStepBytes);
+}
+
 }  // namespace
 
 chunk::ChunkOptions Node::chunk_options() const {
@@ -52,6 +59,8 @@ Task<Result<LoopStore*>> Node::open_store(Environment env, Connect connect) {
                        options_.has_room,
                        [this](const ShardKey& key) { note_damage(key); }};
   node.chunk_options.health = &parts_->chunks->health();
+  node.chunk_options.pool = make_loop_pool(config().threads);
+  node.shards.pool = node.chunk_options.pool;
   node.shards.health = node.chunk_options.health;
   node.shards.peer_streams_max = config().tunables.peer_streams_max;
   const auto make = [](Environment there, LoopStore::Node* parts,

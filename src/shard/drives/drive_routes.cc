@@ -133,15 +133,10 @@ Task<Result<WriteId>> DriveSet::newest_of(ShardKey key, Instant deadline) {
   co_return info.stamp.write_id;
 }
 
-Task<Result<std::vector<Segment>>> DriveSet::fetch(ShardKey key, WriteId write_id,
-                                                   SegmentIndex first, std::uint16_t count,
-                                                   Instant deadline) {
-  return fetch_on(env_.executor, key, write_id, first, count, deadline);
-}
-
-Task<Result<std::vector<Segment>>> DriveSet::fetch_on(Executor reader, ShardKey key,
-                                                      WriteId write_id, SegmentIndex first,
-                                                      std::uint16_t count, Instant deadline) {
+template <class T>
+Task<Result<T>> DriveSet::read_from_holder(StoreRead<T> read, ShardKey key, WriteId write_id,
+                                           SegmentIndex first, std::uint16_t count,
+                                           Instant deadline) {
   SetInFlight in_flight{in_flight_, idle_};
   if (closed_) co_return make_error(ErrorCode::Unavailable, "the drives are closed");
   if (write_id == WriteId{}) {
@@ -150,34 +145,34 @@ Task<Result<std::vector<Segment>>> DriveSet::fetch_on(Executor reader, ShardKey 
   for (MoveWatch watch{drop_count_}; watch.looks();) {
     for (Drive* const drive : order_of(key)) {
       if (!takes_part(*drive)) continue;
-      auto segments =
-          co_await drive->store->fetch_on(reader, key, write_id, first, count, deadline);
-      const bool is_elsewhere = !segments && (segments.error().code == ErrorCode::NotFound ||
-                                              segments.error().code == ErrorCode::Unavailable);
-      if (!is_elsewhere) co_return segments;
+      Task<Result<T>> reading =
+          std::invoke(read, *drive->store, key, write_id, first, count, deadline);
+      Result<T> result = co_await std::move(reading);
+      const bool is_elsewhere = !result && (result.error().code == ErrorCode::NotFound ||
+                                            result.error().code == ErrorCode::Unavailable);
+      if (!is_elsewhere) co_return result;
     }
   }
   co_return co_await not_found(key, "no such shard with this write id");
+}
+
+Task<Result<std::vector<Segment>>> DriveSet::fetch(ShardKey key, WriteId write_id,
+                                                   SegmentIndex first, std::uint16_t count,
+                                                   Instant deadline) {
+  return read_from_holder<std::vector<Segment>>(&ShardStore::fetch, key, write_id, first, count,
+                                                deadline);
 }
 
 Task<Result<LocalShards::Records>> DriveSet::fetch_records(ShardKey key, WriteId write_id,
                                                            SegmentIndex first, std::uint16_t count,
                                                            Instant deadline) {
-  SetInFlight in_flight{in_flight_, idle_};
-  if (closed_) co_return make_error(ErrorCode::Unavailable, "the drives are closed");
-  if (write_id == WriteId{}) {
-    PREDA_CO_TRY(write_id, co_await newest_of(key, deadline));
-  }
-  for (MoveWatch watch{drop_count_}; watch.looks();) {
-    for (Drive* const drive : order_of(key)) {
-      if (!takes_part(*drive)) continue;
-      auto records = co_await drive->store->fetch_records(key, write_id, first, count, deadline);
-      const bool is_elsewhere = !records && (records.error().code == ErrorCode::NotFound ||
-                                             records.error().code == ErrorCode::Unavailable);
-      if (!is_elsewhere) co_return records;
-    }
-  }
-  co_return co_await not_found(key, "no such shard with this write id");
+  return read_from_holder<Records>(&ShardStore::fetch_records, key, write_id, first, count,
+                                   deadline);
+}
+
+Task<Result<LocalShards::Lease>> DriveSet::lease(ShardKey key, WriteId write_id, SegmentIndex first,
+                                                 std::uint16_t count, Instant deadline) {
+  return read_from_holder<Lease>(&ShardStore::lease, key, write_id, first, count, deadline);
 }
 
 Task<Result<void>> DriveSet::verify(ShardKey key, Instant deadline) {

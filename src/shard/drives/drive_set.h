@@ -128,9 +128,8 @@ class DriveSet final : public LocalShards {
                                                    Instant deadline) override;
   Task<Result<std::vector<Segment>>> fetch(ShardKey key, WriteId write_id, SegmentIndex first,
                                            std::uint16_t count, Instant deadline) override;
-  Task<Result<std::vector<Segment>>> fetch_on(Executor reader, ShardKey key, WriteId write_id,
-                                              SegmentIndex first, std::uint16_t count,
-                                              Instant deadline) override;
+  Task<Result<Lease>> lease(ShardKey key, WriteId write_id, SegmentIndex first, std::uint16_t count,
+                            Instant deadline) override;
   Task<Result<Records>> fetch_records(ShardKey key, WriteId write_id, SegmentIndex first,
                                       std::uint16_t count, Instant deadline) override;
   // Of the highest generation that can be seen.
@@ -224,6 +223,12 @@ class DriveSet final : public LocalShards {
   Task<bool> may_hold(Drive* drive, ShardKey key);
   Task<Error> not_found(ShardKey key, std::string detail);
   Task<Result<WriteId>> newest_of(ShardKey key, Instant deadline);
+  template <class T>
+  using StoreRead = Task<Result<T>> (ShardStore::*)(ShardKey, WriteId, SegmentIndex, std::uint16_t,
+                                                    Instant);
+  template <class T>
+  Task<Result<T>> read_from_holder(StoreRead<T> read, ShardKey key, WriteId write_id,
+                                   SegmentIndex first, std::uint16_t count, Instant deadline);
   // A shard on its way to a drive, which counts as one that has it.
   struct Begun {
     std::unique_ptr<ShardWriter> writer;

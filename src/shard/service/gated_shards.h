@@ -1,5 +1,7 @@
 #pragma once
 
+#include <atomic>
+
 #include "shard/local_shards.h"
 
 namespace predastore::shard {
@@ -25,12 +27,12 @@ class GatedShards final : public LocalShards {
     if (is_closed_) return refuse<std::vector<Segment>>();
     return shards_.fetch(key, write_id, first, count, deadline);
   }
-  Task<Result<std::vector<Segment>>> fetch_on(Executor reader, ShardKey key, WriteId write_id,
-                                              SegmentIndex first, std::uint16_t count,
-                                              Instant deadline) override {
-    if (is_closed_) return refuse<std::vector<Segment>>();
-    return shards_.fetch_on(std::move(reader), key, write_id, first, count, deadline);
+  Task<Result<Lease>> lease(ShardKey key, WriteId write_id, SegmentIndex first, std::uint16_t count,
+                            Instant deadline) override {
+    if (is_closed_) return refuse<Lease>();
+    return shards_.lease(key, write_id, first, count, deadline);
   }
+  bool is_readable() const override { return !is_closed_; }
   Task<Result<Records>> fetch_records(ShardKey key, WriteId write_id, SegmentIndex first,
                                       std::uint16_t count, Instant deadline) override {
     if (is_closed_) return refuse<Records>();
@@ -55,7 +57,7 @@ class GatedShards final : public LocalShards {
   }
 
   LocalShards& shards_;
-  bool is_closed_ = false;
+  std::atomic<bool> is_closed_ = false;
 };
 
 }  // namespace predastore::shard

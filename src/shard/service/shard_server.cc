@@ -38,13 +38,17 @@ Task<Result<Buffer>> read_frame_header(net::Stream& stream, Instant deadline) {
 
 }  // namespace
 
-void ShardServer::attach(rpc::Server& server) {
+void ShardServer::attach_transfers(rpc::Server& server) {
   server.handle(rpc::MessageType::fetch_shard,
                 [this](rpc::Call call) { return serve_fetch(std::move(call)); });
   server.handle(rpc::MessageType::store_shard,
                 [this](rpc::Call call) { return serve_store(std::move(call)); });
   server.handle(rpc::MessageType::store_shard_apart,
                 [this](rpc::Call call) { return serve_store_apart(std::move(call)); });
+}
+
+void ShardServer::attach(rpc::Server& server) {
+  attach_transfers(server);
   server.handle(rpc::MessageType::delete_shards,
                 [this](rpc::Call call) { return serve_delete(std::move(call)); });
   server.handle(rpc::MessageType::stat_shards,
@@ -110,7 +114,8 @@ Task<void> ShardServer::refuse(rpc::Call call, Error error) {
 Task<Result<BufferChain>> ShardServer::receive_shard(rpc::Call& call, StoreRequest request,
                                                      RoleSet apart) {
   const Instant begin_by = env_.clock.now() + idle_timeout_;
-  PREDA_CO_TRY(auto writer, co_await store_.begin(request.key, request.stamp, apart, begin_by));
+  PREDA_CO_TRY(auto writer,
+               co_await store_.begin_lazily(request.key, request.stamp, apart, begin_by));
   net::Stream& stream = call.stream();
   std::uint32_t segment_count = 0;
   std::uint32_t crc = 0;

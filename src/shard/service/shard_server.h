@@ -13,7 +13,8 @@ class ShardServer {
  public:
   ShardServer(Environment env, LocalShards& store, Duration idle_timeout = 30s)
       : env_(env), store_(store), idle_timeout_(idle_timeout) {}
-  void attach(rpc::Server& server);  // before server.run()
+  void attach(rpc::Server& server);            // before server.run()
+  void attach_transfers(rpc::Server& server);  // only fetches and stores
 
  private:
   Task<void> serve_fetch(rpc::Call call);

@@ -24,11 +24,11 @@ class CheckedPiece {
         extent_(extent),
         is_checked_whole_(is_checked_whole) {}
 
-  Task<void> read() {
+  Task<void> read(ReadHints hints) {
     const std::uint64_t size_bytes = extent_.count * extent_.record_size_bytes();
     const std::uint64_t begin = extent_.offset_bytes / kDiskBlockBytes * kDiskBlockBytes;
     const std::uint64_t end = round_up_to_block(extent_.offset_bytes + size_bytes);
-    auto blocks = co_await file_.read(begin, static_cast<std::size_t>(end - begin));
+    auto blocks = co_await file_.read_hinted(begin, static_cast<std::size_t>(end - begin), hints);
     const std::size_t skip = static_cast<std::size_t>(extent_.offset_bytes - begin);
     if (!blocks) {
       failure = blocks.error();

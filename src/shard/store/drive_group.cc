@@ -7,6 +7,7 @@
 #include "env/huge_pages.h"
 #include "shard/store/drive_writer.h"
 #include "shard/store/group_payloads.h"
+#include "shard/store/read_lease.h"
 
 namespace predastore::shard {
 namespace {
@@ -260,6 +261,7 @@ Task<Result<void>> DriveWriter::update_index(const Group& group, KeyStates state
   }
   auto write = [index = index_, batch = std::move(batch)] { return index->write(batch); };
   PREDA_CO_CHECK(co_await run_blocking(env_.blocking, std::move(write)));
+  for (const ShardKey& key : changed) readers_->revoke(key);
   last_decision_ = last;
   co_return Result<void>{};
 }

@@ -5,6 +5,7 @@
 
 #include "env/blocking.h"
 #include "segment/codec.h"
+#include "shard/store/read_lease.h"
 #include "telemetry/log.h"
 
 namespace predastore::shard {
@@ -53,10 +54,12 @@ class DriveShardWriter final : public ShardWriter {
 }  // namespace
 
 DriveWriter::DriveWriter(Environment env, std::shared_ptr<const ShardStoreOptions> options,
-                         std::shared_ptr<kv::KeyValueStore> index, Start start)
+                         std::shared_ptr<kv::KeyValueStore> index,
+                         std::shared_ptr<DriveReaders> readers, Start start)
     : env_(env),
       options_(std::move(options)),
       index_(std::move(index)),
+      readers_(std::move(readers)),
       budget_(env.clock, options_->write_budget_bytes),
       work_(env.clock),
       file_sealed_(env.clock),
@@ -150,6 +153,7 @@ void DriveWriter::fail_index(Error error) {
     telemetry::log_error("failed to write the index of a drive; serving reads until space is freed",
                          {{"directory", options_->directory}, {"error", error.to_string()}});
   failed_ = std::move(error);
+  readers_->revoke_all();
 }
 
 Result<void> DriveWriter::available() const {

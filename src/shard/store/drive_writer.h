@@ -61,7 +61,8 @@ class DriveWriter {
     FileUsage usage;  // of all files, which are sealed
   };
   DriveWriter(Environment env, std::shared_ptr<const ShardStoreOptions> options,
-              std::shared_ptr<kv::KeyValueStore> index, Start start);
+              std::shared_ptr<kv::KeyValueStore> index, std::shared_ptr<DriveReaders> readers,
+              Start start);
 
   Task<void> run();                // until stop() and everything that was queued is written
   Task<void> run_index_flushes();  // until stop(); beside run(), so that no commit waits for one
@@ -167,6 +168,7 @@ class DriveWriter {
   Environment env_;
   std::shared_ptr<const ShardStoreOptions> options_;
   std::shared_ptr<kv::KeyValueStore> index_;
+  std::shared_ptr<DriveReaders> readers_;
   Semaphore budget_;
   RunCollector runs_;
   std::deque<QueuedRecord> queue_;

@@ -4,11 +4,13 @@
 #include <filesystem>
 #include <fstream>
 
+#include "env/call_on.h"
 #include "env/host.h"
 #include "env/loop_threads.h"
 #include "env/run_task.h"
 #include "kv/kv.h"
 #include "shard/checks/scrubber.h"
+#include "shard/service/loop_local_shards.h"
 #include "shard/testing/test_support.h"
 
 namespace predastore::shard {
@@ -137,9 +139,13 @@ TEST_P(ShardDriveTest, another_loop_reads_for_itself_and_damage_is_told_to_the_s
   constexpr std::uint64_t kSize = 700'000;
   LoopThreads others{1};
   const Executor reader = others.loop(0).executor();
+  const Environment env{reader, others.loop(0).clock(), host_->random, host_->files,
+                        host_->blocking};
+  LoopLocalShards shards{env, host_->loop.executor(), *store_};
   ASSERT_TRUE(run(put(1, 1, kSize)));
   const auto fetch = [&] {
-    return run(store_->fetch_on(reader, key_of(1), WriteId{}, SegmentIndex{0}, 16, soon()));
+    return run(call_on(
+        reader, [&] { return shards.fetch(key_of(1), WriteId{}, SegmentIndex{0}, 16, soon()); }));
   };
   const auto whole = fetch();
   ASSERT_TRUE(whole) << whole.error().to_string();

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "env/blocking.h"
-#include "env/call_on.h"
 #include "segment/checksum.h"
 #include "shard/checks/scrubber.h"
 #include "shard/compaction/compactor.h"
@@ -13,12 +12,12 @@
 #include "shard/store/checked_piece.h"
 #include "shard/store/drive_loader.h"
 #include "shard/store/drive_writer.h"
+#include "shard/store/read_lease.h"
 
 namespace predastore::shard {
 namespace {
 
 using segment::kRecordHeaderSizeBytes;
-using segment::RecordHeader;
 
 constexpr std::uint64_t kRecordMaxBytes = kRecordHeaderSizeBytes + kSegmentSizeBytes;
 constexpr Duration kInUseFor = 1s;  // after a read or a new shard
@@ -39,35 +38,9 @@ Result<void> check_options(const ShardStoreOptions& options) {
   return {};
 }
 
-// A run of bytes of one file that holds records first .. first+count-1.
-struct Piece {
-  Extent extent;  // cut to what is asked for
-  std::uint64_t size_bytes() const { return extent.count * extent.record_size_bytes(); }
-};
-
-// The pieces with the segments asked for, as many as go into one answer.
-std::vector<Piece> pieces_of(const IndexEntry& entry, std::uint32_t first, std::uint32_t count) {
-  std::vector<Piece> pieces;
-  std::uint64_t room = kFetchBodyMaxBytes;
-  for (const Extent& extent : entry.extents) {
-    if (count == 0) break;
-    if (first >= extent.first + extent.count) continue;
-    const std::uint64_t fit = room / extent.record_size_bytes();
-    const std::uint64_t wanted =
-        std::min<std::uint64_t>(count, extent.first + extent.count - first);
-    const auto taken = static_cast<std::uint32_t>(std::min(fit, wanted));
-    if (taken == 0) break;
-    Piece piece{extent};
-    piece.extent.offset_bytes += (first - extent.first) * extent.record_size_bytes();
-    piece.extent.first = first;
-    piece.extent.count = taken;
-    room -= piece.size_bytes();
-    first += taken;
-    count -= taken;
-    pieces.push_back(piece);
-    if (taken < wanted) break;
-  }
-  return pieces;
+Result<void> check_write_id(const IndexEntry& entry, WriteId wanted) {
+  if (wanted == WriteId{} || wanted == entry.stamp.write_id) return {};
+  return make_error(ErrorCode::NotFound, "the stored shard has a different write id");
 }
 
 }  // namespace
@@ -89,7 +62,7 @@ class InFlight {
 ShardStore::ShardStore(Environment env, std::shared_ptr<const ShardStoreOptions> options)
     : env_(env),
       options_(std::move(options)),
-      read_budget_(env.clock, options_->read_budget_bytes),
+      readers_(std::make_shared<DriveReaders>(env, options_->read_budget_bytes)),
       tasks_(env.executor, env.clock),
       idle_(env.clock) {}
 
@@ -122,7 +95,8 @@ Task<Result<void>> ShardStore::recover() {
   index_ = std::move(loaded.index);
   rebuilt_ = loaded.rebuilt;
   replayed_file_count_ = loaded.replayed_file_count;
-  auto writer = std::make_shared<DriveWriter>(env_, options_, index_, std::move(loaded.start));
+  auto writer =
+      std::make_shared<DriveWriter>(env_, options_, index_, readers_, std::move(loaded.start));
   PREDA_CO_CHECK(co_await writer->refresh_capacity());
   writer_ = std::move(writer);
   tasks_.spawn(writer_->run());
@@ -135,6 +109,7 @@ void ShardStore::start_upkeep() {
   Compactor::Hooks hooks;
   hooks.report = [this](const Damage& damage) { report(damage); };
   hooks.file_removed = [this](ShardFileId id) {
+    readers_->revoke_all();
     const auto open = open_files_.find(id);
     if (open == open_files_.end()) return;
     recent_files_.erase(open->second.recency);
@@ -169,6 +144,7 @@ Task<Result<std::size_t>> ShardStore::compact_once() {
 Task<Result<void>> ShardStore::close() {
   if (closed_) co_return Result<void>{};
   closed_ = true;
+  readers_->revoke_all();
   compactor_->stop();
   scrubber_->stop();
   writer_->stop();
@@ -199,7 +175,7 @@ DriveStatus ShardStore::status() const {
   status.rebuilt_record_count = rebuilt_.record_count;
   status.replayed_file_count = replayed_file_count_;
   status.damage_count = damage_count_;
-  status.read_bytes = read_bytes_;
+  status.read_bytes = readers_->read_bytes();
   status.read_error_count = read_error_count_;
   return status;
 }
@@ -318,21 +294,21 @@ Task<Result<std::shared_ptr<File>>> ShardStore::file_for_reading(ShardFileId fil
 Task<Result<ShardStore::Records>> ShardStore::fetch_records(ShardKey key, WriteId write_id,
                                                             SegmentIndex first, std::uint16_t count,
                                                             Instant deadline) {
-  return find_records(key, write_id, first, count, {env_.executor, count == 1}, deadline);
+  return find_records(key, write_id, first, count, count == 1, deadline);
 }
 
 Task<Result<ShardStore::Records>> ShardStore::find_records(ShardKey key, WriteId write_id,
                                                            SegmentIndex first, std::uint16_t count,
-                                                           Reading reading, Instant deadline) {
+                                                           bool is_checked_whole,
+                                                           Instant deadline) {
   InFlight in_flight{*this};
   note_use();
   // Compaction moves shards: when the file that an entry names is gone, the entry may have changed.
   constexpr int kTries = 4;
   for (int attempt = 1;; ++attempt) {
     PREDA_CO_TRY(const IndexEntry entry, co_await find(key));
-    if (write_id.value() != 0 && write_id != entry.stamp.write_id)
-      co_return make_error(ErrorCode::NotFound, "the stored shard has a different write id");
-    auto records = co_await read_records(key, &entry, first, count, &reading, deadline);
+    PREDA_CO_CHECK(check_write_id(entry, write_id));
+    auto records = co_await read_records(key, &entry, first, count, is_checked_whole, deadline);
     if (records || records.error().code != ErrorCode::NotFound) co_return records;
     PREDA_CO_TRY(const IndexEntry now, co_await find(key));
     if (attempt < kTries && now.extents != entry.extents) continue;
@@ -342,101 +318,98 @@ Task<Result<ShardStore::Records>> ShardStore::find_records(ShardKey key, WriteId
   }
 }
 
-// `entry` and `reading` are of the caller, who waits for this.
+// `entry` is of the caller, who waits for this. NotFound: a file does not exist any more.
 Task<Result<ShardStore::Records>> ShardStore::read_records(ShardKey key, const IndexEntry* entry,
                                                            SegmentIndex first, std::uint16_t count,
-                                                           const Reading* reading,
+                                                           bool is_checked_whole,
                                                            Instant deadline) {
-  const std::vector<Piece> pieces =
-      pieces_of(*entry, first.value(), std::min(count, kFetchSegmentsMax));
+  const std::vector<Extent> pieces = pieces_of(*entry, first, count);
   Records records;
   records.write_id = entry->stamp.write_id;
-  std::uint64_t budget_bytes = 0;
-  for (const Piece& piece : pieces) budget_bytes += piece.size_bytes() + 2 * kDiskBlockBytes;
-  PREDA_CO_CHECK(co_await read_budget_.acquire(budget_bytes, deadline));
-  records.budget = SemaphoreHold{read_budget_, budget_bytes};
-  for (const Piece& piece : pieces) {
-    PREDA_CO_CHECK(co_await read_piece(key, *entry, piece.extent, *reading, records));
+  PREDA_CO_TRY(records.budget, co_await readers_->reserve(env_, pieces, deadline));
+  const ReadHints no_hints;
+  for (const Extent& extent : pieces) {
+    PREDA_CO_TRY(const auto file, co_await open_piece(key, records.write_id, extent));
+    CheckedPiece piece{*file, key, *entry, extent, is_checked_whole, records.crc32};
+    co_await piece.read(no_hints);
+    if (piece.failure || piece.damage != nullptr) co_return report_read(key, *entry, extent, piece);
+    records.crc32 = piece.headers_crc32;
+    readers_->count_read(piece.bytes.size());
+    records.bytes.append(std::move(piece.bytes));
   }
   co_return records;
 }
 
-// NotFound: there is no such file (any more).
-Task<Result<void>> ShardStore::read_piece(ShardKey key, const IndexEntry& entry,
-                                          const Extent& extent, const Reading& reading,
-                                          Records& records) {
-  const auto fail = [&](std::uint64_t offset_bytes, Error error) {
-    // Compaction removed the file while it was read here, and gives its room back.
-    if (!writer_->usage().contains(extent.file_id))
-      return Result<void>{make_error(ErrorCode::NotFound, "the shard file was removed")};
-    report(
-        {options_->drive, key, entry.stamp.write_id, extent.file_id, offset_bytes, error.detail});
-    return Result<void>{std::move(error)};
-  };
-  const auto opened = co_await file_for_reading(extent.file_id);
-  if (!opened && opened.error().code != ErrorCode::Io) co_return opened.error();
-  if (!opened) {
-    note_error(DriveErrorKind::read, opened.error());
-    co_return fail(extent.offset_bytes,
-                   make_error(ErrorCode::Corruption,
-                              "failed to open the shard file: " + opened.error().to_string()));
+Task<Result<std::shared_ptr<File>>> ShardStore::open_piece(ShardKey key, WriteId write_id,
+                                                           const Extent& extent) {
+  auto opened = co_await file_for_reading(extent.file_id);
+  if (opened || opened.error().code != ErrorCode::Io) co_return opened;
+  note_error(DriveErrorKind::read, opened.error());
+  const Damage damage{options_->drive,
+                      key,
+                      write_id,
+                      extent.file_id,
+                      extent.offset_bytes,
+                      "failed to open the shard file: " + opened.error().to_string()};
+  co_return report_unless_removed(damage);
+}
+
+Error ShardStore::report_read(const ShardKey& key, const IndexEntry& entry, const Extent& extent,
+                              const CheckedPiece& piece) {
+  const WriteId write_id = entry.stamp.write_id;
+  if (!piece.failure)
+    return report_unless_removed(
+        {options_->drive, key, write_id, extent.file_id, piece.damaged_at, piece.damage});
+  if (piece.failure->code == ErrorCode::Unavailable) return *piece.failure;
+  note_error(DriveErrorKind::read, *piece.failure);
+  return report_unless_removed({options_->drive, key, write_id, extent.file_id, extent.offset_bytes,
+                                "failed to read the shard file: " + piece.failure->to_string()});
+}
+
+// Compaction truncates the files that it has removed, also while they are being read.
+Error ShardStore::report_unless_removed(const Damage& damage) {
+  if (!writer_->usage().contains(damage.file_id))
+    return make_error(ErrorCode::NotFound, "the shard file was removed");
+  report(damage);
+  return make_error(ErrorCode::Corruption, damage.detail);
+}
+
+Task<Result<LocalShards::Lease>> ShardStore::lease(ShardKey key, WriteId write_id,
+                                                   SegmentIndex first, std::uint16_t count,
+                                                   Instant) {
+  InFlight in_flight{*this};
+  note_use();
+  ReadLease granted{key, {}, {}, readers_, readers_->version_of(key), this};
+  PREDA_CO_TRY(granted.entry, co_await find(key));
+  PREDA_CO_CHECK(check_write_id(granted.entry, write_id));
+  const std::vector<Extent> pieces = pieces_of(granted.entry, first, count);
+  for (const Extent& extent : pieces) {
+    const auto opened = co_await open_piece(key, granted.entry.stamp.write_id, extent);
+    // The reader then falls back to fetch(), which distinguishes a moved shard from a lost file.
+    if (!opened && opened.error().code != ErrorCode::NotFound) co_return opened.error();
   }
-  CheckedPiece piece{**opened, key, entry, extent, reading.is_checked_whole, records.crc32};
-  if (reading.reader == env_.executor) {
-    co_await piece.read();
-  } else {
-    auto call = [&piece] { return piece.read(); };
-    co_await call_on(reading.reader, std::move(call));
+  for (const Extent& extent : granted.entry.extents) {
+    const auto open = open_files_.find(extent.file_id);
+    if (open != open_files_.end()) granted.files.try_emplace(extent.file_id, open->second.file);
   }
-  if (piece.failure && piece.failure->code == ErrorCode::Unavailable) co_return *piece.failure;
-  if (piece.failure) {
-    note_error(DriveErrorKind::read, *piece.failure);
-    co_return fail(extent.offset_bytes,
-                   make_error(ErrorCode::Corruption,
-                              "failed to read the shard file: " + piece.failure->to_string()));
-  }
-  if (piece.damage)
-    co_return fail(piece.damaged_at, make_error(ErrorCode::Corruption, piece.damage));
-  records.crc32 = piece.headers_crc32;
-  read_bytes_ += piece.bytes.size();
-  records.bytes.append(std::move(piece.bytes));
-  co_return Result<void>{};
+  co_return std::make_shared<const ReadLease>(std::move(granted));
 }
 
 Task<Result<std::vector<Segment>>> ShardStore::fetch(ShardKey key, WriteId write_id,
                                                      SegmentIndex first, std::uint16_t count,
                                                      Instant deadline) {
-  return fetch_on(env_.executor, key, write_id, first, count, deadline);
-}
-
-Task<Result<std::vector<Segment>>> ShardStore::fetch_on(Executor reader, ShardKey key,
-                                                        WriteId write_id, SegmentIndex first,
-                                                        std::uint16_t count, Instant deadline) {
   InFlight in_flight{*this};
   count = std::min(count, kFetchSegmentsMax);
-  const Reading whole{std::move(reader)};
   std::vector<Segment> segments;
   for (;;) {
     const auto next = static_cast<std::uint32_t>(segments.size());
     const auto left = static_cast<std::uint16_t>(count - next);
     PREDA_CO_TRY(const Records records,
                  co_await find_records(key, write_id, SegmentIndex{first.value() + next}, left,
-                                       whole, deadline));
-    for (const Buffer& piece : records.bytes.buffers()) {
-      for (std::size_t at = 0; at < piece.size();) {
-        PREDA_CO_TRY(const RecordHeader header,
-                     segment::decode_record_header(piece.bytes().subspan(at)));
-        segments.push_back({header.segment_index,
-                            static_cast<std::uint32_t>(header.logical_size_bytes), header.codec,
-                            header.payload_crc32,
-                            piece.slice(at + kRecordHeaderSizeBytes, header.stored_size_bytes)});
-        at += header.record_size_bytes();
-      }
-    }
+                                       true, deadline));
+    PREDA_CO_TRY(const bool has_more, append_segments(records, segments));
+    if (segments.size() >= count || !has_more) co_return segments;
     write_id = records.write_id;  // the rest of the same try
-    // An answer with room for another record was the last.
-    if (segments.size() >= count || records.bytes.size() + kRecordMaxBytes <= kFetchBodyMaxBytes)
-      co_return segments;
   }
 }
 

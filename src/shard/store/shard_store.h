@@ -19,7 +19,9 @@
 
 namespace predastore::shard {
 
+class CheckedPiece;
 class Compactor;
+class DriveReaders;
 class DriveWriter;
 class Scrubber;
 struct ScrubReport;
@@ -148,9 +150,12 @@ class ShardStore final : public LocalShards {
                                                    Instant deadline) override;
   Task<Result<std::vector<Segment>>> fetch(ShardKey key, WriteId write_id, SegmentIndex first,
                                            std::uint16_t count, Instant deadline) override;
-  Task<Result<std::vector<Segment>>> fetch_on(Executor reader, ShardKey key, WriteId write_id,
-                                              SegmentIndex first, std::uint16_t count,
-                                              Instant deadline) override;
+  Task<Result<Lease>> lease(ShardKey key, WriteId write_id, SegmentIndex first, std::uint16_t count,
+                            Instant deadline) override;
+  // Reports a failed read, and returns the error for the reader. NotFound: compaction has removed
+  // the file.
+  Error report_read(const ShardKey& key, const IndexEntry& entry, const Extent& extent,
+                    const CheckedPiece& piece);
   Task<Result<ShardInfo>> stat(ShardKey key, Instant deadline) override;
   Task<Result<void>> remove(std::vector<ShardRemoval> removals, Instant deadline) override;
   Task<Result<Records>> fetch_records(ShardKey key, WriteId write_id, SegmentIndex first,
@@ -185,17 +190,14 @@ class ShardStore final : public LocalShards {
   Task<Result<void>> recover();
   Task<Result<IndexEntry>> find(ShardKey key);
   Task<Result<std::shared_ptr<File>>> file_for_reading(ShardFileId file_id);
-  // How the bytes of a read are checked, and on which loop they are read.
-  struct Reading {
-    Executor reader;
-    bool is_checked_whole = true;  // else the headers only
-  };
+  // Without `is_checked_whole`, only the headers are verified.
   Task<Result<Records>> find_records(ShardKey key, WriteId write_id, SegmentIndex first,
-                                     std::uint16_t count, Reading reading, Instant deadline);
+                                     std::uint16_t count, bool is_checked_whole, Instant deadline);
   Task<Result<Records>> read_records(ShardKey key, const IndexEntry* entry, SegmentIndex first,
-                                     std::uint16_t count, const Reading* reading, Instant deadline);
-  Task<Result<void>> read_piece(ShardKey key, const IndexEntry& entry, const Extent& extent,
-                                const Reading& reading, Records& records);
+                                     std::uint16_t count, bool is_checked_whole, Instant deadline);
+  Task<Result<std::shared_ptr<File>>> open_piece(ShardKey key, WriteId write_id,
+                                                 const Extent& extent);
+  Error report_unless_removed(const Damage& damage);
   void start_upkeep();
   void note_use() { used_at_ = env_.clock.now(); }
   bool is_in_use() const;  // shards were written or read a moment ago
@@ -209,7 +211,7 @@ class ShardStore final : public LocalShards {
   std::shared_ptr<DriveWriter> writer_;
   std::unique_ptr<Compactor> compactor_;
   std::unique_ptr<Scrubber> scrubber_;
-  Semaphore read_budget_;
+  std::shared_ptr<DriveReaders> readers_;
   TaskGroup tasks_;
   Signal idle_;
   std::size_t in_flight_ = 0;
@@ -218,7 +220,6 @@ class ShardStore final : public LocalShards {
   std::uint64_t replayed_file_count_ = 0;
   std::uint64_t damage_count_ = 0;
   Instant used_at_{};
-  std::uint64_t read_bytes_ = 0;
   std::uint64_t read_error_count_ = 0;
 
   struct OpenFile {
