@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <cstring>
+#include <mutex>
 
 #include "base/codec.h"
 #include "base/overload.h"
+#include "env/call_on.h"
 #include "env/work_note.h"
 #include "net/tcp_failure.h"
 #include "rpc/idempotent_call.h"
@@ -19,6 +21,7 @@ constexpr std::size_t kDetailMaxBytes = 4096;
 constexpr std::size_t kDirectMinBytes = 16 * 1024;  // straight into memory of its own
 constexpr Duration kHeadTimeout = 10s;  // for a peer that opens a stream and says nothing
 constexpr Duration kTransferTimeout = 20s;
+constexpr Duration kAdmissionLifetime = 100ms;
 constexpr int kAttemptsMax = 3;
 constexpr Duration kDeadlineMax =
     std::chrono::hours{24};  // 0 in the header; longer ones are cut to it
@@ -66,7 +69,7 @@ Task<Result<Buffer>> read_answer_body(net::Stream& stream, Buffer head, Instant 
 Task<Result<Buffer>> call_bulk(Client& client, Clock& clock, NodeId peer, MessageType type,
                                BufferChain body, Instant deadline) {
   PREDA_CO_TRY(auto stream,
-               co_await client.begin(peer, type, std::move(body), deadline, net::Lane::bulk));
+               co_await client.begin(peer, type, std::move(body), deadline, net::Lane::shard));
   PREDA_CO_CHECK(co_await stream->finish());
   PREDA_CO_TRY(Buffer head, co_await read_exactly(*stream, kAnswerHeadBytes, deadline));
   const Instant body_deadline = std::max(deadline, clock.now() + kTransferTimeout);
@@ -121,14 +124,56 @@ Task<void> Call::answer(Error error) {
   (void)co_await stream_->finish();
 }
 
+// What the servers of all loops of a node share. Any thread.
+class Server::Shared {
+ public:
+  explicit Shared(std::size_t slots)
+      : slots_(slots), reads_(std::make_shared<SharedCount>(slots)) {}
+
+  std::size_t slots() const { return slots_; }
+  const std::shared_ptr<SharedCount>& reads() const { return reads_; }
+  std::shared_ptr<SharedCount> writes_of(NodeId peer) {
+    const std::lock_guard lock{mutex_};
+    std::shared_ptr<SharedCount>& count = writes_[peer];
+    if (!count) count = std::make_shared<SharedCount>(2 * slots_);
+    return count;
+  }
+  bool is_admitted(NodeId peer, MessageType type, Instant now) {
+    const std::lock_guard lock{mutex_};
+    const auto found = admitted_until_.find({peer, type});
+    return found != admitted_until_.end() && now < found->second;
+  }
+  void admit_until(NodeId peer, MessageType type, Instant until) {
+    const std::lock_guard lock{mutex_};
+    admitted_until_[{peer, type}] = until;
+  }
+
+ private:
+  const std::size_t slots_;
+  const std::shared_ptr<SharedCount> reads_;
+  std::mutex mutex_;
+  std::map<NodeId, std::shared_ptr<SharedCount>> writes_;
+  std::map<std::pair<NodeId, MessageType>, Instant> admitted_until_;
+};
+
 Server::Server(Environment env, net::Transport& transport, std::size_t in_flight_max)
+    : Server(env, transport, std::make_shared<Shared>(in_flight_max)) {}
+
+Server::Server(Environment env, net::Transport& transport, Server& home,
+               std::function<bool()> is_stable)
+    : Server(env, transport, home.shared_) {
+  home_ = &home;
+  is_stable_ = std::move(is_stable);
+}
+
+Server::Server(Environment env, net::Transport& transport, std::shared_ptr<Shared> shared)
     : env_(env),
       transport_(transport),
-      control_slots_(env.clock, in_flight_max),
-      metadata_slots_(env.clock, in_flight_max),
-      read_slots_(env.clock, in_flight_max),
-      relay_slots_(env.clock, std::max<std::size_t>(in_flight_max / 16, 1)),
-      peer_writes_max_(2 * in_flight_max),
+      shared_(std::move(shared)),
+      control_slots_(env.clock, shared_->slots()),
+      metadata_slots_(env.clock, shared_->slots()),
+      read_slots_(env.executor, env.clock, shared_->reads()),
+      relay_slots_(env.clock, std::max<std::size_t>(shared_->slots() / 16, 1)),
       released_(env.clock),
       tasks_(env.executor, env.clock) {}
 
@@ -157,7 +202,8 @@ Semaphore& Server::slots_for(MessageType type, NodeId peer) {
   switch (type) {
     case MessageType::store_shard:
     case MessageType::store_shard_apart:
-      return write_slots_.try_emplace(peer, env_.clock, peer_writes_max_).first->second;
+      return write_slots_.try_emplace(peer, env_.executor, env_.clock, shared_->writes_of(peer))
+          .first->second;
     case MessageType::fetch_shard:
     case MessageType::stat_shards:
     case MessageType::delete_shards: return read_slots_;
@@ -168,6 +214,30 @@ Semaphore& Server::slots_for(MessageType type, NodeId peer) {
     case MessageType::query: return metadata_slots_;
     default: return control_slots_;
   }
+}
+
+Result<void> Server::check_header(const net::Stream& stream, MessageType type,
+                                  std::uint16_t version, std::uint32_t size_bytes) const {
+  const bool is_transfer = type == MessageType::fetch_shard || type == MessageType::store_shard ||
+                           type == MessageType::store_shard_apart;
+  // Such a connection may be unencrypted.
+  if (stream.lane() == net::Lane::shard && !is_transfer)
+    return make_error(ErrorCode::Unauthorized,
+                      "this connection carries only shard fetches and stores");
+  if (version == kVersion && size_bytes > kBodyMaxBytes)
+    return make_error(ErrorCode::InvalidArgument, "the RPC request exceeds the size limit");
+  if (version != kVersion || !handlers_.contains(type))
+    return make_error(ErrorCode::Unsupported, "unsupported RPC message type or version");
+  return {};
+}
+
+Task<Result<void>> Server::admit_for_other_loop(NodeId peer, MessageType type) {
+  was_reached_ = true;
+  if (only_) co_return make_error(ErrorCode::Unavailable, "the node is starting");
+  Result<void> admitted = admits_ ? admits_(peer, type) : Result<void>{};
+  shared_->admit_until(peer, type,
+                       admitted ? env_.clock.now() + kAdmissionLifetime : Instant::min());
+  co_return admitted;
 }
 
 Task<void> Server::serve(std::unique_ptr<net::Stream> stream) {
@@ -184,24 +254,20 @@ Task<void> Server::serve(std::unique_ptr<net::Stream> stream) {
       left_ms == 0
           ? kNever
           : env_.clock.now() + std::min<Duration>(std::chrono::milliseconds{left_ms}, kDeadlineMax);
-  const auto handler = handlers_.find(type);
-  if (version != kVersion || size_bytes > kBodyMaxBytes || handler == handlers_.end()) {
-    const Instant refuse_by = std::min(deadline, head_deadline);
-    const bool too_large = version == kVersion && size_bytes > kBodyMaxBytes;
-    Call refused{std::move(stream), type, request_id, refuse_by, Buffer{}};
-    Error reason =
-        too_large ? make_error(ErrorCode::InvalidArgument, "the RPC request exceeds the size limit")
-                  : make_error(ErrorCode::Unsupported, "unsupported RPC message type or version");
-    co_await refused.answer(std::move(reason));
-    co_return;
+  const NodeId peer = stream->peer();
+  Result<void> admitted = check_header(*stream, type, version, size_bytes);
+  if (admitted && admits_) admitted = admits_(peer, type);
+  if (admitted && home_ != nullptr &&
+      !(is_stable_() && shared_->is_admitted(peer, type, env_.clock.now()))) {
+    auto admit = [this, peer, type] { return home_->admit_for_other_loop(peer, type); };
+    admitted = co_await call_on(home_->env_.executor, admit);
   }
-  const Result<void> admitted = admits_ ? admits_(stream->peer(), type) : Result<void>{};
   if (!admitted) {
     Call refused{std::move(stream), type, request_id, std::min(deadline, head_deadline), Buffer{}};
     co_await refused.answer(admitted.error());
     co_return;
   }
-  Semaphore& slots = slots_for(type, stream->peer());
+  Semaphore& slots = slots_for(type, peer);
   if (!slots.try_acquire(1)) {
     const Result<void> acquired = co_await slots.acquire(1, std::min(deadline, head_deadline));
     if (!acquired) {
@@ -221,7 +287,8 @@ Task<void> Server::serve(std::unique_ptr<net::Stream> stream) {
   }
   note_work("RPC request");
   Call call{std::move(stream), type, request_id, deadline, std::move(*body)};
-  co_await handler->second(std::move(call));
+  const Handler& handler = handlers_.at(type);
+  co_await handler(std::move(call));
 }
 
 Client::Client(Environment env, net::Transport& transport) : env_(env), transport_(transport) {}

@@ -56,6 +56,9 @@ using Handler = std::function<Task<void>(Call)>;
 class Server {
  public:
   Server(Environment env, net::Transport& transport, std::size_t in_flight_max = 1024);
+  // Serves the transport of another loop with the slots and the admission check of `home`, which
+  // outlives this. While `is_stable` (any thread) returns true, an admission is reused for 100 ms.
+  Server(Environment env, net::Transport& transport, Server& home, std::function<bool()> is_stable);
   void handle(MessageType type, Handler handler);  // once for each type, before run()
   // For a part that is reopened while the server runs, such as the Raft replica.
   void replace_handler(MessageType type, Handler handler) { handlers_[type] = std::move(handler); }
@@ -71,18 +74,25 @@ class Server {
   bool was_reached() const { return was_reached_; }
 
  private:
+  class Shared;
+  Server(Environment env, net::Transport& transport, std::shared_ptr<Shared> shared);
+  Result<void> check_header(const net::Stream& stream, MessageType type, std::uint16_t version,
+                            std::uint32_t size_bytes) const;
+  Task<Result<void>> admit_for_other_loop(NodeId peer, MessageType type);
   Task<void> serve(std::unique_ptr<net::Stream> stream);
   Semaphore& slots_for(MessageType type, NodeId peer);
 
   Environment env_;
   net::Transport& transport_;
+  std::shared_ptr<Shared> shared_;
+  Server* home_ = nullptr;  // null on the home loop
+  std::function<bool()> is_stable_;
   std::map<MessageType, Handler> handlers_;
   std::function<Result<void>(NodeId peer, MessageType type)> admits_;
   Semaphore control_slots_;
   Semaphore metadata_slots_;
   Semaphore read_slots_;
   Semaphore relay_slots_;
-  std::size_t peer_writes_max_;
   std::map<NodeId, Semaphore> write_slots_;
   std::optional<MessageType> only_;
   Signal released_;

@@ -16,10 +16,11 @@ LoopShards::LoopShards(Environment env, Way way, std::unique_ptr<net::Transport>
     : env_(env),
       self_(way.self),
       own_(env, way.home, way.own, std::move(way.pool)),
+      shard_server_(env, own_),
       is_open_(std::move(way.is_open)),
       health_(way.health),
       at_home_(std::move(way.home), way.shards),
-      probes_(env.executor, env.clock) {
+      tasks_(env.executor, env.clock) {
   if (transport)
     direct_ = std::make_unique<Direct>(env, self_, std::move(transport), way.peer_streams_max);
 }
@@ -80,6 +81,14 @@ Task<Result<void>> LoopShards::remove(NodeId node, std::vector<shard::ShardRemov
   return ask<void>(node, call);
 }
 
+void LoopShards::serve_peers(rpc::Server& home) {
+  if (!direct_) return;
+  // While nodes disagree about the Raft group, the home loop checks every request.
+  rpc::Server& server = direct_->server.emplace(env_, *direct_->transport, home, is_open_);
+  shard_server_.attach_transfers(server);
+  tasks_.spawn(server.run());
+}
+
 void LoopShards::set_address(NodeId node, const std::string& address) {
   if (!direct_ || node == self_) return;
   std::string& known = peers_[node].address;
@@ -95,7 +104,7 @@ bool LoopShards::is_direct(NodeId node) {
   if (peer.is_reachable) return true;
   if (!is_stopping_ && env_.clock.now() >= peer.probe_at) {
     peer.probe_at = kNever;
-    probes_.spawn(probe(node));
+    tasks_.spawn(probe(node));
   }
   return false;
 }
@@ -112,7 +121,7 @@ Task<void> LoopShards::probe(NodeId node) {
 Task<void> LoopShards::stop() {
   is_stopping_ = true;
   if (direct_) co_await direct_->transport->stop();
-  (void)co_await probes_.join();
+  (void)co_await tasks_.join();
 }
 
 }  // namespace predastore::node

@@ -3,6 +3,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "chunk/node_health.h"
@@ -11,6 +12,7 @@
 #include "shard/service/loop_local_shards.h"
 #include "shard/service/routed_shard_service.h"
 #include "shard/service/shard_proxy.h"
+#include "shard/service/shard_server.h"
 
 namespace predastore::node {
 
@@ -36,6 +38,9 @@ class LoopShards final : public shard::ShardService {
   // Without a transport everything goes home.
   LoopShards(Environment env, Way way, std::unique_ptr<net::Transport> transport);
 
+  // Serves the fetches and stores that peers send to this loop, until stop(). `home` is the server
+  // of the home loop.
+  void serve_peers(rpc::Server& home);
   void set_address(NodeId node, const std::string& address);
   Task<void> stop();
   Task<void> join_writes() { return own_.stop(); }  // after all writers were destroyed
@@ -64,6 +69,7 @@ class LoopShards final : public shard::ShardService {
     std::unique_ptr<net::Transport> transport;
     rpc::Client client;
     shard::RoutedShardService shards;
+    std::optional<rpc::Server> server;
   };
   struct Peer {
     std::string address;
@@ -80,13 +86,14 @@ class LoopShards final : public shard::ShardService {
   Environment env_;
   NodeId self_;
   shard::LoopLocalShards own_;
+  shard::ShardServer shard_server_;
   std::function<bool()> is_open_;
   const chunk::NodeHealth* health_;
   shard::ShardProxy at_home_;
   std::unique_ptr<Direct> direct_;
   std::map<NodeId, Peer> peers_;
   bool is_stopping_ = false;
-  TaskGroup probes_;
+  TaskGroup tasks_;
 };
 
 }  // namespace predastore::node

@@ -63,15 +63,17 @@ Task<Result<LoopStore*>> Node::open_store(Environment env, Connect connect) {
   node.shards.pool = node.chunk_options.pool;
   node.shards.health = node.chunk_options.health;
   node.shards.peer_streams_max = config().tunables.peer_streams_max;
-  const auto make = [](Environment there, LoopStore::Node* parts,
-                       Connect* own) -> Task<Result<std::unique_ptr<LoopStore>>> {
+  const auto make = [](Environment there, LoopStore::Node* parts, Connect* own,
+                       rpc::Server* home) -> Task<Result<std::unique_ptr<LoopStore>>> {
     std::unique_ptr<net::Transport> transport;
     if (*own) {
       PREDA_CO_TRY(transport, co_await (*own)());
     }
-    co_return std::make_unique<LoopStore>(there, std::move(*parts), std::move(transport));
+    auto made = std::make_unique<LoopStore>(there, std::move(*parts), std::move(transport));
+    made->shards().serve_peers(*home);
+    co_return std::move(made);
   };
-  auto call = [&] { return make(env, &node, &connect); };
+  auto call = [&] { return make(env, &node, &connect, &parts_->server); };
   PREDA_CO_TRY(auto store, co_await call_on(env.executor, std::move(call)));
   LoopStore* const opened = store.get();
   parts_->other_loops.push_back({env.executor, std::move(store)});

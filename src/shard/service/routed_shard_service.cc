@@ -155,7 +155,7 @@ Task<Result<std::unique_ptr<ShardWriter>>> RoutedShardService::create(NodeId nod
     PREDA_CO_CHECK(co_await slots->acquire(remote->slot(), until));
   }
   PREDA_CO_TRY(auto stream,
-               co_await client_.begin(node, type, std::move(body), deadline, net::Lane::bulk));
+               co_await client_.begin(node, type, std::move(body), deadline, net::Lane::shard));
   remote->start(std::move(stream));
   std::unique_ptr<ShardWriter> writer = std::move(remote);
   co_return std::move(writer);

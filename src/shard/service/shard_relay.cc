@@ -78,7 +78,7 @@ Task<void> ShardRelay::serve(rpc::Call call) {
   }
   BufferChain message{Buffer::take(encode_fetch_request(request->fetch))};
   auto response = co_await client_.call(request->target, rpc::MessageType::fetch_shard,
-                                        std::move(message), call.deadline(), net::Lane::bulk);
+                                        std::move(message), call.deadline(), net::Lane::shard);
   if (!response) {
     co_await call.answer(response.error());
     co_return;
