@@ -6,6 +6,7 @@
 
 #include "access/access_keys.h"
 #include "admin/access/apply.h"
+#include "base/reason.h"
 #include "cluster/growth/automatic_growth_plan.h"
 #include "cluster/members/founders.h"
 #include "kms/key_manager.h"
@@ -23,9 +24,6 @@ namespace {
 constexpr Duration kAnswerProbesAfter = 2s;
 constexpr Duration kProvisionTimeout = 3s;
 constexpr Duration kProvisionLogInterval = 10s;
-constexpr const char* kEncryptionNeedsUpgrade =
-    "PREDASTORE_ENCRYPTION=on requires feature level 10. Upgrade all nodes without this variable, "
-    "run `predastore cluster set --upgrade now`, and then set it";
 
 // Every step is idempotent, because all nodes run it at every start. A step writes only if
 // something is missing, so that a node with a full disk still starts.
@@ -101,7 +99,7 @@ class Provisioner {
     if ((stored == 1) == is_on) co_return Result<void>{};
     PREDA_CO_TRY(const meta::ClusterState state, co_await node_.meta().cluster_state(deadline()));
     if (state.feature_level < feature::kEncryption)
-      co_return make_error(ErrorCode::InvalidArgument, kEncryptionNeedsUpgrade);
+      co_return make_error(Reason::encryption_needs_upgrade);
     if (is_on) {
       PREDA_CO_CHECK(co_await ensure_master_key());
     }
@@ -174,7 +172,7 @@ Task<Result<void>> provision(Environment env, Node* node,
     co_await sleep_for(env.clock, pause);
   }
   co_await probes.stop();
-  if (!applied && applied.error().detail != kEncryptionNeedsUpgrade)
+  if (!applied && reason_of(applied) != Reason::encryption_needs_upgrade)
     applied.error().detail.insert(0, "cannot apply the declared buckets and users: ");
   co_return applied;
 }
