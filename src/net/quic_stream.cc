@@ -83,6 +83,7 @@ void QuicSendQueue::append(Buffer buffer) {
 }
 
 std::size_t QuicSendQueue::peek(std::span<ngtcp2_vec> vectors) const {
+  std::size_t total_bytes = 0;
   std::size_t count = 0;
   std::size_t skip_bytes = cursor_bytes_;
   for (std::size_t i = cursor_index_; i < buffers_.size() && count < vectors.size(); ++i) {
@@ -91,6 +92,8 @@ std::size_t QuicSendQueue::peek(std::span<ngtcp2_vec> vectors) const {
     if (bytes.empty()) continue;
     auto* base = reinterpret_cast<std::uint8_t*>(const_cast<std::byte*>(bytes.data()));
     vectors[count++] = {base, bytes.size()};
+    total_bytes += bytes.size();
+    if (total_bytes >= kDatagramBatchMaxBytes) break;  // no packet holds more
   }
   return count;
 }
@@ -148,25 +151,19 @@ Task<Result<void>> QuicStream::write(BufferChain chain, Instant deadline) {
   auto state = state_;
   PREDA_ASSERT(!state->is_finish_wanted);
   const std::size_t unsent_max = connection->unsent_max_bytes();
-  for (const Buffer& whole : chain.buffers()) {
-    Buffer rest = whole;
-    while (!rest.empty()) {
-      if (state->write_error) co_return *state->write_error;
-      const std::size_t unsent = state->out.unsent_bytes();
-      if (unsent >= unsent_max) {
-        const bool notified = co_await state->writable.wait_until(deadline);
-        if (!notified && !state->write_error)
-          co_return make_error(ErrorCode::TimedOut, "timed out sending to the peer");
-        continue;
-      }
-      const std::size_t count = std::min(rest.size(), unsent_max - unsent);
-      state->out.append(rest.slice(0, count));
-      rest = rest.slice(count);
-      connection->want_write(state);
+  // The queue only refers to the caller's memory. Adding the whole chain wakes the caller once.
+  for (bool is_queued = false;;) {
+    if (state->write_error) co_return *state->write_error;
+    if (state->out.unsent_bytes() > unsent_max) {
+      const bool notified = co_await state->writable.wait_until(deadline);
+      if (!notified && !state->write_error)
+        co_return make_error(ErrorCode::TimedOut, "timed out sending to the peer");
+      continue;
     }
+    if (std::exchange(is_queued, true)) co_return Result<void>{};
+    for (const Buffer& buffer : chain.buffers()) state->out.append(buffer);
+    connection->want_write(state);
   }
-  if (state->write_error) co_return *state->write_error;
-  co_return Result<void>{};
 }
 
 Task<Result<void>> QuicStream::finish() {
