@@ -80,9 +80,8 @@ std::optional<QuicConnection::Accepted> QuicAdmission::first_packet(ByteSpan byt
 
 void QuicAdmission::ask_again(const ngtcp2_pkt_hd& head, const SocketAddress& from, Instant now) {
   ngtcp2_cid retry_scid;
-  std::array<std::uint8_t, kConnectionIdBytes> id;
-  fill_secret(id.data(), id.size());
-  ngtcp2_cid_init(&retry_scid, id.data(), id.size());
+  const ConnectionId id = make_connection_id(port_member_);
+  ngtcp2_cid_init(&retry_scid, reinterpret_cast<const std::uint8_t*>(&id), sizeof(id));
   std::array<std::uint8_t, NGTCP2_CRYPTO_MAX_RETRY_TOKENLEN2> token;
   const ngtcp2_ssize token_size = ngtcp2_crypto_generate_retry_token2(
       token.data(), retry_key_.data(), retry_key_.size(), head.version, from.get(), from.size_bytes,

@@ -23,6 +23,7 @@ class QuicAdmission {
   // tell its peers that their connections are gone.
   QuicAdmission(const std::string& node_key_pem, Answer answer);
 
+  void set_port_member(std::size_t member) { port_member_ = member; }  // see SharedPort
   void offer_versions(const ngtcp2_version_cid& packet, ByteSpan bytes, const SocketAddress& from);
   // The first packet of a connection to accept, or nothing (and perhaps an answer was sent).
   std::optional<QuicConnection::Accepted> first_packet(ByteSpan bytes, const SocketAddress& from,
@@ -35,6 +36,7 @@ class QuicAdmission {
   void ask_again(const ngtcp2_pkt_hd& head, const SocketAddress& from, Instant now);
 
   Answer answer_;
+  std::size_t port_member_ = 0;
   std::array<std::uint8_t, 32> retry_key_;
   std::array<std::uint8_t, 32> reset_key_;
   Instant resets_since_{};

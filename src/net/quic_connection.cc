@@ -24,6 +24,8 @@ constexpr std::size_t kHoldBackDatagrams = 8;
 constexpr std::size_t kHoldBackBytes = 4096;
 constexpr std::size_t kQuietMaxBytes = 64;  // of a datagram that only acknowledges or keeps alive
 constexpr Duration kBlockedPatience = 100ms;
+constexpr std::size_t kFirstIdBytes = 16;
+constexpr std::size_t kLargePacketBytes = 1000;
 
 Error gone(std::string why) { return make_error(ErrorCode::Unavailable, std::move(why)); }
 
@@ -159,9 +161,10 @@ Result<void> QuicConnection::start(std::unique_ptr<TlsSession> tls, const Accept
                                   &callbacks, &settings, &params, nullptr, this);
   } else {
     ngtcp2_cid dcid;
-    std::array<std::uint8_t, NGTCP2_MIN_INITIAL_DCIDLEN * 2> random;
+    std::array<std::uint8_t, kShardRequestIdBytes> random;
     fill_secret(random.data(), random.size());
-    ngtcp2_cid_init(&dcid, random.data(), random.size());
+    if (lane_ == Lane::shard) random[0] = host_->loop_selector();
+    ngtcp2_cid_init(&dcid, random.data(), lane_ == Lane::shard ? random.size() : kFirstIdBytes);
     code = ngtcp2_conn_client_new(&connection_, &dcid, &scid, &path, NGTCP2_PROTO_VER_V1,
                                   &callbacks, &settings, &params, nullptr, this);
   }
@@ -322,16 +325,24 @@ int QuicConnection::write_packets(Batch& batch, ngtcp2_tstamp now) {
                                           kPayloadMaxBytes, size_limit_.max_bytes()});
   ngtcp2_path_storage path;
   ngtcp2_path_storage_zero(&path);
+  PacketCounts large;
   while (!batch.is_blocked()) {
     const std::size_t usual =
         std::min(ngtcp2_conn_get_path_max_tx_udp_payload_size(connection_), max_bytes);
     if (batch.total_bytes() > 0 && batch.total_bytes() + usual > quantum) break;
     const MutableByteSpan room = batch.room(max_bytes);
+    const std::uint64_t before_bytes = unacknowledged_bytes_;
     const ngtcp2_ssize size = write_packet(room, path.path, now);
     if (size < 0) return static_cast<int>(size);
     if (size == 0) break;
-    batch.add(static_cast<std::size_t>(size), path.path.remote, usual);
+    const auto size_bytes = static_cast<std::size_t>(size);
+    batch.add(size_bytes, path.path.remote, usual);
+    if (!is_ready_ || size_bytes < kLargePacketBytes || size_bytes > usual) continue;
+    // ngtcp2 1.11 does not count losses. A large packet with little new data is a retransmission.
+    ++large.sent;
+    if (unacknowledged_bytes_ - before_bytes < size_bytes / 4) ++large.resent;
   }
+  if (large.sent > 0 && host_->options().loss) host_->options().loss->add(large);
   return 0;
 }
 

@@ -19,11 +19,9 @@
 #include "net/quic_stream.h"
 #include "net/quic_tls.h"
 #include "net/quic_transport.h"
+#include "net/shared_port.h"
 
 namespace predastore::net {
-
-using ConnectionId = std::uint64_t;  // all that this side hands out have these 8 bytes
-inline constexpr std::size_t kConnectionIdBytes = sizeof(ConnectionId);
 
 // What a connection needs of the endpoint that holds it. Outlives every open connection.
 class QuicHost {
@@ -40,6 +38,7 @@ class QuicHost {
   virtual const std::shared_ptr<BufferPool>& memory_pool() const = 0;
   virtual void want_flush(std::shared_ptr<QuicConnection> connection) = 0;
 
+  virtual std::uint8_t loop_selector() const = 0;  // see kShardRequestIdBytes
   virtual ConnectionId new_connection_id(QuicConnection& connection) = 0;
   virtual void adopt_connection_id(ConnectionId id, QuicConnection& connection) = 0;
   virtual void forget_connection_id(ConnectionId id) = 0;

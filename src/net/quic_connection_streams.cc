@@ -18,7 +18,7 @@ constexpr std::uint64_t kStreamWindowRoundTripMs = 4;  // up to which a stream's
 std::unique_ptr<Stream> QuicConnection::open_stream(Lane lane) {
   PREDA_ASSERT(is_ready());
   std::uint64_t reserved = 0;
-  if (lane == Lane::bulk || lane == Lane::shard) {
+  if (lane != lane_) {
     reserved = ngtcp2_conn_get_remote_transport_params(connection_)->initial_max_streams_bidi /
                kStreamsPerReservedStream;
   }

@@ -20,7 +20,7 @@ constexpr Duration kHalfOpenGrace = 500ms;  // a handshake is not given up for a
 // A peer has a connection for each of its event loops, from a port of its own. It dials anew only
 // when it has lost its connection, which this side may not have noticed.
 constexpr std::size_t kAcceptedPerPortMax = 2;
-constexpr std::size_t kAcceptedPerPeerMax = 32;
+constexpr std::size_t kAcceptedPerPeerMax = 65 * kAcceptedPerPortMax;
 
 Error stopped() { return make_error(ErrorCode::Cancelled, "the transport was stopped"); }
 
@@ -49,7 +49,36 @@ QuicEndpoint::QuicEndpoint(Environment env, QuicOptions options,
 Result<void> QuicEndpoint::use_certificate(const crypto::CertificatePair& pair) {
   PREDA_CHECK(check_own_certificate(pair.cert_pem, options_.self));
   PREDA_TRY(credentials_, TlsCredentials::load(options_.ca_pem, pair.cert_pem, pair.key_pem));
+  if (shard_server_) shard_server_->credentials_ = credentials_;
   return {};
+}
+
+Result<std::shared_ptr<SharedPort>> QuicEndpoint::share_port() {
+  if (port_) return port_;
+  PREDA_CHECK(socket_->allow_sharing());
+  auto port = std::make_shared<SharedPort>(local());
+  PREDA_CHECK(port->add(*socket_, env_.executor, weak_from_this()));
+  port_ = port;
+  return port;
+}
+
+Result<void> QuicEndpoint::join_port(boost::asio::io_context& io,
+                                     std::shared_ptr<SharedPort> port) {
+  if (is_stopped_) return stopped();
+  PREDA_TRY(auto socket, QuicSocket::open(io, port->address(), options_.socket_buffer_bytes, true));
+  auto server = std::make_shared<QuicEndpoint>(env_, options_, credentials_, std::move(socket));
+  PREDA_TRY(server->port_member_, port->add(*server->socket_, env_.executor, server));
+  server->admission_.set_port_member(server->port_member_);
+  server->port_ = std::move(port);
+  server->parent_ = weak_from_this();
+  server->start();
+  shard_server_ = std::move(server);
+  return {};
+}
+
+// The loops of one node select consecutive loops of a peer, and different nodes start apart.
+std::uint8_t QuicEndpoint::loop_selector() const {
+  return static_cast<std::uint8_t>(options_.self.value() % 128 + shard_server_->port_member_);
 }
 
 void QuicEndpoint::start() {
@@ -69,7 +98,10 @@ void QuicEndpoint::on_readable() {
     flush_all();
     if (!may_be_more) break;
   }
-  socket_->take_refusals([this](const SocketAddress& to) { on_refusal(to); });
+  socket_->take_refusals([this](const SocketAddress& to) {
+    if (port_) port_->broadcast_refusal(port_member_, to);
+    on_refusal(to);
+  });
   if (!is_closed_) start();
 }
 
@@ -94,7 +126,14 @@ void QuicEndpoint::on_datagram(const SocketAddress& from, ByteSpan bytes, Instan
       return;
     }
   }
-  if (is_stopped_) return;
+  const ByteSpan destination = std::as_bytes(std::span{packet.dcid, packet.dcidlen});
+  if (const std::size_t owner = port_ ? port_->owner_of(destination) : 0; owner != port_member_) {
+    port_->forward(owner, from, bytes);
+    return;
+  }
+  // A shard connection would stay on this loop, even if the node is about to start others. Without
+  // a response, the peer continues to use its data connection.
+  if (is_stopped_ || (port_member_ == 0 && packet.dcidlen == kShardRequestIdBytes)) return;
   if (packet.version == 0) {
     if (is_stray(from, bytes, now)) return;
     admission_.refuse_unknown(packet, bytes, from, now);
@@ -224,8 +263,7 @@ std::uint64_t QuicEndpoint::connection_window_bytes() const {
 
 ConnectionId QuicEndpoint::new_connection_id(QuicConnection& connection) {
   for (;;) {
-    ConnectionId id = 0;
-    fill_secret(&id, sizeof(id));
+    const ConnectionId id = make_connection_id(port_member_);
     if (by_id_.emplace(id, connection.shared_from_this()).second) return id;
   }
 }
@@ -308,9 +346,11 @@ void QuicEndpoint::log_refusal(const QuicConnection& connection, const Error& wh
 }
 
 void QuicEndpoint::on_stream(std::unique_ptr<Stream> stream) {
-  if (is_stopped_) return;
-  incoming_.push_back(std::move(stream));
-  incoming_changed_.notify_one();
+  const std::shared_ptr<QuicEndpoint> parent = parent_.lock();
+  QuicEndpoint& receiver = parent ? *parent : *this;
+  if (receiver.is_stopped_) return;
+  receiver.incoming_.push_back(std::move(stream));
+  receiver.incoming_changed_.notify_one();
 }
 
 Task<Result<std::unique_ptr<Stream>>> QuicEndpoint::accept() {

@@ -36,6 +36,11 @@ class QuicEndpoint final : public QuicHost, public std::enable_shared_from_this<
   void close();  // everything, at once
   QuicCounts counts() const;
   Result<void> use_certificate(const crypto::CertificatePair& pair);
+  Result<std::shared_ptr<SharedPort>> share_port();
+  Result<void> join_port(boost::asio::io_context& io, std::shared_ptr<SharedPort> port);
+  // From the socket, or from another member of the shared port.
+  void on_datagram(const SocketAddress& from, ByteSpan bytes, Instant now);
+  void on_refusal(const SocketAddress& to);
 
   const Environment& env() const override { return env_; }
   const QuicOptions& options() const override { return options_; }
@@ -47,6 +52,7 @@ class QuicEndpoint final : public QuicHost, public std::enable_shared_from_this<
   MutableByteSpan send_memory() override { return send_memory_; }
   const std::shared_ptr<BufferPool>& memory_pool() const override { return memory_pool_; }
   void want_flush(std::shared_ptr<QuicConnection> connection) override;
+  std::uint8_t loop_selector() const override;
   ConnectionId new_connection_id(QuicConnection& connection) override;
   void adopt_connection_id(ConnectionId id, QuicConnection& connection) override;
   void forget_connection_id(ConnectionId id) override;
@@ -77,9 +83,7 @@ class QuicEndpoint final : public QuicHost, public std::enable_shared_from_this<
 
   void on_readable();
   void on_writable();
-  void on_datagram(const SocketAddress& from, ByteSpan bytes, Instant now);
   bool is_stray(const SocketAddress& from, ByteSpan bytes, Instant now);
-  void on_refusal(const SocketAddress& to);
   void accept_connection(const QuicConnection::Accepted& first, const SocketAddress& from,
                          ByteSpan bytes, Instant now);
   bool make_room_for_half_open(Instant now);
@@ -87,6 +91,7 @@ class QuicEndpoint final : public QuicHost, public std::enable_shared_from_this<
   void post_flush();
 
   std::shared_ptr<Link> link_to(NodeId peer, Lane lane);
+  std::shared_ptr<QuicConnection> shard_connection(const QuicConnection& data);
   static Task<void> dial(std::shared_ptr<QuicEndpoint> self, std::shared_ptr<Link> link,
                          LinkKey key);
   Task<Result<std::vector<SocketAddress>>> find_addresses(NodeId peer);
@@ -107,6 +112,12 @@ class QuicEndpoint final : public QuicHost, public std::enable_shared_from_this<
   std::vector<std::byte> send_memory_;
   std::shared_ptr<BufferPool> memory_pool_;
   std::optional<PendingSend> pending_send_;
+
+  std::shared_ptr<SharedPort> port_;  // null unless socket_ shares its port
+  std::size_t port_member_ = 0;
+  // join_port() creates a second endpoint on this loop, which passes its streams to its parent.
+  std::shared_ptr<QuicEndpoint> shard_server_;
+  std::weak_ptr<QuicEndpoint> parent_;
 
   std::unordered_map<ConnectionId, std::shared_ptr<QuicConnection>> by_id_;
   std::deque<std::shared_ptr<QuicConnection>> half_open_;  // accepted, not proved; oldest first

@@ -1,5 +1,6 @@
 // The dialling half of an endpoint: where peers are, connections to them, and streams on those.
 #include <algorithm>
+#include <iterator>
 
 #include "net/quic_endpoint.h"
 #include "telemetry/log.h"
@@ -63,9 +64,12 @@ Task<Result<std::unique_ptr<Stream>>> QuicEndpoint::open(NodeId peer, Lane lane,
       continue;
     }
     if (connection && connection->is_ready()) {
-      auto stream = connection->open_stream(lane);
+      std::shared_ptr<QuicConnection> carrier;
+      if (lane == Lane::shard) carrier = shard_connection(*connection);
+      if (!carrier) carrier = connection;
+      auto stream = carrier->open_stream(lane);
       if (stream) co_return std::move(stream);
-      const bool notified = co_await connection->streams_changed().wait_until(deadline);
+      const bool notified = co_await carrier->streams_changed().wait_until(deadline);
       if (!notified) co_return gone("the peer's stream limit was reached");
       continue;
     }
@@ -78,6 +82,25 @@ Task<Result<std::unique_ptr<Stream>>> QuicEndpoint::open(NodeId peer, Lane lane,
     if (!notified)
       co_return gone(link->why.empty() ? "timed out connecting to the peer" : link->why);
   }
+}
+
+// Null until the connection is established. No request waits for that, and the data connection
+// alone decides where the peer is and whether it is up.
+std::shared_ptr<QuicConnection> QuicEndpoint::shard_connection(const QuicConnection& data) {
+  if (!shard_server_) return nullptr;
+  const LinkKey key{data.peer(), Lane::shard};
+  const std::shared_ptr<Link> link = link_to(key.first, key.second);
+  if (std::shared_ptr<QuicConnection> connection = link->connection) {
+    // One that predates the data connection may lead to the peer's previous process.
+    if (connection->began_at() < data.began_at() || !connection->is_peer_admitted())
+      connection->close(gone("the connection to the peer was replaced"), true);
+    if (connection->is_ready()) return connection;
+  } else if (env_.clock.now() >= link->refuse_until) {
+    link->untried = {data.remote()};
+    if (const Result<void> begun = dial_next(*link, key); !begun)
+      fail_link(*link, key, begun.error());
+  }
+  return nullptr;
 }
 
 Task<void> QuicEndpoint::dial(std::shared_ptr<QuicEndpoint> self, std::shared_ptr<Link> link,
@@ -132,7 +155,7 @@ void QuicEndpoint::fail_link(Link& link, LinkKey key, const Error& why) {
   link.why = why.detail;
   link.refuse_until = env_.clock.now() + options_.retry_after;
   link.changed.notify_all();
-  note_lost(key, why.detail);
+  if (key.second != Lane::shard) note_lost(key, why.detail);
 }
 
 // One line when a peer is lost and one when it is back, however often it is tried in between.
@@ -169,7 +192,8 @@ Task<void> QuicEndpoint::stop() {
   }
   const Instant deadline = env_.clock.now() + kGoodbyePatience;
   while (!is_closed_ && env_.clock.now() < deadline) {
-    const auto all = connections();
+    auto all = connections();
+    if (shard_server_) std::ranges::copy(shard_server_->connections(), std::back_inserter(all));
     const bool is_waiting = std::any_of(all.begin(), all.end(), [](const auto& connection) {
       return connection->has_unacknowledged_ends();
     });
@@ -195,6 +219,8 @@ void QuicEndpoint::close() {
   dirty_.clear();
   pending_send_.reset();
   socket_->close();
+  if (port_) port_->remove(port_member_);
+  if (shard_server_) shard_server_->close();
 }
 
 }  // namespace predastore::net

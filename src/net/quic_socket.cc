@@ -201,7 +201,8 @@ QuicSocket::QuicSocket(asio::io_context& io)
     : socket_(io), receive_memory_(kReceiveCount * kReceiveBytes) {}
 
 Result<std::unique_ptr<QuicSocket>> QuicSocket::open(asio::io_context& io,
-                                                     const SocketAddress& where, int buffer_bytes) {
+                                                     const SocketAddress& where, int buffer_bytes,
+                                                     bool is_joining) {
   std::unique_ptr<QuicSocket> result{new QuicSocket{io}};
   const bool is_v6 = where.storage.ss_family == AF_INET6;
   boost::system::error_code error;
@@ -210,10 +211,18 @@ Result<std::unique_ptr<QuicSocket>> QuicSocket::open(asio::io_context& io,
   if (error) return make_error(ErrorCode::Io, "failed to open a UDP socket: " + error.message());
   // [::] serves IPv4 as well, whatever the system's default is.
   if (is_v6) (void)set_option(result->socket_.native_handle(), IPPROTO_IPV6, IPV6_V6ONLY, 0);
+  if (is_joining) {
+    PREDA_CHECK(result->allow_sharing());
+  }
   if (::bind(result->socket_.native_handle(), where.get(), where.size_bytes) != 0)
     return bind_error(where, errno);
   PREDA_CHECK(result->configure(buffer_bytes));
   return result;
+}
+
+Result<void> QuicSocket::allow_sharing() {
+  if (set_option(descriptor(), SOL_SOCKET, SO_REUSEPORT, 1)) return {};
+  return socket_error("failed to set SO_REUSEPORT");
 }
 
 Result<void> QuicSocket::configure(int buffer_bytes) {

@@ -49,8 +49,14 @@ Result<SocketAddress> resolve(const HostPort& target, int family, bool numeric_o
 // that failed and after every wake-up that brought nothing.
 class QuicSocket {
  public:
+  // `is_joining`: another socket has the port, and has called allow_sharing().
   static Result<std::unique_ptr<QuicSocket>> open(boost::asio::io_context& io,
-                                                  const SocketAddress& where, int buffer_bytes);
+                                                  const SocketAddress& where, int buffer_bytes,
+                                                  bool is_joining = false);
+  // The first socket binds without this option, so that a second server still finds the port in
+  // use.
+  Result<void> allow_sharing();
+  int descriptor() { return socket_.native_handle(); }
 
   using Datagram = std::function<void(const SocketAddress& from, ByteSpan bytes)>;
   using Refusal = std::function<void(const SocketAddress& to)>;

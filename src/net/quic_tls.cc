@@ -17,6 +17,7 @@ constexpr const char* kPriority =
     "+GROUP-SECP256R1:%DISABLE_TLS13_COMPAT_MODE";
 constexpr std::string_view kDataProtocol = "predastore/1";
 constexpr std::string_view kRaftProtocol = "predastore/1-raft";
+constexpr std::string_view kShardProtocol = "predastore/1-shard";
 
 gnutls_datum_t datum(std::string_view text) {
   return {reinterpret_cast<unsigned char*>(const_cast<char*>(text.data())),
@@ -110,8 +111,9 @@ Result<std::unique_ptr<TlsSession>> TlsSession::server(std::shared_ptr<TlsCreden
   if (ngtcp2_crypto_gnutls_configure_server_session(session->handle_) != 0)
     return make_error(ErrorCode::Internal, "failed to configure a TLS session");
   gnutls_certificate_server_set_request(session->handle_, GNUTLS_CERT_REQUIRE);
-  const std::array<gnutls_datum_t, 2> protocols{datum(kDataProtocol), datum(kRaftProtocol)};
-  gnutls_alpn_set_protocols(session->handle_, protocols.data(), 2, GNUTLS_ALPN_MANDATORY);
+  const std::array<gnutls_datum_t, 3> protocols{datum(kDataProtocol), datum(kRaftProtocol),
+                                                datum(kShardProtocol)};
+  gnutls_alpn_set_protocols(session->handle_, protocols.data(), 3, GNUTLS_ALPN_MANDATORY);
   return session;
 }
 
@@ -122,7 +124,8 @@ Result<std::unique_ptr<TlsSession>> TlsSession::client(std::shared_ptr<TlsCreden
                                GNUTLS_CLIENT | GNUTLS_FORCE_CLIENT_CERT));
   if (ngtcp2_crypto_gnutls_configure_client_session(session->handle_) != 0)
     return make_error(ErrorCode::Internal, "failed to configure a TLS session");
-  const gnutls_datum_t protocol = datum(lane == Lane::raft ? kRaftProtocol : kDataProtocol);
+  gnutls_datum_t protocol = datum(lane == Lane::raft ? kRaftProtocol : kDataProtocol);
+  if (lane == Lane::shard) protocol = datum(kShardProtocol);
   gnutls_alpn_set_protocols(session->handle_, &protocol, 1, GNUTLS_ALPN_MANDATORY);
   return session;
 }
@@ -142,6 +145,7 @@ std::optional<Lane> TlsSession::lane() const {
   const std::string_view name{reinterpret_cast<const char*>(chosen.data), chosen.size};
   if (name == kDataProtocol) return Lane::data;
   if (name == kRaftProtocol) return Lane::raft;
+  if (name == kShardProtocol) return Lane::shard;
   return std::nullopt;
 }
 

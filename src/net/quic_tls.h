@@ -35,7 +35,7 @@ class TlsCredentials {
 };
 
 // The TLS 1.3 side of one connection: AES-128-GCM only, certificates on both sides, no tickets and
-// no 0-RTT. The lane is the ALPN protocol: predastore/1 is data, predastore/1-raft is raft.
+// no 0-RTT. The lane is the ALPN protocol: predastore/1 for data, or with -raft or -shard.
 class TlsSession {
  public:
   // Asked in the middle of the handshake, when it is proved that the peer is this node.

@@ -30,6 +30,10 @@ class EndpointTransport final : public QuicTransport {
   Result<void> use_certificate(const crypto::CertificatePair& pair) override {
     return endpoint_->use_certificate(pair);
   }
+  Result<std::shared_ptr<SharedPort>> share_port() override { return endpoint_->share_port(); }
+  Result<void> join_port(boost::asio::io_context& io, std::shared_ptr<SharedPort> port) override {
+    return endpoint_->join_port(io, std::move(port));
+  }
 
  private:
   std::shared_ptr<QuicEndpoint> endpoint_;

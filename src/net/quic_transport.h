@@ -10,10 +10,13 @@
 #include "crypto/certificates.h"
 #include "env/buffer_pool.h"
 #include "env/environment.h"
+#include "net/loss_meter.h"
 #include "net/quic_socket.h"
 #include "net/transport.h"
 
 namespace predastore::net {
+
+class SharedPort;
 
 struct QuicOptions {
   std::string listen_host = "127.0.0.1";
@@ -41,6 +44,7 @@ struct QuicOptions {
   int socket_buffer_bytes = 8 * 1024 * 1024;
   // For received bytes, shared by the transports of several loops; null: one of its own.
   std::shared_ptr<BufferPool> memory;
+  std::shared_ptr<LossMeter> loss;  // may be null
   Duration handshake_timeout = 3s;
   Duration idle_timeout = 10s;
   Duration keep_alive = 1s;
@@ -73,6 +77,11 @@ class QuicTransport : public Transport {
   // Shown on connections that begin from now on. InvalidArgument: it is not this node's, or cannot
   // be used; the old one stays.
   virtual Result<void> use_certificate(const crypto::CertificatePair& pair) = 0;
+  // Lets this node's transports on other loops call join_port().
+  virtual Result<std::shared_ptr<SharedPort>> share_port() = 0;
+  // Accepts shard connections on `port`, and dials such connections for Lane::shard. `io` is the
+  // loop of this transport.
+  virtual Result<void> join_port(boost::asio::io_context& io, std::shared_ptr<SharedPort> port) = 0;
 };
 
 // One UDP socket on `io`, which must be the loop behind env.executor. TLS 1.3 with certificates on
