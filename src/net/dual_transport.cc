@@ -1,5 +1,6 @@
 #include "net/dual_transport.h"
 
+#include "env/call_on.h"
 #include "net/tcp_listener.h"
 #include "net/tcp_pool.h"
 #include "telemetry/log.h"
@@ -32,7 +33,8 @@ DualTransport::DualTransport(std::unique_ptr<QuicTransport> quic, std::shared_pt
     : quic_(std::move(quic)),
       lane_(std::move(lane)),
       listener_(std::make_shared<TcpListener>(lane_)),
-      pool_(std::make_shared<TcpPool>(lane_)) {}
+      bulk_pool_(std::make_shared<TcpPool>(lane_)),
+      shard_pool_(std::make_shared<TcpPool>(lane_)) {}
 
 DualTransport::~DualTransport() {
   quic_.reset();
@@ -41,59 +43,96 @@ DualTransport::~DualTransport() {
 
 void DualTransport::set_address(NodeId node, std::string address) {
   quic_->set_address(node, std::move(address));
-  pool_->add_peer(node);
+  bulk_pool_->add_peer(node);
+  shard_pool_->add_peer(node);
 }
 
 Task<Result<std::unique_ptr<Stream>>> DualTransport::open(NodeId peer, Lane lane,
                                                           Instant deadline) {
-  if ((lane == Lane::bulk || lane == Lane::shard) && pool_->is_enabled())
-    return open_bulk(lane_, pool_, peer, deadline);
+  if (lane == Lane::shard && !settings_.has_shard_lane) lane = Lane::bulk;
+  if (lane == Lane::shard && shard_pool_->is_enabled())
+    return open_bulk(lane_, shard_pool_, peer, lane, deadline);
+  if (lane == Lane::bulk && bulk_pool_->is_enabled())
+    return open_bulk(lane_, bulk_pool_, peer, lane, deadline);
   return quic_->open(peer, lane, deadline);
 }
 
 Task<Result<std::unique_ptr<Stream>>> DualTransport::open_bulk(std::shared_ptr<TcpLane> lane,
                                                                std::shared_ptr<TcpPool> pool,
-                                                               NodeId peer, Instant deadline) {
+                                                               NodeId peer, Lane kind,
+                                                               Instant deadline) {
   std::unique_ptr<Stream> stream = co_await pool->open(peer, deadline);
   if (stream) co_return std::move(stream);
   if (lane->quic == nullptr)
     co_return make_error(ErrorCode::Cancelled, "the transport was stopped");
-  co_return co_await lane->quic->open(peer, Lane::bulk, deadline);
+  co_return co_await lane->quic->open(peer, kind, deadline);
 }
 
-void DualTransport::set_tcp_enabled(bool is_enabled) {
-  if (is_stopping_ || is_enabled == pool_->is_enabled()) return;
-  pool_->set_enabled(is_enabled);
-  if (!is_enabled) listener_->stop_listening();
-  if (is_enabled && lane_->options.is_listening && !is_bbr_available())
+void DualTransport::configure(const LaneSettings& settings) {
+  if (is_stopping_ || settings == settings_) return;
+  const bool is_tcp = settings.is_tcp_enabled;
+  const TcpOptions& options = lane_->options;
+  if (is_tcp && !settings_.is_tcp_enabled && options.is_listening && !is_bbr_available())
     telemetry::log_warn("failed to select BBR for the TCP lane",
                         {{"advice", "on lossy links, load the tcp_bbr kernel module"}});
+  settings_ = settings;
+  std::optional<TcpProtocol> bulk;
+  std::optional<TcpProtocol> shard;
+  // Apart from shards, additional loops send only small requests.
+  if (is_tcp && (options.is_listening || !settings.has_shard_lane)) bulk = TcpProtocol::bulk;
+  if (is_tcp && settings.has_shard_lane)
+    shard = settings.is_unencrypted ? TcpProtocol::unencrypted : TcpProtocol::shard;
+  const Instant grace_end = lane_->env.clock.now() + options.unencrypted_grace;
+  lane_->unencrypted_until =
+      shard == TcpProtocol::unencrypted ? kNever : std::min(lane_->unencrypted_until, grace_end);
+  bulk_pool_->set_protocol(bulk);
+  shard_pool_->set_protocol(shard);
+  if (!is_tcp) listener_->stop_listening();
   maintain();
 }
 
-// Repeats only while the lane is enabled or has connections.
+void DualTransport::set_tcp_enabled(bool is_enabled) {
+  configure({is_enabled, settings_.has_shard_lane, settings_.is_unencrypted});
+}
+
+Task<Result<void>> DualTransport::share_with(DualTransport* other) {
+  listener_->add_loop(other->listener_);
+  PREDA_CO_TRY(const std::shared_ptr<SharedPort> port, quic_->share_port());
+  auto join = [other, &port] { return other->join_port(port); };
+  co_return co_await call_on(other->lane_->env.executor, join);
+}
+
+Task<Result<void>> DualTransport::join_port(std::shared_ptr<SharedPort> port) {
+  co_return quic_->join_port(lane_->io, std::move(port));
+}
+
+// Continues after the lane is disabled, because another loop can still pass on a connection.
 void DualTransport::maintain() {
   Clock& clock = lane_->env.clock;
   clock.cancel(timer_);
   const TcpOptions& options = lane_->options;
-  if (pool_->is_enabled() && options.is_listening && options.accepted_max > 0) listener_->listen();
+  if (settings_.is_tcp_enabled && options.is_listening && options.accepted_max > 0)
+    listener_->listen();
   listener_->check_connections();
-  pool_->maintain();
-  if (pool_->is_enabled() || pool_->connection_count() + listener_->connection_count() > 0)
+  shard_pool_->maintain();
+  bulk_pool_->maintain();
+  if (settings_.is_tcp_enabled || timer_ != 0)
     timer_ = clock.call_at(clock.now() + options.check_interval, [this] { maintain(); });
 }
 
 TcpStatus DualTransport::tcp_status() const {
   TcpStatus status;
-  status.is_enabled = pool_->is_enabled();
+  status.is_enabled = settings_.is_tcp_enabled;
+  status.is_unencrypted = lane_->unencrypted_until == kNever;
   status.problem = listener_->problem();
   if (status.is_enabled && lane_->options.dialled_max == 0)
     status.problem = "the open file limit is too low (65536 recommended)";
-  status.fallbacks = pool_->fallbacks();
-  status.dialled_count = pool_->connection_count();
+  status.fallbacks = shard_pool_->fallbacks();
+  status.fallbacks.merge(bulk_pool_->fallbacks());
+  status.dialled_count = lane_->dialled_count;
   status.accepted_count = listener_->connection_count();
   status.handshake_count = listener_->handshake_count();
-  status.stream_count = pool_->stream_count();
+  status.stream_count = shard_pool_->stream_count() + bulk_pool_->stream_count();
   return status;
 }
 
@@ -120,7 +159,8 @@ void DualTransport::close_tcp() {
   lane_->env.clock.cancel(timer_);
   const Error reason = make_error(ErrorCode::Unavailable, "the transport was closed");
   listener_->close(reason);
-  pool_->close(reason);
+  shard_pool_->close(reason);
+  bulk_pool_->close(reason);
 }
 
 }  // namespace predastore::net

@@ -11,7 +11,8 @@
 namespace predastore::net {
 
 struct TcpOptions {
-  bool is_listening = true;  // false for the transports of additional event loops
+  bool is_listening = true;             // false for the transports of additional event loops
+  bool keeps_shard_connections = true;  // false: after share_with(), other loops get all of them
   // These two bound the open files. A stream beyond the limits uses QUIC.
   std::size_t accepted_max = 512;
   std::size_t dialled_max = 512;
@@ -20,12 +21,24 @@ struct TcpOptions {
   Duration connect_wait = 250ms;   // for the first connection to a peer; then open() uses QUIC
   Duration recycle_timeout = 10s;  // for the rest of a stream that its user has released
   Duration idle_timeout = 60s;     // of all but one connection to a peer
+  // How long unencrypted connections survive after they are disabled. Nodes learn of the change
+  // at different times, and streams in flight can finish.
+  Duration unencrypted_grace = 10s;
   Duration check_interval = 500ms;
   std::uint64_t key_update_bytes = std::uint64_t{16} << 30U;
 };
 
+struct LaneSettings {
+  bool is_tcp_enabled = false;
+  bool has_shard_lane = false;  // all peers accept dedicated connections for Lane::shard
+  bool is_unencrypted = false;  // of Lane::shard; requires both of the above
+
+  bool operator==(const LaneSettings&) const = default;
+};
+
 struct TcpStatus {
   bool is_enabled = false;
+  bool is_unencrypted = false;
   std::string problem;                      // why this node accepts no TCP connections
   std::map<NodeId, std::string> fallbacks;  // the peers that only QUIC reaches, with the reason
   std::size_t dialled_count = 0;
@@ -38,7 +51,7 @@ struct TcpLane;
 class TcpListener;
 class TcpPool;
 
-// QUIC with an optional TLS 1.3 over TCP lane for Lane::bulk, on the same port number. A stream
+// QUIC with an optional TCP lane for Lane::bulk and Lane::shard, on the same port number. A stream
 // uses QUIC whenever no TCP connection is available. Used on one loop.
 class DualTransport final : public Transport {
  public:
@@ -57,7 +70,12 @@ class DualTransport final : public Transport {
   Task<void> stop() override;
 
   // Streams in flight finish on their lane.
-  void set_tcp_enabled(bool is_enabled);
+  void configure(const LaneSettings& settings);
+  void set_tcp_enabled(bool is_enabled);  // keeps the other settings
+  // Passes a share of the incoming connections of Lane::shard to `other`, this node's transport on
+  // another loop. That loop outlives this transport. An error affects only QUIC connections, which
+  // then stay on this loop. One call at a time.
+  Task<Result<void>> share_with(DualTransport* other);
   TcpStatus tcp_status() const;
   // For new connections of both lanes; see QuicTransport::use_certificate.
   Result<void> use_certificate(const crypto::CertificatePair& pair);
@@ -66,14 +84,17 @@ class DualTransport final : public Transport {
  private:
   static Task<Result<std::unique_ptr<Stream>>> open_bulk(std::shared_ptr<TcpLane> lane,
                                                          std::shared_ptr<TcpPool> pool, NodeId peer,
-                                                         Instant deadline);
+                                                         Lane kind, Instant deadline);
+  Task<Result<void>> join_port(std::shared_ptr<SharedPort> port);
   void maintain();
   void close_tcp();
 
   std::unique_ptr<QuicTransport> quic_;
   std::shared_ptr<TcpLane> lane_;
   std::shared_ptr<TcpListener> listener_;
-  std::shared_ptr<TcpPool> pool_;
+  std::shared_ptr<TcpPool> bulk_pool_;
+  std::shared_ptr<TcpPool> shard_pool_;
+  LaneSettings settings_;
   Clock::TimerId timer_ = 0;
   bool is_stopping_ = false;
 };

@@ -58,9 +58,10 @@ class TcpLaneTest : public ::testing::Test {
   // A client that writes its own frames. Null if Bert does not send READY.
   std::shared_ptr<TlsChannel> raw_client(const crypto::CertificatePair& identity) {
     const SslContext tls = make_lane_context(cluster().authority().cert_pem(), identity).value();
-    auto channel =
-        std::make_shared<TlsChannel>(case_.clock(), connect_to_bert(), tls.get(),
-                                     TlsChannel::Side::client, make_quic_memory(), 1U << 30U);
+    auto channel = std::make_shared<TlsChannel>(
+        case_.clock(), connect_to_bert(),
+        make_lane_session(tls.get(), TcpSide::client, TcpProtocol::bulk), make_quic_memory(),
+        1U << 30U);
     if (!run(channel->handshake(case_.soon()))) return nullptr;
     FrameHeader header{};
     EXPECT_TRUE(eventually([&] {
@@ -246,9 +247,10 @@ TEST_F(TcpLaneTest, another_node_on_the_tcp_port_gets_no_streams) {
   ASSERT_TRUE(eventually([&] {
     SocketAddress remote;
     if (auto socket = accept_tcp(impostor, remote)) {
-      channels.push_back(std::make_shared<TlsChannel>(case_.clock(), *std::move(socket), tls.get(),
-                                                      TlsChannel::Side::server, make_quic_memory(),
-                                                      1U << 30U));
+      channels.push_back(std::make_shared<TlsChannel>(
+          case_.clock(), *std::move(socket),
+          make_lane_session(tls.get(), TcpSide::server, TcpProtocol::bulk), make_quic_memory(),
+          1U << 30U));
       (void)run(channels.back()->handshake(case_.soon()));
       channels.back()->write(encode_frame_header(FrameType::ready));
     }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "net/plain_channel.h"
 #include "net/tcp_failure.h"
 
 namespace predastore::net {
@@ -37,8 +38,10 @@ class TcpConnection::Handle final : public Stream {
   Handle& operator=(const Handle&) = delete;
   ~Handle() override { connection_->release(); }
 
-  NodeId peer() const override { return connection_->peer_.node; }
-  Lane lane() const override { return connection_lane(Lane::bulk); }
+  NodeId peer() const override { return connection_->peer_.holder.node; }
+  Lane lane() const override {
+    return connection_->peer_.protocol == TcpProtocol::bulk ? Lane::data : Lane::shard;
+  }
   Task<Result<void>> write(BufferChain chain, Instant deadline) override {
     return connection_->write(std::move(chain), deadline);
   }
@@ -60,20 +63,54 @@ class TcpConnection::Handle final : public Stream {
   std::shared_ptr<TcpConnection> connection_;
 };
 
-TcpConnection::TcpConnection(std::shared_ptr<TcpLane> lane, TcpSocket socket, TlsChannel::Side side)
+TcpConnection::TcpConnection(std::shared_ptr<TcpLane> lane, TcpSocket socket, TcpSide side,
+                             TcpProtocol protocol)
+    : lane_(std::move(lane)), side_(side), idle_since_(clock().now()), released_(clock()) {
+  attach({std::move(socket), make_lane_session(lane_->tls.get(), side, protocol)});
+}
+
+TcpConnection::TcpConnection(std::shared_ptr<TcpLane> lane, TlsChannel::Detached detached,
+                             TcpPeer proven)
     : lane_(std::move(lane)),
-      channel_(std::make_shared<TlsChannel>(clock(), std::move(socket), lane_->tls.get(), side,
-                                            lane_->buffers, lane_->options.key_update_bytes)),
-      side_(side),
+      side_(TcpSide::server),
+      peer_(std::move(proven)),
       idle_since_(clock().now()),
-      released_(clock()) {}
+      released_(clock()) {
+  attach(std::move(detached));
+}
+
+void TcpConnection::attach(TlsChannel::Detached detached) {
+  if (peer_.protocol == TcpProtocol::unencrypted) {
+    tls_ = nullptr;
+    channel_ = std::make_shared<PlainChannel>(clock(), std::move(detached.socket));
+    parser_ = FrameParser{kPlainRawMaxBytes};
+    return;
+  }
+  tls_ =
+      std::make_shared<TlsChannel>(clock(), std::move(detached.socket), std::move(detached.session),
+                                   lane_->buffers, lane_->options.key_update_bytes);
+  channel_ = tls_;
+}
 
 Task<Result<void>> TcpConnection::handshake(Instant deadline) {
-  PREDA_CO_TRY(crypto::Holder peer, co_await channel_->handshake(deadline));
+  PREDA_CO_TRY(TcpPeer peer, co_await tls_->handshake(deadline));
   if (!lane_->admits(peer))
     co_return make_tcp_failure("the peer was removed, or its certificate was revoked");
   peer_ = std::move(peer);
   co_return Result<void>{};
+}
+
+Result<void> TcpConnection::start() {
+  if (peer_.protocol != TcpProtocol::unencrypted) return {};
+  PREDA_TRY(TlsChannel::Detached detached, tls_->detach());
+  attach(std::move(detached));
+  return {};
+}
+
+Result<TlsChannel::Detached> TcpConnection::detach(boost::asio::io_context& io) {
+  PREDA_TRY(TlsChannel::Detached detached, tls_->detach());
+  PREDA_TRY(TcpSocket moved, move_tcp(std::move(detached.socket), io));
+  return TlsChannel::Detached{std::move(moved), std::move(detached.session)};
 }
 
 Task<Result<void>> TcpConnection::recycle(Instant deadline) {
@@ -83,7 +120,7 @@ Task<Result<void>> TcpConnection::recycle(Instant deadline) {
     close(discarded.error());
     co_return discarded;
   }
-  if (side_ == TlsChannel::Side::server) {
+  if (side_ == TcpSide::server) {
     channel_->write(encode_frame_header(FrameType::ready));
     parser_.begin_stream();
   }
@@ -93,7 +130,7 @@ Task<Result<void>> TcpConnection::recycle(Instant deadline) {
 }
 
 Task<Result<void>> TcpConnection::discard_stream(Instant deadline) {
-  const FrameState goal = side_ == TlsChannel::Side::server ? FrameState::ended : FrameState::ready;
+  const FrameState goal = side_ == TcpSide::server ? FrameState::ended : FrameState::ready;
   for (std::size_t discarded_bytes = 0; parser_.state() != goal;) {
     bool has_advanced = false;
     if (parser_.payload_bytes() == 0) {
@@ -135,7 +172,7 @@ std::unique_ptr<Stream> TcpConnection::open_stream() {
   use_ = Use::streaming;
   is_finished_ = false;
   turn_bytes_ = 0;
-  if (side_ == TlsChannel::Side::client) parser_.begin_stream();
+  if (side_ == TcpSide::client) parser_.begin_stream();
   channel_->wake_readers();
   return std::make_unique<Handle>(shared_from_this());
 }
@@ -157,7 +194,7 @@ void TcpConnection::release() {
   use_ = Use::released;
   released_.notify_all();
   // Delays the flush until the owner has run, so that END and READY share a packet.
-  if (side_ == TlsChannel::Side::server) channel_->postpone_flush();
+  if (side_ == TcpSide::server) channel_->postpone_flush();
 }
 
 Task<Result<void>> TcpConnection::write(BufferChain chain, Instant deadline) {
@@ -166,9 +203,10 @@ Task<Result<void>> TcpConnection::write(BufferChain chain, Instant deadline) {
   PREDA_ASSERT(!is_finished_);
   if (write_timeout_) co_return *write_timeout_;
   auto next = chain.buffers().begin();
-  ByteSpan piece;
-  for (std::size_t left = chain.size(); left > 0 && !channel_->write_error();) {
-    const std::size_t frame_bytes = std::min(left, kFrameDataMaxBytes);
+  Buffer piece;
+  // The last pass sends nothing. It bounds what the channel holds after the call.
+  for (std::size_t left = chain.size(); !channel_->write_error();) {
+    const std::size_t frame_bytes = std::min(left, parser_.data_max_bytes());
     if (!channel_->has_room(frame_bytes)) channel_->flush();
     if (!channel_->has_room(frame_bytes)) {
       turn_bytes_ = 0;
@@ -177,12 +215,13 @@ Task<Result<void>> TcpConnection::write(BufferChain chain, Instant deadline) {
       write_timeout_ = make_error(ErrorCode::TimedOut, "timed out sending to the peer");
       co_return *write_timeout_;
     }
+    if (left == 0) break;
     channel_->write(encode_frame_header(FrameType::data, frame_bytes));
     for (std::size_t missing = frame_bytes; missing > 0;) {
-      if (piece.empty()) piece = (next++)->bytes();
+      if (piece.empty()) piece = *next++;
       const std::size_t count = std::min(missing, piece.size());
-      channel_->write(piece.first(count));
-      piece = piece.subspan(count);
+      channel_->write_buffer(piece.slice(0, count));
+      piece = piece.slice(count);
       missing -= count;
     }
     left -= frame_bytes;
@@ -291,7 +330,7 @@ Error TcpConnection::fail(const Error& reason) {
 Result<void> TcpConnection::check() {
   if (!is_open() || !is_authenticated()) return {};
   if (!lane_->admits(peer_))
-    return fail(make_tcp_failure("the peer's certificate is no longer accepted"));
+    return fail(make_tcp_failure("the peer's certificate or protocol is no longer accepted"));
   if (is_tcp_stalled(channel_->socket(), lane_->common.silence_max))
     return fail(make_tcp_failure("the connection stalled"));
   return {};

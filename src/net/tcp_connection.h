@@ -11,14 +11,22 @@
 namespace predastore::net {
 
 // A connection of the TCP lane. It carries one stream at a time, so TCP provides the flow control.
-// Its owner calls handshake(), and then recycle() before every stream. Owned by a shared_ptr and
-// used on one loop.
+// Its owner calls handshake() and start(), and then recycle() before every stream. Owned by a
+// shared_ptr and used on one loop.
 class TcpConnection : public std::enable_shared_from_this<TcpConnection> {
  public:
-  TcpConnection(std::shared_ptr<TcpLane> lane, TcpSocket socket, TlsChannel::Side side);
+  // `protocol`: see make_lane_session().
+  TcpConnection(std::shared_ptr<TcpLane> lane, TcpSocket socket, TcpSide side,
+                TcpProtocol protocol);
+  // Continues an accepted connection after detach(), on the loop of `lane`.
+  TcpConnection(std::shared_ptr<TcpLane> lane, TlsChannel::Detached detached, TcpPeer proven);
 
   // Authenticates the peer and checks that it is admitted.
   Task<Result<void>> handshake(Instant deadline);
+  // One of these follows the handshake. start() switches to the negotiated protocol, and detach()
+  // releases the socket to the loop `io`.
+  Result<void> start();
+  Result<TlsChannel::Detached> detach(boost::asio::io_context& io);
   // Discards the rest of the previous stream. Then the server sends READY, and the client waits for
   // it. An error closes the connection, after the peer has received a finished stream.
   Task<Result<void>> recycle(Instant deadline);
@@ -33,8 +41,8 @@ class TcpConnection : public std::enable_shared_from_this<TcpConnection> {
   void close(const Error& reason);
   void abort(const Error& reason);
 
-  const crypto::Holder& peer() const { return peer_; }
-  bool is_authenticated() const { return peer_.role == crypto::Role::node; }
+  const TcpPeer& peer() const { return peer_; }
+  bool is_authenticated() const { return peer_.holder.role == crypto::Role::node; }
   bool is_open() const { return channel_->is_open(); }
   bool has_unsent_end() const { return is_finished_ && channel_->has_unsent(); }
   // Set if the network or the peer ended the connection during a stream.
@@ -52,6 +60,7 @@ class TcpConnection : public std::enable_shared_from_this<TcpConnection> {
   Task<Result<void>> read_exactly(MutableByteSpan into, Instant deadline);
   void release();
 
+  void attach(TlsChannel::Detached detached);
   Task<bool> yield();
   Result<bool> read_header();
   Result<bool> find_payload();
@@ -62,9 +71,10 @@ class TcpConnection : public std::enable_shared_from_this<TcpConnection> {
   Clock& clock() const { return lane_->env.clock; }
 
   std::shared_ptr<TcpLane> lane_;
-  std::shared_ptr<TlsChannel> channel_;
-  const TlsChannel::Side side_;
-  crypto::Holder peer_;
+  std::shared_ptr<TlsChannel> tls_;  // null once the connection is unencrypted
+  std::shared_ptr<TcpChannel> channel_;
+  const TcpSide side_;
+  TcpPeer peer_;
   FrameParser parser_;
   Use use_ = Use::idle;
   bool is_finished_ = false;

@@ -1,21 +1,16 @@
 #pragma once
 
-#include <string>
 #include <string_view>
 
-#include "base/result.h"
+#include "base/reason.h"
 
 namespace predastore::net {
 
-inline constexpr std::string_view kTcpFailurePrefix = "TCP: ";
-
 inline Error make_tcp_failure(std::string_view reason) {
-  return make_error(ErrorCode::Unavailable, std::string{kTcpFailurePrefix}.append(reason));
+  return make_error(Reason::tcp_failure, reason);
 }
 
 // A TCP connection broke. The peer may still be reachable, so an idempotent request can be retried.
-inline bool is_tcp_failure(const Error& error) {
-  return error.code == ErrorCode::Unavailable && error.detail.starts_with(kTcpFailurePrefix);
-}
+inline bool is_tcp_failure(const Error& error) { return reason_of(error) == Reason::tcp_failure; }
 
 }  // namespace predastore::net

@@ -5,7 +5,7 @@
 namespace predastore::net {
 
 FrameHeader encode_frame_header(FrameType type, std::size_t size_bytes) {
-  PREDA_ASSERT(size_bytes <= kFrameDataMaxBytes);
+  PREDA_ASSERT(size_bytes <= UINT32_MAX);
   FrameHeader header{static_cast<std::byte>(type)};
   for (std::size_t i = 1; i < header.size(); ++i, size_bytes >>= 8U)
     header[i] = static_cast<std::byte>(size_bytes & 0xffU);
@@ -31,7 +31,7 @@ Result<void> FrameParser::consume_header(std::size_t size_bytes) {
   const auto type = static_cast<FrameType>(in.le<std::uint8_t>());
   const std::size_t length = in.le<std::uint32_t>();
   const bool is_streaming = state_ == State::streaming;
-  if (type == FrameType::data && is_streaming && length > 0 && length <= kFrameDataMaxBytes) {
+  if (type == FrameType::data && is_streaming && length > 0 && length <= data_max_bytes_) {
     payload_bytes_ = length;
   } else if (type == FrameType::end && is_streaming && length == 0) {
     state_ = State::ended;

@@ -7,19 +7,19 @@
 #include "base/buffer.h"
 #include "base/result.h"
 
-// The frames inside a TLS connection of the TCP lane; see docs/internals/formats/tcp.md.
+// The frames inside a connection of the TCP lane; see docs/internals/formats/tcp.md.
 namespace predastore::net {
 
 enum class FrameType : std::uint8_t { data = 1, end = 2, ready = 3 };
 
-inline constexpr std::size_t kFrameHeaderBytes = 5;  // type u8, length u32
-inline constexpr std::size_t kFrameDataMaxBytes = std::size_t{192} * 1024;
+inline constexpr std::size_t kFrameHeaderBytes = 5;                         // type u8, length u32
+inline constexpr std::size_t kFrameDataMaxBytes = std::size_t{192} * 1024;  // over TLS
 
 using FrameHeader = std::array<std::byte, kFrameHeaderBytes>;
 FrameHeader encode_frame_header(FrameType type, std::size_t size_bytes = 0);
 
 // Tracks the frames that one side of a connection receives. It never sees payload, which the caller
-// decrypts directly into its destination.
+// reads directly into its destination.
 class FrameParser {
  public:
   enum class State : std::uint8_t {
@@ -28,6 +28,10 @@ class FrameParser {
     ready,      // accepts nothing
   };
 
+  explicit FrameParser(std::size_t limit_bytes = kFrameDataMaxBytes)
+      : data_max_bytes_(limit_bytes) {}
+
+  std::size_t data_max_bytes() const { return data_max_bytes_; }
   State state() const { return state_; }
   void begin_stream();  // not while streaming
 
@@ -41,6 +45,7 @@ class FrameParser {
   Result<void> consume_header(std::size_t size_bytes);
 
  private:
+  std::size_t data_max_bytes_;
   State state_ = State::ended;
   FrameHeader header_{};
   std::size_t header_bytes_ = 0;

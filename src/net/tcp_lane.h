@@ -17,9 +17,15 @@ struct TcpLane {
   SslContext tls;                       // for new connections
   std::shared_ptr<BufferPool> buffers;  // for ciphertext
   QuicTransport* quic = nullptr;        // null once the transport is closed
+  std::size_t dialled_count = 0;        // by all pools
+  // When unencrypted connections are closed; kNever while they are enabled.
+  Instant unencrypted_until{};
 
-  bool admits(const crypto::Holder& peer) const {
-    return quic != nullptr && peer.node != common.self && (!common.admits || common.admits(peer));
+  bool admits(const TcpPeer& peer) const {
+    if (peer.protocol == TcpProtocol::unencrypted && env.clock.now() >= unencrypted_until)
+      return false;
+    return quic != nullptr && peer.holder.node != common.self &&
+           (!common.admits || common.admits(peer.holder));
   }
   std::string name_of(NodeId node) const {
     const std::string name = common.name_of ? common.name_of(node) : std::string{};

@@ -1,6 +1,7 @@
 #include "net/tcp_listener.h"
 
 #include <algorithm>
+#include <boost/asio/post.hpp>
 
 #include "net/tcp_failure.h"
 #include "telemetry/log.h"
@@ -38,6 +39,10 @@ void TcpListener::stop_listening() {
   problem_.clear();
 }
 
+void TcpListener::add_loop(const std::shared_ptr<TcpListener>& other) {
+  other_loops_.push_back({&other->lane_->io, other});
+}
+
 void TcpListener::accept_when_ready() {
   if (std::exchange(is_accepting_, true)) return;
   acceptor_->async_wait(TcpAcceptor::wait_read,
@@ -59,14 +64,18 @@ void TcpListener::accept_one() {
     log_rejection(remote, "too many TCP connections");
     return;
   }
+  const TcpProtocol protocol =
+      lane_->unencrypted_until == kNever ? TcpProtocol::unencrypted : TcpProtocol::shard;
   connections_.push_back(
-      std::make_shared<TcpConnection>(lane_, *std::move(socket), TlsChannel::Side::server));
-  tasks_.spawn(serve(shared_from_this(), connections_.back(), remote));
+      std::make_shared<TcpConnection>(lane_, *std::move(socket), TcpSide::server, protocol));
+  tasks_.spawn(authenticate(shared_from_this(), connections_.back(), remote));
 }
 
 // Anyone who reaches the port can start handshakes, so they are few, and the oldest is evicted.
 bool TcpListener::make_room() {
-  if (connections_.size() < lane_->options.accepted_max && handshake_count() < kHandshakesMax)
+  std::erase_if(tickets_, [](const auto& ticket) { return ticket.expired(); });
+  const std::size_t handshakes = handshake_count();
+  if (tickets_.size() + handshakes < lane_->options.accepted_max && handshakes < kHandshakesMax)
     return true;
   const auto oldest = std::ranges::find_if(connections_, is_in_handshake);
   if (oldest == connections_.end() ||
@@ -77,15 +86,72 @@ bool TcpListener::make_room() {
   return true;
 }
 
-Task<void> TcpListener::serve(std::shared_ptr<TcpListener> self,
-                              std::shared_ptr<TcpConnection> connection, SocketAddress remote) {
+Task<void> TcpListener::authenticate(std::shared_ptr<TcpListener> self,
+                                     std::shared_ptr<TcpConnection> connection,
+                                     SocketAddress remote) {
   const TcpLane& lane = *self->lane_;
   Result<void> usable =
       co_await connection->handshake(lane.env.clock.now() + lane.common.handshake_timeout);
-  if (usable) usable = self->check_peer_limit(connection->peer().node);
-  if (!usable) self->log_rejection(remote, usable.error().detail);
-  while (usable) {
-    usable = co_await connection->recycle(lane.env.clock.now() + lane.options.recycle_timeout);
+  self->connections_.remove(connection);
+  if (usable) usable = self->assign(connection);
+  if (usable) co_return;
+  self->log_rejection(remote, usable.error().detail);
+  connection->close(usable.error());
+}
+
+Result<void> TcpListener::assign(const std::shared_ptr<TcpConnection>& connection) {
+  PREDA_TRY(HeldTicket ticket, issue_ticket(connection->peer()));
+  const std::optional<std::size_t> index = ticket->loop;
+  if (!index) {
+    PREDA_CHECK(connection->start());
+    adopt(connection, std::move(ticket));
+    return {};
+  }
+  const OtherLoop& loop = other_loops_[*index];
+  PREDA_TRY(TlsChannel::Detached detached, connection->detach(*loop.io));
+  boost::asio::post(*loop.io, [weak = loop.listener, moved = std::move(detached),
+                               peer = connection->peer(), ticket]() mutable {
+    const auto other = weak.lock();
+    if (!other || !other->lane_->admits(peer)) return;
+    other->adopt(std::make_shared<TcpConnection>(other->lane_, std::move(moved), peer), ticket);
+  });
+  return {};
+}
+
+// Selects the loop with the fewest connections.
+Result<TcpListener::HeldTicket> TcpListener::issue_ticket(const TcpPeer& peer) {
+  std::size_t peer_count = 0;
+  std::size_t own_count = 0;
+  std::vector<std::size_t> counts(other_loops_.size());
+  for (const auto& weak : tickets_) {
+    const HeldTicket held = weak.lock();
+    if (!held) continue;
+    if (held->peer == peer.holder.node) ++peer_count;
+    ++(held->loop ? counts[*held->loop] : own_count);
+  }
+  if (peer_count >= lane_->options.accepted_per_peer_max)
+    return make_tcp_failure("the peer has too many connections");
+  Ticket ticket{peer.holder.node, std::nullopt};
+  const auto least = std::ranges::min_element(counts);
+  if (peer.protocol != TcpProtocol::bulk && least != counts.end() &&
+      (!lane_->options.keeps_shard_connections || *least <= own_count))
+    ticket.loop = static_cast<std::size_t>(least - counts.begin());
+  HeldTicket issued = std::make_shared<const Ticket>(ticket);
+  tickets_.emplace_back(issued);
+  return issued;
+}
+
+void TcpListener::adopt(std::shared_ptr<TcpConnection> connection, HeldTicket ticket) {
+  connections_.push_back(connection);
+  tasks_.spawn(serve(shared_from_this(), std::move(connection), std::move(ticket)));
+}
+
+Task<void> TcpListener::serve(std::shared_ptr<TcpListener> self,
+                              std::shared_ptr<TcpConnection> connection, HeldTicket ticket) {
+  const TcpLane& lane = *self->lane_;
+  for (;;) {
+    const Result<void> usable =
+        co_await connection->recycle(lane.env.clock.now() + lane.options.recycle_timeout);
     if (!usable) break;
     const bool has_request = co_await connection->wait_for_request();
     if (!has_request || !lane.admits(connection->peer())) break;
@@ -95,14 +161,7 @@ Task<void> TcpListener::serve(std::shared_ptr<TcpListener> self,
   }
   connection->close(make_tcp_failure("the connection was closed"));
   self->connections_.remove(connection);
-}
-
-Result<void> TcpListener::check_peer_limit(NodeId peer) const {
-  const auto count = std::ranges::count_if(
-      connections_, [peer](const auto& connection) { return connection->peer().node == peer; });
-  if (std::cmp_greater(count, lane_->options.accepted_per_peer_max))
-    return make_tcp_failure("the peer has too many connections");
-  return {};
+  ticket.reset();
 }
 
 // At most one line a second, because anyone who reaches the port can cause them.

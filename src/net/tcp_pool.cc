@@ -17,9 +17,8 @@ Error unneeded() { return make_error(ErrorCode::Cancelled, "the connection is no
 
 }  // namespace
 
-void TcpPool::set_enabled(bool is_enabled) {
-  is_enabled_ = is_enabled;
-  if (is_enabled) return;
+void TcpPool::set_protocol(std::optional<TcpProtocol> protocol) {
+  if (std::exchange(protocol_, protocol) == protocol) return;
   for (auto& [node, peer] : peers_) {
     close_idle(peer);
     peer.failure_count = 0;
@@ -40,7 +39,7 @@ Task<std::unique_ptr<Stream>> TcpPool::open(NodeId node, Instant deadline) {
   const Duration wait =
       is_reachable ? lane_->common.handshake_timeout : lane_->options.connect_wait;
   const Instant until = now + std::min(wait, (deadline - now) / 2);
-  for (bool is_in_time = true; is_enabled_ && lane_->quic->connected_address(node);) {
+  for (bool is_in_time = true; is_enabled() && lane_->quic->connected_address(node);) {
     note_broken_streams(node, peer);
     if (auto stream = take_idle(peer)) co_return std::move(stream);
     if (!is_in_time || peer.failure_count > 0) break;
@@ -68,9 +67,9 @@ std::unique_ptr<Stream> TcpPool::take_idle(Peer& peer) {
 
 void TcpPool::dial(NodeId node, Peer& peer) {
   const auto remote = lane_->quic->connected_address(node);
-  if (!remote || peer.dialling_count >= kDiallingPerPeerMax ||
+  if (!protocol_ || !remote || peer.dialling_count >= kDiallingPerPeerMax ||
       peer.connections.size() >= lane_->options.dialled_per_peer_max ||
-      connection_count_ >= lane_->options.dialled_max)
+      lane_->dialled_count >= lane_->options.dialled_max)
     return;
   auto socket = connect_tcp(lane_->io, lane_->quic->local_address(), *remote);
   if (!socket) {
@@ -78,9 +77,9 @@ void TcpPool::dial(NodeId node, Peer& peer) {
     return;
   }
   peer.connections.push_back(
-      std::make_shared<TcpConnection>(lane_, *std::move(socket), TlsChannel::Side::client));
+      std::make_shared<TcpConnection>(lane_, *std::move(socket), TcpSide::client, *protocol_));
   ++peer.dialling_count;
-  ++connection_count_;
+  ++lane_->dialled_count;
   tasks_.spawn(run(shared_from_this(), node, peer.connections.back()));
 }
 
@@ -95,7 +94,7 @@ Task<void> TcpPool::run(std::shared_ptr<TcpPool> self, NodeId node,
   } else {
     self->note_failure(node, peer, usable.error());
   }
-  while (usable && self->is_enabled_) {
+  while (usable && self->protocol_ == connection->peer().protocol) {
     peer.idle.push_back(connection);
     peer.changed.notify_one();
     const bool is_open = co_await connection->wait_for_release();
@@ -106,21 +105,22 @@ Task<void> TcpPool::run(std::shared_ptr<TcpPool> self, NodeId node,
   connection->close(unneeded());
   std::erase(peer.idle, connection);
   std::erase(peer.connections, connection);
-  --self->connection_count_;
+  --self->lane_->dialled_count;
   if (peer.dialling_count == 0) peer.changed.notify_all();
 }
 
 Task<Result<void>> TcpPool::establish(NodeId node, std::shared_ptr<TcpConnection> connection) {
   const Instant deadline = lane_->env.clock.now() + lane_->common.handshake_timeout;
   PREDA_CO_CHECK(co_await connection->handshake(deadline));
-  if (connection->peer().node != node)
+  if (connection->peer().holder.node != node)
     co_return make_tcp_failure("another node listens at the peer's address");
+  PREDA_CO_CHECK(connection->start());
   // In TLS 1.3 the client finishes first. Only READY shows that the server has admitted it.
   co_return co_await connection->recycle(deadline);
 }
 
 void TcpPool::note_success(NodeId node, Peer& peer) {
-  if (is_enabled_ && peer.failure_count >= kFailuresToReport)
+  if (is_enabled() && peer.failure_count >= kFailuresToReport)
     telemetry::log_info("resumed TCP for shard data", {{"peer", lane_->name_of(node)}});
   peer.failure_count = 0;
 }
@@ -128,10 +128,10 @@ void TcpPool::note_success(NodeId node, Peer& peer) {
 void TcpPool::note_failure(NodeId node, Peer& peer, const Error& reason) {
   const Instant now = lane_->env.clock.now();
   // Connections that fail together count once.
-  if (!is_enabled_ || (peer.failure_count > 0 && now < peer.retry_at)) return;
+  if (!is_enabled() || (peer.failure_count > 0 && now < peer.retry_at)) return;
   peer.retry_at =
       now + lane_->common.retry_after * (1U << std::min(peer.failure_count, kBackoffDoublingsMax));
-  peer.failure = reason.detail.substr(is_tcp_failure(reason) ? kTcpFailurePrefix.size() : 0);
+  peer.failure = argument_of(reason);
   peer.changed.notify_all();
   if (++peer.failure_count == kFailuresToReport)
     telemetry::log_warn("fell back to QUIC for shard data",
@@ -162,7 +162,7 @@ void TcpPool::maintain_peer(NodeId node, Peer& peer) {
     peer.idle.erase(peer.idle.begin());
   }
   const bool needs_probe = peer.connections.empty() || peer.failure_count > 0;
-  if (is_enabled_ && needs_probe && peer.dialling_count == 0 && now >= peer.retry_at)
+  if (is_enabled() && needs_probe && peer.dialling_count == 0 && now >= peer.retry_at)
     dial(node, peer);
 }
 
@@ -184,7 +184,7 @@ void TcpPool::close_idle(Peer& peer) {
 }
 
 void TcpPool::close(const Error& reason) {
-  set_enabled(false);
+  set_protocol(std::nullopt);
   for (auto& [node, peer] : peers_) {
     for (const auto& connection : peer.connections) connection->close(reason);
   }

@@ -2,6 +2,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,9 +19,10 @@ class TcpPool : public std::enable_shared_from_this<TcpPool> {
       : lane_(std::move(lane)), tasks_(lane_->env.executor, lane_->env.clock) {}
 
   void add_peer(NodeId node) { peers_.try_emplace(node, lane_->env.clock); }
-  // Disabling closes idle connections now, and the others when their streams end.
-  void set_enabled(bool is_enabled);
-  bool is_enabled() const { return is_enabled_; }
+  // None disables the pool. A change closes idle connections now, and the others when their
+  // streams end.
+  void set_protocol(std::optional<TcpProtocol> protocol);
+  bool is_enabled() const { return protocol_.has_value(); }
   // Null if the caller must use QUIC. Waits briefly for a connection, unless the last one failed.
   Task<std::unique_ptr<Stream>> open(NodeId node, Instant deadline);
   // Closes stalled, revoked and surplus connections, and keeps one to every reachable peer.
@@ -29,7 +31,6 @@ class TcpPool : public std::enable_shared_from_this<TcpPool> {
 
   // The peers that repeatedly failed on TCP, with the reason.
   std::map<NodeId, std::string> fallbacks() const;
-  std::size_t connection_count() const { return connection_count_; }
   std::uint64_t stream_count() const { return stream_count_; }
 
  private:
@@ -59,9 +60,8 @@ class TcpPool : public std::enable_shared_from_this<TcpPool> {
   static void close_idle(Peer& peer);
 
   std::shared_ptr<TcpLane> lane_;
-  bool is_enabled_ = false;
+  std::optional<TcpProtocol> protocol_;
   std::map<NodeId, Peer> peers_;  // never erased: coroutines refer to the entries
-  std::size_t connection_count_ = 0;
   std::uint64_t stream_count_ = 0;
   TaskGroup tasks_;
 };

@@ -117,6 +117,18 @@ Result<TcpSocket> connect_tcp(boost::asio::io_context& io, const SocketAddress& 
   return socket;
 }
 
+Result<TcpSocket> move_tcp(TcpSocket socket, boost::asio::io_context& io) {
+  boost::system::error_code error;
+  const auto protocol = socket.local_endpoint(error).protocol();
+  const int fd = error ? -1 : socket.release(error);
+  if (error) return make_tcp_failure(error.message());
+  TcpSocket moved{io};
+  moved.assign(protocol, fd, error);
+  if (!error) return moved;
+  ::close(fd);
+  return make_tcp_failure(error.message());
+}
+
 bool is_bbr_available() {
   const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (fd < 0) return false;

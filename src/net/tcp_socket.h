@@ -17,6 +17,8 @@ Result<TcpSocket> accept_tcp(TcpAcceptor& acceptor, SocketAddress& remote);
 // Starts to connect from the IP address of `local`. The first send or receive reports a failure.
 Result<TcpSocket> connect_tcp(boost::asio::io_context& io, const SocketAddress& local,
                               const SocketAddress& remote);
+// Registers the socket with another event loop.
+Result<TcpSocket> move_tcp(TcpSocket socket, boost::asio::io_context& io);
 
 bool is_bbr_available();
 

@@ -4,6 +4,9 @@
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
 
+#include <algorithm>
+#include <array>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -12,22 +15,32 @@
 namespace predastore::net {
 namespace {
 
-// In the wire format of ALPN: a length, then the name.
-constexpr std::string_view kLaneProtocols = "\x11predastore/1-bulk";
-static_assert(kLaneProtocols.size() == 1 + 0x11);
+// Indexed by TcpProtocol.
+constexpr std::array<std::string_view, 3> kProtocolNames{"predastore/1-bulk", "predastore/1-shard",
+                                                         "predastore/1-shard-unencrypted"};
 
-const unsigned char* lane_protocols() {
-  return reinterpret_cast<const unsigned char*>(kLaneProtocols.data());
+// The session's application data points to the name that it was created with.
+std::optional<TcpProtocol> allowed_protocol(const SSL* ssl, const unsigned char* name,
+                                            std::size_t size_bytes) {
+  const auto* const found =
+      std::ranges::find(kProtocolNames, as_text(std::as_bytes(std::span{name, size_bytes})));
+  if (found == kProtocolNames.end()) return std::nullopt;
+  const auto protocol = static_cast<TcpProtocol>(found - kProtocolNames.begin());
+  if (found == SSL_get_ex_data(ssl, 0)) return protocol;
+  if (SSL_is_server(ssl) == 1 && protocol != TcpProtocol::unencrypted) return protocol;
+  return std::nullopt;
 }
 
-int select_lane_protocol(SSL* /*ssl*/, const unsigned char** selected, unsigned char* selected_size,
+// Each offered name follows its length. OpenSSL has validated the list.
+int select_lane_protocol(SSL* ssl, const unsigned char** selected, unsigned char* selected_size,
                          const unsigned char* offered, unsigned offered_size, void* /*argument*/) {
-  unsigned char* match = nullptr;
-  if (SSL_select_next_proto(&match, selected_size, lane_protocols(), kLaneProtocols.size(), offered,
-                            offered_size) != OPENSSL_NPN_NEGOTIATED)
-    return SSL_TLSEXT_ERR_ALERT_FATAL;
-  *selected = match;
-  return SSL_TLSEXT_ERR_OK;
+  for (unsigned at = 0; at < offered_size; at += 1U + offered[at]) {
+    if (!allowed_protocol(ssl, offered + at + 1, offered[at])) continue;
+    *selected = offered + at + 1;
+    *selected_size = offered[at];
+    return SSL_TLSEXT_ERR_OK;
+  }
+  return SSL_TLSEXT_ERR_ALERT_FATAL;
 }
 
 std::unique_ptr<BIO, decltype(&BIO_free)> open_pem(const std::string& pem) {
@@ -71,8 +84,7 @@ Result<SslContext> make_lane_context(const std::string& ca_pem,
   SSL_CTX* const raw = context.get();
   if (raw == nullptr || SSL_CTX_set_min_proto_version(raw, TLS1_3_VERSION) != 1 ||
       SSL_CTX_set_ciphersuites(raw, "TLS_AES_128_GCM_SHA256") != 1 ||
-      SSL_CTX_set1_groups_list(raw, "X25519:P-256") != 1 || SSL_CTX_set_num_tickets(raw, 0) != 1 ||
-      SSL_CTX_set_alpn_protos(raw, lane_protocols(), kLaneProtocols.size()) != 0)
+      SSL_CTX_set1_groups_list(raw, "X25519:P-256") != 1 || SSL_CTX_set_num_tickets(raw, 0) != 1)
     return setup_error("failed to configure TLS");
   SSL_CTX_set_alpn_select_cb(raw, select_lane_protocol, nullptr);
   SSL_CTX_set_session_cache_mode(raw, SSL_SESS_CACHE_OFF);
@@ -85,11 +97,32 @@ Result<SslContext> make_lane_context(const std::string& ca_pem,
   return context;
 }
 
-Result<crypto::Holder> authenticated_node(const SSL* ssl) {
-  const unsigned char* protocol = nullptr;
-  unsigned protocol_size = 0;
-  SSL_get0_alpn_selected(ssl, &protocol, &protocol_size);
-  if (as_text(std::as_bytes(std::span{protocol, protocol_size})) != kLaneProtocols.substr(1))
+SslSession make_lane_session(SSL_CTX* context, TcpSide side, TcpProtocol protocol) {
+  SslSession session{SSL_new(context), SSL_free};
+  PREDA_ASSERT(session != nullptr);
+  const std::string_view& name = kProtocolNames.at(static_cast<std::size_t>(protocol));
+  SSL_set_ex_data(session.get(), 0, const_cast<std::string_view*>(&name));
+  if (side == TcpSide::server) {
+    SSL_set_accept_state(session.get());
+    return session;
+  }
+  SSL_set_connect_state(session.get());
+  std::string offer(1, static_cast<char>(name.size()));
+  offer += name;
+  const int failure =
+      SSL_set_alpn_protos(session.get(), reinterpret_cast<const unsigned char*>(offer.data()),
+                          static_cast<unsigned>(offer.size()));
+  PREDA_ASSERT(failure == 0);
+  return session;
+}
+
+Result<TcpPeer> authenticated_node(const SSL* ssl) {
+  const unsigned char* name = nullptr;
+  unsigned name_size = 0;
+  SSL_get0_alpn_selected(ssl, &name, &name_size);
+  // Older OpenSSL releases let a server select a protocol that the client has not offered.
+  const std::optional<TcpProtocol> protocol = allowed_protocol(ssl, name, name_size);
+  if (!protocol)
     return make_error(ErrorCode::Unauthorized, "the peer does not speak the cluster protocol");
   const X509* const certificate = SSL_get0_peer_certificate(ssl);
   const int size = certificate == nullptr ? 0 : i2d_X509(certificate, nullptr);
@@ -100,7 +133,7 @@ Result<crypto::Holder> authenticated_node(const SSL* ssl) {
   auto holder = crypto::holder_of_der(std::as_bytes(std::span{der}));
   if (!holder || holder->role != crypto::Role::node)
     return make_error(ErrorCode::Unauthorized, "the peer's certificate is not a node certificate");
-  return holder;
+  return TcpPeer{*std::move(holder), *protocol};
 }
 
 std::string take_tls_error() {

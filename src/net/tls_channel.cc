@@ -3,10 +3,7 @@
 #include <openssl/ssl.h>
 
 #include <algorithm>
-#include <boost/asio/post.hpp>
-#include <cerrno>
 #include <cstring>
-#include <system_error>
 
 #include "net/tcp_failure.h"
 #include "net/tcp_frames.h"
@@ -14,9 +11,10 @@
 namespace predastore::net {
 namespace {
 
-constexpr std::size_t kQueueBytes = std::size_t{256} * 1024;
+constexpr std::size_t kInputBytes = std::size_t{256} * 1024;
+constexpr std::size_t kOutputBytes = std::size_t{448} * 1024;
 // The rest of the output queue is for record overhead, frame headers and alerts.
-constexpr std::size_t kBatchBytes = kFrameDataMaxBytes + 8192;
+constexpr std::size_t kBatchBytes = 2 * kFrameDataMaxBytes + 8192;
 // A smaller write is copied, which is cheaper than a separate record.
 constexpr std::size_t kStagedMaxBytes = 2048;
 // The three and five encrypted handshake records are padded beyond a jumbo frame, so that a path
@@ -24,28 +22,16 @@ constexpr std::size_t kStagedMaxBytes = 2048;
 constexpr std::size_t kClientPaddingBytes = 3072;
 constexpr std::size_t kServerPaddingBytes = 2048;
 
-Error errno_failure() { return make_tcp_failure(std::system_category().message(errno)); }
-
 }  // namespace
 
-TlsChannel::TlsChannel(Clock& clock, TcpSocket socket, SSL_CTX* context, Side side,
+TlsChannel::TlsChannel(Clock& clock, TcpSocket connected, SslSession session,
                        std::shared_ptr<BufferPool> buffers, std::uint64_t key_update_bytes)
-    : socket_(std::move(socket)),
+    : TcpChannel(clock, std::move(connected)),
       buffers_(std::move(buffers)),
-      ssl_(SSL_new(context), SSL_free),
-      key_update_bytes_(key_update_bytes),
-      readable_(clock),
-      sent_(clock) {
-  PREDA_ASSERT(ssl_ != nullptr);
+      ssl_(std::move(session)),
+      key_update_bytes_(key_update_bytes) {
   BIO* const bio = make_bio(this);
   SSL_set_bio(ssl_.get(), bio, bio);
-  if (side == Side::client) {
-    SSL_set_connect_state(ssl_.get());
-    SSL_set_block_padding(ssl_.get(), kClientPaddingBytes);
-  } else {
-    SSL_set_accept_state(ssl_.get());
-    SSL_set_block_padding(ssl_.get(), kServerPaddingBytes);
-  }
 }
 
 // OpenSSL's own read-ahead is no alternative: it moves all buffered bytes after every record.
@@ -78,25 +64,37 @@ BIO* TlsChannel::make_bio(TlsChannel* channel) {
   return bio;
 }
 
-Task<Result<crypto::Holder>> TlsChannel::handshake(Instant deadline) {
+Task<Result<TcpPeer>> TlsChannel::handshake(Instant deadline) {
+  const bool is_server = SSL_is_server(ssl_.get()) == 1;
+  SSL_set_block_padding(ssl_.get(), is_server ? kServerPaddingBytes : kClientPaddingBytes);
   while (is_open()) {
     is_starved_ = false;
     const bool is_done = SSL_do_handshake(ssl_.get()) == 1;
     if (!is_done && !is_starved_) co_return fail_tls();
     flush();
-    if (write_error_) co_return *write_error_;
-    if (is_done) {
+    if (write_error()) co_return *write_error();
+    if (is_done && !has_unsent()) {
       SSL_set_block_padding(ssl_.get(), 0);
       co_return authenticated_node(ssl_.get());
     }
-    const bool is_in_time = co_await wait_readable(deadline);
+    Task<bool> progress = is_done ? wait_sent(deadline) : wait_readable(deadline);
+    const bool is_in_time = co_await std::move(progress);
     if (!is_in_time) co_return make_tcp_failure("timed out connecting");
   }
-  co_return *close_reason_;
+  co_return *close_reason();
+}
+
+Result<TlsChannel::Detached> TlsChannel::detach() {
+  if (input_.end > 0) return make_tcp_failure("the peer sent data before the connection was ready");
+  boost::system::error_code ignored;
+  socket().cancel(ignored);
+  Detached detached{std::move(socket()), std::move(ssl_)};
+  close(make_tcp_failure("the connection was handed over"));
+  return detached;
 }
 
 Result<std::size_t> TlsChannel::read_some(MutableByteSpan into) {
-  if (close_reason_) return *close_reason_;
+  if (close_reason()) return *close_reason();
   std::size_t count = 0;
   is_starved_ = false;
   if (SSL_read_ex(ssl_.get(), into.data(), into.size(), &count) == 1) return count;
@@ -112,7 +110,7 @@ Error TlsChannel::fail_tls() {
 }
 
 std::size_t TlsChannel::pull_ciphertext(MutableByteSpan into) {
-  if (input_.end == 0) receive();
+  if (input_.end == 0) fill_input();
   const std::size_t count = std::min(into.size(), input_.end - input_.begin);
   if (count > 0) std::memcpy(into.data(), input_.memory.data() + input_.begin, count);
   input_.begin += count;
@@ -120,31 +118,15 @@ std::size_t TlsChannel::pull_ciphertext(MutableByteSpan into) {
   return count;
 }
 
-void TlsChannel::receive() {
-  input_.memory = buffers_->take(kQueueBytes);
-  const ssize_t count =
-      ::recv(socket_.native_handle(), input_.memory.data(), kQueueBytes, MSG_DONTWAIT);
-  if (count > 0) {
-    input_.end = static_cast<std::size_t>(count);
-  } else if (count == 0) {
-    receive_error_ = make_tcp_failure("the peer closed the connection");
-  } else if (errno == EAGAIN || errno == EINTR) {
-    is_starved_ = true;
+void TlsChannel::fill_input() {
+  input_.memory = buffers_->take(kInputBytes);
+  const Result<std::size_t> count = receive(input_.memory.bytes(), {});
+  if (count) {
+    input_.end = *count;
+    is_starved_ = *count == 0;
   } else {
-    receive_error_ = errno_failure();
+    receive_error_ = count.error();
   }
-}
-
-Task<bool> TlsChannel::wait_readable(Instant deadline) {
-  if (is_open() && !std::exchange(is_read_armed_, true)) {
-    socket_.async_wait(TcpSocket::wait_read, [weak = weak_from_this()](boost::system::error_code) {
-      const auto self = weak.lock();
-      if (!self) return;
-      self->is_read_armed_ = false;
-      self->readable_.notify_all();
-    });
-  }
-  return readable_.wait_until(deadline);
 }
 
 bool TlsChannel::has_room(std::size_t size_bytes) const {
@@ -152,7 +134,7 @@ bool TlsChannel::has_room(std::size_t size_bytes) const {
 }
 
 void TlsChannel::write(ByteSpan bytes) {
-  if (write_error_) return;
+  if (write_error()) return;
   if (staged_.size() + bytes.size() > kStagedMaxBytes) encrypt_staged();
   if (bytes.size() > kStagedMaxBytes) {
     encrypt(bytes);
@@ -162,27 +144,13 @@ void TlsChannel::write(ByteSpan bytes) {
   post_flush();
 }
 
-void TlsChannel::post_flush() {
-  if (std::exchange(is_flush_posted_, true)) return;
-  boost::asio::post(socket_.get_executor(), [weak = weak_from_this()] {
-    const auto self = weak.lock();
-    if (!self) return;
-    self->is_flush_posted_ = false;
-    if (std::exchange(self->is_flush_postponed_, false)) {
-      self->post_flush();
-    } else {
-      self->flush();
-    }
-  });
-}
-
 void TlsChannel::encrypt_staged() {
   if (!staged_.empty()) encrypt(as_bytes(staged_));
   staged_.clear();
 }
 
 void TlsChannel::encrypt(ByteSpan bytes) {
-  if (write_error_) return;
+  if (write_error()) return;
   // RFC 8446, section 5.5, limits the use of one AES-GCM key. OpenSSL does not enforce that.
   key_used_bytes_ += bytes.size();
   bool is_ok = true;
@@ -196,8 +164,8 @@ void TlsChannel::encrypt(ByteSpan bytes) {
 }
 
 bool TlsChannel::push_ciphertext(ByteSpan bytes) {
-  if (bytes.size() > kQueueBytes - output_.end) return false;
-  if (output_.end == 0) output_.memory = buffers_->take(kQueueBytes);
+  if (bytes.size() > kOutputBytes - output_.end) return false;
+  if (output_.end == 0) output_.memory = buffers_->take(kOutputBytes);
   std::memcpy(output_.memory.data() + output_.end, bytes.data(), bytes.size());
   output_.end += bytes.size();
   return true;
@@ -205,52 +173,18 @@ bool TlsChannel::push_ciphertext(ByteSpan bytes) {
 
 void TlsChannel::flush() {
   encrypt_staged();
-  if (write_error_ || is_write_armed_ || output_.end == 0) return;
-  const ssize_t count = ::send(socket_.native_handle(), output_.memory.data() + output_.begin,
-                               output_.end - output_.begin, MSG_DONTWAIT | MSG_NOSIGNAL);
-  if (count < 0 && errno != EAGAIN && errno != EINTR) {
-    fail_write(errno_failure());
-    return;
-  }
-  if (count > 0) output_.begin += static_cast<std::size_t>(count);
-  if (output_.begin < output_.end) {
-    flush_when_writable();
-    return;
-  }
+  if (!can_send() || output_.end == 0) return;
+  iovec unsent{output_.memory.data() + output_.begin, output_.end - output_.begin};
+  const std::size_t count = send({&unsent, 1});
+  output_.begin += count;
+  if (output_.begin < output_.end) return;
   output_ = {};
-  sent_.notify_all();
+  wake_writers();
 }
 
-void TlsChannel::flush_when_writable() {
-  is_write_armed_ = true;
-  socket_.async_wait(TcpSocket::wait_write, [weak = weak_from_this()](boost::system::error_code) {
-    const auto self = weak.lock();
-    if (!self) return;
-    self->is_write_armed_ = false;
-    self->flush();
-  });
-}
-
-void TlsChannel::fail_write(const Error& reason) {
-  if (!write_error_) write_error_ = reason;
+void TlsChannel::discard_unsent() {
   output_ = {};
   staged_.clear();
-  sent_.notify_all();
-  readable_.notify_all();
-}
-
-void TlsChannel::close(const Error& reason) {
-  if (close_reason_) return;
-  close_reason_ = reason;
-  input_ = {};
-  fail_write(reason);
-  boost::system::error_code ignored;
-  socket_.close(ignored);
-}
-
-void TlsChannel::abort(const Error& reason) {
-  if (is_open()) abort_tcp(socket_);
-  close(reason);
 }
 
 }  // namespace predastore::net
