@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "cluster/health/may_fail.h"
 #include "cluster/health/repair_outlook.h"
+#include "model/bulk_transport.h"
 
 namespace predastore::admin {
 namespace {
@@ -49,8 +50,9 @@ api::Upkeep upkeep_status(const repair::UpkeepStatus& upkeep) {
 }
 
 std::string_view bulk_transport(const cluster::LaneStatus& lane) {
-  if (!lane.is_tcp_enabled) return cluster::kBulkOverQuic;
-  return lane.problem.empty() && lane.fallback_count == 0 ? cluster::kBulkOverTcp : "mixed";
+  if (!lane.is_tcp_enabled) return kBulkOverQuic;
+  if (!lane.problem.empty() || lane.fallback_count > 0) return "mixed";
+  return lane.is_unencrypted ? kBulkOverUnencryptedTcp : kBulkOverTcp;
 }
 
 // A drive's capacity includes the free space of its file system, which other drives may share.
@@ -124,6 +126,8 @@ api::NodeStatus node_status(const cluster::NodeReport& node, const cluster::Clus
   for (const shard::DriveInfo& drive : node.drives) body.drives.push_back(drive_status(drive));
   if (node.is_up) body.upkeep = upkeep_status(node.upkeep);
   if (node.is_up) body.bulk_transport = bulk_transport(node.lane);
+  if (node.lane.is_unencrypted) body.bulk_unencrypted = true;
+  if (node.lane.quic_loss_permille > 0) body.quic_loss_permille = node.lane.quic_loss_permille;
   if (!node.is_up) body.problem = node.problem;
   if (cluster::is_in_maintenance(report, node.id)) body.maintenance = true;
   if (const repair::Outage* outage = cluster::outage_of(report, node))

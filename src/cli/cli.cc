@@ -41,6 +41,7 @@
 #include "cli/kms/kms_commands.h"
 #include "cli/server/server_commands.h"
 #include "cli/terminal.h"
+#include "model/bulk_transport.h"
 
 namespace predastore::cli {
 
@@ -244,6 +245,14 @@ void add_bucket(CLI::App& root, Parsed& parsed) {
       "    predastore bucket set photos --rs 3+2 && predastore rs migrate photos");
 }
 
+void add_bulk_transport_option(CLI::App& app, std::string& transport) {
+  app.add_option("--bulk-transport", transport,
+                 "Transfer shard data between nodes over QUIC (default), or with less CPU over "
+                 "TCP with TLS, on the cluster port. With tcp-unencrypted, " +
+                     std::string{kUnencryptedLaneRisk})
+      ->check(CLI::IsMember({"quic", "tcp", "tcp-unencrypted"}));
+}
+
 void add_cluster_init(CLI::App& cluster, Parsed& parsed) {
   CLI::App* app =
       cluster.add_subcommand("init", "Create a cluster with this machine as its first node");
@@ -254,6 +263,7 @@ void add_cluster_init(CLI::App& cluster, Parsed& parsed) {
       "--rs", parsed.init.rs,
       "Pass 1+0 to disable redundancy (default: the scheme grows with the cluster, to 2+1 with "
       "three nodes, and for new buckets to 3+2 with six)");
+  add_bulk_transport_option(*app, node.bulk_transport);
   node.directory = kInstalledDirectory;
   app->add_option("--dir", node.directory,
                   "Store the node's files here. With the default, data is stored in "
@@ -329,11 +339,7 @@ void add_cluster(CLI::App& root, Parsed& parsed) {
   set->add_option("--drive-speed", parsed.options.drive_speed,
                   "Specify the bytes per second of one drive, such as 2GiB. Repair and rebalance "
                   "each use a fifth of it while clients are active (default: 200 MB)");
-  set->add_option(
-         "--bulk-transport", parsed.options.bulk_transport,
-         "Transfer shard data between nodes over QUIC (default), or over TLS on TCP, which "
-         "needs less CPU. TCP uses the cluster port number and falls back to QUIC")
-      ->check(CLI::IsMember({"quic", "tcp"}));
+  add_bulk_transport_option(*set, parsed.options.bulk_transport);
   add_options_command(*cluster, parsed, "reconcile",
                       "Compare every node's drives with the metadata, in the background",
                       cluster_options);

@@ -12,6 +12,7 @@
 #include "cli/commands.h"
 #include "cli/exit_codes.h"
 #include "cli/terminal.h"
+#include "model/bulk_transport.h"
 #include "model/feature_level.h"
 #include "s3/names.h"
 
@@ -184,6 +185,8 @@ int cluster_options(const OptionsCommand& command) {
                "note: the feature level stays at {} until every node supports a higher one. "
                "`predastore status` shows which nodes need an upgrade\n",
                reply.body.feature_level);
+  if (reply.exit_code == kExitOk && command.bulk_transport == kBulkOverUnencryptedTcp)
+    fmt::print(stderr, "warning: with tcp-unencrypted, {}\n", kUnencryptedLaneRisk);
   if (reply.body.encryption && reply.body.compression != "none" &&
       (request.encryption.has_value() || request.compression))
     fmt::print(stderr, "note: encrypted objects are not compressed\n");

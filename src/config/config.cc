@@ -12,6 +12,7 @@
 #include "audit/audit_sink.h"
 #include "config/config_reader.h"
 #include "config/console_config.h"
+#include "model/bulk_transport.h"
 #include "model/limits.h"
 #include "model/rs_scheme.h"
 #include "ring/ring.h"
@@ -84,11 +85,17 @@ class Checker : private ConfigReader {
   }
 
   void read_identity(const toml::table& root) {
-    const toml::table& cluster = required(root, "cluster", {"id", "ca", "certificate", "key"});
+    const toml::table& cluster =
+        required(root, "cluster", {"id", "ca", "certificate", "key", "initial_bulk_transport"});
     if (const auto id = hex<16>(cluster, "cluster", "id")) config_.cluster_id.bytes = *id;
     path(cluster, "cluster", "ca", config_.ca_file);
     path(cluster, "cluster", "certificate", config_.certificate_file);
     path(cluster, "cluster", "key", config_.key_file);
+    const auto transport = text(cluster, "cluster", "initial_bulk_transport", false);
+    config_.initial_bulk_transport = transport.value_or("");
+    if (transport && !is_bulk_transport(*transport))
+      problem(cluster.get("initial_bulk_transport")->source(),
+              "cluster.initial_bulk_transport must be quic, tcp or tcp-unencrypted");
     const toml::table& node = required(root, "node", {"id", "name"});
     config_.node_id = node_id(node, "node");
     config_.node_name = text(node, "node", "name", true).value_or("");

@@ -126,7 +126,8 @@ struct StartupOptions {
   std::vector<access::policy::IpRange> s3_trusted_proxies{};
   ConsoleOptions console{};  // the address "off" disables the console
   std::optional<bool> encrypts_by_default{};
-  kms::VaultOptions vault{};  // with an address, it replaces the section of the file
+  std::string bulk_transport{};  // unless empty, it replaces the cluster's setting
+  kms::VaultOptions vault{};     // with an address, it replaces the section of the file
   MinioStartup minio{};
 };
 
@@ -140,6 +141,7 @@ struct Config {
   std::string ca_file;
   std::string certificate_file;
   std::string key_file;
+  std::string initial_bulk_transport;  // applies unless the cluster has the setting
   NodeId node_id;
   std::string node_name;
   std::string s3_address;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "meta/settings.h"
+#include "model/bulk_transport.h"
 #include "telemetry/log.h"
 
 namespace predastore::node {
@@ -15,7 +16,7 @@ constexpr Duration kSettingTimeout = 5s;
 Task<Result<void>> BulkTransportSetting::run_once() {
   const Instant deadline = timeouts_.now() + kSettingTimeout;
   PREDA_CO_TRY(const auto value, co_await meta::settings::kBulkTransport.get(meta_, deadline));
-  const bool is_tcp = value == cluster::kBulkOverTcp;
+  const bool is_tcp = value == kBulkOverTcp;
   if (is_stopping() || is_tcp == is_tcp_) co_return Result<void>{};
   is_tcp_ = is_tcp;
   apply_(is_tcp);

@@ -97,6 +97,10 @@ class Chart(unittest.TestCase):
         self.assertEqual(variables(disabled)["PREDASTORE_CONSOLE_LISTEN"], "off")
         self.assertNotIn("Service-console", disabled)
 
+    def test_the_bulk_transport_is_set_only_on_request(self):
+        self.assertNotIn("PREDASTORE_BULK_TRANSPORT", variables(render()))
+        self.assertEqual(variables(render(bulkTransport="tcp"))["PREDASTORE_BULK_TRANSPORT"], "tcp")
+
     def test_encryption_uses_the_volumes_or_a_keyring_secret(self):
         self.assertNotIn("PREDASTORE_ENCRYPTION", variables(render()))
         on_volumes = variables(render(encryption={"enabled": True}))

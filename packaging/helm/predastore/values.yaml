@@ -28,6 +28,10 @@ region: us-east-1
 domains: []  # BUCKET.DOMAIN addresses a bucket
 # The text of a TOML file that each node applies when it starts (PREDASTORE_APPLY).
 apply: ""
+# The transport of shard data between pods: quic, tcp (faster) or tcp-unencrypted (fastest, but
+# anyone on the network path can read, forge and overwrite object data). Empty keeps the cluster's
+# setting, which is quic at first. See docs/guides/capacity.md.
+bulkTransport: ""
 
 # See docs/guides/encryption.md.
 encryption:

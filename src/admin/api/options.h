@@ -77,8 +77,9 @@ struct Cluster {
   // How long a node is down before its shards are rebuilt on other nodes; 0 is never.
   std::uint32_t rebuild_after_seconds = 0;
   std::uint64_t drive_bytes_per_second = 0;  // The speed that repair and rebalance assume.
-  std::string bulk_transport{};              // One of: quic, tcp. For shard data between nodes.
-  bool encryption = false;                   // Whether new objects are encrypted in all buckets.
+  // One of: quic, tcp, tcp-unencrypted. For shard data between nodes.
+  std::string bulk_transport{};
+  bool encryption = false;  // Whether new objects are encrypted in all buckets.
   // One of: protect, allow, reject. What a write does if only K nodes can store it.
   std::string degraded_writes{};
   bool minio_profile = false;  // Whether S3 requests follow MinIO's rules. Includes minio_clients.
@@ -104,7 +105,9 @@ struct SetCluster {
   std::optional<bool> minio_clients{};
   std::optional<std::uint32_t> rebuild_after_seconds{};   // 0 is never. From feature level 8.
   std::optional<std::uint64_t> drive_bytes_per_second{};  // At least 1 MiB. From feature level 8.
-  std::optional<std::string> bulk_transport{};   // One of: quic, tcp. From feature level 9.
+  // One of: quic, tcp, tcp-unencrypted. `tcp` requires feature level 9. `tcp-unencrypted` requires
+  // level 15, and lets anyone on the network path read, forge and overwrite object data.
+  std::optional<std::string> bulk_transport{};
   std::optional<bool> encryption{};              // Requires a master key. From feature level 10.
   std::optional<std::string> degraded_writes{};  // One of: protect, allow, reject.
   std::optional<bool> minio_profile{};           // From feature level 14.

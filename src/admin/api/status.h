@@ -67,19 +67,23 @@ struct NodeStatus {
   // incomplete, rebuilt. Whether the shards of a node that is down are rebuilt on other nodes.
   std::optional<std::string> rebuild_state{};
   std::optional<std::uint64_t> rebuild_in_seconds{};  // While `rebuild_state` is `waiting`.
-  // One of: quic, tcp, mixed. How the node transfers shard data; `mixed`: TCP is enabled, but some
-  // traffic falls back to QUIC. Absent while the node is down.
+  // One of: quic, tcp, tcp-unencrypted, mixed. How the node transfers shard data; `mixed`: TCP is
+  // enabled, but some traffic falls back to QUIC. Absent while the node is down.
   std::optional<std::string> bulk_transport{};
   std::optional<std::string> zone{};  // Absent if the node has none.
   // One of: active, draining, spare. `spare`: the node is not in the ring, such as before it joins.
   std::optional<std::string> membership{};
+  // Present if the node transfers shard data without encryption, also while it is `mixed`.
+  std::optional<bool> bulk_unencrypted{};
+  // The share of recent QUIC packets that the node retransmitted. Absent below 5.
+  std::optional<std::uint32_t> quic_loss_permille{};
 };
 BOOST_DESCRIBE_STRUCT(NodeStatus, (),
                       (id, name, state, unused, drive_ok, clock_ahead_ms, voter, leader,
                        cluster_address, s3_address, admin_address, version, capacity_bytes,
                        used_bytes, damage_count, applied_index, drives, upkeep, problem,
                        voter_failure, clone, maintenance, rebuild_state, rebuild_in_seconds,
-                       bulk_transport, zone, membership))
+                       bulk_transport, zone, membership, bulk_unencrypted, quic_loss_permille))
 
 struct Upgrade {
   std::optional<std::uint32_t> next_level{};   // A higher level that all nodes support.

@@ -8,11 +8,11 @@
 #include "admin/access/requests.h"
 #include "admin/handlers/options.h"
 #include "base/text.h"
-#include "cluster/health/lane_status.h"
 #include "kms/key_manager.h"
 #include "meta/administration.h"
 #include "meta/service/upgrade.h"
 #include "meta/settings.h"
+#include "model/bulk_transport.h"
 #include "model/compression.h"
 #include "model/degraded_writes.h"
 #include "model/limits.h"
@@ -239,7 +239,7 @@ Task<Result<api::Cluster>> show_cluster(const Call& call) {
   if (state.feature_level >= feature::kNodeMaintenance)
     body.rebuild_after_seconds = repairs.rebuild_after_seconds;
   PREDA_CO_TRY(const auto transport, co_await kBulkTransport.get(call.meta, call.deadline()));
-  body.bulk_transport = transport.value_or(std::string{cluster::kBulkOverQuic});
+  body.bulk_transport = transport.value_or(std::string{kBulkOverQuic});
   PREDA_CO_TRY(const auto encrypts, co_await kEncryptsByDefault.get(call.meta, call.deadline()));
   body.encryption = encrypts == 1;
   PREDA_CO_TRY(const auto policy, co_await kDegradedWrites.get(call.meta, call.deadline()));
@@ -296,15 +296,15 @@ Task<Result<void>> set_repair_options(const Call& call, const api::SetCluster& r
   co_return Result<void>{};
 }
 
+// `quic` is stored too, so that a node's initial value cannot replace it.
 Task<Result<void>> set_bulk_transport(const Call& call, std::string transport) {
-  if (transport == cluster::kBulkOverQuic)
-    co_return co_await kBulkTransport.clear(call.meta, call.deadline());
-  PREDA_CO_TRY(const bool is_supported,
-               co_await call.meta.has_reached(feature::kTcpLane, call.deadline()));
+  const FeatureLevel level = level_of_bulk_transport(transport);
+  PREDA_CO_TRY(const bool is_supported, co_await call.meta.has_reached(level, call.deadline()));
   if (!is_supported)
     co_return make_error(ErrorCode::Conflict,
-                         "the TCP lane requires feature level 9; see `predastore cluster set "
-                         "--upgrade`");
+                         "the transport " + transport + " requires feature level " +
+                             std::to_string(static_cast<std::uint32_t>(level)) +
+                             "; see `predastore cluster set --upgrade`");
   co_return co_await kBulkTransport.put(call.meta, transport, call.deadline());
 }
 
@@ -348,8 +348,8 @@ Task<Result<api::Cluster>> change_cluster(const Call& call, api::SetCluster requ
   if (request.upgrade && !upgrade)
     co_return invalid_option("\"upgrade\" must be auto, now or hold");
   const auto& transport = request.bulk_transport;
-  if (transport && transport != cluster::kBulkOverQuic && transport != cluster::kBulkOverTcp)
-    co_return invalid_option("\"bulk_transport\" must be quic or tcp");
+  if (transport && !is_bulk_transport(*transport))
+    co_return invalid_option("\"bulk_transport\" must be quic, tcp or tcp-unencrypted");
 
   if (request.degraded_writes && !parse_degraded_writes(*request.degraded_writes))
     co_return invalid_option("\"degraded_writes\" must be protect, allow or reject");

@@ -14,6 +14,7 @@
 #include "cli/exit_codes.h"
 #include "cli/terminal.h"
 #include "env/host.h"
+#include "model/bulk_transport.h"
 #include "model/feature_level.h"
 
 namespace predastore::cli {
@@ -83,6 +84,16 @@ std::string advice_lines(const api::Status& all, const std::string& text,
   return advised.insert(lines).second ? lines : std::string{};
 }
 
+std::string packet_loss_hint(const api::Status& all) {
+  const auto loss = [](const api::NodeStatus& node) { return node.quic_loss_permille.value_or(0); };
+  const api::NodeStatus& worst = *std::ranges::max_element(all.nodes, {}, loss);
+  if (loss(worst) == 0) return {};
+  return fmt::format(
+      "  hint   node {} retransmits {:.1f}% of its packets. TCP is usually faster on lossy links:\n"
+      "         predastore cluster set --bulk-transport tcp\n",
+      worst.name, loss(worst) / 10.0);
+}
+
 // Empty for a single node, and for servers that do not report the transport.
 std::string transport_line(const api::Status& all) {
   const auto count = [&all](const char* transport) {
@@ -90,12 +101,17 @@ std::string transport_line(const api::Status& all) {
       return node.bulk_transport == transport;
     });
   };
-  const auto reporting = count("quic") + count("tcp") + count("mixed");
+  const auto over_tcp = count("tcp") + count("tcp-unencrypted");
+  const auto reporting = count("quic") + over_tcp + count("mixed");
   if (reporting == 0 || all.nodes.size() < 2) return {};
-  if (count("quic") == reporting) return "shards   transferred over QUIC\n";
-  if (count("tcp") == reporting) return "shards   transferred over TCP\n";
-  return fmt::format("shards   transferred over TCP; {} of {} nodes fall back to QUIC\n",
-                     reporting - count("tcp"), reporting);
+  if (count("quic") == reporting) return "shards   transferred over QUIC\n" + packet_loss_hint(all);
+  std::string lines = "shards   transferred over TCP";
+  if (over_tcp < reporting)
+    lines += fmt::format("; {} of {} nodes fall back to QUIC", reporting - over_tcp, reporting);
+  if (std::ranges::any_of(all.nodes,
+                          [](const auto& node) { return node.bulk_unencrypted == true; }))
+    lines += fmt::format("\n  risk   NOT ENCRYPTED: {}", kUnencryptedLaneRisk);
+  return lines + "\n";
 }
 
 std::string journal_line(const api::Status& all) {

@@ -18,6 +18,7 @@
 #include "config/console_config.h"
 #include "drives/new_drive.h"
 #include "env/host.h"
+#include "model/bulk_transport.h"
 #include "model/rs_scheme.h"
 
 namespace predastore::cli {
@@ -93,6 +94,7 @@ Result<node::RootKey> make_first_node(const FirstNode& wanted) {
   if (!wanted.more_drives.empty()) files.drives.push_back({wanted.data_dir + "/drives/0", {}});
   for (const std::string& drive : wanted.more_drives) files.drives.push_back({drive, {}});
   files.region = wanted.region;
+  files.initial_bulk_transport = wanted.bulk_transport;
   PREDA_TRY(const HostPort at, parse_host_port(files.node.cluster_address));
   const Founder founder{wanted.directory, at.host, std::move(files)};
   PREDA_TRY(node::RootKey key, write_new_cluster(wanted.directory, {founder}, wanted.cluster));
@@ -157,6 +159,8 @@ int cluster_init(const ClusterInitOptions& options) {
       wanted.name, check.config->s3_address, wanted.directory,
       client_environment(*check.config, *key));
   print_console_url(node::console_url_of(*check.config));
+  if (wanted.bulk_transport == kBulkOverUnencryptedTcp)
+    fmt::print(stderr, "warning: with tcp-unencrypted, {}\n", kUnencryptedLaneRisk);
   const auto started = start_node(config_file, options.is_started);
   if (!started) return fail(kExitFailed, started.error().detail);
   if (*started && !wait_until_it_leads(*check.config))

@@ -25,6 +25,7 @@ struct FirstNode {
   std::optional<KnownCluster> cluster;
   std::optional<NodeId> id;
   std::vector<std::string> expected_entries;  // names that `directory` may already contain
+  std::string bulk_transport{};               // empty: the default
 };
 
 // Makes certificates, keys and the configuration of the first node, into a directory that is not

@@ -43,14 +43,17 @@ std::string escaped(const std::string& path) {
 
 std::string config_text(const NodeFiles& files) {
   const node::NodeEntry& entry = files.node;
+  std::string transport;
+  if (!files.initial_bulk_transport.empty())
+    transport = fmt::format("initial_bulk_transport = \"{}\"\n", files.initial_bulk_transport);
   std::string text = fmt::format(
       "# Made by `predastore`. Paths are relative to this file.\n"
-      "[cluster]\nid = \"{}\"\nca = \"{}\"\ncertificate = \"node.pem\"\nkey = \"node.key\"\n\n"
+      "[cluster]\nid = \"{}\"\nca = \"{}\"\ncertificate = \"node.pem\"\nkey = \"node.key\"\n{}\n"
       "[node]\nid = \"{:016x}\"\nname = \"{}\"\n\n"
       "[listen]\ns3 = \"{}\"\ncluster = \"{}\"\nadmin = \"{}\"\nconsole = \"{}\"\n\n"
       "[storage]\ndata_dir = \"{}\"\n",
-      to_hex(files.cluster.span()), files.ca_pem ? "ca.pem" : "../ca.pem", entry.id.value(),
-      entry.name, entry.s3_address, entry.cluster_address, entry.admin_address,
+      to_hex(files.cluster.span()), files.ca_pem ? "ca.pem" : "../ca.pem", transport,
+      entry.id.value(), entry.name, entry.s3_address, entry.cluster_address, entry.admin_address,
       node::default_console_address(entry.s3_address), files.data_dir);
   if (files.drive_capacity_bytes > 0)
     text += fmt::format("drive_capacity_bytes = {}\n", files.drive_capacity_bytes);

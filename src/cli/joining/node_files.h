@@ -18,6 +18,7 @@ struct NodeFiles {
   RsConfig rs;
   bool is_rs_automatic = false;  // then the configuration does not name it
   std::string region;
+  std::string initial_bulk_transport{};
   std::string data_dir = "data";  // relative to the directory
   std::uint64_t drive_capacity_bytes = 0;
   std::string storage_settings;          // more lines of [storage]

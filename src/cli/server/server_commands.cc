@@ -92,6 +92,7 @@ void add_server_command(CLI::App& root, std::function<int()>* command) {
       "    PREDASTORE_ENCRYPTION                                    on or off, for all buckets\n"
       "    PREDASTORE_KEYRING                                       --keyring\n"
       "    PREDASTORE_PEERS, PREDASTORE_CLUSTER_SECRET              form a cluster\n"
+      "    PREDASTORE_BULK_TRANSPORT                                quic, tcp or tcp-unencrypted\n"
       "    PREDASTORE_CONSOLE_LISTEN, PREDASTORE_CONSOLE_URL        listen.console, console.url\n"
       "    PREDASTORE_METRICS_LISTEN                                serve /metrics over HTTP\n\n"
       "EXAMPLES\n"

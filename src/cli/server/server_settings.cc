@@ -20,6 +20,7 @@
 #include "cli/server/ranges.h"
 #include "drives/saved_files.h"
 #include "model/bucket_name.h"
+#include "model/bulk_transport.h"
 #include "shard/drives/drive_identity.h"
 
 namespace predastore::cli {
@@ -134,6 +135,10 @@ Result<node::StartupOptions> load_startup_options(const ServerFlags& flags, Vari
   PREDA_TRY(const NamedValue website, variables.load({"PREDASTORE_WEBSITE_LISTEN"}));
   PREDA_TRY(const auto website_at, parse_listen(website));
   if (website_at) startup.website_address = website_at->to_string();
+  PREDA_TRY(const NamedValue transport, variables.load({"PREDASTORE_BULK_TRANSPORT"}));
+  if (!transport.text.empty() && !is_bulk_transport(transport.text))
+    return transport.invalid("must be quic, tcp or tcp-unencrypted");
+  startup.bulk_transport = transport.text;
   PREDA_CHECK(load_audit_options(variables, startup));
   PREDA_CHECK(load_https_settings(variables, startup));
   PREDA_CHECK(load_encryption_settings(variables, startup));

@@ -2,15 +2,10 @@
 
 #include <cstdint>
 #include <string>
-#include <string_view>
 
 #include "model/ids.h"
 
 namespace predastore::cluster {
-
-// The values of the setting kBulkTransport. It is absent in most clusters, which means QUIC.
-inline constexpr std::string_view kBulkOverQuic = "quic";
-inline constexpr std::string_view kBulkOverTcp = "tcp";
 
 // How a node transfers shard data to and from other nodes.
 struct LaneStatus {
@@ -19,6 +14,8 @@ struct LaneStatus {
   std::uint32_t fallback_count = 0;  // peers that it reaches over QUIC because TCP fails
   NodeId fallback_peer;              // one of them
   std::string fallback_reason;
+  bool is_unencrypted = false;
+  std::uint32_t quic_loss_permille = 0;  // see net::LossMeter
 
   bool operator==(const LaneStatus&) const = default;
 };

@@ -192,6 +192,8 @@ void encode_lane(Encoder& out, const LaneStatus& lane) {
   out.string(std::string_view{lane.problem}.substr(0, kFailureMaxBytes));
   out.le(lane.fallback_count).le(lane.fallback_peer.value());
   out.string(std::string_view{lane.fallback_reason}.substr(0, kFailureMaxBytes));
+  if (lane.is_unencrypted || lane.quic_loss_permille > 0)
+    out.le(flag(lane.is_unencrypted)).le(lane.quic_loss_permille);
 }
 
 bool decode_lane(Decoder& in, LaneStatus& lane) {
@@ -200,6 +202,10 @@ bool decode_lane(Decoder& in, LaneStatus& lane) {
   lane.fallback_count = in.le<std::uint32_t>();
   lane.fallback_peer = NodeId{in.le<std::uint64_t>()};
   lane.fallback_reason = in.string();
+  if (in.ok() && !in.finished()) {
+    lane.is_unencrypted = in.le<std::uint8_t>() != 0;
+    lane.quic_loss_permille = in.le<std::uint32_t>();
+  }
   return lane.problem.size() <= kFailureMaxBytes && lane.fallback_reason.size() <= kFailureMaxBytes;
 }
 
@@ -247,7 +253,8 @@ std::string encode_node_status(const NodeStatus& status) {
   out.le(status.heal.reports_waiting);
   for (const shard::DriveInfo& info : status.drives) write_fields(out, leaving_fields(info));
   encode_activity(out, status);
-  if (status.lane.is_tcp_enabled) encode_lane(out, status.lane);
+  if (status.lane.is_tcp_enabled || status.lane.quic_loss_permille > 0)
+    encode_lane(out, status.lane);
   return std::move(out).take();
 }
 

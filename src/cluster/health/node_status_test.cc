@@ -68,6 +68,18 @@ TEST(NodeStatus, the_lane_is_reported_only_while_tcp_is_enabled) {
   EXPECT_EQ(decode_node_status(as_bytes(without)).value().lane, LaneStatus{});
 }
 
+TEST(NodeStatus, packet_loss_and_an_unencrypted_lane_extend_the_message) {
+  NodeStatus status = sample();
+  status.lane.is_tcp_enabled = true;
+  const std::string encrypted = encode_node_status(status);
+  status.lane.is_unencrypted = true;
+  EXPECT_TRUE(encode_node_status(status).starts_with(encrypted));
+  EXPECT_EQ(decode_node_status(as_bytes(encode_node_status(status))).value().lane, status.lane);
+  status.lane = {};
+  status.lane.quic_loss_permille = 12;
+  EXPECT_EQ(decode_node_status(as_bytes(encode_node_status(status))).value().lane, status.lane);
+}
+
 TEST(NodeStatus, what_is_encoded_comes_back) {
   const auto back = decode_node_status(as_bytes(encode_node_status(sample())));
   ASSERT_TRUE(back.has_value());

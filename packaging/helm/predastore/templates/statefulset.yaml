@@ -93,6 +93,9 @@ spec:
             {{- with .Values.trustedProxies }}
             - {name: PREDASTORE_TRUSTED_PROXIES, value: {{ join "," . | quote }}}
             {{- end }}
+            {{- with .Values.bulkTransport }}
+            - {name: PREDASTORE_BULK_TRANSPORT, value: {{ quote . }}}
+            {{- end }}
             {{- if $encryption.enabled }}
             - {name: PREDASTORE_ENCRYPTION, value: "on"}
             {{- end }}
