@@ -131,7 +131,7 @@ struct StartupOptions {
   MinioStartup minio{};
 };
 
-inline constexpr std::uint32_t kLoopsMax = 16;
+inline constexpr std::uint32_t kLoopsMax = 64;
 
 // One node's configuration, checked. Paths are absolute or relative to the directory the process
 // runs in (those of the file are relative to the file, and have been resolved).
@@ -154,9 +154,10 @@ struct Config {
   std::vector<DriveEntry> drives;          // the [[drive]] sections; see drives_of()
   std::uint32_t near_full_percent = 85;
   std::uint32_t full_percent = 95;
-  std::uint32_t threads = 1;  // event loops, each on a thread; 0: by the processors
-  std::string io_backend;     // "auto", "io_uring" or "threads"
-  std::string log_level;      // "debug", "info", "warn" or "error"; read again on SIGHUP
+  std::uint32_t threads = 1;       // event loops, each on a thread; 0: by the processors
+  bool has_transfer_loop = false;  // chosen at startup: the second loop serves only large transfers
+  std::string io_backend;          // "auto", "io_uring" or "threads"
+  std::string log_level;           // "debug", "info", "warn" or "error"; read again on SIGHUP
   Upkeep upkeep;
   RsConfig rs;
   bool is_rs_automatic = false;  // nobody chose it: it follows the nodes, see automatic_growth.h

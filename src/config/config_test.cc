@@ -89,7 +89,7 @@ TEST(Config, a_node_has_one_event_loop_unless_told_otherwise) {
   EXPECT_EQ(check_config(good_text(), "f").config->threads, 0U);
   EXPECT_EQ(threads("3").config->threads, 3U);
   EXPECT_EQ(threads("\"auto\"").config->threads, 0U);
-  EXPECT_THAT(threads("17").report("f"), HasSubstr("server.threads = 17 is out of range"));
+  EXPECT_THAT(threads("65").report("f"), HasSubstr("server.threads = 65 is out of range"));
   EXPECT_FALSE(threads("0").config);
 }
 
