@@ -12,8 +12,8 @@ void Node::open_import() {
   const importer::LocalStore store{env_, *parts.objects, meta(), parts.key_service.get(),
                                    options_.has_room};
   parts.import_worker = std::make_unique<importer::Worker>(store);
-  const importer::WorkerPool::Parts workers{config().node_id, *parts.import_worker, parts.client,
-                                            *parts.heal_peers, meta()};
+  const importer::OrderSender::Parts workers{config().node_id, *parts.import_worker, parts.client,
+                                             *parts.heal_peers, meta()};
   parts.import_job = std::make_unique<importer::ImportJob>(
       importer::SettingsTarget{env_, meta(), parts.key_service.get(), *parts.identities}, workers);
   parts.server.handle(rpc::MessageType::import_order,

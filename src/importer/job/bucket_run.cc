@@ -51,7 +51,7 @@ void keep_first_problems(std::vector<Difference>& problems, const std::vector<Di
 
 }  // namespace
 
-BucketRun::BucketRun(SettingsTarget target, WorkerPool& pool, Marks& marks, std::string bucket,
+BucketRun::BucketRun(SettingsTarget target, OrderSender& pool, Marks& marks, std::string bucket,
                      ImportSpec spec)
     : target_(target),
       env_(target.env),

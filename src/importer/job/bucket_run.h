@@ -17,7 +17,7 @@ namespace predastore::importer {
 class BucketRun {
  public:
   // `pool`, `marks` and what `target` refers to outlive this.
-  BucketRun(SettingsTarget target, WorkerPool& pool, Marks& marks, std::string bucket,
+  BucketRun(SettingsTarget target, OrderSender& pool, Marks& marks, std::string bucket,
             ImportSpec spec);
 
   Task<Result<void>> run();
@@ -59,7 +59,7 @@ class BucketRun {
 
   SettingsTarget target_;
   Environment env_;
-  WorkerPool& pool_;
+  OrderSender& pool_;
   Marks& marks_;
   ImportStore store_;
   const ImportSpec spec_;

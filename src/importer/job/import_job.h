@@ -15,7 +15,7 @@ namespace predastore::importer {
 class ImportJob {
  public:
   // What the arguments refer to outlives this.
-  ImportJob(SettingsTarget target, WorkerPool::Parts workers);
+  ImportJob(SettingsTarget target, OrderSender::Parts workers);
 
   // `control` outlives the call.
   Task<Result<void>> run(jobs::JobControl* control);
@@ -39,7 +39,7 @@ class ImportJob {
   Task<void> run_turn(Slot* slot);
 
   SettingsTarget target_;
-  WorkerPool pool_;
+  OrderSender pool_;
   std::map<std::string, Slot> slots_;     // by bucket
   std::optional<std::uint64_t> wake_up_;  // as last read
   Signal turn_ended_;

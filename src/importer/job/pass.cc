@@ -27,7 +27,7 @@ meta::VersionQuery local_query(const PassOptions& options) {
 
 }  // namespace
 
-Pass::Pass(Environment env, meta::MetaService& meta, Source& source, WorkerPool& pool,
+Pass::Pass(Environment env, meta::MetaService& meta, Source& source, OrderSender& pool,
            const Marks& previous, PassOptions options)
     : env_(env),
       meta_(meta),

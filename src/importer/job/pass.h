@@ -8,8 +8,8 @@
 
 #include "importer/job/listings.h"
 #include "importer/job/marks.h"
+#include "importer/job/order_sender.h"
 #include "importer/job/pass_ledger.h"
-#include "importer/job/worker_pool.h"
 
 namespace predastore::importer {
 
@@ -38,7 +38,7 @@ struct PassOptions {
 class Pass {
  public:
   // The references outlive this.
-  Pass(Environment env, meta::MetaService& meta, Source& source, WorkerPool& pool,
+  Pass(Environment env, meta::MetaService& meta, Source& source, OrderSender& pool,
        const Marks& previous, PassOptions options);
 
   // Returns when all its orders have ended.
@@ -47,7 +47,7 @@ class Pass {
 
   // What was completed since the last call. The pass pauses if nobody takes its differences.
   std::optional<Tally> take_complete();
-  WorkerPool::Transfer take_transfer() { return std::exchange(caller_.transfer, {}); }
+  OrderSender::Transfer take_transfer() { return std::exchange(caller_.transfer, {}); }
   Marks take_marks();  // after run() has succeeded
 
  private:
@@ -81,7 +81,7 @@ class Pass {
   Environment env_;
   meta::MetaService& meta_;
   Source& source_;
-  WorkerPool& pool_;
+  OrderSender& pool_;
   const PassOptions options_;
   SourceListing listing_;
   LocalListing local_;
@@ -92,7 +92,7 @@ class Pass {
   Batch batch_;
   PassLedger ledger_;
   Signal may_continue_;  // differences were taken, or the pass was cancelled
-  WorkerPool::Caller caller_;
+  OrderSender::Caller caller_;
   std::optional<Error> error_;
   TaskGroup batches_;
 };

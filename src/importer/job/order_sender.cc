@@ -1,4 +1,4 @@
-#include "importer/job/worker_pool.h"
+#include "importer/job/order_sender.h"
 
 #include <algorithm>
 #include <utility>
@@ -23,10 +23,10 @@ Error caller_cancelled() { return make_error(ErrorCode::Cancelled, "the pass was
 
 }  // namespace
 
-WorkerPool::WorkerPool(Environment env, Parts parts)
+OrderSender::OrderSender(Environment env, Parts parts)
     : env_(env), parts_(parts), admission_(env.clock, 1), order_ended_(env.clock) {}
 
-Task<Result<void>> WorkerPool::refresh() {
+Task<Result<void>> OrderSender::refresh() {
   const Instant deadline = env_.clock.now() + kPoolCallTimeout;
   PREDA_CO_TRY(const auto rate, co_await meta::settings::kImportRate.get(parts_.meta, deadline));
   PREDA_CO_TRY(const auto requests,
@@ -39,7 +39,7 @@ Task<Result<void>> WorkerPool::refresh() {
   co_return Result<void>{};
 }
 
-Task<Result<NodeId>> WorkerPool::reserve(Caller* caller, const Order* order) {
+Task<Result<NodeId>> OrderSender::reserve(Caller* caller, const Order* order) {
   while (!caller->is_cancelled) {
     const auto admitted = co_await admission_.acquire(1, env_.clock.now() + kPoolCallTimeout);
     if (!admitted) continue;
@@ -57,7 +57,7 @@ Task<Result<NodeId>> WorkerPool::reserve(Caller* caller, const Order* order) {
 }
 
 // Equally busy nodes take turns.
-std::optional<NodeId> WorkerPool::least_busy(const Order& order) const {
+std::optional<NodeId> OrderSender::least_busy(const Order& order) const {
   const bool stays_here =
       !can_all_nodes_mark_ && std::ranges::any_of(order.tasks, [](const VersionTask& task) {
         return task.action == kMarkAction;
@@ -77,7 +77,7 @@ std::optional<NodeId> WorkerPool::least_busy(const Order& order) const {
   return best;
 }
 
-Task<Result<OrderStatus>> WorkerPool::run(Caller* caller, NodeId node, const Order* order) {
+Task<Result<OrderStatus>> OrderSender::run(Caller* caller, NodeId node, const Order* order) {
   for (;;) {
     Result<OrderStatus> status = co_await follow(caller, node, order);
     if (--busy_[node] == 0) busy_.erase(node);
@@ -92,7 +92,7 @@ Task<Result<OrderStatus>> WorkerPool::run(Caller* caller, NodeId node, const Ord
   }
 }
 
-Task<Result<OrderStatus>> WorkerPool::follow(Caller* caller, NodeId node, const Order* order) {
+Task<Result<OrderStatus>> OrderSender::follow(Caller* caller, NodeId node, const Order* order) {
   const std::uint64_t id = env_.random.next_u64();
   Transfer counted;
   for (bool is_first = true;; is_first = false) {
@@ -116,7 +116,7 @@ Task<Result<OrderStatus>> WorkerPool::follow(Caller* caller, NodeId node, const 
   }
 }
 
-Task<Result<OrderStatus>> WorkerPool::send(NodeId node, OrderRequest request) {
+Task<Result<OrderStatus>> OrderSender::send(NodeId node, OrderRequest request) {
   if (node == parts_.self) co_return co_await parts_.worker.serve(std::move(request));
   BufferChain body{Buffer::take(encode_json(request))};
   PREDA_CO_TRY(const Buffer response,

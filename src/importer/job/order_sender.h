@@ -16,7 +16,7 @@ inline constexpr std::uint32_t kDefaultRequestsPerNode = 16;
 
 // Distributes orders over the nodes that are up, and the rate limit over those that are busy. Used
 // on the leader's home loop.
-class WorkerPool {
+class OrderSender {
  public:
   // All outlive this.
   struct Parts {
@@ -36,7 +36,7 @@ class WorkerPool {
     Transfer transfer;  // grows while orders run
   };
 
-  WorkerPool(Environment env, Parts parts);
+  OrderSender(Environment env, Parts parts);
 
   // Reads the limits, and the nodes that are up.
   Task<Result<void>> refresh();
