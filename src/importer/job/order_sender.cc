@@ -13,10 +13,8 @@ namespace predastore::importer {
 namespace {
 
 // An order ends with few tasks running, and uses one event loop, so a node needs several.
-constexpr std::size_t kOrdersPerNodeMin = 4;
+constexpr std::uint32_t kOrdersPerNodeMin = 4;
 constexpr Duration kPoolCallTimeout = 10s;
-constexpr Duration kPoolRecheckInterval = 250ms;
-// A node that fails immediately is never busy, and would otherwise attract most orders.
 constexpr Duration kFailedNodePause = 5s;
 
 Error caller_cancelled() { return make_error(ErrorCode::Cancelled, "the pass was cancelled"); }
@@ -24,7 +22,12 @@ Error caller_cancelled() { return make_error(ErrorCode::Cancelled, "the pass was
 }  // namespace
 
 OrderSender::OrderSender(Environment env, Parts parts)
-    : env_(env), parts_(parts), admission_(env.clock, 1), order_ended_(env.clock) {}
+    : env_(env),
+      parts_(parts),
+      pool_(env.clock,
+            {.slots_of = [this](NodeId) { return std::max(kOrdersPerNodeMin, requests_max_ / 2); },
+             .failure_pause = kFailedNodePause,
+             .waits_if_all_failed = true}) {}
 
 Task<Result<void>> OrderSender::refresh() {
   const Instant deadline = env_.clock.now() + kPoolCallTimeout;
@@ -35,59 +38,28 @@ Task<Result<void>> OrderSender::refresh() {
   requests_max_ = requests.value_or(kDefaultRequestsPerNode);
   PREDA_CO_TRY(can_all_nodes_mark_,
                co_await parts_.meta.has_reached(feature::kImportMarks, deadline));
-  up_ = co_await parts_.nodes.up(deadline);
+  std::set<NodeId> up = co_await parts_.nodes.up(deadline);
+  pool_.set_nodes(std::move(up));
   co_return Result<void>{};
 }
 
 Task<Result<NodeId>> OrderSender::reserve(Caller* caller, const Order* order) {
-  while (!caller->is_cancelled) {
-    const auto admitted = co_await admission_.acquire(1, env_.clock.now() + kPoolCallTimeout);
-    if (!admitted) continue;
-    const SemaphoreHold turn{admission_, 1};
-    while (!caller->is_cancelled) {
-      if (const std::optional<NodeId> node = least_busy(*order)) {
-        ++busy_[*node];
-        last_reserved_ = *node;
-        co_return *node;
-      }
-      (void)co_await order_ended_.wait_until(env_.clock.now() + kPoolRecheckInterval);
-    }
-  }
-  co_return caller_cancelled();
-}
-
-// Equally busy nodes take turns.
-std::optional<NodeId> OrderSender::least_busy(const Order& order) const {
-  const bool stays_here =
-      !can_all_nodes_mark_ && std::ranges::any_of(order.tasks, [](const VersionTask& task) {
-        return task.action == kMarkAction;
-      });
-  const std::set<NodeId> only_self{parts_.self};
-  std::optional<NodeId> best;
-  std::pair best_rank{std::max<std::size_t>(kOrdersPerNodeMin, requests_max_ / 2), false};
-  for (const NodeId node : stays_here ? only_self : up_) {
-    const auto paused = paused_until_.find(node);
-    if (paused != paused_until_.end() && env_.clock.now() < paused->second) continue;
-    const auto orders = busy_.find(node);
-    const std::pair rank{orders == busy_.end() ? 0 : orders->second, node <= last_reserved_};
-    if (rank >= best_rank) continue;
-    best = node;
-    best_rank = rank;
-  }
-  return best;
+  jobs::WorkerPool::Request request{.is_cancelled = &caller->is_cancelled};
+  const auto marks = [](const VersionTask& task) { return task.action == kMarkAction; };
+  if (!can_all_nodes_mark_ && std::ranges::any_of(order->tasks, marks))
+    request.required = parts_.self;
+  co_return co_await pool_.reserve(request);
 }
 
 Task<Result<OrderStatus>> OrderSender::run(Caller* caller, NodeId node, const Order* order) {
   for (;;) {
     Result<OrderStatus> status = co_await follow(caller, node, order);
-    if (--busy_[node] == 0) busy_.erase(node);
-    order_ended_.notify_all();
+    pool_.release(node, !status && !caller->is_cancelled);
     if (caller->is_cancelled) co_return caller_cancelled();
     if (status) co_return status;
     telemetry::log_warn(
         "failed to run an import order on a node; sending it again",
         {{"worker", telemetry::node_name(node)}, {"error", status.error().to_string()}});
-    paused_until_[node] = env_.clock.now() + kFailedNodePause;
     PREDA_CO_TRY(node, co_await reserve(caller, order));
   }
 }
@@ -99,7 +71,8 @@ Task<Result<OrderStatus>> OrderSender::follow(Caller* caller, NodeId node, const
     OrderRequest request{.id = id, .cancels = caller->is_cancelled, .requests_max = requests_max_};
     if (is_first) request.order = *order;
     if (bytes_per_second_ > 0)
-      request.bytes_per_second = std::max<std::uint64_t>(1, bytes_per_second_ / busy_.size());
+      request.bytes_per_second =
+          std::max<std::uint64_t>(1, bytes_per_second_ / pool_.busy_node_count());
     const bool cancels = request.cancels;
     PREDA_CO_TRY(OrderStatus status, co_await send(node, std::move(request)));
     if (cancels) co_return caller_cancelled();

@@ -1,13 +1,9 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
-#include <map>
-#include <optional>
-#include <set>
 
-#include "env/sync.h"
 #include "importer/copy/worker.h"
+#include "jobs/worker_pool.h"
 #include "repair/healing/healer.h"
 
 namespace predastore::importer {
@@ -47,7 +43,6 @@ class OrderSender {
   Task<Result<OrderStatus>> run(Caller* caller, NodeId node, const Order* order);
 
  private:
-  std::optional<NodeId> least_busy(const Order& order) const;
   Task<Result<OrderStatus>> follow(Caller* caller, NodeId node, const Order* order);
   Task<Result<OrderStatus>> send(NodeId node, OrderRequest request);
 
@@ -56,12 +51,7 @@ class OrderSender {
   std::uint64_t bytes_per_second_ = 0;
   std::uint32_t requests_max_ = kDefaultRequestsPerNode;
   bool can_all_nodes_mark_ = false;
-  std::set<NodeId> up_;
-  std::map<NodeId, Instant> paused_until_;  // after a failure
-  std::map<NodeId, std::size_t> busy_;      // orders, by node; none is 0
-  NodeId last_reserved_;
-  Semaphore admission_;  // callers are served in order of arrival
-  Signal order_ended_;
+  jobs::WorkerPool pool_;
 };
 
 }  // namespace predastore::importer

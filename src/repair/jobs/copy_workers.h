@@ -1,13 +1,10 @@
 #pragma once
 
 #include <cstddef>
-#include <map>
 #include <optional>
-#include <set>
-#include <vector>
 
-#include "env/sync.h"
 #include "jobs/job_runner.h"
+#include "jobs/worker_pool.h"
 #include "repair/drive_budget.h"
 #include "repair/healing/healer.h"
 #include "repair/jobs/copy_order.h"
@@ -33,9 +30,9 @@ class CopyWorkers {
   Task<Result<CopiedChunk>> copy(jobs::JobControl* control, ChunkLayout source, CopyOrder order);
 
  private:
-  Task<Result<NodeId>> admit(jobs::JobControl* control, const ChunkLayout& source,
-                             const chunk::ChunkTarget& target);
-  std::optional<NodeId> free_worker(const chunk::ChunkTarget& target) const;
+  Task<Result<void>> charge(jobs::JobControl* control, const ChunkLayout& source,
+                            const chunk::ChunkTarget& target);
+  Task<Result<void>> poll(jobs::JobControl* control);
   std::size_t slots_of(NodeId node) const;
 
   Environment env_;
@@ -43,13 +40,9 @@ class CopyWorkers {
   HealNodes& nodes_;
   jobs::Throttle::Load load_;
   DriveBudget budget_;
-  Semaphore admission_;  // chunks are admitted one by one, in order of arrival
-  Signal copy_ended_;
+  jobs::WorkerPool pool_;
   std::optional<Instant> refreshed_at_;
   bool has_rate_limit_ = false;
-  std::set<NodeId> workers_;
-  std::map<NodeId, Instant> failed_at_;
-  std::multiset<NodeId> busy_;  // the worker of each chunk in flight
 };
 
 }  // namespace predastore::repair
