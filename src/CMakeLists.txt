@@ -204,7 +204,7 @@ predastore_folder(activity USES rpc model env)
 # control plane
 set_source_files_properties(cluster/members/golden_replica_test.cc cluster/message_golden_test.cc PROPERTIES COMPILE_DEFINITIONS
                             PREDASTORE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
-predastore_folder(cluster USES kms lifecycle repair object chunk meta shard raft rpc net kv ring crypto model env telemetry)
+predastore_folder(cluster USES lifecycle repair object chunk meta shard raft rpc net kv ring crypto model env telemetry)
 predastore_folder(backup USES cluster kms repair meta raft kv segment s3client model env telemetry LINKS Boost::json)
 predastore_folder(journal USES backup cluster kms meta raft rpc ring erasure crypto model env telemetry digest)
 # faces
@@ -213,7 +213,7 @@ predastore_folder(s3 READS_TIMES USES s3wire lifecycle kms object access http mo
 predastore_folder(iam USES s3 s3client access model env telemetry LINKS Boost::json OpenSSL::Crypto PkgConfig::CJOSE)
 predastore_folder(importer USES s3 s3client lifecycle kms repair object access meta rpc http crypto model env telemetry digest
                   LINKS Boost::json ${PUGIXML_LIBRARY} PkgConfig::LIBZIP TEST_USES kv)
-predastore_folder(admin USES importer activity backup cluster kms lifecycle object repair access meta shard http crypto model env telemetry LINKS Boost::json
+predastore_folder(admin USES activity cluster kms lifecycle object repair access meta shard http crypto model env telemetry LINKS Boost::json
                   ${PROMETHEUS_LIBRARY})
 predastore_folder(minio_admin USES admin iam importer s3 cluster access crypto model env
                   LINKS Boost::json OpenSSL::Crypto PkgConfig::ARGON2)
@@ -230,7 +230,8 @@ endif()
 predastore_folder(audit USES admin s3 s3wire s3client crypto model env telemetry)
 predastore_folder(config USES audit cluster kms access shard ring s3client crypto model env telemetry)
 predastore_folder(drives USES config admin cluster repair meta shard raft rpc ring crypto model env telemetry)
-predastore_folder(node USES drives config audit console minio_admin admin importer iam s3 kms journal backup cluster repair object access chunk meta shard raft rpc net http kv crypto model env telemetry)
+predastore_folder(features USES drives config admin importer journal backup cluster kms jobs object access meta shard raft rpc kv crypto model env telemetry)
+predastore_folder(node USES features drives config audit console minio_admin admin importer iam s3 kms journal backup cluster repair object access chunk meta shard raft rpc net http kv crypto model env telemetry)
 predastore_folder(sim LONG_TESTS USES node)
 predastore_folder(cli READS_TIMES USES node http shard LINKS Boost::json)
 

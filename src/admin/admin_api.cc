@@ -14,7 +14,7 @@ constexpr Duration kRulesTimeout = 10s;
 }  // namespace
 
 Task<void> AdminApi::handle(http::Exchange& exchange) {
-  RouteMatch match = find_route(exchange.request().method, exchange.request().path());
+  RouteMatch match = dispatcher_.find_route(exchange.request().method, exchange.request().path());
   match.query = exchange.request().query();
   AuditedRequest audited{exchange.request().method, exchange.request().path(),
                          exchange.remote_address()};

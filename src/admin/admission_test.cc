@@ -61,7 +61,7 @@ class AdmissionTest : public ::testing::Test {
 
 TEST_F(AdmissionTest, every_route_is_for_those_that_its_row_names) {
   inform(true);
-  for (const Route& route : routes()) {
+  for (const Route& route : core_routes()) {
     SCOPED_TRACE(std::string{route.method} + " " + std::string{route.path});
     ASSERT_GE(route.audience, Audience::everyone);
     const bool is_for_all = route.audience == Audience::everyone;
@@ -79,7 +79,7 @@ TEST_F(AdmissionTest, every_route_is_for_those_that_its_row_names) {
 
 TEST_F(AdmissionTest, nodes_administer_a_cluster_that_never_said_otherwise) {
   inform(false);
-  for (const Route& route : routes()) {
+  for (const Route& route : core_routes()) {
     EXPECT_TRUE(may("node", route, "n1")) << route.path;
     EXPECT_TRUE(may("authority", route, "n1")) << route.path;
     EXPECT_FALSE(may("removed node", route, "n1")) << route.path;
@@ -88,7 +88,7 @@ TEST_F(AdmissionTest, nodes_administer_a_cluster_that_never_said_otherwise) {
 }
 
 TEST_F(AdmissionTest, before_the_rules_are_known_only_the_state_can_be_read) {
-  for (const Route& route : routes()) {
+  for (const Route& route : core_routes()) {
     const auto admitted = admission_.admit(certificates_.holders["operator"], route.audience, "");
     EXPECT_EQ(admitted.has_value(), route.audience == Audience::everyone) << route.path;
     if (!admitted) {
@@ -137,16 +137,17 @@ TEST_F(AdmissionTest, revocation_stops_self_renewal_of_all_certificates_for_the_
 }
 
 TEST(Routes, a_path_finds_the_row_that_says_most) {
-  const RouteMatch join = find_route("POST", "/v1/nodes/000000000000000a/join");
+  const std::vector<Route> table = core_routes();
+  const RouteMatch join = find_route(table, "POST", "/v1/nodes/000000000000000a/join");
   ASSERT_NE(join.route, nullptr);
   EXPECT_EQ(join.route->audience, Audience::its_node);
   EXPECT_EQ(join.parameters.at(0), "000000000000000a");
-  EXPECT_EQ(find_route("POST", "/v1/nodes/n1/drain").route->audience, Audience::operators);
-  EXPECT_EQ(find_route("HEAD", "/health").route->audience, Audience::everyone);
-  EXPECT_EQ(find_route("GET", "/v1//jobs/").route->path, "/v1/jobs");
-  EXPECT_EQ(find_route("GET", "/").route, nullptr);
-  EXPECT_FALSE(find_route("GET", "/v1/nothing").is_path_known);
-  const RouteMatch wrong_method = find_route("DELETE", "/v1/status");
+  EXPECT_EQ(find_route(table, "POST", "/v1/nodes/n1/drain").route->audience, Audience::operators);
+  EXPECT_EQ(find_route(table, "HEAD", "/health").route->audience, Audience::everyone);
+  EXPECT_EQ(find_route(table, "GET", "/v1//jobs/").route->path, "/v1/jobs");
+  EXPECT_EQ(find_route(table, "GET", "/").route, nullptr);
+  EXPECT_FALSE(find_route(table, "GET", "/v1/nothing").is_path_known);
+  const RouteMatch wrong_method = find_route(table, "DELETE", "/v1/status");
   EXPECT_EQ(wrong_method.route, nullptr);
   EXPECT_TRUE(wrong_method.is_path_known);
 }

@@ -41,26 +41,22 @@ std::optional<std::vector<std::string>> match_path(std::string_view pattern,
 
 }  // namespace
 
-std::span<const Route> routes() {
-  static const std::vector<Route> kTable = [] {
-    std::vector<Route> table;
-    for (const auto section :
-         {status_routes(),       key_routes(),         account_routes(),    identity_routes(),
-          job_routes(),          heal_routes(),        topology_routes(),   drive_routes(),
-          metadata_routes(),     certificate_routes(), option_routes(),     class_routes(),
-          lifecycle_routes(),    restore_routes(),     activity_routes(),   placement_routes(),
-          permission_routes(),   kms_routes(),         import_iam_routes(), import_routes(),
-          import_source_routes()})
-      table.insert(table.end(), section.begin(), section.end());
-    return table;
-  }();
-  return kTable;
+std::vector<Route> core_routes() {
+  std::vector<Route> table;
+  for (const auto section :
+       {status_routes(), key_routes(), account_routes(), identity_routes(), job_routes(),
+        heal_routes(), topology_routes(), drive_routes(), metadata_routes(), certificate_routes(),
+        option_routes(), class_routes(), lifecycle_routes(), restore_routes(), activity_routes(),
+        placement_routes(), permission_routes()})
+    table.insert(table.end(), section.begin(), section.end());
+  return table;
 }
 
-RouteMatch find_route(std::string_view method, std::string_view path) {
+RouteMatch find_route(std::span<const Route> routes, std::string_view method,
+                      std::string_view path) {
   const std::vector<std::string_view> segments = path_segments(path);
   RouteMatch match;
-  for (const Route& row : routes()) {
+  for (const Route& row : routes) {
     auto parameters = match_path(row.path, segments);
     if (!parameters) continue;
     // HEAD must not start a backup.

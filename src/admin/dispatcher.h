@@ -11,8 +11,8 @@
 
 namespace predastore::admin {
 
-// The complete route table. The first matching row applies.
-std::span<const Route> routes();
+// The routes that belong to no feature.
+std::vector<Route> core_routes();
 
 struct RouteMatch {
   const Route* route = nullptr;
@@ -21,7 +21,8 @@ struct RouteMatch {
   std::string query{};  // set by the transport
 };
 // Ignores empty path segments, and treats HEAD as GET.
-RouteMatch find_route(std::string_view method, std::string_view path);
+RouteMatch find_route(std::span<const Route> routes, std::string_view method,
+                      std::string_view path);
 std::vector<std::string_view> path_segments(std::string_view path);
 
 // The single entry point for admin requests, independent of their transport. Used on one loop.
@@ -32,6 +33,12 @@ class Dispatcher {
         object_names_(services_.env, services_.meta),
         policy_survey_(services_.env, services_.meta, services_.identities),
         shared_responses_(services_.env.clock) {}
+
+  // Any loop.
+  std::span<const Route> routes() const { return services_.routes; }
+  RouteMatch find_route(std::string_view method, std::string_view path) const {
+    return admin::find_route(routes(), method, path);
+  }
 
   // The account that owns the bucket of a bucket route. Empty for other routes and missing buckets.
   Task<Result<std::string>> fetch_bucket_account(RouteMatch match, access::AccessStatePtr state);

@@ -6,46 +6,12 @@
 #include <map>
 #include <vector>
 
-#include "importer/control/import_health.h"
-
 namespace predastore::admin {
 
 namespace {
 
-using Labels = std::vector<prometheus::ClientMetric::Label>;
-
-// Families in the order in which they are first named, each with its samples.
-class Page {
- public:
-  void gauge(const std::string& name, const std::string& help, double value, Labels labels = {}) {
-    prometheus::ClientMetric metric;
-    metric.label = std::move(labels);
-    metric.gauge.value = value;
-    family(name, help, prometheus::MetricType::Gauge).metric.push_back(std::move(metric));
-  }
-  void counter(const std::string& name, const std::string& help, double value, Labels labels = {}) {
-    prometheus::ClientMetric metric;
-    metric.label = std::move(labels);
-    metric.counter.value = value;
-    family(name, help, prometheus::MetricType::Counter).metric.push_back(std::move(metric));
-  }
-  void add(const std::vector<prometheus::MetricFamily>& families) {
-    families_.insert(families_.end(), families.begin(), families.end());
-  }
-  std::string text() const { return prometheus::TextSerializer{}.Serialize(families_); }
-
- private:
-  prometheus::MetricFamily& family(const std::string& name, const std::string& help,
-                                   prometheus::MetricType type) {
-    const auto [found, is_new] = at_.try_emplace(name, families_.size());
-    if (is_new) families_.push_back({name, help, type, {}});
-    return families_[found->second];
-  }
-  std::vector<prometheus::MetricFamily> families_;
-  std::map<std::string, std::size_t> at_;
-};
-
-double of(std::uint64_t value) { return static_cast<double>(value); }
+using Page = MetricsPage;
+using Labels = Page::Labels;
 
 // Of the nodes that answer; how many drives the others have is not known.
 void add_cluster_drives(Page& page, const cluster::ClusterReport& report) {
@@ -58,8 +24,8 @@ void add_cluster_drives(Page& page, const cluster::ClusterReport& report) {
   }
   for (std::size_t i = 0; i < shard::kDriveStateCount; ++i) {
     const auto state = static_cast<shard::DriveState>(i);
-    page.gauge("predastore_cluster_drives", "Drives of nodes that are up, by state.",
-               of(counts[state]), {{"state", std::string{shard::name_of(state)}}});
+    page.gauge("predastore_cluster_drives", "Drives of nodes that are up, by state.", counts[state],
+               {{"state", std::string{shard::name_of(state)}}});
   }
 }
 
@@ -74,9 +40,8 @@ void add_cluster(Page& page, const cluster::ClusterReport& report,
   }
   const std::uint64_t total = report.nodes.size();
   const std::string nodes = "predastore_cluster_nodes";
-  page.gauge(nodes, "Nodes by state, as this node sees them.", of(verdict.nodes_up),
-             {{"state", "up"}});
-  page.gauge(nodes, "", of(total - verdict.nodes_up), {{"state", "down"}});
+  page.gauge(nodes, "Nodes by state, as this node sees them.", verdict.nodes_up, {{"state", "up"}});
+  page.gauge(nodes, "", total - verdict.nodes_up, {{"state", "down"}});
   add_cluster_drives(page, report);
   page.gauge("predastore_cluster_health_status",
              "Cluster health: 0 healthy, 1 degraded, 2 unavailable.",
@@ -84,76 +49,33 @@ void add_cluster(Page& page, const cluster::ClusterReport& report,
   page.gauge("predastore_cluster_failures_left",
              "Additional node failures that leave all data readable.", verdict.failures_left);
   const std::string capacity = "predastore_capacity_bytes";
-  page.gauge(capacity, "Capacity of the nodes that are up, by kind.", of(raw), {{"kind", "raw"}});
-  page.gauge(capacity, "", of(raw) * report.rs.data_shards / report.rs.width(),
+  page.gauge(capacity, "Capacity of the nodes that are up, by kind.", raw, {{"kind", "raw"}});
+  page.gauge(capacity, "", static_cast<double>(raw) * report.rs.data_shards / report.rs.width(),
              {{"kind", "usable"}});
-  page.gauge(capacity, "", of(used), {{"kind", "used"}});
+  page.gauge(capacity, "", used, {{"kind", "used"}});
   if (!report.state) return;  // unknown is left out, never zero
-  page.gauge("predastore_objects", "Objects in all buckets.", of(report.state->object_count));
+  page.gauge("predastore_objects", "Objects in all buckets.", report.state->object_count);
   page.gauge("predastore_repair_pending_chunks", "Chunks with missing or damaged shards.",
-             of(report.state->repair_pending));
+             report.state->repair_pending);
   page.gauge("predastore_conversion_pending_objects",
              "Keys that were written with a narrower scheme and await conversion.",
-             of(report.state->conversion_pending));
+             report.state->conversion_pending);
   page.gauge("predastore_misplaced_chunks", "Chunks with too many shards in one zone.",
-             of(report.state->misplaced_count));
+             report.state->misplaced_count);
   page.gauge("predastore_garbage_pending_objects", "Object records whose shards await deletion.",
-             of(report.state->garbage_pending));
-  if (report.backup) {
-    page.gauge("predastore_backup_age_seconds",
-               "Age of the last verified scheduled backup, or of the schedule if there is none.",
-               of(report.backup->age_seconds));
-    page.gauge("predastore_backup_failing", "1 if the last scheduled backup failed, otherwise 0.",
-               report.backup->is_failing ? 1.0 : 0.0);
-  }
+             report.state->garbage_pending);
   if (!report.uploads) return;
   const meta::OpenUploads& uploads = *report.uploads;
-  page.gauge("predastore_multipart_uploads", "Incomplete multipart uploads.", of(uploads.count));
+  page.gauge("predastore_multipart_uploads", "Incomplete multipart uploads.", uploads.count);
   page.gauge("predastore_multipart_uploads_old", "Incomplete multipart uploads older than one day.",
-             of(uploads.old_count));
+             uploads.old_count);
   page.gauge("predastore_multipart_uploads_bytes",
-             "Size of incomplete multipart uploads, excluding parity.", of(uploads.bytes));
+             "Size of incomplete multipart uploads, excluding parity.", uploads.bytes);
   const std::int64_t age_ms =
       uploads.count == 0 ? 0 : report.uploads_counted_ms - uploads.oldest_ms;
   page.gauge("predastore_multipart_uploads_oldest_seconds",
              "Age of the oldest incomplete multipart upload.",
              static_cast<double>(std::max<std::int64_t>(age_ms, 0)) / 1000);
-}
-
-void add_master_keys(Page& page, const cluster::KeyHealth& keys) {
-  page.gauge("predastore_kms_unexported_versions",
-             "Master key versions in use that have not been exported.", keys.unexported_versions);
-  page.gauge("predastore_kms_nodes_missing_keys", "Running nodes that lack a master key in use.",
-             keys.nodes_missing_keys);
-  page.gauge("predastore_kms_nodes_without_vault", "Running nodes that cannot use Vault.",
-             keys.nodes_without_provider);
-}
-
-void add_imports(Page& page, const importer::ImportHealth& imports) {
-  page.gauge("predastore_import_buckets", "Buckets that are being imported.", of(imports.buckets));
-  page.gauge("predastore_import_failing_buckets",
-             "Imports that cannot continue, or whose last pass had failed versions.",
-             of(imports.failing_buckets));
-  page.gauge("predastore_import_suspended",
-             "1 if the import job is paused or stopped while buckets are being imported.",
-             imports.is_suspended ? 1 : 0);
-  page.gauge("predastore_import_read_bytes_per_second", "Recent rate of reads from the sources.",
-             of(imports.bytes_per_second));
-  page.gauge("predastore_import_lag_seconds",
-             "Longest time since an import was last caught up, or since it started.",
-             static_cast<double>(imports.lag_ms) / 1000);
-}
-
-void add_journal(Page& page, const cluster::JournalHealth& journal) {
-  page.gauge("predastore_journal_lag_seconds",
-             "Age of the oldest metadata change that the data drives could not restore.",
-             of(journal.lag_seconds));
-  page.gauge("predastore_journal_failing",
-             "1 if the metadata journal has stalled or its checkpoints fail, otherwise 0.",
-             journal.problem.empty() ? 0.0 : 1.0);
-  page.gauge("predastore_journal_stored_bytes",
-             "Size of the metadata checkpoints and journal on all drives, including parity.",
-             of(journal.stored_bytes));
 }
 
 void add_lifecycle(Page& page, const meta::LifecycleStatus& status) {
@@ -164,20 +86,20 @@ void add_lifecycle(Page& page, const meta::LifecycleStatus& status) {
              static_cast<double>(status.overdue_ms()) / 1000);
   const meta::LifecycleCounts& totals = status.totals;
   page.counter("predastore_lifecycle_keys_examined_total",
-               "Keys that the cluster's lifecycle jobs examined.", of(totals.keys_examined));
+               "Keys that the cluster's lifecycle jobs examined.", totals.keys_examined);
   const std::string actions = "predastore_lifecycle_actions_total";
-  page.counter(actions, "Lifecycle actions of the cluster, by action.", of(totals.objects_expired),
+  page.counter(actions, "Lifecycle actions of the cluster, by action.", totals.objects_expired,
                {{"action", "expire"}});
-  page.counter(actions, "", of(totals.versions_removed), {{"action", "remove-version"}});
-  page.counter(actions, "", of(totals.markers_removed), {{"action", "remove-marker"}});
-  page.counter(actions, "", of(totals.uploads_aborted), {{"action", "abort-upload"}});
-  page.counter(actions, "", of(totals.versions_transitioned), {{"action", "transition"}});
+  page.counter(actions, "", totals.versions_removed, {{"action", "remove-version"}});
+  page.counter(actions, "", totals.markers_removed, {{"action", "remove-marker"}});
+  page.counter(actions, "", totals.uploads_aborted, {{"action", "abort-upload"}});
+  page.counter(actions, "", totals.versions_transitioned, {{"action", "transition"}});
   const std::string bytes = "predastore_lifecycle_bytes_total";
   page.counter(bytes, "Size of the versions that lifecycle deleted or transitioned, by action.",
-               of(totals.bytes_removed), {{"action", "delete"}});
-  page.counter(bytes, "", of(totals.bytes_transitioned), {{"action", "transition"}});
+               totals.bytes_removed, {{"action", "delete"}});
+  page.counter(bytes, "", totals.bytes_transitioned, {{"action", "transition"}});
   page.counter("predastore_lifecycle_transition_failures_total",
-               "Failed attempts to transition a version.", of(totals.transitions_failed));
+               "Failed attempts to transition a version.", totals.transitions_failed);
 }
 
 void add_buckets(Page& page, const std::vector<meta::BucketUse>& largest) {
@@ -185,22 +107,20 @@ void add_buckets(Page& page, const std::vector<meta::BucketUse>& largest) {
     if (use.is_counting) continue;
     const Labels labels{{"bucket", use.bucket}};
     page.gauge("predastore_bucket_objects", "Objects in each of the 100 largest buckets.",
-               of(use.objects), labels);
+               use.objects, labels);
     const std::string bytes = "predastore_bucket_bytes";
     page.gauge(bytes, "Size of each of the 100 largest buckets by kind, excluding parity.",
-               of(use.object_bytes), {{"bucket", use.bucket}, {"kind", "objects"}});
-    page.gauge(bytes, "", of(use.part_bytes), {{"bucket", use.bucket}, {"kind", "parts"}});
-    page.gauge(bytes, "", of(use.noncurrent_bytes),
-               {{"bucket", use.bucket}, {"kind", "noncurrent"}});
+               use.object_bytes, {{"bucket", use.bucket}, {"kind", "objects"}});
+    page.gauge(bytes, "", use.part_bytes, {{"bucket", use.bucket}, {"kind", "parts"}});
+    page.gauge(bytes, "", use.noncurrent_bytes, {{"bucket", use.bucket}, {"kind", "noncurrent"}});
     page.gauge("predastore_bucket_noncurrent_versions",
                "Noncurrent object versions in each of the 100 largest buckets.",
-               of(use.noncurrent_versions), labels);
+               use.noncurrent_versions, labels);
     page.gauge("predastore_bucket_delete_markers",
-               "Delete markers in each of the 100 largest buckets.", of(use.delete_markers),
-               labels);
+               "Delete markers in each of the 100 largest buckets.", use.delete_markers, labels);
     if (use.quota_bytes > 0)
       page.gauge("predastore_bucket_quota_bytes",
-                 "Quota of each of the 100 largest buckets, if set.", of(use.quota_bytes), labels);
+                 "Quota of each of the 100 largest buckets, if set.", use.quota_bytes, labels);
   }
 }
 
@@ -214,66 +134,64 @@ void add_drives(Page& page, const std::vector<shard::DriveInfo>& drives) {
     page.gauge("predastore_drive_given_up", "1 if the drive is marked as lost.",
                drive.is_given_up ? 1 : 0, labels);
     page.gauge("predastore_drive_rebuild_files", "Shard files scanned by the index rebuild.",
-               of(drive.rebuild.files_done), labels);
+               drive.rebuild.files_done, labels);
     page.gauge("predastore_drive_rebuild_files_expected",
-               "Shard files that the index rebuild must scan, or 0.", of(drive.rebuild.files_total),
+               "Shard files that the index rebuild must scan, or 0.", drive.rebuild.files_total,
                labels);
     page.gauge("predastore_drive_capacity_bytes", "Capacity of the drive.",
-               of(drive.status.capacity_bytes), labels);
+               drive.status.capacity_bytes, labels);
     page.gauge("predastore_drive_used_bytes", "Size of shard files, including garbage.",
-               of(drive.status.used_bytes), labels);
+               drive.status.used_bytes, labels);
     page.gauge("predastore_drive_live_bytes", "Size of live records in shard files.",
-               of(drive.status.live_bytes), labels);
+               drive.status.live_bytes, labels);
   }
 }
 
 // Of all drives of this node together.
 void add_drive(Page& page, const shard::DriveStatus& drive) {
-  page.gauge("predastore_drive_queued_bytes", "Bytes queued for writing.", of(drive.queued_bytes));
+  page.gauge("predastore_drive_queued_bytes", "Bytes queued for writing.", drive.queued_bytes);
   page.gauge("predastore_drive_shard_files", "Shard files on this node's drives.",
-             of(drive.shard_file_count));
+             drive.shard_file_count);
   page.counter("predastore_drive_written_bytes_total", "Bytes written to shard files.",
-               of(drive.written_bytes));
+               drive.written_bytes);
   page.counter("predastore_drive_read_bytes_total", "Bytes read from shard files.",
-               of(drive.read_bytes));
-  page.counter("predastore_drive_groups_total", "Group commits to shard files.",
-               of(drive.group_count));
-  page.counter("predastore_drive_syncs_total", "Syncs of shard files.", of(drive.sync_count));
+               drive.read_bytes);
+  page.counter("predastore_drive_groups_total", "Group commits to shard files.", drive.group_count);
+  page.counter("predastore_drive_syncs_total", "Syncs of shard files.", drive.sync_count);
   const std::string errors = "predastore_drive_errors_total";
-  page.counter(errors, "Errors of this node's drives by kind.", of(drive.damage_count),
+  page.counter(errors, "Errors of this node's drives by kind.", drive.damage_count,
                {{"kind", "damage"}});
-  page.counter(errors, "", of(drive.abandoned_file_count), {{"kind", "abandoned_file"}});
-  page.counter(errors, "", of(drive.read_error_count), {{"kind", "read"}});
-  page.counter(errors, "", of(drive.write_error_count), {{"kind", "write"}});
+  page.counter(errors, "", drive.abandoned_file_count, {{"kind", "abandoned_file"}});
+  page.counter(errors, "", drive.read_error_count, {{"kind", "read"}});
+  page.counter(errors, "", drive.write_error_count, {{"kind", "write"}});
 }
 
 void add_upkeep(Page& page, const repair::UpkeepStatus& upkeep) {
   page.counter("predastore_sweep_removed_total", "Orphaned shards deleted by this node.",
-               of(upkeep.sweep.removed));
+               upkeep.sweep.removed);
   page.counter("predastore_sweep_removed_bytes_total", "Logical bytes of deleted orphaned shards.",
-               of(upkeep.sweep.removed_bytes));
+               upkeep.sweep.removed_bytes);
   page.counter("predastore_sweep_shards_total", "Shards checked by the sweep.",
-               of(upkeep.sweep.looked_at));
+               upkeep.sweep.looked_at);
   page.counter("predastore_sweep_passes_total", "Completed sweeps of this node's drives.",
-               of(upkeep.sweep.passes));
+               upkeep.sweep.passes);
   page.counter("predastore_reconcile_passes_total", "Completed reconcile passes.",
-               of(upkeep.reconcile.passes));
+               upkeep.reconcile.passes);
   page.counter("predastore_reconcile_missing_total",
                "Missing shards found by reconcile passes on this node.",
-               of(upkeep.reconcile.shards_missing_total));
+               upkeep.reconcile.shards_missing_total);
   page.gauge("predastore_reconcile_running", "1 while a reconcile pass is running.",
              upkeep.reconcile.is_running ? 1 : 0);
   page.gauge("predastore_drives_rolled_back",
-             "Drives that were rolled back and are not reconciled yet.",
-             of(upkeep.drives_rolled_back));
+             "Drives that were rolled back and are not reconciled yet.", upkeep.drives_rolled_back);
 }
 
 // The progress is known to the node that leads, and shown by it alone.
 void add_heal(Page& page, const repair::HealStatus& heal) {
   page.counter("predastore_heal_chunks_total", "Chunks that this node has repaired.",
-               of(heal.chunks_repaired));
+               heal.chunks_repaired);
   page.counter("predastore_heal_bytes_total", "Logical bytes of repaired chunks.",
-               of(heal.bytes_repaired));
+               heal.bytes_repaired);
   page.gauge("predastore_client_requests", "Client data requests active within the last second.",
              heal.clients.in_flight);
   page.gauge("predastore_client_requests_late",
@@ -282,52 +200,48 @@ void add_heal(Page& page, const repair::HealStatus& heal) {
   if (!progress.is_leading) return;
   page.gauge("predastore_heal_paused", "1 while repair is paused.", progress.is_paused ? 1 : 0);
   page.gauge("predastore_heal_left_chunks", "Chunks that remain to be repaired.",
-             of(progress.chunks_left));
+             progress.chunks_left);
   page.gauge("predastore_heal_left_bytes", "Logical bytes that remain to be repaired.",
-             of(progress.bytes_left));
+             progress.bytes_left);
   page.gauge("predastore_heal_waiting_chunks", "Chunks whose repair is waiting for a node.",
-             of(progress.chunks_waiting));
+             progress.chunks_waiting);
   page.gauge("predastore_heal_unrepairable_chunks", "Chunks with too few intact shards to repair.",
-             of(progress.chunks_unrepairable));
+             progress.chunks_unrepairable);
   page.gauge("predastore_heal_bytes_per_second", "Recent repair throughput of all nodes.",
-             of(progress.bytes_per_second));
+             progress.bytes_per_second);
 }
 
 void add_process(Page& page, const LocalNumbers& local) {
   page.gauge("predastore_build_info", "Always 1; the version is in the label.", 1,
              {{"version", local.version}});
-  page.gauge("predastore_raft_term", "Raft term of this replica.", of(local.raft_term));
+  page.gauge("predastore_raft_term", "Raft term of this replica.", local.raft_term);
   page.gauge("predastore_raft_commit_index", "Raft commit index of this replica.",
-             of(local.raft_commit_index));
+             local.raft_commit_index);
   page.gauge("predastore_raft_applied_index", "Last Raft log index applied by this replica.",
-             of(local.raft_applied_index));
+             local.raft_applied_index);
   page.gauge("predastore_raft_is_leader", "1 if this node is the Raft leader.",
              local.is_raft_leader ? 1 : 0);
-  page.gauge("predastore_s3_connections", "Open connections of S3 clients.",
-             of(local.s3.connections));
-  page.counter("predastore_s3_connections_total", "S3 connections accepted.",
-               of(local.s3.accepted));
+  page.gauge("predastore_s3_connections", "Open connections of S3 clients.", local.s3.connections);
+  page.counter("predastore_s3_connections_total", "S3 connections accepted.", local.s3.accepted);
   page.counter("predastore_s3_connections_refused_total",
-               "S3 connections rejected at the connection limit.", of(local.s3.refused));
+               "S3 connections rejected at the connection limit.", local.s3.refused);
   page.counter("predastore_s3_http_requests_total", "HTTP requests with valid headers.",
-               of(local.s3.requests));
+               local.s3.requests);
   page.counter("predastore_s3_http_bad_requests_total", "Malformed HTTP requests.",
-               of(local.s3.bad_requests));
+               local.s3.bad_requests);
   page.counter("predastore_s3_timeouts_total", "S3 connections closed after a timeout.",
-               of(local.s3.timeouts));
+               local.s3.timeouts);
   page.counter("predastore_access_log_lines_lost_total",
-               "Bucket access log lines that could not be written.",
-               of(local.access_log_lines_lost));
+               "Bucket access log lines that could not be written.", local.access_log_lines_lost);
   page.counter("predastore_audit_lines_lost_total",
                "Audit log lines that found the queue full or that the webhook rejected.",
-               of(local.audit_lines_lost));
+               local.audit_lines_lost);
   page.counter("predastore_s3_rate_limited_total", "Requests rejected by a user's rate limit.",
-               of(local.rate_limited_requests));
-  page.gauge("process_resident_memory_bytes", "Resident memory.", of(local.resident_memory_bytes));
-  page.gauge("process_open_fds", "Open file descriptors.", of(local.open_files));
+               local.rate_limited_requests);
+  page.gauge("process_resident_memory_bytes", "Resident memory.", local.resident_memory_bytes);
+  page.gauge("process_open_fds", "Open file descriptors.", local.open_files);
   page.counter("predastore_log_lines_dropped_total",
-               "Log lines dropped because the output blocked or failed.",
-               of(local.dropped_log_lines));
+               "Log lines dropped because the output blocked or failed.", local.dropped_log_lines);
   page.gauge("predastore_certificate_end_timestamp_seconds",
              "Expiry of the node certificate, in Unix time.",
              static_cast<double>(local.certificate_ends_ms) / 1000);
@@ -341,14 +255,10 @@ void add_process(Page& page, const LocalNumbers& local) {
 }  // namespace
 
 std::string metrics_text(const cluster::ClusterReport& report, const cluster::Verdict& verdict,
-                         const LocalNumbers& local, const std::optional<cluster::KeyHealth>& keys,
-                         const importer::ImportHealth* imports) {
+                         const LocalNumbers& local) {
   Page page;
   add_cluster(page, report, verdict);
-  if (report.journal) add_journal(page, *report.journal);
   if (report.lifecycle) add_lifecycle(page, *report.lifecycle);
-  if (keys) add_master_keys(page, *keys);
-  if (imports != nullptr) add_imports(page, *imports);
   add_buckets(page, report.largest_buckets);
   add_drives(page, local.drives);
   add_drive(page, local.drive);
@@ -356,7 +266,7 @@ std::string metrics_text(const cluster::ClusterReport& report, const cluster::Ve
   add_heal(page, local.heal);
   add_process(page, local);
   page.add(local.more);
-  return page.text();
+  return prometheus::TextSerializer{}.Serialize(page.families());
 }
 
 }  // namespace predastore::admin

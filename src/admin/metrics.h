@@ -3,19 +3,48 @@
 #include <prometheus/metric_family.h>
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
 #include "cluster/health/verdict.h"
-#include "cluster/keys/key_health.h"
 #include "http/server.h"
 #include "shard/store/shard_store.h"
 
-namespace predastore::importer {
-struct ImportHealth;
-}  // namespace predastore::importer
-
 namespace predastore::admin {
+
+// Families in the order in which they are first named, each with its samples.
+class MetricsPage {
+ public:
+  using Labels = std::vector<prometheus::ClientMetric::Label>;
+
+  void gauge(const std::string& name, const std::string& help, auto value, Labels labels = {}) {
+    prometheus::ClientMetric metric;
+    metric.label = std::move(labels);
+    metric.gauge.value = static_cast<double>(value);
+    family(name, help, prometheus::MetricType::Gauge).metric.push_back(std::move(metric));
+  }
+  void counter(const std::string& name, const std::string& help, auto value, Labels labels = {}) {
+    prometheus::ClientMetric metric;
+    metric.label = std::move(labels);
+    metric.counter.value = static_cast<double>(value);
+    family(name, help, prometheus::MetricType::Counter).metric.push_back(std::move(metric));
+  }
+  void add(const std::vector<prometheus::MetricFamily>& families) {
+    families_.insert(families_.end(), families.begin(), families.end());
+  }
+  const std::vector<prometheus::MetricFamily>& families() const { return families_; }
+
+ private:
+  prometheus::MetricFamily& family(const std::string& name, const std::string& help,
+                                   prometheus::MetricType type) {
+    const auto [found, is_new] = at_.try_emplace(name, families_.size());
+    if (is_new) families_.push_back({name, help, type, {}});
+    return families_[found->second];
+  }
+  std::vector<prometheus::MetricFamily> families_;
+  std::map<std::string, std::size_t> at_;
+};
 
 // What only this process knows of itself.
 struct LocalNumbers {
@@ -39,14 +68,12 @@ struct LocalNumbers {
   std::string certificate_renewal_problem;
   repair::UpkeepStatus upkeep;
   repair::HealStatus heal;
-  std::vector<prometheus::MetricFamily> more;  // of the S3 face, as they are
+  std::vector<prometheus::MetricFamily> more;  // of the S3 face and the features, as they are
 };
 
 // The answer of GET /metrics, in Prometheus' text format. The names are those of
 // docs/reference/command_line.md; what needs a look at other nodes is as they answered just now.
 std::string metrics_text(const cluster::ClusterReport& report, const cluster::Verdict& verdict,
-                         const LocalNumbers& local,
-                         const std::optional<cluster::KeyHealth>& keys = {},
-                         const importer::ImportHealth* imports = nullptr);
+                         const LocalNumbers& local);
 
 }  // namespace predastore::admin

@@ -1,5 +1,5 @@
 # Generated from the route table and src/admin/api.
-# To update, run test_admin with PREDASTORE_UPDATE_OPENAPI=1.
+# To update, run test_node with PREDASTORE_UPDATE_OPENAPI=1.
 openapi: 3.1.0
 info:
   title: Predastore admin API

@@ -11,17 +11,15 @@
 namespace predastore::admin {
 namespace {
 
+using cluster::Advice;
 using cluster::ProblemKind;
 
-struct Advice {
+struct KindAdvice : Advice {
+  constexpr KindAdvice(ProblemKind of, auto... fields) : Advice{fields...}, kind(of) {}
   ProblemKind kind;
-  const char* code;
-  const char* next_step;
-  const char* command = nullptr;  // without the program's name; {0} is the node and {1} the drive
-  bool is_critical = false;
 };
 
-constexpr auto kAdvice = std::to_array<Advice>({
+constexpr auto kAdvice = std::to_array<KindAdvice>({
     {ProblemKind::other, "other", "See the troubleshooting guide."},
     {ProblemKind::node_down, "node_down",
      "Check the service and the network on the node's machine, and start the node."},
@@ -66,11 +64,6 @@ constexpr auto kAdvice = std::to_array<Advice>({
      "meta ls"},
     {ProblemKind::metadata_copies, "metadata_copies",
      "Replace the failed drives, or wait for the copies to synchronize.", "drive ls"},
-    {ProblemKind::metadata_backup, "metadata_backup",
-     "Check the destination and credentials of the backup.", "meta schedule"},
-    {ProblemKind::metadata_journal, "metadata_journal",
-     "Correct the cause that the message names. Until then, keep a recent metadata backup.",
-     "meta backup FILE"},
     {ProblemKind::clock_wrong, "clock_wrong", "Synchronize the clocks of all nodes with NTP."},
     {ProblemKind::data_unavailable, "data_unavailable",
      "Start the nodes that are down and mount the missing drives. Do not remove them.", nullptr,
@@ -86,21 +79,6 @@ constexpr auto kAdvice = std::to_array<Advice>({
      "Wait for the check to finish before you stop a node."},
     {ProblemKind::lifecycle, "lifecycle", "Review the state of the lifecycle rules.",
      "lifecycle status"},
-    {ProblemKind::keyring_export, "keyring_export",
-     "Export the keyring, and store the file away from the nodes.", "kms export FILE"},
-    {ProblemKind::keyring_on_drive, "keyring_on_drive",
-     "Set kms.keyring to a path on another device, or use Vault. Then rotate the keys, and retire "
-     "the old versions.",
-     "kms status"},
-    {ProblemKind::key_missing, "key_missing",
-     "Check the node's keyring file. If no node has the key, import an exported keyring.",
-     "kms status"},
-    {ProblemKind::key_provider, "key_provider",
-     "Start or unseal Vault, and check the node's token, before the cached keys expire.",
-     "kms status"},
-    {ProblemKind::bucket_import, "import",
-     "Fix the reported error, or resume the import. Its buckets reject writes until it ends.",
-     "import status"},
     {ProblemKind::conversion_pending, "conversion_pending",
      "A conversion job starts when enough nodes are up and have space. Resume it if it is paused.",
      "job ls"},
@@ -135,7 +113,7 @@ Advice rebuild_advice(const cluster::ClusterReport& report, const std::string& n
   const repair::Outage* const outage = cluster::outage_of(report, *node);
   if (outage == nullptr) return general;
   const auto advise = [&general](const char* next_step, const char* command) {
-    return Advice{general.kind, general.code, next_step, command};
+    return Advice{general.code, next_step, command};
   };
   if (outage->state == OutageState::rebuilding) {
     if (report.state && report.state->is_heal_paused)
@@ -153,8 +131,9 @@ api::Problem problem_of(const cluster::ClusterReport& report, const cluster::Ver
                         const std::string& text, bool is_warning) {
   const auto known = verdict.causes.find(text);
   const auto cause = known == verdict.causes.end() ? cluster::ProblemCause{} : known->second;
-  const auto row = std::ranges::find(kAdvice, cause.kind, &Advice::kind);
+  const auto row = std::ranges::find(kAdvice, cause.kind, &KindAdvice::kind);
   Advice advice = row == kAdvice.end() ? kAdvice.front() : *row;
+  if (cause.advice != nullptr) advice = *cause.advice;
   if (cause.kind == ProblemKind::node_rebuild) advice = rebuild_advice(report, cause.node, advice);
   const char* severity = advice.is_critical ? "critical" : "error";
   api::Problem problem{advice.code, is_warning ? "warning" : severity, text, advice.next_step};

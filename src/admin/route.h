@@ -95,6 +95,34 @@ struct Route {
   const JsonType* request;
   const JsonType* response;
   Task<Result<Response>> (*invoke)(const Route& route, const Call& call, std::string body);
+  void* feature = nullptr;  // of a FeatureRoute, once it is attached
+};
+
+// A handler that takes a FeatureCall yields a FeatureRoute, which can only be attached together
+// with a Feature.
+template <class Feature>
+struct FeatureCall : Call {
+  Feature& feature;
+};
+template <class Feature>
+struct FeatureRoute : Route {};
+
+// The result, the context and the row of a handler.
+template <class Handler>
+struct HandlerTraits;
+template <class Body, class... Request>
+struct HandlerTraits<Task<Result<Body>> (*)(const Call&, Request...)> {
+  using Returned = Body;
+  using Row = Route;
+  static Call context(const Call& call, void* /*feature*/) { return call; }
+};
+template <class Body, class Feature, class... Request>
+struct HandlerTraits<Task<Result<Body>> (*)(const FeatureCall<Feature>&, Request...)> {
+  using Returned = Body;
+  using Row = FeatureRoute<Feature>;
+  static FeatureCall<Feature> context(const Call& call, void* feature) {
+    return {call, *static_cast<Feature*>(feature)};
+  }
 };
 
 template <class Body>
@@ -109,51 +137,41 @@ Result<Response> to_response(Result<Body> result) {
 }
 
 template <auto kHandler, class Request>
-Task<Result<Response>> invoke_handler([[maybe_unused]] const Route& route, const Call& call,
+Task<Result<Response>> invoke_handler(const Route& route, const Call& call,
                                       [[maybe_unused]] std::string body) {
+  const auto context = HandlerTraits<decltype(kHandler)>::context(call, route.feature);
   if constexpr (std::is_same_v<Request, api::Empty>) {
-    auto result = co_await kHandler(call);
+    auto result = co_await kHandler(context);
     co_return to_response(std::move(result));
   } else {
     Request request;
     if (body.empty()) body = "{}";
     PREDA_CO_CHECK(decode_json(body, request, {.is_strict = route.options.is_strict}));
-    auto result = co_await kHandler(call, std::move(request));
+    auto result = co_await kHandler(context, std::move(request));
     co_return to_response(std::move(result));
   }
 }
-
-template <class Body, class... Parameters>
-Body handler_result(Task<Result<Body>> (*handler)(Parameters...));
 
 // One row of the route table. The handler is `Task<Result<Body>> (const Call&, Request)`. It omits
 // an Empty request and returns void for an Empty body. To stream, or to choose the status, it
 // returns a Response.
 template <auto kHandler, class Request, class Body>
-constexpr Route route(api::Endpoint<Request, Body> endpoint, Audience audience,
-                      std::string_view action, std::string_view summary,
-                      RouteOptions options = {}) {
-  using Returned = decltype(handler_result(kHandler));
+constexpr auto route(api::Endpoint<Request, Body> endpoint, Audience audience,
+                     std::string_view action, std::string_view summary, RouteOptions options = {}) {
+  using Traits = HandlerTraits<decltype(kHandler)>;
+  using Returned = typename Traits::Returned;
   using Expected = std::conditional_t<std::is_same_v<Body, api::Empty>, void, Body>;
   static_assert(std::is_same_v<Returned, Expected> || std::is_same_v<Returned, Response>);
-  return {endpoint.method,
-          endpoint.path,
-          endpoint.verbs,
-          audience,
-          action,
-          summary,
-          options,
-          &JsonTypeOf<Request>::kType,
-          &JsonTypeOf<Body>::kType,
-          invoke_handler<kHandler, Request>};
+  return typename Traits::Row{Route{endpoint.method, endpoint.path, endpoint.verbs, audience,
+                                    action, summary, options, &JsonTypeOf<Request>::kType,
+                                    &JsonTypeOf<Body>::kType, invoke_handler<kHandler, Request>}};
 }
 
-// The sections of the table, each defined next to its handlers in handlers/.
+// The sections of core_routes(), each defined next to its handlers in handlers/.
 std::span<const Route> status_routes();
 std::span<const Route> key_routes();
 std::span<const Route> account_routes();
 std::span<const Route> identity_routes();
-std::span<const Route> import_iam_routes();
 std::span<const Route> job_routes();
 std::span<const Route> heal_routes();
 std::span<const Route> lifecycle_routes();
@@ -167,8 +185,5 @@ std::span<const Route> restore_routes();
 std::span<const Route> activity_routes();
 std::span<const Route> placement_routes();
 std::span<const Route> permission_routes();
-std::span<const Route> kms_routes();
-std::span<const Route> import_routes();
-std::span<const Route> import_source_routes();
 
 }  // namespace predastore::admin

@@ -1,14 +1,14 @@
 #pragma once
 
 #include <functional>
+#include <span>
 #include <string>
 #include <vector>
 
 #include "access/access_keys.h"
 #include "access/identity/access_cache.h"
 #include "admin/drive_call.h"
-#include "admin/metrics.h"
-#include "backup/scheduled_backups.h"
+#include "admin/health.h"
 #include "cluster/health/cluster_view.h"
 #include "cluster/members/membership.h"
 #include "env/environment.h"
@@ -22,16 +22,13 @@ namespace predastore::cluster {
 class ShardLocator;
 }  // namespace predastore::cluster
 
-namespace predastore::importer {
-class SourceLeases;
-}  // namespace predastore::importer
-
 namespace predastore::kms {
-class KeyManager;
 class KeyService;
 }  // namespace predastore::kms
 
 namespace predastore::admin {
+
+struct Route;
 
 // The parts of a node that handlers use. They outlive the dispatcher and run on its loop.
 struct Services {
@@ -41,8 +38,12 @@ struct Services {
   cluster::Membership& membership;
   access::AccessKeys& keys;
   access::AccessCache& identities;
-  backup::ScheduledBackups& backups;
-  std::function<LocalNumbers()> local_numbers{};
+  activity::Collector& collector;
+  cluster::ShardLocator& locator;
+  kms::KeyService& key_service;
+  const std::vector<Route>& routes;  // the first matching row applies
+  std::span<const HealthCheck> health_checks;
+  std::function<LocalNumbers()> local_numbers = [] { return LocalNumbers{}; };
   std::string node_name{};
   std::string region{};
   std::function<RsConfig()> bucket_rs{};  // of new buckets
@@ -50,12 +51,6 @@ struct Services {
   std::function<void()> invalidate_buckets = [] {};
   // Runs a drive command on any node.
   std::function<Task<Result<api::DriveList>>(std::string node, DriveCall call)> drives{};
-  activity::Collector* collector = nullptr;
-  cluster::ShardLocator* locator = nullptr;
-  kms::KeyManager* key_manager = nullptr;
-  kms::KeyService* key_service = nullptr;
-  access::AccessStore* access_store = nullptr;
-  importer::SourceLeases* import_sources = nullptr;
 };
 
 }  // namespace predastore::admin

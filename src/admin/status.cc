@@ -158,16 +158,6 @@ api::Capacity capacity_of(const cluster::ClusterReport& report) {
   return capacity;
 }
 
-api::JournalStatus journal_status(const cluster::JournalHealth& health) {
-  api::JournalStatus body{.index = health.index,
-                          .lag_seconds = health.lag_seconds,
-                          .stored_bytes = health.stored_bytes,
-                          .encrypted = !health.key_versions.empty()};
-  if (health.recovery_point_ms != 0) body.recovery_point_ms = health.recovery_point_ms;
-  if (health.checkpoint_ms != 0) body.checkpoint_ms = health.checkpoint_ms;
-  return body;
-}
-
 api::LifecycleOverview lifecycle_overview(const meta::LifecycleStatus& status) {
   api::LifecycleOverview body{std::string{meta::lifecycle_mode_name(status.mode)},
                               status.buckets.size()};
@@ -201,7 +191,6 @@ api::Status status_body(const cluster::ClusterReport& report, const cluster::Ver
   for (const cluster::TaskReport& task : report.tasks)
     body.tasks.push_back(
         {task.name, task.interval / 1ms, task.is_enabled, unless_empty(task.last_error)});
-  if (report.journal) body.journal = journal_status(*report.journal);
   if (report.lifecycle && !report.lifecycle->buckets.empty())
     body.lifecycle = lifecycle_overview(*report.lifecycle);
   if (!report.state) return body;

@@ -4,7 +4,6 @@
 
 #include <set>
 
-#include "admin/dispatcher.h"
 #include "admin/session_access.h"
 #include "iam/action.h"
 
@@ -27,11 +26,12 @@ bool is_iam_action_allowed(const admin::Caller& caller, const iam::Action& actio
 
 }  // namespace
 
-std::vector<std::string> allowed_actions(const admin::Caller& caller,
+std::vector<std::string> allowed_actions(std::span<const admin::Route> routes,
+                                         const admin::Caller& caller,
                                          const access::AccessState& state) {
   std::set<std::string> allowed;
   std::set<std::string> denied;  // several routes can share an action
-  for (const admin::Route& route : admin::routes())
+  for (const admin::Route& route : routes)
     (admin::authorize_session(route, {}, "", caller, state) ? allowed : denied)
         .emplace(route.action);
   for (const std::string& action : denied) allowed.erase(action);

@@ -41,6 +41,7 @@ class Backend {
 
   const Executor& home() const { return parts_.env.executor; }
   const Options& options() const { return options_; }
+  const admin::Dispatcher& dispatcher() const { return parts_.dispatcher; }
   PeriodicTask& upkeep() { return sessions_; }
 
   Task<Result<std::optional<Session>>> find_session(const Request& request,

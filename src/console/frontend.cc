@@ -47,7 +47,7 @@ class ApiRequest {
         exchange_(exchange),
         request_{exchange.request(), s3::client_of(exchange, backend.options().trusted_proxies)} {
     if (!request_.head.path().starts_with("/v1/")) return;
-    match_ = admin::find_route(request_.head.method, request_.head.path());
+    match_ = backend.dispatcher().find_route(request_.head.method, request_.head.path());
     match_.query = request_.head.query();
   }
 

@@ -117,7 +117,10 @@ JobRunner::JobRunner(Environment env, JobRunnerOptions options, meta::MetaServic
       throttle_(env, *this, options.bytes_per_second, std::move(load)),
       tasks_(env.executor, env.clock) {}
 
-void JobRunner::handle(JobKind kind, Work work) { works_[kind] = std::move(work); }
+void JobRunner::handle(JobKind kind, Work work) {
+  PREDA_ASSERT(!works_.contains(kind));
+  works_[kind] = std::move(work);
+}
 
 Task<void> JobRunner::run() {
   co_await PeriodicTask::run();

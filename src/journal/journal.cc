@@ -28,14 +28,6 @@ Journal::Journal(Environment env, Parts parts)
       checkpointer_(env, {parts_.meta, parts_.backups, client_, survey_, writer_, appender_,
                           parts_.has_clients, parts_.checkpoint_interval}) {}
 
-void Journal::attach(rpc::Server& server) {
-  for (const rpc::MessageType type :
-       {rpc::MessageType::survey_drives, rpc::MessageType::list_fragments,
-        rpc::MessageType::fetch_fragment, rpc::MessageType::store_fragment,
-        rpc::MessageType::remove_fragments, rpc::MessageType::journal_health})
-    server.handle(type, std::bind_front(&Journal::answer, this));
-}
-
 void Journal::start(TaskList& tasks) {
   tasks.start(survey_);
   tasks.start(appender_);

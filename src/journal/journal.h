@@ -31,7 +31,7 @@ class Journal {
   };
   Journal(Environment env, Parts parts);
 
-  void attach(rpc::Server& server);
+  Task<void> answer(rpc::Call call);
   void start(TaskList& tasks);
   void stop() { client_.cancel(); }  // with the tasks
   Task<void> close();                // after the tasks have ended
@@ -46,7 +46,6 @@ class Journal {
  private:
   bool is_supported() const;
   bool is_leader() const;
-  Task<void> answer(rpc::Call call);
   Task<Result<Response>> execute(rpc::MessageType type, Buffer body, Instant deadline);
   std::optional<Error> obstacle() const;
   bool needs_space() const;

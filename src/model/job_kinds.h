@@ -12,6 +12,7 @@ struct JobKindInfo {
   JobKind kind;
   const char* name;  // in the admin API
   FeatureLevel required_level;
+  bool has_health_check = false;  // which replaces the general warnings of `status`
 };
 
 // In the order of JobKind. src/sim/job_faults_test.cc runs every row on unhealthy clusters.
@@ -21,7 +22,7 @@ inline constexpr auto kJobKinds = std::to_array<JobKindInfo>({
     {JobKind::lifecycle, "lifecycle", feature::kLifecycle},
     {JobKind::bucket_restore, "bucket-restore", feature::kBucketRestore},
     {JobKind::key_rotation, "key-rotation", feature::kEncryption},
-    {JobKind::bucket_import, "import", feature::kImport},
+    {JobKind::bucket_import, "import", feature::kImport, true},
     {JobKind::conversion, "conversion", feature::kConversion},
 });
 
@@ -30,8 +31,9 @@ inline const JobKindInfo* find_job_kind(std::uint32_t number) {
   return number == 0 || number > kJobKinds.size() ? nullptr : &kJobKinds[number - 1];
 }
 
-inline const char* name_of(JobKind kind) {
-  return find_job_kind(static_cast<std::uint32_t>(kind))->name;
+inline const JobKindInfo& info_of(JobKind kind) {
+  return *find_job_kind(static_cast<std::uint32_t>(kind));
 }
+inline const char* name_of(JobKind kind) { return info_of(kind).name; }
 
 }  // namespace predastore

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/build_name.h"
-#include "cluster/keys/key_rotation.h"
 #include "cluster/members/founders.h"
 #include "meta/queries/own_nodes.h"
 #include "model/node_digest.h"
@@ -111,7 +110,6 @@ void Node::start_tasks() {
     parts.tasks.add_nested(parts.care->reconciler());
     parts.growing->start(parts.tasks);
   }
-  parts.tasks.start(*parts.import_worker);
   parts.tasks.start(*parts.promotions);
   parts.tasks.start(*parts.votes);
   parts.tasks.start(*parts.automatic_growth);
@@ -120,12 +118,7 @@ void Node::start_tasks() {
   parts.tasks.start(*parts.members_writer, !parts.members_file->path().empty());
   parts.tasks.start(*parts.registry);
   parts.tasks.start(*parts.upgrades);
-  parts.tasks.start(*parts.backups);
-  parts.metadata_journal->start(parts.tasks);
-  parts.tasks.start(*parts.keyring, !options_.keyring_path.empty());
-  if (parts.vault_check != nullptr) parts.tasks.start(*parts.vault_check);
-  if (parts.version_check != nullptr) parts.tasks.start(*parts.version_check);
-  parts.tasks.start(*parts.key_manager, !options_.keyring_path.empty());
+  parts.attached->start(parts.tasks);
   parts.duties.spawn(store_root_key());
   parts.duties.spawn(watch_room());
   if (options_.copies) parts.duties.spawn(follow_drives());
@@ -136,6 +129,7 @@ Task<void> Node::wait_until_running() {
 }
 
 void Node::give_up() { parts_->meta->give_up(); }
+void Node::drain() { parts_->attached->notify(features::Event::draining); }
 
 // First nobody asks any more, then what would have answered goes; the stores last.
 Task<void> Node::stop() {
@@ -147,7 +141,7 @@ Task<void> Node::stop() {
   co_await wait_until_running();
   give_up();
   parts.tasks.stop();
-  parts.metadata_journal->stop();
+  parts.attached->notify(features::Event::stopping);
   co_await parts.replica->stop();
   co_await transport_.stop();
   (void)co_await parts.serving.join();
@@ -156,7 +150,7 @@ Task<void> Node::stop() {
   co_await stop_stores();
   if (options_.copies) co_await options_.copies->close();
   const Result<void> closed = co_await parts.drives->close();
-  co_await parts.metadata_journal->close();  // closing the drives has ended calls that hang
+  co_await parts.attached->close();
   if (!closed)
     telemetry::log_warn("failed to close drives", {{"error", closed.error().to_string()}});
 }
@@ -241,8 +235,6 @@ Task<Result<void>> Node::open_metadata() {
   parts_->keys = std::make_unique<access::AccessKeys>(*parts_->identities, *parts_->meta);
   if (options_.root_key) parts_->identities->expect_first_key(options_.root_key->id);
   open_control_plane();
-  open_keys();
-  open_journal();
   co_return Result<void>{};
 }
 
@@ -309,10 +301,7 @@ Task<Result<void>> Node::open_services() {
                                       [this] { return parts_->heal_peers->load(); },
                                       config().is_rs_automatic};
   parts_->growing = std::make_unique<cluster::Growing>(env_, parts_->peers, services);
-  parts_->growing->job_runner().handle(
-      JobKind::key_rotation,
-      std::bind_front(&cluster::run_key_rotation, &key_manager(), &env_.clock));
-  open_import();
+  attach_features();
   open_drive_tasks();
   repair::AdoptOptions adopt;
   adopt.self = config().node_id;
@@ -343,8 +332,9 @@ void Node::open_repair() {
   options.heal.interval = options_.repair_interval;
   options.heal.feed = &parts_->state_machine->repair_feed();
   options.report_interval = options_.repair_interval;
-  options.wait_for_journal =
-      std::bind_front(&journal::Journal::wait_for_garbage, parts_->metadata_journal.get());
+  options.wait_for_journal = [this](WriteEpoch newest, Instant deadline) {
+    return features().journal->wait_for_garbage(newest, deadline);
+  };
   repair::Repairer::Loads loads;
   loads.node = [this] { return parts_->meter.load(); };
   loads.cluster = [this] { return parts_->heal_peers->load(); };
@@ -379,12 +369,10 @@ cluster::NodeStatus Node::status() const {
 RsConfig Node::rs() const { return parts_->automatic_growth->rs(); }
 meta::MetaService& Node::meta() { return *parts_->meta; }
 const cluster::Registry& Node::registry() const { return *parts_->registry; }
-backup::ScheduledBackups& Node::backups() { return *parts_->backups; }
 const cluster::Upgrades& Node::upgrades() const { return *parts_->upgrades; }
 object::ObjectStore& Node::objects() { return *parts_->metered; }
 access::AccessKeys& Node::keys() { return *parts_->keys; }
 access::AccessCache& Node::access() { return *parts_->access_cache; }
-access::AccessStore& Node::access_store() { return *parts_->identities; }
 shard::ShardService& Node::shards() { return *parts_->shards; }
 shard::DriveSet& Node::drives() { return *parts_->drives; }
 repair::DriveCare& Node::care() { return *parts_->care; }
@@ -392,6 +380,8 @@ raft::Replica& Node::replica() { return *parts_->replica; }
 cluster::MemberReplica& Node::members() { return *parts_->replica; }
 cluster::Membership& Node::membership() { return *parts_->membership; }
 cluster::ClusterView& Node::view() { return *parts_->view; }
+const features::Shared& Node::features() const { return parts_->shared; }
+kms::KeyService& Node::key_service() { return *features().key_service; }
 TaskList& Node::tasks() { return parts_->tasks; }
 meta::StateMachine& Node::state() { return *parts_->state_machine; }
 

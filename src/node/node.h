@@ -14,10 +14,10 @@
 #include "cluster/identity/presence.h"
 #include "cluster/identity/rollback_check.h"
 #include "cluster/local_node.h"
-#include "config/config.h"
 #include "env/environment.h"
 #include "env/sync.h"
 #include "env/task_list.h"
+#include "features/options.h"
 #include "kv/kv.h"
 #include "meta/bootstrap.h"
 #include "meta/meta_service.h"
@@ -35,27 +35,24 @@ namespace predastore::activity {
 class Collector;
 }  // namespace predastore::activity
 
-namespace predastore::backup {
-class ScheduledBackups;
-}  // namespace predastore::backup
+namespace predastore::admin {
+struct Services;
+}  // namespace predastore::admin
 
 namespace predastore::cluster {
 class ClusterView;
 class MemberReplica;
 class Membership;
 class Registry;
-class ShardLocator;
 class Upgrades;
 }  // namespace predastore::cluster
 
-namespace predastore::drives {
-class DriveRouter;
-}  // namespace predastore::drives
+namespace predastore::features {
+struct Shared;
+}  // namespace predastore::features
 
 namespace predastore::kms {
-class KeyManager;
 class KeyService;
-struct KeyringLocation;
 }  // namespace predastore::kms
 
 namespace predastore::node {
@@ -72,26 +69,18 @@ struct MetadataThreads {
 
 // What a node is made of besides the outside world. The defaults are those of production; the
 // simulator shrinks them so that boundaries are hit all the time.
-struct NodeOptions {
-  Config config;
-  OpenKv open_kv = kv::open_rocks;
+struct NodeOptions : features::Options {
   OpenKv open_metadata_kv;                          // for the replica's state; empty: open_kv
   std::optional<MetadataThreads> metadata_threads;  // they outlive the node
   // See DriveSetOptions::make_access.
   std::function<std::shared_ptr<DriveAccess>(const std::string& directory)> make_drive;
-  // False: no more objects are taken, for the metadata has no room. Empty: it always has.
-  std::function<bool()> has_room;
   // Of the metadata, on several drives of this node; config.data_dir is the place of the one that
   // is in use. None: there are no others.
   std::shared_ptr<raft::Copies> copies;
   // Stored as the first access key when the cluster has none of that id. Empty: not done.
   std::optional<access::AccessKey> root_key;
-  std::string keyring_path;  // empty: the node stores no master keys
-  bool is_keyring_read_only = false;
-  std::vector<std::string> former_keyring_paths;  // earlier values of kms.keyring
   bool direct_io = true;
   bool run_repair = true;
-  Duration checkpoint_interval = 24h;  // of the metadata, on the data drives
   // Told who is not to be let in any more; may be empty.
   std::function<void(std::set<NodeId>)> refuse_peers;
   std::function<cluster::LaneStatus()> lane_status;  // may be empty
@@ -146,6 +135,7 @@ class Node {
   // What waits for a leader of the metadata gets an error from now on: clients that are to be
   // answered before the end.
   void give_up();
+  void drain();       // interrupts the admin requests that wait for other services
   Task<void> stop();  // once, while run() is under way
 
   const Config& config() const { return options_.config; }
@@ -153,27 +143,24 @@ class Node {
   meta::MetaService& meta();
   const cluster::Registry& registry() const;
   const cluster::Upgrades& upgrades() const;
-  backup::ScheduledBackups& backups();
   object::ObjectStore& objects();
   access::AccessKeys& keys();
-  access::AccessCache& access();  // of the home loop
-  access::AccessStore& access_store();
+  access::AccessCache& access();   // of the home loop
   kms::KeyService& key_service();  // any loop
-  kms::KeyManager& key_manager();
   shard::ShardService& shards();
   shard::DriveSet& drives();
   repair::DriveCare& care();
   const repair::DriveBalance& balance() const;
-  drives::DriveRouter& drive_router();
   raft::Replica& replica();
   cluster::MemberReplica& members();
   cluster::Membership& membership();
   cluster::ClusterView& view();
-  cluster::ShardLocator& locator();
   activity::Collector& collector();
   TaskList& tasks();  // stop() stops them and waits for them
   const raft::Copies* copies() const { return options_.copies.get(); }  // may be none
   meta::StateMachine& state();
+  const features::Shared& features() const;
+  admin::Services admin_services();
 
   // For the requests that another loop serves: used there, until stop(), while that loop runs.
   // After wait_until_running().
@@ -205,11 +192,7 @@ class Node {
   meta::Bootstrap bootstrap() const;
   bool is_leader() const;
   void open_control_plane();
-  void open_keys();
-  void open_import();
-  void open_journal();
-  std::vector<kms::KeyringLocation> keyring_locations() const;
-  std::vector<std::string> key_file_warnings() const;
+  void attach_features();
   void open_view();
   void start_tasks();
   Task<Result<void>> open_services();

@@ -1,4 +1,4 @@
-// Connects a node to the control plane in cluster/ and backup/.
+// Connects a node to the control plane in cluster/, and to the features.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -6,7 +6,6 @@
 #include <optional>
 #include <utility>
 
-#include "backup/notes.h"
 #include "meta/queries/own_nodes.h"
 #include "meta/settings.h"
 #include "node/local_node.h"
@@ -94,7 +93,7 @@ Task<Result<void>> Node::open_replica() {
     if (entry.has_meta) options.first_voters.push_back(entry.id);
   }
   parts_->had_data = parts_->drives->status().live_bytes > 0;
-  if (!parts_->had_data) parts_->had_data = co_await parts_->fragments.has_fragments();
+  if (!parts_->had_data) parts_->had_data = co_await features::has_journal_files(env_, &drives());
   options.holds_shards = parts_->had_data;
   options.is_founded = parts_->members_file->exists();
   options.growth = parts_->members_file->growth();
@@ -104,7 +103,7 @@ Task<Result<void>> Node::open_replica() {
   options.replica.election_timeout = options_.election_timeout;
   options.replica.heartbeat_interval = options_.heartbeat_interval;
   options.replica.log_bytes_max = options_.raft_log_bytes;
-  options.replica.retained_after = [this] { return parts_->metadata_journal->retained_after(); };
+  options.replica.retained_after = [this] { return features().journal->retained_after(); };
   options.replica.copies = options_.copies.get();
   options.replica.log_file_bytes = std::min<std::uint64_t>(8u << 20, options_.raft_log_bytes / 4);
   cluster::RemoteReplica::Ask ask = [this](NodeId node, Instant deadline) {
@@ -191,36 +190,54 @@ void Node::open_control_plane() {
                                                  config().startup.peer_count > 0};
   parts.automatic_growth =
       std::make_unique<cluster::AutomaticGrowth>(env_, growth, meta(), parts.peers);
+}
 
-  const backup::ScheduledBackups::Parts source{meta(),
-                                               state(),
-                                               replica(),
-                                               options_.open_kv,
-                                               meta_directory(config()),
-                                               parts.peers.self().is_leader};
-  parts.backups = std::make_unique<backup::ScheduledBackups>(env_, source);
+void Node::attach_features() {
+  Parts& parts = *parts_;
+  features::Registry& attached = parts.attached.emplace(parts.server, parts.growing->job_runner());
+  const auto& host = attached.create<features::Host>(
+      features::LoopParts{env_, *parts.objects, meta()}, options_, meta_directory(config()),
+      state(), replica(), parts.client, drives(), *parts.identities, *parts.heal_peers,
+      parts.peers.self().is_leader,
+      [this] { return members().group_id() != 0 || registry().was_read(); },
+      [this] { return rs(); });
+  features::attach_all(attached, host, parts.shared);
+  parts.saver->on_drive_change = [&attached] { attached.notify(features::Event::drives_changed); };
+}
+
+admin::Services Node::admin_services() {
+  return {.env = env_,
+          .meta = meta(),
+          .view = view(),
+          .membership = membership(),
+          .keys = keys(),
+          .identities = access(),
+          .collector = collector(),
+          .locator = *parts_->locator,
+          .key_service = key_service(),
+          .routes = parts_->attached->route_table(),
+          .health_checks = parts_->attached->health_checks(),
+          .node_name = config().node_name,
+          .region = config().region,
+          .bucket_rs = [this] { return rs(); },
+          .drives = std::bind_front(&drives::DriveRouter::execute, parts_->drive_router.get())};
 }
 
 void Node::open_view() {
-  cluster::ClusterView::Sources sources{
-      .local = local_node(config()),
-      .near_full_share = config().near_full_percent / 100.0,
-      .full_share = config().full_percent / 100.0,
-      .meta = meta(),
-      .peers = parts_->peers,
-      .members = members(),
-      .registry = registry(),
-      .members_file = *parts_->members_file,
-      .time = parts_->clocks.time(),
-      .agreement = parts_->clocks.agreement(),
-      .upgrades = upgrades(),
-      .growth = *parts_->automatic_growth,
-      .tasks = tasks(),
-      .copies = copies(),
-      .backup_health = [this](Instant deadline) { return backups().fetch_health(deadline); },
-      .restore_notes = [this](Instant until) { return backup::restore_notes(&meta(), until); },
-      .journal_health =
-          std::bind_front(&journal::Journal::fetch_health, parts_->metadata_journal.get())};
+  cluster::ClusterView::Sources sources{.local = local_node(config()),
+                                        .near_full_share = config().near_full_percent / 100.0,
+                                        .full_share = config().full_percent / 100.0,
+                                        .meta = meta(),
+                                        .peers = parts_->peers,
+                                        .members = members(),
+                                        .registry = registry(),
+                                        .members_file = *parts_->members_file,
+                                        .time = parts_->clocks.time(),
+                                        .agreement = parts_->clocks.agreement(),
+                                        .upgrades = upgrades(),
+                                        .growth = *parts_->automatic_growth,
+                                        .tasks = tasks(),
+                                        .copies = copies()};
   parts_->view = std::make_unique<cluster::ClusterView>(env_, std::move(sources));
   const NodeId self = config().node_id;
   parts_->locator = std::make_unique<cluster::ShardLocator>(self, *parts_->drives, parts_->client);
@@ -228,23 +245,18 @@ void Node::open_view() {
       std::make_unique<activity::Collector>(env_, self, parts_->client, parts_->duties);
 }
 
-cluster::ShardLocator& Node::locator() { return *parts_->locator; }
 activity::Collector& Node::collector() { return *parts_->collector; }
 
 void Node::attach_handlers() {
-  const auto attach = [this](rpc::MessageType type, auto& handler) {
-    parts_->server.handle(type,
-                          [&handler](rpc::Call call) { return handler.answer(std::move(call)); });
-  };
-  attach(rpc::MessageType::ping, parts_->peers);
-  attach(rpc::MessageType::clock, parts_->clocks);
-  attach(rpc::MessageType::repair_chunk, *parts_->heal_peers);
-  attach(rpc::MessageType::move_chunk, *parts_->heal_peers);
-  attach(rpc::MessageType::copy_chunk, *parts_->heal_peers);
-  attach(rpc::MessageType::presence, *parts_->identity);
-  attach(rpc::MessageType::locate_shards, *parts_->locator);
-  attach(rpc::MessageType::fetch_activity, *parts_->collector);
-  attach(rpc::MessageType::read_trace, *parts_->collector);
+  using Type = rpc::MessageType;
+  features::Registry& attached = *parts_->attached;
+  attached.messages({Type::ping}, parts_->peers);
+  attached.messages({Type::clock}, parts_->clocks);
+  attached.messages({Type::repair_chunk, Type::move_chunk, Type::copy_chunk}, *parts_->heal_peers);
+  attached.messages({Type::presence}, *parts_->identity);
+  attached.messages({Type::drive_call}, *parts_->drive_router);
+  attached.messages({Type::locate_shards}, *parts_->locator);
+  attached.messages({Type::fetch_activity, Type::read_trace}, *parts_->collector);
   parts_->server.admit_by([this](NodeId peer, rpc::MessageType type) -> Result<void> {
     if (journal::is_restore_request(type)) return {};
     if (type != rpc::MessageType::presence) {

@@ -117,12 +117,9 @@ void Node::open_drive_tasks() {
       config().node_name,     state(),       registry(), parts_->peers,
       *parts_->drive_manager, parts_->client};
   parts_->drive_router = std::make_unique<drives::DriveRouter>(env_.clock, router);
-  parts_->server.handle(rpc::MessageType::drive_call,
-                        [this](rpc::Call call) { return drive_router().answer(std::move(call)); });
 }
 
 const repair::DriveBalance& Node::balance() const { return *parts_->balance; }
-drives::DriveRouter& Node::drive_router() { return *parts_->drive_router; }
 
 // Makes the copies follow the node's drives and erasure coding scheme until Copies::close().
 Task<void> Node::follow_drives() {

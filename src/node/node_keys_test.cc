@@ -3,7 +3,7 @@
 
 #include <filesystem>
 
-#include "kms/key_manager.h"
+#include "features/features.h"
 #include "node/testing/test_cluster.h"
 
 namespace predastore::node {
@@ -28,7 +28,7 @@ class NodeKeysTest : public testing::TestCluster {
   T result_of(Task<T> task) {
     return run_until_done(host_.loop, std::move(task));
   }
-  kms::KeyManager& manager(std::size_t node) { return nodes_[node]->key_manager(); }
+  kms::KeyManager& manager(std::size_t node) { return *nodes_[node]->features().keys; }
   Result<kms::DataKey> generate(std::size_t node, std::uint64_t incarnation,
                                 const std::string& name = {}) {
     return result_of(nodes_[node]->key_service().generate(

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "activity/collector.h"
-#include "backup/scheduled_backups.h"
 #include "chunk/chunk_service.h"
 #include "cluster/growth/automatic_growth.h"
 #include "cluster/growth/growing.h"
@@ -31,10 +30,7 @@
 #include "drives/node_saver.h"
 #include "env/buffer_pool.h"
 #include "env/sync.h"
-#include "importer/job/import_job.h"
-#include "journal/journal.h"
-#include "kms/cached_key_service.h"
-#include "kms/keyring_provider.h"
+#include "features/features.h"
 #include "meta/service/replicated_meta_service.h"
 #include "meta/state/state_machine.h"
 #include "node/gateway/loop_store.h"
@@ -67,14 +63,11 @@ struct Node::Parts {
         clocks(
             env, node.config().node_id, client, [&node] { return node.others(); },
             [this] { return registry && registry->was_read(); }),
-        fragments(env, [this] { return journal_drives(); }),
         meter(env.clock),
         stopping(env.clock),
         running(env.clock),
         serving(env.executor, env.clock),
         duties(env.executor, env.clock) {}
-
-  std::vector<journal::LocalDrive> journal_drives() const;
 
   rpc::Server server;
   cluster::GroupGuard groups;
@@ -85,7 +78,6 @@ struct Node::Parts {
   std::set<NodeId> callers;  // that have called this node since it began
   std::set<ShardKey> early_damage;
   std::unique_ptr<shard::DriveSet> drives;
-  journal::FragmentStore fragments;
   bool had_data = false;  // at the start: shards or journal files
   std::unique_ptr<drives::NodeSaver> saver;
   std::unique_ptr<shard::GatedShards> gate;
@@ -118,13 +110,6 @@ struct Node::Parts {
   std::unique_ptr<access::AccessStore> identities;
   std::unique_ptr<access::AccessCache> access_cache;
   std::unique_ptr<access::AccessKeys> keys;
-  std::unique_ptr<kms::KeyringProvider> keyring;
-  std::unique_ptr<kms::KeyManager> key_manager;
-  PeriodicTask* vault_check = nullptr;          // owned by key_manager; null without Vault
-  std::unique_ptr<PeriodicTask> version_check;  // null without Vault
-  std::unique_ptr<kms::CachedKeyService> key_service;
-  std::unique_ptr<importer::Worker> import_worker;
-  std::unique_ptr<importer::ImportJob> import_job;
   std::unique_ptr<cluster::Growing> growing;
   std::unique_ptr<cluster::Promotions> promotions;
   std::unique_ptr<cluster::Votes> votes;
@@ -132,14 +117,14 @@ struct Node::Parts {
   std::unique_ptr<cluster::Registry> registry;
   std::unique_ptr<cluster::Identity> identity;
   std::unique_ptr<cluster::Upgrades> upgrades;
-  std::unique_ptr<backup::ScheduledBackups> backups;
-  std::unique_ptr<journal::Journal> metadata_journal;
   std::unique_ptr<cluster::AddressFlush> address_flush;
   std::unique_ptr<cluster::MembersFileWriter> members_writer;
   std::unique_ptr<cluster::Membership> membership;
   std::unique_ptr<cluster::ClusterView> view;
   std::unique_ptr<cluster::ShardLocator> locator;
   std::unique_ptr<activity::Collector> collector;
+  features::Shared shared;
+  std::optional<features::Registry> attached;
   StopSignal stopping;  // wakes what waits between attempts
   Signal running;       // wakes stop() when run() has begun everything
   TaskGroup serving;    // what answers other nodes

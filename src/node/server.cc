@@ -18,7 +18,6 @@
 
 #include "admin/admin_api.h"
 #include "audit/audit_log.h"
-#include "backup/scheduled_backups.h"
 #include "base/build_name.h"
 #include "base/last_words.h"
 #include "cluster/health/cluster_view.h"
@@ -30,7 +29,6 @@
 #include "config/surroundings.h"
 #include "console/backend.h"
 #include "drives/copies/metadata_copies.h"
-#include "drives/drive_router.h"
 #include "drives/unmounted_drive.h"
 #include "env/host.h"
 #include "env/loop_threads.h"
@@ -39,7 +37,6 @@
 #include "env/processors.h"
 #include "env/run_task.h"
 #include "http/server.h"
-#include "importer/control/source_lease.h"
 #include "net/dual_transport.h"
 #include "node/bulk_transport.h"
 #include "node/gateway/console_setup.h"
@@ -198,8 +195,7 @@ class Process {
     node_certificate_.start(node_->tasks(), [this](const auto& pair) { return use(pair); });
     co_await node_->wait_until_running();
     if (!config_.startup.metrics_address.empty()) {
-      metrics_server_.emplace(
-          env_, answer_metrics(env_.clock, *node_, [this] { return local_numbers(); }));
+      metrics_server_.emplace(env_, answer_metrics(admin_api_->dispatcher()));
       PREDA_CO_CHECK(
           co_await metrics_server_->start(config_.startup.metrics_address, std::nullopt));
     }
@@ -353,22 +349,11 @@ class Process {
   Result<void> listen_admin(const ListenAddress& at) {
     admission_rules_ = std::make_unique<cluster::AdmissionRules>(env_, node_->meta(), admission_);
     node_->tasks().start(*admission_rules_);
-    admin::Services services{env_,          node_->meta(),   node_->view(),   node_->membership(),
-                             node_->keys(), node_->access(), node_->backups()};
+    admin::Services services = node_->admin_services();
     services.local_numbers = [this] { return local_numbers(); };
-    services.node_name = config_.node_name;
-    services.region = config_.region;
-    services.bucket_rs = [this] { return node_->rs(); };
     services.invalidate_buckets = [this] {
       if (s3_) s3_->invalidate_buckets();
     };
-    services.collector = &node_->collector();
-    services.locator = &node_->locator();
-    services.key_manager = &node_->key_manager();
-    services.key_service = &node_->key_service();
-    services.access_store = &node_->access_store();
-    services.import_sources = &import_sources_;
-    services.drives = std::bind_front(&drives::DriveRouter::execute, &node_->drive_router());
     admin_api_ =
         std::make_unique<admin::AdminApi>(std::move(services), admission_, audit_.admin_hook());
     http::ServerOptions options;
@@ -421,7 +406,7 @@ class Process {
     if (bulk_transport_) bulk_transport_->stop();
     if (s3_certificate_) s3_certificate_->stop();
     admission_.stop();
-    import_sources_.stop();
+    if (node_) node_->drain();
     const Instant patience = env_.clock.now() + kRequestsMayFinish / 2;
     if (node_) (void)env_.clock.call_at(patience, [this] { node_->give_up(); });
     if (s3_) co_await s3_->stop(deadline);
@@ -498,7 +483,6 @@ class Process {
   std::unique_ptr<Node> node_;
   std::unique_ptr<cluster::AdmissionRules> admission_rules_;
   std::optional<BulkTransportSetting> bulk_transport_;
-  importer::SourceLeases import_sources_{env_};
   std::unique_ptr<admin::AdminApi> admin_api_;
   std::unique_ptr<cluster::CertificateFiles> s3_certificate_;
   std::unique_ptr<console::Backend> console_;

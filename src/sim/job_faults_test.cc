@@ -1,9 +1,9 @@
 // Every kind of job in model/job_kinds.h, with every fault (rule 38 of docs/invariants.md).
 #include <gmock/gmock.h>
 
-#include "cluster/keys/key_rotation.h"
+#include "features/features.h"
+#include "features/keys/key_rotation.h"
 #include "jobs/job_pass.h"
-#include "kms/key_manager.h"
 #include "lifecycle/rules.h"
 #include "meta/settings.h"
 #include "model/job_kinds.h"
@@ -114,8 +114,8 @@ class JobFaults : public ObjectCluster, public ::testing::WithParamInterface<Job
       case JobKind::conversion: cluster_->start(bystander()); return true;
       case JobKind::rebalance: start_rebalance(); return false;
       case JobKind::key_rotation:
-        EXPECT_TRUE(run(node(gateway_).key_manager().add_version({"default"}, soon())));
-        start_job(cluster::rotation_argument({"default", 2}));
+        EXPECT_TRUE(run(node(gateway_).features().keys->add_version({"default"}, soon())));
+        start_job(features::rotation_argument({"default", 2}));
         return false;
       // It writes as a client does, and its source needs HTTP: see tests/e2e/test_import_outage.py.
       case JobKind::bucket_import: start_job(""); return false;

@@ -1,6 +1,7 @@
 // Whole nodes that lose all their metadata, and restore it from the drives.
 #include <gmock/gmock.h>
 
+#include "features/features.h"
 #include "journal/restore/drive_restore.h"
 #include "journal/restore/drive_scan.h"
 #include "sim/key_value.h"
@@ -17,8 +18,9 @@ class SimulatedJournal : public ObjectCluster {
     ASSERT_TRUE(holds_within(30s, [this] { return health().recovery_point_ms != 0; }));
   }
   cluster::JournalHealth health() {
-    return run(node(gateway_).view().look(scheduler_.now() + 2s))
-        .journal.value_or(cluster::JournalHealth{});
+    const auto fetched =
+        run(node(gateway_).features().journal->fetch_health(scheduler_.now() + 2s));
+    return fetched && *fetched ? **fetched : cluster::JournalHealth{};
   }
   std::size_t leader() { return node(gateway_).replica().status().leader.value().value() - 1; }
   static bool is_journal_file(const std::string& path) {
@@ -213,7 +215,10 @@ TEST_F(SimulatedJournal, garbage_waits_while_the_journal_stalls) {
   pass(30s);
   EXPECT_EQ(state().garbage_pending, 2U);
   EXPECT_EQ(health().recovery_point_ms, recovery_point_ms);
-  EXPECT_THAT(verdict().warnings, ::testing::Contains(::testing::HasSubstr("journal has stalled")));
+  admin::Dispatcher dispatcher{node(gateway_).admin_services()};
+  const auto status = run(dispatcher.dispatch(dispatcher.find_route("GET", "/v1/status"), {}, ""));
+  EXPECT_THAT(status->body,
+              ::testing::ContainsRegex("metadata_journal[^}]*warning[^}]*journal has stalled"));
   lose_metadata();
   restore();
   stored_ = recorded;

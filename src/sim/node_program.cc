@@ -105,10 +105,7 @@ ClusterId NodeProgram::cluster_id() {
 Task<Result<void>> NodeProgram::open() {
   const Environment env = life_.host.environment();
   PREDA_CO_TRY(node_, co_await node::Node::open(env, *life_.transport, options_));
-  admin::Services services{env,           node_->meta(),   node_->view(),   node_->membership(),
-                           node_->keys(), node_->access(), node_->backups()};
-  services.key_manager = &node_->key_manager();
-  dispatcher_ = std::make_unique<admin::Dispatcher>(std::move(services));
+  dispatcher_ = std::make_unique<admin::Dispatcher>(node_->admin_services());
   for (const auto& loop : life_.loops) {
     const auto connect = [this,
                           own = loop.get()]() -> Task<Result<std::unique_ptr<net::Transport>>> {

@@ -440,8 +440,9 @@ Task<Result<std::string>> ShapeChanges::send(std::string path, std::string body)
   caller.holder.role = crypto::Role::operating;
   caller.holder.name = random_.below(2) == 0 ? "anna" : "ben";
   auto answer = std::make_shared<std::optional<Result<std::string>>>();
-  life->calls.spawn(ask_administration(life, admin::find_route("POST", "/v1/" + path),
-                                       std::move(caller), std::move(body), answer));
+  life->calls.spawn(
+      ask_administration(life, program_of(life).dispatcher().find_route("POST", "/v1/" + path),
+                         std::move(caller), std::move(body), answer));
   auto given = co_await wait_for(life, std::move(answer));
   say(text + ": " + (given ? "done" : given.error().to_string()));
   const bool is_open = !given && given.error().code == ErrorCode::TimedOut;

@@ -93,7 +93,9 @@ class ServerEnvironment(DeclaredServerTest):
         harness.log(f"ready after {took:.2f} s with {memory / MIB:.0f} MiB")
         self.assertNotRegex(self.execute([BINARY, "status"], self.image).stdout,
                             "node-registry.*NotFound")
-        self.assertIn("predastore_", fetch(metrics, "/metrics")[1])
+        names = {"predastore_kms_unexported_versions", "predastore_import_buckets"}
+        harness.wait_for("the metrics of features",
+                         lambda: names <= set(fetch(metrics, "/metrics")[1].split()), 15)
         self.assertEqual(fetch(metrics, "/v1/keys")[0], 404)
         for variables in (self.image, {"PREDASTORE_CONFIG": "data/predastore.toml"}):
             self.assertIn(ACCESS_KEY, self.execute([BINARY, "key", "ls"], variables).stdout)

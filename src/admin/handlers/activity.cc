@@ -40,7 +40,7 @@ Task<Result<api::Activity>> get_activity(const Call& call) {
   std::vector<NodeId> nodes;
   for (const auto& entry : names) nodes.push_back(entry.first);
   const activity::ClusterActivity cluster =
-      co_await call.collector->fetch_activity(std::move(nodes));
+      co_await call.collector.fetch_activity(std::move(nodes));
   api::Activity body{.start_ms = cluster.first * activity::kSlotDuration.count(),
                      .slot_ms = activity::kSlotDuration.count(),
                      .reads = series_of(cluster, activity::RequestClass::read),
@@ -109,7 +109,7 @@ Task<Result<api::TracePage>> trace_requests(const Call& call, api::TraceQuery qu
   activity::TraceFilter filter{query.bucket,    query.prefix,      query.user,
                                query.operation, query.errors_only, query.min_duration_ms};
   const activity::ClusterTrace trace =
-      co_await call.collector->fetch_trace(std::move(nodes), std::move(filter), std::move(cursor));
+      co_await call.collector.fetch_trace(std::move(nodes), std::move(filter), std::move(cursor));
   co_return trace_page(trace, names);
 }
 

@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "admin/route.h"
-#include "backup/backup_source.h"
 #include "base/reason.h"
 #include "meta/settings.h"
 
@@ -59,79 +58,12 @@ Task<Result<api::Members>> change_member(const Call& call) {
   co_return co_await list_members(call);
 }
 
-class BackupStream final : public BodyStream {
- public:
-  explicit BackupStream(std::unique_ptr<backup::BackupSource> source)
-      : source_(std::move(source)) {}
-
-  Task<Result<Buffer>> read() override { return source_->read(); }
-  Task<void> close() override { return source_->close(); }
-
- private:
-  std::unique_ptr<backup::BackupSource> source_;
-};
-
-Task<Result<Response>> get_backup(const Call& call) {
-  PREDA_CO_TRY(auto source, co_await call.backups.begin(call.deadline(kMetadataTimeout)));
-  Response response;
-  response.stream = std::make_unique<BackupStream>(std::move(source));
-  co_return response;
-}
-
-Task<Result<api::BackupState>> show_schedule(const Call& call) {
-  PREDA_CO_TRY(const auto state, co_await call.backups.state(call.deadline(kMetadataTimeout)));
-  const backup::BackupResult& last = state.last;
-  api::BackupState body;
-  body.last = {last.made_ms, last.tried_ms,     last.key,       last.bytes,
-               last.problem, last.scheduled_ms, last.ring_epoch};
-  if (const auto& plan = state.schedule)
-    body.schedule =
-        api::BackupSchedule{plan->endpoint,      plan->region, plan->bucket,      plan->prefix,
-                            plan->access_key_id, plan->ca_pem, plan->every_hours, plan->keep};
-  co_return body;
-}
-
-Task<Result<api::BackupState>> replace_schedule(const Call& call,
-                                                std::optional<backup::BackupSchedule> plan) {
-  PREDA_CO_CHECK(
-      co_await call.backups.set_schedule(std::move(plan), call.deadline(kMetadataTimeout)));
-  co_return co_await show_schedule(call);
-}
-
-Task<Result<api::BackupState>> put_schedule(const Call& call, api::SetBackupSchedule request) {
-  return replace_schedule(call,
-                          backup::BackupSchedule{.endpoint = request.endpoint,
-                                                 .region = request.region,
-                                                 .bucket = request.bucket,
-                                                 .prefix = request.prefix,
-                                                 .access_key_id = request.access_key_id,
-                                                 .secret_access_key = request.secret_access_key,
-                                                 .ca_pem = request.ca_pem,
-                                                 .every_hours = request.every_hours,
-                                                 .keep = request.keep});
-}
-
-Task<Result<api::BackupState>> end_schedule(const Call& call) {
-  return replace_schedule(call, std::nullopt);
-}
-
 }  // namespace
 
 std::span<const Route> metadata_routes() {
   static constexpr std::array kRoutes{
       route<list_members>(api::kListMembers, Audience::operators, "predastore:ListMembers",
                           "List the metadata replicas, as the leader sees them."),
-      route<get_backup>(api::kGetBackup, Audience::operators, "predastore:GetBackup",
-                        "Download a consistent metadata backup. It contains all acknowledged "
-                        "writes, and the secret keys. An aborted response is incomplete.",
-                        {.content_type = kBinaryContentType, .sessions = Sessions::never}),
-      route<show_schedule>(api::kGetSchedule, Audience::operators, "predastore:GetBackupSchedule",
-                           "Show the backup schedule and its last result."),
-      route<put_schedule>(api::kSetSchedule, Audience::operators, "predastore:SetBackupSchedule",
-                          "Schedule backups to another S3 store. The first one starts immediately.",
-                          {.sessions = Sessions::never}),
-      route<end_schedule>(api::kEndSchedule, Audience::operators, "predastore:EndBackupSchedule",
-                          "Stop scheduled backups.", {.sessions = Sessions::never}),
       route<change_member>(api::kChangeMember, Audience::operators, "predastore:ChangeMember",
                            "Change the metadata replica of a node, by name or id. Changes are "
                            "committed one at a time, and rejected if they would lose the quorum."),

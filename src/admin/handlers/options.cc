@@ -8,7 +8,7 @@
 #include "admin/access/requests.h"
 #include "admin/handlers/options.h"
 #include "base/text.h"
-#include "kms/key_manager.h"
+#include "kms/key_service.h"
 #include "meta/administration.h"
 #include "meta/service/upgrade.h"
 #include "meta/settings.h"
@@ -319,7 +319,7 @@ Task<Result<void>> set_encryption(const Call& call, bool is_on) {
                          "--upgrade`");
   if (is_on) {
     const std::string name = kms::kDefaultKeyName;
-    const auto key = co_await call.key_manager->require_key(name, call.deadline());
+    const auto key = co_await call.key_service.check_key(name, call.deadline());
     if (!key && key.error().code == ErrorCode::Unsupported)
       co_return make_error(ErrorCode::Conflict, key.error().detail);
     if (!key) co_return key.error();

@@ -8,8 +8,8 @@
 #include "admin/access/permissions.h"
 #include "admin/access/policy_lint.h"
 #include "admin/access/requests.h"
-#include "admin/dispatcher.h"
 #include "admin/handlers/options.h"
+#include "admin/route.h"
 #include "admin/session_access.h"
 #include "env/blocking.h"
 
@@ -110,7 +110,7 @@ Task<Result<api::Permissions>> get_permissions(const Call& call, api::Permission
   }
   if (query.bucket.empty() && probe.may_list_all_buckets()) actions.emplace("s3:ListAllMyBuckets");
   if (probe.may_create_bucket(query.bucket)) actions.emplace("s3:CreateBucket");
-  for (const Route& row : routes()) {
+  for (const Route& row : call.routes) {
     if (may_use(row, call, query.bucket, bucket.get(), *state)) actions.emplace(row.action);
   }
   api::Permissions body{{actions.begin(), actions.end()}};
@@ -120,7 +120,7 @@ Task<Result<api::Permissions>> get_permissions(const Call& call, api::Permission
 // Every user can call this, and a large draft takes tens of milliseconds.
 Task<Result<api::PolicyValidation>> validate_policy(const Call& call, api::PolicyDraft draft) {
   std::vector<std::string> admin_actions;
-  for (const Route& row : routes()) admin_actions.emplace_back(row.action);
+  for (const Route& row : call.routes) admin_actions.emplace_back(row.action);
   auto lint = [&] { return lint_policy(draft, admin_actions); };
   co_return co_await run_blocking(call.env.blocking, std::move(lint));
 }

@@ -83,7 +83,7 @@ ShardKey shard_key_of(const PagedChunk& chunk, std::size_t role) {
 
 Task<void> locate_on_node(const Call* call, NodeId node, NodeShards* shards) {
   const auto drives =
-      co_await call->locator->locate(node, shards->wanted, call->deadline(kLocateTimeout));
+      co_await call->locator.locate(node, shards->wanted, call->deadline(kLocateTimeout));
   if (!drives) {
     shards->failure = drives.error().code;
     co_return;

@@ -5,14 +5,10 @@
 #include <algorithm>
 
 #include "admin/access/policy_survey.h"
-#include "admin/handlers/imports.h"
 #include "admin/route.h"
 #include "admin/status.h"
-#include "cluster/keys/key_health.h"
 #include "cluster/members/registry.h"
-#include "importer/control/import_health.h"
 #include "jobs/job_pass.h"
-#include "kms/key_manager.h"
 #include "model/job_kinds.h"
 
 namespace predastore::admin {
@@ -20,38 +16,19 @@ namespace {
 
 struct ClusterHealth {
   cluster::ClusterReport report;
-  std::optional<cluster::KeyHealth> keys;         // none: unknown
-  std::optional<importer::ImportHealth> imports;  // none: unknown
+  std::vector<FeatureHealth> features;
   cluster::Verdict verdict;
 };
 
-// A cluster that encrypts nothing does not query its nodes for keys.
-Task<void> poll_keys(const Call* call, std::optional<cluster::KeyHealth>* health) {
-  const Instant deadline = call->deadline(1500ms);
-  const auto keys = co_await call->key_manager->catalog().list_keys(deadline);
-  if (!keys) co_return;
-  const auto is_unused = [](const kms::MasterKey& key) {
-    return !key.is_used && key.current().provider == kms::kKeyringProvider;
-  };
-  if (std::ranges::all_of(*keys, is_unused)) {
-    *health = cluster::KeyHealth{};
-    co_return;
-  }
-  const auto report = co_await call->key_manager->fetch_report(deadline);
-  if (report) *health = cluster::judge_keys(*report);
-}
-
-Task<void> poll_imports(const Call* call, std::optional<importer::ImportHealth>* health) {
-  auto imports =
-      co_await importer::fetch_import_health(import_context(*call), call->deadline(1500ms));
-  if (imports) *health = *std::move(imports);
+Task<void> poll_feature(const Call* call, std::size_t index, Result<FeatureHealth>* health) {
+  *health = co_await call->health_checks[index](call->deadline(1500ms));
 }
 
 Task<void> poll_policies(const Call* call, std::vector<std::string>* warnings) {
   *warnings = co_await call->policy_survey.fetch_warnings(call->deadline(1500ms));
 }
 
-// Omits the details, which name objects: monitors may read the status. Imports report separately.
+// Omits the details, which name objects: monitors may read the status.
 Task<void> poll_jobs(const Call* call, std::vector<std::string>* warnings) {
   const auto jobs = co_await call->meta.jobs(call->deadline(1500ms));
   if (!jobs) co_return;
@@ -62,7 +39,7 @@ Task<void> poll_jobs(const Call* call, std::vector<std::string>* warnings) {
     const bool has_failed =
         job.state == JobState::failed && std::ranges::none_of(*jobs, supersedes);
     const bool waits = job.state == JobState::running && jobs::is_waiting(job.progress);
-    if (job.kind == JobKind::bucket_import || !(has_failed || waits)) continue;
+    if (info_of(job.kind).has_health_check || !(has_failed || waits)) continue;
     warnings->push_back(fmt::format(
         "job {} ({}) {}; `predastore job ls` shows why", job.id.value(), name_of(job.kind),
         waits ? "is waiting" : "has failed, and is retried until you cancel it"));
@@ -72,19 +49,19 @@ Task<void> poll_jobs(const Call* call, std::vector<std::string>* warnings) {
 Task<ClusterHealth> poll_health(const Call& call) {
   ClusterHealth health;
   TaskGroup polls{call.env.executor, call.env.clock};
-  polls.spawn(poll_keys(&call, &health.keys));
-  polls.spawn(poll_imports(&call, &health.imports));
+  std::vector<Result<FeatureHealth>> results(call.health_checks.size(), FeatureHealth{});
+  for (std::size_t i = 0; i < results.size(); ++i) polls.spawn(poll_feature(&call, i, &results[i]));
   health.report = co_await call.poll_nodes();
   (void)co_await polls.join();
-  // The first attempt fails immediately during an election.
-  if (!health.keys && health.report.state) co_await poll_keys(&call, &health.keys);
-  if (!health.keys && health.report.state)
-    health.report.unverified.emplace_back("failed to check the master keys");
-  health.verdict =
-      cluster::judge_with_keys(health.report, health.keys.value_or(cluster::KeyHealth{}));
-  if (!health.imports) co_return health;
-  for (const std::string& warning : health.imports->warnings)
-    health.verdict.add_warning({cluster::ProblemKind::bucket_import}, warning);
+  for (std::size_t i = 0; i < results.size(); ++i) {
+    // The first attempt fails immediately during an election.
+    if (!results[i] && health.report.state) co_await poll_feature(&call, i, &results[i]);
+    if (results[i])
+      health.features.push_back(*std::move(results[i]));
+    else if (health.report.state)
+      health.report.unverified.push_back(results[i].error().detail);
+  }
+  health.verdict = judge_with_features(health.report, health.features);
   co_return health;
 }
 
@@ -103,6 +80,9 @@ Task<Result<api::Status>> get_status(const Call& call) {
   const cluster::ClusterReport& report = health.report;
   api::Status body = status_body(report, health.verdict);
   body.node = call.node_name;
+  for (const FeatureHealth& each : health.features) {
+    if (each.describe) each.describe(body);
+  }
   const std::set<NodeId>& draining = call.view.sources().registry.draining();
   for (std::size_t i = 0; i < report.nodes.size(); ++i) {
     if (draining.contains(report.nodes[i].id)) body.nodes[i].membership = "draining";
@@ -115,8 +95,10 @@ Task<Result<api::Status>> get_status(const Call& call) {
 
 Task<Result<Response>> get_metrics(const Call& call) {
   const ClusterHealth health = co_await poll_health(call);
-  Response response{.body = metrics_text(health.report, health.verdict, call.local_numbers(),
-                                         health.keys, health.imports ? &*health.imports : nullptr)};
+  LocalNumbers local = call.local_numbers();
+  for (const FeatureHealth& each : health.features)
+    std::ranges::copy(each.metrics.families(), std::back_inserter(local.more));
+  Response response{.body = metrics_text(health.report, health.verdict, local)};
   co_return response;
 }
 

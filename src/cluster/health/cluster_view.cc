@@ -191,8 +191,6 @@ Task<ClusterReport> ClusterView::look(Instant deadline) {
   questions.spawn(read_early_state(&answers, deadline));
   questions.spawn(read_members(&answers, deadline));
   questions.spawn(read_upgrade(&answers, deadline));
-  questions.spawn(read_backups(&answers, deadline));
-  if (node_.journal_health) questions.spawn(read_journal(&report, deadline));
   questions.spawn(read_lifecycle(&report, deadline));
   questions.spawn(read_repair_settings(&report, deadline));
   questions.spawn(count_uploads(deadline));
@@ -201,11 +199,6 @@ Task<ClusterReport> ClusterView::look(Instant deadline) {
   complete(report, answers);
   if (report.state && answers.upgrade)
     report.upgrade = upgrade_report(*answers.upgrade, *report.state, node_.upgrades.options());
-  if (report.state) report.backup = std::move(answers.backup);
-  if (report.backup && !report.backup->problem.empty())
-    (report.backup->is_overdue ? report.alerts : report.notes).push_back(report.backup->problem);
-  if (report.journal && !report.journal->problem.empty())
-    (report.journal->is_overdue ? report.alerts : report.notes).push_back(report.journal->problem);
   report.largest_buckets = largest_buckets_;
   report.uploads = uploads_;
   report.uploads_counted_ms = uploads_counted_.time_since_epoch().count();
@@ -328,15 +321,6 @@ Task<void> ClusterView::read_repair_settings(ClusterReport* report, Instant dead
   if (found) report->repair_settings = std::move(*found);
 }
 
-Task<void> ClusterView::read_journal(ClusterReport* report, Instant deadline) {
-  auto health = co_await node_.journal_health(deadline);
-  if (health) report->journal = *std::move(health);
-}
-
-Task<void> ClusterView::read_backups(MetadataAnswers* answers, Instant deadline) {
-  answers->backup = co_await node_.backup_health(deadline);
-}
-
 // `entry` and `report` are the caller's, which waits for this.
 Task<void> ClusterView::ask(NodeReport* entry, ClusterReport* report, MetadataAnswers* answers,
                             Instant deadline) {
@@ -385,8 +369,6 @@ Task<void> ClusterView::read_metadata(ClusterReport* report, Instant deadline) {
     auto waiting = co_await node_.meta.repair_queue(kWaitingMax, deadline);
     if (waiting) report->waiting = std::move(*waiting);
   }
-  // The sweep is off until the operator has said that all is as it should be.
-  if (state->is_sweep_off) report->notes = co_await node_.restore_notes(deadline);
   report->state = std::move(*state);
 }
 

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -43,10 +42,6 @@ class ClusterView {
     const AutomaticGrowth& growth;
     const TaskList& tasks;
     const raft::Copies* copies;  // may be null
-    std::function<Task<std::optional<BackupHealth>>(Instant deadline)> backup_health;
-    std::function<Task<std::vector<std::string>>(Instant deadline)> restore_notes;
-    // Of the leader. None if it keeps no journal.
-    std::function<Task<Result<std::optional<JournalHealth>>>(Instant deadline)> journal_health{};
   };
   ClusterView(Environment env, Sources node) : env_(env), node_(std::move(node)) {}
 
@@ -60,7 +55,6 @@ class ClusterView {
     std::optional<meta::ClusterState> early_state;  // read while the nodes were queried
     std::optional<VoterFacts> voters;
     std::optional<meta::UpgradeRecord> upgrade;
-    std::optional<BackupHealth> backup;
   };
   Task<void> verify_redundancy(ClusterReport* report, MetadataAnswers* answers, Instant deadline);
   Task<void> ask(NodeReport* entry, ClusterReport* report, MetadataAnswers* answers,
@@ -72,8 +66,6 @@ class ClusterView {
   Task<void> read_members(MetadataAnswers* answers, Instant deadline);
   Task<void> read_upgrade(MetadataAnswers* answers, Instant deadline);
   Task<void> read_repair_settings(ClusterReport* report, Instant deadline);
-  Task<void> read_backups(MetadataAnswers* answers, Instant deadline);
-  Task<void> read_journal(ClusterReport* report, Instant deadline);
   Task<void> read_lifecycle(ClusterReport* report, Instant deadline);
 
   Task<void> count_uploads(Instant deadline);

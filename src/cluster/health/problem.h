@@ -25,8 +25,6 @@ enum class ProblemKind : std::uint8_t {
   few_voters,
   voter_failed,
   metadata_copies,
-  metadata_backup,
-  metadata_journal,
   clock_wrong,
   data_unavailable,
   data_damaged,
@@ -34,22 +32,26 @@ enum class ProblemKind : std::uint8_t {
   no_redundancy,
   redundancy_unverified,
   lifecycle,
-  keyring_export,
-  keyring_on_drive,
-  key_missing,
-  key_provider,
-  bucket_import,
   conversion_pending,
   zone_layout,
   zone_placement,
   ineffective_policy,
 };
 
+// What `status` shows with a problem.
+struct Advice {
+  const char* code;
+  const char* next_step;
+  const char* command = nullptr;  // without the program's name; {0} is the node and {1} the drive
+  bool is_critical = false;
+};
+
 // What a reason or warning of the verdict is about.
 struct ProblemCause {
   ProblemKind kind = ProblemKind::other;
-  std::string node{};   // a name
-  std::string drive{};  // a place
+  std::string node{};              // a name
+  std::string drive{};             // a place
+  const Advice* advice = nullptr;  // a constant of a feature, instead of `kind`
 };
 
 }  // namespace predastore::cluster

@@ -260,8 +260,6 @@ void explain(const ClusterReport& report, int data_spare, Verdict& verdict) {
             node.name));
   }
   verdict.warnings.insert(verdict.warnings.end(), report.notes.begin(), report.notes.end());
-  if (report.backup) verdict.causes[report.backup->problem] = {ProblemKind::metadata_backup};
-  if (report.journal) verdict.causes[report.journal->problem] = {ProblemKind::metadata_journal};
   if (report.lifecycle) {
     for (std::string& text : lifecycle::warnings_of(*report.lifecycle))
       verdict.add_warning({ProblemKind::lifecycle}, std::move(text));

@@ -8,8 +8,6 @@
 #include <string_view>
 #include <vector>
 
-#include "cluster/health/backup_health.h"
-#include "cluster/health/journal_health.h"
 #include "cluster/health/lane_status.h"
 #include "cluster/health/problem.h"
 #include "env/clock.h"
@@ -100,15 +98,13 @@ struct ClusterReport {
   // None: the metadata could not be read (no leader that has a majority).
   std::optional<meta::ClusterState> state;
   std::map<NodeId, std::string> clones;  // where a second process with a node's identity was heard
-  std::optional<BackupHealth> backup;    // none: not scheduled, or unknown
-  std::optional<JournalHealth> journal;  // none: below feature::kMetadataJournal, or unknown
   // Either keeps the safe time from following the clocks; see TimeAgreement.
   bool lacks_time_agreement = false;
   std::optional<Duration> distrusted_clock_step;
   std::optional<meta::LifecycleStatus> lifecycle;  // none: unavailable
   UpgradeReport upgrade;
   std::optional<repair::RepairSettings> repair_settings;  // none: unknown
-  std::vector<std::string> notes;                         // of backups and of a restore, for people
+  std::vector<std::string> notes;                         // further warnings
   // Problems that need an operator but do not reduce redundancy. Each makes the cluster degraded.
   std::vector<std::string> alerts;
   // Uploads in parts; old: for more than a day. None: not known.

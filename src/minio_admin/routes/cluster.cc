@@ -24,8 +24,9 @@ admin::Caller admin_caller(const Call& call) {
           .context = std::make_shared<access::RequestContext>(call.request.context)};
 }
 
-admin::RouteMatch match_of(const auto& endpoint, const std::string& bucket = {}) {
-  admin::RouteMatch match = admin::find_route(endpoint.method, endpoint.path);
+admin::RouteMatch match_of(const ClusterCall& context, const auto& endpoint,
+                           const std::string& bucket = {}) {
+  admin::RouteMatch match = context.cluster.dispatcher.find_route(endpoint.method, endpoint.path);
   PREDA_ASSERT(match.route != nullptr);
   if (!bucket.empty()) match.parameters.at(0) = bucket;
   return match;
@@ -68,7 +69,7 @@ Task<Result<void>> set_quota(const ClusterCall& context) {
   api::SetBucket change;
   change.quota = bytes == 0 ? "none" : std::to_string(bytes);
   context.call.audit("quota", *change.quota);
-  const admin::RouteMatch match = match_of(api::kSetBucket, bucket);
+  const admin::RouteMatch match = match_of(context, api::kSetBucket, bucket);
   const std::string request = encode_json(change);
   PREDA_CO_CHECK(co_await call_admin<api::Bucket>(context, match, request));
   co_return Result<void>{};
@@ -76,7 +77,7 @@ Task<Result<void>> set_quota(const ClusterCall& context) {
 
 Task<Result<void>> show_quota(const ClusterCall& context) {
   PREDA_CO_TRY(const std::string name, context.call.parameter("bucket"));
-  const admin::RouteMatch match = match_of(api::kGetBucket, name);
+  const admin::RouteMatch match = match_of(context, api::kGetBucket, name);
   PREDA_CO_TRY(const api::Bucket bucket, co_await call_admin<api::Bucket>(context, match, ""));
   json::object quota;
   quota["quota"] = bucket.quota_bytes;
@@ -113,7 +114,7 @@ json::object describe_usage(const Usage& usage, std::string_view size_field) {
 }
 
 Task<Result<void>> show_usage(const ClusterCall& context) {
-  const admin::RouteMatch match = match_of(api::kListBuckets);
+  const admin::RouteMatch match = match_of(context, api::kListBuckets);
   PREDA_CO_TRY(const auto list, co_await call_admin<api::BucketList>(context, match, ""));
   json::object result = describe_usage(usage_of(list.buckets), "objectsTotalSize");
   result["lastUpdate"] = s3::iso8601(context.call.now_ms);
@@ -201,8 +202,8 @@ json::object describe_cluster(const cluster::ClusterReport& report, const api::B
 }
 
 Task<Result<void>> show_info(const ClusterCall& context) {
-  const admin::RouteMatch status = match_of(api::kGetStatus);
-  const admin::RouteMatch buckets = match_of(api::kListBuckets);
+  const admin::RouteMatch status = match_of(context, api::kGetStatus);
+  const admin::RouteMatch buckets = match_of(context, api::kListBuckets);
   PREDA_CO_CHECK(co_await authorize_admin(context, status));
   PREDA_CO_TRY(const auto list, co_await call_admin<api::BucketList>(context, buckets, ""));
   const cluster::ClusterReport report =

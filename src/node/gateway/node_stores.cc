@@ -77,9 +77,8 @@ Task<Result<LoopStore*>> Node::open_store(Environment env, Connect connect) {
   PREDA_CO_TRY(auto store, co_await call_on(env.executor, std::move(call)));
   LoopStore* const opened = store.get();
   parts_->other_loops.push_back({env.executor, std::move(store)});
-  importer::LocalStore for_import{env, opened->unmetered_objects(), opened->metadata(),
-                                  parts_->key_service.get(), options_.has_room};
-  co_await parts_->import_worker->add_loop(std::move(for_import));
+  const features::LoopParts loop{env, opened->unmetered_objects(), opened->metadata()};
+  co_await parts_->attached->add_loop(loop);
   co_return opened;
 }
 

@@ -1,15 +1,11 @@
 #pragma once
 
-#include <functional>
-
-#include "admin/metrics.h"
+#include "admin/dispatcher.h"
 #include "http/server.h"
 
 namespace predastore::node {
 
-class Node;
-
-// Serves GET /metrics without authentication, and nothing else. `node` outlives the handler.
-http::Handler answer_metrics(Clock& clock, Node& node, std::function<admin::LocalNumbers()> local);
+// Serves GET /metrics without authentication, and nothing else. `dispatcher` outlives the handler.
+http::Handler answer_metrics(admin::Dispatcher& dispatcher);
 
 }  // namespace predastore::node

@@ -7,7 +7,7 @@
 #include "access/rules/accounts.h"
 #include "access/rules/keys.h"
 #include "admin/access/apply.h"
-#include "kms/key_manager.h"
+#include "features/features.h"
 #include "meta/settings.h"
 #include "node/node.h"
 #include "telemetry/log.h"
@@ -112,7 +112,7 @@ Task<Result<void>> MinioSetup::create_buckets() {
 Task<Result<void>> MinioSetup::create_master_key() {
   if (wanted_.master_key_name.empty()) co_return Result<void>{};
   const kms::NewKeyVersion request{wanted_.master_key_name};
-  const auto key = co_await node_.key_manager().create_key(request, deadline());
+  const auto key = co_await node_.features().keys->create_key(request, deadline());
   if (key || key.error().code == ErrorCode::AlreadyExists) {
     telemetry::log_warn(
         "used only the name in MINIO_KMS_SECRET_KEY. The master key was generated, and the "

@@ -9,7 +9,7 @@
 #include "base/reason.h"
 #include "cluster/growth/automatic_growth_plan.h"
 #include "cluster/members/founders.h"
-#include "kms/key_manager.h"
+#include "features/features.h"
 #include "meta/settings.h"
 #include "node/gateway/health.h"
 #include "node/node.h"
@@ -109,9 +109,9 @@ class Provisioner {
   // An upgraded cluster has no master key until one is requested.
   Task<Result<void>> ensure_master_key() {
     const kms::NewKeyVersion first{kms::kDefaultKeyName};
-    auto key = co_await node_.key_manager().require_key(first.name, deadline());
+    auto key = co_await node_.features().keys->require_key(first.name, deadline());
     if (!key && key.error().code == ErrorCode::Unsupported)
-      key = co_await node_.key_manager().create_key(first, deadline());
+      key = co_await node_.features().keys->create_key(first, deadline());
     if (!key) co_return make_error(ErrorCode::Unavailable, key.error().detail);
     co_return Result<void>{};
   }

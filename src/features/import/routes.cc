@@ -1,4 +1,4 @@
-#include "admin/handlers/imports.h"
+#include "features/import/routes.h"
 
 #include <fmt/format.h>
 
@@ -10,7 +10,7 @@
 #include "importer/control/import_control.h"
 #include "meta/settings.h"
 
-namespace predastore::admin {
+namespace predastore::features {
 namespace {
 
 constexpr std::uint32_t kImportRequestsDefault = 16;
@@ -46,7 +46,7 @@ std::optional<double> import_percent(const importer::ImportProgress& progress) {
   return 50 * (versions + share(bytes, *progress.source_bytes));
 }
 
-Task<Result<void>> add_stored_counts(const Call& call, api::ImportList* list) {
+Task<Result<void>> add_stored_counts(const ImportCall& call, api::ImportList* list) {
   if (list->imports.empty()) co_return Result<void>{};
   PREDA_CO_TRY(const auto uses, co_await call.meta.bucket_uses(0, call.deadline()));
   std::map<std::string_view, const meta::BucketUse*> by_bucket;
@@ -61,7 +61,7 @@ Task<Result<void>> add_stored_counts(const Call& call, api::ImportList* list) {
   co_return Result<void>{};
 }
 
-Task<Result<api::ImportList>> list_imports(const Call& call) {
+Task<Result<api::ImportList>> list_imports(const ImportCall& call) {
   api::ImportList list{.time_ms = call.env.clock.wall_now().time_since_epoch().count()};
   PREDA_CO_TRY(const auto overview, co_await importer::fetch_overview(import_context(call)));
   PREDA_CO_TRY(const auto rate,
@@ -83,7 +83,7 @@ Task<Result<api::ImportList>> list_imports(const Call& call) {
   co_return list;
 }
 
-Task<Result<api::ImportList>> change_imports(const Call& call) {
+Task<Result<api::ImportList>> change_imports(const ImportCall& call) {
   auto change = importer::wake_imports;
   if (call.parameters[0] == "pause") change = importer::pause_imports;
   if (call.parameters[0] == "resume") change = importer::resume_imports;
@@ -91,7 +91,7 @@ Task<Result<api::ImportList>> change_imports(const Call& call) {
   co_return co_await list_imports(call);
 }
 
-Task<Result<api::ImportList>> set_import_limits(const Call& call, api::ImportLimits limits) {
+Task<Result<api::ImportList>> set_import_limits(const ImportCall& call, api::ImportLimits limits) {
   if (const auto count = limits.requests_per_node) {
     if (*count == 0 || *count > kImportRequestsMax)
       co_return make_error(
@@ -106,13 +106,13 @@ Task<Result<api::ImportList>> set_import_limits(const Call& call, api::ImportLim
   co_return co_await list_imports(call);
 }
 
-Task<Result<api::BucketImport>> get_import(const Call& call) {
+Task<Result<api::BucketImport>> get_import(const ImportCall& call) {
   PREDA_CO_TRY(const auto import,
                co_await importer::require_import(import_context(call), call.parameters[0]));
   co_return import_body(import);
 }
 
-Task<Result<api::ImportDifferences>> get_import_differences(const Call& call) {
+Task<Result<api::ImportDifferences>> get_import_differences(const ImportCall& call) {
   const std::string& bucket = call.parameters[0];
   const std::string& text = call.parameters[1];
   std::uint32_t number = 0;
@@ -132,7 +132,8 @@ Task<Result<api::ImportDifferences>> get_import_differences(const Call& call) {
   co_return body;
 }
 
-Task<Result<api::BucketImport>> finish_bucket_import(const Call& call, api::FinishImport options) {
+Task<Result<api::BucketImport>> finish_bucket_import(const ImportCall& call,
+                                                     api::FinishImport options) {
   if (options.verify != "listing" && options.verify != "metadata" && options.verify != "bytes")
     co_return make_error(ErrorCode::InvalidArgument,
                          "\"verify\" must be listing, metadata or bytes");
@@ -154,7 +155,7 @@ Task<Result<api::BucketImport>> finish_bucket_import(const Call& call, api::Fini
   co_return import_body(import);
 }
 
-Task<Result<api::BucketImport>> accept_import_deletes(const Call& call,
+Task<Result<api::BucketImport>> accept_import_deletes(const ImportCall& call,
                                                       api::AcceptImportDeletes request) {
   const importer::Amount accepted{request.versions, request.bytes};
   PREDA_CO_TRY(const auto import, co_await importer::request_removal(import_context(call),
@@ -162,7 +163,7 @@ Task<Result<api::BucketImport>> accept_import_deletes(const Call& call,
   co_return import_body(import);
 }
 
-Task<Result<api::BucketImport>> cancel_bucket_import(const Call& call) {
+Task<Result<api::BucketImport>> cancel_bucket_import(const ImportCall& call) {
   PREDA_CO_TRY(const auto import,
                co_await importer::cancel_import(import_context(call), call.parameters[0]));
   co_return import_body(import);
@@ -170,10 +171,9 @@ Task<Result<api::BucketImport>> cancel_bucket_import(const Call& call) {
 
 }  // namespace
 
-importer::ControlContext import_context(const Services& services) {
-  importer::ControlContext context{services.env, services.meta, services.key_service,
-                                   services.access_store, services.import_sources};
-  if (services.bucket_rs) context.new_bucket_rs = services.bucket_rs();
+importer::ControlContext import_context(const ImportCall& call) {
+  importer::ControlContext context = call.feature;
+  context.new_bucket_rs = call.bucket_rs();
   return context;
 }
 
@@ -228,7 +228,7 @@ api::ImportDifference import_difference_body(const std::string& bucket,
   return {bucket, difference.kind, difference.key, difference.version_id, difference.detail};
 }
 
-std::span<const Route> import_routes() {
+ImportRoutes import_routes() {
   constexpr RouteOptions kGated{.feature = feature::kImport};
   // These open the bucket, with the source's policy.
   constexpr RouteOptions kEnding{.feature = feature::kImport, .sessions = Sessions::never};
@@ -266,4 +266,4 @@ std::span<const Route> import_routes() {
   return kRoutes;
 }
 
-}  // namespace predastore::admin
+}  // namespace predastore::features

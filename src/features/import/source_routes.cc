@@ -2,8 +2,8 @@
 #include <array>
 #include <utility>
 
-#include "admin/handlers/imports.h"
 #include "admin/http_messages.h"
+#include "features/import/routes.h"
 #include "importer/control/deleted_versions.h"
 #include "importer/control/import_control.h"
 #include "importer/control/import_start.h"
@@ -11,18 +11,18 @@
 #include "importer/control/space.h"
 
 // The routes that connect to a source.
-namespace predastore::admin {
+namespace predastore::features {
 namespace {
 
 // With 503, clients would retry on other nodes and blame the cluster for a failure of the source.
 Result<Response> import_failure(Error error) {
-  if (error.code == ErrorCode::Io) return error_response(502, std::move(error.detail));
+  if (error.code == ErrorCode::Io) return admin::error_response(502, std::move(error.detail));
   return error;
 }
 
 template <class Body>
 Result<Response> import_response(Body body) {
-  return to_response(Result<Body>{std::move(body)});
+  return admin::to_response(Result<Body>{std::move(body)});
 }
 
 importer::SourceSpec import_source_spec(const api::ImportSource& source) {
@@ -54,14 +54,14 @@ const char* import_destination_name(importer::Destination destination) {
   return "unusable";
 }
 
-Task<Result<Response>> list_importable_buckets(const Call& call, api::ImportSource source) {
+Task<Result<Response>> list_importable_buckets(const ImportCall& call, api::ImportSource source) {
   importer::SourceSpec spec = import_source_spec(source);
   auto buckets = co_await importer::list_source_buckets(import_context(call), std::move(spec));
   if (!buckets) co_return import_failure(std::move(buckets).error());
   co_return import_response(api::SourceBucketList{*std::move(buckets)});
 }
 
-Task<Result<Response>> list_import_source_buckets(const Call& call) {
+Task<Result<Response>> list_import_source_buckets(const ImportCall& call) {
   PREDA_CO_TRY(const auto import,
                co_await importer::require_running_import(import_context(call), call.parameters[0]));
   auto buckets = co_await importer::list_source_buckets(import_context(call), import.spec->source);
@@ -69,7 +69,8 @@ Task<Result<Response>> list_import_source_buckets(const Call& call) {
   co_return import_response(api::SourceBucketList{*std::move(buckets)});
 }
 
-Task<Result<Response>> list_import_deletes(const Call& call, api::ImportDeletesCursor cursor) {
+Task<Result<Response>> list_import_deletes(const ImportCall& call,
+                                           api::ImportDeletesCursor cursor) {
   const importer::DeletedCursor after{cursor.key, cursor.version_id};
   auto page =
       co_await importer::list_deleted_versions(import_context(call), call.parameters[0], after);
@@ -81,7 +82,7 @@ Task<Result<Response>> list_import_deletes(const Call& call, api::ImportDeletesC
   co_return import_response(std::move(body));
 }
 
-Task<Result<Response>> check_bucket_import(const Call& call, api::ImportRequest request) {
+Task<Result<Response>> check_bucket_import(const ImportCall& call, api::ImportRequest request) {
   importer::ImportSpec spec = import_spec(request);
   auto check =
       co_await importer::check_start(import_context(call), request.bucket, std::move(spec));
@@ -91,7 +92,7 @@ Task<Result<Response>> check_bucket_import(const Call& call, api::ImportRequest 
                         .source_readable = check->is_source_readable,
                         .minio = check->is_minio,
                         .imported_bytes = check->imported_bytes};
-  PREDA_CO_TRY(const auto identities, co_await call.access_store->latest(call.deadline()));
+  PREDA_CO_TRY(const auto identities, co_await call.feature.identities->latest(call.deadline()));
   body.minio_profile = identities->options().has_minio_profile;
   if (check->quota_bytes != 0) body.quota_bytes = check->quota_bytes;
   if (check->source_quota_bytes != 0) body.source_quota_bytes = check->source_quota_bytes;
@@ -100,7 +101,7 @@ Task<Result<Response>> check_bucket_import(const Call& call, api::ImportRequest 
   co_return import_response(std::move(body));
 }
 
-Task<Result<Response>> scan_bucket_import(const Call& call, api::ImportScanRequest request) {
+Task<Result<Response>> scan_bucket_import(const ImportCall& call, api::ImportScanRequest request) {
   importer::ScanRequest scan{import_source_spec(request.source), request.source_bucket,
                              request.bucket, request.quick, request.token};
   auto page = co_await importer::scan_source(import_context(call), std::move(scan));
@@ -120,7 +121,7 @@ Task<Result<Response>> scan_bucket_import(const Call& call, api::ImportScanReque
   co_return import_response(std::move(body));
 }
 
-Task<Result<api::ImportSpace>> get_import_space(const Call& call) {
+Task<Result<api::ImportSpace>> get_import_space(const ImportCall& call) {
   const cluster::ClusterReport report = co_await call.poll_nodes();
   api::ImportSpace body;
   std::vector<std::uint64_t> free_by_node;
@@ -141,7 +142,7 @@ Task<Result<api::ImportSpace>> get_import_space(const Call& call) {
   co_return body;
 }
 
-Task<Result<Response>> start_bucket_import(const Call& call, api::ImportRequest request) {
+Task<Result<Response>> start_bucket_import(const ImportCall& call, api::ImportRequest request) {
   importer::ImportSpec spec = import_spec(request);
   auto import = co_await importer::start_import(import_context(call), request.bucket,
                                                 std::move(spec), call.region);
@@ -151,7 +152,7 @@ Task<Result<Response>> start_bucket_import(const Call& call, api::ImportRequest 
 
 }  // namespace
 
-std::span<const Route> import_source_routes() {
+ImportRoutes import_source_routes() {
   // They make the nodes connect to any address, and an import copies the source's bucket policy.
   constexpr RouteOptions kStart{.feature = feature::kImport,
                                 .body_bytes_max = std::size_t{4} << 20,
@@ -185,4 +186,4 @@ std::span<const Route> import_source_routes() {
   return kRoutes;
 }
 
-}  // namespace predastore::admin
+}  // namespace predastore::features

@@ -1,16 +1,16 @@
-#include "admin/api/import_iam.h"
-
 #include <algorithm>
 #include <array>
 #include <utility>
 
 #include "admin/access/requests.h"
+#include "admin/api/import_iam.h"
 #include "base/text.h"
+#include "features/import/routes.h"
 #include "importer/iam/iam_import.h"
 #include "importer/iam/zip_archive.h"
 #include "telemetry/log.h"
 
-namespace predastore::admin {
+namespace predastore::features {
 namespace {
 
 const char* iam_outcome_name(importer::IamOutcome outcome) {
@@ -39,13 +39,14 @@ api::IamImportReport iam_report_body(importer::IamReport report, bool is_dry_run
   return body;
 }
 
-Task<Result<api::IamImportReport>> import_iam_archive(const Call& call, api::ImportIam request) {
+Task<Result<api::IamImportReport>> import_iam_archive(const ImportCall& call,
+                                                      api::ImportIam request) {
   std::optional<std::string> archive = from_base64(request.archive);
   if (!archive) co_return make_error(ErrorCode::InvalidArgument, "archive is not valid base64");
   importer::IamImportOptions options{request.root_user, request.dry_run};
   auto report = co_await importer::import_iam(call.env, &call.identities, *std::move(archive),
                                               std::move(options));
-  if (!report) co_return with_admin_error(std::move(report)).error();
+  if (!report) co_return admin::with_admin_error(std::move(report)).error();
   const auto created =
       std::ranges::count(report->items, importer::IamOutcome::created, &importer::IamItem::outcome);
   if (!request.dry_run && created > 0)
@@ -55,7 +56,7 @@ Task<Result<api::IamImportReport>> import_iam_archive(const Call& call, api::Imp
 
 }  // namespace
 
-std::span<const Route> import_iam_routes() {
+ImportRoutes import_iam_routes() {
   static constexpr std::array kRoutes{
       route<import_iam_archive>(
           api::kImportIam, Audience::operators, "predastore:ImportIam",
@@ -68,4 +69,4 @@ std::span<const Route> import_iam_routes() {
   return kRoutes;
 }
 
-}  // namespace predastore::admin
+}  // namespace predastore::features

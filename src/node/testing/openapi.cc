@@ -1,4 +1,4 @@
-#include "admin/testing/openapi.h"
+#include "node/testing/openapi.h"
 
 #include <fmt/format.h>
 
@@ -18,7 +18,7 @@ namespace {
 using Kind = JsonType::Kind;
 
 constexpr std::string_view kPreamble = R"(# Generated from the route table and src/admin/api.
-# To update, run test_admin with PREDASTORE_UPDATE_OPENAPI=1.
+# To update, run test_node with PREDASTORE_UPDATE_OPENAPI=1.
 openapi: 3.1.0
 info:
   title: Predastore admin API
@@ -135,9 +135,9 @@ class OpenApiWriter {
  public:
   explicit OpenApiWriter(Comments comments) : comments_(std::move(comments)) {}
 
-  Result<std::string> document() {
+  Result<std::string> document(std::span<const Route> routes) {
     std::map<std::string_view, std::string> paths;
-    for (const Route& row : routes()) paths[row.path] += operation(row);
+    for (const Route& row : routes) paths[row.path] += operation(row);
     add_component(JsonTypeOf<api::ErrorBody>::kType, Use::response);
     add_console_components();
     if (!mismatch_.empty())
@@ -258,7 +258,8 @@ class OpenApiWriter {
 
 }  // namespace
 
-Result<std::string> generate_openapi(const std::filesystem::path& api_directory) {
+Result<std::string> generate_openapi(std::span<const Route> routes,
+                                     const std::filesystem::path& api_directory) {
   Comments comments;
   // The second pass finds base structs in other headers, whatever the directory's order.
   for (int pass = 0; pass < 2; ++pass) {
@@ -266,7 +267,7 @@ Result<std::string> generate_openapi(const std::filesystem::path& api_directory)
       if (entry.path().extension() == ".h") read_comments(entry.path(), comments);
     }
   }
-  return OpenApiWriter{std::move(comments)}.document();
+  return OpenApiWriter{std::move(comments)}.document(routes);
 }
 
 }  // namespace predastore::admin

@@ -1,4 +1,4 @@
-#include "cluster/keys/key_rotation.h"
+#include "features/keys/key_rotation.h"
 
 #include <fmt/format.h>
 
@@ -7,7 +7,7 @@
 
 #include "kms/key_manager.h"
 
-namespace predastore::cluster {
+namespace predastore::features {
 namespace {
 
 constexpr std::uint32_t kRotationPageKeys = 100;
@@ -87,4 +87,4 @@ Task<Result<void>> run_key_rotation(kms::KeyManager* keys, Clock* clock,
   co_return co_await rotation.run();
 }
 
-}  // namespace predastore::cluster
+}  // namespace predastore::features

@@ -1,4 +1,4 @@
-#include "cluster/keys/key_health.h"
+#include "features/keys/key_health.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -7,8 +7,25 @@
 #include <set>
 #include <utility>
 
-namespace predastore::cluster {
+namespace predastore::features {
 namespace {
+
+constexpr cluster::Advice kKeyringExportAdvice{
+    "keyring_export", "Export the keyring, and store the file away from the nodes.",
+    "kms export FILE"};
+constexpr cluster::Advice kKeyringOnDriveAdvice{
+    "keyring_on_drive",
+    "Set kms.keyring to a path on another device, or use Vault. Then rotate the keys, and retire "
+    "the old versions.",
+    "kms status"};
+constexpr cluster::Advice kKeyMissingAdvice{
+    "key_missing",
+    "Check the node's keyring file. If no node has the key, import an exported keyring.",
+    "kms status"};
+constexpr cluster::Advice kKeyProviderAdvice{
+    "key_provider",
+    "Start or unseal Vault, and check the node's token, before the cached keys expire.",
+    "kms status"};
 
 struct KeysInUse {
   std::set<kms::VersionName> in_keyring;
@@ -37,7 +54,7 @@ std::vector<kms::VersionName> only_used(std::vector<kms::VersionName> versions,
 }
 
 void judge_keyring(const kms::NodeKeys& node, const KeysInUse& used, KeyHealth& health) {
-  const ProblemCause cause{ProblemKind::key_missing, node.name};
+  const cluster::ProblemCause cause{.node = node.name, .advice = &kKeyMissingAdvice};
   if (const auto missing = only_used(node.missing, used); !missing.empty()) {
     health.nodes_missing_keys += 1;
     health.findings.push_back({cause,
@@ -57,15 +74,15 @@ void judge_keyring(const kms::NodeKeys& node, const KeysInUse& used, KeyHealth& 
 }
 
 void judge_provider(const kms::NodeKeys& node, const KeysInUse& used, KeyHealth& health) {
-  const ProblemCause cause{ProblemKind::key_provider, node.name};
+  const cluster::ProblemCause cause{.node = node.name, .advice = &kKeyProviderAdvice};
   for (const std::string& warning : node.keyring.provider_warnings)
     health.findings.push_back(
-        {{ProblemKind::other, node.name}, fmt::format("node {}: {}", node.name, warning)});
+        {{.node = node.name}, fmt::format("node {}: {}", node.name, warning)});
   const auto& versions = node.keyring.unusable_versions;
   if (!versions.empty() && node.keyring.access_error.empty()) {
     health.nodes_without_provider += 1;
     health.findings.push_back(
-        {{ProblemKind::other, node.name},
+        {{.node = node.name},
          fmt::format(
              "node {} cannot use Vault to decrypt with {}. If Vault has lost the version, "
              "restart no node, and run `predastore kms rotate NAME --provider keyring` before the "
@@ -98,7 +115,7 @@ KeyHealth judge_keys(const kms::KeyReport& report) {
   KeyHealth health{.unexported_versions = static_cast<std::uint32_t>(used.unexported.size())};
   if (!used.unexported.empty()) {
     health.findings.push_back(
-        {{ProblemKind::keyring_export},
+        {{.advice = &kKeyringExportAdvice},
          fmt::format("master key {} has not been exported, and objects cannot be read without it. "
                      "Run `predastore kms export FILE`",
                      version_list_text(used.unexported))});
@@ -121,7 +138,7 @@ KeyHealth judge_keys(const kms::KeyReport& report) {
   if (!sharing.empty()) {
     std::ranges::sort(sharing);
     health.findings.push_back(
-        {{ProblemKind::keyring_on_drive},
+        {{.advice = &kKeyringOnDriveAdvice},
          fmt::format("the keyring of {} shares a file system with the data, so a stolen drive can "
                      "be decrypted",
                      fmt::join(sharing, ", "))});
@@ -133,22 +150,21 @@ KeyHealth judge_keys(const kms::KeyReport& report) {
   return health;
 }
 
-Verdict judge_with_keys(ClusterReport report, const KeyHealth& keys) {
-  for (const KeyFinding& finding : keys.findings)
-    (finding.is_warning ? report.notes : report.alerts).push_back(finding.text);
-  Verdict verdict = judge(report);
-  if (keys.fewest_copies && *keys.fewest_copies <= verdict.failures_left) {
-    const std::string shortage =
-        fmt::format("a master key is stored on {} of the running nodes", *keys.fewest_copies);
-    report.unverified.push_back(shortage);
-    verdict = judge(report);
-    for (auto& [text, cause] : verdict.causes) {
-      if (text.ends_with(shortage)) cause.kind = ProblemKind::key_missing;
-    }
+admin::FeatureHealth feature_health(const KeyHealth& keys) {
+  admin::FeatureHealth health{.findings = keys.findings};
+  health.blocks_reads = keys.fewest_copies == 0U || keys.has_unusable_version;
+  if (const auto count = keys.fewest_copies) {
+    const auto text = fmt::format("a master key is stored on {} of the running nodes", *count);
+    health.copies = {*count, {{.advice = &kKeyMissingAdvice}, text}};
   }
-  if (keys.fewest_copies == 0U || keys.has_unusable_version) verdict.is_readable = false;
-  for (const KeyFinding& finding : keys.findings) verdict.causes[finding.text] = finding.cause;
-  return verdict;
+  health.metrics.gauge("predastore_kms_unexported_versions",
+                       "Master key versions in use that have not been exported.",
+                       keys.unexported_versions);
+  health.metrics.gauge("predastore_kms_nodes_missing_keys",
+                       "Running nodes that lack a master key in use.", keys.nodes_missing_keys);
+  health.metrics.gauge("predastore_kms_nodes_without_vault", "Running nodes that cannot use Vault.",
+                       keys.nodes_without_provider);
+  return health;
 }
 
 std::string version_list_text(const std::vector<kms::VersionName>& versions) {
@@ -158,4 +174,4 @@ std::string version_list_text(const std::vector<kms::VersionName>& versions) {
   return text;
 }
 
-}  // namespace predastore::cluster
+}  // namespace predastore::features

@@ -10,7 +10,7 @@ namespace predastore::kms {
 class KeyManager;
 }
 
-namespace predastore::cluster {
+namespace predastore::features {
 
 // The argument of a JobKind::key_rotation, such as "default:2". Each version has its own job,
 // because the job of an earlier version may be in its last pass.
@@ -20,4 +20,4 @@ std::string rotation_argument(const kms::VersionName& version);
 // Each key is replaced by compare-and-set, so the job can be interrupted at any point.
 Task<Result<void>> run_key_rotation(kms::KeyManager* keys, Clock* clock, jobs::JobControl* control);
 
-}  // namespace predastore::cluster
+}  // namespace predastore::features

@@ -1,27 +1,28 @@
-#include "admin/api/kms.h"
+#include "features/keys/routes.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <map>
 
+#include "admin/api/kms.h"
 #include "admin/handlers/jobs.h"
-#include "admin/route.h"
 #include "base/text.h"
-#include "cluster/keys/key_health.h"
-#include "cluster/keys/key_rotation.h"
+#include "features/keys/key_health.h"
+#include "features/keys/key_rotation.h"
 #include "kms/key_manager.h"
 #include "kms/keyring_file.h"
 #include "kms/vault_provider.h"
 #include "meta/settings.h"
 #include "telemetry/log.h"
 
-namespace predastore::admin {
+namespace predastore::features {
 namespace {
 
 // Long enough for a provider's timeout, and for the nodes to store a new key.
 constexpr Duration kKmsTimeout = 20s;
 
+using KeyCall = admin::FeatureCall<Shared>;
 using BucketKeyCounts = std::map<kms::VersionName, std::uint64_t>;
 
 Error kms_conflict(std::string why) { return make_error(ErrorCode::Conflict, std::move(why)); }
@@ -47,9 +48,9 @@ api::KmsNode kms_node_body(const kms::NodeKeys& node) {
   const kms::KeyringStatus& keyring = node.keyring;
   api::KmsNode body{node.name, node.is_up, keyring.path, keyring.is_read_only};
   for (const kms::VersionName& name : node.missing)
-    body.missing.push_back(cluster::version_list_text({name}));
+    body.missing.push_back(version_list_text({name}));
   for (const kms::VersionName& name : node.not_stored)
-    body.not_stored.push_back(cluster::version_list_text({name}));
+    body.not_stored.push_back(version_list_text({name}));
   if (!keyring.provider.empty())
     body.vault = keyring.provider_error.empty() ? "ok" : keyring.provider_error;
   if (!keyring.unusable_versions.empty())
@@ -57,9 +58,9 @@ api::KmsNode kms_node_body(const kms::NodeKeys& node) {
   return body;
 }
 
-Task<Result<kms::MasterKey>> fetch_master_key(const Call& call, std::string name) {
+Task<Result<kms::MasterKey>> fetch_master_key(const KeyCall& call, std::string name) {
   PREDA_CO_CHECK(kms::check_key_name(name));
-  PREDA_CO_TRY(auto key, co_await call.key_manager->catalog().find_key(name, call.deadline()));
+  PREDA_CO_TRY(auto key, co_await call.feature.keys->catalog().find_key(name, call.deadline()));
   if (key) co_return *std::move(key);
   co_return make_error(ErrorCode::NotFound,
                        fmt::format("master key {} does not exist; {}", name,
@@ -67,8 +68,8 @@ Task<Result<kms::MasterKey>> fetch_master_key(const Call& call, std::string name
                                                                 : "see `predastore kms key ls`"));
 }
 
-Task<Result<api::MasterKeyList>> list_master_keys(const Call& call) {
-  kms::KeyCatalog& catalog = call.key_manager->catalog();
+Task<Result<api::MasterKeyList>> list_master_keys(const KeyCall& call) {
+  kms::KeyCatalog& catalog = call.feature.keys->catalog();
   PREDA_CO_TRY(const auto keys, co_await catalog.list_keys(call.deadline()));
   PREDA_CO_TRY(const auto counts, co_await catalog.count_bucket_keys(call.deadline()));
   api::MasterKeyList list;
@@ -76,8 +77,8 @@ Task<Result<api::MasterKeyList>> list_master_keys(const Call& call) {
   co_return list;
 }
 
-Task<Result<api::KmsStatus>> show_kms_status(const Call& call) {
-  PREDA_CO_TRY(const auto report, co_await call.key_manager->fetch_report(call.deadline()));
+Task<Result<api::KmsStatus>> show_kms_status(const KeyCall& call) {
+  PREDA_CO_TRY(const auto report, co_await call.feature.keys->fetch_report(call.deadline()));
   PREDA_CO_TRY(api::MasterKeyList list, co_await list_master_keys(call));
   PREDA_CO_TRY(const auto jobs, co_await call.meta.jobs(call.deadline()));
   PREDA_CO_TRY(const auto is_on,
@@ -88,17 +89,17 @@ Task<Result<api::KmsStatus>> show_kms_status(const Call& call) {
   for (const JobRecord& job : jobs) {
     if (job.kind == JobKind::key_rotation &&
         (is_active(job.state) || job.state == JobState::failed))
-      status.rotations.push_back(job_body(job));
+      status.rotations.push_back(admin::job_body(job));
   }
-  for (cluster::KeyFinding& finding : cluster::judge_keys(report).findings)
+  for (admin::Finding& finding : judge_keys(report).findings)
     status.warnings.push_back(std::move(finding.text));
   co_return status;
 }
 
 // A node without access to Vault would return 503 for every object under the new version. The
 // failure of one key is no obstacle, because a rotation may be its repair.
-Task<Result<void>> check_vault_on_all_nodes(const Call& call) {
-  PREDA_CO_TRY(const auto report, co_await call.key_manager->fetch_report(call.deadline()));
+Task<Result<void>> check_vault_on_all_nodes(const KeyCall& call) {
+  PREDA_CO_TRY(const auto report, co_await call.feature.keys->fetch_report(call.deadline()));
   for (const kms::NodeKeys& node : report.nodes) {
     if (!node.is_up) continue;
     if (node.keyring.provider != kms::kVaultProvider)
@@ -115,7 +116,7 @@ Task<Result<void>> check_vault_on_all_nodes(const Call& call) {
   co_return Result<void>{};
 }
 
-Task<Result<kms::NewKeyVersion>> new_key_version(const Call& call, std::string name,
+Task<Result<kms::NewKeyVersion>> new_key_version(const KeyCall& call, std::string name,
                                                  std::optional<std::string> provider,
                                                  std::optional<std::string> vault_key) {
   PREDA_CO_CHECK(kms::check_key_name(name));
@@ -130,10 +131,10 @@ Task<Result<kms::NewKeyVersion>> new_key_version(const Call& call, std::string n
   co_return kms::NewKeyVersion{std::move(name), provider.value_or(""), vault_key.value_or("")};
 }
 
-Task<Result<api::MasterKey>> create_master_key(const Call& call, api::CreateMasterKey request) {
+Task<Result<api::MasterKey>> create_master_key(const KeyCall& call, api::CreateMasterKey request) {
   PREDA_CO_TRY(const kms::NewKeyVersion wanted,
                co_await new_key_version(call, request.name, request.provider, request.vault_key));
-  const auto key = co_await call.key_manager->create_key(wanted, call.deadline(kKmsTimeout));
+  const auto key = co_await call.feature.keys->create_key(wanted, call.deadline(kKmsTimeout));
   if (!key && key.error().code == ErrorCode::AlreadyExists)
     co_return make_error(ErrorCode::AlreadyExists,
                          fmt::format("master key {0} already exists. To replace it or change its "
@@ -143,7 +144,7 @@ Task<Result<api::MasterKey>> create_master_key(const Call& call, api::CreateMast
   co_return master_key_body(*key, {});
 }
 
-Task<Result<api::Job>> rotate_master_key(const Call& call, api::RotateMasterKey request) {
+Task<Result<api::Job>> rotate_master_key(const KeyCall& call, api::RotateMasterKey request) {
   if (request.resume && (request.provider || request.vault_key))
     co_return make_error(ErrorCode::InvalidArgument, "\"resume\" cannot change the provider");
   PREDA_CO_TRY(kms::MasterKey key, co_await fetch_master_key(call, request.name));
@@ -152,9 +153,9 @@ Task<Result<api::Job>> rotate_master_key(const Call& call, api::RotateMasterKey 
       request.provider = kms::kVaultProvider;
     PREDA_CO_TRY(const kms::NewKeyVersion wanted,
                  co_await new_key_version(call, key.name, request.provider, request.vault_key));
-    PREDA_CO_TRY(key, co_await call.key_manager->add_version(wanted, call.deadline(kKmsTimeout)));
+    PREDA_CO_TRY(key, co_await call.feature.keys->add_version(wanted, call.deadline(kKmsTimeout)));
   }
-  const std::string argument = cluster::rotation_argument({key.name, key.current().number});
+  const std::string argument = rotation_argument({key.name, key.current().number});
   const auto job = co_await call.meta.start_job(JobKind::key_rotation, argument, call.deadline());
   if (!job && job.error().code == ErrorCode::AlreadyExists)
     co_return kms_conflict(
@@ -168,7 +169,7 @@ Task<Result<api::Job>> rotate_master_key(const Call& call, api::RotateMasterKey 
                     "kms rotate {} --resume`",
                     argument, job.error().detail, key.name));
   co_await record_job_starter(call, job->id);
-  co_return job_body(*job);
+  co_return admin::job_body(*job);
 }
 
 // A backup needs `version` if it predates the end of the first complete rotation away from it.
@@ -185,17 +186,18 @@ std::int64_t last_needed_ms(const kms::MasterKey& key, std::uint32_t version,
   return replaced_ms;
 }
 
-Task<Result<void>> check_backups_survive(const Call& call, kms::MasterKey key,
+Task<Result<void>> check_backups_survive(const KeyCall& call, kms::MasterKey key,
                                          kms::KeyVersion version) {
   if (!key.is_used) co_return Result<void>{};
   const bool is_in_keyring = version.provider == kms::kKeyringProvider;
-  const std::string name = cluster::version_list_text({{key.name, version.number}});
+  const std::string name = version_list_text({{key.name, version.number}});
   if (is_in_keyring && !version.is_exported)
     co_return kms_conflict(
         fmt::format("master key {} was never exported, and older metadata backups need it. Run "
                     "`predastore kms export FILE` first, or pass --force to destroy the key",
                     name));
-  PREDA_CO_TRY(const backup::BackupState backups, co_await call.backups.state(call.deadline()));
+  PREDA_CO_TRY(const backup::BackupState backups,
+               co_await call.feature.backups->state(call.deadline()));
   PREDA_CO_TRY(const auto jobs, co_await call.meta.jobs(call.deadline()));
   if (backups.schedule && backups.last.made_ms != 0 &&
       std::cmp_less(backups.last.made_ms, last_needed_ms(key, version.number, jobs)))
@@ -207,8 +209,8 @@ Task<Result<void>> check_backups_survive(const Call& call, kms::MasterKey key,
 }
 
 // Whether Vault has rejected the version on every running node. One node may be misconfigured.
-Task<Result<bool>> is_lost_in_vault(const Call& call, kms::VersionName name) {
-  PREDA_CO_TRY(const auto report, co_await call.key_manager->fetch_report(call.deadline()));
+Task<Result<bool>> is_lost_in_vault(const KeyCall& call, kms::VersionName name) {
+  PREDA_CO_TRY(const auto report, co_await call.feature.keys->fetch_report(call.deadline()));
   bool is_lost = false;
   for (const kms::NodeKeys& node : report.nodes) {
     if (!node.is_up) continue;
@@ -219,12 +221,12 @@ Task<Result<bool>> is_lost_in_vault(const Call& call, kms::VersionName name) {
 }
 
 // After a rotation, the leader writes a checkpoint under the new version.
-Task<Result<void>> wait_for_journal_key(const Call& call, kms::VersionName name, bool is_forced) {
-  const auto& fetch_health = call.view.sources().journal_health;
-  if (name.key != kms::kDefaultKeyName || !fetch_health) co_return Result<void>{};
+Task<Result<void>> wait_for_journal_key(const KeyCall& call, kms::VersionName name,
+                                        bool is_forced) {
+  if (name.key != kms::kDefaultKeyName) co_return Result<void>{};
   const Instant deadline = call.deadline(kKmsTimeout / 2);
   while (call.env.clock.now() < deadline) {
-    const auto health = co_await fetch_health(deadline);
+    const auto health = co_await call.feature.journal->fetch_health(deadline);
     if (health && !*health) co_return Result<void>{};
     const cluster::JournalHealth journal = health ? **health : cluster::JournalHealth{};
     const bool is_unused = journal.recovery_point_ms != 0 &&
@@ -239,10 +241,10 @@ Task<Result<void>> wait_for_journal_key(const Call& call, kms::VersionName name,
                   name.key, name.version));
 }
 
-Task<Result<api::MasterKey>> retire_master_key(const Call& call, api::RetireMasterKey request) {
+Task<Result<api::MasterKey>> retire_master_key(const KeyCall& call, api::RetireMasterKey request) {
   PREDA_CO_TRY(kms::MasterKey key, co_await fetch_master_key(call, request.name));
   const kms::VersionName name{key.name, request.version};
-  const std::string text = cluster::version_list_text({name});
+  const std::string text = version_list_text({name});
   const kms::KeyVersion* const version = key.find(request.version);
   if (version == nullptr)
     co_return make_error(
@@ -253,7 +255,7 @@ Task<Result<api::MasterKey>> retire_master_key(const Call& call, api::RetireMast
         fmt::format("master key {} is the current version. Run `predastore kms rotate {}` first",
                     text, key.name));
   PREDA_CO_TRY(const auto counts,
-               co_await call.key_manager->catalog().count_bucket_keys(call.deadline()));
+               co_await call.feature.keys->catalog().count_bucket_keys(call.deadline()));
   bool is_lost = false;
   if (const auto count = counts.find(name); count != counts.end() && count->second > 0) {
     PREDA_CO_TRY(is_lost, co_await is_lost_in_vault(call, name));
@@ -271,14 +273,14 @@ Task<Result<api::MasterKey>> retire_master_key(const Call& call, api::RetireMast
     PREDA_CO_CHECK(co_await wait_for_journal_key(call, name, request.force));
   }
   if (request.dry_run) co_return master_key_body(key, counts);
-  PREDA_CO_CHECK(co_await call.key_manager->retire(name, call.deadline(kKmsTimeout), is_lost));
+  PREDA_CO_CHECK(co_await call.feature.keys->retire(name, call.deadline(kKmsTimeout), is_lost));
   PREDA_CO_TRY(key, co_await fetch_master_key(call, request.name));
   co_return master_key_body(key, counts);
 }
 
-Task<Result<api::KeyringExport>> export_keyring(const Call& call) {
+Task<Result<api::KeyringExport>> export_keyring(const KeyCall& call) {
   PREDA_CO_TRY(kms::KeyringExport exported,
-               co_await call.key_manager->export_keyring(call.deadline(kKmsTimeout)));
+               co_await call.feature.keys->export_keyring(call.deadline(kKmsTimeout)));
   if (exported.key_ids.empty())
     co_return kms_conflict(
         "the keyring holds no master key; see `predastore kms status`. Keys in Vault cannot be "
@@ -288,28 +290,28 @@ Task<Result<api::KeyringExport>> export_keyring(const Call& call) {
                                std::move(exported.key_ids)};
 }
 
-Task<Result<void>> confirm_export(const Call& call, api::ConfirmExport request) {
-  co_return co_await call.key_manager->mark_exported(std::move(request.key_ids), call.deadline());
+Task<Result<void>> confirm_export(const KeyCall& call, api::ConfirmExport request) {
+  co_return co_await call.feature.keys->mark_exported(std::move(request.key_ids), call.deadline());
 }
 
-Task<Result<api::KeyringImport>> import_keyring(const Call& call, api::ImportKeyring request) {
+Task<Result<api::KeyringImport>> import_keyring(const KeyCall& call, api::ImportKeyring request) {
   const crypto::Secret encoded{std::move(request.keyring)};
   const crypto::Secret text{from_base64(encoded.reveal()).value_or("")};
   if (text.empty())
     co_return make_error(ErrorCode::InvalidArgument, "\"keyring\" must be a file in Base64");
   PREDA_CO_TRY(const kms::KeyringImport imported,
-               co_await call.key_manager->import_keyring(text, call.deadline(kKmsTimeout)));
+               co_await call.feature.keys->import_keyring(text, call.deadline(kKmsTimeout)));
   // The operator has a copy of these keys, which restored metadata may not know.
   PREDA_CO_TRY(const kms::Keyring keyring, kms::decode_keyring(text.reveal()));
   std::vector<std::string> ids;
   for (const kms::KeyringEntry& entry : keyring.entries) ids.push_back(entry.id);
-  PREDA_CO_CHECK(co_await call.key_manager->mark_exported(std::move(ids), call.deadline()));
+  PREDA_CO_CHECK(co_await call.feature.keys->mark_exported(std::move(ids), call.deadline()));
   co_return api::KeyringImport{imported.added, imported.present, imported.retired};
 }
 
 }  // namespace
 
-std::span<const Route> kms_routes() {
+std::span<const admin::FeatureRoute<Shared>> kms_routes() {
   static constexpr RouteOptions kGated{.feature = feature::kEncryption};
   // These reveal or destroy keys, so no IAM policy can grant them.
   static constexpr RouteOptions kCertificateOnly{.feature = feature::kEncryption,
@@ -347,4 +349,4 @@ std::span<const Route> kms_routes() {
   return kRoutes;
 }
 
-}  // namespace predastore::admin
+}  // namespace predastore::features

@@ -5,21 +5,15 @@
 #include <string>
 #include <vector>
 
-#include "cluster/health/verdict.h"
+#include "admin/health.h"
 #include "kms/key_report.h"
 
-namespace predastore::cluster {
-
-struct KeyFinding {
-  ProblemCause cause;
-  std::string text;
-  bool is_warning = true;  // otherwise the cluster is degraded
-};
+namespace predastore::features {
 
 // The state of the master keys, for `status` and the metrics. A key that has never wrapped a bucket
 // key protects nothing, and is ignored.
 struct KeyHealth {
-  std::vector<KeyFinding> findings{};
+  std::vector<admin::Finding> findings{};
   std::uint32_t unexported_versions = 0;
   std::uint32_t nodes_missing_keys = 0;
   std::uint32_t nodes_without_provider = 0;
@@ -30,10 +24,10 @@ struct KeyHealth {
 
 KeyHealth judge_keys(const kms::KeyReport& report);
 
-// Like judge(), but promises no node failure that would lose a master key.
-Verdict judge_with_keys(ClusterReport report, const KeyHealth& keys);
+// With it, the status promises no node failure that would lose a master key.
+admin::FeatureHealth feature_health(const KeyHealth& keys);
 
 // "default:1, payroll:2"
 std::string version_list_text(const std::vector<kms::VersionName>& versions);
 
-}  // namespace predastore::cluster
+}  // namespace predastore::features

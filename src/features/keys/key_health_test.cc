@@ -1,9 +1,9 @@
-#include "cluster/keys/key_health.h"
+#include "features/keys/key_health.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace predastore::cluster {
+namespace predastore::features {
 namespace {
 
 kms::KeyReport three_nodes_with_one_key(bool is_used) {
@@ -29,7 +29,7 @@ TEST(KeyHealth, a_used_key_causes_a_warning_until_it_is_exported) {
   const KeyHealth health = judge_keys(report);
   ASSERT_EQ(health.findings.size(), 1U);
   EXPECT_TRUE(health.findings[0].is_warning);
-  EXPECT_EQ(health.findings[0].cause.kind, ProblemKind::keyring_export);
+  EXPECT_STREQ(health.findings[0].cause.advice->code, "keyring_export");
   report.keys[0].versions[0].is_exported = true;
   EXPECT_TRUE(judge_keys(report).findings.empty());
 }
@@ -57,4 +57,4 @@ TEST(KeyHealth, a_node_without_vault_degrades_a_cluster_whose_key_is_in_vault) {
 }
 
 }  // namespace
-}  // namespace predastore::cluster
+}  // namespace predastore::features

@@ -1,0 +1,49 @@
+#pragma once
+
+#include "cluster/health/heal_peers.h"
+#include "features/options.h"
+#include "features/registry.h"
+#include "journal/journal.h"
+#include "kms/key_manager.h"
+
+namespace predastore::features {
+
+// The parts of a node that features build on, with those of its home loop. It outlives the
+// features.
+struct Host : LoopParts {
+  const Options& options;
+  std::string meta_directory;
+  meta::StateMachine& state;
+  raft::Replica& replica;
+  rpc::Client& client;
+  shard::DriveSet& drives;
+  access::AccessStore& identities;
+  cluster::HealPeers& peers;
+  std::function<bool()> is_leader;
+  std::function<bool()> has_metadata;
+  std::function<RsConfig()> bucket_rs;  // of new buckets
+};
+
+// The services that features offer to each other and to the node. None is null after attach_all().
+struct Shared {
+  backup::ScheduledBackups* backups = nullptr;
+  kms::KeyManager* keys = nullptr;
+  kms::KeyService* key_service = nullptr;  // any loop
+  journal::Journal* journal = nullptr;
+};
+
+void attach_backups(Registry& registry, const Host& host, Shared& shared);
+void attach_keys(Registry& registry, const Host& host, Shared& shared);
+void attach_journal(Registry& registry, const Host& host, Shared& shared);
+void attach_import(Registry& registry, const Host& host, Shared& shared);
+
+// A feature comes after those whose services it needs to attach.
+inline void attach_all(Registry& registry, const Host& host, Shared& shared) {
+  for (const auto attach : {attach_backups, attach_keys, attach_journal, attach_import})
+    attach(registry, host, shared);
+}
+
+// Needed before the metadata is opened: journal files prove that the cluster exists.
+Task<bool> has_journal_files(Environment env, shard::DriveSet* drives);
+
+}  // namespace predastore::features

@@ -1,0 +1,141 @@
+// Connects a node to the key hierarchy in kms/.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <filesystem>
+
+#include "drives/mount_points.h"
+#include "drives/saved_files.h"
+#include "features/keys/key_health.h"
+#include "features/keys/key_rotation.h"
+#include "features/keys/routes.h"
+#include "kms/cached_key_service.h"
+#include "kms/keyring_provider.h"
+#include "kms/vault_provider.h"
+#include "kms/version_check.h"
+
+namespace predastore::features {
+namespace {
+
+// A node with several drives starts without any one of them, so each gets a copy of the default
+// keyring. A keyring that the operator has placed or maintains is not copied, but earlier files
+// are still read.
+std::vector<kms::KeyringLocation> keyring_locations(const Host& host) {
+  const node::Config& config = host.options.config;
+  using Role = kms::KeyringLocation::Role;
+  if (host.options.keyring_path.empty()) return {};
+  const std::string default_path = drives::absolute_path(node::default_keyring_path(config.path));
+  const std::string home = std::filesystem::path{default_path}.parent_path().string();
+  const bool is_default = config.keyring_file.empty();
+  std::vector<kms::KeyringLocation> locations;
+  locations.push_back({host.options.keyring_path,
+                       host.options.is_keyring_read_only ? Role::read_only : Role::writable,
+                       &host.env.files, is_default ? config.path : std::string{}});
+  if (drives::absolute_path(keyring_path_of(config)) != default_path)
+    locations.push_back({default_path, Role::former, &host.env.files});
+  for (const std::string& path : host.options.former_keyring_paths) {
+    if (path != default_path) locations.push_back({path, Role::source, &host.env.files});
+  }
+
+  const std::vector<shard::DriveInfo> drives = host.drives.drives();
+  const bool has_copies = is_default && !host.options.is_keyring_read_only && drives.size() > 1;
+  // The keyring file itself counts as the copy of this drive. Further drives beneath the home
+  // directory may be separate mounts.
+  const auto home_drive = std::ranges::find_if(drives, [&home](const shard::DriveInfo& drive) {
+    return drives::is_beneath(drives::absolute_path(drive.directory), home);
+  });
+  for (const shard::DriveInfo& drive : drives) {
+    if (drive.state == shard::DriveState::failed) continue;
+    const bool is_home_drive = home_drive != drives.end() && &drive == &*home_drive;
+    kms::KeyringLocation copy;
+    copy.drive = drives::absolute_path(drive.directory);
+    copy.path = copy.drive + drives::kSavedDirectory + "/" + node::kKeyringFile;
+    if (copy.path == default_path) continue;  // the node runs from this drive's saved files
+    copy.role = has_copies && !is_home_drive ? Role::writable : Role::former;
+    copy.anchor = copy.drive + "/drive.id";
+    copy.access = host.drives.access_of(drive.id);
+    copy.files = copy.access ? &copy.access->files() : &host.env.files;
+    locations.push_back(std::move(copy));
+  }
+  return locations;
+}
+
+// These files are not copied to the other drives, because a stolen drive must not give access to
+// the keys.
+std::vector<std::string> key_file_warnings(const Host& host) {
+  const node::Config& config = host.options.config;
+  const kms::VaultOptions& vault = vault_options_of(config);
+  const std::string home =
+      std::filesystem::path{drives::absolute_path(config.path)}.parent_path().string();
+  const std::vector<shard::DriveInfo> drives = host.drives.drives();
+  const bool is_home_a_drive = std::ranges::any_of(drives, [&home](const shard::DriveInfo& drive) {
+    return drives::is_beneath(drives::absolute_path(drive.directory), home);
+  });
+  std::vector<std::string> warnings;
+  if (!config.is_saved_on_drives || drives.size() < 2 || !is_home_a_drive) return warnings;
+  for (const std::string& file : {vault.token_file, vault.ca_file}) {
+    if (file.empty() || !drives::is_beneath(drives::absolute_path(file), home)) continue;
+    warnings.push_back(fmt::format(
+        "{} is on a data drive, and encrypted objects get 503 if that drive fails. Move the file "
+        "to the system disk, and update the [vault] section",
+        file));
+  }
+  const std::string keyring = drives::absolute_path(keyring_path_of(config));
+  const auto holds_keyring = [&keyring](const shard::DriveInfo& drive) {
+    return drives::is_beneath(keyring, drives::absolute_path(drive.directory));
+  };
+  if (!config.keyring_file.empty() &&
+      (drives::is_beneath(keyring, home) || std::ranges::any_of(drives, holds_keyring)))
+    warnings.push_back(fmt::format(
+        "its only keyring {} is on a data drive, and is lost if that drive fails. Set --keyring to "
+        "a path on the system disk",
+        keyring));
+  return warnings;
+}
+
+// A cluster that encrypts nothing does not query its nodes for keys.
+Task<Result<FeatureHealth>> check_keys(kms::KeyManager* manager, Instant deadline) {
+  const Error failure = make_error(ErrorCode::Unavailable, "failed to check the master keys");
+  const auto keys = co_await manager->catalog().list_keys(deadline);
+  if (!keys) co_return failure;
+  const auto is_unused = [](const kms::MasterKey& key) {
+    return !key.is_used && key.current().provider == kms::kKeyringProvider;
+  };
+  if (std::ranges::all_of(*keys, is_unused)) co_return feature_health({});
+  const auto report = co_await manager->fetch_report(deadline);
+  if (!report) co_return failure;
+  co_return feature_health(judge_keys(*report));
+}
+
+}  // namespace
+
+void attach_keys(Registry& registry, const Host& host, Shared& shared) {
+  const node::Config& config = host.options.config;
+  const bool has_keyring = !host.options.keyring_path.empty();
+  const kms::KeyringOptions options{config.cluster_id, config.node_id,
+                                    [&host] { return keyring_locations(host); }};
+  auto& keyring = registry.create<kms::KeyringProvider>(host.env, options, host.meta, host.client);
+  const kms::KeyManager::Parts parts{config.node_id, host.meta,
+                                     host.client,    keyring,
+                                     host.is_leader, [&host] { return key_file_warnings(host); }};
+  auto& manager = registry.create<kms::KeyManager>(host.env, parts);
+  shared.keys = &manager;
+  shared.key_service = &registry.create<kms::CachedKeyService>(host.env, manager);
+
+  registry.task(keyring, has_keyring);
+  if (const kms::VaultOptions& vault = vault_options_of(config); !vault.address.empty()) {
+    auto provider = std::make_unique<kms::VaultProvider>(host.env, vault);
+    registry.task(*provider);
+    manager.set_external_provider(std::move(provider));
+    registry.task(registry.create<kms::VersionCheck>(host.env.clock, manager));
+  }
+  registry.task(manager, has_keyring);
+  registry.job(JobKind::key_rotation, std::bind_front(run_key_rotation, &manager, &host.env.clock));
+  registry.messages({rpc::MessageType::fetch_keys, rpc::MessageType::store_keys}, keyring);
+  registry.messages({rpc::MessageType::keyring_status}, manager);
+  registry.routes(kms_routes(), shared);
+  registry.health(std::bind_front(check_keys, &manager));
+  registry.on(Event::drives_changed, [&keyring] { keyring.wake(); });
+}
+
+}  // namespace predastore::features

@@ -1,0 +1,95 @@
+#include "features/features.h"
+
+namespace predastore::features {
+namespace {
+
+constexpr cluster::Advice kJournalAdvice{
+    "metadata_journal",
+    "Correct the cause that the message names. Until then, keep a recent metadata backup.",
+    "meta backup FILE"};
+
+std::vector<journal::LocalDrive> journal_drives(shard::DriveSet* drives) {
+  std::vector<journal::LocalDrive> all;
+  for (const shard::DriveInfo& drive : drives->drives()) {
+    const std::shared_ptr<DriveAccess> access = drives->access_of(drive.id);
+    const bool hangs = access && access->waiting() > shard::kHangsAfter;
+    const journal::DriveReport report{.id = shard::short_id(drive.id).value(),
+                                      .place = drive.place,
+                                      .capacity_bytes = drive.status.capacity_bytes,
+                                      .is_leaving = drive.is_leaving,
+                                      .is_near_full = drive.state == shard::DriveState::near_full,
+                                      .is_full = drive.state == shard::DriveState::full};
+    all.push_back(
+        {report, drive.directory, access, drive.state != shard::DriveState::failed && !hangs});
+  }
+  return all;
+}
+
+api::JournalStatus journal_status(const cluster::JournalHealth& health) {
+  api::JournalStatus body{.index = health.index,
+                          .lag_seconds = health.lag_seconds,
+                          .stored_bytes = health.stored_bytes,
+                          .encrypted = !health.key_versions.empty()};
+  if (health.recovery_point_ms != 0) body.recovery_point_ms = health.recovery_point_ms;
+  if (health.checkpoint_ms != 0) body.checkpoint_ms = health.checkpoint_ms;
+  return body;
+}
+
+Task<Result<FeatureHealth>> check_journal(journal::Journal* source, Instant deadline) {
+  FeatureHealth health;
+  const auto fetched = co_await source->fetch_health(deadline);
+  if (!fetched || !*fetched) co_return health;
+  const cluster::JournalHealth& journal = **fetched;
+  if (!journal.problem.empty())
+    health.findings.push_back({{.advice = &kJournalAdvice}, journal.problem, !journal.is_overdue});
+  health.describe = [journal](api::Status& status) { status.journal = journal_status(journal); };
+  health.metrics.gauge("predastore_journal_lag_seconds",
+                       "Age of the oldest metadata change that the data drives could not restore.",
+                       journal.lag_seconds);
+  health.metrics.gauge(
+      "predastore_journal_failing",
+      "1 if the metadata journal has stalled or its checkpoints fail, otherwise 0.",
+      journal.problem.empty() ? 0.0 : 1.0);
+  health.metrics.gauge(
+      "predastore_journal_stored_bytes",
+      "Size of the metadata checkpoints and journal on all drives, including parity.",
+      journal.stored_bytes);
+  co_return health;
+}
+
+}  // namespace
+
+void attach_journal(Registry& registry, const Host& host, Shared& shared) {
+  using Type = rpc::MessageType;
+  const journal::Journal::Parts parts{
+      .cluster = host.options.config.cluster_id,
+      .self = host.options.config.node_id,
+      .meta = host.meta,
+      .state = host.state,
+      .replica = host.replica,
+      .backups = *shared.backups,
+      .keys = *shared.keys,
+      .client = host.client,
+      .store = registry.create<journal::FragmentStore>(
+          host.env, std::bind_front(journal_drives, &host.drives)),
+      .default_scheme = host.bucket_rs,
+      .has_metadata = host.has_metadata,
+      .has_clients = [&host] { return host.peers.load().in_flight > 0; },
+      .checkpoint_interval = host.options.checkpoint_interval};
+  auto& journal = registry.create<journal::Journal>(host.env, parts);
+  shared.journal = &journal;
+  registry.tasks([&journal](TaskList& list) { journal.start(list); });
+  registry.messages({Type::survey_drives, Type::list_fragments, Type::fetch_fragment,
+                     Type::store_fragment, Type::remove_fragments, Type::journal_health},
+                    journal);
+  registry.health(std::bind_front(check_journal, &journal));
+  registry.on(Event::stopping, [&journal] { journal.stop(); });
+  registry.on_close([&journal] { return journal.close(); });
+}
+
+Task<bool> has_journal_files(Environment env, shard::DriveSet* drives) {
+  journal::FragmentStore store{env, std::bind_front(journal_drives, drives)};
+  co_return co_await store.has_fragments();
+}
+
+}  // namespace predastore::features
