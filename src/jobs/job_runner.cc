@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "env/backoff.h"
 #include "meta/settings.h"
 #include "telemetry/log.h"
 
@@ -58,7 +59,7 @@ Task<Result<void>> JobControl::repeat(JobPassOptions options,
                                       std::function<Task<Result<JobPass>>()> pass) {
   std::uint32_t futile = 0;
   std::uint32_t overtaken_passes = 0;
-  Duration wait_delay = options.delay;
+  Backoff waiting{options.delay, std::max(options.delay, options.delay_max)};
   for (;;) {
     // A pass that goes on from a cursor has not seen what lies before it.
     const bool is_whole = progress().cursor.empty();
@@ -67,12 +68,11 @@ Task<Result<void>> JobControl::repeat(JobPassOptions options,
     progress().cursor.clear();
     if (done.waiting == 0 && is_waiting(progress())) progress().detail.clear();
     if (done.changed > 0) futile = overtaken_passes = 0;
-    if (done.changed > 0 || done.waiting == 0) wait_delay = options.delay;
+    if (done.changed > 0 || done.waiting == 0) waiting.reset();
     if (done.waiting > 0) {
       // Items that are still to do do not count as progress.
       progress().items_seen -= std::min(progress().items_seen, done.waiting);
-      PREDA_CO_CHECK(co_await wait(wait_delay));
-      wait_delay = std::min(2 * wait_delay, std::max(options.delay, options.delay_max));
+      PREDA_CO_CHECK(co_await wait(waiting.next()));
     } else if (done.failed > 0) {
       if (done.changed == 0 && ++futile == options.futile_max)
         co_return done.summary(progress(), options.failure);
@@ -152,7 +152,7 @@ Task<void> JobRunner::try_again(const JobRecord& job) {
   Failed& failed = failed_[job.id];
   if (failed.claim != job.claim) {
     failed.claim = job.claim;
-    failed.delay = std::min(options_.again_max, std::max(options_.again_min, 2 * failed.delay));
+    failed.delay = Backoff{options_.again_min, options_.again_max, failed.delay}.next();
     failed.next_try = now + failed.delay;
   }
   if (now < failed.next_try) co_return;

@@ -17,8 +17,6 @@ constexpr std::size_t kConcurrentTurns = 4;
 constexpr Duration kCatchUpPauseMin = 5s;
 constexpr Duration kCatchUpPauseMax = 5min;
 constexpr Duration kCatchUpPausePerBucket = 200ms;
-constexpr Duration kTurnBackoffMin = 2s;
-constexpr Duration kTurnBackoffMax = 30s;
 
 JobProgress job_progress_of(const std::vector<BucketImport>& imports) {
   JobProgress total;
@@ -89,7 +87,7 @@ void ImportJob::follow_specs(const std::vector<BucketImport>& imports) {
     if (slot.spec == *spec) continue;
     slot.spec = *spec;
     slot.due = {};
-    slot.backoff = {};
+    slot.backoff.reset();
     slot.idle_since.reset();
     if (slot.running != nullptr) slot.running->cancel();
   }
@@ -142,9 +140,8 @@ Task<void> ImportJob::run_turn(Slot* slot) {
   const auto bucket_count = static_cast<Duration::rep>(slots_.size());
   Duration pause = std::max(kCatchUpPauseMin, kCatchUpPausePerBucket * bucket_count);
   if (slot->running->has_repeated_pass()) pause = std::max(pause, clock.now() - begin);
-  slot->backoff =
-      ran ? Duration{} : std::clamp(2 * slot->backoff, kTurnBackoffMin, kTurnBackoffMax);
-  if (!ran) pause = std::max(slot->backoff, slot->running->survey_time());
+  if (ran) slot->backoff.reset();
+  if (!ran) pause = std::max(slot->backoff.next(), slot->running->survey_time());
   if (!ran || !slot->idle_since || slot->running->has_found_changes())
     slot->idle_since = clock.now();
   slot->idle_until = clock.now() + std::min(clock.now() - *slot->idle_since, kCatchUpPauseMax);

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "env/backoff.h"
 #include "importer/job/bucket_run.h"
 #include "jobs/job_runner.h"
 
@@ -27,7 +28,7 @@ class ImportJob {
     std::unique_ptr<BucketRun> running;
     bool is_finishing = false;
     Instant due{};
-    Duration backoff{};                 // after the last turn, if it failed
+    Backoff backoff{2s, 30s};           // after the last turn, if it failed
     std::optional<Instant> idle_since;  // the end of the last turn that found changes
     Instant idle_until{};               // postpones `due`
   };
