@@ -22,7 +22,8 @@ constexpr std::size_t kEarlyDamageMax = 100'000;
 Environment metadata_env_of(Environment env, const NodeOptions& options) {
   if (!options.metadata_threads.has_value()) return env;
   const MetadataThreads& threads = *options.metadata_threads;
-  return Environment{env.executor, env.clock, env.random, *threads.files, *threads.blocking};
+  return Environment{env.executor,   env.clock,         env.random,
+                     *threads.files, *threads.blocking, env.external_network};
 }
 
 }  // namespace
