@@ -80,11 +80,13 @@ Task<Result<void>> Node::open_drives() {
   PREDA_CO_TRY(parts_->drives, co_await shard::DriveSet::open(env_, std::move(options)));
   parts_->saver = std::make_unique<drives::NodeSaver>(metadata_env_, config(), *parts_->drives);
   parts_->gate = std::make_unique<shard::GatedShards>(*parts_->drives);
-  parts_->shard_server = std::make_unique<shard::ShardServer>(env_, *parts_->gate);
+  parts_->local_shards =
+      std::make_unique<shard::LoopLocalShards>(env_, env_.executor, *parts_->gate);
+  parts_->shard_server = std::make_unique<shard::ShardServer>(env_, *parts_->local_shards);
   parts_->shard_server->attach(parts_->server);
-  parts_->shards = std::make_unique<shard::RoutedShardService>(env_, config().node_id,
-                                                               parts_->gate.get(), parts_->client,
-                                                               config().tunables.peer_streams_max);
+  parts_->shards = std::make_unique<shard::RoutedShardService>(
+      env_, config().node_id, parts_->local_shards.get(), parts_->client,
+      config().tunables.peer_streams_max);
   parts_->shards->relay().attach(parts_->server, [this] {
     const bool can_relay = parts_->state_machine->feature_level() >= feature::kShardRelay;
     return can_relay ? others() : std::vector<NodeId>{};

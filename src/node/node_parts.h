@@ -42,6 +42,7 @@
 #include "repair/maintenance/adopter.h"
 #include "shard/drives/drive_set.h"
 #include "shard/service/gated_shards.h"
+#include "shard/service/loop_local_shards.h"
 #include "shard/service/routed_shard_service.h"
 #include "shard/service/shard_server.h"
 
@@ -81,6 +82,7 @@ struct Node::Parts {
   bool had_data = false;  // at the start: shards or journal files
   std::unique_ptr<drives::NodeSaver> saver;
   std::unique_ptr<shard::GatedShards> gate;
+  std::unique_ptr<shard::LoopLocalShards> local_shards;
   std::unique_ptr<shard::ShardServer> shard_server;
   std::unique_ptr<shard::RoutedShardService> shards;
   std::unique_ptr<meta::StateMachine> state_machine;
