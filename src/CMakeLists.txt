@@ -196,7 +196,7 @@ predastore_folder(chunk USES shard ring erasure segment model env telemetry dige
 set_source_files_properties(object/encryption_vectors_test.cc PROPERTIES COMPILE_DEFINITIONS PREDASTORE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 predastore_folder(object USES chunk meta model env telemetry digest crypto)
 predastore_folder(access USES meta model env telemetry digest crypto LINKS Boost::json TEST_USES kv)
-predastore_folder(kms USES meta rpc http model env telemetry digest crypto LINKS Boost::json TEST_USES kv)
+predastore_folder(kms USES object s3wire meta rpc http model env telemetry digest crypto LINKS Boost::json TEST_USES kv)
 predastore_folder(jobs USES meta rpc model env telemetry TEST_USES chunk)
 predastore_folder(repair USES jobs chunk meta shard ring segment model env telemetry digest)
 predastore_folder(lifecycle USES s3wire repair chunk meta model env LINKS Boost::json)
