@@ -10,24 +10,86 @@ namespace predastore::node {
 namespace {
 
 constexpr Duration kSettingTimeout = 5s;
+// From this many loops on, the home loop is reserved for the metadata and the drives.
+constexpr std::size_t kLoopsToSpareHome = 4;
+constexpr std::size_t kAcceptedPerPeerLoop = 20;
 
 }  // namespace
 
+BulkTransportSetting::BulkTransportSetting(Clock& clock, meta::SettingsService& meta,
+                                           const Config& config, net::LossMeter& loss, Apply apply)
+    : PeriodicTask(clock, {.name = "bulk-transport", .interval = 1s, .runs_at_start = true}),
+      timeouts_(clock),
+      meta_(meta),
+      loss_(loss),
+      apply_(std::move(apply)),
+      replaces_setting_(!config.startup.bulk_transport.empty()),
+      declared_(replaces_setting_ ? config.startup.bulk_transport : config.initial_bulk_transport) {
+}
+
 Task<Result<void>> BulkTransportSetting::run_once() {
+  loss_.update();
+  Result<void> stored;
+  if (!declared_.empty()) stored = co_await store_declared();
+  if (is_stopping()) co_return stored;
+  PREDA_CO_CHECK(co_await follow());
+  co_return stored;
+}
+
+Task<Result<void>> BulkTransportSetting::store_declared() {
+  const Instant deadline = timeouts_.now() + kSettingTimeout;
+  const FeatureLevel level = level_of_bulk_transport(declared_);
+  PREDA_CO_TRY(const bool is_supported, co_await meta_.has_reached(level, deadline));
+  if (!is_supported) {
+    if (!std::exchange(has_logged_level_, true))
+      telemetry::log_warn("postponed the transport of shard data until the upgrade is complete",
+                          {{"transport", declared_}});
+    co_return Result<void>{};
+  }
+  meta::SettingChange change{meta::settings::kBulkTransport.key(), {}, declared_};
+  PREDA_CO_TRY(change.expected, co_await meta_.get_setting(change.name, deadline));
+  if (!change.expected || (replaces_setting_ && change.expected != declared_)) {
+    PREDA_CO_CHECK(co_await meta_.change_setting(change, deadline));
+  }
+  declared_.clear();
+  co_return Result<void>{};
+}
+
+Task<Result<void>> BulkTransportSetting::follow() {
   const Instant deadline = timeouts_.now() + kSettingTimeout;
   PREDA_CO_TRY(const auto value, co_await meta::settings::kBulkTransport.get(meta_, deadline));
-  const bool is_tcp = value == kBulkOverTcp;
-  if (is_stopping() || is_tcp == is_tcp_) co_return Result<void>{};
-  is_tcp_ = is_tcp;
-  apply_(is_tcp);
-  telemetry::log_info("changed the transport of shard data", {{"to", is_tcp ? "tcp" : "quic"}});
+  net::LaneSettings wanted;
+  PREDA_CO_TRY(wanted.has_shard_lane, co_await meta_.has_reached(feature::kShardLane, deadline));
+  wanted.is_unencrypted = value == kBulkOverUnencryptedTcp;
+  wanted.is_tcp_enabled = wanted.is_unencrypted || value == kBulkOverTcp;
+  if (is_stopping() || wanted == settings_) co_return Result<void>{};
+  const net::LaneSettings before = std::exchange(settings_, wanted);
+  apply_(wanted);
+  if (wanted.is_unencrypted) {
+    telemetry::log_warn("changed the transport of shard data",
+                        {{"to", kBulkOverUnencryptedTcp}, {"risk", kUnencryptedLaneRisk}});
+  } else if (before.is_unencrypted || before.is_tcp_enabled != wanted.is_tcp_enabled) {
+    telemetry::log_info("changed the transport of shard data",
+                        {{"to", wanted.is_tcp_enabled ? kBulkOverTcp : kBulkOverQuic}});
+  }
   co_return Result<void>{};
+}
+
+Task<void> share_shard_connections(net::DualTransport* home, net::DualTransport* other) {
+  const Result<void> shared = co_await home->share_with(other);
+  if (!shared)
+    telemetry::log_warn(
+        "failed to serve QUIC on an additional event loop",
+        {{"why", shared.error().detail}, {"advice", "to use all cores, select the TCP lane"}});
 }
 
 net::TcpOptions tcp_options(const FileShares& files, std::size_t loop_count) {
   net::TcpOptions options;
   options.dialled_max = files.lane_connections / 2 / loop_count;
   options.accepted_max = options.dialled_max * loop_count;
+  options.keeps_shard_connections = loop_count < kLoopsToSpareHome;
+  options.accepted_per_peer_max =
+      std::max(options.accepted_per_peer_max, kAcceptedPerPeerLoop * loop_count);
   // The margin is for connections whose end the peer has not noticed yet.
   const std::size_t per_peer = options.accepted_per_peer_max * 4 / 5;
   options.dialled_per_peer_max =
@@ -35,9 +97,11 @@ net::TcpOptions tcp_options(const FileShares& files, std::size_t loop_count) {
   return options;
 }
 
-cluster::LaneStatus lane_status(const net::TcpStatus& tcp) {
+cluster::LaneStatus lane_status(const net::TcpStatus& tcp, const net::LossMeter& loss) {
   cluster::LaneStatus status;
   status.is_tcp_enabled = tcp.is_enabled;
+  status.is_unencrypted = tcp.is_unencrypted;
+  status.quic_loss_permille = loss.loss_permille();
   status.problem = tcp.problem;
   status.fallback_count = static_cast<std::uint32_t>(tcp.fallbacks.size());
   if (!tcp.fallbacks.empty()) {

@@ -1,8 +1,10 @@
 #pragma once
 
 #include <functional>
+#include <string>
 
 #include "cluster/health/lane_status.h"
+#include "config/config.h"
 #include "env/periodic_task.h"
 #include "meta/settings_service.h"
 #include "net/dual_transport.h"
@@ -10,30 +12,37 @@
 
 namespace predastore::node {
 
-// Applies `cluster set --bulk-transport` to this node. The last value stays in force while the
-// metadata is unavailable.
+// Applies `cluster set --bulk-transport` to this node, after storing the value that the node was
+// started with. The last value stays in force while the metadata is unavailable.
 class BulkTransportSetting final : public PeriodicTask {
  public:
-  // `apply` is called with each change, and never after stop().
-  BulkTransportSetting(Clock& clock, meta::SettingsService& meta,
-                       std::function<void(bool is_tcp)> apply)
-      : PeriodicTask(clock, {.name = "bulk-transport", .interval = 1s, .runs_at_start = true}),
-        timeouts_(clock),
-        meta_(meta),
-        apply_(std::move(apply)) {}
+  using Apply = std::function<void(const net::LaneSettings&)>;
+
+  // `apply` is called with each change, and never after stop(). The task also updates `loss`.
+  BulkTransportSetting(Clock& clock, meta::SettingsService& meta, const Config& config,
+                       net::LossMeter& loss, Apply apply);
 
  private:
   Task<Result<void>> run_once() override;
+  Task<Result<void>> store_declared();
+  Task<Result<void>> follow();
 
   const Clock& timeouts_;
   meta::SettingsService& meta_;
-  std::function<void(bool is_tcp)> apply_;
-  bool is_tcp_ = false;
+  net::LossMeter& loss_;
+  Apply apply_;
+  const bool replaces_setting_;
+  std::string declared_;  // empty once the cluster has the setting
+  bool has_logged_level_ = false;
+  net::LaneSettings settings_;
 };
+
+// Lets the transport of another loop serve shards. A failure only costs throughput, and is logged.
+Task<void> share_shard_connections(net::DualTransport* home, net::DualTransport* other);
 
 // Divides the lane's share of open files between the listener and the pools of all loops.
 net::TcpOptions tcp_options(const FileShares& files, std::size_t loop_count);
 
-cluster::LaneStatus lane_status(const net::TcpStatus& tcp);
+cluster::LaneStatus lane_status(const net::TcpStatus& tcp, const net::LossMeter& loss);
 
 }  // namespace predastore::node

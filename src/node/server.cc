@@ -201,12 +201,20 @@ class Process {
     }
     PREDA_CO_CHECK(co_await open_s3());
     // Last, so that the lane cannot take a TCP port that the configuration gives to a listener.
-    bulk_transport_.emplace(env_.clock, node_->meta(), [this](bool is_tcp) {
-      transport_->set_tcp_enabled(is_tcp);
-      on_other_loops([is_tcp](net::DualTransport& other) { other.set_tcp_enabled(is_tcp); });
-    });
-    node_->tasks().start(*bulk_transport_);
+    co_await open_lanes();
     co_return Result<void>{};
+  }
+
+  Task<void> open_lanes() {
+    for (net::DualTransport* const other : loop_transports_) {
+      if (other != nullptr) co_await share_shard_connections(transport_.get(), other);
+    }
+    const auto apply = [this](const net::LaneSettings& lanes) {
+      transport_->configure(lanes);
+      on_other_loops([lanes](net::DualTransport& other) { other.configure(lanes); });
+    };
+    bulk_transport_.emplace(env_.clock, node_->meta(), config_, *loop_options_.loss, apply);
+    node_->tasks().start(*bulk_transport_);
   }
 
   Task<void> leave_metadata(std::string reason) {
@@ -311,10 +319,9 @@ class Process {
     options.admits = [this](const crypto::Holder& peer) {
       return admission_.admit_peer(peer).has_value();
     };
-    options.memory = net::make_quic_memory();
+    options.loss = std::make_shared<net::LossMeter>();
     loop_options_ = options;
     loop_options_.listen_port = 0;
-    loop_options_.streams_max = 1;  // nobody calls these loops
     loop_options_.name_of = telemetry::node_name;
     options.name_of = [this](NodeId node) { return name_of(node); };
     const net::TcpOptions tcp = tcp_options(files_, other_loops_.size() + 1);
@@ -331,7 +338,7 @@ class Process {
       return !node_ ||
              std::ranges::count(node_->registry().nodes(), fallback.first, &NodeRecord::node) == 0;
     });
-    return lane_status(tcp);
+    return lane_status(tcp, *loop_options_.loss);
   }
 
   std::string name_of(NodeId node) const {
