@@ -12,6 +12,7 @@ constexpr std::uint64_t kLingerMaxBytes = 64 * 1024 * 1024;
 constexpr std::size_t kLingerReadBytes = 64 * 1024;
 constexpr Duration kLayTooLong = 500ms;  // a loop that is not overloaded reads at once
 constexpr int kEmptyLinesMax = 2;        // that some clients send behind a body
+constexpr std::uint64_t kLargeTransferBytes = std::uint64_t{512} * 1024;
 
 // Where the head ends: behind the first empty line, however its line ends are made, so that bad
 // ones are refused now and not when the time is up. npos: not yet.
@@ -46,11 +47,32 @@ Connection::Connection(ServerShared& shared, std::unique_ptr<ByteStream> stream,
       lease_(std::move(lease)),
       sampler_(shared.clock, [this] { sample_progress(); }) {
   place_ = shared_.connections.insert(shared_.connections.end(), this);
+  if (shared_.balance.other != nullptr)
+    context_.should_reconnect = std::bind_front(&Connection::should_reconnect, this);
 }
 
 Connection::~Connection() {
   set_waits(Waits::no);
+  set_large(false);
   shared_.connections.erase(place_);
+}
+
+void Connection::set_large(bool is_large) {
+  if (is_large_) --shared_.balance.large_connections;
+  is_large_ = is_large;
+  if (is_large_) ++shared_.balance.large_connections;
+}
+
+bool Connection::should_reconnect(std::uint64_t body_bytes) {
+  set_large(body_bytes >= kLargeTransferBytes);
+  // Closing would drop pipelined requests.
+  if (!is_large_ || shared_.stats.serving < 2 || !input_.available().empty()) return false;
+  TransferBalance& balance = shared_.balance;
+  const std::size_t moved = balance.other->connections + balance.reconnects;
+  if (moved >= balance.other_connections_max || balance.large_connections < moved + 2) return false;
+  set_large(false);
+  ++balance.reconnects;
+  return true;
 }
 
 void Connection::set_waits(Waits waits) {

@@ -25,6 +25,14 @@ struct ServerCounts {
   std::atomic<std::uint64_t> timeouts = 0;
 };
 
+// See Server::share_large_transfers().
+struct TransferBalance {
+  const ServerCounts* other = nullptr;  // null: not in use
+  std::size_t other_connections_max = 0;
+  std::size_t large_connections = 0;  // on this loop, by their latest request
+  std::size_t reconnects = 0;         // so many new connections go to the other loop
+};
+
 // What the connections of one server share. Used on its loop only.
 struct ServerShared {
   ServerShared(Clock& the_clock, ServerOptions the_options, Handler the_handler)
@@ -43,6 +51,7 @@ struct ServerShared {
   std::atomic<std::size_t> slow_requests_max;
   bool is_draining = false;
   ServerCounts stats;
+  TransferBalance balance;
   std::list<Connection*> connections;
   // Between requests, and with a handshake or the head of a request that is not whole, or being
   // drained after a response; the longest waiting first. They make room for others when there are
@@ -74,6 +83,8 @@ class Connection {
   Task<void> refuse(ParseFailure failure);
   Task<void> close_gently();
   void sample_progress();
+  bool should_reconnect(std::uint64_t body_bytes);
+  void set_large(bool is_large);
   enum class Waits { no, idle, unfinished };
   void set_waits(Waits waits);
 
@@ -88,6 +99,7 @@ class Connection {
   Waits waits_ = Waits::no;
   Instant waits_since_{};
   bool is_first_ = true;
+  bool is_large_ = false;
   std::unique_ptr<ClientLease> lease_;  // null: the client has no limits
   Watchdog sampler_;
   bool is_sampling_ = false;

@@ -66,6 +66,9 @@ void ServerExchange::begin(ResponseHead head, std::optional<std::uint64_t> conte
   has_begun_ = true;
   status_ = head.status;
   is_last_ = must_close();
+  const std::uint64_t body_bytes =
+      body_.framing().content_length + (sends_body() ? content_length.value_or(0) : 0);
+  if (context_.should_reconnect && context_.should_reconnect(body_bytes)) is_last_ = true;
   head.headers.reserve(head.headers.size() + 3);
   head.headers.remove("connection");
   head.headers.remove("transfer-encoding");

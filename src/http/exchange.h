@@ -21,6 +21,8 @@ struct ExchangeContext {
   const bool& is_draining;  // the server stops: no keep-alive any more
   Standstill& standstill;
   bool is_reserved = false;  // for the current request; see ServerShared::slow_requests_max
+  // Called for each response with the size of both bodies. May be empty.
+  std::function<bool(std::uint64_t body_bytes)> should_reconnect{};
 };
 
 class ServerExchange final : public Exchange {

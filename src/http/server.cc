@@ -115,6 +115,17 @@ class AsioServer final : public Server {
       server->shared_.slow_requests_max = total * (server == this ? 1 : 2) / shares;
   }
 
+  void share_large_transfers(Server& other, std::size_t connections_max) override {
+    PREDA_ASSERT(!is_accepting_ && team_.size() == 1);
+    team_.push_back(static_cast<AsioServer*>(&other));
+    ServerShared& behind = team_.back()->shared_;
+    connections_max = std::min(connections_max, shared_.slow_requests_max / 8);
+    behind.slow_requests_max = connections_max;
+    shared_.slow_requests_max -= connections_max;
+    shared_.balance.other = &behind.stats;
+    shared_.balance.other_connections_max = connections_max;
+  }
+
   Task<void> run() override {
     is_accepting_ = true;
     bool has_failed = false;
@@ -199,11 +210,16 @@ class AsioServer final : public Server {
 
   // When there are too many, to where most connections could make room. What is under way on the
   // loop of the port counts twice: that loop has other work, too.
-  AsioServer& choose(bool is_crowded) const {
+  AsioServer& choose(bool is_crowded) {
     const auto waiting = [](const AsioServer* server) {
       return server->shared_.stats.waiting.load();
     };
     if (is_crowded) return **std::ranges::max_element(team_, {}, waiting);
+    if (TransferBalance& balance = shared_.balance; balance.other != nullptr) {
+      if (balance.reconnects == 0) return *this;
+      --balance.reconnects;
+      return *team_.back();
+    }
     const auto load = [this](const AsioServer* server) {
       const std::size_t weight = server == this ? 2 : 1;
       const ServerCounts& counts = server->shared_.stats;

@@ -126,6 +126,10 @@ class Server {
   // as the others, or none. connections_max counts for all together. They outlive run(), and are
   // stopped after this one. Once.
   virtual void share(std::vector<Server*> servers, bool takes_some) = 0;
+  // Instead of share(): this server keeps all connections, except that concurrent large transfers
+  // are balanced with `other`, which gets at most `connections_max`. A client moves when it
+  // reconnects after a response with `Connection: close`.
+  virtual void share_large_transfers(Server& other, std::size_t connections_max) = 0;
   // Accepts and serves until stop(). Once.
   virtual Task<void> run() = 0;
   // Accepts no more, closes idle connections, lets requests under way finish until `deadline`,

@@ -17,7 +17,8 @@ class ServerLoopsTest : public ServerTest {
     std::map<std::thread::id, int> requests;
   };
 
-  void start_all(std::size_t others, ServerOptions options, bool takes_some) {
+  void start_all(std::size_t others, ServerOptions options, bool takes_some,
+                 std::size_t large_transfers_max = 0) {
     loops_ = std::make_unique<LoopThreads>(others);
     start_idle(options);
     std::vector<Server*> behind;
@@ -25,7 +26,11 @@ class ServerLoopsTest : public ServerTest {
       behind_.push_back(run(make_behind(i, options)));
       behind.push_back(behind_.back().get());
     }
-    server->share(std::move(behind), takes_some);
+    if (large_transfers_max == 0) {
+      server->share(std::move(behind), takes_some);
+    } else {
+      server->share_large_transfers(*behind.front(), large_transfers_max);
+    }
     group.spawn(server->run());
   }
 
@@ -47,6 +52,7 @@ class ServerLoopsTest : public ServerTest {
     (void)co_await exchange->body().read(1);
     ResponseHead head;
     Buffer body = Buffer::copy_of(exchange->request().target);
+    if (body.text() == "/large") body = Buffer::take(std::string(600'000, '.') + "/large");
     (void)co_await exchange->respond(std::move(head), std::move(body));
   }
 
@@ -136,6 +142,31 @@ TEST_F(ServerLoopsTest, the_first_loop_may_be_spared) {
   }
   const std::lock_guard lock(seen_.mutex);
   EXPECT_FALSE(seen_.requests.contains(std::this_thread::get_id()));
+}
+
+TEST_F(ServerLoopsTest, only_concurrent_large_transfers_move_to_the_transfer_loop) {
+  start_all(1, {}, true, 3);
+  std::vector<std::unique_ptr<RawPeer>> pool(10);
+  const auto count_reconnects = [&](const std::string& target) {
+    int count = 0;
+    for (auto& peer : pool) {
+      if (!peer) peer = std::make_unique<RawPeer>(host, server->port());
+      run(peer->send("GET " + target + " HTTP/1.1\r\nHost: x\r\n\r\n"));
+      if (run(peer->read_until(target)).find("Connection: close") == std::string::npos) continue;
+      peer.reset();
+      ++count;
+    }
+    return count;
+  };
+  EXPECT_EQ(count_reconnects("/large"), 0);  // one request at a time
+  RawPeer busy(host, server->port());
+  run(busy.send("PUT /x HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\nExpect: 100-continue\r\n\r\n"));
+  run(busy.read_until("100 Continue"));
+  EXPECT_EQ(count_reconnects("/small"), 0);
+  EXPECT_EQ(loops_used(), 1U);
+  EXPECT_EQ(count_reconnects("/large"), 3);
+  EXPECT_EQ(count_reconnects("/large"), 0);
+  EXPECT_EQ(loops_used(), 2U);
 }
 
 // As with one loop: an idle connection gives way, whichever loop has it.
