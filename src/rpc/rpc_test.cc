@@ -88,5 +88,57 @@ TEST_F(RpcSlots, a_second_handler_of_a_type_must_replace_the_first_explicitly) {
   EXPECT_EQ(call(client_, MessageType::ping).error().code, ErrorCode::Unsupported);
 }
 
+// A second server of the same node, as on another event loop.
+class RpcLoops : public RpcSlots {
+ protected:
+  static constexpr NodeId kLoopAddress{9};
+
+  void SetUp() override {
+    RpcSlots::SetUp();
+    loop_.handle(MessageType::fetch_shard, respond_at_end);
+    loop_.handle(MessageType::store_shard, respond_at_end);
+    tasks_.spawn(loop_.run());
+  }
+  void TearDown() override {
+    tasks_.spawn(loop_end_->stop());
+    RpcSlots::TearDown();
+  }
+  Result<Buffer> call_loop(MessageType type = MessageType::fetch_shard) {
+    return world_.run(client_.call(kLoopAddress, type, {}, world_.clock.now() + 1min));
+  }
+
+  bool is_stable_ = true;
+  std::unique_ptr<net::Transport> loop_end_ = network_.endpoint(kLoopAddress);
+  Server loop_{env_, *loop_end_, server_, [this] { return is_stable_; }};
+};
+
+TEST_F(RpcLoops, all_loops_share_the_slots) {
+  for (const MessageType type : {MessageType::fetch_shard, MessageType::store_shard}) {
+    EXPECT_TRUE(call_loop(type));
+    saturate(type);
+    EXPECT_TRUE(is_overload(call_loop(type).error()));
+  }
+}
+
+TEST_F(RpcLoops, the_home_loop_admits_the_requests_of_all_loops) {
+  Result<void> verdict;
+  server_.admit_by([&verdict](NodeId, MessageType) { return verdict; });
+  server_.serve_only(MessageType::ping);
+  EXPECT_EQ(call_loop().error().code, ErrorCode::Unavailable);
+  server_.serve_all();
+  EXPECT_TRUE(call_loop());
+
+  verdict = make_error(ErrorCode::Conflict, "rejected");
+  EXPECT_TRUE(call_loop());
+  world_.clock.advance(100ms);
+  EXPECT_EQ(call_loop().error().code, ErrorCode::Conflict);
+
+  verdict = {};
+  EXPECT_TRUE(call_loop());
+  verdict = make_error(ErrorCode::Conflict, "rejected");
+  is_stable_ = false;
+  EXPECT_EQ(call_loop().error().code, ErrorCode::Conflict);
+}
+
 }  // namespace
 }  // namespace predastore::rpc
