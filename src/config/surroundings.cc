@@ -139,10 +139,17 @@ std::vector<std::string> shared_file_systems(const Config& config) {
   return shared;
 }
 
-std::uint32_t loops_for(std::size_t processors, const Config& config) {
-  if (config.threads != 0) return config.threads;
-  if (processors < 4) return 1;
-  return static_cast<std::uint32_t>(std::min<std::size_t>(processors, kLoopsMax));
+void choose_loops(Config& config, std::size_t processors, std::uint64_t memory_bytes) {
+  if (config.threads != 0) return;
+  if (processors < 4) {
+    config.has_transfer_loop = processors > 1 && config.nodes.size() == 1;
+    config.threads = config.has_transfer_loop ? 2 : 1;
+    return;
+  }
+  // A container often has a memory limit, but sees all cores of a large host.
+  constexpr std::uint64_t kLoopMemoryBytes = std::uint64_t{256} << 20;
+  const auto limit = std::clamp<std::uint64_t>(memory_bytes / kLoopMemoryBytes, 16, kLoopsMax);
+  config.threads = static_cast<std::uint32_t>(std::min<std::uint64_t>(processors, limit));
 }
 
 Result<std::optional<RootKey>> first_key_of(const Config& config) {

@@ -21,9 +21,10 @@ std::vector<std::string> exposed_secrets(const Config& config);
 // that are not there yet are left out.
 std::vector<std::string> shared_file_systems(const Config& config);
 
-// The number of event loops: `server.threads`, or for "auto" one per processor. Below four
-// processors, one loop needs less CPU time per request than several.
-std::uint32_t loops_for(std::size_t processors, const Config& config);
+// Resolves `server.threads = "auto"` to one event loop per processor. Below four processors, one
+// loop needs less CPU time per request than several, so a single node adds a loop only for large
+// transfers. `memory_bytes` is 0 if unknown.
+void choose_loops(Config& config, std::size_t processors, std::uint64_t memory_bytes);
 
 // The first access key. The file is needed until the node was started once: from then on the
 // metadata have the key, and without the file there is none here. None as well when the

@@ -26,12 +26,21 @@ Config two_nodes() {
 TEST(Surroundings, large_machines_get_a_loop_for_each_processor) {
   Config config = two_nodes();
   config.threads = 0;
-  EXPECT_EQ(loops_for(1, config), 1U);
-  EXPECT_EQ(loops_for(3, config), 1U);
-  EXPECT_EQ(loops_for(4, config), 4U);
-  EXPECT_EQ(loops_for(64, config), kLoopsMax);
+  const auto loops = [&config](std::size_t processors, std::uint64_t memory_gib = 64) {
+    Config chosen = config;
+    choose_loops(chosen, processors, memory_gib << 30);
+    return std::pair{chosen.threads, chosen.has_transfer_loop};
+  };
+  EXPECT_EQ(loops(3), std::pair(1U, false));
+  EXPECT_EQ(loops(4), std::pair(4U, false));
+  EXPECT_EQ(loops(128), std::pair(kLoopsMax, false));
+  EXPECT_EQ(loops(128, 8), std::pair(32U, false));
+  EXPECT_EQ(loops(128, 1), std::pair(16U, false));
+  config.nodes.pop_back();
+  EXPECT_EQ(loops(1), std::pair(1U, false));
+  EXPECT_EQ(loops(3), std::pair(2U, true));
   config.threads = 2;
-  EXPECT_EQ(loops_for(64, config), 2U);
+  EXPECT_EQ(loops(3), std::pair(2U, false));
 }
 
 TEST(Surroundings, addresses_of_nodes_are_reachable_and_their_own) {

@@ -1,5 +1,6 @@
 #include "env/host.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "env/kernel.h"
@@ -8,6 +9,7 @@ namespace predastore {
 namespace {
 
 constexpr std::size_t kDriveThreads = 6;
+constexpr std::size_t kFileThreadsMax = 8;  // for files outside the drives
 // A group of tombstones is smaller, one with the segments of a chunk is larger.
 constexpr std::size_t kShardWriteMaxBytes = 256 * 1024;
 
@@ -38,8 +40,8 @@ ProductionHost::ProductionHost(std::size_t blocking_threads, std::size_t metadat
     : blocking(blocking_threads),
       metadata(metadata_threads),
       metadata_files(metadata),
-      thread_count_(blocking_threads),
-      names_(blocking_threads),
+      thread_count_(std::min(blocking_threads, kFileThreadsMax)),
+      names_(thread_count_),
       files(names_, metadata_files.pool(),
             [this](dev_t device) -> Lane& { return lane_of(device); }) {}
 

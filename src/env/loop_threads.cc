@@ -7,11 +7,13 @@
 
 namespace predastore {
 
-LoopThreads::LoopThreads(std::size_t count, Duration longest, const Loop::Report& report) {
+LoopThreads::LoopThreads(std::size_t count, Duration longest, const Loop::Report& report,
+                         void (*on_start)()) {
   for (std::size_t i = 0; i < count; ++i) loops_.push_back(std::make_unique<Loop>());
   try {
     for (const std::unique_ptr<Loop>& loop : loops_) {
-      threads_.emplace_back([loop = loop.get(), longest, report] {
+      threads_.emplace_back([loop = loop.get(), longest, report, on_start] {
+        if (on_start != nullptr) on_start();
         if (report) loop->report_longer_than(longest, report);
         loop->run();
       });

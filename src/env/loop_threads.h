@@ -13,8 +13,9 @@ namespace predastore {
 class LoopThreads {
  public:
   // They run from now on. `report`: see Loop::report_longer_than(), called on each thread. Throws
-  // std::system_error when the system allows no more threads.
-  explicit LoopThreads(std::size_t count, Duration longest = {}, const Loop::Report& report = {});
+  // std::system_error when the system allows no more threads. Each thread first calls `on_start`.
+  explicit LoopThreads(std::size_t count, Duration longest = {}, const Loop::Report& report = {},
+                       void (*on_start)() = nullptr);
   ~LoopThreads();
   LoopThreads(const LoopThreads&) = delete;
   LoopThreads& operator=(const LoopThreads&) = delete;

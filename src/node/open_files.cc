@@ -12,6 +12,9 @@ namespace {
 // Standard streams, event loop, sockets that listen, QUIC, certificates, the resolver, Raft's log,
 // its vote, and snapshots on their way: 40 at most, with some to spare.
 constexpr std::size_t kProcessFiles = 72;
+// Of an event loop: epoll, its wake-up, its timer and QUIC. kProcessFiles covers the first loops.
+constexpr std::size_t kLoopFiles = 4;
+constexpr std::size_t kCoveredLoops = 8;
 // Of a key-value store besides its tables: what it writes, and tables that it uses beyond its
 // cache.
 constexpr std::size_t kStoreFiles = 24;
@@ -32,10 +35,11 @@ constexpr std::size_t kLaneConnectionsMax = 4096;
 }  // namespace
 
 Result<FileShares> share_files(std::size_t limit, std::size_t drive_count,
-                               std::size_t s3_connections_max) {
+                               std::size_t s3_connections_max, std::size_t loop_count) {
   const std::size_t stores = kMetadataStores + drive_count;
   const std::size_t shard_files_min = kShardFilesMin * drive_count;
-  const std::size_t storage_min = kProcessFiles + stores * (kStoreFiles + kTablesMin) +
+  const std::size_t loop_files = kLoopFiles * (loop_count - std::min(loop_count, kCoveredLoops));
+  const std::size_t storage_min = kProcessFiles + loop_files + stores * (kStoreFiles + kTablesMin) +
                                   drive_count * kDriveFiles + shard_files_min;
   const std::size_t needed =
       storage_min + kAdminConnectionsMin + std::min(kS3ConnectionsMin, s3_connections_max);

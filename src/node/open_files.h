@@ -22,7 +22,7 @@ struct FileShares {
 // InvalidArgument: the limit is too low for a node with so many drives; the detail says what to
 // set.
 Result<FileShares> share_files(std::size_t limit, std::size_t drive_count,
-                               std::size_t s3_connections_max);
+                               std::size_t s3_connections_max, std::size_t loop_count = 1);
 
 // Raises this process's limit of open files as far as the system allows, and tells it.
 std::size_t raise_file_limit();

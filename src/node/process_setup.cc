@@ -19,6 +19,10 @@
 #include "segment/record.h"
 #include "telemetry/log.h"
 
+// Of jemalloc; null in programs without it.
+extern "C" [[gnu::weak]] int mallctl(const char* name, void* old_value, std::size_t* old_size,
+                                     void* new_value, std::size_t new_size);
+
 namespace predastore::node {
 
 namespace {
@@ -141,13 +145,32 @@ void make_buffers_ready(PosixFiles& files) {
   files.prefault(kRecordBytes + kBlockBytes, 32);
 }
 
+constexpr std::size_t kBlockingThreadsMin = 8;
+
+// The allocator starts with four arenas (bin/main.cc). More loops would contend for their locks.
+std::size_t dedicated_arenas(const Config& config) {
+  return config.threads > 4 ? config.threads - 1 : 0;
+}
+
+void use_dedicated_arena() {
+  unsigned arena = 0;
+  std::size_t size = sizeof arena;
+  if (mallctl != nullptr && mallctl("arenas.create", &arena, &size, nullptr, 0) == 0)
+    (void)mallctl("thread.arena", nullptr, nullptr, &arena, size);
+}
+
 }  // namespace
+
+std::size_t blocking_threads(const Config& config) {
+  return std::max<std::size_t>(kBlockingThreadsMin, config.threads);
+}
 
 // Those of the host, of RocksDB and of the allocator, with a few to spare.
 std::size_t threads_needed(const Config& config) {
   const std::size_t drives = drives_of(config).size();
   const std::size_t for_copies = config.metadata.copies != 1 && drives > 2 ? 6 * (drives + 1) : 0;
-  return 48 + 10 * drives + for_copies + config.threads - 1;
+  return 40 + blocking_threads(config) + dedicated_arenas(config) + 10 * drives + for_copies +
+         config.threads - 1;
 }
 
 // Connections get what storage does not need.
@@ -155,7 +178,7 @@ Result<FileShares> share_open_files(const Config& config) {
   const std::size_t ports = website_address_of(config).empty() ? 1 : 2;
   const std::size_t wanted = ports * config.limits.connections_max;
   PREDA_TRY(const FileShares shares,
-            share_files(raise_file_limit(), drives_of(config).size(), wanted));
+            share_files(raise_file_limit(), drives_of(config).size(), wanted, config.threads));
   if (shares.s3_connections < wanted)
     telemetry::log_warn("reduced the S3 connection limit because the open file limit is low",
                         {{"open_files", shares.limit},
@@ -172,7 +195,8 @@ Result<void> prepare_host(ProductionHost& host, const Config& config) {
 }
 
 LoopThreads start_other_loops(ProductionHost& host, const Config& config) {
-  return LoopThreads{config.threads - 1, kLoopHeldUpMax, LongWork{host.loop.clock()}};
+  return LoopThreads{config.threads - 1, kLoopHeldUpMax, LongWork{host.loop.clock()},
+                     dedicated_arenas(config) > 0 ? &use_dedicated_arena : nullptr};
 }
 
 Result<NodeOptions> production_options(Environment env, const Config& config) {

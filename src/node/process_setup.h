@@ -11,6 +11,7 @@ namespace predastore::node {
 
 // Derives the resources of a server process from its configuration and its machine.
 
+std::size_t blocking_threads(const Config& config);
 std::size_t threads_needed(const Config& config);
 Result<FileShares> share_open_files(const Config& config);
 // Selects the I/O backend, and preallocates read buffers.

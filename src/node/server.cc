@@ -526,10 +526,10 @@ Result<void> run_server(Config config) {
   end_at_once_on_signals();
   set_log_level(config);
   telemetry::write_log_by_thread();
+  choose_loops(config, usable_processors(), memory_limit_bytes());
   PREDA_TRY(const FileShares files, share_open_files(config));
-  config.threads = loops_for(usable_processors(), config);
   PREDA_CHECK(check_threads(threads_needed(config)));
-  ProductionHost host;
+  ProductionHost host{blocking_threads(config)};
   PREDA_CHECK(prepare_host(host, config));
   LoopThreads other_loops = start_other_loops(host, config);
   return run_until_done(host.loop, run_process(host, other_loops, std::move(config), files));

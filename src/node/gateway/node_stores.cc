@@ -12,6 +12,8 @@ namespace {
 // With no more loops than this, the home loop has time to read the metadata for all of them. It
 // takes less of the processor, as what that needs stays in the caches of one core.
 constexpr std::uint32_t kLoopsReadAtHome = 4;
+// Below feature::kShardLane, a peer may accept connections from only this many other loops.
+constexpr std::size_t kDiallingLoopsOfOldPeers = 15;
 
 // For the stripes and cached reads of one loop, so that loops share neither a lock nor cache lines.
 std::shared_ptr<BufferPool> make_loop_pool(std::size_t loop_count) {
@@ -44,9 +46,11 @@ object::ObjectOptions Node::object_options() const {
 }
 
 Task<Result<LoopStore*>> Node::open_store(Environment env, Connect connect) {
-  const auto may_call = [this] {
-    return parts_->groups.is_undivided() &&
-           parts_->state_machine->feature_level() >= feature::kLoopConnections;
+  const FeatureLevel needed = parts_->other_loops.size() < kDiallingLoopsOfOldPeers
+                                  ? feature::kLoopConnections
+                                  : feature::kShardLane;
+  const auto may_call = [this, needed] {
+    return parts_->groups.is_undivided() && parts_->state_machine->feature_level() >= needed;
   };
   LoopStore::Node node{*parts_->meta,
                        *parts_->identities,

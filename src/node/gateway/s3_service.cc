@@ -30,6 +30,21 @@ std::uint32_t share_of(std::uint32_t all, std::size_t loops) {
   return static_cast<std::uint32_t>((all + loops - 1) / loops);
 }
 
+std::uint32_t working_max_of(const Config& config) {
+  return std::min(s3::GatewayOptions{}.working_max, config.limits.requests_max);
+}
+
+// The connections, and so the running requests, of the loop for large transfers.
+std::uint32_t transfer_loop_share(const Config& config) { return working_max_of(config) / 8; }
+
+void share_port(const Config& config, http::Server& listener, std::vector<http::Server*> servers) {
+  if (servers.empty()) return;
+  if (config.has_transfer_loop)
+    return listener.share_large_transfers(*servers.front(), transfer_loop_share(config));
+  const bool takes_some = has_clients_at_home(servers.size());
+  listener.share(std::move(servers), takes_some);
+}
+
 void limit_connections(http::ServerOptions& server, std::size_t connections_max,
                        const Config& config) {
   const auto or_share = [connections_max](std::size_t configured, std::size_t divisor) {
@@ -85,8 +100,13 @@ S3Loop::Parts S3Service::parts(const Options& options, s3::Services services,
   gateway.bucket_changes = bucket_changes_;
   gateway.takes_signature_v2 = config().s3_takes_signature_v2;
   const std::uint32_t requests_max = config().limits.requests_max;
-  const std::uint32_t working_max = std::min(gateway.working_max, requests_max);
+  const std::uint32_t working_max = working_max_of(config());
   gateway.working_max = share_of(working_max, loops);
+  if (config().has_transfer_loop) {
+    const std::uint32_t share = transfer_loop_share(config());
+    gateway.working_max =
+        services.env.executor == env_.executor ? working_max - share : std::max(share, 1U);
+  }
   gateway.requests_max = requests_max - working_max + gateway.working_max;
   gateway.waiting = waiting_;
   gateway.documents = documents_;
@@ -133,12 +153,11 @@ Task<Result<void>> S3Service::open(Options options) {
   PREDA_CO_TRY(own_, S3Loop::make(std::move(own), true));
   std::vector<http::Server*> servers;
   for (const Other& other : others_) servers.push_back(&other.loop->server());
-  if (!servers.empty())
-    own_->server().share(std::move(servers), has_clients_at_home(others_.size()));
+  share_port(config(), own_->server(), std::move(servers));
   if (website_ && !others_.empty()) {
     std::vector<http::Server*> websites;
     for (const Other& other : others_) websites.push_back(other.loop->website());
-    own_->website()->share(std::move(websites), has_clients_at_home(others_.size()));
+    share_port(config(), *own_->website(), std::move(websites));
   }
   if (options.console_backend != nullptr) {
     // A node must not stop serving data because another program has taken this port.
@@ -173,8 +192,7 @@ Task<Result<void>> S3Service::open_console(const Options* options) {
     PREDA_CO_CHECK(co_await call_on(other.env.executor, std::move(call)));
     servers.push_back(other.loop->console_server());
   }
-  if (!servers.empty())
-    own_->console_server()->share(std::move(servers), has_clients_at_home(others_.size()));
+  share_port(config(), *own_->console_server(), std::move(servers));
   co_return Result<void>{};
 }
 
