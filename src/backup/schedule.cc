@@ -4,7 +4,7 @@
 
 #include "base/json/codec.h"
 #include "model/bucket_name.h"
-#include "s3client/transport.h"
+#include "outbound/url.h"
 
 namespace predastore::backup {
 
@@ -28,7 +28,7 @@ bool is_plain_prefix(std::string_view text) {
 Error bad(std::string why) { return make_error(ErrorCode::InvalidArgument, std::move(why)); }
 
 Result<void> check(const BackupSchedule& schedule) {
-  if (!s3client::parse_endpoint(schedule.endpoint))
+  if (!outbound::parse_endpoint(schedule.endpoint))
     return bad("\"endpoint\" must be http(s)://HOST[:PORT]");
   if (!is_bucket_name(schedule.bucket)) return bad("\"bucket\" is not a valid bucket name");
   if (!is_plain_prefix(schedule.prefix))

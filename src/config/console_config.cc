@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "base/host_port.h"
-#include "s3client/transport.h"
+#include "outbound/url.h"
 
 namespace predastore::node {
 
@@ -62,9 +62,8 @@ std::string s3_url_of(const Config& config) {
 bool is_http_url(std::string_view text, UrlPath path) {
   if (std::ranges::any_of(text, [](unsigned char c) { return c <= ' ' || c == '?' || c == '#'; }))
     return false;
-  if (path == UrlPath::allowed)
-    text = text.substr(0, text.find('/', std::string_view{"https://"}.size()));
-  return s3client::parse_endpoint(std::string{text}).has_value();
+  return (path == UrlPath::allowed ? outbound::parse_url(text) : outbound::parse_endpoint(text))
+      .has_value();
 }
 
 }  // namespace predastore::node

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/text.h"
-#include "s3client/transport.h"
+#include "outbound/url.h"
 #include "s3wire/query.h"
 
 namespace predastore::console {
@@ -34,16 +34,9 @@ std::string_view cookie_value(const http::Headers& headers, std::string_view nam
 }  // namespace
 
 std::optional<Origin> origin_of(std::string_view url) {
-  const std::size_t scheme_end = url.find("://");
-  if (scheme_end == std::string_view::npos) return std::nullopt;
-  const std::string text = http::to_lower(url.substr(0, url.find_first_of("/?#", scheme_end + 3)));
-  auto endpoint = s3client::parse_endpoint(text);
-  if (!endpoint) return std::nullopt;
-  Origin origin{text.starts_with("https"), std::move(endpoint->authority), endpoint->is_loopback};
-  const std::string_view default_port = origin.is_https ? ":443" : ":80";
-  if (origin.authority.ends_with(default_port))
-    origin.authority.resize(origin.authority.size() - default_port.size());
-  return origin;
+  const auto parsed = outbound::parse_url(http::to_lower(url));
+  if (!parsed) return std::nullopt;
+  return Origin{parsed->is_https, parsed->authority, parsed->is_loopback};
 }
 
 bool is_safe_method(std::string_view method) { return method == "GET" || method == "HEAD"; }

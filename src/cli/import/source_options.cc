@@ -7,7 +7,7 @@
 
 #include "base/text.h"
 #include "cli/access/inputs.h"
-#include "s3client/transport.h"
+#include "outbound/url.h"
 
 namespace predastore::cli {
 namespace {
@@ -44,7 +44,7 @@ CommandResult<void> check_local_names(const std::vector<BucketMapping>& mappings
 }  // namespace
 
 CommandResult<api::ImportSource> load_import_source(const ImportArguments& arguments) {
-  const auto endpoint = s3client::parse_endpoint(arguments.url);
+  const auto endpoint = outbound::parse_endpoint(arguments.url);
   if (!endpoint)
     return CommandError{kExitUsage,
                         "the source's URL must be http(s)://HOST[:PORT], without a path or "
@@ -68,7 +68,7 @@ CommandResult<api::ImportSource> load_import_source(const ImportArguments& argum
     return CommandError{kExitUsage, "the secret key has several lines. Specify only the key"};
   PREDA_TRY(source.session_token, load_source_value({}, "PREDASTORE_SOURCE_SESSION_TOKEN"));
   PREDA_TRY(source.ca_pem, load_source_value(arguments.ca_file, nullptr));
-  const bool is_plain = source.endpoint.starts_with("http://");
+  const bool is_plain = !endpoint->is_https;
   if (is_plain && !source.ca_pem.empty())
     return CommandError{kExitUsage, "--source-ca needs a URL that starts with https://"};
   if (is_plain && !endpoint->is_loopback)

@@ -19,6 +19,7 @@
 #include "env/run_task.h"
 #include "env/sync.h"
 #include "http/client.h"
+#include "outbound/url.h"
 
 namespace predastore::cli {
 namespace {
@@ -62,27 +63,30 @@ Result<HealthProbe> plan_probe(const HealthOptions& options) {
     own_certificate_file = local.certificate_file;
   }
   HealthProbe probe;
-  std::uint16_t default_port = kDefaultS3Port;
-  const bool is_https = url.starts_with("https://");
-  if (is_https || url.starts_with("http://")) {
-    url.erase(0, url.find("//") + 2);
-    default_port = is_https ? 443 : 80;
-  }
+  // An empty host, as in ":9000", means this machine.
+  const bool has_scheme = url.starts_with("https://") || url.starts_with("http://");
+  const std::size_t host_at = has_scheme ? url.find("//") + 2 : 0;
+  if (url[host_at] == ':') url.insert(host_at, "127.0.0.1");
   if (url.ends_with('/')) url.pop_back();
-  if (url.find('/') != std::string::npos)
+  if (url.find('/', host_at) != std::string::npos)
     return make_error(
         ErrorCode::InvalidArgument,
         fmt::format(
             "invalid address \"{}\": omit the path, and select the check with --live or --ready",
             options.address));
-  if (url.starts_with(':')) url = fmt::format("127.0.0.1{}", url);
-  PREDA_TRY(probe.at, parse_host_port(url, default_port));
+  outbound::Url endpoint;
+  if (has_scheme) {
+    PREDA_TRY(endpoint, outbound::parse_endpoint(url));
+  } else {
+    PREDA_TRY(endpoint.server, parse_host_port(url, kDefaultS3Port));
+  }
+  probe.at = endpoint.server;
   if (is_wildcard_host(probe.at.host)) probe.at.host = "127.0.0.1";
   if (options.checks_live) probe.path = "/-/live";
   if (options.checks_ready) probe.path = "/-/ready";
   probe.client.connect_timeout = 2s;
   probe.client.idle_timeout = 4s;
-  if (!is_https) return probe;
+  if (!endpoint.is_https) return probe;
   http::TlsClientOptions& tls = probe.client.tls.emplace();
   tls.verify_name = !options.address.empty();  // a certificate rarely names the listen address
   if (!options.ca_file.empty()) {

@@ -12,7 +12,7 @@
 #include "importer/control/source_lease.h"
 #include "model/bucket_name.h"
 #include "model/limits.h"
-#include "s3client/transport.h"
+#include "outbound/url.h"
 
 namespace predastore::importer {
 namespace {
@@ -23,7 +23,7 @@ constexpr int kProbedVersionsMax = 3;
 
 // Also converts the endpoint to its stored form.
 Task<Result<void>> validate_source(ControlContext context, SourceSpec* source) {
-  PREDA_CO_TRY(const s3client::Endpoint endpoint, s3client::parse_endpoint(source->endpoint));
+  PREDA_CO_TRY(const outbound::Url endpoint, outbound::parse_endpoint(source->endpoint));
   source->endpoint = endpoint.origin;
   PREDA_CO_TRY(const auto state, co_await context.meta.cluster_state(context.deadline()));
   if (const auto node = node_at_endpoint(source->endpoint, state.nodes))
@@ -237,16 +237,13 @@ Task<Result<std::vector<std::string>>> list_source_buckets(ControlContext contex
 
 std::optional<std::string> node_at_endpoint(const std::string& endpoint,
                                             const std::vector<NodeRecord>& nodes) {
-  const auto url = s3client::parse_endpoint(endpoint);
+  const auto url = outbound::parse_endpoint(endpoint);
   if (!url) return std::nullopt;
-  const std::uint16_t default_port = endpoint.starts_with("https:") ? 443 : 80;
-  const auto source = parse_host_port(url->authority, default_port);
-  if (!source) return std::nullopt;
   for (const NodeRecord& node : nodes) {
     const auto own = parse_host_port(node.s3_address);
-    if (node.is_departed || !own || own->port != source->port) continue;
+    if (node.is_departed || !own || own->port != url->server.port) continue;
     const bool is_wildcard = own->host == "0.0.0.0" || own->host == "::";
-    if (canonical_s3_host(own->host) == canonical_s3_host(source->host) ||
+    if (canonical_s3_host(own->host) == canonical_s3_host(url->server.host) ||
         (is_wildcard && url->is_loopback))
       return node.name;
   }
