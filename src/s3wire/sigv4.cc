@@ -1,9 +1,13 @@
 #include "s3wire/sigv4.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 
 #include "base/text.h"
 #include "digest/hash.h"
+#include "env/utc.h"
 #include "s3wire/query.h"
 
 namespace predastore::s3 {
@@ -169,6 +173,30 @@ std::string signing_key(std::string_view secret, const SigV4Claim& claim) {
 
 std::string signature_of(std::string_view signing_key, std::string_view string_to_sign) {
   return to_hex(as_bytes(digest::hmac_sha256(signing_key, string_to_sign)));
+}
+
+void sign_request(http::RequestHead& head, const SigningCredentials& credentials,
+                  const std::string& region, WallTime now) {
+  SigV4Claim claim;
+  claim.timestamp = amz_date(now);
+  claim.date = claim.timestamp.substr(0, 8);
+  claim.region = region;
+  claim.service = std::string{"s3"};
+  claim.terminator = "aws4_request";
+  head.headers.add("x-amz-date", claim.timestamp);
+  if (!credentials.session_token.empty())
+    head.headers.add("x-amz-security-token", credentials.session_token);
+  for (const http::Header& header : head.headers.entries())
+    claim.signed_headers.push_back(http::to_lower(header.name));
+  std::ranges::sort(claim.signed_headers);
+  const std::string canonical =
+      canonical_request(claim, head, head.headers.get("x-amz-content-sha256"));
+  const std::string signature = signature_of(signing_key(credentials.secret_access_key, claim),
+                                             string_to_sign(claim, canonical));
+  head.headers.add("authorization",
+                   fmt::format("{} Credential={}/{}, SignedHeaders={}, Signature={}", kAlgorithm,
+                               credentials.access_key_id, claim.scope(),
+                               fmt::join(claim.signed_headers, ";"), signature));
 }
 
 ChunkSigner::ChunkSigner(std::string signing_key, const SigV4Claim& claim)

@@ -72,6 +72,16 @@ std::string signing_key(std::string_view secret, const SigV4Claim& claim);
 // 64 hexadecimal digits.
 std::string signature_of(std::string_view signing_key, std::string_view string_to_sign);
 
+struct SigningCredentials {
+  std::string access_key_id{};
+  std::string secret_access_key{};
+  std::string session_token{};
+};
+// For clients: signs all headers of a request, and adds x-amz-date and Authorization. The request
+// has an encoded target, host and x-amz-content-sha256, and no header twice.
+void sign_request(http::RequestHead& head, const SigningCredentials& credentials,
+                  const std::string& region, WallTime now);
+
 // The signatures of an aws-chunked body, each over the one before it. The first is over the
 // request's own.
 class ChunkSigner {

@@ -102,13 +102,13 @@ TEST(Pattern, bytes_are_those_of_the_name_and_the_place_only) {
 }
 
 TEST(Endpoint, ports_and_schemes_have_their_defaults) {
-  EXPECT_EQ(parse_endpoint("http://127.0.0.1:9000")->at.port, 9000);
-  EXPECT_EQ(parse_endpoint("127.0.0.1:9000")->at.port, 9000);
+  EXPECT_EQ(parse_endpoint("http://127.0.0.1:9000")->server.port, 9000);
+  EXPECT_EQ(parse_endpoint("127.0.0.1:9000")->server.port, 9000);
   const Result<Endpoint> https = parse_endpoint("https://s3.example.org/");
   ASSERT_TRUE(https.has_value());
   EXPECT_TRUE(https->is_https);
-  EXPECT_EQ(https->at.port, 443);
-  EXPECT_EQ(https->host_header, "s3.example.org");
+  EXPECT_EQ(https->server.port, 443);
+  EXPECT_EQ(https->authority, "s3.example.org");
   EXPECT_FALSE(parse_endpoint("http://host:port").has_value());
 }
 

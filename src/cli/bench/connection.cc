@@ -8,8 +8,8 @@
 
 #include "base/text.h"
 #include "digest/hash.h"
-#include "env/utc.h"
-#include "s3client/signing.h"
+#include "s3client/documents.h"
+#include "s3wire/sigv4.h"
 
 namespace predastore::cli::bench {
 
@@ -18,57 +18,30 @@ namespace {
 constexpr std::size_t kPieceBytes = 1 << 20;
 constexpr std::size_t kTextMaxBytes = 4 << 20;
 
-std::string between(const std::string& text, const std::string& begin, const std::string& end) {
-  const auto from = text.find(begin);
-  if (from == std::string::npos) return "";
-  const auto to = text.find(end, from + begin.size());
-  if (to == std::string::npos) return "";
-  return text.substr(from + begin.size(), to - from - begin.size());
-}
-
-std::string hex_sha256(const std::string& text) {
-  const std::string raw = digest::sha256(std::string_view{text});
-  return to_hex(as_bytes(raw));
-}
-
 }  // namespace
 
 Result<Endpoint> parse_endpoint(const std::string& text) {
-  Endpoint endpoint;
-  std::string rest = text;
-  endpoint.is_https = rest.starts_with("https://");
-  if (endpoint.is_https || rest.starts_with("http://")) rest = rest.substr(rest.find("//") + 2);
-  while (!rest.empty() && rest.back() == '/') rest.pop_back();
-  endpoint.host_header = rest;
-  PREDA_TRY(endpoint.at, parse_host_port(rest, endpoint.is_https ? 443 : 80));
-  return endpoint;
+  return outbound::parse_endpoint(text.find("://") == std::string::npos ? "http://" + text : text);
 }
 
 http::RequestHead Connection::sign(const Call& call) const {
-  s3client::SigningInput input;
-  input.method = call.method;
-  input.path = call.path;
-  input.query = call.query;
-  input.headers["host"] = endpoint_.host_header;
-  input.headers["x-amz-date"] = amz_date(env_.clock.wall_now());
-  input.region = options_.region;
-  input.headers["x-amz-content-sha256"] = "UNSIGNED-PAYLOAD";
+  std::string payload_hash = "UNSIGNED-PAYLOAD";
   if (options_.sign_payload) {
-    input.headers["x-amz-content-sha256"] =
-        call.body_bytes > 0
-            ? pattern_.sha256_hex(call.key, call.pattern_offset_bytes, call.body_bytes)
-            : hex_sha256(call.text);
+    payload_hash = call.body_bytes > 0
+                       ? pattern_.sha256_hex(call.key, call.pattern_offset_bytes, call.body_bytes)
+                       : to_hex(as_bytes(digest::sha256(std::string_view{call.text})));
   }
-  if (call.creates_object && !options_.sse.empty())
-    input.headers["x-amz-server-side-encryption"] = options_.sse;
   http::RequestHead head;
   head.method = call.method;
   head.target = call.query.empty() ? call.path : call.path + "?" + call.query;
-  for (const auto& [name, value] : input.headers) head.headers.add(name, value);
+  head.headers.add("host", endpoint_.authority);
+  head.headers.add("x-amz-content-sha256", std::move(payload_hash));
+  if (call.creates_object && !options_.sse.empty())
+    head.headers.add("x-amz-server-side-encryption", options_.sse);
+  s3::sign_request(head, {options_.access_key_id, options_.secret_access_key}, options_.region,
+                   env_.clock.wall_now());
   if (call.range.has_value()) head.headers.add("Range", *call.range);
   if (!call.content_md5.empty()) head.headers.add("Content-MD5", call.content_md5);
-  const s3client::Credentials key{options_.access_key_id, options_.secret_access_key};
-  head.headers.add("Authorization", s3client::sign_v4(input, key));
   return head;
 }
 
@@ -84,8 +57,8 @@ Task<Result<void>> Connection::connect() {
       options.tls->ca_pem = pem.str();
     }
   }
-  PREDA_CO_TRY(client_, co_await http::Client::connect(env_, endpoint_.at.host, endpoint_.at.port,
-                                                       std::move(options)));
+  PREDA_CO_TRY(client_, co_await http::Client::connect(env_, endpoint_.server.host,
+                                                       endpoint_.server.port, std::move(options)));
   co_return Result<void>{};
 }
 
@@ -150,13 +123,15 @@ Task<Result<Answer>> Connection::send(Call call) {
   Result<Answer> answer = co_await send_once(std::move(call));
   env_.clock.cancel(timer);
   if (client_ != nullptr && (!answer || !client_->is_reusable())) client_.reset();
-  if (answer && answer->status >= 300) {
-    const std::string code = between(answer->text, "<Code>", "</Code>");
-    co_return make_error(ErrorCode::Internal, code.empty()
-                                                  ? std::to_string(answer->status)
-                                                  : fmt::format("{} {}", answer->status, code));
+  if (!answer && answer.error().code == ErrorCode::Unavailable) answer.error().code = ErrorCode::Io;
+  if (!answer || answer->status < 300) co_return answer;
+  Error error = make_error(answer->status == 503 ? ErrorCode::Unavailable : ErrorCode::Internal,
+                           std::to_string(answer->status));
+  if (const auto reported = s3client::parse_service_error(answer->text)) {
+    error.detail.append(" ").append(reported->code);
+    if (reported->code.starts_with("BucketAlready")) error.code = ErrorCode::AlreadyExists;
   }
-  co_return answer;
+  co_return error;
 }
 
 }  // namespace predastore::cli::bench

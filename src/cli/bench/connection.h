@@ -10,15 +10,12 @@
 #include "cli/cluster/admin_client.h"
 #include "env/environment.h"
 #include "http/client.h"
+#include "outbound/url.h"
 
 namespace predastore::cli::bench {
 
 // Where requests go: one server that speaks S3.
-struct Endpoint {
-  HostPort at;
-  std::string host_header;
-  bool is_https = false;
-};
+using Endpoint = outbound::Url;
 // "http://127.0.0.1:9000", "https://s3.example.org", "127.0.0.1:9000". InvalidArgument.
 Result<Endpoint> parse_endpoint(const std::string& text);
 
@@ -54,7 +51,8 @@ class Connection {
       : env_(env), options_(options), pattern_(pattern), endpoint_(std::move(endpoint)) {}
 
   // Errors are those of the connection, Corruption when the bytes are not those of the object, and
-  // answers of 300 and above: Internal with the status and S3's code in its message.
+  // answers of 300 and above: the status and S3's code, as Unavailable (only 503), AlreadyExists (a
+  // bucket) or Internal.
   Task<Result<Answer>> send(Call call);
 
  private:

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "digest/hash.h"
+#include "s3wire/query.h"
 
 namespace predastore::cli::bench {
 
@@ -27,19 +28,7 @@ std::string element_of(const std::string& text, const std::string& name) {
   return text.substr(from + begin.size(), to - from - begin.size());
 }
 
-std::string escaped(const std::string& text) {
-  std::string out;
-  for (const char c : text) {
-    const bool is_plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-                          (c >= '0' && c <= '9') || c == '-' || c == '_' || c == '.' || c == '~';
-    if (is_plain) {
-      out += c;
-    } else {
-      out += fmt::format("%{:02X}", static_cast<unsigned char>(c));
-    }
-  }
-  return out;
-}
+std::string escaped(const std::string& text) { return s3::encode_uri(text, false); }
 
 }  // namespace
 
@@ -54,7 +43,7 @@ Task<Result<Done>> Operations::create_bucket() {
   const Result<Answer> answer = co_await connection_.send(std::move(call));
   // Some stores say BucketAlreadyExists of one's own buckets too. Somebody else's refuses what
   // follows.
-  const bool is_there = answer || answer.error().detail.find("BucketAlready") != std::string::npos;
+  const bool is_there = answer || answer.error().code == ErrorCode::AlreadyExists;
   if (!is_there) co_return answer.error();
   co_return Done{};
 }

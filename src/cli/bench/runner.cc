@@ -132,7 +132,7 @@ void Runner::count_second(const Result<Done>& done) {
   Second& second = results_.seconds[index];
   if (done) {
     ++second.done;
-  } else if (done.error().detail.starts_with("503")) {
+  } else if (done.error().code == ErrorCode::Unavailable) {
     ++second.refused;
   } else {
     ++second.failed;
