@@ -10,8 +10,7 @@
 
 #include "base/json/codec.h"
 #include "base/text.h"
-#include "http/client.h"
-#include "http/stream.h"
+#include "env/backoff.h"
 
 namespace predastore::kms {
 
@@ -24,7 +23,7 @@ constexpr std::size_t kVaultResponseMaxBytes = 1 << 20;
 constexpr std::size_t kVaultFileMaxBytes = 1 << 20;
 constexpr std::size_t kVaultErrorMaxBytes = 200;
 constexpr std::uint64_t kVaultConnectionsMax = 16;
-constexpr Duration kVaultFirstRetry = 100ms;
+constexpr Backoff kVaultBackoff{100ms, 10s};
 constexpr std::int64_t kTokenWarningSeconds = 7L * 86'400;
 
 struct TransitData {
@@ -89,9 +88,9 @@ Error error_of_response(unsigned status, std::string_view body) {
 }
 
 // The request has the token, so a redirect must not lead it out of TLS.
-Result<VaultEndpoint> redirect_target(const VaultEndpoint& from, std::string_view location) {
+Result<outbound::Url> redirect_target(const outbound::Url& from, std::string_view location) {
   auto target = parse_vault_address(location.substr(0, location.find("/v1/")));
-  if (target && (target->uses_tls || !from.uses_tls)) return target;
+  if (target && (target->is_https || !from.is_https)) return target;
   return make_error(
       ErrorCode::Unavailable,
       "the server redirected to an invalid or unencrypted address. Check its api_addr");
@@ -180,27 +179,28 @@ Task<Result<crypto::Secret>> VaultClient::call(std::string path, crypto::Secret 
 // A standby server redirects to the active one. A rate limit is retried until the deadline.
 Task<Result<crypto::Secret>> VaultClient::call_active_server(std::string path, crypto::Secret body,
                                                              Instant deadline) {
-  PREDA_CO_TRY(VaultEndpoint endpoint, parse_vault_address(options_.address));
+  PREDA_CO_TRY(outbound::Url endpoint, parse_vault_address(options_.address));
   bool is_redirected = false;
-  for (Duration pause = kVaultFirstRetry;; pause *= 2) {
-    PREDA_CO_TRY(Response response, co_await exchange(endpoint, path, body, deadline));
-    if (response.status == 200 || response.status == 204) co_return std::move(response.body);
+  for (Backoff backoff = kVaultBackoff;;) {
+    const Duration pause = backoff.next();
+    PREDA_CO_TRY(const auto response, co_await exchange(endpoint, path, body, deadline));
+    if (response.status == 200 || response.status == 204)
+      co_return crypto::Secret{std::string{response.body.text()}};
     if (response.status == 307 && !std::exchange(is_redirected, true)) {
-      PREDA_CO_TRY(endpoint, redirect_target(endpoint, response.location));
+      PREDA_CO_TRY(endpoint, redirect_target(endpoint, response.headers.get("location")));
     } else if (response.status == 429 && env_.clock.now() + pause < deadline) {
       co_await sleep_for(env_.clock, pause);
     } else {
-      co_return error_of_response(response.status, response.body.reveal());
+      co_return error_of_response(response.status, response.body.text());
     }
   }
 }
 
 // Requests are rare, because bucket keys are cached. Each one therefore has its own connection.
-Task<Result<VaultClient::Response>> VaultClient::exchange(VaultEndpoint endpoint, std::string path,
-                                                          crypto::Secret body, Instant deadline) {
-  const Error timed_out = make_error(ErrorCode::Unavailable, "timed out");
+Task<Result<outbound::Response>> VaultClient::exchange(outbound::Url endpoint, std::string path,
+                                                       crypto::Secret body, Instant deadline) {
   const Result<void> admitted = co_await connections_.acquire(1, deadline);
-  if (!admitted) co_return timed_out;
+  if (!admitted) co_return make_error(ErrorCode::Unavailable, "timed out");
   const SemaphoreHold connection{connections_, 1};
 
   PREDA_CO_TRY(const crypto::Secret token_text, co_await load_file(options_.token_file, "token"));
@@ -209,35 +209,25 @@ Task<Result<VaultClient::Response>> VaultClient::exchange(VaultEndpoint endpoint
   if (token.empty() || !std::ranges::all_of(token, [](char c) { return c > ' ' && c <= '~'; }))
     co_return make_error(ErrorCode::Unauthorized,
                          fmt::format("{} does not contain a token", options_.token_file));
-  http::RequestHead head;
-  head.method = body.empty() ? "GET" : "POST";
-  head.target = "/v1/" + path;
-  head.headers.add("X-Vault-Token", std::string{token});
-  head.headers.add("X-Vault-Request", "true");
+  outbound::Request request{body.empty() ? "GET" : "POST", endpoint.origin + "/v1/" + path};
+  request.body = Buffer::copy_of(body.reveal());
+  request.headers.add("X-Vault-Token", std::string{token});
+  request.headers.add("X-Vault-Request", "true");
   if (!options_.vault_namespace.empty())
-    head.headers.add("X-Vault-Namespace", options_.vault_namespace);
+    request.headers.add("X-Vault-Namespace", options_.vault_namespace);
 
-  http::ClientOptions client_options;
-  if (endpoint.uses_tls) client_options.tls.emplace();
-  if (endpoint.uses_tls && !options_.ca_file.empty()) {
+  outbound::Options client_options;
+  if (endpoint.is_https && !options_.ca_file.empty()) {
     PREDA_CO_TRY(const crypto::Secret ca, co_await load_file(options_.ca_file, "CA"));
-    client_options.tls->ca_pem = ca.reveal();
+    client_options.ca_pem = ca.reveal();
   }
-  client_options.connect_timeout = client_options.idle_timeout = deadline - env_.clock.now();
-  const auto client = co_await http::Client::connect(env_, endpoint.server.host,
-                                                     endpoint.server.port, client_options);
+  client_options.connect_timeout = client_options.idle_timeout = 1s * options_.timeout_seconds;
+  client_options.request_timeout = deadline - env_.clock.now();
+  const auto client = outbound::make_client(env_, std::move(client_options));
   if (!client) co_return make_error(ErrorCode::Unavailable, client.error().detail);
-  // The idle timeout alone would let a slow response take any time.
-  http::Watchdog watchdog{env_.clock, [&client] { (*client)->close(); }};
-  watchdog.set(deadline);
-  Buffer content = Buffer::copy_of(body.reveal());
-  const auto response =
-      co_await (*client)->fetch(std::move(head), std::move(content), kVaultResponseMaxBytes);
-  if (!response && env_.clock.now() >= deadline) co_return timed_out;
-  if (!response) co_return make_error(ErrorCode::Unavailable, response.error().detail);
-  Response result{response->head.status, crypto::Secret{std::string{response->body.text()}},
-                  std::string{response->head.headers.get("location")}};
-  co_return result;
+  auto response = co_await (*client)->fetch(std::move(request), kVaultResponseMaxBytes);
+  if (!response) response.error().code = ErrorCode::Unavailable;
+  co_return response;
 }
 
 Task<Result<crypto::Secret>> VaultClient::load_file(std::string path, const char* what) {

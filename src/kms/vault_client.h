@@ -9,6 +9,7 @@
 #include "env/environment.h"
 #include "env/sync.h"
 #include "kms/vault_options.h"
+#include "outbound/client.h"
 
 namespace predastore::kms {
 
@@ -42,18 +43,12 @@ class VaultClient {
   const VaultOptions& options() const { return options_; }
 
  private:
-  struct Response {
-    unsigned status = 0;
-    crypto::Secret body{};
-    std::string location{};
-  };
-
   // A request with a body is a POST. Returns the body of a successful response.
   Task<Result<crypto::Secret>> call(std::string path, crypto::Secret body, Instant deadline);
   Task<Result<crypto::Secret>> call_active_server(std::string path, crypto::Secret body,
                                                   Instant deadline);
-  Task<Result<Response>> exchange(VaultEndpoint endpoint, std::string path, crypto::Secret body,
-                                  Instant deadline);
+  Task<Result<outbound::Response>> exchange(outbound::Url endpoint, std::string path,
+                                            crypto::Secret body, Instant deadline);
   Task<Result<crypto::Secret>> load_file(std::string path, const char* what);
   std::string transit_path(std::string_view operation, std::string_view name) const;
 

@@ -1,35 +1,20 @@
 #include "kms/vault_options.h"
 
-#include <algorithm>
-
 namespace predastore::kms {
 namespace {
 
 constexpr std::size_t kVaultNameMaxBytes = 128;
 
-bool is_loopback_host(std::string_view host) {
-  return host == "localhost" || host == "::1" ||
-         (host.starts_with("127.") && host.find_first_not_of("0123456789.") == host.npos);
-}
-
 }  // namespace
 
-Result<VaultEndpoint> parse_vault_address(std::string_view address) {
-  const Error invalid = make_error(ErrorCode::InvalidArgument, "must be https://HOST[:PORT]");
-  const bool uses_tls = address.starts_with("https://");
-  if (!uses_tls && !address.starts_with("http://")) return invalid;
-  address.remove_prefix(address.find("//") + 2);
-  if (address.ends_with('/')) address.remove_suffix(1);
-  if (address.find_first_of("/?#@") != address.npos ||
-      std::ranges::any_of(address, [](unsigned char c) { return c <= ' '; }))
-    return invalid;
-  const auto server = parse_host_port(address, uses_tls ? 443 : 80);
-  if (!server) return invalid;
-  if (!uses_tls && !is_loopback_host(server->host))
+Result<outbound::Url> parse_vault_address(std::string_view address) {
+  Result<outbound::Url> url = outbound::parse_endpoint(address);
+  if (!url) return make_error(ErrorCode::InvalidArgument, "must be https://HOST[:PORT]");
+  if (!url->is_https && !url->is_loopback)
     return make_error(ErrorCode::InvalidArgument,
                       "must use https://, because HTTP would expose the token and the keys. HTTP "
                       "is allowed for localhost only");
-  return VaultEndpoint{*server, uses_tls};
+  return url;
 }
 
 bool is_vault_name(std::string_view text) {

@@ -4,8 +4,8 @@
 #include <string>
 #include <string_view>
 
-#include "base/host_port.h"
 #include "base/result.h"
+#include "outbound/url.h"
 
 namespace predastore::kms {
 
@@ -22,13 +22,9 @@ struct VaultOptions {
 };
 inline constexpr std::uint32_t kVaultCacheSecondsMax = 30 * 86'400;
 
-struct VaultEndpoint {
-  HostPort server;
-  bool uses_tls = true;
-};
 // Accepts https://HOST[:PORT]. Plain HTTP would expose the token and the bucket keys, so it is
 // accepted for loopback only. InvalidArgument.
-Result<VaultEndpoint> parse_vault_address(std::string_view address);
+Result<outbound::Url> parse_vault_address(std::string_view address);
 
 // Names become part of a URL or a header. A path is a mount or a namespace, such as team/transit.
 bool is_vault_name(std::string_view text);

@@ -9,7 +9,7 @@ TEST(VaultOptions, an_address_is_an_origin) {
   const auto endpoint = parse_vault_address("https://vault.example.org:8200/");
   ASSERT_TRUE(endpoint.has_value());
   EXPECT_EQ(endpoint->server.to_string(), "vault.example.org:8200");
-  EXPECT_TRUE(endpoint->uses_tls);
+  EXPECT_TRUE(endpoint->is_https);
   for (const char* address : {"", "vault:8200", "https://", "https://vault/v1", "https://a@vault",
                               "https://vault:0", "https://va ult"})
     EXPECT_FALSE(parse_vault_address(address).has_value()) << address;
