@@ -10,7 +10,6 @@
 #include "base/text.h"
 #include "console/xml_elements.h"
 #include "digest/hash.h"
-#include "env/thread_pool.h"
 #include "iam/oidc/jwt.h"
 #include "iam/service.h"
 #include "s3wire/query.h"
@@ -21,7 +20,6 @@ namespace {
 
 namespace oidc = iam::oidc;
 
-constexpr std::size_t kDownloadThreads = 4;
 constexpr std::size_t kDownloadsMax = 16;
 constexpr Duration kRediscoverAfter = 1h;
 constexpr Duration kIdentityTimeout = 10s;
@@ -136,15 +134,12 @@ Task<Result<std::vector<SingleSignOn::Grant>>> SingleSignOn::redeem(
 }
 
 // The caller is anonymous, so the cause of a failure is only logged.
-Task<Result<std::string>> SingleSignOn::download(std::function<Result<std::string>()> request) {
+Task<Result<std::string>> SingleSignOn::download(outbound::Request request) {
   if (download_count_ >= kDownloadsMax)
     co_return make_error(ErrorCode::Unavailable, "too many sign-ins are in progress. Try again");
-  if (pool_ == nullptr) {
-    PREDA_CO_CHECK(check_threads(1));
-    pool_ = std::make_unique<ThreadPool>(kDownloadThreads);
-  }
   ++download_count_;
-  Result<std::string> body = co_await run_blocking(*pool_, std::move(request));
+  Result<std::string> body =
+      co_await client_.fetch(std::move(request), oidc::is_loopback_url(options_.issuer));
   --download_count_;
   if (body) co_return body;
   telemetry::log_warn("failed to call an identity provider",
@@ -160,9 +155,7 @@ Task<Result<SingleSignOn::Endpoints>> SingleSignOn::discover() {
   const bool allows_loopback = oidc::is_loopback_url(issuer);
   const std::string url =
       issuer.substr(0, issuer.find_last_not_of('/') + 1) + "/.well-known/openid-configuration";
-  std::function<Result<std::string>()> request = [&] {
-    return oidc::fetch_document(url, allows_loopback);
-  };
+  outbound::Request request{"GET", url};
   PREDA_CO_TRY(const std::string text, co_await download(std::move(request)));
   PREDA_CO_TRY(const auto document, oidc::parse_object(text));
   Endpoints found{oidc::string_member(document, "authorization_endpoint"),
@@ -191,10 +184,9 @@ Task<Result<std::string>> SingleSignOn::fetch_id_token(OidcAttempt attempt, std:
         "Basic " + to_base64(as_bytes(s3::encode_uri(options_.client_id, false) + ":" +
                                       s3::encode_uri(options_.client_secret.reveal(), false)));
   }
-  const bool allows_loopback = oidc::is_loopback_url(options_.issuer);
-  std::function<Result<std::string>()> request = [&] {
-    return oidc::post_form(endpoints.token, form, authorization, allows_loopback);
-  };
+  outbound::Request request{"POST", endpoints.token, {}, Buffer::copy_of(form)};
+  request.headers.add("content-type", "application/x-www-form-urlencoded");
+  if (!authorization.empty()) request.headers.add("authorization", authorization);
   PREDA_CO_TRY(const std::string text, co_await download(std::move(request)));
   const auto response = oidc::parse_object(text);
   if (!response) co_return rejected_sign_in("the identity provider returned an invalid response");

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
 #include <string>
 #include <vector>
 
@@ -47,7 +46,7 @@ class SingleSignOn {
     std::string token;
   };
 
-  Task<Result<std::string>> download(std::function<Result<std::string>()> request);
+  Task<Result<std::string>> download(outbound::Request request);
   Task<Result<Endpoints>> discover();
   Task<Result<std::string>> fetch_id_token(OidcAttempt attempt, std::string code);
   Result<std::vector<const access::Record*>> find_roles(const access::AccessState& state) const;
@@ -61,7 +60,7 @@ class SingleSignOn {
   Endpoints endpoints_;
   Instant rediscover_at_{};
   std::size_t download_count_ = 0;
-  std::unique_ptr<Blocking> pool_;  // a slow provider must not delay other blocking work
+  iam::oidc::ProviderClient client_{env_};
 };
 
 }  // namespace predastore::console

@@ -10,6 +10,7 @@
 
 #include "access/testing/access_fixture.h"
 #include "iam/action.h"
+#include "outbound/testing/fake_network.h"
 #include "s3wire/query.h"
 
 namespace predastore::iam {
@@ -72,15 +73,23 @@ class IamTest : public access::AccessFixture {
     return call(key, key.id.empty() ? "AssumeRoleWithWebIdentity" : "AssumeRole", fields);
   }
 
+  Environment with_provider() {
+    network_.serve("idp.test", env_.executor, [this](http::Exchange& each) { return serve(each); });
+    env_.external_network = &network_;
+    return env_;
+  }
+  Task<void> serve(http::Exchange& exchange) {
+    ++fetch_count_;
+    const auto found = documents_.find("https://idp.test" + exchange.request().target);
+    if (found == documents_.end()) co_return;
+    const http::ResponseHead head;
+    (void)co_await exchange.respond(head, Buffer::copy_of(found->second));
+  }
+
+  outbound::FakeNetwork network_;
   Fields documents_;  // of the identity provider, by URL
   int fetch_count_ = 0;
-  oidc::ProviderKeys provider_keys_{env_,
-                                    [this](const std::string& url, bool) -> Result<std::string> {
-                                      ++fetch_count_;
-                                      if (documents_.contains(url)) return documents_[url];
-                                      return ErrorCode::Unavailable;
-                                    },
-                                    &world_.blocking};
+  oidc::ProviderKeys provider_keys_{with_provider()};
   s3::QueryService service_ = make_service(env_, here_.cache(), provider_keys_);
   s3::QueryResponse response_;
   TestKey root_ = run(here_.add_account(kAccount));

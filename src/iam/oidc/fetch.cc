@@ -5,47 +5,18 @@
 #include <utility>
 
 #include "access/policy/ip_range.h"
-#include "s3client/transport.h"
 
 namespace predastore::iam::oidc {
-namespace {
-
-Result<s3client::Endpoint> endpoint_of(const std::string& url) {
-  return s3client::parse_endpoint(
-      url.substr(0, url.find('/', std::string_view{"https://"}.size())));
-}
-
-Result<std::string> call_provider(s3client::HttpRequest request, bool allows_loopback) {
-  PREDA_CHECK(check_url(request.url, allows_loopback));
-  s3client::TransportOptions options;
-  options.uses_proxy = !is_loopback_url(request.url);
-  options.connect_timeout = options.request_timeout = 5s;
-  options.response_max_bytes = 256 * 1024;
-  options.allows_address = [allows_loopback](std::string_view address) {
-    return is_allowed_address(address, allows_loopback);
-  };
-  // Kubernetes serves its keys only with the second type.
-  request.headers["accept"] = "application/json, application/jwk-set+json";
-  auto response = s3client::make_curl_transport(std::move(options))->send(request);
-  const unsigned status = response ? response->status : 0;
-  if (status == 200 || (request.method == "POST" && (status == 400 || status == 401)))
-    return std::move(response->body);
-  const std::string cause =
-      response ? fmt::format("HTTP status {}", status) : response.error().detail;
-  return make_error(ErrorCode::Unavailable,
-                    fmt::format("{} {}: {}", request.method, request.url, cause));
-}
-
-}  // namespace
 
 bool is_loopback_url(const std::string& url) {
-  const auto endpoint = endpoint_of(url);
+  const auto endpoint = outbound::parse_url(url);
   return endpoint && endpoint->is_loopback;
 }
 
 Result<void> check_url(const std::string& url, bool allows_loopback) {
-  const auto endpoint = endpoint_of(url);
-  if (!endpoint || (!endpoint->is_loopback && !url.starts_with("https://")))
+  const auto endpoint = outbound::parse_url(url);
+  if (!endpoint || endpoint->target.find_first_of("?#") == 0 ||
+      (!endpoint->is_loopback && !endpoint->is_https))
     return make_error(ErrorCode::InvalidArgument,
                       "invalid provider URL: use https://HOST[:PORT][/PATH]");
   if (endpoint->is_loopback && !allows_loopback)
@@ -64,16 +35,27 @@ bool is_allowed_address(std::string_view address, bool allows_loopback) {
   return !is_in("0.0.0.0/8") && !is_in("::") && !is_in("169.254.0.0/16") && !is_in("fe80::/10");
 }
 
-Result<std::string> fetch_document(const std::string& url, bool allows_loopback) {
-  return call_provider({"GET", url, {}, {}}, allows_loopback);
-}
-
-Result<std::string> post_form(const std::string& url, std::string_view form,
-                              const std::string& authorization, bool allows_loopback) {
-  s3client::HttpRequest request{"POST", url, {}, form};
-  request.headers["content-type"] = "application/x-www-form-urlencoded";
-  if (!authorization.empty()) request.headers["authorization"] = authorization;
-  return call_provider(std::move(request), allows_loopback);
+Task<Result<std::string>> ProviderClient::fetch(outbound::Request request, bool allows_loopback) {
+  constexpr std::size_t kDocumentMaxBytes = 256 * 1024;
+  PREDA_CO_CHECK(check_url(request.url, allows_loopback));
+  std::unique_ptr<outbound::Client>& client = clients_[allows_loopback];
+  if (client == nullptr) {
+    outbound::Options options{.request_timeout = 5s};
+    options.allows_address = [allows_loopback](std::string_view address) {
+      return is_allowed_address(address, allows_loopback);
+    };
+    PREDA_CO_TRY(client, outbound::make_client(env_, std::move(options)));
+  }
+  // Kubernetes serves its keys only with the second type.
+  request.headers.add("accept", "application/json, application/jwk-set+json");
+  const auto response = co_await client->fetch(request, kDocumentMaxBytes);
+  const unsigned status = response ? response->status : 0;
+  if (status == 200 || (request.method == "POST" && (status == 400 || status == 401)))
+    co_return std::string{response->body.text()};
+  const std::string cause =
+      response ? fmt::format("HTTP status {}", status) : response.error().detail;
+  co_return make_error(ErrorCode::Unavailable,
+                       fmt::format("{} {}: {}", request.method, request.url, cause));
 }
 
 }  // namespace predastore::iam::oidc

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "env/thread_pool.h"
 #include "iam/oidc/jwt.h"
 #include "telemetry/log.h"
 
@@ -15,29 +14,23 @@ constexpr Duration kKeysLifetime = 24h;
 constexpr Duration kRenewIntervalMin = 1min;
 constexpr Duration kRetryWithoutKeys = 5s;
 
-Result<KeySet> discover_keys(const ProviderKeys::Fetch& fetch, const std::string& issuer) {
+Task<Result<KeySet>> discover_keys(ProviderClient& client, const std::string& issuer) {
   const bool allows_loopback = is_loopback_url(issuer);
   const std::string base = issuer.substr(0, issuer.find_last_not_of('/') + 1);
-  PREDA_TRY(const auto text, fetch(base + "/.well-known/openid-configuration", allows_loopback));
-  PREDA_TRY(const auto configuration, parse_object(text));
+  outbound::Request request{"GET", base + "/.well-known/openid-configuration"};
+  PREDA_CO_TRY(const auto text, co_await client.fetch(request, allows_loopback));
+  PREDA_CO_TRY(const auto configuration, parse_object(text));
   if (string_member(configuration, "issuer") != issuer)
-    return make_error(ErrorCode::InvalidArgument, "the discovery document names another issuer");
-  PREDA_TRY(const auto keys, fetch(string_member(configuration, "jwks_uri"), allows_loopback));
-  return parse_key_set(keys);
+    co_return make_error(ErrorCode::InvalidArgument, "the discovery document names another issuer");
+  request.url = string_member(configuration, "jwks_uri");
+  PREDA_CO_TRY(const auto keys, co_await client.fetch(request, allows_loopback));
+  co_return parse_key_set(keys);
 }
 
 }  // namespace
 
-ProviderKeys::ProviderKeys(Environment env, Fetch fetch, Blocking* pool)
-    : env_(std::move(env)), fetch_(std::move(fetch)), fetched_(env_.clock), pool_(pool) {}
-
 Task<Result<KeySetPtr>> ProviderKeys::keys_for(std::string issuer, const Jwt& token,
                                                Instant deadline) {
-  if (pool_ == nullptr) {
-    PREDA_CO_CHECK(check_threads(1));
-    own_pool_ = std::make_unique<ThreadPool>(kFetchesMax);
-    pool_ = own_pool_.get();
-  }
   std::shared_ptr<Entry>& slot = entries_[issuer];
   if (slot == nullptr) slot = std::make_shared<Entry>();
   const std::shared_ptr<Entry> entry = slot;
@@ -62,8 +55,7 @@ Task<Result<KeySetPtr>> ProviderKeys::keys_for(std::string issuer, const Jwt& to
 Task<void> ProviderKeys::renew(const std::string& issuer, Entry& entry) {
   entry.is_fetching = true;
   ++fetch_count_;
-  const auto download = [&] { return discover_keys(fetch_, issuer); };
-  Result<KeySet> keys = co_await run_blocking(*pool_, download);
+  Result<KeySet> keys = co_await discover_keys(client_, issuer);
   --fetch_count_;
   entry.is_fetching = false;
   fetched_.notify_all();

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -19,11 +18,7 @@ using KeySetPtr = std::shared_ptr<const std::vector<SigningKey>>;
 // Discovers and caches the signing keys of identity providers. One per node, used on one loop.
 class ProviderKeys {
  public:
-  using Fetch = std::function<Result<std::string>(const std::string& url, bool allows_loopback)>;
-
-  // Without a `pool`, the first download starts dedicated threads, so that a slow provider delays
-  // no other work.
-  explicit ProviderKeys(Environment env, Fetch fetch = fetch_document, Blocking* pool = nullptr);
+  explicit ProviderKeys(Environment env) : env_(env), client_(env), fetched_(env.clock) {}
 
   // Keys are renewed hourly, and at most once a minute if `token` names an unknown one. While the
   // provider is unreachable they stay valid for 24 h; then the result is Unavailable.
@@ -41,12 +36,10 @@ class ProviderKeys {
   Task<void> renew(const std::string& issuer, Entry& entry);
 
   Environment env_;
-  Fetch fetch_;
+  ProviderClient client_;
   std::map<std::string, std::shared_ptr<Entry>> entries_;  // by issuer
   std::size_t fetch_count_ = 0;
   Signal fetched_;
-  Blocking* pool_;
-  std::unique_ptr<Blocking> own_pool_;
 };
 
 }  // namespace predastore::iam::oidc
