@@ -6,13 +6,18 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <boost/asio/post.hpp>
 #include <cerrno>
 #include <cstdio>
 #include <system_error>
 #include <tuple>
 #include <utility>
 
-#include "s3client/transport.h"
+#include "env/no_files.h"
+#include "env/run_task.h"
+#include "env/system_random.h"
+#include "env/thread_pool.h"
+#include "outbound/client.h"
 
 namespace predastore::audit {
 namespace {
@@ -83,34 +88,47 @@ class AuditFile final : public AuditSink {
   std::uint32_t old_files_;
 };
 
+// Runs a private loop on the caller's thread, because the last lines are sent after the node's
+// loops have stopped.
 class AuditWebhook final : public AuditSink {
  public:
-  AuditWebhook(s3client::HttpRequest request, s3client::TransportOptions options)
-      : request_(std::move(request)),
-        transport_(s3client::make_curl_transport(std::move(options))) {}
+  Result<void> open(const std::string& url, const std::string& token) {
+    PREDA_TRY(url_, outbound::parse_url(url));
+    request_ = {"POST", url, {{"content-type", "application/x-ndjson"}}};
+    if (!token.empty()) request_.headers.add("authorization", "Bearer " + token);
+    const Environment env{loop_.executor(), loop_.clock(), random_, files_, blocking_};
+    PREDA_TRY(client_, outbound::make_client(env, {.request_timeout = 30s}));
+    return {};
+  }
 
   Result<void> write(std::string_view lines) override {
-    request_.body = lines;
-    PREDA_TRY(const s3client::Response response, transport_->send(request_));
-    const unsigned status = response.status;
+    constexpr std::size_t kResponseMaxBytes = 1 << 20;
+    request_.body = Buffer::copy_of(lines);
+    const auto response = run_until_done(loop_, client_->fetch(request_, kResponseMaxBytes));
+    if (!response) return make_error(ErrorCode::Unavailable, response.error().detail);
+    const unsigned status = response->status;
     if (status / 100 == 2) return {};
     const bool rejects_lines = status == 400 || status == 413 || status == 422;
     return make_error(rejects_lines ? ErrorCode::InvalidArgument : ErrorCode::Unavailable,
-                      fmt::format("the audit webhook returned HTTP status {}", status));
+                      fmt::format("the audit webhook returned HTTP status {}{}", status,
+                                  client_->proxy_hint(url_)));
   }
-  void cancel() override { transport_->cancel(); }
+  void cancel() override {
+    boost::asio::post(loop_.executor(), [this] { client_->stop(); });
+  }
 
  private:
-  s3client::HttpRequest request_;
-  std::unique_ptr<s3client::Transport> transport_;
+  Loop loop_;
+  SystemRandom random_;
+  NoFiles files_;
+  ThreadPool blocking_{1};
+  outbound::Url url_;
+  outbound::Request request_;
+  std::unique_ptr<outbound::Client> client_;
 };
 
 bool is_visible_ascii(std::string_view text) {
   return std::ranges::all_of(text, [](char c) { return c > ' ' && c < 0x7f; });
-}
-
-Result<s3client::Endpoint> webhook_endpoint(const std::string& url) {
-  return s3client::parse_endpoint(url.substr(0, url.find_first_of("/?", sizeof "http://")));
 }
 
 }  // namespace
@@ -124,24 +142,17 @@ Result<std::unique_ptr<AuditSink>> open_audit_file(std::string path, std::uint64
 }
 
 bool is_webhook_url(const std::string& url) {
-  return is_visible_ascii(url) && webhook_endpoint(url).has_value();
+  return is_visible_ascii(url) && outbound::parse_url(url).has_value();
 }
 
 Result<std::unique_ptr<AuditSink>> open_audit_webhook(std::string url, std::string token) {
-  PREDA_TRY(const s3client::Endpoint endpoint, webhook_endpoint(url));
   token.erase(token.find_last_not_of(" \t\r\n") + 1);
   if (!is_visible_ascii(token))
     return make_error(ErrorCode::InvalidArgument,
                       "the token of the audit webhook must be ASCII text without white space");
-  s3client::HttpRequest request{"POST", std::move(url), {}, {}};
-  request.headers["content-type"] = "application/x-ndjson";
-  if (!token.empty()) request.headers["authorization"] = "Bearer " + token;
-  s3client::TransportOptions options;
-  options.uses_proxy = !endpoint.is_loopback;
-  options.request_timeout = 30s;
-  options.response_max_bytes = std::size_t{1} << 20;
-  return std::unique_ptr<AuditSink>{
-      std::make_unique<AuditWebhook>(std::move(request), std::move(options))};
+  auto webhook = std::make_unique<AuditWebhook>();
+  PREDA_CHECK(webhook->open(url, token));
+  return std::unique_ptr<AuditSink>{std::move(webhook)};
 }
 
 }  // namespace predastore::audit
