@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <string_view>
-#include <system_error>
 #include <utility>
 
 #include "base/text.h"
@@ -30,6 +29,14 @@ std::string backup_stem(const std::string& key) {
   return key.substr(0, key.rfind('-') - kBackupSuffixPattern.find('-'));
 }
 
+Task<Result<void>> upload_stream(BackupSource* stream, s3client::Upload* upload) {
+  for (;;) {
+    PREDA_CO_TRY(const Buffer piece, co_await stream->read());
+    if (piece.empty()) co_return co_await upload->finish();
+    PREDA_CO_CHECK(co_await upload->write(piece));
+  }
+}
+
 }  // namespace
 
 std::string backup_key(const BackupSchedule& schedule, const BackupHead& head) {
@@ -49,74 +56,57 @@ std::vector<std::string> expired_backups(std::vector<std::string> keys, const st
   return keys;
 }
 
-BackupTarget::BackupTarget(const BackupSchedule& schedule, s3client::TransportOptions transport,
-                           s3client::ClientOptions client)
-    : bucket_(schedule.bucket),
-      keep_(schedule.keep),
-      transport_(s3client::make_curl_transport(std::move(transport))),
-      client_(*transport_, std::move(client)) {}
-
-Result<std::unique_ptr<BackupTarget>> BackupTarget::open(Clock& clock,
+Result<std::unique_ptr<BackupTarget>> BackupTarget::open(Environment env,
                                                          const BackupSchedule& schedule) {
-  s3client::ClientOptions client;
-  PREDA_TRY(client.endpoint, s3client::parse_endpoint(schedule.endpoint));
-  client.region = schedule.region;
-  client.credentials = {schedule.access_key_id, schedule.secret_access_key};
-  client.now = [&clock] { return clock.wall_now(); };
-  s3client::TransportOptions transport;
-  transport.ca_pem = schedule.ca_pem;
-  transport.uses_proxy = !client.endpoint.is_loopback;
-  try {
-    return std::unique_ptr<BackupTarget>{
-        new BackupTarget(schedule, std::move(transport), std::move(client))};
-  } catch (const std::system_error& error) {
-    return make_error(ErrorCode::Unavailable,
-                      fmt::format("failed to start the upload thread: {}", error.what()));
-  }
+  s3client::ClientOptions options{
+      .region = schedule.region,
+      .credentials = {schedule.access_key_id, schedule.secret_access_key},
+      .http = {.ca_pem = schedule.ca_pem, .request_timeout = 1h},
+      .backoff = {500ms, 2s},
+      .attempts_max = 5};
+  PREDA_TRY(options.endpoint, outbound::parse_endpoint(schedule.endpoint));
+  std::unique_ptr<BackupTarget> target{new BackupTarget(env, schedule)};
+  PREDA_TRY(target->client_, s3client::Client::create(env, std::move(options)));
+  return target;
 }
 
 Task<Result<std::uint64_t>> BackupTarget::store(std::string key, BackupSource* stream) {
   const s3client::ObjectName name{bucket_, key};
-  s3client::Upload upload{client_, name};
-  const Result<void> copied = co_await copy(stream, &upload);
+  s3client::Upload upload{*client_, env_.blocking, name};
+  const Result<void> copied = co_await upload_stream(stream, &upload);
   if (copied) co_return upload.size_bytes();
+  Result<void> cleaned = co_await abort(&upload);
   // An object that failed verification must not displace a good backup at the next retention.
-  const bool is_corrupt = copied.error().code == ErrorCode::Corruption;
-  auto clean_up = [this, &upload, &name, is_corrupt]() -> Result<void> {
-    PREDA_CHECK(upload.abort());
-    return is_corrupt ? client_.remove(name) : Result<void>{};
-  };
-  const Result<void> cleaned = co_await run_blocking(thread_, clean_up);
+  if (cleaned && copied.error().code == ErrorCode::Corruption)
+    cleaned = co_await client_->remove(name);
   if (!cleaned)
     telemetry::log_warn("failed to delete an incomplete backup",
                         {{"key", key}, {"error", cleaned.error().to_string()}});
   co_return copied.error();
 }
 
-Task<Result<void>> BackupTarget::copy(BackupSource* stream, s3client::Upload* upload) {
-  for (;;) {
-    PREDA_CO_TRY(const Buffer piece, co_await stream->read());
-    if (piece.empty()) break;
-    auto write = [upload, &piece] { return upload->write(piece.text()); };
-    PREDA_CO_CHECK(co_await run_blocking(thread_, write));
-  }
-  auto finish = [upload] { return upload->finish(); };
-  co_return co_await run_blocking(thread_, finish);
+// A node that is shutting down still makes one short attempt.
+Task<Result<void>> BackupTarget::abort(s3client::Upload* upload) {
+  const Result<void> aborted = co_await upload->abort(*client_);
+  if (aborted || !client_->is_stopped()) co_return aborted;
+  s3client::ClientOptions options = client_->options();
+  options.attempts_max = 1;
+  options.http.request_timeout = 2s;
+  PREDA_CO_TRY(const auto client, s3client::Client::create(env_, std::move(options)));
+  co_return co_await upload->abort(*client);
 }
 
 Task<Result<void>> BackupTarget::delete_expired(std::string newest) {
-  auto work = [this, &newest]() -> Result<void> {
-    std::vector<std::string> keys;
-    const auto add = [&keys](const s3client::ListedObject& object) { keys.push_back(object.key); };
-    const s3client::ObjectName prefix{bucket_, backup_stem(newest)};
-    PREDA_CHECK(client_.list(prefix, add));
-    for (const std::string& key : expired_backups(keys, newest, keep_)) {
-      const s3client::ObjectName name{bucket_, key};
-      PREDA_CHECK(client_.remove(name));
-    }
-    return {};
-  };
-  co_return co_await run_blocking(thread_, work);
+  const s3client::ObjectName prefix{bucket_, backup_stem(newest)};
+  PREDA_CO_TRY(const auto objects, co_await client_->list(prefix));
+  std::vector<std::string> keys;
+  for (const s3client::ListedObject& object : objects) keys.push_back(object.key);
+  keys = expired_backups(std::move(keys), newest, keep_);
+  for (const std::string& key : keys) {
+    const s3client::ObjectName name{bucket_, key};
+    PREDA_CO_CHECK(co_await client_->remove(name));
+  }
+  co_return Result<void>{};
 }
 
 }  // namespace predastore::backup

@@ -10,7 +10,6 @@
 #include "backup/backup_source.h"
 #include "backup/schedule.h"
 #include "env/environment.h"
-#include "env/thread_pool.h"
 #include "s3client/client.h"
 #include "s3client/upload.h"
 
@@ -24,28 +23,26 @@ std::string backup_key(const BackupSchedule& schedule, const BackupHead& head);
 std::vector<std::string> expired_backups(std::vector<std::string> keys, const std::string& newest,
                                          std::size_t keep);
 
-// The bucket of a schedule. Requests run on a dedicated thread, so a slow target delays nothing
-// else. On one loop, one call at a time.
+// The bucket of a schedule. On one loop, one call at a time.
 class BackupTarget {
  public:
-  // `clock` outlives the target.
-  static Result<std::unique_ptr<BackupTarget>> open(Clock& clock, const BackupSchedule& schedule);
+  static Result<std::unique_ptr<BackupTarget>> open(Environment env,
+                                                    const BackupSchedule& schedule);
 
   // Uploads and verifies the stream, which outlives the call. Returns its size.
   Task<Result<std::uint64_t>> store(std::string key, BackupSource* stream);
   Task<Result<void>> delete_expired(std::string newest);
-  void cancel() { transport_->cancel(); }
+  void cancel() { client_->stop(); }
 
  private:
-  BackupTarget(const BackupSchedule& schedule, s3client::TransportOptions transport,
-               s3client::ClientOptions client);
-  Task<Result<void>> copy(BackupSource* stream, s3client::Upload* upload);
+  BackupTarget(Environment env, const BackupSchedule& schedule)
+      : env_(env), bucket_(schedule.bucket), keep_(schedule.keep) {}
+  Task<Result<void>> abort(s3client::Upload* upload);
 
+  Environment env_;
   std::string bucket_;
   std::size_t keep_;
-  std::unique_ptr<s3client::Transport> transport_;
-  s3client::Client client_;
-  ThreadPool thread_{1};
+  std::unique_ptr<s3client::Client> client_;
 };
 
 }  // namespace predastore::backup

@@ -161,7 +161,7 @@ Task<Result<void>> ScheduledBackups::look() {
 
 // `result` outlives the call.
 Task<Result<void>> ScheduledBackups::store(BackupSchedule schedule, BackupResult* result) {
-  PREDA_CO_TRY(const auto target, BackupTarget::open(env_.clock, schedule));
+  PREDA_CO_TRY(const auto target, BackupTarget::open(env_, schedule));
   target_ = target.get();
   const Result<void> sent = co_await send(std::move(schedule), result);
   target_ = nullptr;

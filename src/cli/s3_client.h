@@ -6,11 +6,13 @@
 #include "config/config.h"
 #include "env/host.h"
 #include "http/tls.h"
-#include "s3client/transport.h"
 
 namespace predastore::cli {
 
-using S3Answer = s3client::Response;
+struct S3Answer {
+  unsigned status = 0;
+  std::string body;
+};
 
 struct S3Endpoint {
   std::string address;  // HOST:PORT

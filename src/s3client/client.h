@@ -1,24 +1,26 @@
 #pragma once
 
-#include <functional>
+#include <memory>
+#include <optional>
 #include <string>
-#include <string_view>
+#include <vector>
 
-#include "base/result.h"
-#include "env/clock.h"
-#include "s3client/documents.h"
-#include "s3client/signing.h"
-#include "s3client/transport.h"
+#include "env/backoff.h"
+#include "s3client/message.h"
+#include "s3wire/sigv4.h"
 
 namespace predastore::s3client {
 
 struct ClientOptions {
-  Endpoint endpoint;
-  std::string region = "us-east-1";
-  Credentials credentials;        // empty: anonymous requests
-  std::function<WallTime()> now;  // called on the thread that sends
-  int attempts_max = 5;
-  Duration first_backoff = 250ms;  // doubles with each retry
+  outbound::Url endpoint{};
+  std::string region{};                  // empty: us-east-1, or the one that the server demands
+  s3::SigningCredentials credentials{};  // empty: anonymous requests
+  bool is_virtual_hosted = false;
+  std::string user_agent = "predastore";
+  outbound::Options http{};  // requests beyond its connections_max wait
+  Backoff backoff{50ms, 2s};
+  Duration retry_timeout = 30s;            // of one call
+  std::optional<unsigned> attempts_max{};  // if set, retry_timeout only limits Retry-After
 };
 
 struct ObjectName {
@@ -28,38 +30,58 @@ struct ObjectName {
   std::string path() const { return "/" + bucket + "/" + key; }
 };
 
-struct Request {
-  std::string method;
-  std::string path;  // /BUCKET/KEY, not encoded
-  Query query{};
-  Headers headers{};
-  std::string_view body{};
-  bool is_cleanup = false;  // attempted once, even after Transport::cancel()
+// The retries of one call. Time spent waiting for a connection extends the deadline.
+struct RetryBudget {
+  Instant deadline;
+  Backoff backoff;
+  unsigned failures = 0;
 };
 
-// A client for any S3 service, with path-style addressing. Every body carries Content-MD5 and a
-// signed SHA-256. Network errors, throttling and server errors are retried. All calls block, so a
-// server must use a dedicated thread.
+// A client for any S3 service. Every body carries Content-MD5 and a signed SHA-256. It retries
+// network errors, throttling and server errors, and lowers its concurrency while it is throttled.
+// Used on one loop, by any number of coroutines.
 class Client {
  public:
-  // `transport` outlives this.
-  Client(Transport& transport, ClientOptions options);
+  static Result<std::unique_ptr<Client>> create(Environment env, ClientOptions options);
+  Client(Environment env, ClientOptions options, std::unique_ptr<outbound::Client> http);
 
-  // Returns the final response, whatever its status.
-  Result<Response> send(const Request& request);
-  // Like send(), but an S3 error is an Error: NotFound (404), Unauthorized (403) or Unavailable.
-  Result<Response> call(const Request& request);
+  // The outcome of the last attempt: a response of any status, or an error of outbound::Client.
+  Task<Result<Response>> send(const Request& request, RetryBudget& budget);
+  // An S3 error is NotFound (404), Unauthorized (403) or Unavailable. Errors name the request.
+  Task<Result<Response>> call(const Request& request);
+  // All objects whose keys start with `prefix.key`.
+  Task<Result<std::vector<ListedObject>>> list(ObjectName prefix);
+  Task<Result<void>> remove(ObjectName name);
 
-  // Visits every object whose key starts with `prefix.key`, holding one page at a time.
-  Result<void> list(const ObjectName& prefix,
-                    const std::function<void(const ListedObject&)>& visit);
-  Result<void> remove(const ObjectName& name);
+  RetryBudget new_budget() const {
+    return {env_.clock.now() + options_.retry_timeout, options_.backoff};
+  }
+  // Waits before the next attempt. False if the budget is spent, or after stop().
+  Task<bool> back_off(RetryBudget& budget, Duration delay_min);
+  Error failure(const Request& request, const Error& cause) const;  // names the request
+
+  const ClientOptions& options() const { return options_; }
+  bool was_reached() const { return was_reached_; }  // the endpoint has responded before
+  bool is_stopped() const { return is_stopped_; }
+  void stop();  // waiting, running and later calls fail with Cancelled
 
  private:
-  Error failure(const Request& request, const Error& cause) const;
+  Task<Result<Response>> attempt(const Request& request, const Fields& digests,
+                                 RetryBudget& budget);
+  outbound::Request sign(const Request& request, Fields headers, const std::string& region) const;
+  std::string subdomain_of(const Request& request) const;
+  std::string region_of(const std::string& bucket) const;
+  Duration retry_after(const Response& response) const;
 
-  Transport& transport_;
+  Environment env_;
   ClientOptions options_;
+  std::unique_ptr<outbound::Client> http_;
+  Gate slots_{env_.clock, options_.http.connections_max};
+  RequestWindow window_{env_.clock, options_.http.connections_max};
+  Signal stopped_{env_.clock};
+  Fields regions_;  // by bucket, as the server demanded
+  bool was_reached_ = false;
+  bool is_stopped_ = false;
 };
 
 }  // namespace predastore::s3client

@@ -4,9 +4,8 @@
 #include "base/assert.h"
 #include "base/buffer.h"
 #include "s3client/documents.h"
-#include "s3client/transport.h"
 
-// No input crashes a parser, or puts a line break into a log line or a request header.
+// No input crashes a parser, or puts a line break into a log line.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace predastore;
   const std::string_view text = as_text(std::as_bytes(std::span{data, size}));
@@ -15,7 +14,5 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   (void)s3client::parse_completed_etag(text);
   if (const auto error = s3client::parse_service_error(text))
     PREDA_ASSERT((error->code + error->message).find_first_of("\r\n") == std::string::npos);
-  if (const auto endpoint = s3client::parse_endpoint(std::string{text}))
-    PREDA_ASSERT(endpoint->authority.find_first_of("\r\n") == std::string::npos);
   return 0;
 }

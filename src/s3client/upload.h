@@ -14,21 +14,22 @@ namespace predastore::s3client {
 
 // Stores a stream of unknown length as one object, with one part in memory. A stream that fits into
 // one part is a single PUT. Parts grow by the initial size after every 1,000, so the default allows
-// 859 GiB within the 10,000 parts of S3. All calls block.
+// 859 GiB within the 10,000 parts of S3.
 class Upload {
  public:
   static constexpr std::size_t kPartBytes = std::size_t{16} << 20;
 
-  // `client` outlives this.
-  Upload(Client& client, ObjectName name, std::size_t part_bytes = kPartBytes);
+  // `client` and `blocking`, which computes the hashes, outlive this.
+  Upload(Client& client, Blocking& blocking, ObjectName name, std::size_t part_bytes = kPartBytes);
 
-  Result<void> write(std::string_view bytes);
+  Task<Result<void>> write(Buffer bytes);
   // Succeeds only if the bucket then lists the object, and not with a different size. If the ETag
   // is not the expected MD5, the object is also downloaded and compared; this is skipped for an
   // SSE-KMS object that the credentials may not read.
-  Result<void> finish();
-  // Call this after any error, or the server keeps the uploaded parts.
-  Result<void> abort();
+  Task<Result<void>> finish();
+  // Call this after any error, or the server keeps the uploaded parts. If the upload's client was
+  // stopped, pass another one.
+  Task<Result<void>> abort(Client& client);
 
   std::uint64_t size_bytes() const { return size_bytes_; }
 
@@ -37,18 +38,19 @@ class Upload {
     std::string etag;
     std::string md5;  // raw
   };
-  Result<Sent> put_buffer(Query query);
-  Result<void> send_part();
-  Result<void> complete();
-  Result<void> verify(std::string etag, const std::string& expected_etag);
-  Result<void> check_listed();
-  Result<void> check_content();
+  Task<Result<Sent>> put_buffer();
+  Task<Result<void>> send_part();
+  Task<Result<void>> complete();
+  Task<Result<void>> verify(std::string etag, std::string expected_etag);
+  Task<Result<void>> check_listed();
+  Task<Result<void>> check_content();
   Error verification_failure(std::string_view reason) const;
 
   Client& client_;
+  Blocking& blocking_;
   ObjectName name_;
   std::size_t part_bytes_;
-  std::string buffer_;
+  BufferChain buffer_;
   std::uint64_t size_bytes_ = 0;
   digest::Sha256 content_hash_;
   std::string upload_id_;  // not empty while a multipart upload is open

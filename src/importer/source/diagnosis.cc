@@ -52,14 +52,6 @@ bool needs_customer_key(const Response& response) {
          has_text(response.error.message, "stored using a form of Server Side Encryption");
 }
 
-std::string reported_region(const Response& response) {
-  std::string region{response.headers.get("x-amz-bucket-region")};
-  if (region.empty()) region = response.error.region;
-  const bool is_valid =
-      region.size() <= 64 && s3client::encode_path(region) == region && !has_text(region, "/");
-  return is_valid ? region : std::string{};
-}
-
 std::string redirect_remedy(const Response& response) {
   const std::string region = reported_region(response);
   if (region.empty())
@@ -128,20 +120,6 @@ ServerKind server_kind_of(const Response& response) {
   return has_seaweedfs_ids ? ServerKind::seaweedfs : ServerKind::unknown;
 }
 
-bool is_from_s3(const Response& response) {
-  return !response.error.code.empty() || response.headers.find("x-amz-request-id") != nullptr;
-}
-
-bool is_throttled(const Response& response) {
-  return response.status == 503 || response.status == 429 || response.error.code == "SlowDown";
-}
-
-bool is_retryable(const Response& response) {
-  const unsigned status = response.status;
-  return is_throttled(response) || status == 408 || status == 500 || status == 502 ||
-         status == 504 || response.error.code == "RequestTimeout";
-}
-
 bool is_absent(const Response& response) {
   return response.status == 404 &&
          (response.error.code == "NoSuchKey" || response.error.code == "NoSuchVersion");
@@ -161,23 +139,10 @@ bool is_unreadable(const Response& response) {
   return response.error.code == "InvalidObjectState" || needs_customer_key(response);
 }
 
-std::string demanded_region(const Response& response) {
-  const std::string& code = response.error.code;
-  const bool may_be_region = code.empty() || code == "AuthorizationHeaderMalformed" ||
-                             code == "InvalidRegion" ||
-                             code == "IllegalLocationConstraintException";
-  if (response.status != 400 || !may_be_region) return {};
-  std::string region = reported_region(response);
-  if (region == response.signed_region) region.clear();
-  return region;
-}
-
 Error error_of_response(const Request& request, const Response& response) {
   Error remedy = remedy_for(request, response);
   if (remedy.code == ErrorCode::Unsupported) return remedy;
-  std::string text = fmt::format("HTTP {}", response.status);
-  if (!response.error.code.empty()) text.append(" ").append(response.error.code);
-  if (!response.error.message.empty()) text.append(": ").append(response.error.message);
+  std::string text = status_text(response);
   if (text.ends_with('.')) text.pop_back();
   return make_error(remedy.code, text + ". " + remedy.detail);
 }
@@ -188,27 +153,23 @@ Error unexpected_response(const Response& response, const std::string& problem) 
   if (is_minio_console(response)) remedy = kConsoleRemedy;
   return make_error(
       ErrorCode::Unavailable,
-      fmt::format("{}. {}", response.is_oversized ? "the response is too large" : problem, remedy));
+      fmt::format("{}{}. {}", response.is_oversized ? "the response is too large" : problem,
+                  response.proxy_hint, remedy));
 }
 
-NetworkFailure diagnose_network_error(const Error& cause, bool uses_tls, bool was_reached) {
-  const auto failure = [&cause](ErrorCode code, std::string_view remedy, bool may_retry) {
-    return NetworkFailure{make_error(code, fmt::format("{}. {}", cause.detail, remedy)), may_retry};
-  };
-  if (cause.code == ErrorCode::Unauthorized && has_text(cause.detail, "certificate")) {
-    return failure(ErrorCode::Unauthorized,
-                   "Check that the source's certificate is valid for the host in the URL, and "
-                   "pass its CA with --source-ca",
-                   false);
+Error diagnose_network_error(const Error& cause, bool uses_tls, bool was_reached) {
+  if (cause.code == ErrorCode::Unauthorized) {
+    return make_error(cause.code, cause.detail +
+                                      ". Check that the source's certificate is valid for the host "
+                                      "in the URL, and pass its CA with --source-ca");
   }
-  if (was_reached || has_text(cause.detail, "connect to") || has_text(cause.detail, "connecting"))
-    return failure(ErrorCode::Unavailable, "Check that every node can reach the source", true);
-  if (cause.code == ErrorCode::InvalidArgument)
-    return failure(ErrorCode::Unavailable, kNotS3Remedy, false);
-  if (!uses_tls)
-    return failure(ErrorCode::Unavailable, "If the source uses TLS, use https:// in the URL", true);
-  return failure(ErrorCode::Unavailable, "If the source does not use TLS, use http:// in the URL",
-                 !has_text(cause.detail, "wrong version number"));
+  std::string remedy = uses_tls ? "If the source does not use TLS, use http:// in the URL"
+                                : "If the source uses TLS, use https:// in the URL";
+  if (cause.code == ErrorCode::Unsupported && !uses_tls)
+    remedy = fmt::format("{}. {}", kNotS3Remedy, remedy);
+  if (was_reached || cause.code == ErrorCode::Unavailable)
+    remedy = "Check that every node can reach the source";
+  return make_error(ErrorCode::Unavailable, fmt::format("{}. {}", cause.detail, remedy));
 }
 
 }  // namespace predastore::importer::s3source

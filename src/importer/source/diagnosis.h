@@ -10,25 +10,16 @@ namespace predastore::importer::s3source {
 enum class ServerKind : std::uint8_t { unknown, minio, predastore, seaweedfs };
 ServerKind server_kind_of(const Response& response);
 
-bool is_from_s3(const Response& response);  // not from a proxy or another kind of server
-bool is_throttled(const Response& response);
-bool is_retryable(const Response& response);
 bool is_absent(const Response& response);  // NoSuchKey or NoSuchVersion
 bool is_delete_marker(const Response& response);
 bool is_unimplemented(const Response& response);
 bool is_unreadable(const Response& response);  // SSE-C or archived
-// The region that the server demands instead of the signed one. Empty if there is none.
-std::string demanded_region(const Response& response);
 
 Error error_of_response(const Request& request, const Response& response);
 // For a successful response with the wrong content.
 Error unexpected_response(const Response& response, const std::string& problem);
 
-struct NetworkFailure {
-  Error error;
-  bool is_retryable = true;
-};
 // `was_reached`: the endpoint has responded before, so its URL is correct.
-NetworkFailure diagnose_network_error(const Error& cause, bool uses_tls, bool was_reached);
+Error diagnose_network_error(const Error& cause, bool uses_tls, bool was_reached);
 
 }  // namespace predastore::importer::s3source

@@ -3,8 +3,7 @@
 namespace predastore::importer::s3source {
 
 Request bucket_request(const std::string& bucket, std::string_view permission) {
-  return Request{
-      .bucket = bucket, .path = "/" + bucket, .permission = permission, .has_bucket_path = true};
+  return Request{{.path = "/" + bucket, .bucket = bucket, .has_bucket_path = true}, permission};
 }
 
 Request object_request(const SourceBucket& bucket, const std::string& key,
@@ -23,12 +22,6 @@ Request first_byte_request(Request request) {
   request.headers["range"] = "bytes=0-0";
   request.body_max_bytes = 1;
   return request;
-}
-
-std::string encoded_target(const Request& request) {
-  std::string target = s3client::encode_path(request.path);
-  if (!request.query.empty()) target.append("?").append(s3client::encode_query(request.query));
-  return target;
 }
 
 }  // namespace predastore::importer::s3source

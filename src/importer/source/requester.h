@@ -1,27 +1,21 @@
 #pragma once
 
-#include <map>
 #include <memory>
-#include <string>
 
 #include "importer/source/diagnosis.h"
 #include "importer/source/request.h"
+#include "s3client/client.h"
 
 namespace predastore::importer::s3source {
 
-// The retries of one call. Time spent waiting for a connection extends the deadline.
-struct RetryBudget {
-  Instant deadline;
-  unsigned failures = 0;
-};
+using s3client::RetryBudget;
 
-// Signs requests, sends them over pooled connections, and retries them.
+// Adds to the S3 client what only an import needs: diagnoses, and the quirks of sources.
 class Requester {
  public:
   static Result<std::unique_ptr<Requester>> create(Environment env, SourceSpec spec,
                                                    SourceOptions options);
-  Requester(Environment env, SourceSpec spec, SourceOptions options, std::string host_header,
-            ConnectionPool::Target target);
+  explicit Requester(std::unique_ptr<s3client::Client> client) : client_(std::move(client)) {}
 
   // Returns every response that a retry would not change, including errors.
   Task<Result<Response>> send(const Request& request, RetryBudget& budget);
@@ -33,40 +27,23 @@ class Requester {
   template <class T, class Parse>
   Task<Result<T>> fetch_document(const Request& request, const Parse& parse);
 
-  RetryBudget new_budget() const { return {env_.clock.now() + options_.retry_timeout}; }
+  RetryBudget new_budget() const { return client_->new_budget(); }
   // Waits before the next attempt. Fails with `cause` if the budget is spent.
-  Task<Result<void>> back_off(const Request& request, RetryBudget& budget, Error cause,
-                              Duration delay_min);
+  Task<Result<void>> back_off(const Request& request, RetryBudget& budget, Error cause);
 
   // These add the endpoint and the request to the text.
   Error failure(const Request& request, const Error& cause) const;
   Error failure(const Request& request, const Response& response) const;
 
-  NetworkFailure diagnose(const Error& cause) const;
   ServerKind server_kind() const { return server_kind_; }
-  bool is_stopped() const { return is_stopped_; }
-  void stop();
+  bool is_stopped() const { return client_->is_stopped(); }
+  void stop() { client_->stop(); }
 
  private:
   Task<Result<Response>> send_with_retries(const Request& request, RetryBudget& budget);
-  Task<Result<Response>> attempt(const Request& request, RetryBudget& budget);
-  Task<Result<Response>> exchange(const Request& request, http::Client& client);
-  http::RequestHead signed_head(const Request& request, const std::string& region) const;
-  std::string subdomain_of(const Request& request) const;
-  std::string region_of(const std::string& bucket) const;
-  Duration retry_after(const Response& response) const;
 
-  Environment env_;
-  SourceSpec spec_;
-  SourceOptions options_;
-  std::string host_header_;
-  ConnectionPool pool_;
-  RequestWindow window_;
-  Signal stopped_;
-  std::map<std::string, std::string> regions_;  // by bucket, as the source demanded
+  std::unique_ptr<s3client::Client> client_;
   ServerKind server_kind_ = ServerKind::unknown;
-  bool was_reached_ = false;
-  bool is_stopped_ = false;
 };
 
 template <class T, class Parse>
@@ -79,7 +56,7 @@ Task<Result<T>> Requester::fetch_document(const Request& request, const Parse& p
     if (document) co_return document;
     const Error cause = unexpected_response(response, document.error().detail);
     if (!is_from_s3(response) || response.is_oversized) co_return failure(request, cause);
-    PREDA_CO_CHECK(co_await back_off(request, budget, cause, Duration::zero()));
+    PREDA_CO_CHECK(co_await back_off(request, budget, cause));
   }
 }
 

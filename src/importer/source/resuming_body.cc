@@ -11,7 +11,7 @@
 namespace predastore::importer::s3source {
 
 ResumingBody::ResumingBody(Requester& requester, const SourceBucket& bucket, SourceVersion version,
-                           SourcePart range, std::unique_ptr<PooledConnection> connection)
+                           SourcePart range, std::unique_ptr<s3client::Connection> connection)
     : requester_(requester),
       request_(object_request(bucket, version.key, version.version_id)),
       version_(std::move(version)),
@@ -43,7 +43,7 @@ Task<Result<void>> ResumingBody::request_rest(RetryBudget& budget) {
 
 Task<Result<Buffer>> ResumingBody::read(std::size_t max_bytes) {
   PREDA_ASSERT(max_bytes > 0);
-  if (requester_.is_stopped()) co_return stopped_error();
+  if (requester_.is_stopped()) co_return s3client::stopped_error();
   if (remaining_bytes_ == 0) co_return Buffer{};
   const auto wanted =
       static_cast<std::size_t>(std::min<std::uint64_t>(max_bytes, remaining_bytes_));
@@ -52,7 +52,7 @@ Task<Result<Buffer>> ResumingBody::read(std::size_t max_bytes) {
     if (connection_ == nullptr) {
       PREDA_CO_CHECK(co_await request_rest(budget));
     }
-    Result<Buffer> piece = co_await connection_->client().body().read(wanted);
+    Result<Buffer> piece = co_await connection_->body->read(wanted);
     if (piece && !piece->empty()) {
       if (piece->size() == remaining_bytes_) {
         PREDA_CO_CHECK(co_await finish_response());
@@ -67,16 +67,14 @@ Task<Result<Buffer>> ResumingBody::read(std::size_t max_bytes) {
         fmt::format("the response was truncated {} bytes before its end ({}). Check the source, "
                     "and the network path to it",
                     remaining_bytes_, piece ? "the body is too short" : piece.error().detail));
-    PREDA_CO_CHECK(co_await requester_.back_off(request_, budget, cause, Duration::zero()));
+    PREDA_CO_CHECK(co_await requester_.back_off(request_, budget, cause));
   }
 }
 
 // Releases the connection before the caller stores the last piece.
 Task<Result<void>> ResumingBody::finish_response() {
-  const std::unique_ptr<PooledConnection> connection = std::move(connection_);
-  http::BodyReader& body = connection->client().body();
-  if (body.is_at_end()) co_return Result<void>{};
-  const Result<Buffer> excess = co_await body.read(1);
+  const std::unique_ptr<s3client::Connection> connection = std::move(connection_);
+  const Result<Buffer> excess = co_await connection->body->read(1);
   if (!excess || excess->empty()) co_return Result<void>{};
   co_return requester_.failure(
       request_, make_error(ErrorCode::Unavailable,

@@ -11,7 +11,7 @@ class ResumingBody final : public SourceBody {
  public:
   // `connection`, if given, has the verified response for the range pending.
   ResumingBody(Requester& requester, const SourceBucket& bucket, SourceVersion version,
-               SourcePart range, std::unique_ptr<PooledConnection> connection);
+               SourcePart range, std::unique_ptr<s3client::Connection> connection);
 
   Task<Result<void>> request_rest(RetryBudget& budget);
   Task<Result<Buffer>> read(std::size_t max_bytes) override;
@@ -24,7 +24,7 @@ class ResumingBody final : public SourceBody {
   SourceVersion version_;
   std::uint64_t next_byte_;
   std::uint64_t remaining_bytes_;
-  std::unique_ptr<PooledConnection> connection_;
+  std::unique_ptr<s3client::Connection> connection_;
 };
 
 }  // namespace predastore::importer::s3source
