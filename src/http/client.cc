@@ -5,12 +5,10 @@
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/use_awaitable.hpp>
-#include <list>
 
 #include "base/host_port.h"
 #include "crypto/certificates.h"
 #include "http/body_reader.h"
-#include "http/connector.h"
 
 namespace predastore::http {
 namespace asio = boost::asio;
@@ -18,6 +16,7 @@ namespace {
 
 using asio::ip::tcp;
 constexpr auto kAwait = asio::as_tuple(asio::use_awaitable);
+constexpr HeadLimits kHeadLimits;
 constexpr int kInterimMax = 8;  // responses of the 1xx kind before the real one
 
 Error unreachable(const std::string& host, std::uint16_t port, const std::string& why) {
@@ -145,15 +144,14 @@ class WireClient final : public Client {
         const std::string text(available.substr(0, end + 4));
         input_.consume(end + 4);
         ResponseHead head;
-        if (auto failure = parse_response_head(text, options_.head_limits, head))
+        if (auto failure = parse_response_head(text, kHeadLimits, head))
           co_return make_error(ErrorCode::InvalidArgument, std::move(failure->reason));
         co_return head;
       }
-      if (available.size() >= options_.head_limits.size_max_bytes)
+      if (available.size() >= kHeadLimits.size_max_bytes)
         co_return make_error(ErrorCode::InvalidArgument, "the response headers are too large");
       const Instant deadline = env_.clock.now() + options_.idle_timeout;
-      PREDA_CO_TRY(const bool is_open,
-                   co_await input_.fill(options_.head_limits.size_max_bytes, deadline));
+      PREDA_CO_TRY(const bool is_open, co_await input_.fill(kHeadLimits.size_max_bytes, deadline));
       if (!is_open)
         co_return make_error(ErrorCode::Unavailable, "the server closed the connection");
     }
@@ -173,131 +171,70 @@ class WireClient final : public Client {
   bool is_closed_ = false;
 };
 
-class WireConnector final : public Connector {
- public:
-  WireConnector(Environment env, HostPort server, ClientOptions options, TlsContext context)
-      : env_(env),
-        server_(std::move(server)),
-        options_(std::move(options)),
-        context_(std::move(context)) {}
-
-  Task<Result<std::unique_ptr<Client>>> connect() override {
-    Result<std::unique_ptr<ByteStream>> stream = co_await open_stream();
-    if (is_cancelled_) co_return cancelled();
-    if (!stream) co_return stream.error();
-    auto client =
-        std::make_unique<WireClient>(env_, server_.to_string(), *std::move(stream), options_);
-    co_return std::unique_ptr<Client>(std::move(client));
-  }
-
-  void cancel() override {
-    is_cancelled_ = true;
-    for (const auto& abort_step : *aborts_) abort_step();
-  }
-
- private:
-  using Aborts = std::list<std::function<void()>>;
-
-  // Lets cancel() interrupt one step of connecting.
-  class Step {
-   public:
-    Step(WireConnector& connector, std::function<void()> abort_step)
-        : aborts_(connector.aborts_),
-          entry_(aborts_->insert(aborts_->end(), std::move(abort_step))) {}
-    ~Step() { aborts_->erase(entry_); }
-    Step(const Step&) = delete;
-    Step& operator=(const Step&) = delete;
-
-   private:
-    std::shared_ptr<Aborts> aborts_;  // a stopped loop may destroy the connector first
-    Aborts::iterator entry_;
-  };
-
-  static Error cancelled() { return make_error(ErrorCode::Cancelled, "connecting was cancelled"); }
-
-  Task<Result<std::unique_ptr<ByteStream>>> open_stream() {
-    if (is_cancelled_) co_return cancelled();
-    const Instant deadline = env_.clock.now() + options_.connect_timeout;
-    PREDA_CO_TRY(tcp::socket socket, co_await connect_tcp(deadline));
-    if (is_cancelled_) co_return cancelled();
-    if (!options_.tls.has_value()) co_return make_plain_stream(env_.clock, std::move(socket));
-    auto stream = make_tls_client_stream(env_.clock, std::move(socket), context_, *options_.tls);
-    const Step step(*this, [raw = stream.get()] { raw->close(); });
-    PREDA_CO_CHECK(co_await stream->handshake(deadline));
-    if (options_.tls->node.has_value()) {
-      PREDA_CO_CHECK(check_node(stream->peer_certificate_pem(), *options_.tls->node));
-    }
-    co_return stream;
-  }
-
-  Task<Result<std::vector<tcp::endpoint>>> resolve(Instant deadline) {
-    boost::system::error_code not_an_address;
-    const auto address = asio::ip::make_address(server_.host, not_an_address);
-    std::vector<tcp::endpoint> endpoints;
-    if (!not_an_address) {
-      endpoints.emplace_back(address, server_.port);
-      co_return endpoints;
-    }
-    tcp::resolver resolver(env_.executor);
-    const auto abort_step = [&resolver] { resolver.cancel(); };
-    const Step step(*this, abort_step);
-    Watchdog watchdog(env_.clock, abort_step);
-    watchdog.set(deadline);
-    const std::string service = std::to_string(server_.port);
-    const auto [error, found] = co_await resolver.async_resolve(server_.host, service, kAwait);
-    if (error) co_return unreachable(server_.host, server_.port, error.message());
-    for (const auto& entry : found) endpoints.push_back(entry.endpoint());
+Task<Result<std::vector<tcp::endpoint>>> resolve(Environment env, HostPort server,
+                                                 Instant deadline) {
+  boost::system::error_code not_an_address;
+  const auto address = asio::ip::make_address(server.host, not_an_address);
+  std::vector<tcp::endpoint> endpoints;
+  if (!not_an_address) {
+    endpoints.emplace_back(address, server.port);
     co_return endpoints;
   }
+  tcp::resolver resolver(env.executor);
+  const auto abort_step = [&resolver] { resolver.cancel(); };
+  Watchdog watchdog(env.clock, abort_step);
+  watchdog.set(deadline);
+  const std::string service = std::to_string(server.port);
+  const auto [error, found] = co_await resolver.async_resolve(server.host, service, kAwait);
+  if (error) co_return unreachable(server.host, server.port, error.message());
+  for (const auto& entry : found) endpoints.push_back(entry.endpoint());
+  co_return endpoints;
+}
 
-  Task<Result<tcp::socket>> connect_tcp(Instant deadline) {
-    PREDA_CO_TRY(const auto endpoints, co_await resolve(deadline));
-    std::string why = "no address";
-    for (const tcp::endpoint& endpoint : endpoints) {
-      if (is_cancelled_) co_return cancelled();
-      tcp::socket socket(env_.executor);
-      const auto abort_step = [&socket] {
-        boost::system::error_code ignored;
-        socket.close(ignored);
-      };
-      const Step step(*this, abort_step);
-      Watchdog watchdog(env_.clock, abort_step);
-      watchdog.set(deadline);
-      const auto [error] = co_await socket.async_connect(endpoint, kAwait);
-      if (!error) co_return socket;
-      why = error.message();
-      if (watchdog.has_expired())
-        co_return make_error(ErrorCode::TimedOut, "connecting to " + server_.host + " timed out");
-    }
-    co_return unreachable(server_.host, server_.port, why);
+Task<Result<tcp::socket>> connect_tcp(Environment env, HostPort server, Instant deadline) {
+  PREDA_CO_TRY(const auto endpoints, co_await resolve(env, server, deadline));
+  std::string why = "no address";
+  for (const tcp::endpoint& endpoint : endpoints) {
+    tcp::socket socket(env.executor);
+    const auto abort_step = [&socket] {
+      boost::system::error_code ignored;
+      socket.close(ignored);
+    };
+    Watchdog watchdog(env.clock, abort_step);
+    watchdog.set(deadline);
+    const auto [error] = co_await socket.async_connect(endpoint, kAwait);
+    if (!error) co_return socket;
+    why = error.message();
+    if (watchdog.has_expired())
+      co_return make_error(ErrorCode::TimedOut, "connecting to " + server.host + " timed out");
   }
-
-  Environment env_;
-  HostPort server_;
-  ClientOptions options_;
-  TlsContext context_;
-  std::shared_ptr<Aborts> aborts_ = std::make_shared<Aborts>();
-  bool is_cancelled_ = false;
-};
+  co_return unreachable(server.host, server.port, why);
+}
 
 }  // namespace
 
-Result<std::unique_ptr<Connector>> Connector::create(Environment env, HostPort server,
-                                                     ClientOptions options) {
-  TlsContext context;
-  if (options.tls.has_value()) {
-    if (options.tls->server_name.empty()) options.tls->server_name = server.host;
-    PREDA_TRY(context, make_client_context(*options.tls));
-  }
-  return std::unique_ptr<Connector>(std::make_unique<WireConnector>(
-      env, std::move(server), std::move(options), std::move(context)));
-}
-
 Task<Result<std::unique_ptr<Client>>> Client::connect(Environment env, std::string host,
                                                       std::uint16_t port, ClientOptions options) {
-  HostPort server{std::move(host), port};
-  PREDA_CO_TRY(const auto connector, Connector::create(env, std::move(server), std::move(options)));
-  co_return co_await connector->connect();
+  const HostPort server{std::move(host), port};
+  TlsContext context;
+  if (options.tls) {
+    if (options.tls->server_name.empty()) options.tls->server_name = server.host;
+    PREDA_CO_TRY(context, make_client_context(*options.tls));
+  }
+  const Instant deadline = env.clock.now() + options.connect_timeout;
+  PREDA_CO_TRY(tcp::socket socket, co_await connect_tcp(env, server, deadline));
+  std::unique_ptr<ByteStream> stream;
+  if (options.tls) {
+    stream = make_tls_client_stream(env.clock, std::move(socket), context, *options.tls);
+    PREDA_CO_CHECK(co_await stream->handshake(deadline));
+    if (options.tls->node) {
+      PREDA_CO_CHECK(check_node(stream->peer_certificate_pem(), *options.tls->node));
+    }
+  } else {
+    stream = make_plain_stream(env.clock, std::move(socket));
+  }
+  co_return std::unique_ptr<Client>(
+      std::make_unique<WireClient>(env, server.to_string(), std::move(stream), std::move(options)));
 }
 
 }  // namespace predastore::http

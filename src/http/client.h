@@ -14,7 +14,6 @@ namespace predastore::http {
 struct ClientOptions {
   Duration connect_timeout = 10s;  // name, TCP and TLS
   Duration idle_timeout = 60s;     // without a byte in or out
-  HeadLimits head_limits;
   std::optional<TlsClientOptions> tls;
 };
 
@@ -23,6 +22,7 @@ struct ClientResponse {
   Buffer body;
 };
 
+// For the cluster's own ports and the load generator; external services use outbound::Client.
 // One connection to one server, one request at a time, on the loop of env.executor. Host is added
 // when it is missing; Content-Length or Transfer-Encoding always.
 // Errors: Unavailable (no connection, or it ended early), TimedOut, InvalidArgument (a response
