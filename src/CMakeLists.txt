@@ -159,7 +159,9 @@ predastore_folder(segment USES model digest LINKS PkgConfig::LZ4 PkgConfig::ZSTD
 predastore_folder(kv USES model env telemetry LINKS ${ROCKSDB_LIBRARY})
 predastore_folder(http READS_TIMES USES model env telemetry crypto LINKS OpenSSL::SSL)
 predastore_folder(s3wire READS_TIMES USES http model env digest crypto LINKS Boost::json ${PUGIXML_LIBRARY})
-predastore_folder(s3client USES s3wire env digest LINKS PkgConfig::CURL ${PUGIXML_LIBRARY})
+find_library(BOOST_URL_LIBRARY NAMES libboost_url.a boost_url REQUIRED)  # static, for the size limit of the image
+predastore_folder(outbound USES http env LINKS PkgConfig::CURL OpenSSL::SSL ${BOOST_URL_LIBRARY})
+predastore_folder(s3client USES outbound s3wire http model env digest LINKS ${PUGIXML_LIBRARY})
 predastore_folder(net USES model env telemetry crypto LINKS PkgConfig::NGTCP2 OpenSSL::SSL)
 predastore_folder(rpc USES net model env telemetry digest)
 set_source_files_properties(raft/log/log_golden_test.cc PROPERTIES COMPILE_DEFINITIONS
@@ -196,7 +198,7 @@ predastore_folder(chunk USES shard ring erasure segment model env telemetry dige
 set_source_files_properties(object/encryption_vectors_test.cc PROPERTIES COMPILE_DEFINITIONS PREDASTORE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 predastore_folder(object USES chunk meta model env telemetry digest crypto)
 predastore_folder(access USES meta model env telemetry digest crypto LINKS Boost::json TEST_USES kv)
-predastore_folder(kms USES object s3wire meta rpc http model env telemetry digest crypto LINKS Boost::json TEST_USES kv)
+predastore_folder(kms USES outbound object s3wire meta rpc http model env telemetry digest crypto LINKS Boost::json TEST_USES kv)
 predastore_folder(jobs USES meta rpc model env telemetry TEST_USES chunk)
 predastore_folder(repair USES jobs chunk meta shard ring segment model env telemetry digest)
 predastore_folder(lifecycle USES s3wire repair chunk meta model env LINKS Boost::json)
@@ -205,20 +207,20 @@ predastore_folder(activity USES rpc model env)
 set_source_files_properties(cluster/members/golden_replica_test.cc cluster/message_golden_test.cc PROPERTIES COMPILE_DEFINITIONS
                             PREDASTORE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 predastore_folder(cluster USES lifecycle repair object chunk meta shard raft rpc net kv ring crypto model env telemetry)
-predastore_folder(backup USES cluster kms repair meta raft kv segment s3client model env telemetry LINKS Boost::json)
+predastore_folder(backup USES outbound cluster kms repair meta raft kv segment s3client model env telemetry LINKS Boost::json)
 predastore_folder(journal USES backup cluster kms meta raft rpc ring erasure crypto model env telemetry digest)
 # faces
 predastore_folder(s3 READS_TIMES USES s3wire lifecycle kms object access http model env telemetry digest LINKS Boost::json ${PUGIXML_LIBRARY}
                   PkgConfig::ZLIB TEST_USES meta kv)
-predastore_folder(iam USES s3 s3client access model env telemetry LINKS Boost::json OpenSSL::Crypto PkgConfig::CJOSE)
-predastore_folder(importer USES s3 s3client lifecycle kms repair object access meta rpc http crypto model env telemetry digest
+predastore_folder(iam USES s3 outbound access model env telemetry LINKS Boost::json OpenSSL::Crypto PkgConfig::CJOSE)
+predastore_folder(importer USES outbound s3 s3client lifecycle kms repair object access meta rpc http crypto model env telemetry digest
                   LINKS Boost::json ${PUGIXML_LIBRARY} PkgConfig::LIBZIP TEST_USES kv)
 predastore_folder(admin USES activity cluster kms lifecycle object repair access meta shard http crypto model env telemetry LINKS Boost::json
                   ${PROMETHEUS_LIBRARY})
 predastore_folder(minio_admin USES admin iam importer s3 cluster access crypto model env
                   LINKS Boost::json OpenSSL::Crypto PkgConfig::ARGON2)
 include(${CMAKE_SOURCE_DIR}/console/embed.cmake)
-predastore_folder(console USES admin iam s3 s3client access meta http crypto model env telemetry LINKS predastore_console_files
+predastore_folder(console USES admin iam s3 outbound access meta http crypto model env telemetry LINKS predastore_console_files
                   PkgConfig::ISAL TEST_USES kv)
 if(PREDASTORE_SANITIZE)
   # These folders process every byte of a test's data, and are cheap to optimize.
@@ -227,8 +229,8 @@ if(PREDASTORE_SANITIZE)
   endforeach()
 endif()
 # assembly and tools
-predastore_folder(audit USES admin s3 s3wire s3client crypto model env telemetry)
-predastore_folder(config USES audit cluster kms access shard ring s3client crypto model env telemetry)
+predastore_folder(audit USES admin s3 s3wire outbound crypto model env telemetry)
+predastore_folder(config USES audit cluster kms access shard ring outbound crypto model env telemetry)
 predastore_folder(drives USES config admin cluster repair meta shard raft rpc ring crypto model env telemetry)
 predastore_folder(features USES drives config admin importer journal backup cluster kms jobs object access meta shard raft rpc kv crypto model env telemetry)
 predastore_folder(node USES features drives config audit console minio_admin admin importer iam s3 kms journal backup cluster repair object access chunk meta shard raft rpc net http kv crypto model env telemetry)
