@@ -26,10 +26,10 @@ path "transit/decrypt/predastore*"    { capabilities = ["update"] }
 
 
 class VaultServer:
-    def __init__(self, program: pathlib.Path) -> None:
+    def __init__(self, program: pathlib.Path, host: str = "127.0.0.1") -> None:
         self.dir = pathlib.Path(tempfile.mkdtemp(prefix="predastore-vault-"))
         self.ca_file = self.dir / "vault-ca.pem"
-        listen = f"127.0.0.1:{harness.free_s3_port(2)}"
+        listen = f"{host}:{harness.free_s3_port(2)}"
         self.address = f"https://{listen}"
         self._log = self.dir / "vault.log"
         with self._log.open("w") as log:
