@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
+#include "base/parse.h"
 
 namespace predastore {
 namespace {
@@ -18,9 +18,7 @@ std::string HostPort::to_string() const { return fmt::format("{}:{}", url_host(h
 Result<HostPort> parse_host_port(std::string_view text, std::uint16_t default_port) {
   HostPort address{std::string{host_part(text)}, default_port};
   if (const std::size_t colon = port_separator(text); colon != std::string_view::npos) {
-    const char* end = text.data() + text.size();
-    const auto parsed = std::from_chars(text.data() + colon + 1, end, address.port);
-    if (parsed.ec != std::errc{} || parsed.ptr != end) address.port = 0;
+    address.port = parse_integer<std::uint16_t>(text.substr(colon + 1)).value_or(0);
   }
   if (address.host.empty() || address.port == 0)
     return make_error(ErrorCode::InvalidArgument,

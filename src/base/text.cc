@@ -2,6 +2,10 @@
 
 #include <array>
 #include <charconv>
+#include <numeric>
+#include <vector>
+
+#include "base/parse.h"
 
 namespace predastore {
 namespace {
@@ -80,10 +84,20 @@ std::optional<std::string> from_base64(std::string_view text) {
   return bytes;
 }
 
-std::string_view trim_blanks(std::string_view text) {
-  while (text.starts_with(' ') || text.starts_with('\t')) text.remove_prefix(1);
-  while (text.ends_with(' ') || text.ends_with('\t')) text.remove_suffix(1);
-  return text;
+std::string_view trim_blanks(std::string_view text) { return strip(text, " \t"); }
+
+std::size_t edit_distance(std::string_view a, std::string_view b) {
+  std::vector<std::size_t> row(b.size() + 1);
+  std::iota(row.begin(), row.end(), std::size_t{0});
+  for (const char letter : a) {
+    std::size_t diagonal = row[0]++;
+    for (std::size_t i = 1; i < row.size(); ++i) {
+      const std::size_t replaced = diagonal + (letter == b[i - 1] ? 0 : 1);
+      diagonal = row[i];
+      row[i] = std::min({replaced, row[i] + 1, row[i - 1] + 1});
+    }
+  }
+  return row.back();
 }
 
 std::optional<std::uint64_t> parse_size(std::string_view text) {

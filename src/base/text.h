@@ -18,6 +18,8 @@ std::optional<std::string> from_base64(
 // Removes leading and trailing spaces and tabs.
 std::string_view trim_blanks(std::string_view text);
 
+std::size_t edit_distance(std::string_view a, std::string_view b);  // Levenshtein
+
 // A whole number of bytes, with one of the units B, KiB, MiB, GiB, TiB and PiB or none: "512MiB".
 std::optional<std::uint64_t> parse_size(std::string_view text);
 

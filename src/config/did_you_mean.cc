@@ -1,29 +1,9 @@
 #include <algorithm>
-#include <numeric>
 
+#include "base/text.h"
 #include "config/config.h"
 
 namespace predastore::node {
-
-namespace {
-
-std::size_t edit_distance(std::string_view left, std::string_view right) {
-  std::vector<std::size_t> row(right.size() + 1);
-  std::iota(row.begin(), row.end(), std::size_t{0});
-  for (std::size_t i = 1; i <= left.size(); ++i) {
-    std::size_t diagonal = row[0];
-    row[0] = i;
-    for (std::size_t j = 1; j <= right.size(); ++j) {
-      const std::size_t above = row[j];
-      row[j] =
-          std::min({above + 1, row[j - 1] + 1, diagonal + (left[i - 1] == right[j - 1] ? 0U : 1U)});
-      diagonal = above;
-    }
-  }
-  return row[right.size()];
-}
-
-}  // namespace
 
 std::optional<std::string> did_you_mean(std::string_view word,
                                         const std::vector<std::string>& known) {

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/parse.h"
 #include "console/gateway_exchange.h"
 #include "console/page_files.h"
 #include "console/signing.h"
@@ -256,8 +257,7 @@ Result<Selection> parse_selection(std::string_view query) {
   Selection selection;
   std::string prefix;
   while (!query.empty()) {
-    const std::string_view pair = query.substr(0, query.find('&'));
-    query.remove_prefix(std::min(pair.size() + 1, query.size()));
+    const std::string_view pair = take_until(query, '&');
     const std::string_view name = pair.substr(0, pair.find('='));
     auto value = s3::decode_query(pair.substr(std::min(name.size() + 1, pair.size())));
     if (value && name == "bucket")

@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <set>
 #include <utility>
 
 #include "access/rules/entities.h"
+#include "base/parse.h"
 #include "base/utf8.h"
 #include "s3wire/query.h"
 
@@ -43,8 +43,7 @@ Result<void> Parameters::accept_only(std::string_view names) const {
   constexpr std::string_view kIndex = ".member.N";
   std::set<std::string> accepted{"Action", "Version"};
   while (!names.empty()) {
-    const std::string_view name = names.substr(0, names.find(' '));
-    names.remove_prefix(std::min(name.size() + 1, names.size()));
+    const std::string_view name = take_until(names, ' ');
     const std::size_t index_at = name.find(kIndex);
     const std::string_view base = name.substr(0, index_at);
     // SDKs send an empty list as its bare name.
@@ -81,12 +80,10 @@ Result<std::uint32_t> Parameters::number(std::string_view name, std::uint32_t fa
                                          Range range) const {
   const std::string* text = find(name);
   if (text == nullptr) return fallback;
-  std::uint32_t value = 0;
-  const char* end = text->data() + text->size();
-  const auto parsed = std::from_chars(text->data(), end, value);
-  if (parsed.ec != std::errc{} || parsed.ptr != end || value < range.min || value > range.max)
+  const auto value = parse_integer<std::uint32_t>(*text);
+  if (!value || *value < range.min || *value > range.max)
     return invalid(fmt::format("{} must be a number from {} to {}", name, range.min, range.max));
-  return value;
+  return *value;
 }
 
 std::vector<std::string> Parameters::list(std::string_view name, std::string_view suffix) const {

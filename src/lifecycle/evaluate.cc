@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/parse.h"
 #include "meta/object_service.h"
 #include "model/storage_class.h"
 
@@ -16,15 +17,6 @@ std::string_view header_of(const ObjectRecord& version, const char* name) {
   return found == version.headers.end() ? std::string_view{} : found->second;
 }
 
-bool has_tag(std::string_view tagging, std::string_view tag) {
-  while (!tagging.empty()) {
-    const std::string_view first = tagging.substr(0, tagging.find('&'));
-    if (first == tag) return true;
-    tagging.remove_prefix(std::min(first.size() + 1, tagging.size()));
-  }
-  return false;
-}
-
 bool covers_key(const Rule& rule, std::string_view key) {
   return rule.is_enabled && key.starts_with(rule.filter.key_prefix());
 }
@@ -33,7 +25,7 @@ bool selects(const Filter& filter, const ObjectRecord& version) {
   if (filter.size_greater_than && version.size_bytes <= *filter.size_greater_than) return false;
   if (filter.size_less_than && version.size_bytes >= *filter.size_less_than) return false;
   return std::ranges::all_of(filter.tags, [&version](const std::string& tag) {
-    return has_tag(header_of(version, kTaggingHeader), tag);
+    return list_contains(header_of(version, kTaggingHeader), '&', tag);
   });
 }
 

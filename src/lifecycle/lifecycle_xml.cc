@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include <array>
-#include <charconv>
 #include <limits>
 #include <utility>
 
+#include "base/parse.h"
 #include "base/text.h"
 #include "digest/hash.h"
 #include "lifecycle/validation.h"
@@ -59,13 +59,7 @@ constexpr ElementRule kRoot{"LifecycleConfiguration", 1, 1, kRules};
 
 }  // namespace lifecycle_schema
 
-std::string_view trimmed_text(const Element& element) {
-  constexpr std::string_view kSpace = " \t\r\n";
-  const std::string_view text = element.text;
-  const std::size_t first = text.find_first_not_of(kSpace);
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(kSpace) + 1 - first);
-}
+std::string_view trimmed_text(const Element& element) { return strip(element.text); }
 
 // The schema's numbers are signed.
 template <class Unsigned>
@@ -73,10 +67,9 @@ S3Result<std::optional<Unsigned>> number_in(const Element& parent, std::string_v
   const Element* element = parent.find(name);
   if (element == nullptr) return std::optional<Unsigned>{};
   const std::string_view text = trimmed_text(*element);
-  std::make_signed_t<Unsigned> number = 0;
-  const auto parsed = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (parsed.ec != std::errc{} || parsed.ptr != text.data() + text.size())
-    return S3Code::MalformedXML;
+  const auto parsed = parse_integer<std::make_signed_t<Unsigned>>(text);
+  if (!parsed) return S3Code::MalformedXML;
+  const auto number = *parsed;
   if (number < 0)
     return invalid_argument(fmt::format("'{}' in {} must not be negative", name, parent.name), name,
                             text);

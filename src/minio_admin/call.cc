@@ -10,6 +10,7 @@
 
 #include "access/policy/possible_actions.h"
 #include "access/rules/entities.h"
+#include "base/parse.h"
 #include "base/utf8.h"
 #include "iam/action.h"
 #include "iam/actions/handlers.h"
@@ -85,11 +86,9 @@ Result<pb::AccessKey> Call::authorize_new_key(const Arguments& owner) const {
 Result<void> Call::authorize_any_of(std::string_view actions) const {
   std::vector<std::string> denied;
   while (!actions.empty()) {
-    const std::size_t end = std::min(actions.find(' '), actions.size());
-    std::string action = fmt::format("iam:{}", actions.substr(0, end));
+    std::string action = fmt::format("iam:{}", take_until(actions, ' '));
     if (access::policy::can_be_allowed(caller().caller(), caller().policies(), action)) return {};
     denied.push_back(std::move(action));
-    actions.remove_prefix(std::min(end + 1, actions.size()));
   }
   for (const std::string& action : denied)
     response.checks.push_back({action, "*", false, "the policies allow the action on no resource"});

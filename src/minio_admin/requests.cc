@@ -3,12 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <initializer_list>
 #include <utility>
 
 #include "access/policy/date.h"
 #include "access/policy/json_tree.h"
+#include "base/parse.h"
 
 namespace predastore::minio_admin {
 namespace {
@@ -71,14 +71,10 @@ class Fields {
   }
 
   Result<std::uint64_t> number(std::string_view name) const {
-    std::uint64_t value = 0;
     const JsonNode* node = find(name);
-    if (node == nullptr) return value;
-    const char* const end = node->text.data() + node->text.size();
-    const auto parsed = std::from_chars(node->text.data(), end, value);
-    if (parsed.ec != std::errc{} || parsed.ptr != end)
-      return invalid_field(name, "a non-negative integer");
-    return value;
+    if (node == nullptr) return std::uint64_t{0};
+    if (const auto value = parse_integer<std::uint64_t>(node->text)) return *value;
+    return invalid_field(name, "a non-negative integer");
   }
 
   Result<std::optional<bool>> status(std::string_view name) const {

@@ -1,7 +1,6 @@
 #include "model/rs_scheme.h"
 
-#include <charconv>
-
+#include "base/parse.h"
 #include "model/limits.h"
 
 namespace predastore {
@@ -22,16 +21,9 @@ std::string to_text(RsConfig rs) {
 }
 
 Result<RsConfig> parse_rs(std::string_view text) {
-  const std::size_t plus = text.find('+');
-  unsigned data = 0;
-  unsigned parity = 0;
-  if (plus != std::string_view::npos) {
-    const char* const begin = text.data();
-    const char* const end = begin + text.size();
-    const auto first = std::from_chars(begin, begin + plus, data);
-    const auto second = std::from_chars(begin + plus + 1, end, parity);
-    if (first.ptr != begin + plus || second.ptr != end || second.ec != std::errc{}) data = 0;
-  }
+  std::string_view rest = text;
+  const unsigned data = parse_integer<unsigned>(take_until(rest, '+')).value_or(0);
+  const unsigned parity = parse_integer<unsigned>(rest).value_or(kParityShardsMax + 1);
   const bool is_known = data >= 1 && data <= kDataShardsMax && parity <= kParityShardsMax;
   const RsConfig rs{static_cast<std::uint8_t>(data), static_cast<std::uint8_t>(parity)};
   if (is_known && is_offered(rs)) return rs;

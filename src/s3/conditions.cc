@@ -1,9 +1,9 @@
 #include "s3/conditions.h"
 
-#include <algorithm>
 #include <optional>
 #include <string>
 
+#include "base/parse.h"
 #include "base/text.h"
 #include "s3wire/dates.h"
 
@@ -39,10 +39,8 @@ bool names_etags(std::string_view header) {
 
 bool matches_etag(std::string_view list, std::string_view etag) {
   while (!list.empty()) {
-    const std::size_t end = std::min(list.find(','), list.size());
-    const std::string_view one = unquoted_etag(list.substr(0, end));
+    const std::string_view one = unquoted_etag(take_until(list, ','));
     if (one == "*" || (!one.empty() && one == etag)) return true;
-    list.remove_prefix(std::min(end + 1, list.size()));
   }
   return false;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "base/parse.h"
 #include "s3/names.h"
 
 namespace predastore::s3 {
@@ -38,15 +39,6 @@ int weight_of(const OperationInfo& info) {
          static_cast<int>(!info.selecting_header.empty());
 }
 
-bool has_word(std::string_view words, std::string_view word) {
-  while (!words.empty()) {
-    const std::size_t end = std::min(words.find(' '), words.size());
-    if (words.substr(0, end) == word) return true;
-    words.remove_prefix(std::min(end + 1, words.size()));
-  }
-  return false;
-}
-
 bool is_selector_of_any(std::string_view name) {
   return std::ranges::any_of(operation_table(), [&](const OperationInfo& info) {
     return selector_name(info.selector) == name || selector_name(info.selector2) == name;
@@ -59,7 +51,7 @@ bool is_selector_of_any(std::string_view name) {
 bool is_accounted_for(const OperationInfo& info, const Query::Parameter& parameter) {
   if (parameter.name == selector_name(info.selector)) return true;
   if (parameter.name == selector_name(info.selector2)) return true;
-  if (has_word(info.parameters, parameter.name)) return true;
+  if (list_contains(info.parameters, ' ', parameter.name)) return true;
   if (http::to_lower(parameter.name).starts_with("x-")) return true;
   return !is_selector_of_any(parameter.name) && (info.is_read() || !parameter.value.empty());
 }
@@ -84,7 +76,7 @@ std::vector<std::string_view> sub_resources(const Query& query) {
   constexpr std::string_view kCompanions = "list-type id partNumber select-type annotationName";
   std::vector<std::string_view> found;
   for (const Query::Parameter& parameter : query.parameters()) {
-    if (is_selector_of_any(parameter.name) && !has_word(kCompanions, parameter.name))
+    if (is_selector_of_any(parameter.name) && !list_contains(kCompanions, ' ', parameter.name))
       found.push_back(parameter.name);
   }
   return found;
@@ -133,11 +125,9 @@ S3Result<Address> parse_address(std::string_view host, std::string_view raw_path
   if (std::optional<std::string> bucket = bucket_of_host(host, domains)) {
     address.bucket = std::move(*bucket);
   } else {
-    const std::size_t slash = std::min(raw_path.find('/'), raw_path.size());
-    std::optional<std::string> first = decode_path(raw_path.substr(0, slash));
+    std::optional<std::string> first = decode_path(take_until(raw_path, '/'));
     if (!first) return S3Code::InvalidURI;
     address.bucket = std::move(*first);
-    raw_path.remove_prefix(std::min(slash + 1, raw_path.size()));
     if (address.bucket.empty()) {
       if (!raw_path.empty()) return S3Code::InvalidBucketName;  // "//key"
       return address;
@@ -178,7 +168,7 @@ bool asks_for_bucket(std::string_view method, const Query& query) {
       "accelerate cors inventory lifecycle location notification policy replication "
       "requestPayment versioning website";
   return method == "GET" && std::ranges::any_of(query.parameters(), [&](const auto& parameter) {
-           return has_word(kOfBuckets, parameter.name);
+           return list_contains(kOfBuckets, ' ', parameter.name);
          });
 }
 

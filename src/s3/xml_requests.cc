@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/parse.h"
 #include "s3/conditions.h"
 #include "s3wire/range.h"
 #include "s3wire/xml_reader.h"
@@ -40,13 +41,6 @@ bool starts_with_root(XmlReader& reader, std::string_view name) {
   return reader.next() == Event::start && reader.name() == name;
 }
 
-std::string_view trimmed(std::string_view text) {
-  constexpr std::string_view kSpace = " \t\r\n";
-  const std::size_t first = text.find_first_not_of(kSpace);
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(kSpace) - first + 1);
-}
-
 bool read_delete_entry(XmlReader& reader, DeleteEntry& entry) {
   return for_each_child(reader, [&](const std::string& name, const std::string& text) {
     if (name == "Key") entry.key = text;
@@ -65,7 +59,7 @@ S3Result<CompleteEntry> read_complete_entry(XmlReader& reader) {
   const bool is_good =
       for_each_child(reader, [&](const std::string& name, const std::string& text) {
         if (name == "PartNumber") {
-          const std::optional<std::uint64_t> number = parse_decimal(trimmed(text));
+          const std::optional<std::uint64_t> number = parse_decimal(strip(text));
           if (!number) return false;
           if (*number < 1 || *number > kPartsMax) {
             problem = S3Error{S3Code::InvalidPart};
@@ -74,10 +68,10 @@ S3Result<CompleteEntry> read_complete_entry(XmlReader& reader) {
           entry.part_number = PartNumber{static_cast<std::uint16_t>(*number)};
           has_number = true;
         } else if (name == "ETag") {
-          entry.etag = std::string(unquoted_etag(trimmed(text)));
+          entry.etag = std::string(unquoted_etag(strip(text)));
           has_etag = true;
         } else if (const auto algorithm = algorithm_of_element(name)) {
-          S3Result<ClaimedChecksum> claimed = parse_claimed(*algorithm, trimmed(text));
+          S3Result<ClaimedChecksum> claimed = parse_claimed(*algorithm, strip(text));
           if (!claimed) {
             problem = claimed.error();
             return false;
@@ -111,7 +105,7 @@ S3Result<DeleteDocument> parse_delete(std::string_view document) {
     const bool is_quiet = reader.name() == "Quiet";
     const std::optional<std::string> text = skip_element(reader);
     if (!text) return S3Code::MalformedXML;
-    if (is_quiet) found.is_quiet = trimmed(*text) == "true";
+    if (is_quiet) found.is_quiet = strip(*text) == "true";
   }
   if (reader.next() != Event::finished || found.entries.empty()) return S3Code::MalformedXML;
   return found;
@@ -142,7 +136,7 @@ S3Result<std::vector<CompleteEntry>> parse_complete(std::string_view document) {
 
 S3Result<CreateBucketDocument> parse_create_bucket(std::string_view document) {
   CreateBucketDocument found;
-  if (trimmed(document).empty()) return found;
+  if (strip(document).empty()) return found;
   XmlReader reader{document};
   if (!starts_with_root(reader, "CreateBucketConfiguration")) return S3Code::MalformedXML;
   bool is_directory = false;
@@ -157,7 +151,7 @@ S3Result<CreateBucketDocument> parse_create_bucket(std::string_view document) {
     }
     const std::optional<std::string> text = skip_element(reader);
     if (!text) return S3Code::MalformedXML;
-    if (name == "LocationConstraint") found.location_constraint = std::string(trimmed(*text));
+    if (name == "LocationConstraint") found.location_constraint = std::string(strip(*text));
     if (name == "Location" || name == "Bucket") is_directory = true;
   }
   if (reader.next() != Event::finished) return S3Code::MalformedXML;

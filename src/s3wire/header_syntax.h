@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string_view>
 
+#include "base/parse.h"
+
 // The syntax of HTTP headers (RFC 9110, section 5), for headers that arrive in a query or a form
 // and therefore bypass the HTTP parser.
 namespace predastore::s3 {
@@ -22,17 +24,11 @@ inline bool is_header_value(std::string_view value) {
   });
 }
 
-inline std::string_view trim_header_value(std::string_view value) {
-  const auto first = value.find_first_not_of(" \t");
-  if (first == std::string_view::npos) return {};
-  return value.substr(first, value.find_last_not_of(" \t") - first + 1);
-}
+inline std::string_view trim_header_value(std::string_view value) { return strip(value, " \t"); }
 
 // Removes the first element of a comma-separated list, and returns it trimmed.
 inline std::string_view take_list_element(std::string_view& list) {
-  const std::string_view element = list.substr(0, list.find(','));
-  list.remove_prefix(std::min(element.size() + 1, list.size()));
-  return trim_header_value(element);
+  return trim_header_value(take_until(list, ','));
 }
 
 }  // namespace predastore::s3

@@ -3,15 +3,10 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "base/parse.h"
+
 namespace predastore::s3 {
 namespace {
-
-int hex_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
 
 std::optional<std::string> decode(std::string_view raw, bool plus_is_space) {
   std::string out;
@@ -21,10 +16,9 @@ std::optional<std::string> decode(std::string_view raw, bool plus_is_space) {
       out.push_back(' ');
     } else if (raw[i] == '%') {
       if (raw.size() - i < 3) return std::nullopt;
-      const int high = hex_digit(raw[i + 1]);
-      const int low = hex_digit(raw[i + 2]);
-      if (high < 0 || low < 0) return std::nullopt;
-      out.push_back(static_cast<char>(high << 4 | low));
+      const auto byte = parse_integer<unsigned char>(raw.substr(i + 1, 2), 16);
+      if (!byte) return std::nullopt;
+      out.push_back(static_cast<char>(*byte));
       i += 2;
     } else {
       out.push_back(raw[i]);
@@ -36,15 +30,6 @@ std::optional<std::string> decode(std::string_view raw, bool plus_is_space) {
 bool is_unreserved(char c) {
   return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-' ||
          c == '_' || c == '.' || c == '~';
-}
-
-bool is_among_words(std::string_view words, std::string_view word) {
-  while (!words.empty()) {
-    const std::size_t end = std::min(words.find(' '), words.size());
-    if (words.substr(0, end) == word) return true;
-    words.remove_prefix(std::min(end + 1, words.size()));
-  }
-  return false;
 }
 
 }  // namespace
@@ -72,9 +57,7 @@ std::string encode_uri(std::string_view bytes, bool keep_slash) {
 S3Result<Query> Query::parse(std::string_view raw, std::string_view repeatable) {
   Query query;
   while (!raw.empty()) {
-    const std::size_t end = std::min(raw.find('&'), raw.size());
-    const std::string_view pair = raw.substr(0, end);
-    raw.remove_prefix(std::min(end + 1, raw.size()));
+    const std::string_view pair = take_until(raw, '&');
     if (pair.empty()) continue;
     const std::size_t equals = std::min(pair.find('='), pair.size());
     std::optional<std::string> name = decode_query(pair.substr(0, equals));
@@ -85,7 +68,7 @@ S3Result<Query> Query::parse(std::string_view raw, std::string_view repeatable) 
   if (query.parameters_.size() < 2) return query;
   std::vector<std::string_view> names;
   for (const Parameter& parameter : query.parameters_) {
-    if (!is_among_words(repeatable, parameter.name)) names.push_back(parameter.name);
+    if (!list_contains(repeatable, ' ', parameter.name)) names.push_back(parameter.name);
   }
   std::ranges::sort(names);
   const auto twice = std::ranges::adjacent_find(names);

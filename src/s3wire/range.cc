@@ -4,15 +4,12 @@
 #include <limits>
 #include <string>
 
+#include "base/parse.h"
 #include "base/text.h"
 #include "http/message.h"
 
 namespace predastore::s3 {
 namespace {
-
-bool is_all_digits(std::string_view text) {
-  return !text.empty() && std::ranges::all_of(text, [](char c) { return c >= '0' && c <= '9'; });
-}
 
 // A position in a range: more than 64 bits is as good as the largest of them.
 std::uint64_t saturated(std::string_view digits) {
@@ -28,15 +25,7 @@ S3Error unsatisfiable(std::string_view header, std::uint64_t size_bytes) {
 }  // namespace
 
 std::optional<std::uint64_t> parse_decimal(std::string_view text) {
-  if (!is_all_digits(text)) return std::nullopt;
-  constexpr std::uint64_t kMax = std::numeric_limits<std::uint64_t>::max();
-  std::uint64_t value = 0;
-  for (const char c : text) {
-    const auto digit = static_cast<std::uint64_t>(c - '0');
-    if (value > (kMax - digit) / 10) return std::nullopt;
-    value = value * 10 + digit;
-  }
-  return value;
+  return parse_integer<std::uint64_t>(text);
 }
 
 S3Result<std::optional<ByteRange>> parse_range(std::string_view header, std::uint64_t size_bytes) {
@@ -50,8 +39,7 @@ S3Result<std::optional<ByteRange>> parse_range(std::string_view header, std::uin
   if (dash == std::string_view::npos) return whole;
   const std::string_view first = trim_blanks(spec.substr(0, dash));
   const std::string_view last = trim_blanks(spec.substr(dash + 1));
-  if ((!first.empty() && !is_all_digits(first)) || (!last.empty() && !is_all_digits(last)))
-    return whole;
+  if ((!first.empty() && !is_digits(first)) || (!last.empty() && !is_digits(last))) return whole;
   if (first.empty() && last.empty()) return whole;
 
   if (first.empty()) {

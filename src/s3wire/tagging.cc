@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/parse.h"
 #include "base/utf8.h"
 #include "s3wire/query.h"
 #include "s3wire/xml_reader.h"
@@ -91,9 +92,7 @@ S3Result<Tags> parse_tagging_header(std::string_view header) {
   const std::string_view whole = header;
   Tags tags;
   while (!header.empty()) {
-    const std::size_t end = std::min(header.find('&'), header.size());
-    const std::string_view pair = header.substr(0, end);
-    header.remove_prefix(std::min(end + 1, header.size()));
+    const std::string_view pair = take_until(header, '&');
     if (pair.empty()) continue;
     const std::size_t equals = std::min(pair.find('='), pair.size());
     std::optional<std::string> key = decode_query(pair.substr(0, equals));

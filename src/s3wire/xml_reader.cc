@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/parse.h"
 #include "base/utf8.h"
 #include "s3wire/xml_writer.h"
 
@@ -31,18 +32,7 @@ std::uint32_t character_of(std::string_view reference) {
   reference.remove_prefix(1);
   const bool is_hex = reference.starts_with('x');
   if (is_hex) reference.remove_prefix(1);
-  if (reference.empty()) return kNone;
-  std::uint32_t code = 0;
-  for (const char c : reference) {
-    std::uint32_t digit = 16;
-    if (c >= '0' && c <= '9') digit = static_cast<std::uint32_t>(c - '0');
-    if (is_hex && c >= 'a' && c <= 'f') digit = static_cast<std::uint32_t>(c - 'a' + 10);
-    if (is_hex && c >= 'A' && c <= 'F') digit = static_cast<std::uint32_t>(c - 'A' + 10);
-    if (digit == 16) return kNone;
-    code = code * (is_hex ? 16 : 10) + digit;
-    if (code > 0x10ffff) return kNone;
-  }
-  return code;
+  return std::min(parse_integer<std::uint32_t>(reference, is_hex ? 16 : 10).value_or(kNone), kNone);
 }
 
 }  // namespace

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "base/parse.h"
+
 namespace predastore::access {
 namespace {
 
@@ -26,8 +28,7 @@ Acl Acl::private_to(const std::string& account) { return {{{account, Permission:
 Acl Acl::decode(std::string_view stored) {
   Acl acl;
   while (!stored.empty()) {
-    const std::string_view entry = stored.substr(0, stored.find(','));
-    stored.remove_prefix(std::min(entry.size() + 1, stored.size()));
+    const std::string_view entry = take_until(stored, ',');
     const std::size_t equals = entry.find('=');
     const auto permission = permission_named(entry.substr(0, equals));
     if (permission && equals != std::string_view::npos)

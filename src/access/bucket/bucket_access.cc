@@ -1,12 +1,12 @@
 #include "access/bucket/bucket_access.h"
 
-#include <algorithm>
 #include <map>
 #include <utility>
 #include <vector>
 
 #include "access/identity/principals.h"
 #include "access/policy/parse.h"
+#include "base/parse.h"
 
 namespace predastore::access {
 namespace {
@@ -27,8 +27,7 @@ void compile_bucket_policy(std::string_view stored, BucketAccess& bucket) {
   BoundPrincipals& ids = bucket.principal_ids;
   ids.clear();
   while (!stored.empty()) {
-    const std::string_view line = stored.substr(0, stored.find('\n'));
-    stored.remove_prefix(std::min(line.size() + 1, stored.size()));
+    const std::string_view line = take_until(stored, '\n');
     const std::size_t space = line.find(' ');
     if (space == std::string_view::npos) break;
     ids.emplace(line.substr(space + 1), line.substr(0, space));

@@ -9,6 +9,7 @@
 
 #include "access/policy/admin_actions.h"
 #include "access/policy/s3_actions.h"
+#include "base/parse.h"
 
 namespace predastore::access::policy {
 namespace {
@@ -168,8 +169,7 @@ Requests requests_with_key(std::string_view key) {
   if (is_claim_key(key)) return kAllRequests;
   for (const KnownKeys& row : kKnownKeys) {
     for (std::string_view names = row.names; !names.empty();) {
-      const std::string_view name = names.substr(0, names.find(' '));
-      names.remove_prefix(std::min(name.size() + 1, names.size()));
+      const std::string_view name = take_until(names, ' ');
       if (name.ends_with('*') ? key.starts_with(name.substr(0, name.size() - 1)) : key == name)
         return row.requests;
     }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/parse.h"
+
 namespace predastore::access::policy {
 namespace {
 
@@ -49,12 +51,6 @@ bool match_wildcards(std::string_view pattern, std::string_view text, MatchState
   return pattern.find_first_not_of(kAnyString, in_pattern) == kNone;
 }
 
-std::string_view without_spaces(std::string_view text) {
-  while (text.starts_with(' ')) text.remove_prefix(1);
-  while (text.ends_with(' ')) text.remove_suffix(1);
-  return text;
-}
-
 Error malformed_variable() {
   return make_error(ErrorCode::InvalidArgument,
                     "malformed policy variable; expected ${key} or ${key, 'default'}");
@@ -88,10 +84,10 @@ Result<void> Pattern::add_variable(std::string_view body) {
     return {};
   }
   const std::size_t comma = body.find(',');
-  Variable variable{text_.size(), fold_case(without_spaces(body.substr(0, comma)))};
+  Variable variable{text_.size(), fold_case(strip(body.substr(0, comma), " "))};
   if (variable.key.empty()) return malformed_variable();
   if (comma != kNone) {
-    const std::string_view quoted = without_spaces(body.substr(comma + 1));
+    const std::string_view quoted = strip(body.substr(comma + 1), " ");
     if (quoted.size() < 2 || quoted.front() != '\'' || quoted.back() != '\'')
       return malformed_variable();
     variable.fallback = quoted.substr(1, quoted.size() - 2);

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <charconv>
 #include <initializer_list>
-#include <numeric>
 #include <tuple>
 
 #include "access/policy/denials.h"
@@ -13,6 +12,7 @@
 #include "access/policy/parse.h"
 #include "access/policy/s3_actions.h"
 #include "base/reason.h"
+#include "base/text.h"
 
 namespace predastore::admin {
 namespace {
@@ -41,20 +41,6 @@ bool matches_only_objects(const Pattern& resource) {
 
 bool matches_no_object(const Pattern& resource) {
   return resource.is_literal() && !matches_only_objects(resource);
-}
-
-std::size_t edit_distance(std::string_view a, std::string_view b) {
-  std::vector<std::size_t> row(b.size() + 1);
-  std::iota(row.begin(), row.end(), std::size_t{0});
-  for (const char letter : a) {
-    std::size_t diagonal = row[0]++;
-    for (std::size_t i = 1; i < row.size(); ++i) {
-      const std::size_t replaced = diagonal + (letter == b[i - 1] ? 0 : 1);
-      diagonal = row[i];
-      row[i] = std::min({replaced, row[i] + 1, row[i - 1] + 1});
-    }
-  }
-  return row.back();
 }
 
 // The closest word, if it is close enough to be what the author meant.

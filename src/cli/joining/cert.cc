@@ -1,8 +1,8 @@
 #include <fmt/format.h>
 
-#include <charconv>
 #include <filesystem>
 
+#include "base/parse.h"
 #include "base/text.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/commands.h"
@@ -37,9 +37,8 @@ Result<NodeId> node_id_of(const std::string& text) {
     while (id == NodeId{}) id = NodeId{random.next_u64()};
     return id;
   }
-  std::uint64_t value = 0;
-  const auto parsed = std::from_chars(text.data(), text.data() + text.size(), value, 16);
-  if (text.size() != 16 || parsed.ec != std::errc{} || parsed.ptr != text.data() + 16 || value == 0)
+  const std::uint64_t value = parse_integer<std::uint64_t>(text, 16).value_or(0);
+  if (text.size() != 16 || value == 0)
     return make_error(ErrorCode::InvalidArgument,
                       "--node-id must be 16 hexadecimal digits, not all zero");
   return NodeId{value};

@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <thread>
 
+#include "base/parse.h"
 #include "cli/commands.h"
 #include "cli/demo/demo_layout.h"
 #include "cli/demo/demo_process.h"
@@ -91,10 +91,7 @@ Result<std::vector<node::NodeEntry>> current_nodes(const api::NodeList& answer) 
   for (const api::RegisteredNode& listed : answer.nodes) {
     if (listed.state == "departed") continue;
     node::NodeEntry entry;
-    std::uint64_t id = 0;
-    const std::string& hex = listed.id;
-    (void)std::from_chars(hex.data(), hex.data() + hex.size(), id, 16);
-    entry.id = NodeId{id};
+    entry.id = NodeId{parse_integer<std::uint64_t>(listed.id, 16).value_or(0)};
     entry.name = listed.name;
     entry.cluster_address = listed.cluster_address;
     entry.s3_address = listed.s3_address;

@@ -2,10 +2,11 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
 #include <cstdint>
 #include <optional>
 #include <utility>
+
+#include "base/parse.h"
 
 namespace predastore::cli {
 namespace {
@@ -13,11 +14,7 @@ namespace {
 constexpr std::string_view kEllipsis = "...";
 
 std::optional<std::uint64_t> parse_bound(std::string_view text) {
-  std::uint32_t value = 0;
-  const char* const end = text.data() + text.size();
-  const auto parsed = std::from_chars(text.data(), end, value);
-  if (parsed.ec != std::errc{} || parsed.ptr != end) return std::nullopt;
-  return value;
+  return parse_integer<std::uint32_t>(text);
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include <fstream>
 #include <system_error>
 
+#include "base/parse.h"
 #include "config/config.h"
 
 namespace predastore::cli {
@@ -17,11 +18,8 @@ constexpr std::size_t kValueFileMaxBytes = 65'536;
 
 std::string without_padding(std::string_view text) {
   constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
-  constexpr std::string_view kSpace = " \t\r\n";
   if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
-  const std::size_t first = text.find_first_not_of(kSpace);
-  if (first == std::string_view::npos) return {};
-  return std::string{text.substr(first, text.find_last_not_of(kSpace) - first + 1)};
+  return std::string{strip(text)};
 }
 
 Result<NamedValue> load_value_file(const NamedValue& file) {

@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <charconv>
 #include <vector>
+
+#include "base/parse.h"
 
 namespace predastore::cluster {
 namespace {
@@ -12,12 +12,6 @@ namespace {
 constexpr std::size_t kTokenDigits = 16;
 constexpr std::size_t kMachineDigits = 32;
 constexpr std::string_view kNobody = "-";
-
-bool is_hex(std::string_view text, std::size_t digits) {
-  return text.size() == digits && std::ranges::all_of(text, [](char c) {
-           return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');
-         });
-}
 
 std::vector<std::string_view> words_of(std::string_view text) {
   std::vector<std::string_view> words;
@@ -39,14 +33,12 @@ std::string JoinRecord::encode() const {
 std::optional<JoinRecord> JoinRecord::decode(std::string_view text) {
   const auto words = words_of(text);
   JoinRecord record;
-  bool is_good = words.size() == 3 && is_hex(words[0], kTokenDigits) &&
-                 (words[2] == kNobody || is_hex(words[2], kMachineDigits));
-  if (is_good) {
-    const char* end = words[1].data() + words[1].size();
-    const auto parsed = std::from_chars(words[1].data(), end, record.expires_ms);
-    is_good = parsed.ec == std::errc{} && parsed.ptr == end;
-  }
-  if (!is_good) return std::nullopt;
+  const bool is_good = words.size() == 3 && is_lower_hex(words[0], kTokenDigits) &&
+                       (words[2] == kNobody || is_lower_hex(words[2], kMachineDigits));
+  const auto expires_ms =
+      is_good ? parse_integer<decltype(record.expires_ms)>(words[1]) : std::nullopt;
+  if (!expires_ms) return std::nullopt;
+  record.expires_ms = *expires_ms;
   record.token = words[0];
   if (words[2] != kNobody) record.machine = words[2];
   return record;
@@ -54,7 +46,7 @@ std::optional<JoinRecord> JoinRecord::decode(std::string_view text) {
 
 Result<JoinRecord> claim_join(const std::optional<JoinRecord>& stored, const JoinClaim& claim,
                               std::int64_t now_ms) {
-  if (!is_hex(claim.token, kTokenDigits) || !is_hex(claim.machine, kMachineDigits))
+  if (!is_lower_hex(claim.token, kTokenDigits) || !is_lower_hex(claim.machine, kMachineDigits))
     return make_error(ErrorCode::InvalidArgument,
                       "\"token\" and \"machine\" must be 16 and 32 hexadecimal digits");
   if (!stored) return make_error(ErrorCode::NotFound, "no join token was issued for this node");
@@ -71,7 +63,7 @@ Result<JoinRecord> claim_join(const std::optional<JoinRecord>& stored, const Joi
 }
 
 Result<JoinRecord> issued_token(std::string token, std::int64_t expires_ms, std::int64_t now_ms) {
-  if (!is_hex(token, kTokenDigits))
+  if (!is_lower_hex(token, kTokenDigits))
     return make_error(ErrorCode::InvalidArgument, "\"token\" must be 16 hexadecimal digits");
   if (expires_ms <= now_ms)
     return make_error(ErrorCode::InvalidArgument, "the token's expiry time must be in the future");

@@ -1,8 +1,8 @@
 #include "cluster/members/promotions.h"
 
-#include <charconv>
 #include <vector>
 
+#include "base/parse.h"
 #include "meta/settings.h"
 #include "telemetry/log.h"
 #include "telemetry/node_names.h"
@@ -14,9 +14,7 @@ constexpr Duration kInterval = 1s;
 constexpr Duration kTimeout = 10s;
 
 NodeId node_of(std::string_view setting) {
-  std::uint64_t id = 0;
-  (void)std::from_chars(setting.data(), setting.data() + setting.size(), id, 16);
-  return NodeId{id};
+  return NodeId{parse_integer<std::uint64_t>(setting, 16).value_or(0)};
 }
 
 }  // namespace

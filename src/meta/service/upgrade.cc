@@ -1,9 +1,9 @@
 #include "meta/service/upgrade.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
+#include "base/parse.h"
 #include "meta/settings.h"
 
 namespace predastore::meta {
@@ -21,17 +21,8 @@ std::string_view name_of(UpgradeWish wish) {
   return "auto";
 }
 
-template <class Number>
-std::optional<Number> number_from(std::string_view text, int base = 10) {
-  Number number = 0;
-  const char* end = text.data() + text.size();
-  const auto parsed = std::from_chars(text.data(), end, number, base);
-  if (parsed.ec != std::errc{} || parsed.ptr != end) return std::nullopt;
-  return number;
-}
-
 std::optional<FeatureLevel> level_from(std::string_view text) {
-  const auto number = number_from<std::uint32_t>(text);
+  const auto number = parse_integer<std::uint32_t>(text);
   if (!number || *number == 0) return std::nullopt;
   return static_cast<FeatureLevel>(*number);
 }
@@ -60,12 +51,12 @@ constexpr Setting<TwoFields> kWish{settings::kUpgradeRequestName};  // WISH LEVE
 void read_setting(std::string_view name, std::string_view value, UpgradeRecord& record) {
   const auto [first, rest] = *TwoFields::decode(value);
   if (name.starts_with(kNodes.name)) {
-    const auto node = number_from<std::uint64_t>(name.substr(kNodes.name.size()), 16);
+    const auto node = parse_integer<std::uint64_t>(name.substr(kNodes.name.size()), 16);
     const auto level = level_from(first);
     if (node && level) record.nodes[NodeId{*node}] = {rest, *level};
   } else if (name == kReady.name) {
     const auto level = level_from(first);
-    const auto since = number_from<std::uint64_t>(rest);
+    const auto since = parse_integer<std::uint64_t>(rest);
     if (level && since) record.ready = {*level, WriteEpoch{*since}};
   } else if (name == kWish.name) {
     const auto wish = parse_upgrade_wish(first);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/parse.h"
 #include "base/text.h"
 #include "http/message.h"
 
@@ -17,12 +18,6 @@ constexpr std::size_t kTrailersMax = 8;
 constexpr std::uint64_t kSignedChunkMinBytes = 8 * 1024;
 constexpr std::string_view kChunkSignature = ";chunk-signature=";
 constexpr std::string_view kTrailerSignature = "x-amz-trailer-signature";
-
-bool is_signature(std::string_view text) {
-  return text.size() == 64 && std::ranges::all_of(text, [](char c) {
-           return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');
-         });
-}
 
 // The hexadecimal digits at the front of `text`, which are taken away; at most 16 of them.
 std::optional<std::uint64_t> take_hex(std::string_view& text) {
@@ -89,7 +84,7 @@ std::optional<AwsChunkedEvent> AwsChunkedDecoder::begin_chunk() {
   if (options_.is_signed) {
     if (!line.starts_with(kChunkSignature)) return fail_body();
     line.remove_prefix(kChunkSignature.size());
-    if (!is_signature(line)) return fail_body();
+    if (!is_lower_hex(line, 64)) return fail_body();
     signature_ = line;
   } else if (!line.empty()) {
     return fail_body();
@@ -152,7 +147,7 @@ std::optional<AwsChunkedEvent> AwsChunkedDecoder::trailer_line() {
   std::string name = http::to_lower(line.substr(0, colon));
   const std::string_view value = trim_blanks(line.substr(colon + 1));
   if (name == kTrailerSignature) {
-    if (!is_signature(value)) return malformed();
+    if (!is_lower_hex(value, 64)) return malformed();
     trailer_signature_ = value;
   } else {
     trailers_.emplace_back(std::move(name), std::string(value));

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 
+#include "base/parse.h"
 #include "base/text.h"
 #include "s3/parsed_request.h"
 #include "s3wire/sigv4.h"
@@ -32,15 +32,7 @@ AuthError unsupported_mechanism() {
               "AWS4-HMAC-SHA256.");
 }
 
-bool is_digits(std::string_view text) {
-  return !text.empty() && std::ranges::all_of(text, [](char c) { return c >= '0' && c <= '9'; });
-}
-
-int number(std::string_view digits) {
-  int value = 0;
-  std::from_chars(digits.data(), digits.data() + digits.size(), value);
-  return value;
-}
+int number(std::string_view digits) { return parse_integer<int>(digits).value_or(0); }
 
 // 20130524T000000Z and nothing else.
 std::optional<WallTime> parse_timestamp(std::string_view text) {
@@ -95,12 +87,6 @@ bool parse_credential(std::string_view text, SigV4Claim& claim) {
   return claim.date.size() == 8 && is_digits(claim.date);
 }
 
-bool is_signature(std::string_view text) {
-  return text.size() == 64 && std::ranges::all_of(text, [](char c) {
-           return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');
-         });
-}
-
 using ClaimOutcome = std::variant<SigV4Claim, AuthError>;
 
 ClaimOutcome parse_header_claim(const http::RequestHead& head, std::string_view value) {
@@ -114,9 +100,7 @@ ClaimOutcome parse_header_claim(const http::RequestHead& head, std::string_view 
   value.remove_prefix(kAlgorithm.size() + 1);
   std::optional<std::string_view> credential, signed_headers, signature;
   while (!value.empty()) {
-    const auto comma = std::min(value.find(','), value.size());
-    const std::string_view part = trim_blanks(value.substr(0, comma));
-    value.remove_prefix(std::min(comma + 1, value.size()));
+    const std::string_view part = trim_blanks(take_until(value, ','));
     const auto equal = std::min(part.find('='), part.size());
     const std::string_view name = part.substr(0, equal);
     const std::string_view text = part.substr(std::min(equal + 1, part.size()));
@@ -138,7 +122,7 @@ ClaimOutcome parse_header_claim(const http::RequestHead& head, std::string_view 
   }
   if (!parse_signed_headers(*signed_headers, claim))
     return malformed_header("the SignedHeaders are not a list of lower-case names.");
-  if (!is_signature(*signature)) return malformed_header("the Signature is not 64 hex digits.");
+  if (!is_lower_hex(*signature, 64)) return malformed_header("the Signature is not 64 hex digits.");
   claim.signature = *signature;
   const char* date = head.headers.find("x-amz-date") != nullptr ? "x-amz-date" : "date";
   const std::string_view timestamp = head.headers.get(date);
@@ -212,7 +196,8 @@ ClaimOutcome parse_query_claim(const QueryAuth& query) {
       std::chrono::seconds(query.expires->size() > 9 ? 999'999'999 : number(*query.expires));
   if (!parse_signed_headers(*query.signed_headers, claim))
     return bad_query("X-Amz-SignedHeaders is not a list of lower-case names.");
-  if (!is_signature(*query.signature)) return bad_query("X-Amz-Signature is not 64 hex digits.");
+  if (!is_lower_hex(*query.signature, 64))
+    return bad_query("X-Amz-Signature is not 64 hex digits.");
   claim.timestamp = *query.date;
   claim.time = *time;
   claim.signature = *query.signature;
@@ -353,7 +338,7 @@ ClaimOutcome parse_form_claim(const http::Headers& fields, const ClaimRules& rul
   if (!parse_credential(fields.get("x-amz-credential"), claim)) return refuse("x-amz-credential");
   const auto time = parse_timestamp(fields.get("x-amz-date"));
   if (!time) return refuse("x-amz-date");
-  if (!is_signature(fields.get("x-amz-signature"))) return refuse("x-amz-signature");
+  if (!is_lower_hex(fields.get("x-amz-signature"), 64)) return refuse("x-amz-signature");
   claim.timestamp = fields.get("x-amz-date");
   claim.time = *time;
   claim.signature = fields.get("x-amz-signature");

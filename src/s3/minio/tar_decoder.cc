@@ -1,9 +1,9 @@
 #include "s3/minio/tar_decoder.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
+#include "base/parse.h"
 #include "model/limits.h"
 #include "s3wire/query.h"
 #include "s3wire/range.h"
@@ -40,13 +40,7 @@ std::uint64_t tar_padding(std::uint64_t size_bytes) {
 }
 
 std::optional<std::uint64_t> parse_tar_number(std::string_view field) {
-  while (field.starts_with(' ')) field.remove_prefix(1);
-  while (field.ends_with(' ')) field.remove_suffix(1);
-  std::uint64_t value = 0;
-  const char* end = field.data() + field.size();
-  const auto parsed = std::from_chars(field.data(), end, value, 8);
-  if (parsed.ec != std::errc{} || parsed.ptr != end) return std::nullopt;
-  return value;
+  return parse_integer<std::uint64_t>(strip(field, " "), 8);
 }
 
 bool has_valid_tar_checksum(std::string_view block) {
@@ -70,8 +64,7 @@ S3Error archive_too_large(const std::string& limit) {
 S3Result<std::string> clean_member_path(std::string_view path) {
   std::string clean;
   for (std::string_view rest = path; !rest.empty();) {
-    const std::string_view segment = rest.substr(0, rest.find('/'));
-    rest.remove_prefix(std::min(segment.size() + 1, rest.size()));
+    const std::string_view segment = take_until(rest, '/');
     if (segment == "..")
       return invalid_archive("the path " + printable_member(path) + " contains \"..\"");
     if (segment.empty() || segment == ".") continue;

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/parse.h"
 #include "base/text.h"
 #include "model/storage_class.h"
 #include "s3/encryption/data_keys.h"
@@ -57,10 +58,8 @@ S3Result<Asked> parse_asked(const http::Headers& headers) {
   bool has_any = false;
   for (std::string_view list : headers.all("x-amz-object-attributes")) {
     while (!list.empty()) {
-      const std::size_t end = std::min(list.find(','), list.size());
-      PREDA_CHECK(ask(trim_blanks(list.substr(0, end)), asked));
+      PREDA_CHECK(ask(trim_blanks(take_until(list, ',')), asked));
       has_any = true;
-      list.remove_prefix(std::min(end + 1, list.size()));
     }
   }
   if (!has_any) {

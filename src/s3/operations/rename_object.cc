@@ -2,6 +2,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/parse.h"
 #include "s3/conditions.h"
 #include "s3/operations/operations.h"
 #include "s3wire/dates.h"
@@ -14,10 +15,8 @@ constexpr std::size_t kClientTokenMaxBytes = 64;
 std::vector<std::string> etags_of(std::string_view list) {
   std::vector<std::string> etags;
   while (!list.empty()) {
-    const std::size_t end = std::min(list.find(','), list.size());
-    const std::string_view etag = unquoted_etag(list.substr(0, end));
+    const std::string_view etag = unquoted_etag(take_until(list, ','));
     if (!etag.empty()) etags.emplace_back(etag);
-    list.remove_prefix(std::min(end + 1, list.size()));
   }
   return etags;
 }

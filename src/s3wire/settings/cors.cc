@@ -4,6 +4,8 @@
 #include <array>
 #include <utility>
 
+#include "base/parse.h"
+#include "s3wire/header_syntax.h"
 #include "s3wire/range.h"
 #include "s3wire/settings/schema.h"
 
@@ -24,14 +26,6 @@ constexpr ElementRule kDocument{"CORSConfiguration", 1, 1, kRules};
 constexpr std::size_t kIdMaxBytes = 255;
 constexpr auto kMethods = std::to_array<std::string_view>({"GET", "PUT", "POST", "DELETE", "HEAD"});
 
-bool is_token(std::string_view text) {
-  const auto is_good = [](char c) {
-    return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') ||
-           std::string_view("!#$%&'*+-.^_`|~").find(c) != std::string_view::npos;
-  };
-  return !text.empty() && std::ranges::all_of(text, is_good);
-}
-
 S3Error invalid(std::string message) { return S3Error{S3Code::InvalidRequest, std::move(message)}; }
 
 S3Result<void> check_element(const Element& element) {
@@ -49,7 +43,7 @@ S3Result<void> check_element(const Element& element) {
                    "\" contains wildcard. We currently do not support wildcard for ExposeHeader.");
   }
   const bool is_header = element.name == "AllowedHeader" || element.name == "ExposeHeader";
-  if (is_header && !is_token(element.text))
+  if (is_header && !is_header_name(element.text))
     return invalid(element.name + " \"" + element.text + "\" is not a valid header name.");
   // It is sent back as it is.
   const bool is_number = element.name != "MaxAgeSeconds" || parse_decimal(element.text).has_value();
@@ -84,11 +78,9 @@ std::vector<std::string> requested_headers(const http::Headers& request) {
   std::vector<std::string> names;
   for (std::string_view list : request.all("access-control-request-headers")) {
     while (!list.empty()) {
-      const std::size_t end = std::min(list.find(','), list.size());
-      std::string name = http::to_lower(list.substr(0, end));
+      std::string name = http::to_lower(take_until(list, ','));
       std::erase_if(name, [](char c) { return c == ' ' || c == '\t'; });
       if (!name.empty()) names.push_back(std::move(name));
-      list.remove_prefix(std::min(end + 1, list.size()));
     }
   }
   return names;
