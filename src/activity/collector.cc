@@ -4,6 +4,7 @@
 #include <cstdlib>
 
 #include "base/codec.h"
+#include "rpc/respond.h"
 
 namespace predastore::activity {
 namespace {
@@ -147,12 +148,7 @@ Result<std::string> Collector::execute(rpc::MessageType type, ByteSpan request) 
 
 Task<void> Collector::answer(rpc::Call call) {
   Result<std::string> response = execute(call.type(), call.body().bytes());
-  if (!response) {
-    co_await call.answer(response.error());
-    co_return;
-  }
-  BufferChain body{Buffer::take(*std::move(response))};
-  co_await call.answer(std::move(body));
+  co_await rpc::respond(call, std::move(response));
 }
 
 }  // namespace predastore::activity

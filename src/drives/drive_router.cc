@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "drives/drive_manager.h"
+#include "rpc/respond.h"
 
 namespace predastore::drives {
 
@@ -62,12 +63,7 @@ Task<void> DriveRouter::answer(rpc::Call call) {
                                    message.capacity_bytes};
     drives = co_await parts_.local.execute(command);
   }
-  if (drives) {
-    BufferChain body{Buffer::take(encode_json(*drives))};
-    co_await call.answer(std::move(body));
-  } else {
-    co_await call.answer(drives.error());
-  }
+  co_await rpc::respond(call, drives, encode_json<admin::api::DriveList>);
 }
 
 }  // namespace predastore::drives

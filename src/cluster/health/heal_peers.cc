@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/codec.h"
+#include "rpc/respond.h"
 #include "shard/drives/move_room.h"
 
 namespace predastore::cluster {
@@ -124,12 +125,7 @@ Task<Result<std::string>> HealPeers::execute(rpc::MessageType type, Buffer reque
 
 Task<void> HealPeers::answer(rpc::Call call) {
   auto response = co_await execute(call.type(), call.body());
-  if (!response) {
-    co_await call.answer(response.error());
-    co_return;
-  }
-  BufferChain body{Buffer::take(*std::move(response))};
-  co_await call.answer(std::move(body));
+  co_await rpc::respond(call, std::move(response));
 }
 
 }  // namespace predastore::cluster

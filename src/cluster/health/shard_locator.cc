@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/codec.h"
+#include "rpc/respond.h"
 #include "shard/drives/drive_set.h"
 
 namespace predastore::cluster {
@@ -41,12 +42,7 @@ Task<void> ShardLocator::answer(rpc::Call call) {
   auto shards = decode_locate_request(call.body().bytes());
   Result<ShardDrives> drives = make_error(ErrorCode::Corruption, "malformed locate request");
   if (shards) drives = co_await locate_here(*std::move(shards), call.deadline());
-  if (!drives) {
-    co_await call.answer(drives.error());
-    co_return;
-  }
-  BufferChain body{Buffer::take(encode_locate_response(*drives))};
-  co_await call.answer(std::move(body));
+  co_await rpc::respond(call, drives, encode_locate_response);
 }
 
 std::string encode_locate_request(const std::vector<WrittenShard>& shards) {

@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "cluster/members/member_replica.h"
+#include "rpc/respond.h"
 #include "telemetry/log.h"
 #include "telemetry/node_names.h"
 
@@ -30,12 +31,7 @@ Task<void> MemberReplica::serve(rpc::Call call) {
   Result<std::string> answered =
       request ? Result<std::string>{std::string{}} : Result<std::string>{request.error()};
   if (request) answered = co_await answer(*request, call.peer(), deadline);
-  if (answered) {
-    BufferChain body{Buffer::take(*std::move(answered))};
-    co_await call.answer(std::move(body));
-  } else {
-    co_await call.answer(std::move(answered).error());
-  }
+  co_await rpc::respond(call, std::move(answered));
 }
 
 Task<Result<std::string>> MemberReplica::answer(MemberRequest request, NodeId peer,

@@ -6,6 +6,7 @@
 #include "env/call_on.h"
 #include "importer/copy/loop_worker.h"
 #include "importer/import_store.h"
+#include "rpc/respond.h"
 
 namespace predastore::importer {
 namespace {
@@ -88,12 +89,7 @@ Task<void> Worker::answer(rpc::Call call) {
   OrderRequest request;
   Result<OrderStatus> status = make_error(ErrorCode::InvalidArgument, "malformed import order");
   if (decode_json(call.body().text(), request)) status = co_await serve(std::move(request));
-  if (!status) {
-    co_await call.answer(status.error());
-    co_return;
-  }
-  BufferChain body{Buffer::take(encode_json(*status))};
-  co_await call.answer(std::move(body));
+  co_await rpc::respond(call, status, encode_json<OrderStatus>);
 }
 
 Task<Result<void>> Worker::run_once() {

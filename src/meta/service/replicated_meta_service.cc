@@ -5,6 +5,7 @@
 #include "meta/service/duties.h"
 #include "meta/service/query_client.h"
 #include "meta/state/applier.h"
+#include "rpc/respond.h"
 
 namespace predastore::meta {
 namespace {
@@ -151,12 +152,7 @@ Task<void> Service::serve_query(rpc::Call call) {
     co_return;
   }
   auto result = co_await queries_.query_here(std::move(request), deadline);
-  if (!result) {
-    co_await call.answer(std::move(result).error());
-    co_return;
-  }
-  BufferChain bytes{Buffer::take(*std::move(result))};
-  co_await call.answer(std::move(bytes));
+  co_await rpc::respond(call, std::move(result));
 }
 
 }  // namespace
