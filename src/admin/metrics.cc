@@ -213,14 +213,14 @@ void add_heal(Page& page, const repair::HealStatus& heal) {
 
 void add_process(Page& page, const LocalNumbers& local) {
   page.gauge("predastore_build_info", "Always 1; the version is in the label.", 1,
-             {{"version", local.version}});
-  page.gauge("predastore_raft_term", "Raft term of this replica.", local.raft_term);
+             {{"version", local.node.version}});
+  page.gauge("predastore_raft_term", "Raft term of this replica.", local.node.replica.term);
   page.gauge("predastore_raft_commit_index", "Raft commit index of this replica.",
-             local.raft_commit_index);
+             local.node.replica.commit_index);
   page.gauge("predastore_raft_applied_index", "Last Raft log index applied by this replica.",
-             local.raft_applied_index);
+             local.node.replica.applied_index);
   page.gauge("predastore_raft_is_leader", "1 if this node is the Raft leader.",
-             local.is_raft_leader ? 1 : 0);
+             local.node.replica.role == raft::ReplicaRole::leader ? 1 : 0);
   page.gauge("predastore_s3_connections", "Open connections of S3 clients.", local.s3.connections);
   page.counter("predastore_s3_connections_total", "S3 connections accepted.", local.s3.accepted);
   page.counter("predastore_s3_connections_refused_total",
@@ -260,10 +260,10 @@ std::string metrics_text(const cluster::ClusterReport& report, const cluster::Ve
   add_cluster(page, report, verdict);
   if (report.lifecycle) add_lifecycle(page, *report.lifecycle);
   add_buckets(page, report.largest_buckets);
-  add_drives(page, local.drives);
-  add_drive(page, local.drive);
-  add_upkeep(page, local.upkeep);
-  add_heal(page, local.heal);
+  add_drives(page, local.node.drives);
+  add_drive(page, local.node.drive);
+  add_upkeep(page, local.node.upkeep);
+  add_heal(page, local.node.heal);
   add_process(page, local);
   page.add(local.more);
   return prometheus::TextSerializer{}.Serialize(page.families());

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
+#include "cluster/health/node_status.h"
 #include "cluster/health/verdict.h"
 #include "http/server.h"
-#include "shard/store/shard_store.h"
 
 namespace predastore::admin {
 
@@ -48,14 +48,8 @@ class MetricsPage {
 
 // What only this process knows of itself.
 struct LocalNumbers {
-  std::string version;
-  shard::DriveStatus drive;  // of all drives together
-  std::vector<shard::DriveInfo> drives;
+  cluster::NodeStatus node;
   http::ServerStats s3;
-  std::uint64_t raft_term = 0;
-  std::uint64_t raft_commit_index = 0;
-  std::uint64_t raft_applied_index = 0;
-  bool is_raft_leader = false;
   std::uint64_t resident_memory_bytes = 0;
   double cpu_seconds = 0;
   std::uint64_t open_files = 0;
@@ -66,8 +60,6 @@ struct LocalNumbers {
   std::int64_t certificate_ends_ms = 0;
   std::int64_t s3_certificate_ends_ms = 0;  // 0 without HTTPS
   std::string certificate_renewal_problem;
-  repair::UpkeepStatus upkeep;
-  repair::HealStatus heal;
   std::vector<prometheus::MetricFamily> more;  // of the S3 face and the features, as they are
 };
 

@@ -27,8 +27,8 @@ cluster::ClusterReport two_of_three() {
 TEST(Metrics, are_prometheus_text_with_one_help_and_type_a_family) {
   const cluster::ClusterReport report = two_of_three();
   LocalNumbers local;
-  local.drive.written_bytes = 12;
-  local.version = "0.1.0";
+  local.node.drive.written_bytes = 12;
+  local.node.version = "0.1.0";
   const std::string text = metrics_text(report, cluster::judge(report), local);
   EXPECT_THAT(text, HasSubstr("predastore_cluster_nodes{state=\"up\"} 2\n"));
   EXPECT_THAT(text, HasSubstr("predastore_cluster_nodes{state=\"down\"} 1\n"));
@@ -55,16 +55,16 @@ TEST(Metrics, buckets_are_shown_when_they_are_counted) {
 TEST(Metrics, drives_are_counted_by_state_and_shown_by_place) {
   cluster::ClusterReport report = two_of_three();
   LocalNumbers local;
-  local.drive.read_error_count = 4;
+  local.node.drive.read_error_count = 4;
   for (const auto state : {shard::DriveState::ok, shard::DriveState::failed}) {
     shard::DriveInfo drive;
     drive.place = state == shard::DriveState::ok ? "/mnt/a" : "/mnt/b";
     drive.state = state;
     drive.status.is_available = state == shard::DriveState::ok;
     drive.status.used_bytes = 5;
-    local.drives.push_back(drive);
+    local.node.drives.push_back(drive);
   }
-  report.nodes[0].drives = local.drives;
+  report.nodes[0].drives = local.node.drives;
   const std::string text = metrics_text(report, cluster::judge(report), local);
   EXPECT_THAT(text, HasSubstr("predastore_cluster_drives{state=\"ok\"} 2\n"));  // and one of node 3
   EXPECT_THAT(text, HasSubstr("predastore_cluster_drives{state=\"failed\"} 1\n"));

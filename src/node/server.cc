@@ -431,16 +431,7 @@ class Process {
 
   admin::LocalNumbers local_numbers() const {
     admin::LocalNumbers numbers;
-    const cluster::NodeStatus status = node_->status();
-    numbers.version = status.version;
-    numbers.drive = status.drive;
-    numbers.drives = status.drives;
-    numbers.upkeep = status.upkeep;
-    numbers.heal = status.heal;
-    numbers.raft_term = status.replica.term;
-    numbers.raft_commit_index = status.replica.commit_index;
-    numbers.raft_applied_index = status.replica.applied_index;
-    numbers.is_raft_leader = status.replica.role == raft::ReplicaRole::leader;
+    numbers.node = node_->status();
     const ProcessNumbers process = process_numbers();
     numbers.resident_memory_bytes = process.resident_memory_bytes;
     numbers.cpu_seconds = process.cpu_seconds;
