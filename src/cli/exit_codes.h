@@ -11,6 +11,5 @@ inline constexpr int kExitNotFound = 4;
 inline constexpr int kExitUnreachable = 6;
 inline constexpr int kExitDegraded = 10;
 inline constexpr int kExitUnavailable = 11;
-inline constexpr int kExitInterrupted = 130;
 
 }  // namespace predastore::cli

@@ -187,14 +187,12 @@ Repairer::GarbageRound Repairer::share_out(const std::vector<meta::GarbageItem>&
 Task<void> Repairer::remove_share(NodeId node, NodeShare* share) {
   garbage_stuck_since_.emplace(node, env_.clock.now());  // until it is done
   if (!chunks_.health().may_try(node, chunk::NodeUse::write)) co_return;
-  const std::size_t count = share->removals.size();
   const auto removed = co_await shards_.remove(node, std::move(share->removals),
                                                env_.clock.now() + options_.call_timeout);
   if (removed) {
     chunks_.health().succeeded(node, chunk::NodeUse::write);
     share->is_removed = true;
     garbage_stuck_since_.erase(node);
-    garbage_removed_ += count;
   } else if (is_away(removed.error())) {
     chunks_.health().failed(node, chunk::NodeUse::write);
   }

@@ -71,7 +71,6 @@ class Repairer {
   Task<Result<CopiedChunk>> copy_chunk(CopyOrder order);
 
   HealStatus status() const;
-  std::uint64_t garbage_removed() const { return garbage_removed_; }  // shards
 
   const Healer& healer() const { return healer_; }
 
@@ -116,7 +115,6 @@ class Repairer {
   // Since when garbage cannot be removed from a node, for want of an answer.
   std::map<NodeId, Instant> garbage_stuck_since_;
   std::uint64_t garbage_pending_ = 0;  // items, at the last round
-  std::uint64_t garbage_removed_ = 0;
 };
 
 }  // namespace predastore::repair
