@@ -2,12 +2,14 @@
 #include "net/dual_transport.h"
 
 #include <gtest/gtest.h>
+#include <openssl/ssl.h>
 
 #include <functional>
 #include <set>
 #include <vector>
 
 #include "crypto/self_renewal.h"
+#include "net/plain_channel.h"
 #include "net/tcp_failure.h"
 #include "net/tcp_frames.h"
 #include "net/testing/tcp_cluster.h"
@@ -18,7 +20,8 @@ namespace {
 
 class TcpLaneTest : public ::testing::Test {
  protected:
-  TcpLaneTest() : case_(std::make_unique<TcpCluster>()) {}
+  explicit TcpLaneTest(LaneSettings settings = kTlsBulk)
+      : case_(std::make_unique<TcpCluster>(settings)) {}
   void TearDown() override { cluster().run(ContractCase::stop_all(case_)); }
   TcpCluster& cluster() { return static_cast<TcpCluster&>(*case_.world); }
   TcpStatus status(NodeId node) { return cluster().dual(node).tcp_status(); }
@@ -326,6 +329,105 @@ TEST_F(TcpLaneTest, a_node_at_every_ipv6_address_exchanges_streams_with_ipv4_pee
   case_.serve_echo(kBert);
   EXPECT_TRUE(reaches_tcp(kCleo));
   EXPECT_TRUE(reaches_tcp(kAnna));
+}
+
+class UnencryptedLaneTest : public TcpLaneTest {
+ protected:
+  UnencryptedLaneTest() : TcpLaneTest(kUnencryptedShards) {}
+
+  SslContext context_of(const crypto::CertificatePair& identity) {
+    return make_lane_context(cluster().authority().cert_pem(), identity).value();
+  }
+  std::shared_ptr<TlsChannel> channel_on(TcpSocket socket, SslSession session) {
+    return std::make_shared<TlsChannel>(case_.clock(), std::move(socket), std::move(session),
+                                        make_quic_memory(), 1U << 30U);
+  }
+  // A client that ignores the cluster's setting. Null if Bert does not send READY.
+  std::shared_ptr<PlainChannel> plain_client(const crypto::CertificatePair& identity) {
+    const auto tls = channel_on(
+        connect_to_bert(),
+        make_lane_session(context_of(identity).get(), TcpSide::client, TcpProtocol::unencrypted));
+    if (!run(tls->handshake(case_.soon()))) return nullptr;
+    auto plain =
+        std::make_shared<PlainChannel>(case_.clock(), std::move(tls->detach().value().socket));
+    FrameHeader header{};
+    EXPECT_TRUE(eventually([&] {
+      (void)plain->read_some(header);
+      return !plain->is_open() || header != FrameHeader{};
+    }));
+    return header == encode_frame_header(FrameType::ready) ? plain : nullptr;
+  }
+};
+
+TEST_F(UnencryptedLaneTest, connections_are_authenticated) {
+  EXPECT_FALSE(plain_client({}));
+  EXPECT_FALSE(plain_client(make_authority().issue(kCleo, {}).value()));
+  EXPECT_FALSE(plain_client(cluster().authority().issue(crypto::Role::operating, "admin").value()));
+  EXPECT_TRUE(plain_client(cluster().identity_of(kCleo)));
+}
+
+TEST_F(UnencryptedLaneTest, a_client_cannot_downgrade_a_server) {
+  cluster().dual(kBert).configure(kTlsShards);
+  EXPECT_FALSE(plain_client(cluster().identity_of(kCleo)));
+  case_.serve_echo(kBert);
+  for (int i = 0; i < 3; ++i) EXPECT_FALSE(echo(kCleo));
+  EXPECT_TRUE(eventually([&] { return status(kCleo).fallbacks.contains(kBert); }));
+  cluster().dual(kBert).configure(kUnencryptedShards);
+  EXPECT_TRUE(reaches_tcp(kCleo));
+}
+
+TEST_F(UnencryptedLaneTest, a_server_cannot_downgrade_a_client) {
+  const SslContext insisting = context_of(cluster().identity_of(kBert));
+  const auto select = [](SSL*, const unsigned char** name, unsigned char* size,
+                         const unsigned char*, unsigned, void*) {
+    constexpr std::string_view kName = "predastore/1-shard-unencrypted";
+    *name = reinterpret_cast<const unsigned char*>(kName.data());
+    *size = kName.size();
+    return SSL_TLSEXT_ERR_OK;
+  };
+  SSL_CTX_set_alpn_select_cb(insisting.get(), select, nullptr);
+  const auto serve = [](std::shared_ptr<TlsChannel> server, Instant deadline) -> Task<void> {
+    (void)co_await server->handshake(deadline);
+  };
+  TcpAcceptor acceptor{cluster().loop().io(), {boost::asio::ip::address_v4::loopback(), 0}};
+  for (const TcpProtocol offered :
+       {TcpProtocol::bulk, TcpProtocol::shard, TcpProtocol::unencrypted}) {
+    TcpSocket socket{cluster().loop().io()};
+    socket.connect(acceptor.local_endpoint());
+    auto session = make_lane_session(insisting.get(), TcpSide::server, TcpProtocol::unencrypted);
+    case_.tasks.spawn(serve(channel_on(acceptor.accept(), std::move(session)), case_.soon()));
+    const SslContext own = context_of(cluster().identity_of(kAnna));
+    const auto client =
+        channel_on(std::move(socket), make_lane_session(own.get(), TcpSide::client, offered));
+    EXPECT_EQ(run(client->handshake(case_.soon())).has_value(),
+              offered == TcpProtocol::unencrypted);
+  }
+}
+
+TEST_F(UnencryptedLaneTest, disabling_closes_connections_that_the_peer_keeps_open) {
+  replace(kBert, [](QuicOptions&, TcpOptions& tcp) { tcp.unencrypted_grace = 20ms; });
+  const auto idle = plain_client(cluster().identity_of(kCleo));
+  const auto busy = plain_client(cluster().identity_of(kCleo));
+  ASSERT_TRUE(idle && busy);
+  busy->write(encode_frame_header(FrameType::data, 1));
+  const auto stream = run(case_.bert().accept()).value();
+  cluster().dual(kBert).configure(kTlsShards);
+  const auto read = run(stream->read(1, case_.soon()));
+  EXPECT_TRUE(!read && is_tcp_failure(read.error()));
+  FrameHeader header{};
+  EXPECT_TRUE(eventually([&] { return !idle->read_some(header) && !busy->read_some(header); }));
+}
+
+TEST_F(UnencryptedLaneTest, a_flipped_bit_in_a_header_is_a_retryable_network_failure) {
+  const auto client = plain_client(cluster().identity_of(kCleo));
+  ASSERT_TRUE(client);
+  client->write(encode_frame_header(FrameType::data, 6));
+  const auto stream = run(case_.bert().accept()).value();
+  std::string record = encode_plain_record(as_bytes("header"), 0);
+  record.back() ^= 1;
+  client->socket().send(boost::asio::buffer(record));
+  const auto read = run(stream->read(1, case_.soon()));
+  EXPECT_TRUE(!read && is_tcp_failure(read.error()));
 }
 
 }  // namespace

@@ -31,11 +31,13 @@ class MemoryWorld final : public TransportWorld {
 using Maker = std::function<std::unique_ptr<TransportWorld>()>;
 const Maker kMemory = [] { return std::make_unique<MemoryWorld>(); };
 const Maker kQuic = [] { return std::make_unique<QuicCluster>(); };
-const Maker kTcp = [] { return std::make_unique<TcpCluster>(); };
+const Maker kTcp = [] { return std::make_unique<TcpCluster>(kTlsShards); };
+const Maker kUnencrypted = [] { return std::make_unique<TcpCluster>(kUnencryptedShards); };
 
 INSTANTIATE_TEST_SUITE_P(memory, TransportContract, ::testing::Values(kMemory));
 INSTANTIATE_TEST_SUITE_P(quic, TransportContract, ::testing::Values(kQuic));
 INSTANTIATE_TEST_SUITE_P(tcp, TransportContract, ::testing::Values(kTcp));
+INSTANTIATE_TEST_SUITE_P(unencrypted, TransportContract, ::testing::Values(kUnencrypted));
 
 }  // namespace
 }  // namespace predastore::net::testing

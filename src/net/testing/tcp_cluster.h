@@ -13,7 +13,11 @@
 
 namespace predastore::net::testing {
 
-// Opens Lane::data as Lane::bulk, so that tests written for any transport exercise TCP.
+inline constexpr LaneSettings kTlsBulk{true, false, false};
+inline constexpr LaneSettings kTlsShards{true, true, false};
+inline constexpr LaneSettings kUnencryptedShards{true, true, true};
+
+// Opens Lane::data as Lane::shard, so that tests written for any transport exercise TCP.
 class BulkTransport final : public Transport {
  public:
   explicit BulkTransport(std::unique_ptr<DualTransport> inner) : inner_(std::move(inner)) {}
@@ -35,7 +39,7 @@ class BulkTransport final : public Transport {
   bool must_use_tcp = false;
 
  private:
-  static Lane bulk_for_data(Lane lane) { return lane == Lane::data ? Lane::bulk : lane; }
+  static Lane bulk_for_data(Lane lane) { return lane == Lane::data ? Lane::shard : lane; }
 
   std::unique_ptr<DualTransport> inner_;
 };
@@ -43,7 +47,7 @@ class BulkTransport final : public Transport {
 class TcpCluster final : public TransportWorld {
  public:
   // Anna and Bert are connected. A slow machine does not make them fall back to QUIC.
-  TcpCluster() {
+  explicit TcpCluster(LaneSettings settings = kTlsBulk) : settings_(settings) {
     for (const NodeId node : {kAnna, kBert, kCleo}) back(node);
     for (const auto& [from, to] : {std::pair{kAnna, kBert}, std::pair{kBert, kAnna}}) {
       connect_quic(from, to);
@@ -73,6 +77,9 @@ class TcpCluster final : public TransportWorld {
   void back(NodeId node) override { place(node, options_of(node), tcp_options()); }
   // The kernel's buffers on both sides, and the batch that is not sent yet.
   std::size_t in_flight_max_bytes() const override { return std::size_t{12} * 1024 * 1024; }
+  Lane reported_lane(Lane opened) const override {
+    return opened == Lane::data && settings_.has_shard_lane ? Lane::shard : opened;
+  }
 
   const crypto::CertificateAuthority& authority() const { return authority_; }
   const crypto::CertificatePair& identity_of(NodeId node) {
@@ -107,7 +114,7 @@ class TcpCluster final : public TransportWorld {
       nodes_[node].reset();
       auto opened = run_until_done(loop(), DualTransport::create(env(), loop().io(), options, tcp));
       nodes_[node] = std::make_unique<BulkTransport>(std::move(opened).value());
-      dual(node).set_tcp_enabled(true);
+      dual(node).configure(settings_);
     } while (options.listen_port == 0 && !dual(node).tcp_status().problem.empty());
     ports_[node] = dual(node).quic().local_port();
     for (auto& [other, transport] : nodes_) {
@@ -133,6 +140,7 @@ class TcpCluster final : public TransportWorld {
     EXPECT_TRUE(run_until_done(loop(), dual(to).accept()));
   }
 
+  LaneSettings settings_;
   ProductionHost host_{2};
   crypto::CertificateAuthority authority_ = make_authority();
   std::map<NodeId, crypto::CertificatePair> identities_;

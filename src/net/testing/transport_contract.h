@@ -268,8 +268,8 @@ PREDA_CONTRACT(peer_and_lane_are_told_on_both_ends) {
     PREDA_HAS(pair);
     EXPECT_EQ(pair->opened->peer(), kBert);
     EXPECT_EQ(pair->accepted->peer(), kAnna);
-    EXPECT_EQ(pair->opened->lane(), lane);
-    EXPECT_EQ(pair->accepted->lane(), lane);
+    EXPECT_EQ(pair->opened->lane(), self.world->reported_lane(lane));
+    EXPECT_EQ(pair->accepted->lane(), self.world->reported_lane(lane));
   }
 }
 

@@ -27,6 +27,7 @@ class TransportWorld {
   virtual void back(NodeId node) = 0;  // a new one at the same place
   // What may be on its way in one stream whose reader does not read.
   virtual std::size_t in_flight_max_bytes() const = 0;
+  virtual Lane reported_lane(Lane opened) const { return opened; }
 };
 
 inline constexpr NodeId kAnna{1};
