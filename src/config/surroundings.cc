@@ -146,9 +146,11 @@ void choose_loops(Config& config, std::size_t processors, std::uint64_t memory_b
     config.threads = config.has_transfer_loop ? 2 : 1;
     return;
   }
-  // A container often has a memory limit, but sees all cores of a large host.
-  constexpr std::uint64_t kLoopMemoryBytes = std::uint64_t{256} << 20;
-  const auto limit = std::clamp<std::uint64_t>(memory_bytes / kLoopMemoryBytes, 16, kLoopsMax);
+  // Each loop has its own buffer pools and write batches. A container often has a memory limit, but
+  // sees all cores of a large host.
+  constexpr std::uint64_t kLoopMemoryBytes = std::uint64_t{128} << 20;
+  const std::uint64_t affordable = memory_bytes == 0 ? kLoopsMax : memory_bytes / kLoopMemoryBytes;
+  const auto limit = std::clamp<std::uint64_t>(affordable, 4, kLoopsMax);
   config.threads = static_cast<std::uint32_t>(std::min<std::uint64_t>(processors, limit));
 }
 

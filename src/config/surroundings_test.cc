@@ -34,8 +34,8 @@ TEST(Surroundings, large_machines_get_a_loop_for_each_processor) {
   EXPECT_EQ(loops(3), std::pair(1U, false));
   EXPECT_EQ(loops(4), std::pair(4U, false));
   EXPECT_EQ(loops(128), std::pair(kLoopsMax, false));
-  EXPECT_EQ(loops(128, 8), std::pair(32U, false));
-  EXPECT_EQ(loops(128, 1), std::pair(16U, false));
+  EXPECT_EQ(loops(128, 4), std::pair(32U, false));
+  EXPECT_EQ(loops(128, 1), std::pair(8U, false));
   config.nodes.pop_back();
   EXPECT_EQ(loops(1), std::pair(1U, false));
   EXPECT_EQ(loops(3), std::pair(2U, true));
