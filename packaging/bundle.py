@@ -15,10 +15,11 @@ from pathlib import Path
 
 PORTABLE_GLIBC = (2, 34)
 GLIBC_LIBRARY = re.compile(r"(ld-linux.*|lib(c|dl|m|pthread|resolv|rt))\.so\.\d+")
-CONDA_PACKAGES = {"libstdc++.so.6": "libstdcxx", "libgcc_s.so.1": "libgcc"}
+RUNTIME_PACKAGES = {"libstdc++.so.6": "libstdcxx", "libgcc_s.so.1": "libgcc"}
+OPENSSL_LIBRARIES = ("libcrypto.so.3", "libssl.so.3")
 # Header-only or statically linked.
 COMPILED_IN = ("libboost1.83-dev", "libcli11-dev", "libjemalloc-dev", "libprotobuf-dev",
-               "libtomlplusplus-dev")
+               "librocksdb-dev", "libtomlplusplus-dev")
 # The npm packages in the console's bundle, and their files in licences/.
 CONSOLE_PACKAGES = {"preact": "preact", "uplot": "uplot", "@fontsource-variable/inter": "inter"}
 COMMON_LICENCES = Path("/usr/share/common-licenses")
@@ -28,9 +29,10 @@ Predastore includes the components below. Each has a file with its licence in th
 The texts that those files cite from /usr/share/common-licenses are in common/.
 
 Their code is unmodified. The sources of every Debian version are at https://snapshot.debian.org,
-and those of GCC at https://gcc.gnu.org. Libraries under the LGPL are linked dynamically: you may
-replace them in lib/predastore. If you redistribute this build, the LGPL and the GPL require you to
-provide or offer the sources of the components under those licences.
+those of GCC at https://gcc.gnu.org, and those of OpenSSL at https://openssl-library.org. Libraries
+under the LGPL are linked dynamically: you may replace them in lib/predastore. If you redistribute
+this build, the LGPL and the GPL require you to provide or offer the sources of the components under
+those licences.
 
 """
 
@@ -47,8 +49,8 @@ def output(*command: str | Path) -> str:
     return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True).stdout
 
 
-def find_libraries(programs: list[Path], system: Path, runtime: Path | None) -> list[Path]:
-    """Returns the direct and indirect dependencies."""
+def find_libraries(programs: list[Path], system: Path, replaced: dict[str, Path]) -> list[Path]:
+    """Returns the direct and indirect dependencies, from `replaced` or else from `system`."""
     found: dict[str, Path] = {}
     pending = list(programs)
     while pending:
@@ -56,7 +58,7 @@ def find_libraries(programs: list[Path], system: Path, runtime: Path | None) -> 
         for name in re.findall(r"\(NEEDED\).*\[(.+)\]", output("readelf", "--dynamic", user)):
             if name in found:
                 continue
-            found[name] = (runtime / "lib" if runtime and name in CONDA_PACKAGES else system) / name
+            found[name] = replaced.get(name, system / name)
             if not found[name].exists():
                 sys.exit(f"bundle: {user.name} needs {found[name]}, which is not installed")
             pending.append(found[name])
@@ -87,10 +89,31 @@ def debian_components(packages: list[str]) -> set[Component]:
             for name, version, source in (row.split("\t") for row in rows.splitlines())}
 
 
-def conda_component(runtime: Path, name: str) -> Component:
-    record = json.loads(next(runtime.glob(f"conda-meta/{name}-[0-9]*.json")).read_text())
-    return Component(name, record["version"], f"GCC, conda-forge build {record['build']}",
-                     runtime / "share/licenses/gcc-libs/RUNTIME.LIBRARY.EXCEPTION")
+def conda_component(prefix: Path, name: str, project: str, licence: Path) -> Component:
+    record = json.loads(next(prefix.glob(f"conda-meta/{name}-[0-9]*.json")).read_text())
+    return Component(name, record["version"], f"{project}, conda-forge build {record['build']}",
+                     licence)
+
+
+def conda_libraries(runtime: Path | None,
+                    openssl: Path | None) -> tuple[dict[str, Path], set[Component]]:
+    """Returns the libraries that replace those of the system, and their components."""
+    libraries: dict[str, Path] = {}
+    components: set[Component] = set()
+    if runtime:
+        licence = runtime / "share/licenses/gcc-libs/RUNTIME.LIBRARY.EXCEPTION"
+        for library, package in RUNTIME_PACKAGES.items():
+            libraries[library] = runtime / "lib" / library
+            components.add(conda_component(runtime, package, "GCC", licence))
+    if openssl:
+        libraries |= {library: openssl / "lib" / library for library in OPENSSL_LIBRARIES}
+        # On another host, any user might be able to create the path of the build directory.
+        if b'OPENSSLDIR: "/usr/lib/ssl"' not in libraries["libcrypto.so.3"].read_bytes():
+            sys.exit(f"bundle: the OpenSSL in {openssl} does not use /usr/lib/ssl. Delete that "
+                     "directory, and run `scripts/conda_prefix openssl`.")
+        licence = COMMON_LICENCES / "Apache-2.0"
+        components.add(conda_component(openssl, "openssl", "OpenSSL", licence))
+    return libraries, components
 
 
 def console_components() -> set[Component]:
@@ -144,14 +167,16 @@ def add_tools(root: Path, system: Path, packages: list[str]) -> list[str]:
     for file in files:
         shutil.copy(file, root / "usr/bin", follow_symlinks=False)
     programs = [file for file in files if file.read_bytes().startswith(b"\x7fELF")]
-    libraries = find_libraries(programs, system, None)
+    libraries = find_libraries(programs, system, {})
+    copied = []
     for library in libraries:
         target = root / library.relative_to("/")
         if (root / "usr/lib/predastore" / library.name).exists():
             target.symlink_to(f"../predastore/{library.name}")
         else:
             shutil.copy(library, target)
-    return [*packages, *owning_packages(libraries)]
+            copied.append(library)
+    return [*packages, *owning_packages(copied)]
 
 
 def parse_options() -> argparse.Namespace:
@@ -163,6 +188,7 @@ def parse_options() -> argparse.Namespace:
     kind.add_argument("--runtime", type=Path,
                       help="take the C++ runtime from this conda prefix, and enforce glibc 2.34")
     kind.add_argument("--root", type=Path, help="add glibc and CA certificates to this image root")
+    parser.add_argument("--openssl", type=Path, help="take OpenSSL from this conda prefix")
     parser.add_argument("--tools", nargs="+", metavar="PACKAGE",
                         help="with --root: add the programs of these Debian packages")
     return parser.parse_args()
@@ -172,7 +198,8 @@ def main() -> None:
     options = parse_options()
     program = options.tree / "bin/predastore"
     system = Path("/usr/lib", options.triplet)
-    found = find_libraries([program], system, options.runtime)
+    replaced, components = conda_libraries(options.runtime, options.openssl)
+    found = find_libraries([program], system, replaced)
     glibc = [library for library in found if GLIBC_LIBRARY.fullmatch(library.name)]
     bundled = [library for library in found if library not in glibc]
 
@@ -186,7 +213,7 @@ def main() -> None:
     for library in bundled:
         shutil.copyfile(library, directory / library.name)
     output(f"{options.triplet}-strip", "--strip-unneeded", "--remove-section=.comment", program,
-           *(directory / name for name in CONDA_PACKAGES))
+           *(directory / name for name in {*RUNTIME_PACKAGES, *replaced}))
     # Unlike RUNPATH, RPATH also applies to indirect dependencies.
     output("patchelf", "--force-rpath", "--set-rpath", options.rpath, program)
 
@@ -196,9 +223,7 @@ def main() -> None:
         packages += ["libc6", "ca-certificates"]
         if options.tools:
             packages += add_tools(options.root, system, options.tools)
-    components = debian_components(packages) | console_components()
-    if options.runtime:
-        components |= {conda_component(options.runtime, name) for name in CONDA_PACKAGES.values()}
+    components |= debian_components(packages) | console_components()
     write_licences(options.tree / "share/doc/predastore/licences", components)
     print(*version, sep=".")
 

@@ -5,6 +5,7 @@ import pathlib
 import re
 import shutil
 import ssl
+import sys
 import unittest
 
 import containers
@@ -17,6 +18,16 @@ GLIBC = ("ld-linux-x86-64.so.2", "libc.so.6", "libdl.so.2", "libm.so.6", "libpth
 CONFINED = ("--network=host", "--read-only", "--read-only-tmpfs=false", "--cap-drop=all",
             "--security-opt=no-new-privileges", "--passwd=false", *containers.CGROUP_OPTIONS)
 KEY = ("--env=PREDASTORE_ROOT_ACCESS_KEY=key", "--env=PREDASTORE_ROOT_SECRET_KEY=test-secret")
+DESCRIBE_OPENSSL = """
+import ctypes, sys
+library = ctypes.CDLL(sys.argv[1])
+VERSION_STRING, CONFIG_DIR, ENGINES_DIR, MODULES_DIR = 6, 1001, 1002, 1003
+for name, *arguments in (("OpenSSL_version", VERSION_STRING), ("X509_get_default_cert_dir",),
+                         *(("OPENSSL_info", n) for n in (CONFIG_DIR, ENGINES_DIR, MODULES_DIR))):
+    function = library[name]
+    function.restype = ctypes.c_char_p
+    print(function(*arguments).decode())
+"""
 
 
 @unittest.skipIf(installed.why_not(), installed.why_not())
@@ -34,6 +45,21 @@ class Release(unittest.TestCase):
     def artefact(self, pattern):
         found, = self.release.glob(pattern)
         return found
+
+    def check_openssl(self, prefix):
+        """Queries the bundled library, in a process without another OpenSSL."""
+        library = pathlib.Path(prefix, "lib/predastore/libcrypto.so.3")
+        printed = output(sys.executable, "-c", DESCRIBE_OPENSSL, library)
+        version, ca_directory, *directories = printed.splitlines()
+        self.assertGreaterEqual(tuple(map(int, version.split("."))), (3, 5))
+        self.assertEqual(ca_directory, "/usr/lib/ssl/certs")
+        self.assertEqual([path[:9] for path in directories], ["/usr/lib/"] * 3)
+
+    def test_both_images_have_openssl_3_5(self):
+        for image in (self.image, containers.load_image(self.release, is_for_minio=True)):
+            root = podman("image", "mount", image)
+            self.check_openssl(f"{root}/usr")
+        self.assertRegex(output("chroot", root, "/usr/bin/curl", "--version"), r"OpenSSL/3\.[5-9]")
 
     def test_every_artefact_has_a_checksum(self):
         checked = output("sha256sum", "--check", "SHA256SUMS", cwd=self.release)
@@ -63,9 +89,10 @@ class Release(unittest.TestCase):
         self.addCleanup(inside, *demo, "stop")
         inside(*demo, "check")
 
+        self.check_openssl(root / "opt")
         licences = root / "opt/share/doc/predastore/licences"
-        listed = re.findall(r"(?m)^(lib\S+) +\d", (licences / "README").read_text())
-        self.assertLessEqual({"libssl3", "libgnutls30", "libstdcxx", "libcli11-dev"}, set(listed))
+        listed = re.findall(r"(?m)^(lib\S+|openssl) +\d", (licences / "README").read_text())
+        self.assertLessEqual({"openssl", "libgnutls30", "libstdcxx", "librocksdb-dev"}, set(listed))
         self.assertLessEqual(set(listed),
                              {file.name.removesuffix(".gz") for file in licences.iterdir()})
 
