@@ -15,6 +15,7 @@ from typing import Any
 
 CLONE_NEWNET = 0x40000000
 NODES = 3
+BUCKET = "predastore-bench"  # the default of `predastore bench`
 START_TIMEOUT_SECONDS = 120
 # Garage accepts only keys of this form.
 ACCESS_KEY, SECRET_KEY = "GK" + secrets.token_hex(12), secrets.token_hex(32)
@@ -33,6 +34,7 @@ class Site:
         self.directory, self.peer_programs = directory, peer_programs
         self.cleanup = contextlib.ExitStack()
         self.host_count = 0
+        self.predastore_variables: dict[str, str] = {}  # of the servers
 
     def new_host(self) -> str:
         """Not in 127.0.0.0/8, where QUIC uses another congestion control than on a network."""
@@ -75,6 +77,22 @@ class Store:
             raise RuntimeError(f"bench {mode} failed on {self.name}: {done.stderr.decode()}")
         return dict(json.loads(done.stdout))
 
+    def put_with_md5(self, file: pathlib.Path, content_md5: str, clients: int) -> int:
+        """Upload the file once per client, and return the number of failures.
+
+        `predastore bench` sends other bytes for each key, so it would have to hash them too.
+        """
+        words = ["curl", "--disable", "--silent", "--fail", "--max-time", "600", "--upload-file",
+                 str(file), "--aws-sigv4", "aws:amz:us-east-1:s3", "--user",
+                 f"{ACCESS_KEY}:{SECRET_KEY}", "--header", f"Content-MD5: {content_md5}",
+                 "--header", "x-amz-content-sha256: UNSIGNED-PAYLOAD"]
+        if self.is_https:
+            words += ["--cacert", f"{self.certificates}/ca.crt"]
+        uploads = [subprocess.Popen([*words, f"{endpoint}/{BUCKET}/{secrets.token_hex(8)}"],
+                                    env={"PATH": os.environ["PATH"]}, stdout=subprocess.DEVNULL)
+                   for endpoint in (self.endpoints * clients)[:clients]]
+        return sum(upload.wait() != 0 for upload in uploads)
+
     def wait_until_writable(self, client: pathlib.Path) -> None:
         def is_writable() -> bool:
             with contextlib.suppress(RuntimeError):
@@ -90,6 +108,17 @@ class Store:
             user, system = stat.rpartition(")")[2].split()[11:13]
             ticks += int(user) + int(system)
         return ticks / os.sysconf("SC_CLK_TCK")
+
+    def home_loop_seconds(self) -> float:
+        """The CPU time of the main threads, which run Predastore's home loops."""
+        files = (pathlib.Path(f"/proc/{process.pid}/task/{process.pid}/schedstat")
+                 for process in self.processes)
+        return sum(int(file.read_text().split()[0]) for file in files) / 1e9
+
+    def disk_read_mib(self) -> float:
+        counters = "".join(pathlib.Path(f"/proc/{process.pid}/io").read_text()
+                           for process in self.processes)
+        return sum(map(int, re.findall(r"(?m)^read_bytes: (\d+)", counters))) / 2**20
 
     def peak_memory_mib(self) -> float:
         """The highest resident memory that any one process has had."""
@@ -173,9 +202,9 @@ class PredastoreCluster(Store):
     """Three nodes with RS(2,1). `lane` is the value of `cluster set --bulk-transport`."""
 
     def __init__(self, site: Site, name: str, binary: pathlib.Path, lane: str = "quic",
-                 is_https: bool = False) -> None:
+                 is_https: bool = False, threads: int = 0) -> None:
         super().__init__(site, name, NODES, is_https)
-        self.binary, self.lane = binary, lane
+        self.binary, self.lane, self.threads = binary, lane, threads
         cluster_id = self.printed_id("cert", "init", "--dir=ca")
         ids = [self.printed_id("cert", "issue", "--dir=ca", f"--host={host}", f"--out=n{number}")
                for number, host in enumerate(self.hosts)]
@@ -184,7 +213,7 @@ class PredastoreCluster(Store):
         key_file.write_text(f'access_key_id = "{ACCESS_KEY}"\nsecret_access_key = "{SECRET_KEY}"\n')
         for number in range(NODES):
             (self.directory / f"n{number}.toml").write_text(self.config(cluster_id, ids, number))
-            self.start(binary, "server", f"--config=n{number}.toml")
+            self.start(binary, "server", f"--config=n{number}.toml", **site.predastore_variables)
 
     def wait_until_writable(self, client: pathlib.Path) -> None:
         super().wait_until_writable(client)
@@ -217,6 +246,8 @@ class PredastoreCluster(Store):
         if self.is_https:
             lines += ['tls_certificate = "certificates/public.crt"',
                       'tls_key = "certificates/private.key"']
+        if self.threads:
+            lines += ["[server]", f"threads = {self.threads}"]
         for index in range(NODES):
             lines += ["[[nodes]]", identity(index), addresses(index)]
         return "\n".join(lines) + "\n"
@@ -228,7 +259,8 @@ class PredastoreMachine(Store):
     def __init__(self, site: Site, name: str, binary: pathlib.Path) -> None:
         super().__init__(site, name, 1)
         self.start(binary, "server", "drive{1...3}", f"--host={self.hosts[0]}",
-                   PREDASTORE_ROOT_ACCESS_KEY=ACCESS_KEY, PREDASTORE_ROOT_SECRET_KEY=SECRET_KEY)
+                   PREDASTORE_ROOT_ACCESS_KEY=ACCESS_KEY, PREDASTORE_ROOT_SECRET_KEY=SECRET_KEY,
+                   **site.predastore_variables)
 
 
 class Minio(Store):
