@@ -66,7 +66,8 @@ std::string numbers(std::size_t size) {
 
 TEST_F(TlsStreamTest, bodies_of_all_sizes_come_back_whole) {
   const std::unique_ptr<ByteStream> stream = connect();
-  for (const std::size_t size : {1UL, 4095UL, 16'384UL, 16'385UL, 65'536UL, 70'000UL, 900'000UL}) {
+  for (const std::size_t size :
+       {1UL, 4095UL, 16'384UL, 16'385UL, 65'536UL, 70'000UL, 1'200'000UL}) {
     for (const std::size_t read_bytes : {100UL, 1UL << 20}) {
       const std::string body = numbers(size);
       const std::string head =

@@ -155,6 +155,34 @@ class S3Encryption(JoinedClusterTest):
     def assert_fails(self, expected: str, call: Callable[..., Any], **arguments: Any) -> None:
         self.assertEqual(outcome(call, **arguments), expected)
 
+    def test_content_md5_is_verified_in_every_mode(self) -> None:
+        # Only plain objects are compressed.
+        self.cluster.run(
+            "bucket", "set", self.name, "--compression=lz4", "--dir", self.cluster.dir
+        )
+        wrong = {"ContentMD5": encoded(bytes(16))}
+        s3 = self.cluster.boto3(
+            3, verify=str(self.cluster.s3_ca), config={"retries": {"max_attempts": 0}}
+        )
+        for mode, size in itertools.product(("plain", "sse-s3", "sse-c"), (0, 100, MIB + 1)):
+            with self.subTest(mode=mode, size=size):
+                body, (first, later) = Pattern(mode, size).bytes(), MODES[mode]
+                right = {"Body": body, "ContentMD5": encoded(hashlib.md5(body).digest())}
+                s3.put_object(**self.at, **first, **right)
+                with self.assertRaisesRegex(s3.exceptions.ClientError, "BadDigest"):
+                    s3.put_object(**self.at, **first, Body=body + b"x", **wrong)
+                self.assertEqual(self.read(mode), body)
+
+                upload = self.start_upload(**first) | later
+                s3.upload_part(**upload, PartNumber=1, **right)
+                with self.assertRaisesRegex(s3.exceptions.ClientError, "BadDigest"):
+                    s3.upload_part(**upload, PartNumber=2, **right | wrong)
+                self.assertEqual(len(s3.list_parts(**upload)["Parts"]), 1)
+        # Content-MD5 is reported before the checksum, and does not replace it.
+        for md5, culprit in ((wrong, "Content-MD5"), ({}, "CRC32")):
+            with self.assertRaisesRegex(s3.exceptions.ClientError, f"The {culprit} you specified"):
+                s3.put_object(**self.at, **right | md5, ChecksumCRC32=encoded(bytes(4)))
+
     def test_objects_of_every_size_and_their_etags(self) -> None:
         for (mode, (start, later)), size in itertools.product(
             ENCRYPTED.items(), (0, 1, 4 * KIB, PACKAGE, PACKAGE + 1, MIB + 3)

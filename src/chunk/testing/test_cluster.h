@@ -46,6 +46,9 @@ struct TestNode {
   NodeFaults faults;
   std::uint64_t drive_count = 1;
   std::map<ShardKey, ShortDriveId> drives;  // of each shard, numbered from 1
+  // With `has_cache`, segments that were fetched before are returned without waiting.
+  bool has_cache = false;
+  std::map<ShardKey, std::map<std::uint32_t, shard::Segment>> cache;
   std::uint64_t call_count = 0;
   std::uint64_t fetch_count = 0;
   std::uint64_t relayed_count = 0;
@@ -162,8 +165,16 @@ class TestCluster final : public shard::ShardService {
       co_await sleep_until(clock_, deadline);
       co_return make_error(ErrorCode::TimedOut, "the drive does not answer");
     }
+    std::vector<shard::Segment> cached;
+    for (std::uint32_t i = first.value(); at.has_cache && at.cache[key].contains(i); ++i) {
+      cached.push_back(at.cache[key][i]);
+      if (cached.size() == count) co_return cached;
+    }
     auto segments = co_await at.store->fetch(key, write_id, first, count, deadline);
     if (!segments) co_return segments;
+    for (const shard::Segment& segment : *segments) {
+      if (at.has_cache) at.cache[key][segment.index.value()] = segment;
+    }
     at.fetched_segment_count += segments->size();
     if (at.faults.flips_bits)
       co_return make_error(ErrorCode::Corruption, "a segment arrived damaged");

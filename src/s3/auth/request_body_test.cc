@@ -143,6 +143,15 @@ TEST_F(AuthTest, every_payload_mode_gives_the_bytes_and_verifies_them) {
   }
 }
 
+TEST_F(AuthTest, a_delegated_md5_replaces_the_bodys_own) {
+  delegated_md5 = std::string(16, 'x');
+  auto head = request("PUT", "/b/k", {{"Content-MD5", to_base64(as_bytes(delegated_md5))}});
+  sign(head, "UNSIGNED-PAYLOAD");
+  EXPECT_EQ(judge(head, "hello").code(), "");
+  delegated_md5 = digest::md5(std::string_view{"hello"});
+  EXPECT_EQ(judge(head, "hello").code(), "BadDigest");
+}
+
 TEST_F(AuthTest, the_promises_in_headers_are_held_to_their_form) {
   const auto code_of = [&](std::vector<http::Header> headers, const std::string& mode,
                            const std::string& body = "hello") {

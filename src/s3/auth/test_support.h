@@ -194,7 +194,7 @@ class AuthTest : public ::testing::Test {
       return look_up(std::move(id), std::move(token));
     };
     Authenticator authenticator(outside, {lookup, state_without_access_control}, options);
-    return run_until_done(host.loop, judge_with(authenticator, exchange));
+    return run_until_done(host.loop, judge_with(authenticator, exchange, delegated_md5));
   }
   static Task<Result<access::AccessStatePtr>> state_without_access_control(Instant) {
     co_return std::make_shared<const access::AccessState>();
@@ -208,7 +208,8 @@ class AuthTest : public ::testing::Test {
     if (!token.empty()) credential.status = Status::invalid_token;
     co_return credential;
   }
-  static Task<Verdict> judge_with(Authenticator& authenticator, FakeExchange& exchange) {
+  static Task<Verdict> judge_with(Authenticator& authenticator, FakeExchange& exchange,
+                                  std::string md5) {
     Verdict verdict;
     const auto parsed = ParsedRequest::parse(exchange.head);
     if (!parsed) {
@@ -224,6 +225,8 @@ class AuthTest : public ::testing::Test {
     }
     RequestBody& body = std::get<0>(outcome)->body();
     verdict.size_bytes = body.size_bytes();
+    RequestBody::Md5Check check_md5;
+    if (!md5.empty()) check_md5 = body.delegate_md5();
     while (true) {
       const Result<Buffer> piece = co_await body.read(100'000);
       if (!piece) {
@@ -232,6 +235,10 @@ class AuthTest : public ::testing::Test {
       }
       if (piece->empty()) break;
       verdict.bytes += piece->text();
+    }
+    if (check_md5 && !check_md5(md5)) {
+      verdict.failed = body.failure();
+      co_return verdict;
     }
     verdict.is_body_good = true;
     verdict.checksum = body.checksum();
@@ -242,6 +249,7 @@ class AuthTest : public ::testing::Test {
   FakeClock clock{host.loop.clock()};
   AuthOptions options;
   bool are_keys_away = false;
+  std::string delegated_md5;  // the digest that the reader reports; empty: the body computes it
 };
 
 }  // namespace predastore::s3::auth_testing
