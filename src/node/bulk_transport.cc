@@ -48,7 +48,13 @@ Task<Result<void>> BulkTransportSetting::store_declared() {
   }
   meta::SettingChange change{meta::settings::kBulkTransport.key(), {}, declared_};
   PREDA_CO_TRY(change.expected, co_await meta_.get_setting(change.name, deadline));
-  if (!change.expected || (replaces_setting_ && change.expected != declared_)) {
+  const bool is_replacement = change.expected && replaces_setting_ && change.expected != declared_;
+  // The restart of one node with an outdated variable must not disable encryption for all nodes.
+  if (is_replacement && declared_ == kBulkOverUnencryptedTcp) {
+    telemetry::log_warn(
+        "ignored PREDASTORE_BULK_TRANSPORT, because it would disable encryption",
+        {{"advice", "run `predastore cluster set --bulk-transport tcp-unencrypted`"}});
+  } else if (is_replacement || !change.expected) {
     PREDA_CO_CHECK(co_await meta_.change_setting(change, deadline));
   }
   declared_.clear();

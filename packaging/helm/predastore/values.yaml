@@ -30,7 +30,8 @@ domains: []  # BUCKET.DOMAIN addresses a bucket
 apply: ""
 # The transport of shard data between pods: quic, tcp (faster) or tcp-unencrypted (fastest, but
 # anyone on the network path can read, forge and overwrite object data). Empty keeps the cluster's
-# setting, which is quic at first. See docs/guides/capacity.md.
+# setting, which is quic at first. tcp-unencrypted does not replace an earlier choice.
+# See docs/guides/capacity.md.
 bulkTransport: ""
 
 # See docs/guides/encryption.md.
