@@ -8,7 +8,6 @@
 namespace predastore::net {
 namespace {
 
-constexpr std::size_t kIdleCiphertextMaxBytes = std::size_t{4} * 1024 * 1024;
 constexpr Duration kFinishedStreamsTimeout = 250ms;
 
 }  // namespace
@@ -17,13 +16,13 @@ Task<Result<std::unique_ptr<DualTransport>>> DualTransport::create(Environment e
                                                                    boost::asio::io_context& io,
                                                                    QuicOptions common,
                                                                    TcpOptions tcp) {
-  if (!common.memory) common.memory = make_quic_memory();
+  if (!common.memory) common.memory = std::make_shared<BufferPool>(tcp.idle_memory_bytes);
   PREDA_CO_TRY(auto quic, co_await open_quic_transport(env, io, common));
   crypto::CertificatePair own;
   own.cert_pem = common.cert_pem;
   own.key_pem = common.key_pem;
   PREDA_CO_TRY(SslContext tls, make_lane_context(common.ca_pem, own));
-  auto buffers = std::make_shared<BufferPool>(kIdleCiphertextMaxBytes);
+  auto buffers = std::make_shared<BufferPool>(tcp.idle_memory_bytes / 2);
   TcpLane lane{env, io, std::move(common), tcp, std::move(tls), std::move(buffers), quic.get()};
   co_return std::make_unique<DualTransport>(std::move(quic),
                                             std::make_shared<TcpLane>(std::move(lane)));

@@ -18,6 +18,8 @@ struct TcpOptions {
   std::size_t dialled_max = 512;
   std::size_t accepted_per_peer_max = 320;
   std::size_t dialled_per_peer_max = 64;
+  // Unused receive buffers that the loop keeps for all lanes; half as much again for ciphertext.
+  std::size_t idle_memory_bytes = std::size_t{8} * 1024 * 1024;
   Duration connect_wait = 250ms;   // for the first connection to a peer; then open() uses QUIC
   Duration recycle_timeout = 10s;  // for the rest of a stream that its user has released
   Duration idle_timeout = 60s;     // of all but one connection to a peer
@@ -69,7 +71,7 @@ class DualTransport final : public Transport {
   Task<Result<std::unique_ptr<Stream>>> accept() override { return quic_->accept(); }
   Task<void> stop() override;
 
-  // Streams in flight finish on their lane.
+  // Streams in flight finish on their lane, unless they outlast `unencrypted_grace`.
   void configure(const LaneSettings& settings);
   void set_tcp_enabled(bool is_enabled);  // keeps the other settings
   // Passes a share of the incoming connections of Lane::shard to `other`, this node's transport on

@@ -111,6 +111,21 @@ TEST_F(TcpLaneTest, streams_beyond_the_pool_use_quic_and_idle_connections_expire
   EXPECT_TRUE(eventually([&] { return status(kCleo).dialled_count == 1; }));
 }
 
+TEST_F(TcpLaneTest, idle_connections_make_room_for_another_peer) {
+  replace(kCleo, [](QuicOptions&, TcpOptions& tcp) {
+    tcp.dialled_max = 3;
+    tcp.idle_timeout = 1h;
+  });
+  for (const NodeId node : {kAnna, kBert}) case_.serve_echo(node);
+  std::vector<std::unique_ptr<Stream>> streams;
+  for (int i = 0; i < 5; ++i)
+    streams.push_back(run(cluster().at(kCleo).open(kAnna, Lane::data, case_.soon())).value());
+  ASSERT_EQ(status(kCleo).dialled_count, 3U);
+  for (const auto& stream : streams) ASSERT_TRUE(run(stream->finish()));
+  streams.clear();
+  EXPECT_TRUE(reaches_tcp(kCleo));
+}
+
 TEST_F(TcpLaneTest, streams_wait_for_new_connections_while_tcp_reaches_the_peer) {
   replace(kCleo, [](QuicOptions&, TcpOptions& tcp) { tcp.connect_wait = 0ms; });
   case_.serve_echo(kBert);

@@ -69,7 +69,7 @@ void TcpPool::dial(NodeId node, Peer& peer) {
   const auto remote = lane_->quic->connected_address(node);
   if (!protocol_ || !remote || peer.dialling_count >= kDiallingPerPeerMax ||
       peer.connections.size() >= lane_->options.dialled_per_peer_max ||
-      lane_->dialled_count >= lane_->options.dialled_max)
+      (lane_->dialled_count >= lane_->options.dialled_max && !close_surplus()))
     return;
   auto socket = connect_tcp(lane_->io, lane_->quic->local_address(), *remote);
   if (!socket) {
@@ -81,6 +81,17 @@ void TcpPool::dial(NodeId node, Peer& peer) {
   ++peer.dialling_count;
   ++lane_->dialled_count;
   tasks_.spawn(run(shared_from_this(), node, peer.connections.back()));
+}
+
+// After a burst, the idle connections to one peer must not keep other peers on QUIC.
+bool TcpPool::close_surplus() {
+  for (auto& [node, peer] : peers_) {
+    if (peer.idle.size() < 2) continue;
+    peer.idle.front()->close(unneeded());
+    peer.idle.erase(peer.idle.begin());
+    return true;
+  }
+  return false;
 }
 
 Task<void> TcpPool::run(std::shared_ptr<TcpPool> self, NodeId node,
@@ -152,7 +163,8 @@ void TcpPool::maintain_peer(NodeId node, Peer& peer) {
     return;
   }
   for (const auto& connection : peer.connections) {
-    if (const Result<void> checked = connection->check(); !checked)
+    const Result<void> checked = connection->check();
+    if (!checked && connection->peer().protocol == protocol_)
       fall_back(node, peer, checked.error());
   }
   const Instant now = lane_->env.clock.now();
@@ -169,7 +181,8 @@ void TcpPool::maintain_peer(NodeId node, Peer& peer) {
 // Also called by open(), because a caller can retry before the connection's task has run.
 void TcpPool::note_broken_streams(NodeId node, Peer& peer) {
   for (const auto& connection : peer.connections) {
-    if (const auto failure = connection->take_stream_failure()) fall_back(node, peer, *failure);
+    const auto failure = connection->take_stream_failure();
+    if (failure && connection->peer().protocol == protocol_) fall_back(node, peer, *failure);
   }
 }
 

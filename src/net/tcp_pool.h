@@ -50,6 +50,7 @@ class TcpPool : public std::enable_shared_from_this<TcpPool> {
   std::unique_ptr<Stream> take_idle(Peer& peer);
   void maintain_peer(NodeId node, Peer& peer);
   void dial(NodeId node, Peer& peer);
+  bool close_surplus();
   static Task<void> run(std::shared_ptr<TcpPool> self, NodeId node,
                         std::shared_ptr<TcpConnection> connection);
   Task<Result<void>> establish(NodeId node, std::shared_ptr<TcpConnection> connection);

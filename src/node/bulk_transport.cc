@@ -12,7 +12,10 @@ namespace {
 constexpr Duration kSettingTimeout = 5s;
 // From this many loops on, the home loop is reserved for the metadata and the drives.
 constexpr std::size_t kLoopsToSpareHome = 4;
-constexpr std::size_t kAcceptedPerPeerLoop = 20;
+constexpr std::size_t kDialledPerPeer = 256;  // by all loops; older releases accept 320
+constexpr std::size_t kDialledPerLoopMin = 16;
+constexpr std::size_t kIdleLaneBytes = std::size_t{32} * 1024 * 1024;  // of all loops
+constexpr std::size_t kIdleLoopMinBytes = std::size_t{2} * 1024 * 1024;
 
 }  // namespace
 
@@ -94,12 +97,12 @@ net::TcpOptions tcp_options(const FileShares& files, std::size_t loop_count) {
   options.dialled_max = files.lane_connections / 2 / loop_count;
   options.accepted_max = options.dialled_max * loop_count;
   options.keeps_shard_connections = loop_count < kLoopsToSpareHome;
-  options.accepted_per_peer_max =
-      std::max(options.accepted_per_peer_max, kAcceptedPerPeerLoop * loop_count);
-  // The margin is for connections whose end the peer has not noticed yet.
-  const std::size_t per_peer = options.accepted_per_peer_max * 4 / 5;
   options.dialled_per_peer_max =
-      std::clamp<std::size_t>(per_peer / loop_count, 1, options.dialled_per_peer_max);
+      std::clamp(kDialledPerPeer / loop_count, kDialledPerLoopMin, options.dialled_per_peer_max);
+  // Enough for the largest peer. The margin is for connections whose end is not yet noticed.
+  options.accepted_per_peer_max = kDialledPerLoopMin * kLoopsMax * 5 / 4;
+  options.idle_memory_bytes =
+      std::clamp(kIdleLaneBytes / loop_count, kIdleLoopMinBytes, options.idle_memory_bytes);
   return options;
 }
 
