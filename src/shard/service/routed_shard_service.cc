@@ -14,6 +14,7 @@ namespace {
 using rpc::MessageType;
 
 constexpr std::uint64_t kRecordMaxBytes = segment::kRecordHeaderSizeBytes + kSegmentSizeBytes;
+constexpr int kDamagedResponsesMax = 3;
 
 // A shard written to another node: frames on the stream of one request, whose answer comes after
 // the commit.
@@ -188,6 +189,7 @@ Task<Result<std::vector<Segment>>> RoutedShardService::fetch_by(Path path, NodeI
   count = std::min(count, kFetchSegmentsMax);
   std::vector<Segment> segments;
   bool is_one_at_a_time = false;
+  int damaged_responses = 0;
   for (;;) {
     const auto next = static_cast<std::uint32_t>(segments.size());
     const std::size_t left = is_one_at_a_time ? 1 : count - segments.size();
@@ -208,7 +210,10 @@ Task<Result<std::vector<Segment>>> RoutedShardService::fetch_by(Path path, NodeI
       is_one_at_a_time = true;
       continue;
     }
+    // The peer has verified this segment, so an unencrypted connection may have damaged it.
+    if (!answer && ++damaged_responses < kDamagedResponsesMax) continue;
     if (!answer) co_return answer.error();
+    damaged_responses = 0;
     for (Segment& segment : answer->segments) segments.push_back(std::move(segment));
     write_id = answer->write_id;  // the rest of the same try
     // An answer with room for another record was the last.
