@@ -100,10 +100,12 @@ void Node::tell_loops(const NodeRecord& node) {
 Task<void> Node::stop_stores() {
   std::vector<Parts::OtherLoop> loops = std::move(parts_->other_loops);
   parts_->other_loops.clear();
+  TaskGroup stopping{env_.executor, env_.clock};  // each transport may wait for a stalled peer
   for (Parts::OtherLoop& loop : loops) {
-    auto call = [&loop] { return loop.store->stop(); };
-    co_await call_on(loop.executor, std::move(call));
+    auto call = [store = loop.store.get()] { return store->stop(); };
+    stopping.spawn(call_on(loop.executor, call));
   }
+  (void)co_await stopping.join();
   co_await parts_->objects->stop();
   co_await parts_->chunks->stop();
   const auto destroy = [](std::unique_ptr<LoopStore>* store) -> Task<void> {
