@@ -12,9 +12,9 @@ namespace {
 // Standard streams, event loop, sockets that listen, QUIC, certificates, the resolver, Raft's log,
 // its vote, and snapshots on their way: 40 at most, with some to spare.
 constexpr std::size_t kProcessFiles = 72;
-// Of an event loop: epoll, its wake-up, its timer and QUIC. kProcessFiles covers the first loops.
-constexpr std::size_t kLoopFiles = 4;
-constexpr std::size_t kCoveredLoops = 8;
+// Of an event loop: epoll, its wake-up, its timer and two UDP sockets. kProcessFiles covers six.
+constexpr std::size_t kLoopFiles = 5;
+constexpr std::size_t kCoveredLoops = 6;
 // Of a key-value store besides its tables: what it writes, and tables that it uses beyond its
 // cache.
 constexpr std::size_t kStoreFiles = 24;
@@ -31,6 +31,7 @@ constexpr std::size_t kAdminConnections = 64;
 constexpr std::size_t kAdminConnectionsMin = 16;
 constexpr std::size_t kS3ConnectionsMin = 64;
 constexpr std::size_t kLaneConnectionsMax = 4096;
+constexpr std::size_t kLaneConnectionsPerLoop = 256;  // if that is more
 
 }  // namespace
 
@@ -64,7 +65,8 @@ Result<FileShares> share_files(std::size_t limit, std::size_t drive_count,
   shares.shard_files = shard_files_min + shard_files;
   shares.tables = kTablesMin + std::min(tables_more, left - shard_files) / stores;
   shares.unassigned = left - shard_files - stores * (shares.tables - kTablesMin);
-  shares.lane_connections = std::min(shares.unassigned / 2, kLaneConnectionsMax);
+  shares.lane_connections = std::min(
+      shares.unassigned / 2, std::max(kLaneConnectionsMax, kLaneConnectionsPerLoop * loop_count));
   return shares;
 }
 
