@@ -21,14 +21,11 @@ int account_create(const AccessArguments& given) {
       });
 }
 
-int account_list(const AccessArguments& given) {
-  return call_cluster(given.cluster, api::kListAccounts)
-      .print(given.cluster, [](const api::AccountList& list) {
-        constexpr const char* kLine = "{:<12}  {:<20}  {}\n";
-        fmt::print(kLine, "ID", "NAME", "CANONICAL ID");
-        for (const api::Account& each : list.accounts)
-          fmt::print(kLine, each.id, each.name, each.canonical_id);
-      });
+void print_accounts(const api::AccountList& list) {
+  constexpr const char* kLine = "{:<12}  {:<20}  {}\n";
+  fmt::print(kLine, "ID", "NAME", "CANONICAL ID");
+  for (const api::Account& each : list.accounts)
+    fmt::print(kLine, each.id, each.name, each.canonical_id);
 }
 
 int account_remove(const AccessArguments& given) {
@@ -56,12 +53,11 @@ int apply_file(const AccessArguments& given) {
 }  // namespace
 
 void add_access_commands(CLI::App& root, std::function<int()>* command) {
-  const auto arguments = std::make_shared<AccessArguments>();
-  arguments->command = command;
+  const auto arguments = make_arguments<AccessArguments>(command);
   add_key_commands(root, arguments);
   add_identity_commands(root, arguments);
 
-  CLI::App& accounts = add_access_family(
+  CLI::App& accounts = *add_family(
       root, "account", "Manage accounts, which separate tenants",
       "Each account has its own buckets, users and policies. The first one is named root.\n\n"
       "EXAMPLES\n"
@@ -71,7 +67,8 @@ void add_access_commands(CLI::App& root, std::function<int()>* command) {
   AccessCommand{accounts, arguments, "create", "Create an account and its root key", account_create}
       .named("The account's name")
       .option("--id", arguments->account_id, "Use this 12-digit id (default: random)");
-  add_asking_command(accounts, arguments, "ls", "List the accounts", account_list);
+  add_asking_command(accounts, arguments, "ls", "List the accounts",
+                     print_action(api::kListAccounts, print_accounts));
   AccessCommand{accounts, arguments, "rm", "Remove an empty account and its root keys",
                 account_remove}
       .named("The account's name or id");

@@ -135,9 +135,4 @@ AccessCommand& AccessCommand::flag(const char* name, bool& value, const char* he
   return *this;
 }
 
-CLI::App& add_access_family(CLI::App& root, const char* name, const char* help,
-                            const char* footer) {
-  return *root.add_subcommand(name, help)->require_subcommand(1)->footer(footer);
-}
-
 }  // namespace predastore::cli

@@ -66,9 +66,6 @@ class AccessCommand {
   AccessArguments& arguments_;
 };
 
-// Each subcommand shows the examples that invoke it.
-CLI::App& add_access_family(CLI::App& root, const char* name, const char* help, const char* footer);
-
 void add_key_commands(CLI::App& root, const AccessArgumentsPtr& arguments);
 void add_identity_commands(CLI::App& root, const AccessArgumentsPtr& arguments);
 

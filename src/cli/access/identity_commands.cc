@@ -180,7 +180,7 @@ class EntityCommands {
 };
 
 void add_user_commands(CLI::App& root, const AccessArgumentsPtr& arguments) {
-  CLI::App& family = add_access_family(
+  CLI::App& family = *add_family(
       root, "user", "Manage users and their rate limits",
       "A new user has no access key. Create one with `predastore key create --user NAME`.\n\n"
       "EXAMPLES\n"
@@ -208,15 +208,15 @@ void add_user_commands(CLI::App& root, const AccessArgumentsPtr& arguments) {
 
 void add_group_commands(CLI::App& root, const AccessArgumentsPtr& arguments) {
   CLI::App& family =
-      add_access_family(root, "group", "Manage groups of users",
-                        "EXAMPLES\n"
-                        "    predastore group create analysts --read reports\n"
-                        "    predastore group set analysts --read reports --read-write scratch\n"
-                        "    predastore group add-user analysts alice bob\n"
-                        "    predastore group remove-user analysts bob\n"
-                        "    predastore group ls\n"
-                        "    predastore group show analysts\n"
-                        "    predastore group rm analysts");
+      *add_family(root, "group", "Manage groups of users",
+                  "EXAMPLES\n"
+                  "    predastore group create analysts --read reports\n"
+                  "    predastore group set analysts --read reports --read-write scratch\n"
+                  "    predastore group add-user analysts alice bob\n"
+                  "    predastore group remove-user analysts bob\n"
+                  "    predastore group ls\n"
+                  "    predastore group show analysts\n"
+                  "    predastore group rm analysts");
   EntityCommands groups{family, arguments};
   groups.add_create("Create a group", save_action(api::kCreateGroup, "created group"));
   groups.add_set("Replace a group's permissions", save_action(api::kSetGroup, "updated group"));
@@ -231,12 +231,12 @@ void add_group_commands(CLI::App& root, const AccessArgumentsPtr& arguments) {
 }
 
 void add_role_commands(CLI::App& root, const AccessArgumentsPtr& arguments) {
-  CLI::App& family = add_access_family(root, "role", "Show roles and revoke their sessions",
-                                       "Create and delete roles with `aws iam`.\n\n"
-                                       "EXAMPLES\n"
-                                       "    predastore role ls\n"
-                                       "    predastore role show deploy\n"
-                                       "    predastore role revoke deploy");
+  CLI::App& family = *add_family(root, "role", "Show roles and revoke their sessions",
+                                 "Create and delete roles with `aws iam`.\n\n"
+                                 "EXAMPLES\n"
+                                 "    predastore role ls\n"
+                                 "    predastore role show deploy\n"
+                                 "    predastore role revoke deploy");
   EntityCommands roles{family, arguments};
   roles.add("ls", "List the roles", list_action(api::kListRoles));
   roles.add("show", "Show a role's trust policy and permissions", show_action(api::kGetRole));
@@ -246,16 +246,16 @@ void add_role_commands(CLI::App& root, const AccessArgumentsPtr& arguments) {
 
 void add_policy_commands(CLI::App& root, const AccessArgumentsPtr& arguments) {
   CLI::App& family =
-      add_access_family(root, "policy", "Manage policies and explain access decisions",
-                        "EXAMPLES\n"
-                        "    predastore policy set reports --read reports/2030\n"
-                        "    predastore policy set custom policy.json\n"
-                        "    predastore policy attach reports --user alice --group analysts\n"
-                        "    predastore policy detach reports --user alice\n"
-                        "    predastore policy ls\n"
-                        "    predastore policy show reports\n"
-                        "    predastore policy rm reports\n"
-                        "    predastore policy explain s3:PutObject photos/cat.jpg --user alice");
+      *add_family(root, "policy", "Manage policies and explain access decisions",
+                  "EXAMPLES\n"
+                  "    predastore policy set reports --read reports/2030\n"
+                  "    predastore policy set custom policy.json\n"
+                  "    predastore policy attach reports --user alice --group analysts\n"
+                  "    predastore policy detach reports --user alice\n"
+                  "    predastore policy ls\n"
+                  "    predastore policy show reports\n"
+                  "    predastore policy rm reports\n"
+                  "    predastore policy explain s3:PutObject photos/cat.jpg --user alice");
   EntityCommands policies{family, arguments};
   policies.add("set", "Create or replace a managed policy", policy_set).with_permissions("FILE");
   for (AccessCommand command :

@@ -88,16 +88,8 @@ int key_import(const AccessArguments& given) {
         fmt::print("imported key {}\n", key.access_key_id);
       });
 }
-
-int key_list(const AccessArguments& given) {
-  return call_cluster(given.cluster, api::kListKeys).print(given.cluster, print_keys);
-}
 int key_enable(const AccessArguments& given) {
   return call_cluster(given.cluster, api::kEnableKey, {given.name})
-      .print(given.cluster, print_key_state);
-}
-int key_disable(const AccessArguments& given) {
-  return call_cluster(given.cluster, api::kDisableKey, {given.name})
       .print(given.cluster, print_key_state);
 }
 int key_rotate(const AccessArguments& given) {
@@ -125,7 +117,7 @@ void add_new_key_options(AccessCommand command, AccessArguments& given) {
 }  // namespace
 
 void add_key_commands(CLI::App& root, const AccessArgumentsPtr& arguments) {
-  CLI::App& keys = add_access_family(
+  CLI::App& keys = *add_family(
       root, "key", "Manage S3 access keys",
       "Without options, a new key has full access to all buckets. To replace the key of a\n"
       "running application, create a second key with the same options, deploy it, and then\n"
@@ -140,7 +132,7 @@ void add_key_commands(CLI::App& root, const AccessArgumentsPtr& arguments) {
       "    predastore key enable PSEXAMPLEEXAMPLE1234\n"
       "    predastore key rotate PSEXAMPLEEXAMPLE1234\n"
       "    predastore key rm PSEXAMPLEEXAMPLE1234");
-  const auto with_id = [&](const char* name, const char* help, int (*run)(const AccessArguments&)) {
+  const auto with_id = [&](const char* name, const char* help, const auto& run) {
     return AccessCommand{keys, arguments, name, help, run}.with_key_id();
   };
   add_new_key_options(
@@ -152,9 +144,10 @@ void add_key_commands(CLI::App& root, const AccessArgumentsPtr& arguments) {
                                   "Read the secret from this environment variable"),
                       *arguments);
   add_asking_command(keys, arguments, "ls", "List the keys of all accounts, without secrets",
-                     key_list);
+                     print_action(api::kListKeys, print_keys));
   with_id("enable", "Enable a disabled key", key_enable);
-  with_id("disable", "Disable a key without removing it", key_disable);
+  with_id("disable", "Disable a key without removing it",
+          print_action(api::kDisableKey, print_key_state, &AccessArguments::name));
   with_id("rotate", "Replace a key's secret and show the new one once", key_rotate);
   with_id("rm", "Remove a key permanently", key_remove);
 }

@@ -30,9 +30,7 @@ namespace predastore::cli {
 
 namespace {
 
-struct Parsed {
-  ClusterChoice cluster;
-  std::function<int()>* command = nullptr;
+struct Parsed : AskingArguments {
   std::string file;
   bool is_from_drives = false;
   DriveRestoreOptions restore;
@@ -245,8 +243,7 @@ void add_schedule(CLI::App& meta, const Shared& parsed) {
 }  // namespace
 
 void add_backup_commands(CLI::App& meta, std::function<int()>* command) {
-  auto parsed = std::make_shared<Parsed>();
-  parsed->command = command;
+  auto parsed = make_arguments<Parsed>(command);
   add_asking_command(meta, parsed, "backup", "Write a consistent backup of the metadata to a file",
                      backup)
       ->add_option("FILE", parsed->file, "File to create; it contains secret keys")

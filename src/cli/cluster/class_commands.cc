@@ -12,9 +12,7 @@
 namespace predastore::cli {
 namespace {
 
-struct ClassOptions {
-  ClusterChoice cluster;
-  std::function<int()>* command = nullptr;
+struct ClassOptions : AskingArguments {
   std::string name;
   api::SetStorageClass settings;
 };
@@ -37,19 +35,10 @@ void print_changed_class(const api::StorageClass& changed) {
                changed.name);
 }
 
-int list_classes(const ClassOptions& options) {
-  return call_cluster(options.cluster, api::kListClasses).print(options.cluster, print_classes);
-}
-
 int set_class(const ClassOptions& options) {
   if (!options.settings.rs && !options.settings.compression)
     return fail(kExitUsage, "specify a setting to change, such as --rs 3+2");
   return call_cluster(options.cluster, api::kSetClass, {options.name}, options.settings)
-      .print(options.cluster, print_changed_class);
-}
-
-int reset_class(const ClassOptions& options) {
-  return call_cluster(options.cluster, api::kResetClass, {options.name})
       .print(options.cluster, print_changed_class);
 }
 
@@ -63,15 +52,15 @@ std::string class_name_error(const std::string& name) {
 }  // namespace
 
 void add_class_commands(CLI::App& root, std::function<int()>* command) {
-  auto options = std::make_shared<ClassOptions>();
-  options->command = command;
-  CLI::App* group = root.add_subcommand("class", "Manage storage classes");
-  group->require_subcommand(1);
-  add_asking_command(*group, options, "ls", "List the storage classes", list_classes);
+  auto options = make_arguments<ClassOptions>(command);
+  CLI::App* group = add_family(root, "class", "Manage storage classes");
+  add_asking_command(*group, options, "ls", "List the storage classes",
+                     print_action(api::kListClasses, print_classes));
   CLI::App* set = add_asking_command(*group, options, "set",
                                      "Set the scheme or compression of a storage class", set_class);
-  CLI::App* reset = add_asking_command(*group, options, "rm",
-                                       "Remove the settings of a storage class", reset_class);
+  CLI::App* reset =
+      add_asking_command(*group, options, "rm", "Remove the settings of a storage class",
+                         print_action(api::kResetClass, print_changed_class, &ClassOptions::name));
   for (CLI::App* app : {set, reset}) {
     app->add_option("NAME", options->name, "Storage class, such as STANDARD_IA")
         ->required()

@@ -41,8 +41,30 @@ inline void add_start_option(CLI::App& app, bool& is_started) {
   app.add_flag("!--no-start", is_started, "Do not start the systemd service");
 }
 
-// A command that asks the cluster. `Parsed` has the options of a family of commands: its `cluster`,
-// and the `command` that is run when this one was chosen.
+// A command that only groups its subcommands.
+inline CLI::App* add_family(CLI::App& parent, const char* name, const char* help,
+                            const char* footer = "") {
+  return parent.add_subcommand(name, help)->require_subcommand(1)->footer(footer);
+}
+
+template <class Parsed>
+std::shared_ptr<Parsed> make_arguments(std::function<int()>* command) {
+  auto parsed = std::make_shared<Parsed>();
+  parsed->command = command;
+  return parsed;
+}
+
+// Sends one request and prints the response. `parameters` are the members that complete the path.
+template <class Body, class PrintTable, class... Members>
+auto print_action(api::Endpoint<api::Empty, Body> endpoint, PrintTable print_table,
+                  Members... parameters) {
+  return [=](const auto& parsed) {
+    return call_cluster(parsed.cluster, endpoint, {parsed.*parameters...})
+        .print(parsed.cluster, print_table);
+  };
+}
+
+// A command that asks the cluster. `Parsed` derives from AskingArguments.
 template <class Parsed>
 CLI::App* add_asking_command(CLI::App& parent, const std::shared_ptr<Parsed>& parsed,
                              const std::string& name, const std::string& help,

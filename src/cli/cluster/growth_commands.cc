@@ -25,9 +25,7 @@ namespace {
 constexpr std::chrono::seconds kWatchInterval{1};
 
 // What the options of all these commands are parsed into.
-struct Parsed {
-  ClusterChoice cluster;
-  std::function<int()>* command = nullptr;
+struct Parsed : AskingArguments {
   std::uint64_t job = 0;
   std::string name;
   std::string rate;
@@ -61,10 +59,6 @@ void print_jobs(const api::JobList& list) {
 
 void print_job(const api::Job& job) { print_jobs({.jobs = {job}}); }
 
-int job_ls(const Parsed& parsed) {
-  return call_cluster(parsed.cluster, api::kListJobs).print(parsed.cluster, print_jobs);
-}
-
 // Taken from the response text, to keep the fields that this build does not know.
 std::string job_json(const RawReply& reply, std::ptrdiff_t index) {
   const boost::json::value list = boost::json::parse(reply.json);
@@ -97,78 +91,6 @@ int change_job(const Parsed& parsed, const std::string& verb) {
       .print(parsed.cluster, print_job);
 }
 
-int set_job_rate(const Parsed& parsed) {
-  return set_rate_limit(parsed.cluster, api::kSetJobRate, parsed.rate);
-}
-
-void add_jobs(CLI::App& root, const Shared& parsed) {
-  CLI::App* job = root.add_subcommand("job", "Manage background jobs");
-  job->require_subcommand(1);
-  add_asking_command(*job, parsed, "ls", "List the jobs", job_ls);
-  const auto with_id = [&](CLI::App* app) {
-    app->add_option("ID", parsed->job, "Job id, as shown by `job ls`")->required();
-  };
-  with_id(add_asking_command(*job, parsed, "watch", "Show the progress of a job until it finishes",
-                             [](const Parsed& p) { return watch(p.cluster, p.job); }));
-  const auto add_verb = [&](const std::string& verb, const char* help) {
-    with_id(add_asking_command(*job, parsed, verb, help,
-                               [verb](const Parsed& p) { return change_job(p, verb); }));
-  };
-  add_verb("pause", "Pause a job");
-  add_verb("resume", "Resume a paused job");
-  add_verb("cancel", "Cancel a job");
-  add_verb("retry", "Retry a failed job immediately");
-  add_asking_command(*job, parsed, "rate", "Limit the combined transfer rate of all jobs",
-                     set_job_rate)
-      ->add_option("BYTES", parsed->rate, "Bytes per second, such as 64MiB; 0 removes the limit")
-      ->required();
-  job->footer(
-      "After a failover, the new leader resumes all jobs.\n\n"
-      "EXAMPLES\n"
-      "    predastore job ls\n"
-      "    predastore job watch 3\n"
-      "    predastore job pause 3\n"
-      "    predastore job resume 3\n"
-      "    predastore job cancel 3\n"
-      "    predastore job retry 3\n"
-      "    predastore job rate 64MiB");
-}
-
-// ---- schemes
-
-int migrate(const Parsed& parsed) {
-  if (parsed.is_all == !parsed.name.empty())
-    return fail(kExitUsage, "specify either a bucket or --all");
-  const auto reply = call_cluster(parsed.cluster, api::kStartJob, {},
-                                  {.kind = "rs-migrate", .bucket = parsed.name});
-  return report_started_job(parsed.cluster, reply, parsed.is_watched);
-}
-
-void add_rs(CLI::App& root, const Shared& parsed) {
-  CLI::App* rs = root.add_subcommand("rs", "Migrate objects between Reed-Solomon schemes");
-  rs->require_subcommand(1);
-  CLI::App* app = add_asking_command(
-      *rs, parsed, "migrate", "Re-encode existing objects with the scheme of their bucket or class",
-      migrate);
-  app->add_option("BUCKET", parsed->name, "Bucket name");
-  app->add_flag("--all", parsed->is_all, "Migrate all buckets");
-  app->add_flag("--watch", parsed->is_watched, "Show the progress until the job finishes");
-  rs->footer(
-      "A background job reads, verifies and rewrites each version. Clients can read and\n"
-      "overwrite objects during the migration.\n\n"
-      "EXAMPLES\n"
-      "    predastore bucket set photos --rs 3+2\n"
-      "    predastore rs migrate photos --watch");
-}
-
-}  // namespace
-
-int report_started_job(const ClusterChoice& cluster, const Reply<api::Job>& reply,
-                       bool is_watched) {
-  if (reply.exit_code == kExitOk && is_watched) return watch(cluster, reply.body.id);
-  return reply.print(cluster, print_job);
-}
-
 int set_rate_limit(const ClusterChoice& cluster,
                    api::Endpoint<api::RateLimit, api::RateLimit> endpoint,
                    const std::string& rate) {
@@ -192,9 +114,82 @@ int set_rate_limit(const ClusterChoice& cluster,
   });
 }
 
+void add_jobs(CLI::App& root, const Shared& parsed) {
+  CLI::App* job = add_family(root, "job", "Manage background jobs");
+  add_asking_command(*job, parsed, "ls", "List the jobs", print_action(api::kListJobs, print_jobs));
+  const auto with_id = [&](CLI::App* app) {
+    app->add_option("ID", parsed->job, "Job id, as shown by `job ls`")->required();
+  };
+  with_id(add_asking_command(*job, parsed, "watch", "Show the progress of a job until it finishes",
+                             [](const Parsed& p) { return watch(p.cluster, p.job); }));
+  const auto add_verb = [&](const std::string& verb, const char* help) {
+    with_id(add_asking_command(*job, parsed, verb, help,
+                               [verb](const Parsed& p) { return change_job(p, verb); }));
+  };
+  add_verb("pause", "Pause a job");
+  add_verb("resume", "Resume a paused job");
+  add_verb("cancel", "Cancel a job");
+  add_verb("retry", "Retry a failed job immediately");
+  add_rate_command(*job, parsed->command, "Limit the combined transfer rate of all jobs",
+                   api::kSetJobRate);
+  job->footer(
+      "After a failover, the new leader resumes all jobs.\n\n"
+      "EXAMPLES\n"
+      "    predastore job ls\n"
+      "    predastore job watch 3\n"
+      "    predastore job pause 3\n"
+      "    predastore job resume 3\n"
+      "    predastore job cancel 3\n"
+      "    predastore job retry 3\n"
+      "    predastore job rate 64MiB");
+}
+
+// ---- schemes
+
+int migrate(const Parsed& parsed) {
+  if (parsed.is_all == !parsed.name.empty())
+    return fail(kExitUsage, "specify either a bucket or --all");
+  const auto reply = call_cluster(parsed.cluster, api::kStartJob, {},
+                                  {.kind = "rs-migrate", .bucket = parsed.name});
+  return report_started_job(parsed.cluster, reply, parsed.is_watched);
+}
+
+void add_rs(CLI::App& root, const Shared& parsed) {
+  CLI::App* rs = add_family(root, "rs", "Migrate objects between Reed-Solomon schemes");
+  CLI::App* app = add_asking_command(
+      *rs, parsed, "migrate", "Re-encode existing objects with the scheme of their bucket or class",
+      migrate);
+  app->add_option("BUCKET", parsed->name, "Bucket name");
+  app->add_flag("--all", parsed->is_all, "Migrate all buckets");
+  app->add_flag("--watch", parsed->is_watched, "Show the progress until the job finishes");
+  rs->footer(
+      "A background job reads, verifies and rewrites each version. Clients can read and\n"
+      "overwrite objects during the migration.\n\n"
+      "EXAMPLES\n"
+      "    predastore bucket set photos --rs 3+2\n"
+      "    predastore rs migrate photos --watch");
+}
+
+}  // namespace
+
+int report_started_job(const ClusterChoice& cluster, const Reply<api::Job>& reply,
+                       bool is_watched) {
+  if (reply.exit_code == kExitOk && is_watched) return watch(cluster, reply.body.id);
+  return reply.print(cluster, print_job);
+}
+
+void add_rate_command(CLI::App& family, std::function<int()>* command, const char* help,
+                      api::Endpoint<api::RateLimit, api::RateLimit> endpoint) {
+  const auto parsed = make_arguments<Parsed>(command);
+  add_asking_command(
+      family, parsed, "rate", help,
+      [endpoint](const Parsed& p) { return set_rate_limit(p.cluster, endpoint, p.rate); })
+      ->add_option("BYTES", parsed->rate, "Bytes per second, such as 64MiB; 0 removes the limit")
+      ->required();
+}
+
 void add_growth_commands(CLI::App& root, std::function<int()>* command) {
-  auto parsed = std::make_shared<Parsed>();
-  parsed->command = command;
+  auto parsed = make_arguments<Parsed>(command);
   add_jobs(root, parsed);
   add_rs(root, parsed);
 }

@@ -18,8 +18,8 @@ void add_growth_commands(CLI::App& root, std::function<int()>* command);
 // Prints the job that a command has started, or watches it until it ends. Returns the exit code.
 int report_started_job(const ClusterChoice& cluster, const Reply<api::Job>& reply, bool is_watched);
 
-// `job rate` and `heal rate`. Returns the exit code.
-int set_rate_limit(const ClusterChoice& cluster,
-                   api::Endpoint<api::RateLimit, api::RateLimit> endpoint, const std::string& rate);
+// The `rate` command, which takes bytes per second.
+void add_rate_command(CLI::App& family, std::function<int()>* command, const char* help,
+                      api::Endpoint<api::RateLimit, api::RateLimit> endpoint);
 
 }  // namespace predastore::cli

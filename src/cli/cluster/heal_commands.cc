@@ -15,13 +15,6 @@ namespace predastore::cli {
 
 namespace {
 
-struct Parsed {
-  ClusterChoice cluster;
-  std::function<int()>* command = nullptr;
-  std::string rate;
-};
-using Shared = std::shared_ptr<Parsed>;
-
 void print_nodes(const api::Heal& heal) {
   if (heal.nodes.empty()) return;
   constexpr const char* kLine = "{:<8}  {:>10}  {:>10}  {:>15}  {:>5}\n";
@@ -63,34 +56,23 @@ void print_heal(const api::Heal& heal) {
   print_nodes(heal);
 }
 
-int heal_status(const Parsed& parsed) {
-  return call_cluster(parsed.cluster, api::kGetHeal).print(parsed.cluster, print_heal);
-}
-
-int set_rate(const Parsed& parsed) {
-  return set_rate_limit(parsed.cluster, api::kSetHealRate, parsed.rate);
-}
-
 }  // namespace
 
 void add_heal_commands(CLI::App& root, std::function<int()>* command) {
-  auto parsed = std::make_shared<Parsed>();
-  parsed->command = command;
-  CLI::App* heal = root.add_subcommand("heal", "Monitor and control shard repair");
-  heal->require_subcommand(1);
+  auto parsed = make_arguments<AskingArguments>(command);
+  CLI::App* heal = add_family(root, "heal", "Monitor and control shard repair");
   add_asking_command(*heal, parsed, "status", "Show repair progress and unrepairable chunks",
-                     heal_status);
+                     print_action(api::kGetHeal, print_heal));
   const auto add_verb = [&](const std::string& verb, const char* help) {
-    add_asking_command(*heal, parsed, verb, help, [verb](const Parsed& p) {
+    add_asking_command(*heal, parsed, verb, help, [verb](const AskingArguments& p) {
       return call_cluster(p.cluster, api::kChangeHeal, {verb}).print(p.cluster, print_heal);
     });
   };
   add_verb("start", "Scan all drives for missing shards and repair them");
   add_verb("pause", "Pause repair");
   add_verb("resume", "Resume repair");
-  add_asking_command(*heal, parsed, "rate", "Limit the combined repair rate of all nodes", set_rate)
-      ->add_option("BYTES", parsed->rate, "Bytes per second, such as 64MiB; 0 removes the limit")
-      ->required();
+  add_rate_command(*heal, command, "Limit the combined repair rate of all nodes",
+                   api::kSetHealRate);
   heal->footer(
       "Repair starts automatically. While clients are active, it uses a fifth of each\n"
       "drive's time; see `predastore cluster set --drive-speed`.\n\n"

@@ -14,9 +14,7 @@
 namespace predastore::cli {
 namespace {
 
-struct LifecycleArguments {
-  ClusterChoice cluster;
-  std::function<int()>* command = nullptr;
+struct LifecycleArguments : AskingArguments {
   api::LifecycleDryRun dry_run;
   api::LifecycleDay day;
 };
@@ -45,10 +43,6 @@ void print_lifecycle(const api::Lifecycle& lifecycle) {
     const std::string next = bucket.next_due_ms ? due_text(*bucket.next_due_ms) : "-";
     fmt::print(kLine, bucket.name, bucket.keys_due, bucket.scanning ? "scan pending" : next);
   }
-}
-
-int lifecycle_status(const LifecycleArguments& parsed) {
-  return call_cluster(parsed.cluster, api::kGetLifecycle).print(parsed.cluster, print_lifecycle);
 }
 
 int set_test_day(const LifecycleArguments& parsed) {
@@ -91,12 +85,10 @@ int lifecycle_dry_run(const LifecycleArguments& parsed) {
 }  // namespace
 
 void add_lifecycle_commands(CLI::App& root, std::function<int()>* command) {
-  auto parsed = std::make_shared<LifecycleArguments>();
-  parsed->command = command;
-  CLI::App* lifecycle = root.add_subcommand("lifecycle", "Monitor and control lifecycle rules");
-  lifecycle->require_subcommand(1);
+  auto parsed = make_arguments<LifecycleArguments>(command);
+  CLI::App* lifecycle = add_family(root, "lifecycle", "Monitor and control lifecycle rules");
   add_asking_command(*lifecycle, parsed, "status", "Show totals and the next due time of buckets",
-                     lifecycle_status);
+                     print_action(api::kGetLifecycle, print_lifecycle));
   CLI::App* dry_run =
       add_asking_command(*lifecycle, parsed, "dry-run",
                          "List the actions that a bucket's rules would take", lifecycle_dry_run);

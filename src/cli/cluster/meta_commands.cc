@@ -30,9 +30,7 @@ namespace {
 
 constexpr std::chrono::seconds kAskAgainAfter{1};
 
-struct Parsed {
-  ClusterChoice cluster;
-  std::function<int()>* command = nullptr;
+struct Parsed : AskingArguments {
   std::string name;
   bool is_learner = false;
   bool is_sure = false;
@@ -130,10 +128,8 @@ int recover_here(const Parsed& parsed) {
 }  // namespace
 
 void add_meta_commands(CLI::App& root, std::function<int()>* command) {
-  auto parsed = std::make_shared<Parsed>();
-  parsed->command = command;
-  CLI::App* meta = root.add_subcommand("meta", "Manage metadata replicas and backups");
-  meta->require_subcommand(1);
+  auto parsed = make_arguments<Parsed>(command);
+  CLI::App* meta = add_family(root, "meta", "Manage metadata replicas and backups");
   add_asking_command(
       *meta, parsed, "ls", "List the replicas with their role and lag",
       [](const Parsed& p) { return show(p, call_cluster(p.cluster, api::kListMembers)); });

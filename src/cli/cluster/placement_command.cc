@@ -14,9 +14,7 @@
 namespace predastore::cli {
 namespace {
 
-struct PlacementArguments {
-  ClusterChoice cluster;
-  std::function<int()>* command = nullptr;
+struct PlacementArguments : AskingArguments {
   std::string bucket;
   api::PlacementQuery query;
 };
@@ -55,8 +53,7 @@ int run_placement(const PlacementArguments& arguments) {
 }  // namespace
 
 void add_placement_command(CLI::App& bucket, std::function<int()>* command) {
-  auto arguments = std::make_shared<PlacementArguments>();
-  arguments->command = command;
+  auto arguments = make_arguments<PlacementArguments>(command);
   api::PlacementQuery& query = arguments->query;
   CLI::App* app =
       add_asking_command(bucket, arguments, "placement",

@@ -19,9 +19,7 @@
 namespace predastore::cli {
 namespace {
 
-struct BucketRestoreArguments {
-  ClusterChoice cluster;
-  std::function<int()>* command = nullptr;
+struct BucketRestoreArguments : AskingArguments {
   std::string bucket;
   api::RestoreBucket request;
   bool is_dry_run = false;
@@ -103,8 +101,7 @@ int run_bucket_restore(const BucketRestoreArguments& arguments) {
 }  // namespace
 
 void add_bucket_restore_command(CLI::App& bucket, std::function<int()>* command) {
-  auto arguments = std::make_shared<BucketRestoreArguments>();
-  arguments->command = command;
+  auto arguments = make_arguments<BucketRestoreArguments>(command);
   CLI::App* app = add_asking_command(bucket, arguments, "restore",
                                      "Restore the keys of a versioned bucket to an earlier time",
                                      run_bucket_restore);

@@ -14,9 +14,7 @@ namespace predastore::cli {
 
 namespace {
 
-struct Parsed {
-  ClusterChoice cluster;
-  std::function<int()>* command = nullptr;
+struct Parsed : AskingArguments {
   std::string serial;
 };
 
@@ -36,8 +34,7 @@ int revoke(const Parsed& parsed) {
 }  // namespace
 
 void add_revoke_command(CLI::App& cert, std::function<int()>* command) {
-  auto parsed = std::make_shared<Parsed>();
-  parsed->command = command;
+  auto parsed = make_arguments<Parsed>(command);
   add_asking_command(cert, parsed, "revoke",
                      "Revoke a certificate on all nodes, or list revoked certificates", revoke)
       ->add_option("SERIAL", parsed->serial,

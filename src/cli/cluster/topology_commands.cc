@@ -22,9 +22,7 @@ namespace predastore::cli {
 
 namespace {
 
-struct Parsed {
-  ClusterChoice cluster;
-  std::function<int()>* command = nullptr;
+struct Parsed : AskingArguments {
   std::string name;
   std::string with;
   std::string mode;
@@ -51,10 +49,6 @@ void print_node_list(const api::NodeList& list) {
                node.maintenance == true && node.state == "active" ? "maintenance" : node.state,
                node.up.value_or(false) ? "yes" : "no", node.weight, node.cluster_address,
                node.s3_address, node.voter ? "yes" : "no");
-}
-
-int node_ls(const Parsed& parsed) {
-  return call_cluster(parsed.cluster, api::kListNodes).print(parsed.cluster, print_node_list);
 }
 
 int change_node(const Parsed& parsed, const std::string& verb) {
@@ -93,26 +87,20 @@ int set_maintenance(const Parsed& parsed) {
 
 // The three ways into the cluster.
 void add_joining(CLI::App& node, const Shared& parsed) {
-  CLI::App* added = add_asking_command(
-      node, parsed, "add", "Register a new node and generate its files", [](const Parsed& p) {
-        NodeAddOptions options = p.added;
-        options.name = p.name;
-        return node_add(p.cluster, options);
-      });
-  added->add_option("NAME", parsed->name, "Name of the new node")->required();
+  CLI::App* added =
+      add_asking_command(node, parsed, "add", "Register a new node and generate its files",
+                         [](const Parsed& p) { return node_add(p.cluster, p.added); });
+  added->add_option("NAME", parsed->added.name, "Name of the new node")->required();
   added
       ->add_option("--ca", parsed->added.ca_directory, "Read ca.pem and ca.key from this directory")
       ->required();
   add_address_options(*added, parsed->added.address);
   added->add_option("--out", parsed->added.out, "Write the node's files to this new directory")
       ->required();
-  CLI::App* token = add_asking_command(
-      node, parsed, "token", "Register a new node and create its join token", [](const Parsed& p) {
-        NodeTokenOptions options = p.token;
-        options.name = p.name;
-        return node_token(p.cluster, options);
-      });
-  token->add_option("NAME", parsed->name, "Name of the new node")->required();
+  CLI::App* token =
+      add_asking_command(node, parsed, "token", "Register a new node and create its join token",
+                         [](const Parsed& p) { return node_token(p.cluster, p.token); });
+  token->add_option("NAME", parsed->token.name, "Name of the new node")->required();
   token->add_option(
       "--ca", parsed->token.ca_directory,
       "Read ca.pem and ca.key from this directory (default: the directory of cluster.ca)");
@@ -142,9 +130,9 @@ void add_joining(CLI::App& node, const Shared& parsed) {
 }
 
 void add_nodes(CLI::App& root, const Shared& parsed) {
-  CLI::App* node = root.add_subcommand("node", "Add, replace and decommission nodes");
-  node->require_subcommand(1);
-  add_asking_command(*node, parsed, "ls", "List the nodes", node_ls);
+  CLI::App* node = add_family(root, "node", "Add, replace and decommission nodes");
+  add_asking_command(*node, parsed, "ls", "List the nodes",
+                     print_action(api::kListNodes, print_node_list));
   const auto named = [&](CLI::App* app) {
     app->add_option("NAME", parsed->name, "Node name or id")->required();
     return app;
@@ -250,8 +238,7 @@ int rebalance(const Parsed& parsed) {
 }
 
 void add_ring(CLI::App& root, const Shared& parsed) {
-  CLI::App* ring = root.add_subcommand("ring", "Stage, review and apply data placement changes");
-  ring->require_subcommand(1);
+  CLI::App* ring = add_family(root, "ring", "Stage, review and apply data placement changes");
   add_asking_command(
       *ring, parsed, "show", "Show the ring, staged changes and pending moves",
       [](const Parsed& p) { return show_ring(p, call_cluster(p.cluster, api::kShowRing)); });
@@ -294,8 +281,7 @@ void add_ring(CLI::App& root, const Shared& parsed) {
 }  // namespace
 
 void add_topology_commands(CLI::App& root, std::function<int()>* command) {
-  auto parsed = std::make_shared<Parsed>();
-  parsed->command = command;
+  auto parsed = make_arguments<Parsed>(command);
   add_nodes(root, parsed);
   add_ring(root, parsed);
 }

@@ -20,9 +20,7 @@ constexpr auto kTracePollInterval = std::chrono::milliseconds{250};
 constexpr const char* kTraceLine =
     "{:<12}  {:<6}  {:<15}  {:<12}  {:<16}  {:<6}  {:>10}  {:>10}  {}\n";
 
-struct TraceArguments {
-  ClusterChoice cluster;
-  std::function<int()>* command = nullptr;
+struct TraceArguments : AskingArguments {
   api::TraceQuery query;
   bool is_json = false;
   std::uint64_t count = 0;  // 0: until interrupted
@@ -97,8 +95,7 @@ int run_trace(const TraceArguments& arguments) {
 }  // namespace
 
 void add_trace_command(CLI::App& root, std::function<int()>* command) {
-  auto arguments = std::make_shared<TraceArguments>();
-  arguments->command = command;
+  auto arguments = make_arguments<TraceArguments>(command);
   api::TraceQuery& query = arguments->query;
   CLI::App* app = add_asking_command(root, arguments, "trace",
                                      "Show the S3 requests of all nodes as they finish", run_trace);

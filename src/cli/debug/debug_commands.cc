@@ -56,8 +56,7 @@ int print_schema(const CLI::App& root) {
 }  // namespace
 
 void add_debug_commands(CLI::App& root, std::function<int()>* command) {
-  CLI::App* debug = root.add_subcommand("debug", "Collect diagnostic information");
-  debug->require_subcommand(1);
+  CLI::App* debug = add_family(root, "debug", "Collect diagnostic information");
   const auto options = std::make_shared<BundleOptions>();
   CLI::App* bundle = debug->add_subcommand(
       "bundle", "Write status, metrics, configuration and logs to a tar file, without secrets");

@@ -28,8 +28,7 @@ constexpr Duration kLookInterval = 1s;
 // Shards that were on their way to a drive when it began to leave come after the last look.
 constexpr int kRemovalTries = 5;
 
-struct DriveCommand {
-  ClusterChoice cluster;
+struct DriveCommand : AskingArguments {
   std::string node;
   std::string path;
   std::uint64_t capacity_bytes = 0;
@@ -136,34 +135,28 @@ Result<admin::api::DriveList> run_drive_command(DriveVerb verb, const DriveComma
   return wait_for_removal(client, place);
 }
 
-CLI::App* add_command(CLI::App& parent, const Shared& parsed, std::function<int()>* command,
-                      const std::string& name, const std::string& help, DriveVerb verb) {
-  CLI::App* app = parent.add_subcommand(name, help);
-  add_cluster_options(*app, parsed->cluster);
-  app->add_option("--node", parsed->node, "Manage the drives of this node, from any machine");
-  app->callback([parsed, command, verb] {
-    *command = [parsed, verb] {
-      const auto drives = run_drive_command(verb, *parsed);
-      if (!drives) return fail_with(drives.error());
-      print_drives(*drives, *parsed);
-      return int{kExitOk};
-    };
+CLI::App* add_command(CLI::App& parent, const Shared& parsed, const std::string& name,
+                      const std::string& help, DriveVerb verb) {
+  CLI::App* app = add_asking_command(parent, parsed, name, help, [verb](const DriveCommand& given) {
+    const auto drives = run_drive_command(verb, given);
+    if (!drives) return fail_with(drives.error());
+    print_drives(*drives, given);
+    return kExitOk;
   });
+  app->add_option("--node", parsed->node, "Manage the drives of this node, from any machine");
   return app;
 }
 
 }  // namespace
 
 void add_drive_commands(CLI::App& root, std::function<int()>* command) {
-  auto parsed = std::make_shared<DriveCommand>();
+  auto parsed = make_arguments<DriveCommand>(command);
   CLI::App* drive =
-      root.add_subcommand("drive", "Add, replace and remove the drives of a running node");
-  drive->require_subcommand(1);
-  add_command(*drive, parsed, command, "ls", "List the drives with their state and usage",
-              DriveVerb::list);
+      add_family(root, "drive", "Add, replace and remove the drives of a running node");
+  add_command(*drive, parsed, "ls", "List the drives with their state and usage", DriveVerb::list);
   CLI::App* adding =
-      add_command(*drive, parsed, command, "add",
-                  "Add an empty directory as a drive, or cancel a removal", DriveVerb::add);
+      add_command(*drive, parsed, "add", "Add an empty directory as a drive, or cancel a removal",
+                  DriveVerb::add);
   adding->add_option("PATH", parsed->path, "Directory on the new disk")->required();
   adding
       ->add_option("--capacity", parsed->capacity_bytes,
@@ -178,11 +171,11 @@ void add_drive_commands(CLI::App& root, std::function<int()>* command) {
       })
       ->type_name("SIZE");
   CLI::App* replacing =
-      add_command(*drive, parsed, command, "replace",
+      add_command(*drive, parsed, "replace",
                   "Use the disk that is mounted in place of a failed drive", DriveVerb::replace);
   replacing->add_option("PATH", parsed->path, "Path of the failed drive")->required();
   CLI::App* removing =
-      add_command(*drive, parsed, command, "remove",
+      add_command(*drive, parsed, "remove",
                   "Move all shards to the other drives and release a drive", DriveVerb::remove);
   removing->add_option("PATH", parsed->path, "Path of the drive")->required();
   drive->footer(

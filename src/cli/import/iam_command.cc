@@ -22,9 +22,7 @@
 namespace predastore::cli {
 namespace {
 
-struct IamArguments {
-  ClusterChoice cluster;
-  std::function<int()>* command = nullptr;
+struct IamArguments : AskingArguments {
   std::string file;
   std::string root_user;
   bool is_dry_run = false;
@@ -111,8 +109,7 @@ int run_iam_import(const IamArguments& given) {
 }  // namespace
 
 void add_import_iam_command(CLI::App& group, std::function<int()>* command) {
-  auto given = std::make_shared<IamArguments>();
-  given->command = command;
+  auto given = make_arguments<IamArguments>(command);
   CLI::App* app = add_asking_command(group, given, "iam",
                                      "Import MinIO's users, groups, service accounts and policies",
                                      run_iam_import);

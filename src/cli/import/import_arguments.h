@@ -10,9 +10,7 @@
 
 namespace predastore::cli {
 
-struct ImportArguments {
-  ClusterChoice cluster;
-  std::function<int()>* command = nullptr;
+struct ImportArguments : AskingArguments {
   std::vector<std::string> buckets;  // BUCKET, or BUCKET=LOCAL_NAME for `plan` and `start`
 
   std::string url;

@@ -72,9 +72,8 @@ CommandResult<void> import_cancel(const ImportArguments& arguments) {
 
 class ImportCommandTree {
  public:
-  ImportCommandTree(CLI::App& group, std::function<int()>* command) : group_(group) {
-    parsed_->command = command;
-  }
+  ImportCommandTree(CLI::App& group, std::function<int()>* command)
+      : group_(group), parsed_(make_arguments<ImportArguments>(command)) {}
 
   void add_plan() {
     CLI::App* app =
@@ -163,10 +162,9 @@ class ImportCommandTree {
  private:
   CLI::App* add(const char* name, const char* help,
                 CommandResult<void> (*run)(const ImportArguments&)) {
-    CLI::App* app = add_asking_command(
-        group_, parsed_, name, help,
-        [run](const ImportArguments& arguments) { return exit_code_for(run(arguments)); });
-    return app;
+    return add_asking_command(group_, parsed_, name, help, [run](const ImportArguments& arguments) {
+      return exit_code_for(run(arguments));
+    });
   }
 
   void add_one_bucket(CLI::App& app) {
@@ -215,15 +213,14 @@ class ImportCommandTree {
   }
 
   CLI::App& group_;
-  std::shared_ptr<ImportArguments> parsed_ = std::make_shared<ImportArguments>();
+  std::shared_ptr<ImportArguments> parsed_;
 };
 
 }  // namespace
 
 void add_import_commands(CLI::App& root, std::function<int()>* command) {
   CLI::App* group =
-      root.add_subcommand("import", "Import buckets and identities from MinIO or another S3 store");
-  group->require_subcommand(1);
+      add_family(root, "import", "Import buckets and identities from MinIO or another S3 store");
   ImportCommandTree tree{*group, command};
   tree.add_plan();
   tree.add_start();

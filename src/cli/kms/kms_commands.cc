@@ -19,9 +19,7 @@
 namespace predastore::cli {
 namespace {
 
-struct KmsArguments {
-  ClusterChoice cluster;
-  std::function<int()>* command = nullptr;
+struct KmsArguments : AskingArguments {
   std::string name = kms::kDefaultKeyName;
   std::optional<std::string> provider;
   std::optional<std::string> vault_key;
@@ -83,16 +81,7 @@ void print_kms_status(const api::KmsStatus& status) {
   for (const std::string& warning : status.warnings) fmt::print("warning: {}\n", warning);
 }
 
-int show_kms_status(const KmsArguments& arguments) {
-  return call_cluster(arguments.cluster, api::kGetKmsStatus)
-      .print(arguments.cluster, print_kms_status);
-}
-
-int list_master_keys(const KmsArguments& arguments) {
-  return call_cluster(arguments.cluster, api::kListMasterKeys)
-      .print(arguments.cluster,
-             [](const api::MasterKeyList& list) { print_master_keys(list.keys); });
-}
+void print_key_list(const api::MasterKeyList& list) { print_master_keys(list.keys); }
 
 void remind_of_export(const std::vector<api::MasterKey>& keys, const std::string& name) {
   const auto key = std::ranges::find(keys, name, &api::MasterKey::name);
@@ -160,15 +149,14 @@ void add_creation_commands(CLI::App& kms, const SharedKmsArguments& arguments) {
                              ""})
       ->excludes("--provider", "--vault-key");
 
-  CLI::App* key = kms.add_subcommand("key", "Manage named master keys for SSE-KMS");
-  key->require_subcommand(1);
+  CLI::App* key = add_family(kms, "key", "Manage named master keys for SSE-KMS");
   CLI::App* create =
       add_asking_command(*key, arguments, "create", "Create a named master key", create_master_key);
   create->add_option("NAME", arguments->name, "Name that clients use as the KMS key id")
       ->required();
   add_provider_options(*create, *arguments, kFallback);
   add_asking_command(*key, arguments, "ls", "List the master keys and their versions",
-                     list_master_keys);
+                     print_action(api::kListMasterKeys, print_key_list));
 }
 
 void add_rotation_commands(CLI::App& kms, const SharedKmsArguments& arguments) {
@@ -199,12 +187,11 @@ void add_rotation_commands(CLI::App& kms, const SharedKmsArguments& arguments) {
 }  // namespace
 
 void add_kms_commands(CLI::App& root, std::function<int()>* command) {
-  auto arguments = std::make_shared<KmsArguments>();
-  arguments->command = command;
-  CLI::App* kms = root.add_subcommand("kms", "Manage the master keys of server-side encryption");
-  kms->require_subcommand(1);
+  auto arguments = make_arguments<KmsArguments>(command);
+  CLI::App* kms = add_family(root, "kms", "Manage the master keys of server-side encryption");
   add_asking_command(*kms, arguments, "status",
-                     "Show the master keys, and which nodes can use them", show_kms_status);
+                     "Show the master keys, and which nodes can use them",
+                     print_action(api::kGetKmsStatus, print_kms_status));
   add_creation_commands(*kms, arguments);
   add_rotation_commands(*kms, arguments);
   add_asking_command(
