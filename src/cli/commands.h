@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "base/result.h"
+
 namespace predastore::node {
 struct Config;
 struct StartupOptions;
@@ -116,3 +118,14 @@ int inspect(const std::string& file);  // a shard file
 int fail(int code, const std::string& message);
 
 }  // namespace predastore::cli
+
+// As PREDA_CHECK and PREDA_TRY, for commands: these print the error and return the exit code.
+#define PREDA_EXIT_IMPL(code, tmp, ...) \
+  auto tmp = (__VA_ARGS__);             \
+  if (!tmp.has_value()) return fail(code, tmp.error().detail)
+#define PREDA_TRY_EXIT_IMPL(code, tmp, decl, ...) \
+  PREDA_EXIT_IMPL(code, tmp, __VA_ARGS__);        \
+  decl = *std::move(tmp)
+#define PREDA_CHECK_EXIT(code, ...) PREDA_EXIT_IMPL(code, PREDA_UNIQUE(preda_result_), __VA_ARGS__)
+#define PREDA_TRY_EXIT(code, decl, ...) \
+  PREDA_TRY_EXIT_IMPL(code, PREDA_UNIQUE(preda_result_), decl, __VA_ARGS__)

@@ -86,9 +86,8 @@ void print_urls(const node::Config& config) {
 }  // namespace
 
 int config_check(const std::string& config_file, bool is_json) {
-  const auto text = node::load_text(config_file);
-  if (!text) return fail(kExitNotFound, text.error().detail);
-  const node::ConfigCheck check = node::check_config(*text, config_file);
+  PREDA_TRY_EXIT(kExitNotFound, const auto text, node::load_text(config_file));
+  const node::ConfigCheck check = node::check_config(text, config_file);
   if (is_json) return print_check_as_json(check, config_file);
   if (check.config) {
     const std::vector<std::string> problems = node::check_surroundings(*check.config);
@@ -120,17 +119,15 @@ int serve(node::Config config, const std::string& log_file) {
 
 int serve(const std::string& config_file, const node::StartupOptions& startup,
           const std::string& log_file) {
-  const auto text = node::load_text(config_file);
-  if (!text) return fail(kExitNotFound, text.error().detail);
-  node::ConfigCheck check = node::check_config(*text, config_file);
+  PREDA_TRY_EXIT(kExitNotFound, const auto text, node::load_text(config_file));
+  node::ConfigCheck check = node::check_config(text, config_file);
   if (!check.config) {
     fmt::print(stderr, "{}", check.report(config_file));
     return kExitConfig;
   }
-  auto config = survey_drives(*std::move(check.config), *text);
-  if (!config) return fail(kExitFailed, config.error().detail);
-  config->startup = startup;
-  return serve(*std::move(config), log_file);
+  PREDA_TRY_EXIT(kExitFailed, auto config, survey_drives(*std::move(check.config), text));
+  config.startup = startup;
+  return serve(std::move(config), log_file);
 }
 
 }  // namespace predastore::cli

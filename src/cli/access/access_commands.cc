@@ -35,12 +35,11 @@ int account_remove(const AccessArguments& given) {
 
 int apply_file(const AccessArguments& given) {
   Variables variables = Variables::of_process();
-  auto manifest = load_manifest(given.file, variables);
-  if (!manifest) return fail(kExitUsage, manifest.error().detail);
-  for (const std::string& warning : manifest_warnings(*manifest))
+  PREDA_TRY_EXIT(kExitUsage, auto manifest, load_manifest(given.file, variables));
+  for (const std::string& warning : manifest_warnings(manifest))
     fmt::print(stderr, "warning: {}\n", printable(warning));
-  manifest->dry_run = given.is_dry_run;
-  return call_cluster(given.cluster, api::kApply, {given.account}, *manifest)
+  manifest.dry_run = given.is_dry_run;
+  return call_cluster(given.cluster, api::kApply, {given.account}, manifest)
       .print(given.cluster, [&](const api::AppliedChanges& applied) {
         if (applied.changes.empty()) fmt::print("no changes\n");
         for (const api::AppliedChange& change : applied.changes)

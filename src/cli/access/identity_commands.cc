@@ -84,9 +84,8 @@ Result<api::UserSettings> principal_settings(const AccessArguments& given) {
 template <class Settings>
 AccessAction save_action(api::Endpoint<Settings, api::Empty> endpoint, const char* done) {
   return [=](const AccessArguments& given) {
-    const auto settings = principal_settings(given);
-    if (!settings) return fail(kExitUsage, settings.error().detail);
-    const Settings& request = *settings;
+    PREDA_TRY_EXIT(kExitUsage, const auto settings, principal_settings(given));
+    const Settings& request = settings;
     if (endpoint.method == "POST" && api::has_no_fields(request))
       return fail(kExitUsage, "specify a setting to change, such as --read BUCKET");
     return given.confirm(
@@ -131,12 +130,11 @@ AccessAction holders_action(const char* verb) {
 }
 
 int policy_set(const AccessArguments& given) {
-  const auto document = given.load_policy();
-  if (!document) return fail(kExitUsage, document.error().detail);
-  if (!*document)
+  PREDA_TRY_EXIT(kExitUsage, const auto document, given.load_policy());
+  if (!document)
     return fail(kExitUsage, "specify a policy FILE, or --read, --write or --read-write");
   return given.confirm(
-      call_cluster(given.cluster, api::kSetPolicy, {given.account, given.name}, {**document}),
+      call_cluster(given.cluster, api::kSetPolicy, {given.account, given.name}, {*document}),
       "stored policy " + given.name);
 }
 

@@ -61,11 +61,10 @@ Result<api::CreateKey> key_request(const AccessArguments& given) {
 }
 
 int key_create(const AccessArguments& given) {
-  const auto request = key_request(given);
-  if (!request) return fail(kExitUsage, request.error().detail);
-  return call_cluster(given.cluster, api::kCreateKey, {}, *request)
+  PREDA_TRY_EXIT(kExitUsage, const auto request, key_request(given));
+  return call_cluster(given.cluster, api::kCreateKey, {}, request)
       .print(given.cluster, [&](const api::KeyWithSecret& key) {
-        warn_if_unrestricted(*request);
+        warn_if_unrestricted(request);
         given.note_missing_buckets();
         print_secret(key);
       });
@@ -74,16 +73,15 @@ int key_create(const AccessArguments& given) {
 int key_import(const AccessArguments& given) {
   if (given.secret_file.empty() == given.secret_variable.empty())
     return fail(kExitUsage, "specify the secret with either --secret-file or --secret-env");
-  const auto request = key_request(given);
-  if (!request) return fail(kExitUsage, request.error().detail);
+  PREDA_TRY_EXIT(kExitUsage, const auto request, key_request(given));
   Variables variables = Variables::of_process();
   const auto secret = given.secret_file.empty()
                           ? load_secret_variable(variables, given.secret_variable)
                           : load_input(given.secret_file);
   if (!secret) return fail(kExitUsage, secret.error().detail);
-  return call_cluster(given.cluster, api::kImportKey, {given.name}, {*request, *secret})
+  return call_cluster(given.cluster, api::kImportKey, {given.name}, {request, *secret})
       .print(given.cluster, [&](const api::Key& key) {
-        warn_if_unrestricted(*request);
+        warn_if_unrestricted(request);
         given.note_missing_buckets();
         fmt::print("imported key {}\n", key.access_key_id);
       });

@@ -113,15 +113,13 @@ Result<Options> checked(Words& words) {
 }
 
 int run(Words& words) {
-  Result<Options> options = checked(words);
-  if (!options) return fail(kExitUsage, options.error().detail);
+  PREDA_TRY_EXIT(kExitUsage, auto options, checked(words));
   ProductionHost host(1);
-  Runner runner(host.environment(), *options);
-  Result<Results> results = run_until_done(host.loop, runner.run());
-  if (!results) return fail(kExitUnreachable, results.error().detail);
-  fmt::print(
-      "{}", options->is_json ? results_json(*options, *results) : results_text(*options, *results));
-  return results->errors.empty() ? kExitOk : kExitFailed;
+  Runner runner(host.environment(), options);
+  PREDA_TRY_EXIT(kExitUnreachable, auto results, run_until_done(host.loop, runner.run()));
+  fmt::print("{}",
+             options.is_json ? results_json(options, results) : results_text(options, results));
+  return results.errors.empty() ? kExitOk : kExitFailed;
 }
 
 void add_where(CLI::App& app, Words& words) {

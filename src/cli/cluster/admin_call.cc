@@ -12,11 +12,6 @@ namespace predastore::cli {
 
 namespace {
 
-int exit_code_of(unsigned status) {
-  if (status == 404) return kExitNotFound;
-  return status == 400 ? kExitUsage : kExitFailed;
-}
-
 // Older servers do not decode parameters, so the characters of their names stay as they are.
 std::string encode_path_parameter(std::string_view parameter) {
   constexpr access::NameRule kPlain{1, 1, "+=,.@_-:~"};
@@ -64,7 +59,7 @@ RawReply call_cluster(const ClusterChoice& cluster, std::string_view method, std
     const bool is_unreachable = response.error().code == ErrorCode::Unavailable;
     return {fail(is_unreachable ? kExitUnreachable : kExitFailed, response.error().detail)};
   }
-  if (response->status >= 400) return {fail(exit_code_of(response->status), response->message())};
+  if (response->status >= 400) return {fail(response->exit_code(), response->message())};
   std::string json = printable_json(response->body);
   if (api::Empty any; response->status != 204 && !decode_json(json, any))
     return {fail(kExitFailed, "the admin API returned invalid JSON. Check the server's log")};

@@ -258,6 +258,11 @@ std::string AdminAnswer::error() const {
   return message.empty() ? fmt::format("the admin API returned HTTP {}", status) : message;
 }
 
+int AdminAnswer::exit_code() const {
+  if (status == 404) return kExitNotFound;
+  return status == 400 ? kExitUsage : kExitFailed;
+}
+
 std::string AdminAnswer::message() const {
   using enum ErrorCode;
   std::string text = error();

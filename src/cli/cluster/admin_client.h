@@ -37,6 +37,7 @@ struct AdminAnswer {
   std::string body;
   std::string error() const;    // what an answer above 399 says
   std::string message() const;  // the same for people, without the name of the error code
+  int exit_code() const;        // of an answer above 399
 };
 
 // One request to the administration of the cluster: of the node of `config` first, then of the

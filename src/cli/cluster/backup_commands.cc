@@ -54,11 +54,6 @@ std::string summary_of(const backup::BackupCheck& backup) {
                      static_cast<std::uint32_t>(backup.head.level), backup.head.build);
 }
 
-int exit_code_of(const Error& error) {
-  if (error.code == ErrorCode::Unavailable) return kExitUnreachable;
-  return error.code == ErrorCode::NotFound ? kExitNotFound : kExitFailed;
-}
-
 // The download would report these local errors as a failure of every node.
 Result<void> check_backup_destination(const std::string& file) {
   std::error_code error;
@@ -76,12 +71,11 @@ int backup(const Parsed& parsed) {
   if (!writable)
     return fail(kExitFailed, fmt::format("cannot write the backup to {}: {}", parsed.file,
                                          writable.error().detail));
-  const auto config = config_of_cluster(parsed.cluster.config_file, parsed.cluster.directory);
-  if (!config) return fail(kExitConfig, config.error().detail);
+  PREDA_TRY_EXIT(kExitConfig, const auto config,
+                 config_of_cluster(parsed.cluster.config_file, parsed.cluster.directory));
   ProductionHost host{2};
-  const auto fetched =
-      download_admin(host, *config, std::string{api::kGetBackup.path}, parsed.file);
-  if (!fetched) return fail(exit_code_of(fetched.error()), fetched.error().detail);
+  const auto fetched = download_admin(host, config, std::string{api::kGetBackup.path}, parsed.file);
+  if (!fetched) return fail(exit_code_for(fetched.error().code), fetched.error().detail);
   FileSystem* files = &host.files;
   const auto checked = run_until_done(host.loop, backup::check_backup(files, parsed.file));
   if (!checked) return fail(kExitFailed, parsed.file + ": " + checked.error().detail);
@@ -107,9 +101,8 @@ Task<Result<backup::BackupCheck>> restore_here(Environment env, node::Config con
 int restore(const Parsed& parsed) {
   if (parsed.file.empty() != parsed.is_from_drives)
     return fail(kExitUsage, "specify either --from-drives or the FILE of a backup");
-  const auto text = node::load_text(parsed.cluster.config_file);
-  if (!text) return fail(kExitNotFound, text.error().detail);
-  node::ConfigCheck check = node::check_config(*text, parsed.cluster.config_file);
+  PREDA_TRY_EXIT(kExitNotFound, const auto text, node::load_text(parsed.cluster.config_file));
+  node::ConfigCheck check = node::check_config(text, parsed.cluster.config_file);
   if (!check.config) {
     fmt::print(stderr, "{}\n", check.report(parsed.cluster.config_file));
     return kExitConfig;
@@ -120,7 +113,7 @@ int restore(const Parsed& parsed) {
   if (parsed.restore.is_dry_run || !parsed.restore.is_confirmed) {
     FileSystem* files = &host.files;
     const auto checked = run_until_done(host.loop, backup::check_backup(files, parsed.file));
-    if (!checked) return fail(exit_code_of(checked.error()), checked.error().detail);
+    if (!checked) return fail(exit_code_for(checked.error().code), checked.error().detail);
     fmt::print("{}: {}\n{}", parsed.file, summary_of(*checked),
                needed_keys_text(*checked, keyring));
     if (parsed.restore.is_dry_run) return kExitOk;
@@ -131,7 +124,7 @@ int restore(const Parsed& parsed) {
   }
   const auto restored =
       run_until_done(host.loop, restore_here(host.environment(), *check.config, parsed.file));
-  if (!restored) return fail(exit_code_of(restored.error()), restored.error().detail);
+  if (!restored) return fail(exit_code_for(restored.error().code), restored.error().detail);
   fmt::print(
       "restored: {}\n"
       "next: start all nodes. The other nodes need empty metadata directories. The leader assigns "
@@ -173,14 +166,12 @@ int run_schedule(const Parsed& parsed) {
     return call_cluster(cluster, api::kGetSchedule).print(cluster, print_schedule);
   if (request.bucket.empty() || parsed.key_file.empty())
     return fail(kExitUsage, "--endpoint needs --bucket and --key-file");
-  const auto key = node::load_root_key(parsed.key_file);
-  if (!key) return fail(kExitConfig, key.error().detail);
-  request.access_key_id = key->access_key_id;
-  request.secret_access_key = key->secret_access_key;
+  PREDA_TRY_EXIT(kExitConfig, const auto key, node::load_root_key(parsed.key_file));
+  request.access_key_id = key.access_key_id;
+  request.secret_access_key = key.secret_access_key;
   if (!parsed.ca_file.empty()) {
-    const auto ca = node::load_text(parsed.ca_file);
-    if (!ca) return fail(kExitNotFound, ca.error().detail);
-    request.ca_pem = *ca;
+    PREDA_TRY_EXIT(kExitNotFound, const auto ca, node::load_text(parsed.ca_file));
+    request.ca_pem = ca;
   }
   return call_cluster(cluster, api::kSetSchedule, {}, request).print(cluster, print_schedule);
 }

@@ -99,9 +99,8 @@ Task<Result<cluster::Recovered>> recover(Environment env, node::Config config) {
 }
 
 int recover_here(const Parsed& parsed) {
-  const auto text = node::load_text(parsed.cluster.config_file);
-  if (!text) return fail(kExitNotFound, text.error().detail);
-  node::ConfigCheck check = node::check_config(*text, parsed.cluster.config_file);
+  PREDA_TRY_EXIT(kExitNotFound, const auto text, node::load_text(parsed.cluster.config_file));
+  node::ConfigCheck check = node::check_config(text, parsed.cluster.config_file);
   if (!check.config) {
     fmt::print(stderr, "{}\n", check.report(parsed.cluster.config_file));
     return kExitConfig;
@@ -112,15 +111,15 @@ int recover_here(const Parsed& parsed) {
                 "replica lacks are lost, and the other replicas become permanently unusable. Read "
                 "docs/guides/runbooks.md, then repeat the command with --yes");
   ProductionHost host{2};
-  const auto recovered = run_until_done(host.loop, recover(host.environment(), *check.config));
-  if (!recovered) return fail(kExitFailed, recovered.error().detail);
+  PREDA_TRY_EXIT(kExitFailed, const auto recovered,
+                 run_until_done(host.loop, recover(host.environment(), *check.config)));
   fmt::print(
       "replica {:016x} is the only voter of the new group {:016x}; its log ends at {}\n"
       "next: move away the meta directory of every other node and start all nodes. The leader "
       "assigns replicas and votes automatically\n"
       "temporary credentials are invalid\n"
       "the sweep is off until `predastore cluster set --sweep on`\n{}",
-      recovered->identity.id.value(), recovered->identity.group, recovered->last_index,
+      recovered.identity.id.value(), recovered.identity.group, recovered.last_index,
       backup::kRevertedProtections);
   return kExitOk;
 }

@@ -216,13 +216,13 @@ class Bundle {
 }  // namespace
 
 int write_debug_bundle(const BundleOptions& options) {
-  const auto location = locate_cluster(options.config_file, options.directory);
-  if (!location) return fail(kExitNotFound, location.error().detail);
+  PREDA_TRY_EXIT(kExitNotFound, const auto location,
+                 locate_cluster(options.config_file, options.directory));
   ProductionHost host{1};
   Bundle bundle{host};
-  bundle.add_local_node(location->config_file);
-  if (!location->demo_directory.empty()) {
-    const DemoLayout demo{location->demo_directory, {}};
+  bundle.add_local_node(location.config_file);
+  if (!location.demo_directory.empty()) {
+    const DemoLayout demo{location.demo_directory, {}};
     std::error_code error;
     for (std::uint32_t number = 2; fs::exists(demo.config_file(number), error); ++number)
       bundle.add_local_node(demo.config_file(number));

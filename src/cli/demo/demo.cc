@@ -243,11 +243,10 @@ int run_in_foreground(const DemoLayout& layout) {
 }
 
 int run_detached(const DemoLayout& layout) {
-  const auto started = start_all(layout, StartOptions{});
-  if (!started) return fail(kExitFailed, started.error().detail);
+  PREDA_TRY_EXIT(kExitFailed, const auto started, start_all(layout, StartOptions{}));
   const auto ready = wait_until_ready(layout);
   if (!ready) {
-    if (*started == layout.nodes.size()) stop_servers(layout, kStopPatience);  // all of them ours
+    if (started == layout.nodes.size()) stop_servers(layout, kStopPatience);  // all of them ours
     return fail(kExitFailed, ready.error().detail);
   }
   wait_until_verified(layout);
@@ -258,12 +257,11 @@ int run_detached(const DemoLayout& layout) {
 // Runs `action` with the layout when there is one and it has that node.
 template <class Action>
 int with_node(const std::string& directory, std::uint32_t number, Action action) {
-  const auto layout = load_demo(directory);
-  if (!layout) return fail(kExitNotFound, layout.error().detail);
-  if (number < 1 || number > layout->nodes.size())
+  PREDA_TRY_EXIT(kExitNotFound, const auto layout, load_demo(directory));
+  if (number < 1 || number > layout.nodes.size())
     return fail(kExitNotFound, fmt::format("node {} does not exist. The cluster has nodes 1 to {}",
-                                           number, layout->nodes.size()));
-  const Result<void> done = action(*layout);
+                                           number, layout.nodes.size()));
+  const Result<void> done = action(layout);
   if (!done)
     return fail(done.error().code == ErrorCode::NotFound ? kExitNotFound : kExitFailed,
                 done.error().detail);
@@ -273,31 +271,26 @@ int with_node(const std::string& directory, std::uint32_t number, Action action)
 }  // namespace
 
 int demo_run(const DemoOptions& options) {
-  const auto rs = parse_rs(options.rs);
-  if (!rs) return fail(kExitUsage, rs.error().detail);
+  PREDA_CHECK_EXIT(kExitUsage, parse_rs(options.rs));
   const auto layout = open_or_make(options);
   if (!layout)
     return fail(layout.error().code == ErrorCode::InvalidArgument ? kExitUsage : kExitFailed,
                 layout.error().detail);
-  const auto same = matches(options, *layout);
-  if (!same) return fail(kExitUsage, same.error().detail);
+  PREDA_CHECK_EXIT(kExitUsage, matches(options, *layout));
   return options.is_detached ? run_detached(*layout) : run_in_foreground(*layout);
 }
 
 int demo_env(const std::string& directory) {
-  const auto layout = load_demo(directory);
-  if (!layout) return fail(kExitNotFound, layout.error().detail);
-  const node::Config& first = layout->nodes.front();
-  const auto key = node::load_root_key(first.root_key_file);
-  if (!key) return fail(kExitConfig, key.error().detail);
+  PREDA_TRY_EXIT(kExitNotFound, const auto layout, load_demo(directory));
+  const node::Config& first = layout.nodes.front();
+  PREDA_TRY_EXIT(kExitConfig, const auto key, node::load_root_key(first.root_key_file));
   fmt::print(
       "export AWS_ENDPOINT_URL={}://{} AWS_ACCESS_KEY_ID={} AWS_SECRET_ACCESS_KEY={} "
       "AWS_DEFAULT_REGION={}",
-      layout->has_tls() ? "https" : "http", first.s3_address, key->access_key_id,
-      key->secret_access_key, first.region);
-  if (layout->has_tls())
-    fmt::print(" AWS_CA_BUNDLE={0} SSL_CERT_FILE={0} NODE_EXTRA_CA_CERTS={0}",
-               layout->s3_ca_file());
+      layout.has_tls() ? "https" : "http", first.s3_address, key.access_key_id,
+      key.secret_access_key, first.region);
+  if (layout.has_tls())
+    fmt::print(" AWS_CA_BUNDLE={0} SSL_CERT_FILE={0} NODE_EXTRA_CA_CERTS={0}", layout.s3_ca_file());
   fmt::print("\n");
   return kExitOk;
 }
@@ -359,11 +352,10 @@ int demo_resume(const std::string& directory, std::uint32_t number) {
 }
 
 int demo_stop(const std::string& directory) {
-  const auto layout = load_demo(directory);
-  if (!layout) return fail(kExitNotFound, layout.error().detail);
-  const std::uint32_t count = stop_servers(*layout, kStopPatience);
+  PREDA_TRY_EXIT(kExitNotFound, const auto layout, load_demo(directory));
+  const std::uint32_t count = stop_servers(layout, kStopPatience);
   fmt::print("stopped {} nodes. Restart them with `{} demo --dir {}`\n", count, program_name(),
-             layout->directory);
+             layout.directory);
   return kExitOk;
 }
 

@@ -57,16 +57,14 @@ Result<void> round_trip(ProductionHost& host, const DemoLayout& layout, const no
 }  // namespace
 
 int demo_check(const std::string& directory) {
-  const auto layout = load_demo(directory);
-  if (!layout) return fail(kExitNotFound, layout.error().detail);
-  const auto key = node::load_root_key(layout->nodes.front().root_key_file);
-  if (!key) return fail(kExitConfig, key.error().detail);
+  PREDA_TRY_EXIT(kExitNotFound, const auto layout, load_demo(directory));
+  PREDA_TRY_EXIT(kExitConfig, const auto key,
+                 node::load_root_key(layout.nodes.front().root_key_file));
   ProductionHost host{1};
-  const Result<void> done = round_trip(host, *layout, *key);
-  if (!done) return fail(kExitFailed, done.error().detail);
+  PREDA_CHECK_EXIT(kExitFailed, round_trip(host, layout, key));
   fmt::print(
       "check passed: stored an object of {} bytes, read it back through {} nodes and deleted it\n",
-      kObjectSizeBytes, layout->nodes.size());
+      kObjectSizeBytes, layout.nodes.size());
   return kExitOk;
 }
 

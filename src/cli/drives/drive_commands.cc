@@ -37,12 +37,7 @@ using Shared = std::shared_ptr<DriveCommand>;
 
 int fail_with(const Error& error) {
   fmt::print(stderr, "predastore: {}\n", error.detail);
-  switch (error.code) {
-    case ErrorCode::NotFound: return kExitNotFound;
-    case ErrorCode::InvalidArgument: return kExitConfig;
-    case ErrorCode::Unavailable: return kExitUnreachable;
-    default: return kExitFailed;
-  }
+  return error.code == ErrorCode::InvalidArgument ? kExitConfig : exit_code_for(error.code);
 }
 
 std::string note_on(const admin::api::Drive& drive) {

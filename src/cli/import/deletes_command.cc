@@ -47,8 +47,7 @@ CommandResult<api::BucketImport> wait_for_removal(ImportClient& client,
   const Instant since = client.now();
   ImportJobWatch job;
   for (ProgressLine progress;; client.pause_polling(since)) {
-    PREDA_TRY(api::ImportList list, client.call(api::kListImports));
-    PREDA_TRY(list, select_imports(std::move(list), {before.bucket}));
+    PREDA_TRY(const api::ImportList list, client.list_imports({before.bucket}));
     const api::BucketImport& import = list.imports.front();
     if (!import.removal_pending) return import;
     PREDA_CHECK(job.observe(list, client.now()));

@@ -23,8 +23,7 @@ namespace {
 CommandResult<std::vector<std::string>> buckets_to_finish(ImportClient& client,
                                                           const ImportArguments& arguments) {
   const std::vector<std::string>& named = arguments.buckets;
-  PREDA_TRY(api::ImportList list, client.call(api::kListImports));
-  PREDA_TRY(list, select_imports(std::move(list), named));
+  PREDA_TRY(const api::ImportList list, client.list_imports(named));
   const bool wants_active =
       arguments.finish.dry_run || std::ranges::any_of(list.imports, &api::BucketImport::active);
   std::vector<std::string> buckets;
@@ -66,8 +65,7 @@ CommandResult<api::ImportList> compare_imports(ImportClient& client,
   const Instant since = client.now();
   ImportJobWatch job;
   for (ProgressLine progress;; client.pause_polling(since)) {
-    PREDA_TRY(api::ImportList list, client.call(api::kListImports));
-    PREDA_TRY(list, select_imports(std::move(list), buckets));
+    PREDA_TRY(api::ImportList list, client.list_imports(buckets));
     if (std::ranges::none_of(list.imports, is_pending)) return list;
     PREDA_CHECK(job.observe(list, client.now()));
     progress.show(import_progress_text(list), client.now());
@@ -199,8 +197,7 @@ CommandResult<void> import_finish(const ImportArguments& arguments) {
 
 CommandResult<void> import_differences(const ImportArguments& arguments) {
   ImportClient client{arguments.cluster};
-  PREDA_TRY(api::ImportList list, client.call(api::kListImports));
-  PREDA_TRY(list, select_imports(std::move(list), arguments.buckets));
+  PREDA_TRY(const api::ImportList list, client.list_imports(arguments.buckets));
   PREDA_CHECK(print_import_differences(client, list.imports));
   if (client.is_json()) return {};
   const api::BucketImport& import = list.imports.front();

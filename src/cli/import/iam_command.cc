@@ -98,9 +98,8 @@ void print_iam_report(const api::IamImportReport& report) {
 }
 
 int run_iam_import(const IamArguments& given) {
-  const Result<std::string> archive = load_iam_archive(given.file);
-  if (!archive) return fail(kExitUsage, archive.error().detail);
-  const api::ImportIam request{to_base64(as_bytes(*archive)), given.root_user, given.is_dry_run};
+  PREDA_TRY_EXIT(kExitUsage, const auto archive, load_iam_archive(given.file));
+  const api::ImportIam request{to_base64(as_bytes(archive)), given.root_user, given.is_dry_run};
   const auto reply = call_cluster(given.cluster, api::kImportIam, {}, request);
   const int code = reply.print(given.cluster, print_iam_report);
   return code == kExitOk && !reply.body.complete ? kExitFailed : code;

@@ -15,12 +15,6 @@ constexpr Duration kImportOutageMax = 5min;
 constexpr Duration kImportPollMin = 100ms;
 constexpr Duration kImportPollMax = 1s;
 
-CommandError import_error_of(const AdminAnswer& response) {
-  const std::string text = response.message();
-  if (response.status == 404) return {kExitNotFound, text};
-  return {response.status == 400 ? kExitUsage : kExitFailed, text};
-}
-
 bool is_cluster_outage(const Result<AdminAnswer>& response) {
   if (!response)
     return response.error().code == ErrorCode::Unavailable ||
@@ -79,12 +73,12 @@ CommandResult<std::string> ImportClient::send(std::string_view method, const std
     return CommandError{is_unreachable ? kExitUnreachable : kExitFailed, response.error().detail};
   }
   has_connected_ = true;
-  if (response->status >= 400) return import_error_of(*response);
+  if (response->status >= 400) return CommandError{response->exit_code(), response->message()};
   return printable_json(response->body);
 }
 
-CommandResult<api::ImportList> select_imports(api::ImportList list,
-                                              const std::vector<std::string>& buckets) {
+CommandResult<api::ImportList> ImportClient::list_imports(const std::vector<std::string>& buckets) {
+  PREDA_TRY(api::ImportList list, call(api::kListImports));
   if (buckets.empty()) return list;
   std::set<std::string> missing{buckets.begin(), buckets.end()};
   std::erase_if(list.imports,

@@ -41,6 +41,9 @@ class ImportClient {
     return CommandError{kExitFailed, "the admin API returned invalid JSON. Check the server's log"};
   }
 
+  // The imports of `buckets`, or all if none is named. Fails for a bucket without an import.
+  CommandResult<api::ImportList> list_imports(const std::vector<std::string>& buckets);
+
   bool is_json() const { return cluster_.is_json(); }
   Instant now() { return host_.environment().clock.now(); }
   // Sleeps between two polls. A short wait polls often, so that the command ends promptly.
@@ -55,9 +58,5 @@ class ImportClient {
   std::optional<node::Config> config_;
   bool has_connected_ = false;
 };
-
-// Keeps the imports of `buckets`, or all if none is named. Fails for a bucket without an import.
-CommandResult<api::ImportList> select_imports(api::ImportList list,
-                                              const std::vector<std::string>& buckets);
 
 }  // namespace predastore::cli

@@ -48,8 +48,7 @@ CommandResult<void> import_limit(const ImportArguments& arguments) {
 
 CommandResult<void> import_cancel(const ImportArguments& arguments) {
   ImportClient client{arguments.cluster};
-  PREDA_TRY(api::ImportList list, client.call(api::kListImports));
-  PREDA_TRY(list, select_imports(std::move(list), arguments.buckets));
+  PREDA_TRY(const api::ImportList list, client.list_imports(arguments.buckets));
   for (const api::BucketImport& selected : list.imports) {
     if (selected.phase == "finished")
       return CommandError{kExitFailed, fmt::format("the import of bucket {} has already finished",
@@ -64,9 +63,8 @@ CommandResult<void> import_cancel(const ImportArguments& arguments) {
           printable(selected.bucket));
   }
   if (!client.is_json()) return {};
-  PREDA_TRY(list, client.call(api::kListImports));
-  PREDA_TRY(list, select_imports(std::move(list), arguments.buckets));
-  print_as_json(list);
+  PREDA_TRY(const api::ImportList after, client.list_imports(arguments.buckets));
+  print_as_json(after);
   return {};
 }
 

@@ -136,8 +136,7 @@ CommandResult<void> import_start(const ImportArguments& arguments) {
     fmt::print("Limits of all imports: {}. Change them with `predastore import limit`.\n",
                import_limits_text(before));
   if (arguments.waits) return wait_for_import_pass(client, before, started);
-  PREDA_TRY(api::ImportList list, client.call(api::kListImports));
-  PREDA_TRY(list, select_imports(std::move(list), started));
+  PREDA_TRY(const api::ImportList list, client.list_imports(started));
   if (client.is_json())
     print_as_json(list);
   else if (list.state == "paused")

@@ -25,8 +25,7 @@ CommandResult<void> wait_for_import_pass(ImportClient& client, const api::Import
   const Instant since = client.now();
   PassWatch watch{before};
   for (ProgressLine progress;; client.pause_polling(since)) {
-    PREDA_TRY(api::ImportList list, client.call(api::kListImports));
-    PREDA_TRY(list, select_imports(std::move(list), buckets));
+    PREDA_TRY(const api::ImportList list, client.list_imports(buckets));
     const std::optional<CommandResult<void>> outcome = watch.observe(list, client.now());
     if (!outcome) {
       progress.show(import_progress_text(list), client.now());
@@ -43,8 +42,7 @@ CommandResult<void> wait_for_import_pass(ImportClient& client, const api::Import
 
 CommandResult<void> import_status(const ImportArguments& arguments) {
   ImportClient client{arguments.cluster};
-  PREDA_TRY(api::ImportList list, client.call(api::kListImports));
-  PREDA_TRY(list, select_imports(std::move(list), arguments.buckets));
+  PREDA_TRY(const api::ImportList list, client.list_imports(arguments.buckets));
   std::vector<std::string> awaited = arguments.buckets;
   for (const api::BucketImport& import : list.imports) {
     if (import.active) awaited.push_back(import.bucket);

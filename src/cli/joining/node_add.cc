@@ -169,17 +169,15 @@ Result<NodeFiles> files_of_demo_node(const DemoLayout& layout, std::uint32_t num
 // Starts it and waits until it serves and the others see it.
 int start_demo_node(const std::string& directory, std::uint32_t number,
                     const ClusterChoice& cluster, const node::NodeEntry& entry) {
-  const auto layout = load_demo(directory);
-  if (!layout) return fail(kExitConfig, layout.error().detail);
-  const auto started = start_server(*layout, number, StartOptions{});
-  if (!started) return fail(kExitFailed, started.error().detail);
-  if (!wait_until_it_answers(*layout, number))
+  PREDA_TRY_EXIT(kExitConfig, const auto layout, load_demo(directory));
+  PREDA_CHECK_EXIT(kExitFailed, start_server(layout, number, StartOptions{}));
+  if (!wait_until_it_answers(layout, number))
     return fail(kExitFailed, fmt::format("node {} is not responding. Last lines of {}:\n{}", number,
-                                         layout->log_file(number), log_tail(*layout, number, 5)));
+                                         layout.log_file(number), log_tail(layout, number, 5)));
   if (!wait_until_it_is_up(cluster, entry.name))
     return fail(kExitFailed,
                 "the other nodes cannot reach the new node. Check `predastore status`");
-  fmt::print("node {} is running: S3 on {}://{}\n", number, layout->has_tls() ? "https" : "http",
+  fmt::print("node {} is running: S3 on {}://{}\n", number, layout.has_tls() ? "https" : "http",
              entry.s3_address);
   return kExitOk;
 }
@@ -187,53 +185,48 @@ int start_demo_node(const std::string& directory, std::uint32_t number,
 }  // namespace
 
 int node_add(const ClusterChoice& cluster, const NodeAddOptions& options) {
-  const auto like = config_of_cluster(cluster.config_file, cluster.directory);
-  if (!like) return fail(kExitConfig, like.error().detail);
+  PREDA_TRY_EXIT(kExitConfig, const auto like,
+                 config_of_cluster(cluster.config_file, cluster.directory));
   const auto answer = call_cluster(cluster, api::kListNodes);
   if (answer.exit_code != 0) return answer.exit_code;
-  const auto files = files_of_new_node(*like, options, answer.body);
-  if (!files) return fail(kExitFailed, files.error().detail);
-  const auto written = make_node_directory(options.out, *files);
-  if (!written) return fail(kExitFailed, written.error().detail);
-  const int registered = register_node(cluster, files->node, {});
+  PREDA_TRY_EXIT(kExitFailed, const auto files, files_of_new_node(like, options, answer.body));
+  PREDA_CHECK_EXIT(kExitFailed, make_node_directory(options.out, files));
+  const int registered = register_node(cluster, files.node, {});
   if (registered != 0) return registered;
   fmt::print(
       "node {} (id {:016x}) is registered\n"
       "next: copy {} to its host, start `predastore server --config predastore.toml` there, then\n"
       "      predastore ring assign {} && predastore ring show\n",
-      options.name, files->node.id.value(), options.out, options.name);
+      options.name, files.node.id.value(), options.out, options.name);
   return kExitOk;
 }
 
 int demo_add(const std::string& directory, bool is_spare) {
-  const auto layout = load_demo(directory);
-  if (!layout) return fail(kExitNotFound, layout.error().detail);
-  const auto number = static_cast<std::uint32_t>(layout->nodes.size() + 1);
+  PREDA_TRY_EXIT(kExitNotFound, const auto layout, load_demo(directory));
+  const auto number = static_cast<std::uint32_t>(layout.nodes.size() + 1);
   if (number > kDemoNodesMax)
     return fail(kExitUsage, "cannot add a node: the demo has reached its maximum size");
   const bool is_taken_in =
-      layout->nodes.front().is_rs_automatic && number <= cluster::kAutomaticNodes;
+      layout.nodes.front().is_rs_automatic && number <= cluster::kAutomaticNodes;
   if (is_taken_in && is_spare)
     return fail(kExitUsage, "--spare requires a cluster of at least three nodes");
   ClusterChoice cluster;
-  cluster.directory = layout->directory;
+  cluster.directory = layout.directory;
   const auto answer = call_cluster(cluster, api::kListNodes);
   if (answer.exit_code != 0) return answer.exit_code;
-  const auto files = files_of_demo_node(*layout, number, answer.body);
-  if (!files) return fail(kExitFailed, files.error().detail);
-  const auto written = make_node_directory(layout->node_directory(number), *files);
-  if (!written) return fail(kExitFailed, written.error().detail);
-  const int registered = register_node(cluster, files->node, {});
+  PREDA_TRY_EXIT(kExitFailed, const auto files, files_of_demo_node(layout, number, answer.body));
+  PREDA_CHECK_EXIT(kExitFailed, make_node_directory(layout.node_directory(number), files));
+  const int registered = register_node(cluster, files.node, {});
   if (registered != 0) return registered;
-  const int started = start_demo_node(directory, number, cluster, files->node);
+  const int started = start_demo_node(directory, number, cluster, files.node);
   if (started != kExitOk) return started;
   if (is_spare) {
-    fmt::print("next: predastore node replace OLD --with {} --dir {}\n", files->node.name,
+    fmt::print("next: predastore node replace OLD --with {} --dir {}\n", files.node.name,
                cluster.directory);
     return kExitOk;
   }
-  return is_taken_in ? wait_until_taken_in(cluster, files->node.name)
-                     : put_into_ring(cluster, files->node.name);
+  return is_taken_in ? wait_until_taken_in(cluster, files.node.name)
+                     : put_into_ring(cluster, files.node.name);
 }
 
 }  // namespace predastore::cli

@@ -312,14 +312,6 @@ Result<void> take_identity(const std::string& directory, const JoinToken& token,
   return sync_directory(directory);
 }
 
-int exit_code_of(const Error& error) {
-  switch (error.code) {
-    case ErrorCode::NotFound: return kExitNotFound;
-    case ErrorCode::Unavailable: return kExitUnreachable;
-    default: return kExitFailed;
-  }
-}
-
 // The configuration is there when the cluster has written down that this machine is the node. That
 // comes last, when everything else is on the disk: only a change of a name is left to fail.
 Result<void> join(const JoinToken& token, const std::string& directory,
@@ -387,8 +379,7 @@ int finish_join(const JoinToken& token, const std::string& directory, bool is_st
   if (token.has_https)
     fmt::print("the other nodes serve S3 over HTTPS: set s3.tls_certificate and s3.tls_key in {}\n",
                config);
-  const auto started = start_node(config, is_started);
-  if (!started) return fail(kExitFailed, started.error().detail);
+  PREDA_CHECK_EXIT(kExitFailed, start_node(config, is_started));
   if (is_taken_in(token)) {
     fmt::print(
         "the cluster assigns data to the running node automatically. Check `predastore status{}`\n",
@@ -407,69 +398,65 @@ int finish_join(const JoinToken& token, const std::string& directory, bool is_st
 }  // namespace
 
 int node_token(const ClusterChoice& cluster, const NodeTokenOptions& options) {
-  const auto like = config_of_cluster(cluster.config_file, cluster.directory);
-  if (!like) return fail(kExitConfig, like.error().detail);
-  if (is_on_loopback(*like) && !options.address.host.starts_with("127."))
+  PREDA_TRY_EXIT(kExitConfig, const auto like,
+                 config_of_cluster(cluster.config_file, cluster.directory));
+  if (is_on_loopback(like) && !options.address.host.starts_with("127."))
     return fail(kExitFailed,
                 fmt::format("the cluster listens only on {}, which {} cannot reach. Restart its "
                             "node with `predastore server DIR --host ADDRESS`",
-                            like->cluster_address, options.address.host));
+                            like.cluster_address, options.address.host));
   const auto answer = call_cluster(cluster, api::kListNodes);
   if (answer.exit_code != 0) return answer.exit_code;
   const auto settings = call_cluster(cluster, api::kGetCluster);
   if (settings.exit_code != 0) return settings.exit_code;
-  const auto token = make_token(*like, options, answer.body, settings.body);
-  if (!token) return fail(kExitFailed, token.error().detail);
-  const auto line = encode_join_token(*token);
-  if (!line) return fail(kExitUsage, line.error().detail);
+  PREDA_TRY_EXIT(kExitFailed, const auto token,
+                 make_token(like, options, answer.body, settings.body));
+  PREDA_TRY_EXIT(kExitUsage, const auto line, encode_join_token(token));
   // Before the node is registered: a token that could not be written would leave a name in use.
   if (!options.out.empty()) {
-    const auto written = write_new_file(options.out, *line + "\n", true);
-    if (!written) return fail(kExitFailed, written.error().detail);
+    PREDA_CHECK_EXIT(kExitFailed, write_new_file(options.out, line + "\n", true));
   }
   api::PutNode body;
-  body.token = token->number;
-  body.expires_ms = token->expires_ms;
-  if (!token->seal_key.empty()) {
-    const auto added = add_identity(*like, *token, options, body);
-    if (!added) return fail(kExitFailed, added.error().detail);
+  body.token = token.number;
+  body.expires_ms = token.expires_ms;
+  if (!token.seal_key.empty()) {
+    PREDA_CHECK_EXIT(kExitFailed, add_identity(like, token, options, body));
   }
-  const int registered = register_node(cluster, token->node, std::move(body));
+  const int registered = register_node(cluster, token.node, std::move(body));
   if (registered != kExitOk) {
     if (!options.out.empty()) ::unlink(options.out.c_str());
     return registered;
   }
-  if (options.out.empty()) fmt::print("{}\n", *line);
+  if (options.out.empty()) fmt::print("{}\n", line);
   fmt::print(stderr,
              "node {} (id {:016x}) is registered; its token is valid for one join until {} UTC\n"
              "The token grants this node's identity: treat it as a password.\n"
              "next, on the new machine: predastore node join --token {}\n",
-             options.name, token->node.id.value(), time_text(token->expires_ms),
+             options.name, token.node.id.value(), time_text(token.expires_ms),
              options.out.empty() ? "FILE" : options.out);
   return kExitOk;
 }
 
 int node_join(const NodeJoinOptions& options) {
   const auto text = read_token(options.token_file);
-  if (!text) return fail(exit_code_of(text.error()), text.error().detail);
-  const auto token = decode_join_token(*text);
-  if (!token) return fail(kExitFailed, token.error().detail);
+  if (!text) return fail(exit_code_for(text.error().code), text.error().detail);
+  PREDA_TRY_EXIT(kExitFailed, const auto token, decode_join_token(*text));
   // By this machine's clock, for a clear word; the cluster goes by its own.
-  if (now_ms() >= token->expires_ms)
+  if (now_ms() >= token.expires_ms)
     return fail(kExitFailed, fmt::format("the token expired at {} UTC. Run `predastore node remove "
                                          "{} --dead` and create a new token",
-                                         time_text(token->expires_ms), token->node.name));
+                                         time_text(token.expires_ms), token.node.name));
   std::error_code error;
   std::string directory = fs::absolute(options.directory, error).lexically_normal().string();
   while (directory.size() > 1 && directory.back() == '/') directory.pop_back();
-  const auto old = old_drives(options.drives_of, *token);
-  if (!old) return fail(exit_code_of(old.error()), old.error().detail);
-  const auto joined = join(*token, directory, *old);
-  if (!joined) return fail(exit_code_of(joined.error()), joined.error().detail);
+  const auto old = old_drives(options.drives_of, token);
+  if (!old) return fail(exit_code_for(old.error().code), old.error().detail);
+  const auto joined = join(token, directory, *old);
+  if (!joined) return fail(exit_code_for(joined.error().code), joined.error().detail);
   // It is of no use any more. Not what only looks like a file, such as /dev/stdin.
   if (fs::is_regular_file(fs::symlink_status(options.token_file, error)))
     fs::remove(options.token_file, error);
-  return finish_join(*token, directory, options.is_started);
+  return finish_join(token, directory, options.is_started);
 }
 
 }  // namespace predastore::cli

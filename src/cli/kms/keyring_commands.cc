@@ -124,14 +124,13 @@ int import_keyring(const ClusterChoice& cluster, const std::string& file) {
 }
 
 int generate_keyring(const std::string& file) {
-  const auto entry = kms::generate_keyring_entry(kms::kDefaultKeyName);
-  if (!entry) return fail(kExitFailed, entry.error().detail);
-  const auto stored = store_keyring(file, kms::encode_keyring({.entries = {*entry}}));
+  PREDA_TRY_EXIT(kExitFailed, const auto entry, kms::generate_keyring_entry(kms::kDefaultKeyName));
+  const auto stored = store_keyring(file, kms::encode_keyring({.entries = {entry}}));
   if (!stored) return fail_to_store(file, stored.error());
   fmt::print(
       file == "-" ? stderr : stdout,
       "generated master key {} with id {}\nKeep a copy: objects cannot be read without it.\n",
-      entry->name, entry->id);
+      entry.name, entry.id);
   return kExitOk;
 }
 

@@ -156,11 +156,7 @@ int restore_from_drives(const node::Config& config, const DriveRestoreOptions& o
   ProductionHost host{2};
   DriveRestoreCommand command{host, config, options};
   const Result<void> result = run_until_done(host.loop, command.run());
-  if (!result) {
-    const Error& error = result.error();
-    if (error.code == ErrorCode::Unavailable) return fail(kExitUnreachable, error.detail);
-    return fail(error.code == ErrorCode::NotFound ? kExitNotFound : kExitFailed, error.detail);
-  }
+  if (!result) return fail(exit_code_for(result.error().code), result.error().detail);
   if (options.is_dry_run) {
     fmt::print("dry run: nothing was changed\n");
     return kExitOk;
