@@ -6,6 +6,7 @@
 #include "cli/json_output.h"
 #include "config/config.h"
 #include "drives/copies/metadata_copies.h"
+#include "drives/drive_edit.h"
 #include "env/host.h"
 #include "env/run_task.h"
 #include "shard/checks/fsck.h"
@@ -79,12 +80,9 @@ struct NodeDrives {
 Task<Result<NodeDrives>> find_drives(Environment env, FsckCommand options) {
   NodeDrives found;
   if (!options.config_file.empty()) {
-    PREDA_CO_TRY(const std::string text, node::load_text(options.config_file));
-    const node::ConfigCheck check = node::check_config(text, options.config_file);
-    if (!check.config)
-      co_return make_error(ErrorCode::InvalidArgument, check.report(options.config_file));
-    found.config = *check.config;
-    for (const node::DriveEntry& entry : node::drives_of(*check.config))
+    PREDA_CO_TRY(const auto file, drives::ConfigFile::load(options.config_file));
+    found.config = file.config;
+    for (const node::DriveEntry& entry : node::drives_of(file.config))
       found.places.push_back({entry.directory, entry.place});
     co_return found;
   }

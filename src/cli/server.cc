@@ -44,18 +44,8 @@ Result<node::Config> survey_drives(node::Config config, const std::string& text)
   return config;
 }
 
-int print_check_as_json(const node::ConfigCheck& check, const std::string& file) {
-  std::vector<std::string> errors;
-  std::vector<std::string> warnings;
-  if (check.config) {
-    errors = node::check_surroundings(*check.config);
-    warnings = node::exposed_secrets(*check.config);
-    for (const std::string& shared : node::shared_file_systems(*check.config))
-      warnings.push_back(shared);
-  } else {
-    std::istringstream report{check.report(file)};
-    for (std::string line; std::getline(report, line);) errors.push_back(line);
-  }
+int print_check_as_json(const std::vector<std::string>& errors,
+                        const std::vector<std::string>& warnings) {
   print_json_result({{"errors", boost::json::value_from(errors)},
                      {"warnings", boost::json::value_from(warnings)}});
   return errors.empty() ? kExitOk : kExitConfig;
@@ -88,21 +78,27 @@ void print_urls(const node::Config& config) {
 int config_check(const std::string& config_file, bool is_json) {
   PREDA_TRY_EXIT(kExitNotFound, const auto text, node::load_text(config_file));
   const node::ConfigCheck check = node::check_config(text, config_file);
-  if (is_json) return print_check_as_json(check, config_file);
-  if (check.config) {
-    const std::vector<std::string> problems = node::check_surroundings(*check.config);
-    for (const std::string& problem : problems)
-      fmt::print(stderr, "{}: error: {}\n", config_file, problem);
-    for (const std::string& exposed : node::exposed_secrets(*check.config))
-      fmt::print(stderr, "{}: warning: {}\n", config_file, exposed);
-    for (const std::string& shared : node::shared_file_systems(*check.config))
-      fmt::print(stderr, "{}: warning: {}\n", config_file, shared);
-    if (!problems.empty()) return kExitConfig;
-    fmt::print("{}: good\n", config_file);
-    return kExitOk;
+  if (!check.config && !is_json) {
+    fmt::print(stderr, "{}{} errors\n", check.report(config_file), check.problems.size());
+    return kExitConfig;
   }
-  fmt::print(stderr, "{}{} errors\n", check.report(config_file), check.problems.size());
-  return kExitConfig;
+  std::vector<std::string> errors;
+  if (!check.config) {
+    std::istringstream report{check.report(config_file)};
+    for (std::string line; std::getline(report, line);) errors.push_back(line);
+    return print_check_as_json(errors, {});
+  }
+  errors = node::check_surroundings(*check.config);
+  std::vector<std::string> warnings = node::exposed_secrets(*check.config);
+  for (const std::string& shared : node::shared_file_systems(*check.config))
+    warnings.push_back(shared);
+  if (is_json) return print_check_as_json(errors, warnings);
+  for (const std::string& error : errors) fmt::print(stderr, "{}: error: {}\n", config_file, error);
+  for (const std::string& warning : warnings)
+    fmt::print(stderr, "{}: warning: {}\n", config_file, warning);
+  if (!errors.empty()) return kExitConfig;
+  fmt::print("{}: good\n", config_file);
+  return kExitOk;
 }
 
 int serve(node::Config config, const std::string& log_file) {

@@ -29,14 +29,6 @@ fs::path link_target(const fs::path& link) {
   return fs::read_symlink(link, ignored);
 }
 
-std::vector<std::string> load_words(const fs::path& file) {
-  const auto text = load_text(file);
-  std::istringstream stream{text ? *text : std::string{}};
-  std::vector<std::string> words;
-  for (std::string word; std::getline(stream, word, '\0');) words.push_back(word);
-  return words;
-}
-
 std::string variable_in(const std::vector<std::string>& environment, const std::string& name) {
   for (const std::string& entry : environment) {
     if (entry.starts_with(name + '=')) return entry.substr(name.size() + 1);
@@ -93,6 +85,14 @@ std::string certificate_file_of(const ServerFlags& flags,
 }
 
 }  // namespace
+
+std::vector<std::string> load_words(const std::string& file) {
+  const auto text = load_text(file);
+  std::istringstream stream{text ? *text : std::string{}};
+  std::vector<std::string> words;
+  for (std::string word; std::getline(stream, word, '\0');) words.push_back(word);
+  return words;
+}
 
 RunningServers find_running_servers() {
   RunningServers servers;

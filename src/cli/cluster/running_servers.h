@@ -23,4 +23,7 @@ struct RunningServers {
 // Finds `predastore server` processes in /proc, so a crash leaves no stale registration behind.
 RunningServers find_running_servers();
 
+// The words of /proc/PID/cmdline or environ. None if the process is gone.
+std::vector<std::string> load_words(const std::string& file);
+
 }  // namespace predastore::cli

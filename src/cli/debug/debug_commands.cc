@@ -1,7 +1,5 @@
 #include "cli/debug/debug_commands.h"
 
-#include <fmt/format.h>
-
 #include <CLI/CLI.hpp>
 #include <boost/json.hpp>
 #include <memory>
@@ -10,6 +8,7 @@
 #include "cli/debug/bundle.h"
 #include "cli/examples.h"
 #include "cli/exit_codes.h"
+#include "cli/json_output.h"
 #include "config/config_schema.h"
 
 namespace predastore::cli {
@@ -48,8 +47,7 @@ int print_schema(const CLI::App& root) {
     entry["choices"] = boost::json::array(key.choices.begin(), key.choices.end());
     if (key.number) entry["number"] = {key.number->fallback, key.number->min, key.number->max};
   }
-  const boost::json::object schema{{"program", describe_command(root)}, {"configuration", keys}};
-  fmt::print("{}\n", boost::json::serialize(schema));
+  print_json_result({{"program", describe_command(root)}, {"configuration", keys}});
   return kExitOk;
 }
 

@@ -18,6 +18,7 @@
 #include "cli/demo/demo_layout.h"
 #include "cli/demo/demo_process.h"
 #include "cli/exit_codes.h"
+#include "cli/joining/first_node.h"
 #include "cli/s3_client.h"
 #include "config/console_config.h"
 #include "env/host.h"
@@ -82,24 +83,18 @@ Result<void> matches(const DemoOptions& options, const DemoLayout& layout) {
   const auto differs = [&](const std::string& what, const std::string& is) {
     return make_error(
         ErrorCode::InvalidArgument,
-        fmt::format(
-            "the cluster in {} was created with {} {}. Omit the option, or choose another --dir",
-            layout.directory, what, is));
+        fmt::format("the cluster in {} was created {} {}. Omit the option, or choose another --dir",
+                    layout.directory, what, is));
   };
   if (options.has_node_count && options.node_count != layout.nodes.size())
-    return differs("--nodes", std::to_string(layout.nodes.size()));
-  if (options.has_rs && options.rs != rs) return differs("--rs", rs);
+    return differs("with --nodes", std::to_string(layout.nodes.size()));
+  if (options.has_rs && options.rs != rs) return differs("with --rs", rs);
   if (options.has_drive_count && options.drive_count != first.drive_count)
-    return differs("--drives", std::to_string(first.drive_count));
-  if (options.has_tls && !layout.has_tls())
-    return make_error(
-        ErrorCode::InvalidArgument,
-        fmt::format(
-            "the cluster in {} was created without --tls. Omit the option, or choose another --dir",
-            layout.directory));
+    return differs("with --drives", std::to_string(first.drive_count));
+  if (options.has_tls && !layout.has_tls()) return differs("without", "--tls");
   const auto at = parse_host_port(first.s3_address);
   if (options.has_s3_port && at && at->port != options.s3_port)
-    return differs("--s3-port", std::to_string(at->port));
+    return differs("with --s3-port", std::to_string(at->port));
   return {};
 }
 
@@ -227,11 +222,10 @@ int run_in_foreground(const DemoLayout& layout) {
   StartOptions options;
   options.dies_with_us = true;
   const auto started = start_all(layout, options);
-  Result<void> ready;
-  if (started) ready = wait_until_ready(layout);
-  if (!started || !ready) {
+  const Result<void> ready = started ? wait_until_ready(layout) : Result<void>{started.error()};
+  if (!ready) {
     stop_servers(layout, kStopPatience);
-    return fail(kExitFailed, started ? ready.error().detail : started.error().detail);
+    return fail(kExitFailed, ready.error().detail);
   }
   print_banner(layout);
   fmt::print("\nCtrl-C stops the cluster and keeps its data.\n");
@@ -284,11 +278,7 @@ int demo_env(const std::string& directory) {
   PREDA_TRY_EXIT(kExitNotFound, const auto layout, load_demo(directory));
   const node::Config& first = layout.nodes.front();
   PREDA_TRY_EXIT(kExitConfig, const auto key, node::load_root_key(first.root_key_file));
-  fmt::print(
-      "export AWS_ENDPOINT_URL={}://{} AWS_ACCESS_KEY_ID={} AWS_SECRET_ACCESS_KEY={} "
-      "AWS_DEFAULT_REGION={}",
-      layout.has_tls() ? "https" : "http", first.s3_address, key.access_key_id,
-      key.secret_access_key, first.region);
+  fmt::print("{}", client_environment(first, key));
   if (layout.has_tls())
     fmt::print(" AWS_CA_BUNDLE={0} SSL_CERT_FILE={0} NODE_EXTRA_CA_CERTS={0}", layout.s3_ca_file());
   fmt::print("\n");

@@ -12,6 +12,8 @@
 #include "cli/installed.h"
 #include "cli/joining/new_cluster.h"
 #include "crypto/certificates.h"
+#include "drives/drive_edit.h"
+#include "env/open_path.h"
 #include "env/system_random.h"
 #include "shard/drives/drive_identity.h"
 
@@ -160,21 +162,16 @@ Result<DemoLayout> load_demo(const std::string& directory) {
   for (std::uint32_t i = 1; i <= kDemoNodesMax; ++i) {
     const std::string path = layout.config_file(i);
     if (!fs::exists(path, error)) break;
-    PREDA_TRY(const std::string text, node::load_text(path));
-    node::ConfigCheck check = node::check_config(text, path);
-    if (!check.config) return make_error(ErrorCode::InvalidArgument, check.report(path));
-    layout.nodes.push_back(std::move(*check.config));
+    PREDA_TRY(auto file, drives::ConfigFile::load(path));
+    layout.nodes.push_back(std::move(file.config));
   }
   return layout;
 }
 
 Result<void> sync_directory(const std::string& directory) {
-  const int fd = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  const bool is_good = fd >= 0 && ::fsync(fd) == 0;
-  Result<void> result;
-  if (!is_good) result = file_error("sync", directory);
-  if (fd >= 0) ::close(fd);
-  return result;
+  const Descriptor opened{::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+  if (opened.get() < 0 || ::fsync(opened.get()) != 0) return file_error("sync", directory);
+  return {};
 }
 
 namespace {
@@ -249,21 +246,18 @@ Result<void> replace_file(const std::string& path, const std::string& text) {
 }
 
 Result<void> write_new_file(const std::string& path, const std::string& text, bool is_private) {
-  const int fd =
-      ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, is_private ? 0600 : 0644);
-  if (fd < 0) return file_error("create", path);
+  const Descriptor file{
+      ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, is_private ? 0600 : 0644)};
+  if (file.get() < 0) return file_error("create", path);
   std::size_t done = 0;
   while (done < text.size()) {
-    const ssize_t count = ::write(fd, text.data() + done, text.size() - done);
+    const ssize_t count = ::write(file.get(), text.data() + done, text.size() - done);
     if (count < 0 && errno == EINTR) continue;
     if (count <= 0) break;
     done += static_cast<std::size_t>(count);
   }
-  const bool is_good = done == text.size() && ::fsync(fd) == 0;
-  Result<void> result;
-  if (!is_good) result = file_error("write", path);
-  ::close(fd);
-  return result;
+  if (done < text.size() || ::fsync(file.get()) != 0) return file_error("write", path);
+  return {};
 }
 
 }  // namespace predastore::cli

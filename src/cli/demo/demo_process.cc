@@ -14,6 +14,7 @@
 #include <fstream>
 #include <thread>
 
+#include "cli/cluster/running_servers.h"
 #include "env/text_file.h"
 
 namespace predastore::cli {
@@ -27,23 +28,9 @@ Error system_error(const std::string& what) {
   return make_error(ErrorCode::Io, fmt::format("{}: {}", what, std::strerror(errno)));
 }
 
-// Empty if the process is gone, which can happen between opening and reading the file.
-std::string load_process_file(pid_t pid, const char* name) {
-  auto text = load_text(fmt::format("/proc/{}/{}", pid, name));
-  return text ? *std::move(text) : std::string{};
-}
-
 // A process that has ended and was not waited for yet has an empty command line.
 bool is_server_of(pid_t pid, const std::string& config_file) {
-  const std::string line = load_process_file(pid, "cmdline");
-  std::vector<std::string> words(1);
-  for (const char c : line) {
-    if (c == '\0') {
-      words.emplace_back();
-    } else {
-      words.back().push_back(c);
-    }
-  }
+  const std::vector<std::string> words = load_words(fmt::format("/proc/{}/cmdline", pid));
   // An emulator of the processor, such as qemu-user, has words of its own before ours.
   for (std::size_t i = 1; i + 2 < words.size(); ++i) {
     if (words[i] == "server" && words[i + 2] == config_file) return true;
@@ -94,7 +81,9 @@ std::optional<pid_t> running_server(const DemoLayout& layout, std::uint32_t numb
 
 // As /proc/PID/stat tells it, 0 when there is no such process.
 char state_of(pid_t pid) {
-  const std::string text = load_process_file(pid, "stat");
+  const auto loaded = load_text(fmt::format("/proc/{}/stat", pid));
+  if (!loaded) return '\0';  // it can also end between opening and reading the file
+  const std::string& text = *loaded;
   const std::size_t name_end = text.rfind(')');
   return name_end != std::string::npos && name_end + 2 < text.size() ? text[name_end + 2] : '\0';
 }
@@ -110,8 +99,6 @@ bool has_ended(pid_t pid) {
   if (threads != end(threads)) threads.increment(gone);  // past the first, which is the zombie
   return gone || threads == end(threads);
 }
-
-bool is_paused(pid_t pid) { return state_of(pid) == 'T'; }
 
 Result<pid_t> start_server(const DemoLayout& layout, std::uint32_t number, StartOptions options) {
   if (const auto pid = running_server(layout, number))

@@ -17,7 +17,6 @@ namespace predastore::cli {
 
 // None when the server of that node is not running.
 std::optional<pid_t> running_server(const DemoLayout& layout, std::uint32_t number);
-bool is_paused(pid_t pid);
 
 struct StartOptions {
   bool dies_with_us = false;  // a foreground demo: its servers get SIGTERM when it goes

@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/file.h>
-#include <unistd.h>
 
 #include <cerrno>
 #include <string>
@@ -12,6 +11,7 @@
 #include "drives/copies/metadata_copies.h"
 #include "drives/unmounted_drive.h"
 #include "env/host.h"
+#include "env/open_path.h"
 #include "env/run_task.h"
 
 namespace predastore::cli {
@@ -20,11 +20,8 @@ namespace predastore::cli {
 Result<void> check_not_running(DriveSurvey& survey, const node::Config& config) {
   for (const node::DriveEntry& drive : node::drives_of(config)) {
     if (!survey.at(drive.directory).identity) continue;
-    const int fd = ::open(drive.directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0) continue;
-    const bool is_locked = ::flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
-    ::close(fd);
-    if (is_locked)
+    const Descriptor opened{::open(drive.directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+    if (opened.get() >= 0 && ::flock(opened.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
       return make_error(ErrorCode::Conflict,
                         fmt::format("drive {}: another process uses it. Stop that server first",
                                     drive.directory));

@@ -31,12 +31,7 @@ Result<ClusterId> cluster_id_of(const std::string& text) {
 }
 
 Result<NodeId> node_id_of(const std::string& text) {
-  if (text.empty()) {
-    SystemRandom random;
-    NodeId id;
-    while (id == NodeId{}) id = NodeId{random.next_u64()};
-    return id;
-  }
+  if (text.empty()) return random_node_id();
   const std::uint64_t value = parse_integer<std::uint64_t>(text, 16).value_or(0);
   if (text.size() != 16 || value == 0)
     return make_error(ErrorCode::InvalidArgument,

@@ -1,11 +1,12 @@
 #include "cli/joining/host_check.h"
 
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include <boost/asio/ip/udp.hpp>
 #include <cerrno>
 #include <optional>
+
+#include "env/open_path.h"
 
 namespace predastore::cli {
 namespace {
@@ -30,13 +31,10 @@ bool is_foreign_host(const std::string& host) {
   const auto parsed = parse_ip_address(host);
   if (!parsed) return false;
   const boost::asio::ip::udp::endpoint endpoint{*parsed, 0};
-  const int fd = ::socket(endpoint.protocol().family(), SOCK_DGRAM | SOCK_CLOEXEC, 0);
-  if (fd < 0) return errno == EAFNOSUPPORT;
-  const bool is_foreign =
-      ::bind(fd, endpoint.data(), static_cast<socklen_t>(endpoint.size())) != 0 &&
-      errno == EADDRNOTAVAIL;
-  ::close(fd);
-  return is_foreign;
+  const Descriptor probe{::socket(endpoint.protocol().family(), SOCK_DGRAM | SOCK_CLOEXEC, 0)};
+  if (probe.get() < 0) return errno == EAFNOSUPPORT;
+  return ::bind(probe.get(), endpoint.data(), static_cast<socklen_t>(endpoint.size())) != 0 &&
+         errno == EADDRNOTAVAIL;
 }
 
 }  // namespace predastore::cli

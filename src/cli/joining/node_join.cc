@@ -24,6 +24,7 @@
 #include "cluster/growth/automatic_growth_plan.h"
 #include "config/console_config.h"
 #include "crypto/sealed.h"
+#include "drives/drive_edit.h"
 #include "env/run_task.h"
 #include "env/system_random.h"
 #include "shard/drives/drive_handover.h"
@@ -170,13 +171,11 @@ Result<std::optional<OldDrives>> old_drives(const std::string& config_file,
                                             const JoinToken& token) {
   std::optional<OldDrives> old;
   if (config_file.empty()) return old;
-  PREDA_TRY(const std::string text, node::load_text(config_file));
-  const node::ConfigCheck check = node::check_config(text, config_file);
-  if (!check.config) return make_error(ErrorCode::InvalidArgument, check.report(config_file));
-  if (check.config->cluster_id != token.cluster)
+  PREDA_TRY(const auto file, drives::ConfigFile::load(config_file));
+  if (file.config.cluster_id != token.cluster)
     return make_error(ErrorCode::InvalidArgument,
                       config_file + " belongs to another cluster. Check --drives-of");
-  old = OldDrives{check.config->node_id, node::drives_of(*check.config)};
+  old = OldDrives{file.config.node_id, node::drives_of(file.config)};
   std::error_code error;
   for (node::DriveEntry& drive : old->drives)
     drive.directory = fs::absolute(drive.directory, error).lexically_normal().string();

@@ -4,24 +4,17 @@
 
 #include "cli/terminal.h"
 #include "env/text_file.h"
-#include "kms/keyring_file.h"
 
 namespace predastore::cli {
-namespace {
 
-// An unreadable file counts as empty.
-kms::Keyring load_local_keyring(const std::string& path) {
-  auto text = load_text(path);
-  if (!text) return {};
-  const crypto::Secret secret{*std::move(text)};
-  auto keyring = kms::decode_keyring(secret.reveal());
-  return keyring ? *std::move(keyring) : kms::Keyring{};
+Result<kms::Keyring> load_keyring_file(const std::string& path) {
+  PREDA_TRY(std::string text, load_text(path));
+  const crypto::Secret secret{std::move(text)};
+  return kms::decode_keyring(secret.reveal());
 }
 
-}  // namespace
-
 std::string needed_keys_text(const backup::BackupCheck& backup, const std::string& keyring_path) {
-  const kms::Keyring keyring = load_local_keyring(keyring_path);
+  const auto keyring = load_keyring_file(keyring_path);  // an unreadable file counts as empty
   std::string text;
   bool is_any_missing = false;
   for (const kms::MasterKey& key : backup.master_keys) {
@@ -30,7 +23,7 @@ std::string needed_keys_text(const backup::BackupCheck& backup, const std::strin
       std::string line = fmt::format("needs master key {}:{} ({} {})", key.name, version.number,
                                      version.provider, version.reference);
       if (version.provider == kms::kKeyringProvider && !keyring_path.empty()) {
-        const bool is_missing = keyring.find(version.reference) == nullptr;
+        const bool is_missing = !keyring || keyring->find(version.reference) == nullptr;
         line += fmt::format(": {} {}", is_missing ? "MISSING from" : "found in", keyring_path);
         is_any_missing = is_any_missing || is_missing;
       }

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "backup/restore.h"
+#include "kms/keyring_file.h"
 
 namespace predastore::cli {
 
@@ -10,5 +11,7 @@ namespace predastore::cli {
 // of a keyring, the lines also state whether that file has the key.
 std::string needed_keys_text(const backup::BackupCheck& backup,
                              const std::string& keyring_path = {});
+
+Result<kms::Keyring> load_keyring_file(const std::string& path);
 
 }  // namespace predastore::cli

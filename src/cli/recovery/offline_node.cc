@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "cli/kms/backup_keys.h"
 #include "cluster/identity/node_certificate.h"
 #include "cluster/members/members_file.h"
 #include "crypto/key_wrap.h"
@@ -18,12 +19,6 @@
 
 namespace predastore::cli {
 namespace {
-
-Result<kms::Keyring> load_keyring_file(const std::string& path) {
-  PREDA_TRY(std::string text, load_text(path));
-  const crypto::Secret secret{std::move(text)};
-  return kms::decode_keyring(secret.reveal());
-}
 
 Result<shard::DriveIdentity> load_drive_identity(const std::string& directory) {
   PREDA_TRY(const std::string text, load_text(directory + "/drive.id"));

@@ -16,6 +16,7 @@
 #include "cli/server/config_update.h"
 #include "cli/server/discovery.h"
 #include "cli/server/https_settings.h"
+#include "drives/drive_edit.h"
 #include "drives/new_drive.h"
 #include "drives/saved_files.h"
 #include "model/rs_scheme.h"
@@ -100,21 +101,15 @@ Result<void> find_cluster(const ServerSettings& settings, FirstNode& wanted) {
   return {};
 }
 
-Result<node::Config> parse_node_config(const std::string& text, const std::string& path) {
-  node::ConfigCheck check = node::check_config(text, path);
-  if (!check.config) return make_error(ErrorCode::InvalidArgument, check.report(path));
-  return *std::move(check.config);
-}
-
 // Every start applies the settings, so a crash before this step is harmless.
 Result<node::Config> store_settings(const ServerSettings& settings, const std::string& path) {
-  PREDA_TRY(const std::string text, node::load_text(path));
-  PREDA_TRY(const node::Config config, parse_node_config(text, path));
-  PREDA_TRY(const std::string updated, with_settings(text, config, settings));
-  if (updated != text) {
+  PREDA_TRY(auto file, drives::ConfigFile::load(path));
+  PREDA_TRY(const std::string updated, with_settings(file.text, file.config, settings));
+  if (updated != file.text) {
     PREDA_CHECK(replace_file(path, updated));
+    PREDA_TRY(file, drives::ConfigFile::parse(updated, path));
   }
-  return parse_node_config(updated, path);
+  return std::move(file.config);
 }
 
 void print_new_node(const FirstNode& created, node::Config config, const node::RootKey& key) {
