@@ -35,15 +35,13 @@ TEST(LatencyHistogram, small_and_huge_durations_have_a_place) {
   EXPECT_EQ(LatencyHistogram{}.quantile(0.5), Duration{});
 }
 
-TEST(LatencyHistogram, merged_counts_are_those_of_all) {
-  LatencyHistogram one;
-  LatencyHistogram two;
-  for (int i = 0; i < 99; ++i) one.record(1ms);
-  two.record(1s);
-  one.merge(two);
-  EXPECT_EQ(one.count(), 100u);
-  EXPECT_LT(one.quantile(0.99), Duration(2ms));
-  EXPECT_EQ(one.quantile(1), Duration(1s));
+TEST(LatencyHistogram, one_outlier_affects_only_the_top_quantile) {
+  LatencyHistogram histogram;
+  for (int i = 0; i < 99; ++i) histogram.record(1ms);
+  histogram.record(1s);
+  EXPECT_EQ(histogram.count(), 100u);
+  EXPECT_LT(histogram.quantile(0.99), Duration(2ms));
+  EXPECT_EQ(histogram.quantile(1), Duration(1s));
 }
 
 TEST(BenchOptions, sizes_are_read_with_their_units) {
@@ -55,8 +53,6 @@ TEST(BenchOptions, sizes_are_read_with_their_units) {
   EXPECT_EQ(*parse_size("0"), 0u);
   for (const char* bad : {"", "KiB", "-1", "1.5", "9TiB", "1e30", "nan", "10PB"})
     EXPECT_FALSE(parse_size(bad).has_value()) << bad;
-  EXPECT_EQ(size_text(65536), "64KiB");
-  EXPECT_EQ(size_text(1000), "1000B");
 }
 
 TEST(BenchOptions, durations_are_read_with_their_units) {

@@ -3,11 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <fstream>
-#include <sstream>
 
 #include "base/text.h"
 #include "digest/hash.h"
+#include "env/text_file.h"
 #include "s3client/documents.h"
 #include "s3wire/sigv4.h"
 
@@ -50,12 +49,7 @@ Task<Result<void>> Connection::connect() {
   if (options_.timeout > Duration{}) options.connect_timeout = options_.timeout;
   if (endpoint_.is_https) {
     options.tls.emplace();
-    if (!options_.ca_file.empty()) {
-      std::ifstream file(options_.ca_file);
-      std::ostringstream pem;
-      pem << file.rdbuf();
-      options.tls->ca_pem = pem.str();
-    }
+    if (const auto pem = load_text(options_.ca_file)) options.tls->ca_pem = *pem;
   }
   PREDA_CO_TRY(client_, co_await http::Client::connect(env_, endpoint_.server.host,
                                                        endpoint_.server.port, std::move(options)));

@@ -28,12 +28,6 @@ void LatencyHistogram::record(Duration latency) {
   max_ = std::max(max_, latency);
 }
 
-void LatencyHistogram::merge(const LatencyHistogram& other) {
-  for (std::size_t i = 0; i < kBuckets; ++i) buckets_[i] += other.buckets_[i];
-  count_ += other.count_;
-  max_ = std::max(max_, other.max_);
-}
-
 Duration LatencyHistogram::quantile(double fraction) const {
   if (count_ == 0) return Duration{};
   const double wanted = std::ceil(fraction * static_cast<double>(count_));

@@ -13,7 +13,6 @@ namespace predastore::cli::bench {
 class LatencyHistogram {
  public:
   void record(Duration latency);
-  void merge(const LatencyHistogram& other);
 
   std::uint64_t count() const { return count_; }
   // The upper end of the bucket of the sample at `fraction` (0..1) of all, never above max(); zero

@@ -28,6 +28,13 @@ std::string element_of(const std::string& text, const std::string& name) {
   return text.substr(from + begin.size(), to - from - begin.size());
 }
 
+Call call_to(const char* method, std::string path) {
+  Call call;
+  call.method = method;
+  call.path = std::move(path);
+  return call;
+}
+
 std::string escaped(const std::string& text) { return s3::encode_uri(text, false); }
 
 }  // namespace
@@ -37,9 +44,7 @@ std::string Operations::path_of(const std::string& key) const {
 }
 
 Task<Result<Done>> Operations::create_bucket() {
-  Call call;
-  call.method = "PUT";
-  call.path = "/" + options_.bucket;
+  Call call = call_to("PUT", "/" + options_.bucket);
   const Result<Answer> answer = co_await connection_.send(std::move(call));
   // Some stores say BucketAlreadyExists of one's own buckets too. Somebody else's refuses what
   // follows.
@@ -49,9 +54,7 @@ Task<Result<Done>> Operations::create_bucket() {
 }
 
 Task<Result<Done>> Operations::put(std::string key, std::uint64_t size_bytes) {
-  Call call;
-  call.method = "PUT";
-  call.path = path_of(key);
+  Call call = call_to("PUT", path_of(key));
   call.key = key;
   call.body_bytes = size_bytes;
   call.creates_object = true;
@@ -60,8 +63,7 @@ Task<Result<Done>> Operations::put(std::string key, std::uint64_t size_bytes) {
 }
 
 Task<Result<Done>> Operations::get(std::string key) {
-  Call call;
-  call.path = path_of(key);
+  Call call = call_to("GET", path_of(key));
   call.key = key;
   PREDA_CO_TRY(const Answer answer, co_await connection_.send(std::move(call)));
   co_return Done{answer.body_bytes, 0, answer.first_byte};
@@ -69,8 +71,7 @@ Task<Result<Done>> Operations::get(std::string key) {
 
 Task<Result<Done>> Operations::get_range(std::string key, std::uint64_t offset_bytes,
                                          std::uint64_t size_bytes) {
-  Call call;
-  call.path = path_of(key);
+  Call call = call_to("GET", path_of(key));
   call.key = key;
   call.pattern_offset_bytes = offset_bytes;
   call.range = fmt::format("bytes={}-{}", offset_bytes, offset_bytes + size_bytes - 1);
@@ -81,25 +82,19 @@ Task<Result<Done>> Operations::get_range(std::string key, std::uint64_t offset_b
 }
 
 Task<Result<Done>> Operations::stat(std::string key) {
-  Call call;
-  call.method = "HEAD";
-  call.path = path_of(key);
+  Call call = call_to("HEAD", path_of(key));
   PREDA_CO_TRY(const Answer answer, co_await connection_.send(std::move(call)));
   co_return Done{0, 0, answer.first_byte};
 }
 
 Task<Result<Done>> Operations::remove(std::string key) {
-  Call call;
-  call.method = "DELETE";
-  call.path = path_of(key);
+  Call call = call_to("DELETE", path_of(key));
   PREDA_CO_TRY(const Answer answer, co_await connection_.send(std::move(call)));
   co_return Done{0, 0, answer.first_byte};
 }
 
 Task<Result<Done>> Operations::remove_all(std::vector<std::string> keys) {
-  Call call;
-  call.method = "POST";
-  call.path = "/" + options_.bucket;
+  Call call = call_to("POST", "/" + options_.bucket);
   call.query = "delete=";
   call.text = "<Delete><Quiet>true</Quiet>";
   for (const std::string& key : keys) call.text += "<Object><Key>" + key + "</Key></Object>";
@@ -114,8 +109,7 @@ Task<Result<Done>> Operations::remove_all(std::vector<std::string> keys) {
 }
 
 Task<Result<Done>> Operations::list(ListPlace* place) {
-  Call call;
-  call.path = "/" + options_.bucket;
+  Call call = call_to("GET", "/" + options_.bucket);
   call.query = "list-type=2&max-keys=1000&prefix=" + escaped(options_.prefix);
   if (!place->continuation_token.empty())
     call.query = "continuation-token=" + escaped(place->continuation_token) + "&" + call.query;
@@ -126,9 +120,7 @@ Task<Result<Done>> Operations::list(ListPlace* place) {
 }
 
 Task<Result<Done>> Operations::put_multipart(std::string key, std::uint64_t size_bytes) {
-  Call begin;
-  begin.method = "POST";
-  begin.path = path_of(key);
+  Call begin = call_to("POST", path_of(key));
   begin.query = "uploads=";
   begin.wants_text = true;
   begin.creates_object = true;
@@ -137,9 +129,7 @@ Task<Result<Done>> Operations::put_multipart(std::string key, std::uint64_t size
   std::string manifest = "<CompleteMultipartUpload>";
   std::uint64_t parts = 0;
   for (std::uint64_t at = 0; at < size_bytes || parts == 0; at += options_.part_bytes) {
-    Call part;
-    part.method = "PUT";
-    part.path = path_of(key);
+    Call part = call_to("PUT", path_of(key));
     part.query = fmt::format("partNumber={}&uploadId={}", ++parts, upload_id);
     part.key = key;
     part.pattern_offset_bytes = at;
@@ -148,9 +138,7 @@ Task<Result<Done>> Operations::put_multipart(std::string key, std::uint64_t size
     manifest +=
         fmt::format("<Part><PartNumber>{}</PartNumber><ETag>{}</ETag></Part>", parts, sent.etag);
   }
-  Call complete;
-  complete.method = "POST";
-  complete.path = path_of(key);
+  Call complete = call_to("POST", path_of(key));
   complete.query = "uploadId=" + upload_id;
   complete.text = manifest + "</CompleteMultipartUpload>";
   complete.wants_text = true;

@@ -1,13 +1,12 @@
 #include "cli/bench/options.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
 #include <charconv>
 #include <cmath>
 #include <utility>
 
+#include "base/parse.h"
 #include "base/text.h"
 
 namespace predastore::cli::bench {
@@ -81,16 +80,6 @@ Result<std::uint64_t> parse_size(const std::string& text) {
       "\"" + text + "\" is not a valid size. Use a value such as 64KiB, 10MiB or 4096");
 }
 
-std::string size_text(std::uint64_t bytes) {
-  constexpr std::array<const char*, 4> kUnits{"B", "KiB", "MiB", "GiB"};
-  std::size_t unit = 0;
-  while (bytes >= 1024 && bytes % 1024 == 0 && unit + 1 < kUnits.size()) {
-    bytes /= 1024;
-    ++unit;
-  }
-  return fmt::format("{}{}", bytes, kUnits[unit]);
-}
-
 Result<Duration> parse_duration(const std::string& text) {
   constexpr std::array<std::pair<const char*, double>, 5> kUnits{
       {{"", 1e9}, {"s", 1e9}, {"ms", 1e6}, {"m", 60e9}, {"h", 3600e9}}};
@@ -119,10 +108,8 @@ Result<SizeMix> SizeMix::parse(const std::string& text) {
     Entry parsed;
     if (const auto colon = entry.find(':'); colon != std::string::npos) {
       const std::string weight = entry.substr(colon + 1);
-      const auto [rest, error] =
-          std::from_chars(weight.data(), weight.data() + weight.size(), parsed.weight);
-      if (error != std::errc{} || rest != weight.data() + weight.size() || parsed.weight == 0 ||
-          parsed.weight > 1'000'000)
+      parsed.weight = parse_integer<std::uint64_t>(weight).value_or(0);
+      if (parsed.weight == 0 || parsed.weight > 1'000'000)
         return make_error(
             ErrorCode::InvalidArgument,
             "\"" + weight + "\" is not a valid weight. Use an integer from 1 to 1000000");

@@ -16,7 +16,6 @@ std::string name_of(Mode mode);
 
 // "64KiB", "10MB", "4096". InvalidArgument.
 Result<std::uint64_t> parse_size(const std::string& text);
-std::string size_text(std::uint64_t bytes);  // "64KiB"
 // "500ms", "10s", "2m". InvalidArgument.
 Result<Duration> parse_duration(const std::string& text);
 

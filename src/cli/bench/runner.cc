@@ -207,8 +207,7 @@ Task<Result<void>> Runner::prepare() {
     workers_.push_back(
         std::make_unique<Worker>(env_, options_, pattern_, endpoints_[i % endpoints_.size()]));
   if (options_.is_prepared) co_return Result<void>{};
-  PREDA_CO_TRY(const Done created, co_await workers_.front()->operations.create_bucket());
-  static_cast<void>(created);
+  PREDA_CO_CHECK(co_await workers_.front()->operations.create_bucket());
   TaskGroup group(env_.executor, env_.clock);
   for (const auto& worker : workers_) group.spawn(prepare_some(worker.get()));
   static_cast<void>(co_await group.join());
