@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/parse.h"
 #include "drives/saved_files.h"
 
 namespace predastore::drives {
@@ -19,13 +20,9 @@ using Lines = std::vector<std::string>;
 // The mark is a comment, because older releases reject unknown keys.
 constexpr const char* kRemovalLine = "drain = true  # remove when empty";
 
-Lines lines_of(const std::string& text) {
+Lines lines_of(std::string_view text) {
   Lines lines;
-  for (std::size_t at = 0; at < text.size();) {
-    const std::size_t end = std::min(text.find('\n', at), text.size());
-    lines.push_back(text.substr(at, end - at));
-    at = end + 1;
-  }
+  while (!text.empty()) lines.emplace_back(take_until(text, '\n'));
   return lines;
 }
 
@@ -46,12 +43,12 @@ std::string header_of(const std::string& line) {
 }
 
 // Whether the line sets this key.
-bool sets(const std::string& line, const std::string& key) {
-  const std::size_t begin = line.find_first_not_of(" \t");
-  if (begin == std::string::npos || line.compare(begin, key.size(), key) != 0) return false;
-  const std::size_t next = line.find_first_not_of(" \t", begin + key.size());
-  return next != std::string::npos && line[next] == '=';
+bool sets(std::string_view line, std::string_view key) {
+  const std::size_t equals = line.find('=');
+  return equals != std::string_view::npos && strip(line.substr(0, equals), " \t") == key;
 }
+
+bool is_comment(std::string_view line) { return strip(line, " \t").starts_with('#'); }
 
 // The line after the last one of a section. Comments before the next header belong to that one.
 std::size_t end_of_section(const Lines& lines, std::size_t header) {
@@ -177,10 +174,6 @@ Result<std::string> without_drive(std::string text, const node::Config& config,
   const std::size_t end = end_of_section(lines, header);
   if (header > 0 && lines[header - 1].empty()) --header;
   const auto begin = lines.begin() + static_cast<std::ptrdiff_t>(header);
-  const auto is_comment = [](const std::string& line) {
-    const std::size_t first = line.find_first_not_of(" \t");
-    return first != std::string::npos && line[first] == '#';
-  };
   const auto rest =
       std::stable_partition(begin, lines.begin() + static_cast<std::ptrdiff_t>(end), is_comment);
   lines.erase(rest, lines.begin() + static_cast<std::ptrdiff_t>(end));
@@ -213,9 +206,7 @@ Result<std::string> with_only_drives(std::string text, const node::Config& confi
   std::string section;
   for (const std::string& line : lines) {
     if (!header_of(line).empty()) section = header_of(line);
-    const std::size_t first = line.find_first_not_of(" \t");
-    if (section != "[[drive]]" || (first != std::string::npos && line[first] == '#'))
-      text += line + "\n";
+    if (section != "[[drive]]" || is_comment(line)) text += line + "\n";
   }
   for (const node::DriveEntry& drive : drives) {
     text += section_of(drive.place, drive.capacity_bytes);

@@ -57,17 +57,11 @@ bool is_beneath(std::string_view path, std::string_view directory) {
          (path.starts_with(directory) && path.substr(directory.size()).starts_with('/'));
 }
 
-std::optional<std::string> unmounted_point(std::string_view path, std::string_view fstab,
-                                           std::string_view mounts) {
-  const MountTable table = MountTable::parse(fstab, mounts);
-  for (const std::string& point : table.expected) {
-    if (is_beneath(path, point) && !table.mounted.contains(point)) return point;
+std::optional<std::string> MountTable::unmounted_point(std::string_view path) const {
+  for (const std::string& point : expected) {
+    if (is_beneath(path, point) && !mounted.contains(point)) return point;
   }
   return std::nullopt;
-}
-
-std::optional<std::string> unmounted_point(std::string_view path) {
-  return unmounted_point(path, read_mount_file("/etc/fstab"), read_mount_file("/proc/self/mounts"));
 }
 
 }  // namespace predastore::drives

@@ -14,6 +14,9 @@ struct MountTable {
 
   // The innermost mount point that contains `path`; none for the root file system.
   std::optional<std::string> mount_point_of(std::string_view path) const;
+  // The mount point of /etc/fstab in which `path` lies, when nothing is mounted there: what is
+  // written would go beneath it, and vanish when it is.
+  std::optional<std::string> unmounted_point(std::string_view path) const;
 
   std::set<std::string> expected;  // by /etc/fstab, without the root
   std::set<std::string> mounted;   // empty if /proc is not available
@@ -21,13 +24,5 @@ struct MountTable {
 
 // Whether `path` is `directory` or is located beneath it. Compares the text only.
 bool is_beneath(std::string_view path, std::string_view directory);
-
-// The mount point of /etc/fstab in which `path` lies, when nothing is mounted there: what is
-// written would go beneath it, and vanish when it is. `mounts` is the text of
-// /proc/self/mounts, and `path` is absolute and normal.
-std::optional<std::string> unmounted_point(std::string_view path, std::string_view fstab,
-                                           std::string_view mounts);
-// Of this machine.
-std::optional<std::string> unmounted_point(std::string_view path);
 
 }  // namespace predastore::drives

@@ -10,7 +10,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   constexpr std::string_view kPath = "/srv/drive1/data";
   const std::size_t middle = size / 2;
   const auto found =
-      predastore::drives::unmounted_point(kPath, text.substr(0, middle), text.substr(middle));
+      predastore::drives::MountTable::parse(text.substr(0, middle), text.substr(middle))
+          .unmounted_point(kPath);
   if (found && !kPath.starts_with(*found)) __builtin_trap();
   return 0;
 }

@@ -19,7 +19,9 @@ constexpr std::string_view kMounted =
     "/dev/sdb1 /srv/drive1 ext4 rw,relatime 0 0\n";
 
 TEST(MountPoints, what_lies_where_nothing_is_mounted_is_found) {
-  const auto find = [](std::string_view path) { return unmounted_point(path, kFstab, kMounted); };
+  const auto find = [](std::string_view path) {
+    return MountTable::parse(kFstab, kMounted).unmounted_point(path);
+  };
   EXPECT_EQ(find("/srv/drive1/data"), std::nullopt);
   EXPECT_EQ(find("/srv/drive2"), "/srv/drive2");
   EXPECT_EQ(find("/srv/drive2/data/x"), "/srv/drive2");
@@ -27,7 +29,7 @@ TEST(MountPoints, what_lies_where_nothing_is_mounted_is_found) {
   EXPECT_EQ(find("/srv/drive5"), std::nullopt);
   EXPECT_EQ(find("/srv/my drive/data"), "/srv/my drive");
   EXPECT_EQ(find("/opt/data"), std::nullopt);
-  EXPECT_EQ(unmounted_point("/srv/drive1", "", ""), std::nullopt);
+  EXPECT_EQ(MountTable::parse("", "").unmounted_point("/srv/drive1"), std::nullopt);
 }
 
 }  // namespace

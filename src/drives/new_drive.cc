@@ -87,7 +87,7 @@ bool is_same_place(const std::string& left, const std::string& right) {
 }
 
 Result<void> check_fstab(const std::string& path) {
-  if (const auto point = unmounted_point(path))
+  if (const auto point = MountTable::load().unmounted_point(path))
     return make_error(ErrorCode::Conflict,
                       fmt::format("{} is a mount point in /etc/fstab, but nothing is mounted "
                                   "there. Mount it before using {}",

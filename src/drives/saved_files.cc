@@ -13,6 +13,8 @@
 #include <system_error>
 #include <utility>
 
+#include "env/open_path.h"
+
 namespace predastore::drives {
 namespace {
 
@@ -29,25 +31,18 @@ Error errno_failure(const char* action, const std::string& path) {
       fmt::format("cannot {} {}: {}", action, path, std::generic_category().message(number)));
 }
 
-struct ScopedFd {
-  ScopedFd(const std::string& path, int flags)
-      : fd(::open(path.c_str(), flags | O_CLOEXEC, 0600)) {}
-  ~ScopedFd() {
-    if (fd >= 0) ::close(fd);
-  }
-  ScopedFd(const ScopedFd&) = delete;
-  ScopedFd& operator=(const ScopedFd&) = delete;
-  int fd;
-};
+Descriptor open_privately(const std::string& path, int flags) {
+  return Descriptor{::open(path.c_str(), flags | O_CLOEXEC, 0600)};
+}
 
 // Unlike a stream, this never mistakes an I/O error for a missing or short file.
 Result<std::string> read_exactly(const std::string& path) {
-  const ScopedFd file{path, O_RDONLY};
-  if (file.fd < 0) return errno_failure("read", path);
+  const Descriptor file = open_privately(path, O_RDONLY);
+  if (file.get() < 0) return errno_failure("read", path);
   std::string text;
   std::array<char, 4096> block{};
   for (;;) {
-    const ssize_t count = ::read(file.fd, block.data(), block.size());
+    const ssize_t count = ::read(file.get(), block.data(), block.size());
     if (count == 0) return text;
     if (count < 0 && errno != EINTR) return errno_failure("read", path);
     if (count > 0) text.append(block.data(), static_cast<std::size_t>(count));
@@ -55,8 +50,8 @@ Result<std::string> read_exactly(const std::string& path) {
 }
 
 Result<void> sync_names(const std::string& directory) {
-  const ScopedFd file{directory, O_RDONLY | O_DIRECTORY};
-  if (file.fd < 0 || ::fsync(file.fd) != 0) return errno_failure("sync", directory);
+  const Descriptor file = open_privately(directory, O_RDONLY | O_DIRECTORY);
+  if (file.get() < 0 || ::fsync(file.get()) != 0) return errno_failure("sync", directory);
   return {};
 }
 
@@ -71,17 +66,17 @@ Result<void> write_and_rename(const std::string& path, std::string_view text,
                               const struct stat* like = nullptr) {
   const std::string temporary = path + ".new";
   (void)::unlink(temporary.c_str());
-  const ScopedFd file{temporary, O_WRONLY | O_CREAT | O_EXCL};
-  if (file.fd < 0) return errno_failure("create", temporary);
-  if (like != nullptr && (::fchown(file.fd, like->st_uid, like->st_gid) != 0 ||
-                          ::fchmod(file.fd, like->st_mode & 07777) != 0))
+  const Descriptor file = open_privately(temporary, O_WRONLY | O_CREAT | O_EXCL);
+  if (file.get() < 0) return errno_failure("create", temporary);
+  if (like != nullptr && (::fchown(file.get(), like->st_uid, like->st_gid) != 0 ||
+                          ::fchmod(file.get(), like->st_mode & 07777) != 0))
     return errno_failure("preserve the owner of", path);
   while (!text.empty()) {
-    const ssize_t count = ::write(file.fd, text.data(), text.size());
+    const ssize_t count = ::write(file.get(), text.data(), text.size());
     if (count < 0 && errno != EINTR) return errno_failure("write", temporary);
     if (count > 0) text.remove_prefix(static_cast<std::size_t>(count));
   }
-  if (::fsync(file.fd) != 0 || ::rename(temporary.c_str(), path.c_str()) != 0)
+  if (::fsync(file.get()) != 0 || ::rename(temporary.c_str(), path.c_str()) != 0)
     return errno_failure("write", path);
   return {};
 }
