@@ -17,6 +17,7 @@
 
 #include "cli/server/ranges.h"
 #include "cli/server/variables.h"
+#include "env/open_path.h"
 #include "node/listen_address.h"
 #include "shard/drives/drive_identity.h"
 
@@ -93,16 +94,14 @@ Result<void> inherit_permissions(const std::string& replacement, const std::stri
   struct stat status{};
   if (::stat(original.c_str(), &status) != 0) return {};
   // Root runs this in a directory that the service user can modify, so never follow a link.
-  const int fd = ::open(replacement.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
-  const bool is_done =
-      fd >= 0 &&
+  const Descriptor file{::open(replacement.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC)};
+  const int fd = file.get();
+  if (fd >= 0 &&
       (::fchown(fd, status.st_uid, status.st_gid) == 0 || errno == EPERM || errno == EINVAL) &&
-      ::fchmod(fd, status.st_mode & 0777) == 0 && ::fsync(fd) == 0;
-  const int failure = errno;
-  if (fd >= 0) ::close(fd);
-  if (is_done) return {};
+      ::fchmod(fd, status.st_mode & 0777) == 0 && ::fsync(fd) == 0)
+    return {};
   return make_error(ErrorCode::Io, fmt::format("failed to preserve the owner and mode of {}: {}",
-                                               original, std::strerror(failure)));
+                                               original, std::strerror(errno)));
 }
 
 Result<void> check_new_node_address(const std::string& address, const std::string& directory) {

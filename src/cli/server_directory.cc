@@ -121,9 +121,7 @@ Result<std::vector<std::string>> find_directories(const ServerSettings& settings
   for (const std::string& name : settings.directories) {
     std::string directory = survey.at(name).path;
     for (const std::string& other : found) {
-      const bool is_within =
-          (directory + "/").starts_with(other + "/") || (other + "/").starts_with(directory + "/");
-      if (is_within)
+      if (drives::is_beneath(directory, other) || drives::is_beneath(other, directory))
         return make_error(
             ErrorCode::InvalidArgument,
             directory == other

@@ -13,9 +13,7 @@
 namespace predastore::cli {
 
 // The options of all access commands.
-struct AccessArguments {
-  std::function<int()>* command = nullptr;
-  ClusterChoice cluster{};
+struct AccessArguments : AskingArguments {
   std::string account = api::kFirstAccount;
   std::string name{};
   std::string file{};  // a policy, or the manifest

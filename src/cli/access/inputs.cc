@@ -3,13 +3,13 @@
 #include <fmt/format.h>
 
 #include <cerrno>
-#include <charconv>
 #include <chrono>
 #include <fstream>
 #include <iostream>
 #include <system_error>
 
 #include "access/policy/date.h"
+#include "base/parse.h"
 #include "config/config.h"
 
 namespace predastore::cli {
@@ -29,14 +29,12 @@ std::string normalized_text(std::string_view raw) {
 }
 
 std::optional<std::chrono::milliseconds> parse_lifetime(std::string_view text) {
-  std::uint16_t count = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), count);
-  if (error != std::errc{}) return std::nullopt;
-  const std::string_view unit{end, text.data() + text.size()};
-  if (unit == "s") return std::chrono::seconds{count};
-  if (unit == "m") return std::chrono::minutes{count};
-  if (unit == "h") return std::chrono::hours{count};
-  if (unit == "d") return std::chrono::days{count};
+  const auto count = parse_integer<std::uint16_t>(text.substr(0, text.size() - 1));
+  if (!count) return std::nullopt;
+  if (text.ends_with('s')) return std::chrono::seconds{*count};
+  if (text.ends_with('m')) return std::chrono::minutes{*count};
+  if (text.ends_with('h')) return std::chrono::hours{*count};
+  if (text.ends_with('d')) return std::chrono::days{*count};
   return std::nullopt;
 }
 

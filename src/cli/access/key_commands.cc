@@ -4,7 +4,6 @@
 #include "cli/access/inputs.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/commands.h"
-#include "env/host.h"
 
 namespace predastore::cli {
 namespace {
@@ -13,8 +12,7 @@ void print_keys(const api::KeyList& list) {
   constexpr const char* kLine = "{:<20}  {:<8}  {:<19}  {:<19}  {:<19}  {:<34}  {}\n";
   fmt::print(kLine, "ID", "STATE", "CREATED (UTC)", "SECRET SINCE (UTC)", "EXPIRES (UTC)", "OWNER",
              "DESCRIPTION");
-  const std::int64_t now_ms =
-      ProductionHost{1}.environment().clock.wall_now().time_since_epoch().count();
+  const std::int64_t now_ms = wall_now_ms();
   for (const api::Key& key : list.keys) {
     const std::int64_t expires_ms = key.expires_ms.value_or(0);
     const char* state = key.enabled ? "enabled" : "disabled";
@@ -53,9 +51,7 @@ Result<api::CreateKey> key_request(const AccessArguments& given) {
   if (given.is_root) request.root = true;
   PREDA_TRY(request.policy, given.load_policy());
   if (!given.expires.empty()) {
-    ProductionHost host{1};
-    const WallTime now = host.environment().clock.wall_now();
-    PREDA_TRY(request.expires_ms, parse_expiry(given.expires, now.time_since_epoch().count()));
+    PREDA_TRY(request.expires_ms, parse_expiry(given.expires, wall_now_ms()));
   }
   return request;
 }
@@ -86,14 +82,7 @@ int key_import(const AccessArguments& given) {
         fmt::print("imported key {}\n", key.access_key_id);
       });
 }
-int key_enable(const AccessArguments& given) {
-  return call_cluster(given.cluster, api::kEnableKey, {given.name})
-      .print(given.cluster, print_key_state);
-}
-int key_rotate(const AccessArguments& given) {
-  return call_cluster(given.cluster, api::kRotateKey, {given.name})
-      .print(given.cluster, print_secret);
-}
+
 int key_remove(const AccessArguments& given) {
   return given.confirm(call_cluster(given.cluster, api::kRemoveKey, {given.name}),
                        given.name + " is removed");
@@ -143,10 +132,12 @@ void add_key_commands(CLI::App& root, const AccessArgumentsPtr& arguments) {
                       *arguments);
   add_asking_command(keys, arguments, "ls", "List the keys of all accounts, without secrets",
                      print_action(api::kListKeys, print_keys));
-  with_id("enable", "Enable a disabled key", key_enable);
+  with_id("enable", "Enable a disabled key",
+          print_action(api::kEnableKey, print_key_state, &AccessArguments::name));
   with_id("disable", "Disable a key without removing it",
           print_action(api::kDisableKey, print_key_state, &AccessArguments::name));
-  with_id("rotate", "Replace a key's secret and show the new one once", key_rotate);
+  with_id("rotate", "Replace a key's secret and show the new one once",
+          print_action(api::kRotateKey, print_secret, &AccessArguments::name));
   with_id("rm", "Remove a key permanently", key_remove);
 }
 

@@ -119,12 +119,6 @@ class Questions {
   TaskGroup tasks_;
 };
 
-Task<StatusAnswer> ask_all(Environment env, http::ClientOptions options,
-                           std::vector<node::NodeEntry> nodes) {
-  Questions questions{env, std::move(options)};
-  co_return co_await questions.ask(std::move(nodes));
-}
-
 // What is known when a node did not answer: `is_open` when it may have done it all the same.
 struct Attempt {
   Result<AdminAnswer> answer;
@@ -249,8 +243,8 @@ std::vector<node::NodeEntry> load_known_nodes(ProductionHost& host, const node::
 Result<StatusAnswer> ask_status(ProductionHost& host, const node::Config& config) {
   PREDA_TRY(http::ClientOptions options, member_options(config));
   std::vector<node::NodeEntry> nodes = load_known_nodes(host, config);
-  return run_until_done(host.loop,
-                        ask_all(host.environment(), std::move(options), std::move(nodes)));
+  Questions questions{host.environment(), std::move(options)};
+  return run_until_done(host.loop, questions.ask(std::move(nodes)));
 }
 
 std::string AdminAnswer::error() const {

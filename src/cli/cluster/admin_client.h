@@ -53,4 +53,8 @@ Result<AdminAnswer> call_admin(ProductionHost& host, const node::Config& config,
 Result<void> download_admin(ProductionHost& host, const node::Config& config, std::string target,
                             std::string path);
 
+inline std::int64_t wall_now_ms() {
+  return ProductionHost{1}.environment().clock.wall_now().time_since_epoch().count();
+}
+
 }  // namespace predastore::cli

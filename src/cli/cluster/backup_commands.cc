@@ -170,8 +170,7 @@ int run_schedule(const Parsed& parsed) {
   request.access_key_id = key.access_key_id;
   request.secret_access_key = key.secret_access_key;
   if (!parsed.ca_file.empty()) {
-    PREDA_TRY_EXIT(kExitNotFound, const auto ca, node::load_text(parsed.ca_file));
-    request.ca_pem = ca;
+    PREDA_TRY_EXIT(kExitNotFound, request.ca_pem, node::load_text(parsed.ca_file));
   }
   return call_cluster(cluster, api::kSetSchedule, {}, request).print(cluster, print_schedule);
 }

@@ -86,11 +86,6 @@ int watch(const ClusterChoice& cluster, std::uint64_t id) {
   }
 }
 
-int change_job(const Parsed& parsed, const std::string& verb) {
-  return call_cluster(parsed.cluster, api::kChangeJob, {std::to_string(parsed.job), verb})
-      .print(parsed.cluster, print_job);
-}
-
 int set_rate_limit(const ClusterChoice& cluster,
                    api::Endpoint<api::RateLimit, api::RateLimit> endpoint,
                    const std::string& rate) {
@@ -123,8 +118,10 @@ void add_jobs(CLI::App& root, const Shared& parsed) {
   with_id(add_asking_command(*job, parsed, "watch", "Show the progress of a job until it finishes",
                              [](const Parsed& p) { return watch(p.cluster, p.job); }));
   const auto add_verb = [&](const std::string& verb, const char* help) {
-    with_id(add_asking_command(*job, parsed, verb, help,
-                               [verb](const Parsed& p) { return change_job(p, verb); }));
+    with_id(add_asking_command(*job, parsed, verb, help, [verb](const Parsed& p) {
+      return call_cluster(p.cluster, api::kChangeJob, {std::to_string(p.job), verb})
+          .print(p.cluster, print_job);
+    }));
   };
   add_verb("pause", "Pause a job");
   add_verb("resume", "Resume a paused job");

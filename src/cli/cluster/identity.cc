@@ -5,10 +5,10 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "cli/cluster/admin_client.h"
 #include "cli/demo/demo_layout.h"
 #include "cli/joining/node_add.h"
 #include "crypto/self_renewal.h"
-#include "env/host.h"
 
 namespace predastore::cli {
 namespace {
@@ -62,8 +62,7 @@ Result<crypto::CertificatePair> own_identity(const node::Config& config) {
   const std::filesystem::path beside = std::filesystem::path{config.ca_file}.parent_path();
   auto operator_pair =
       load_pair((beside / "operator.pem").string(), (beside / "operator.key").string());
-  const std::int64_t now_ms =
-      ProductionHost{1}.environment().clock.wall_now().time_since_epoch().count();
+  const std::int64_t now_ms = wall_now_ms();
   if (operator_pair) {
     crypto::CertificatePair pair = renewed_beside(beside, *std::move(operator_pair), now_ms);
     const auto holder = crypto::holder_of(pair.cert_pem);

@@ -138,16 +138,14 @@ void add_meta_commands(CLI::App& root, std::function<int()>* command) {
   };
   named(add_asking_command(*meta, parsed, "add", "Add a voting replica on a node", add_member))
       ->add_flag("--learner", parsed->is_learner, "Add the replica as a non-voting learner");
-  const std::pair<const char*, const char*> verbs[] = {
-      {"promote", "Promote a learner that has caught up to a voter"},
-      {"demote", "Demote a voter to a learner"},
-      {"remove", "Remove a node's replica from the Raft group"},
-      {"transfer", "Transfer leadership to a node"}};
-  for (const auto& [verb, help] : verbs) {
-    const std::string name = verb;
-    named(add_asking_command(*meta, parsed, name, help,
-                             [name](const Parsed& p) { return show(p, change(p, name)); }));
-  }
+  const auto add_verb = [&](const std::string& verb, const char* help) {
+    named(add_asking_command(*meta, parsed, verb, help,
+                             [verb](const Parsed& p) { return show(p, change(p, verb)); }));
+  };
+  add_verb("promote", "Promote a learner that has caught up to a voter");
+  add_verb("demote", "Demote a voter to a learner");
+  add_verb("remove", "Remove a node's replica from the Raft group");
+  add_verb("transfer", "Transfer leadership to a node");
   CLI::App* recover = meta->add_subcommand(
       "recover", "Create a new Raft group from one replica after a permanent loss of quorum");
   recover

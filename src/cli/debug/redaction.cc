@@ -5,6 +5,8 @@
 #include <sstream>
 #include <string_view>
 
+#include "http/message.h"
+
 namespace predastore::cli {
 namespace {
 
@@ -58,10 +60,7 @@ class Redactor {
 
   // NAME=VALUE, NAME: VALUE and "NAME":"VALUE".
   void mark_named_values() {
-    std::string lower{text_};
-    for (char& c : lower) {
-      if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-    }
+    const std::string lower = http::to_lower(text_);
     for (const std::string_view word : kSecretNames) {
       for (std::size_t at = lower.find(word); at != kNoMatch; at = lower.find(word, at)) {
         const std::size_t name_end = lower.find_first_not_of("abcdefghijklmnopqrstuvwxyz_-", at);

@@ -79,21 +79,14 @@ std::optional<pid_t> running_server(const DemoLayout& layout, std::uint32_t numb
   return pid;
 }
 
-// As /proc/PID/stat tells it, 0 when there is no such process.
-char state_of(pid_t pid) {
-  const auto loaded = load_text(fmt::format("/proc/{}/stat", pid));
-  if (!loaded) return '\0';  // it can also end between opening and reading the file
-  const std::string& text = *loaded;
-  const std::size_t name_end = text.rfind(')');
-  return name_end != std::string::npos && name_end + 2 < text.size() ? text[name_end + 2] : '\0';
-}
-
 // A killed process loses its command line first, and its ports and locks only when the last of its
 // threads has ended. What is left then waits for its parent.
 bool has_ended(pid_t pid) {
-  const char state = state_of(pid);
-  if (state == '\0') return true;
-  if (state != 'Z') return false;
+  const auto stat = load_text(fmt::format("/proc/{}/stat", pid));
+  // The state follows the name. The process can also end between opening and reading the file.
+  const std::size_t name_end = stat ? stat->rfind(')') : std::string::npos;
+  if (name_end == std::string::npos || name_end + 2 >= stat->size()) return true;
+  if ((*stat)[name_end + 2] != 'Z') return false;
   std::error_code gone;
   std::filesystem::directory_iterator threads{fmt::format("/proc/{}/task", pid), gone};
   if (threads != end(threads)) threads.increment(gone);  // past the first, which is the zombie

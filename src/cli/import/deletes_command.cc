@@ -89,11 +89,10 @@ CommandResult<void> import_accept_deletes(const ImportArguments& arguments) {
       before.deleted_bytes};
   PREDA_CHECK(client.call(api::kAcceptImportDeletes, {bucket}, accepted));
   PREDA_TRY(const api::BucketImport after, wait_for_removal(client, before));
-  if (client.is_json())
-    print_as_json(after);
-  else
-    fmt::print("Removed {}.\n", versions_text(after.versions_removed - before.versions_removed,
-                                              after.bytes_removed - before.bytes_removed));
+  print_result(
+      client.is_json(), after,
+      fmt::format("Removed {}.\n", versions_text(after.versions_removed - before.versions_removed,
+                                                 after.bytes_removed - before.bytes_removed)));
   if (after.phase == "cancelled")
     return CommandError{kExitFailed, fmt::format("the import of bucket {} was cancelled", bucket)};
   if (after.removal_error.empty()) return {};

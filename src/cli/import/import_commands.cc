@@ -13,24 +13,13 @@
 namespace predastore::cli {
 namespace {
 
-CommandResult<void> change_import_job(const ImportArguments& arguments, const std::string& verb,
-                                      const char* confirmation) {
-  ImportClient client{arguments.cluster};
-  PREDA_TRY(const api::ImportList list, client.call(api::kChangeImports, {verb}));
-  if (client.is_json())
-    print_as_json(list);
-  else
-    fmt::print("{}\n", confirmation);
-  return {};
-}
-
-CommandResult<void> import_pause(const ImportArguments& arguments) {
-  return change_import_job(arguments, "pause",
-                           "Paused all imports. Their buckets still reject clients' writes.");
-}
-
-CommandResult<void> import_resume(const ImportArguments& arguments) {
-  return change_import_job(arguments, "resume", "All imports are running.");
+auto change_action(const char* verb, const char* confirmation) {
+  return [=](const ImportArguments& arguments) -> CommandResult<void> {
+    ImportClient client{arguments.cluster};
+    PREDA_TRY(const api::ImportList list, client.call(api::kChangeImports, {verb}));
+    print_result(client.is_json(), list, confirmation);
+    return {};
+  };
 }
 
 CommandResult<void> import_limit(const ImportArguments& arguments) {
@@ -39,10 +28,8 @@ CommandResult<void> import_limit(const ImportArguments& arguments) {
   const bool changes = limits.bytes_per_second || limits.requests_per_node;
   PREDA_TRY(const api::ImportList list, changes ? client.call(api::kSetImportLimits, {}, limits)
                                                 : client.call(api::kListImports));
-  if (client.is_json())
-    print_as_json(list);
-  else
-    fmt::print("Limits of all imports: {}.\n", import_limits_text(list));
+  print_result(client.is_json(), list,
+               fmt::format("Limits of all imports: {}.\n", import_limits_text(list)));
   return {};
 }
 
@@ -149,8 +136,10 @@ class ImportCommandTree {
     CLI::App* app = add("status", "Show the progress of imports", import_status);
     app->add_option("BUCKET", parsed_->buckets, "Local buckets (default: all imports)");
     add_wait_flag(*app);
-    add("pause", "Pause all imports", import_pause);
-    add("resume", "Resume all imports", import_resume);
+    add("pause", "Pause all imports",
+        change_action("pause",
+                      "Paused all imports. Their buckets still reject clients' writes.\n"));
+    add("resume", "Resume all imports", change_action("resume", "All imports are running.\n"));
     add_limit_options(*add("limit", "Show or change the limits of all imports", import_limit));
     add("cancel", "End imports and open their buckets, without deleting anything", import_cancel)
         ->add_option("BUCKET", parsed_->buckets, "Local buckets")
@@ -159,7 +148,7 @@ class ImportCommandTree {
 
  private:
   CLI::App* add(const char* name, const char* help,
-                CommandResult<void> (*run)(const ImportArguments&)) {
+                const std::function<CommandResult<void>(const ImportArguments&)>& run) {
     return add_asking_command(group_, parsed_, name, help, [run](const ImportArguments& arguments) {
       return exit_code_for(run(arguments));
     });

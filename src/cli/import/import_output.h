@@ -1,5 +1,7 @@
 #pragma once
 
+#include <fmt/format.h>
+
 #include <string>
 #include <vector>
 
@@ -37,6 +39,12 @@ template <class Body>
 void print_as_json(const Body& body) {
   const std::string json = printable_json(encode_json(body)) + "\n";
   std::fputs(json.c_str(), stdout);
+}
+
+template <class Body>
+void print_result(bool is_json, const Body& body, const std::string& text) {
+  if (is_json) return print_as_json(body);
+  fmt::print("{}", text);
 }
 
 // Prints differences as they arrive, so that any number of them needs no memory. In JSON they are

@@ -8,16 +8,6 @@
 #include "cli/import/pass_watch.h"
 
 namespace predastore::cli {
-namespace {
-
-void print_imports(const ImportClient& client, const api::ImportList& list) {
-  if (client.is_json())
-    print_as_json(list);
-  else
-    fmt::print("{}", import_list_text(list));
-}
-
-}  // namespace
 
 CommandResult<void> wait_for_import_pass(ImportClient& client, const api::ImportList& before,
                                          const std::vector<std::string>& buckets) {
@@ -32,7 +22,7 @@ CommandResult<void> wait_for_import_pass(ImportClient& client, const api::Import
       continue;
     }
     progress.clear();
-    print_imports(client, list);
+    print_result(client.is_json(), list, import_list_text(list));
     if (*outcome && !client.is_json() &&
         std::ranges::any_of(list.imports, &api::BucketImport::active))
       fmt::print("Next, stop writes to the source, and run `predastore import finish`.\n");
@@ -48,7 +38,7 @@ CommandResult<void> import_status(const ImportArguments& arguments) {
     if (import.active) awaited.push_back(import.bucket);
   }
   if (arguments.waits && !awaited.empty()) return wait_for_import_pass(client, list, awaited);
-  print_imports(client, list);
+  print_result(client.is_json(), list, import_list_text(list));
   return {};
 }
 

@@ -55,11 +55,6 @@ std::string random_hex(std::size_t size_bytes) {
   return to_hex(as_bytes(random_bytes(size_bytes)));
 }
 
-std::int64_t now_ms() {
-  ProductionHost host{1};
-  return host.environment().clock.wall_now().time_since_epoch().count();
-}
-
 // ---- where the authority is
 
 std::string authority_of(const node::Config& like, const std::string& named) {
@@ -101,7 +96,7 @@ Result<JoinToken> make_token(const node::Config& like, const NodeTokenOptions& o
   std::ranges::stable_partition(token.peers, &node::NodeEntry::has_meta);
   PREDA_TRY(auto authority, load_authority(authority_of(like, options.ca_directory)));
   token.number = random_hex(kNumberBytes);
-  token.expires_ms = now_ms() + options.valid_hours * kMillisecondsAnHour;
+  token.expires_ms = wall_now_ms() + options.valid_hours * kMillisecondsAnHour;
   token.cluster = like.cluster_id;
   token.node = entry_at(options.address, options.name);
   token.rs = like.rs;
@@ -441,7 +436,7 @@ int node_join(const NodeJoinOptions& options) {
   if (!text) return fail(exit_code_for(text.error().code), text.error().detail);
   PREDA_TRY_EXIT(kExitFailed, const auto token, decode_join_token(*text));
   // By this machine's clock, for a clear word; the cluster goes by its own.
-  if (now_ms() >= token.expires_ms)
+  if (wall_now_ms() >= token.expires_ms)
     return fail(kExitFailed, fmt::format("the token expired at {} UTC. Run `predastore node remove "
                                          "{} --dead` and create a new token",
                                          time_text(token.expires_ms), token.node.name));

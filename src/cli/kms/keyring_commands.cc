@@ -13,6 +13,7 @@
 #include "admin/api/kms.h"
 #include "base/text.h"
 #include "cli/commands.h"
+#include "env/open_path.h"
 #include "kms/key_service.h"
 #include "kms/keyring_file.h"
 
@@ -36,11 +37,9 @@ Result<void> write_and_sync(int descriptor, std::string_view text) {
 
 Result<void> sync_parent_directory(const std::string& file) {
   const std::filesystem::path parent = std::filesystem::path{file}.parent_path() / ".";
-  const int descriptor = ::open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (descriptor < 0) return last_system_error();
-  Result<void> synced = write_and_sync(descriptor, {});
-  ::close(descriptor);
-  return synced;
+  const Descriptor opened{::open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+  if (opened.get() < 0) return last_system_error();
+  return write_and_sync(opened.get(), {});
 }
 
 // Never replaces a file: an older export may hold the only copy of a retired key.

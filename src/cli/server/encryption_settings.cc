@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "base/text.h"
+#include "base/parse.h"
 
 namespace predastore::cli {
 namespace {
@@ -36,11 +36,10 @@ Result<void> load_vault_settings(Variables& variables, node::StartupOptions& sta
     return address.invalid("PREDASTORE_VAULT_TOKEN_FILE must be set too");
   if (!key.text.empty() && !kms::is_vault_name(key.text)) return key.invalid(kms::kVaultNameRule);
   if (!cache.text.empty()) {
-    const bool has_unit = cache.text.find_first_not_of("0123456789") != std::string::npos;
-    const std::uint64_t seconds = has_unit ? 0 : parse_size(cache.text).value_or(0);
+    const std::uint32_t seconds = parse_integer<std::uint32_t>(cache.text).value_or(0);
     if (seconds == 0 || seconds > kms::kVaultCacheSecondsMax)
       return cache.invalid(fmt::format("must be from 1 to {}", kms::kVaultCacheSecondsMax));
-    vault.cache_seconds = static_cast<std::uint32_t>(seconds);
+    vault.cache_seconds = seconds;
   }
   vault.address = address.text;
   if (!key.text.empty()) vault.key = key.text;
