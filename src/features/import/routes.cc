@@ -4,9 +4,9 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <map>
 
+#include "base/parse.h"
 #include "importer/control/import_control.h"
 #include "meta/settings.h"
 
@@ -26,6 +26,11 @@ const char* import_state_name(importer::ImportJobState state) {
     case importer::ImportJobState::idle: break;
   }
   return "idle";
+}
+
+api::ImportDifference import_difference_body(const std::string& bucket,
+                                             const importer::Difference& difference) {
+  return {bucket, difference.kind, difference.key, difference.version_id, difference.detail};
 }
 
 api::ImportPass import_pass_body(const importer::PassCounts& pass) {
@@ -114,18 +119,15 @@ Task<Result<api::BucketImport>> get_import(const ImportCall& call) {
 
 Task<Result<api::ImportDifferences>> get_import_differences(const ImportCall& call) {
   const std::string& bucket = call.parameters[0];
-  const std::string& text = call.parameters[1];
-  std::uint32_t number = 0;
-  const auto parsed = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (parsed.ec != std::errc{} || parsed.ptr != text.data() + text.size())
-    co_return make_error(ErrorCode::InvalidArgument, "the page must be a number");
+  const auto number = parse_integer<std::uint32_t>(call.parameters[1]);
+  if (!number) co_return make_error(ErrorCode::InvalidArgument, "the page must be a number");
   PREDA_CO_TRY(const auto import, co_await importer::require_import(import_context(call), bucket));
-  if (number >= import.progress.difference_pages)
+  if (*number >= import.progress.difference_pages)
     co_return make_error(
         ErrorCode::NotFound,
-        fmt::format("the last comparison of bucket {} has no page {}", bucket, number));
+        fmt::format("the last comparison of bucket {} has no page {}", bucket, *number));
   importer::ImportStore store{call.meta};
-  PREDA_CO_TRY(const auto page, co_await store.differences(bucket, number, call.deadline()));
+  PREDA_CO_TRY(const auto page, co_await store.differences(bucket, *number, call.deadline()));
   api::ImportDifferences body;
   for (const importer::Difference& difference : page.differences)
     body.differences.push_back(import_difference_body(bucket, difference));
@@ -221,11 +223,6 @@ api::BucketImport import_body(const importer::BucketImport& import) {
   for (const importer::Difference& problem : progress.problems)
     body.problems.push_back(import_difference_body(import.bucket, problem));
   return body;
-}
-
-api::ImportDifference import_difference_body(const std::string& bucket,
-                                             const importer::Difference& difference) {
-  return {bucket, difference.kind, difference.key, difference.version_id, difference.detail};
 }
 
 ImportRoutes import_routes() {

@@ -3,7 +3,7 @@
 #include "admin/api/imports.h"
 #include "features/registry.h"
 #include "importer/control/context.h"
-#include "importer/import_store.h"
+#include "importer/control/import_control.h"
 
 namespace predastore::features {
 
@@ -18,7 +18,20 @@ importer::ControlContext import_context(const ImportCall& call);
 
 // Omits the spec, which has the credentials.
 api::BucketImport import_body(const importer::BucketImport& import);
-api::ImportDifference import_difference_body(const std::string& bucket,
-                                             const importer::Difference& difference);
+importer::SourceSpec import_source_spec(const api::ImportSource& source);
+
+// Examines at most one page of the source's listing, and less if the source is slow or there are
+// many findings. A failure of the source is Io; see SourceLease.
+Task<Result<api::ImportScanPage>> scan_source(importer::ControlContext context,
+                                              api::ImportScanRequest request);
+// The versions of a running import that the source denies now. A failure of the source is Io.
+Task<Result<api::ImportDeletesPage>> list_deleted_versions(importer::ControlContext context,
+                                                           std::string bucket,
+                                                           api::ImportDeletesCursor after);
+
+// The running imports, for `status` and the metrics.
+FeatureHealth judge_imports(const importer::ImportOverview& overview, std::int64_t now_ms);
+// Needs one small query if no bucket is being imported.
+Task<Result<FeatureHealth>> check_imports(importer::ControlContext context, Instant deadline);
 
 }  // namespace predastore::features

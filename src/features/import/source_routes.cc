@@ -4,10 +4,8 @@
 
 #include "admin/http_messages.h"
 #include "features/import/routes.h"
-#include "importer/control/deleted_versions.h"
 #include "importer/control/import_control.h"
 #include "importer/control/import_start.h"
-#include "importer/control/source_scan.h"
 #include "importer/control/space.h"
 
 // The routes that connect to a source.
@@ -23,16 +21,6 @@ Result<Response> import_failure(Error error) {
 template <class Body>
 Result<Response> import_response(Body body) {
   return admin::to_response(Result<Body>{std::move(body)});
-}
-
-importer::SourceSpec import_source_spec(const api::ImportSource& source) {
-  return {source.endpoint,
-          source.region,
-          source.access_key_id,
-          source.secret_access_key,
-          source.session_token,
-          source.ca_pem,
-          source.virtual_hosted.value_or(false)};
 }
 
 importer::ImportSpec import_spec(const api::ImportRequest& request) {
@@ -71,15 +59,10 @@ Task<Result<Response>> list_import_source_buckets(const ImportCall& call) {
 
 Task<Result<Response>> list_import_deletes(const ImportCall& call,
                                            api::ImportDeletesCursor cursor) {
-  const importer::DeletedCursor after{cursor.key, cursor.version_id};
   auto page =
-      co_await importer::list_deleted_versions(import_context(call), call.parameters[0], after);
+      co_await list_deleted_versions(import_context(call), call.parameters[0], std::move(cursor));
   if (!page) co_return import_failure(std::move(page).error());
-  api::ImportDeletesPage body;
-  for (const importer::SourceVersion& each : page->versions)
-    body.deleted.push_back({each.key, each.version_id, each.size_bytes, each.is_delete_marker});
-  if (page->next) body.next = api::ImportDeletesCursor{page->next->key, page->next->version_id};
-  co_return import_response(std::move(body));
+  co_return import_response(*std::move(page));
 }
 
 Task<Result<Response>> check_bucket_import(const ImportCall& call, api::ImportRequest request) {
@@ -102,23 +85,9 @@ Task<Result<Response>> check_bucket_import(const ImportCall& call, api::ImportRe
 }
 
 Task<Result<Response>> scan_bucket_import(const ImportCall& call, api::ImportScanRequest request) {
-  importer::ScanRequest scan{import_source_spec(request.source), request.source_bucket,
-                             request.bucket, request.quick, request.token};
-  auto page = co_await importer::scan_source(import_context(call), std::move(scan));
+  auto page = co_await scan_source(import_context(call), std::move(request));
   if (!page) co_return import_failure(std::move(page).error());
-  const importer::ScanCounts& counts = page->counts;
-  api::ImportScanPage body{.counts = {.objects = counts.objects,
-                                      .versions = counts.versions,
-                                      .delete_markers = counts.delete_markers,
-                                      .bytes = counts.bytes,
-                                      .stored_bytes = counts.stored_bytes,
-                                      .skipped = counts.skipped,
-                                      .failed = counts.failed,
-                                      .losses = counts.losses},
-                           .next_token = std::move(page->next_token)};
-  for (const importer::Difference& finding : page->findings)
-    body.findings.push_back(import_difference_body(request.bucket, finding));
-  co_return import_response(std::move(body));
+  co_return import_response(*std::move(page));
 }
 
 Task<Result<api::ImportSpace>> get_import_space(const ImportCall& call) {
@@ -151,6 +120,16 @@ Task<Result<Response>> start_bucket_import(const ImportCall& call, api::ImportRe
 }
 
 }  // namespace
+
+importer::SourceSpec import_source_spec(const api::ImportSource& source) {
+  return {source.endpoint,
+          source.region,
+          source.access_key_id,
+          source.secret_access_key,
+          source.session_token,
+          source.ca_pem,
+          source.virtual_hosted.value_or(false)};
+}
 
 ImportRoutes import_source_routes() {
   // They make the nodes connect to any address, and an import copies the source's bucket policy.

@@ -1,6 +1,5 @@
 #include <gtest/gtest.h>
 
-#include "importer/control/import_health.h"
 #include "importer/control/import_start.h"
 #include "importer/control/space.h"
 
@@ -49,27 +48,6 @@ TEST(ImportStart, recognizes_the_nodes_of_this_cluster) {
   for (const char* other : {"http://127.0.0.1:9001", "http://127.0.0.2:9000",
                             "http://n2.example.org", "http://minio.example.org:9002"})
     EXPECT_EQ(node_at_endpoint(other, nodes), std::nullopt) << other;
-}
-
-TEST(ImportHealth, warns_about_running_imports_only) {
-  ImportOverview overview{ImportJobState::running,
-                          {{"ended", std::nullopt, {.error = "old"}},
-                           {"fine", ImportSpec{}, {.started_ms = 1000, .caught_up_ms = 9000}},
-                           {"stuck", ImportSpec{}, {.started_ms = 4000}}}};
-  ImportHealth health = judge_imports(overview, 10'000);
-  EXPECT_EQ(health.buckets, 2U);
-  EXPECT_EQ(health.lag_ms, 6000);
-  EXPECT_TRUE(health.warnings.empty());
-
-  overview.imports[2].progress.error = "connection refused";
-  health = judge_imports(overview, 10'000);
-  EXPECT_EQ(health.warnings, std::vector<std::string>{"the import of bucket stuck is failing"});
-
-  overview.state = ImportJobState::paused;
-  health = judge_imports(overview, 10'000);
-  EXPECT_TRUE(health.is_suspended);
-  EXPECT_EQ(health.warnings,
-            std::vector<std::string>{"the import of bucket fine and 1 more is paused"});
 }
 
 }  // namespace

@@ -1,5 +1,4 @@
-#include "importer/control/source_scan.h"
-
+// The scan of `import plan`. It changes nothing, and keeps its state in the caller's token.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -9,11 +8,12 @@
 
 #include "base/text.h"
 #include "env/sync.h"
+#include "features/import/routes.h"
 #include "importer/control/source_lease.h"
 #include "importer/control/space.h"
 #include "importer/settings/bucket_settings.h"
 
-namespace predastore::importer {
+namespace predastore::features {
 
 // The token is this struct as JSON, in base64. Its strings are hexadecimal, because the source
 // may list keys that are not valid UTF-8.
@@ -33,6 +33,8 @@ BOOST_DESCRIBE_STRUCT(ScanPosition, (),
 
 namespace {
 
+// A kind of finding: the version is imported without some attribute.
+constexpr const char* kLoss = "loss";
 constexpr int kScanConcurrency = 16;
 constexpr Duration kScanPageDuration = 6s;  // leaves the last requests time for their retries
 constexpr std::size_t kScanFindingsMaxBytes = 256 * 1024;
@@ -60,23 +62,21 @@ Result<ScanPosition> decode_scan_token(std::string_view token) {
   return position;
 }
 
-Difference scan_finding(const char* kind, const SourceVersion& version, std::string detail) {
-  return {kind, version.key, version.version_id, std::move(detail)};
-}
-
 class PageScan {
  public:
-  PageScan(ControlContext context, SourceLease& lease, const ScanRequest& request)
+  PageScan(importer::ControlContext context, importer::SourceLease& lease,
+           const api::ImportScanRequest& request)
       : context_(context),
         lease_(lease),
         request_(request),
         until_(context.env.clock.now() + kScanPageDuration) {}
 
-  Task<Result<ScanPage>> run() {
+  Task<Result<api::ImportScanPage>> run() {
     PREDA_CO_CHECK(co_await load_space_model());
     PREDA_CO_CHECK(co_await load_position());
     bucket_ = {request_.source_bucket, position_.was_versioned, position_.has_object_lock};
-    ListMarker marker{position_.marker_key, position_.marker_version_id, position_.marker_token};
+    importer::ListMarker marker{position_.marker_key, position_.marker_version_id,
+                                position_.marker_token};
     auto listed = co_await lease_.source().list(bucket_, std::move(marker));
     if (!listed) co_return lease_.failure(std::move(listed).error());
     listing_ = *std::move(listed);
@@ -90,11 +90,16 @@ class PageScan {
   }
 
  private:
+  api::ImportDifference scan_finding(const char* kind, const importer::SourceVersion& version,
+                                     std::string detail) const {
+    return {request_.bucket, kind, version.key, version.version_id, std::move(detail)};
+  }
+
   Task<Result<void>> load_space_model() {
     PREDA_CO_TRY(const auto cluster, co_await context_.meta.cluster_state(context_.deadline()));
     const auto bucket = co_await context_.meta.get_bucket(request_.bucket, context_.deadline());
     if (!bucket && bucket.error().code != ErrorCode::NotFound) co_return bucket.error();
-    space_ = SpaceModel::of(cluster, bucket ? bucket->rs : context_.new_bucket_rs);
+    space_ = importer::SpaceModel::of(cluster, bucket ? bucket->rs : context_.new_bucket_rs);
     co_return Result<void>{};
   }
 
@@ -103,9 +108,9 @@ class PageScan {
       PREDA_CO_TRY(position_, decode_scan_token(request_.token));
       co_return Result<void>{};
     }
-    const SettingsTarget target = context_.settings_target();
-    const auto settings =
-        co_await fetch_settings(&lease_.source(), request_.source_bucket, target, request_.bucket);
+    const importer::SettingsTarget target = context_.settings_target();
+    const auto settings = co_await importer::fetch_settings(
+        &lease_.source(), request_.source_bucket, target, request_.bucket);
     if (!settings) co_return lease_.failure(settings.error());
     position_.was_versioned = settings->bucket.was_versioned;
     position_.has_object_lock = settings->bucket.has_object_lock;
@@ -115,29 +120,31 @@ class PageScan {
   // Even a late page examines one version, so that the scan advances.
   Task<Result<void>> examine_versions() {
     while (next_ < listing_.versions.size() &&
-           (next_ == first_ || request_.is_quick || context_.env.clock.now() < until_)) {
+           (next_ == first_ || request_.quick || context_.env.clock.now() < until_)) {
       const std::size_t index = next_++;
       PREDA_CO_TRY(findings_[index], co_await examine(&listing_.versions[index]));
     }
     co_return Result<void>{};
   }
 
-  Task<Result<std::optional<Difference>>> examine(const SourceVersion* version) {
-    std::optional<Difference> finding;
-    if (const Result<void> importable = check_importable(*version); !importable)
-      finding = scan_finding(kSkipped, *version, importable.error().detail);
-    if (finding || version->is_delete_marker || request_.is_quick) co_return finding;
+  Task<Result<std::optional<api::ImportDifference>>> examine(
+      const importer::SourceVersion* version) {
+    std::optional<api::ImportDifference> finding;
+    if (const Result<void> importable = importer::check_importable(*version); !importable)
+      finding = scan_finding(importer::kSkipped, *version, importable.error().detail);
+    if (finding || version->is_delete_marker || request_.quick) co_return finding;
     auto details = co_await lease_.source().describe(bucket_, *version);
     if (!details) {
       const Error& error = details.error();
       if (error.code == ErrorCode::Cancelled) co_return lease_.failure(error);
-      const char* kind = error.code == ErrorCode::Unsupported ? kSkipped : kFailed;
+      const char* kind =
+          error.code == ErrorCode::Unsupported ? importer::kSkipped : importer::kFailed;
       if (error.code != ErrorCode::Conflict) finding = scan_finding(kind, *version, error.detail);
       co_return finding;
     }
     if (details->encryption != EncryptionMode::none) {
       const Result<void> has_key = co_await check_master_key(&*details);
-      if (!has_key) finding = scan_finding(kFailed, *version, has_key.error().detail);
+      if (!has_key) finding = scan_finding(importer::kFailed, *version, has_key.error().detail);
     }
     if (!finding && !details->losses.empty())
       finding = scan_finding(kLoss, *version, fmt::format("{}", fmt::join(details->losses, "; ")));
@@ -145,7 +152,7 @@ class PageScan {
   }
 
   // Adds a loss if the default master key must replace that of the source.
-  Task<Result<void>> check_master_key(VersionDetails* details) {
+  Task<Result<void>> check_master_key(importer::VersionDetails* details) {
     const Result<void> named = co_await find_master_key(details->kms_key_id);
     if (named) co_return named;
     std::string default_name;
@@ -166,8 +173,8 @@ class PageScan {
     co_return master_keys_.at(name);
   }
 
-  ScanPage summarize() {
-    ScanPage page;
+  api::ImportScanPage summarize() {
+    api::ImportScanPage page;
     std::size_t index = first_;
     for (std::size_t bytes = 0; index < next_ && bytes < kScanFindingsMaxBytes; ++index) {
       const std::size_t known = page.findings.size();
@@ -187,8 +194,9 @@ class PageScan {
     return page;
   }
 
-  void count(const SourceVersion& version, std::optional<Difference> finding, ScanPage& page) {
-    ScanCounts& counts = page.counts;
+  void count(const importer::SourceVersion& version, std::optional<api::ImportDifference> finding,
+             api::ImportScanPage& page) {
+    api::ImportCounts& counts = page.counts;
     if (version.key != position_.last_key) {
       position_.last_key = version.key;
       position_.last_key_versions = 0;
@@ -196,47 +204,46 @@ class PageScan {
     }
     ++(version.is_delete_marker ? counts.delete_markers : counts.versions);
     counts.bytes += version.size_bytes;
-    if (++position_.last_key_versions > kKeyVersionsMax) {
+    if (++position_.last_key_versions > importer::kKeyVersionsMax) {
       ++counts.skipped;
-      if (position_.last_key_versions > kKeyVersionsMax + 1) return;
-      counts.skipped += kKeyVersionsMax;
+      if (position_.last_key_versions > importer::kKeyVersionsMax + 1) return;
+      counts.skipped += importer::kKeyVersionsMax;
       page.findings.push_back(
-          {kSkipped,
-           version.key,
-           {},
+          {request_.bucket, importer::kSkipped, version.key, "",
            fmt::format("the key has more than {} versions. Delete old versions at the source",
-                       kKeyVersionsMax)});
+                       importer::kKeyVersionsMax)});
       return;
     }
     const std::string kind = finding ? finding->kind : "";
-    if (kind == kSkipped) ++counts.skipped;
-    if (kind == kFailed) ++counts.failed;
+    if (kind == importer::kSkipped) ++counts.skipped;
+    if (kind == importer::kFailed) ++counts.failed;
     if (kind == kLoss) ++counts.losses;
-    if (kind != kSkipped)
+    if (kind != importer::kSkipped)
       counts.stored_bytes += space_.stored_bytes(version.key, version.size_bytes);
     if (finding) page.findings.push_back(*std::move(finding));
   }
 
-  ControlContext context_;
-  SourceLease& lease_;
-  const ScanRequest& request_;
+  importer::ControlContext context_;
+  importer::SourceLease& lease_;
+  const api::ImportScanRequest& request_;
   Instant until_;
-  SpaceModel space_;
+  importer::SpaceModel space_;
   ScanPosition position_;
-  SourceBucket bucket_;
-  SourcePage listing_;
+  importer::SourceBucket bucket_;
+  importer::SourcePage listing_;
   std::size_t first_ = 0;  // the entries from first_ to next_ are examined by this request
   std::size_t next_ = 0;
-  std::vector<std::optional<Difference>> findings_;  // by entry
+  std::vector<std::optional<api::ImportDifference>> findings_;  // by entry
   std::map<std::string, Result<void>> master_keys_;
 };
 
 }  // namespace
 
-Task<Result<ScanPage>> scan_source(ControlContext context, ScanRequest request) {
-  PREDA_CO_TRY(const auto lease, context.sources->acquire(request.source));
+Task<Result<api::ImportScanPage>> scan_source(importer::ControlContext context,
+                                              api::ImportScanRequest request) {
+  PREDA_CO_TRY(const auto lease, context.sources->acquire(import_source_spec(request.source)));
   PageScan scan{context, *lease, request};
   co_return co_await scan.run();
 }
 
-}  // namespace predastore::importer
+}  // namespace predastore::features

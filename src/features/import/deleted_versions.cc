@@ -1,34 +1,33 @@
-#include "importer/control/deleted_versions.h"
-
 #include <deque>
 #include <map>
 #include <utility>
 
 #include "env/sync.h"
+#include "features/import/routes.h"
 #include "importer/control/import_control.h"
 #include "importer/control/source_lease.h"
 
-namespace predastore::importer {
+namespace predastore::features {
 namespace {
 
 constexpr std::size_t kDeletedCandidatesMax = 200;  // each costs a request within the lease
 
 struct DeletedCandidate {
-  SourceVersion version;
+  importer::SourceVersion version;
   bool is_deleted = false;
 };
 
-Task<Result<void>> confirm_candidate(Source* source, SourceBucket bucket,
+Task<Result<void>> confirm_candidate(importer::Source* source, importer::SourceBucket bucket,
                                      DeletedCandidate* candidate) {
-  const SourceVersion& version = candidate->version;
-  PREDA_CO_TRY(candidate->is_deleted, co_await confirm_deleted(source, bucket, version));
+  const importer::SourceVersion& version = candidate->version;
+  PREDA_CO_TRY(candidate->is_deleted, co_await importer::confirm_deleted(source, bucket, version));
   if (candidate->is_deleted || !bucket.was_versioned || version.is_delete_marker ||
       version.version_id != kNullVersionId)
     co_return Result<void>{};
   // The id may now be that of a delete marker.
-  const ListMarker of_key{.prefix = version.key};
-  PREDA_CO_TRY(const SourcePage page, co_await source->list(bucket, of_key));
-  for (const SourceVersion& each : page.versions) {
+  const importer::ListMarker of_key{.prefix = version.key};
+  PREDA_CO_TRY(const importer::SourcePage page, co_await source->list(bucket, of_key));
+  for (const importer::SourceVersion& each : page.versions) {
     if (each.key == version.key && each.version_id == kNullVersionId)
       candidate->is_deleted = each.is_delete_marker;
   }
@@ -36,25 +35,27 @@ Task<Result<void>> confirm_candidate(Source* source, SourceBucket bucket,
 }
 
 // The source's listing only saves requests, so it need not cover the local page.
-Task<Result<DeletedPage>> find_deleted_versions(Environment env, Source* source,
-                                                SourceBucket bucket, ListMarker after,
-                                                meta::VersionPage local) {
-  PREDA_CO_TRY(const SourcePage listed, co_await source->list(bucket, std::move(after)));
+Task<Result<api::ImportDeletesPage>> find_deleted_versions(Environment env,
+                                                           importer::Source* source,
+                                                           importer::SourceBucket bucket,
+                                                           importer::ListMarker after,
+                                                           meta::VersionPage local) {
+  PREDA_CO_TRY(const importer::SourcePage listed, co_await source->list(bucket, std::move(after)));
   std::map<std::pair<std::string, std::string>, bool> is_marker;
-  for (const SourceVersion& each : listed.versions)
+  for (const importer::SourceVersion& each : listed.versions)
     is_marker.emplace(std::pair{each.key, each.version_id}, each.is_delete_marker);
 
-  DeletedPage page;
+  api::ImportDeletesPage page;
   if (local.is_truncated)
-    page.next = DeletedCursor{local.next_key_marker, local.next_version_id_marker};
+    page.next = api::ImportDeletesCursor{local.next_key_marker, local.next_version_id_marker};
   std::deque<DeletedCandidate> candidates;
   TaskGroup requests{env.executor, env.clock};
   for (const meta::ListedVersion& each : local.versions) {
-    const SourceVersion version{.key = each.key,
-                                .version_id = each.record.version_selector(),
-                                .last_modified_ms = each.record.last_modified_ms,
-                                .size_bytes = each.record.size_bytes,
-                                .is_delete_marker = each.record.is_delete_marker};
+    const importer::SourceVersion version{.key = each.key,
+                                          .version_id = each.record.version_selector(),
+                                          .last_modified_ms = each.record.last_modified_ms,
+                                          .size_bytes = each.record.size_bytes,
+                                          .is_delete_marker = each.record.is_delete_marker};
     const auto found = is_marker.find({version.key, version.version_id});
     if (found == is_marker.end()) {
       candidates.push_back({version, false});
@@ -63,21 +64,24 @@ Task<Result<DeletedPage>> find_deleted_versions(Environment env, Source* source,
       candidates.push_back({version, true});
     }
     if (candidates.size() < kDeletedCandidatesMax) continue;
-    page.next = DeletedCursor{version.key, version.version_id};
+    page.next = api::ImportDeletesCursor{version.key, version.version_id};
     break;
   }
   PREDA_CO_CHECK(co_await requests.join());
-  for (DeletedCandidate& candidate : candidates) {
-    if (candidate.is_deleted) page.versions.push_back(std::move(candidate.version));
+  for (const auto& [each, is_deleted] : candidates) {
+    if (is_deleted)
+      page.deleted.push_back({each.key, each.version_id, each.size_bytes, each.is_delete_marker});
   }
   co_return page;
 }
 
 }  // namespace
 
-Task<Result<DeletedPage>> list_deleted_versions(ControlContext context, std::string bucket,
-                                                DeletedCursor after) {
-  PREDA_CO_TRY(const BucketImport import, co_await require_running_import(context, bucket));
+Task<Result<api::ImportDeletesPage>> list_deleted_versions(importer::ControlContext context,
+                                                           std::string bucket,
+                                                           api::ImportDeletesCursor after) {
+  PREDA_CO_TRY(const importer::BucketImport import,
+               co_await importer::require_running_import(context, bucket));
   PREDA_CO_TRY(const BucketRecord record,
                co_await context.meta.get_bucket(bucket, context.deadline()));
   meta::VersionQuery query{
@@ -85,7 +89,7 @@ Task<Result<DeletedPage>> list_deleted_versions(ControlContext context, std::str
   PREDA_CO_TRY(meta::VersionPage local,
                co_await context.meta.list_versions(std::move(query), context.deadline()));
   PREDA_CO_TRY(const auto lease, context.sources->acquire(import.spec->source));
-  SourceBucket source_bucket{import.spec->source_bucket};
+  importer::SourceBucket source_bucket{import.spec->source_bucket};
   // The operator may have enabled versioning only here.
   if (record.was_versioned()) {
     const std::string setting = "versioning";
@@ -93,11 +97,11 @@ Task<Result<DeletedPage>> list_deleted_versions(ControlContext context, std::str
     if (!status) co_return lease->failure(status.error());
     source_bucket.was_versioned = status->value_or("").find("<Status>") != std::string::npos;
   }
-  const ListMarker marker{after.key};
+  const importer::ListMarker marker{after.key};
   auto page = co_await find_deleted_versions(context.env, &lease->source(), source_bucket, marker,
                                              std::move(local));
   if (!page) co_return lease->failure(std::move(page).error());
   co_return page;
 }
 
-}  // namespace predastore::importer
+}  // namespace predastore::features
