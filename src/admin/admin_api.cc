@@ -14,8 +14,8 @@ constexpr Duration kRulesTimeout = 10s;
 }  // namespace
 
 Task<void> AdminApi::handle(http::Exchange& exchange) {
-  RouteMatch match = dispatcher_.find_route(exchange.request().method, exchange.request().path());
-  match.query = exchange.request().query();
+  const RouteMatch match =
+      dispatcher_.find_route(exchange.request().method, exchange.request().path());
   AuditedRequest audited{exchange.request().method, exchange.request().path(),
                          exchange.remote_address()};
   if (match.route != nullptr) audited.action = match.route->action;
@@ -25,8 +25,7 @@ Task<void> AdminApi::handle(http::Exchange& exchange) {
   if (audit_) audit_(audited);
   const std::string_view content_type =
       response->status < 400 ? match.route->options.content_type : kJsonContentType;
-  http::Headers headers;
-  co_await send_response(exchange, *response, content_type, std::move(headers));
+  co_await send_response(exchange, *response, content_type);
 }
 
 // A node that has just started waits for the admission rules, instead of rejecting the request.

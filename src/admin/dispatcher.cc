@@ -7,6 +7,7 @@
 
 #include "access/bucket/bucket_access.h"
 #include "admin/session_access.h"
+#include "base/parse.h"
 #include "base/text.h"
 
 namespace predastore::admin {
@@ -69,11 +70,8 @@ RouteMatch find_route(std::span<const Route> routes, std::string_view method,
 
 std::vector<std::string_view> path_segments(std::string_view path) {
   std::vector<std::string_view> segments;
-  while (!path.empty()) {
-    const std::size_t end = std::min(path.find('/'), path.size());
-    if (end > 0) segments.push_back(path.substr(0, end));
-    path.remove_prefix(std::min(end + 1, path.size()));
-  }
+  while (!path.empty()) segments.push_back(take_until(path, '/'));
+  std::erase(segments, std::string_view{});
   return segments;
 }
 
@@ -88,12 +86,8 @@ Task<Result<std::string>> Dispatcher::fetch_bucket_account(RouteMatch match,
 
 Task<Result<Response>> Dispatcher::dispatch(RouteMatch match, Caller caller, std::string body) {
   const Route& row = *match.route;
-  const Call call{services_,
-                  object_names_,
-                  policy_survey_,
-                  std::move(caller),
-                  std::move(match.parameters),
-                  std::move(match.query)};
+  const Call call{services_, object_names_, policy_survey_, std::move(caller),
+                  std::move(match.parameters)};
   const std::vector<std::string_view> verbs = path_segments(row.verbs);
   if (!verbs.empty() && std::ranges::count(verbs, call.parameters.back()) == 0)
     co_return make_error(ErrorCode::NotFound, "no such resource");

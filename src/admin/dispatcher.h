@@ -18,7 +18,6 @@ struct RouteMatch {
   const Route* route = nullptr;
   bool is_path_known = false;  // possibly with another method
   std::vector<std::string> parameters{};
-  std::string query{};  // set by the transport
 };
 // Ignores empty path segments, and treats HEAD as GET.
 RouteMatch find_route(std::span<const Route> routes, std::string_view method,

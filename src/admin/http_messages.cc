@@ -54,9 +54,9 @@ Task<Result<std::string>> read_body(http::Exchange& exchange, std::size_t bytes_
 }
 
 Task<void> send_response(http::Exchange& exchange, Response& response,
-                         std::string_view content_type, http::Headers headers) {
+                         std::string_view content_type) {
   http::ResponseHead head;
-  head.headers = std::move(headers);
+  head.headers = std::move(response.headers);
   head.status = response.status;
   if (response.status != 204) {
     head.headers.add("Content-Type", std::string{content_type});
@@ -71,9 +71,7 @@ Task<void> send_response(http::Exchange& exchange, Response& response,
   const Result<void> sent = co_await send_stream(exchange, *response.stream);
   co_await response.stream->close();
   if (sent) co_return;
-  // Other streams have no end: their clients disconnect.
-  if (content_type == kBinaryContentType)
-    telemetry::log_warn("failed to send a metadata backup", {{"error", sent.error().to_string()}});
+  telemetry::log_warn("failed to send a metadata backup", {{"error", sent.error().to_string()}});
   exchange.abort();  // so that the client cannot mistake the stream for complete
 }
 

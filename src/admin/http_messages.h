@@ -17,6 +17,6 @@ Response error_response(const Error& error);
 Task<Result<std::string>> read_body(http::Exchange& exchange, std::size_t bytes_max);
 // Closes the response's stream, if it has one.
 Task<void> send_response(http::Exchange& exchange, Response& response,
-                         std::string_view content_type, http::Headers headers);
+                         std::string_view content_type);
 
 }  // namespace predastore::admin

@@ -12,6 +12,7 @@
 #include "admin/services.h"
 #include "cluster/identity/admission.h"
 #include "crypto/holder.h"
+#include "http/message.h"
 #include "model/feature_level.h"
 #include "repair/healing/object_names.h"
 
@@ -38,7 +39,6 @@ struct Call : Services {
   PolicySurvey& policy_survey;        // likewise
   Caller caller;
   std::vector<std::string> parameters;  // the values of the path's {placeholders}, in order
-  std::string query{};                  // of the URL, still encoded
 
   Instant deadline(Duration timeout = 10s) const { return env.clock.now() + timeout; }
   Task<cluster::ClusterReport> poll_nodes() const { return view.look(deadline(1500ms)); }
@@ -56,6 +56,7 @@ struct Response {
   unsigned status = 0;  // 0: the route's status
   std::string body{};
   std::unique_ptr<BodyStream> stream{};  // replaces `body`; the receiver must close it
+  http::Headers headers{};
 };
 
 inline constexpr std::string_view kJsonContentType = "application/json";

@@ -7,7 +7,6 @@
 
 #include "access/identity/record.h"
 #include "access/identity/session_token.h"
-#include "admin/http_messages.h"
 #include "admin/session_access.h"
 #include "base/build_name.h"
 #include "base/host_port.h"
@@ -36,8 +35,8 @@ Task<Result<std::optional<Session>>> Backend::find_session(const Request& reques
   return sessions_.find(std::string{session_cookie_.find(request.head.headers)}, staleness);
 }
 
-Task<Result<Reply>> Backend::call_admin(const Request& request, const Session& session,
-                                        const admin::RouteMatch& match) {
+Task<Result<Response>> Backend::call_admin(const Request& request, const Session& session,
+                                           const admin::RouteMatch& match) {
   const admin::Route& route = *match.route;
   admin::Caller caller = caller_of(request, session);
   PREDA_CO_TRY(const std::string bucket_account,
@@ -52,22 +51,22 @@ Task<Result<Reply>> Backend::call_admin(const Request& request, const Session& s
                     {"method", route.method},
                     {"path", request.head.path()},
                     {"remote", caller.address}});
-  Reply reply;
+  Response reply;
   if (decision) {
     auto response = co_await parts_.dispatcher.dispatch(match, std::move(caller), request.body);
-    reply.response = response ? *std::move(response) : admin::error_response(response.error());
+    reply = response ? *std::move(response) : error_response(response.error());
   } else {
-    reply.response = admin::error_response(decision.error());
+    reply = error_response(decision.error());
   }
   audit(request, {.action = route.action,
                   .identity = session.identity.get(),
                   .is_allowed = decision.has_value(),
                   .reason = decision ? *decision : decision.error().detail,
-                  .status = reply.response.status});
+                  .status = reply.status});
   co_return reply;
 }
 
-Result<Reply> Backend::share(const Request& request, const Session& session) const {
+Result<Response> Backend::share(const Request& request, const Session& session) const {
   admin::api::CreateShareLink body;
   PREDA_CHECK(decode_json(request.body, body, {.is_strict = true}));
   if (body.bucket.empty() || body.key.empty())

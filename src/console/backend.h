@@ -7,6 +7,7 @@
 #include "admin/api/session.h"
 #include "admin/audited_request.h"
 #include "admin/dispatcher.h"
+#include "admin/http_messages.h"
 #include "console/browser.h"
 #include "console/session_store.h"
 #include "console/sign_in_limiter.h"
@@ -14,15 +15,13 @@
 
 namespace predastore::console {
 
+using admin::error_response;
+using admin::Response;
+
 struct Request {
   const http::RequestHead& head;
   s3::Client client{};
   std::string body{};
-};
-
-struct Reply {
-  admin::Response response{};
-  http::Headers headers{};
 };
 
 // The part of the console that all loops of a node share: sessions, sign-in and the admin API. Used
@@ -47,23 +46,23 @@ class Backend {
   Task<Result<std::optional<Session>>> find_session(const Request& request,
                                                     SessionStore::Staleness staleness);
 
-  Task<Result<Reply>> show_session(const Request& request);
-  Task<Result<Reply>> sign_in(const Request& request);
-  Task<Result<Reply>> start_oidc(const Request& request);
-  Task<Result<Reply>> finish_oidc(const Request& request);
-  Task<Result<Reply>> sign_out(const Request& request, const Session& session);
+  Task<Result<Response>> show_session(const Request& request);
+  Task<Result<Response>> sign_in(const Request& request);
+  Task<Result<Response>> start_oidc(const Request& request);
+  Task<Result<Response>> finish_oidc(const Request& request);
+  Task<Result<Response>> sign_out(const Request& request, const Session& session);
 
   // Authorizes, runs and audits a route. Routes with a streamed response are `Sessions::never`.
-  Task<Result<Reply>> call_admin(const Request& request, const Session& session,
-                                 const admin::RouteMatch& match);
-  Result<Reply> share(const Request& request, const Session& session) const;
+  Task<Result<Response>> call_admin(const Request& request, const Session& session,
+                                    const admin::RouteMatch& match);
+  Result<Response> share(const Request& request, const Session& session) const;
 
  private:
-  Task<std::optional<Error>> find_refusal(const Request& request, Duration timeout);
-  std::optional<Reply> throttle(const std::vector<std::string>& subjects) const;
-  Reply reject_sign_in(const Request& request, const std::vector<std::string>& subjects,
-                       std::string reason);
-  Task<Result<Reply>> open_session(const Request& request, const meta::pb::SessionToken& token);
+  Task<Result<void>> admit_sign_in(const Request& request, Duration timeout);
+  std::optional<Response> throttle(const std::vector<std::string>& subjects) const;
+  Response reject_sign_in(const Request& request, const std::vector<std::string>& subjects,
+                          std::string reason);
+  Task<Result<Response>> open_session(const Request& request, const meta::pb::SessionToken& token);
   admin::api::Session describe(const Request& request, const Session* session) const;
   admin::Caller caller_of(const Request& request, const Session& session) const;
   access::RequestContext context_of(const Request& request) const;
@@ -82,8 +81,8 @@ class Backend {
 };
 
 template <class Body>
-Reply json_reply(const Body& body) {
-  return {{.status = 200, .body = encode_json(body) + "\n"}};
+Response json_reply(const Body& body) {
+  return {.status = 200, .body = encode_json(body) + "\n"};
 }
 
 }  // namespace predastore::console

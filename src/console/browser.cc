@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/parse.h"
 #include "base/text.h"
 #include "outbound/url.h"
 #include "s3wire/query.h"
@@ -21,9 +22,7 @@ std::optional<Origin> origin_of_host(const http::RequestHead& head, bool is_http
 std::string_view cookie_value(const http::Headers& headers, std::string_view name) {
   for (std::string_view list : headers.all("cookie")) {
     while (!list.empty()) {
-      const std::size_t end = std::min(list.find(';'), list.size());
-      const std::string_view pair = trim_blanks(list.substr(0, end));
-      list.remove_prefix(std::min(end + 1, list.size()));
+      const std::string_view pair = trim_blanks(take_until(list, ';'));
       if (pair.starts_with(name) && pair.substr(name.size()).starts_with('='))
         return pair.substr(name.size() + 1);
     }

@@ -19,7 +19,7 @@ constexpr std::size_t kConsoleBodyMaxBytes = std::size_t{16} << 10;
 struct PublicRoute {
   std::string_view method;
   std::string_view path;
-  Task<Result<Reply>> (Backend::*handler)(const Request&);
+  Task<Result<Response>> (Backend::*handler)(const Request&);
 };
 constexpr std::array kPublicRoutes{
     PublicRoute{"GET", "/session", &Backend::show_session},
@@ -33,10 +33,6 @@ bool is_api_path(std::string_view path) {
          path == "/zip" || path == "/share";
 }
 
-Reply error_reply(unsigned status, std::string message) {
-  return {admin::error_response(status, std::move(message))};
-}
-
 // One request to a route other than the page's files.
 class ApiRequest {
  public:
@@ -48,18 +44,17 @@ class ApiRequest {
         request_{exchange.request(), s3::client_of(exchange, backend.options().trusted_proxies)} {
     if (!request_.head.path().starts_with("/v1/")) return;
     match_ = backend.dispatcher().find_route(request_.head.method, request_.head.path());
-    match_.query = request_.head.query();
   }
 
   Task<void> run() {
-    Result<Reply> reply = co_await route();
+    Result<Response> reply = co_await route();
     if (exchange_.has_begun()) co_return;
-    if (!reply) reply = Reply{admin::error_response(reply.error())};
+    if (!reply) reply = error_response(reply.error());
     reply->headers.add(inert_headers());
-    const bool is_json = match_.route == nullptr || reply->response.status >= 400;
+    const bool is_json = match_.route == nullptr || reply->status >= 400;
     const std::string_view type =
         is_json ? admin::kJsonContentType : match_.route->options.content_type;
-    co_await admin::send_response(exchange_, reply->response, type, std::move(reply->headers));
+    co_await admin::send_response(exchange_, *reply, type);
   }
 
  private:
@@ -73,11 +68,12 @@ class ApiRequest {
     co_return Result<void>{};
   }
 
-  Task<Result<Reply>> route() {
+  Task<Result<Response>> route() {
     if (!is_same_origin(request_.head, backend_.options()))
-      co_return error_reply(403,
-                            "the request does not come from the console's origin. Behind a proxy, "
-                            "pass the Host header on, or set console.url");
+      co_return error_response(
+          403,
+          "the request does not come from the console's origin. Behind a proxy, "
+          "pass the Host header on, or set console.url");
     for (const PublicRoute& row : kPublicRoutes) {
       if (!is(row.method, row.path)) continue;
       PREDA_CO_CHECK(co_await read_body(kConsoleBodyMaxBytes));
@@ -90,22 +86,22 @@ class ApiRequest {
     const Staleness staleness = is_status ? Staleness::accept : Staleness::reject;
     const auto find = [this, staleness] { return backend_.find_session(request_, staleness); };
     PREDA_CO_TRY(const auto session, co_await call_on(backend_.home(), find));
-    if (!session) co_return error_reply(401, "the session has ended. Sign in again");
+    if (!session) co_return error_response(401, "the session has ended. Sign in again");
     if (!is_safe_method(request_.head.method) &&
         !digest::constant_time_equal(request_.head.headers.get(kCsrfHeader), session->csrf_token))
-      co_return error_reply(403, "the CSRF token is missing or incorrect. Reload the page");
+      co_return error_response(403, "the CSRF token is missing or incorrect. Reload the page");
     co_return co_await route_signed_in(*session);
   }
 
-  Task<Result<Reply>> route_signed_in(const Session& session) {
+  Task<Result<Response>> route_signed_in(const Session& session) {
     const GatewayAccess gateway{exchange_, session, gateway_, clock_, backend_.options().region};
     if (request_.head.path() == "/s3") {
       PREDA_CO_CHECK(co_await relay_to_gateway(gateway));
-      co_return error_reply(500, "the S3 gateway sent no response");  // unless it has
+      co_return error_response(500, "the S3 gateway sent no response");  // unless it has
     }
     if (is("GET", "/zip")) {
       PREDA_CO_CHECK(co_await download_folder(gateway));
-      co_return Reply{};
+      co_return Response{};
     }
     if (is("POST", "/share")) {
       PREDA_CO_CHECK(co_await read_body(kConsoleBodyMaxBytes));
@@ -116,15 +112,15 @@ class ApiRequest {
       co_return co_await call_on(backend_.home(), call);
     }
     if (match_.route != nullptr) co_return co_await call_admin(session);
-    if (match_.is_path_known) co_return error_reply(405, "method not allowed for this path");
-    co_return error_reply(404, "the console has no such route");
+    if (match_.is_path_known) co_return error_response(405, "method not allowed for this path");
+    co_return error_response(404, "the console has no such route");
   }
 
-  Task<Result<Reply>> call_admin(const Session& session) {
+  Task<Result<Response>> call_admin(const Session& session) {
     PREDA_CO_CHECK(co_await read_body(match_.route->options.body_bytes_max));
     const auto call = [this, &session] { return backend_.call_admin(request_, session, match_); };
-    PREDA_CO_TRY(Reply reply, co_await call_on(backend_.home(), call));
-    PREDA_ASSERT(reply.response.stream == nullptr);  // it would belong to the home loop
+    PREDA_CO_TRY(Response reply, co_await call_on(backend_.home(), call));
+    PREDA_ASSERT(reply.stream == nullptr);  // it would belong to the home loop
     co_return reply;
   }
 

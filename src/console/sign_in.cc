@@ -6,7 +6,6 @@
 
 #include "access/access_keys.h"
 #include "access/identity/credentials.h"
-#include "admin/http_messages.h"
 #include "console/backend.h"
 #include "digest/hash.h"
 #include "telemetry/log.h"
@@ -31,7 +30,7 @@ Error no_single_sign_on() {
 
 }  // namespace
 
-Task<Result<Reply>> Backend::show_session(const Request& request) {
+Task<Result<Response>> Backend::show_session(const Request& request) {
   const auto session = co_await find_session(request, SessionStore::Staleness::accept);
   if (session && session->has_value()) co_return json_reply(describe(request, &**session));
   admin::api::Session body = describe(request, nullptr);
@@ -39,16 +38,15 @@ Task<Result<Reply>> Backend::show_session(const Request& request) {
     body.refusal = session.error().detail;
     co_return json_reply(body);
   }
-  const std::optional<Error> refusal = co_await find_refusal(request, kSignInPageTimeout);
-  if (refusal) body.refusal = refusal->detail;
+  const Result<void> admitted = co_await admit_sign_in(request, kSignInPageTimeout);
+  if (!admitted) body.refusal = admitted.error().detail;
   co_return json_reply(body);
 }
 
-Task<Result<Reply>> Backend::sign_in(const Request& request) {
+Task<Result<Response>> Backend::sign_in(const Request& request) {
   admin::api::SignIn body;
   PREDA_CO_CHECK(decode_json(request.body, body, {.is_strict = true}));
-  std::optional<Error> refusal = co_await find_refusal(request, kSignInTimeout);
-  if (refusal) co_return *std::move(refusal);
+  PREDA_CO_CHECK(co_await admit_sign_in(request, kSignInTimeout));
   if (!access::is_access_key_id(body.access_key_id)) body.access_key_id.clear();
   const std::vector<std::string> subjects{address_subject(request), "key " + body.access_key_id};
   if (auto throttled = throttle(subjects)) co_return *std::move(throttled);
@@ -72,13 +70,12 @@ Task<Result<Reply>> Backend::sign_in(const Request& request) {
   co_return co_await open_session(request, token);
 }
 
-Task<Result<Reply>> Backend::start_oidc(const Request& request) {
+Task<Result<Response>> Backend::start_oidc(const Request& request) {
   admin::api::StartOidc body;
   PREDA_CO_CHECK(decode_json(request.body, body, {.is_strict = true}));
   if (!single_sign_on_ || body.provider != describe(request, nullptr).providers.front().id)
     co_return no_single_sign_on();
-  std::optional<Error> refusal = co_await find_refusal(request, kSignInTimeout);
-  if (refusal) co_return *std::move(refusal);
+  PREDA_CO_CHECK(co_await admit_sign_in(request, kSignInTimeout));
   const Origin page = page_origin(request.head, options_);
   OidcAttempt attempt{.redirect_uri = std::move(body.redirect_uri), .role = body.role.value_or("")};
   if (origin_of(attempt.redirect_uri) != page || attempt.redirect_uri.size() > kRedirectUriMaxBytes)
@@ -89,18 +86,17 @@ Task<Result<Reply>> Backend::start_oidc(const Request& request) {
   attempt.verifier = verifier.reveal();
   admin::api::OidcRedirect redirect;
   PREDA_CO_TRY(redirect.url, co_await single_sign_on_->authorization_url(attempt));
-  Reply reply = json_reply(redirect);
+  Response reply = json_reply(redirect);
   reply.headers.add("Set-Cookie",
                     oidc_cookie_.header(page, attempt.encode(), kOidcAttemptLifetime));
   co_return reply;
 }
 
-Task<Result<Reply>> Backend::finish_oidc(const Request& request) {
+Task<Result<Response>> Backend::finish_oidc(const Request& request) {
   admin::api::FinishOidc body;
   PREDA_CO_CHECK(decode_json(request.body, body, {.is_strict = true}));
   if (!single_sign_on_) co_return no_single_sign_on();
-  std::optional<Error> refusal = co_await find_refusal(request, kSignInTimeout);
-  if (refusal) co_return *std::move(refusal);
+  PREDA_CO_CHECK(co_await admit_sign_in(request, kSignInTimeout));
   const std::vector<std::string> subjects{address_subject(request)};
   if (auto throttled = throttle(subjects)) co_return *std::move(throttled);
   const auto attempt = OidcAttempt::decode(oidc_cookie_.find(request.head.headers));
@@ -118,24 +114,24 @@ Task<Result<Reply>> Backend::finish_oidc(const Request& request) {
     for (const SingleSignOn::Grant& grant : *grants) choice.roles.push_back(grant.role);
     co_return json_reply(choice);
   }
-  PREDA_CO_TRY(Reply reply, co_await open_session(request, *grants->front().session));
+  PREDA_CO_TRY(Response reply, co_await open_session(request, *grants->front().session));
   reply.headers.add("Set-Cookie", oidc_cookie_.header(page_origin(request.head, options_), {}, 0s));
   co_return reply;
 }
 
-Task<Result<Reply>> Backend::sign_out(const Request& request, const Session& session) {
+Task<Result<Response>> Backend::sign_out(const Request& request, const Session& session) {
   PREDA_CO_CHECK(co_await sessions_.end(session));
   audit(request, {.action = "predastore:SignOut",
                   .identity = session.identity.get(),
                   .is_allowed = true,
                   .status = 204});
-  Reply reply{{.status = 204}};
+  Response reply{.status = 204};
   reply.headers.add("Set-Cookie",
                     session_cookie_.header(page_origin(request.head, options_), {}, 0s));
   co_return reply;
 }
 
-Task<std::optional<Error>> Backend::find_refusal(const Request& request, Duration timeout) {
+Task<Result<void>> Backend::admit_sign_in(const Request& request, Duration timeout) {
   const Origin page = page_origin(request.head, options_);
   if (!page.is_https && !page.is_loopback && !options_.allows_http)
     co_return make_error(
@@ -143,41 +139,40 @@ Task<std::optional<Error>> Backend::find_refusal(const Request& request, Duratio
         "sign-in over plain HTTP is allowed only on localhost, because it would expose the secret "
         "key. Set s3.tls_certificate, use an HTTPS proxy or an SSH tunnel, or on a trusted network "
         "set console.allow_http = true (PREDASTORE_CONSOLE_ALLOW_HTTP=true)");
-  auto state = co_await sessions_.current_state(timeout);
-  if (!state) co_return std::move(state).error();
-  if ((*state)->feature_level() >= feature::kConsole) co_return std::nullopt;
+  PREDA_CO_TRY(const auto state, co_await sessions_.current_state(timeout));
+  if (state->feature_level() >= feature::kConsole) co_return Result<void>{};
   co_return make_error(
       ErrorCode::Conflict,
       fmt::format("the console requires feature level {}, but the cluster has level {}. Upgrade "
                   "all nodes, then run `predastore cluster set --upgrade now`",
                   static_cast<std::uint32_t>(feature::kConsole),
-                  static_cast<std::uint32_t>((*state)->feature_level())));
+                  static_cast<std::uint32_t>(state->feature_level())));
 }
 
-std::optional<Reply> Backend::throttle(const std::vector<std::string>& subjects) const {
+std::optional<Response> Backend::throttle(const std::vector<std::string>& subjects) const {
   std::chrono::seconds wait{0};
   for (const std::string& subject : subjects)
     wait = std::max(wait, limiter_.wait_time(subject, parts_.env.clock.now()));
   if (wait == 0s) return std::nullopt;
-  Reply reply{admin::error_response(
-      429, fmt::format("too many failed sign-ins. Try again in {} s", wait.count()))};
+  Response reply =
+      error_response(429, fmt::format("too many failed sign-ins. Try again in {} s", wait.count()));
   reply.headers.add("Retry-After", std::to_string(wait.count()));
   return reply;
 }
 
 // Logs no key id, because users paste secret keys into the wrong field.
-Reply Backend::reject_sign_in(const Request& request, const std::vector<std::string>& subjects,
-                              std::string reason) {
+Response Backend::reject_sign_in(const Request& request, const std::vector<std::string>& subjects,
+                                 std::string reason) {
   for (const std::string& subject : subjects)
     limiter_.record_failure(subject, parts_.env.clock.now());
   telemetry::log_warn("rejected a console sign-in",
                       {{"remote", request.client.ip}, {"reason", reason}});
   audit(request, {.action = kSignInAction, .reason = reason, .status = 401});
-  return {admin::error_response(401, std::move(reason))};
+  return error_response(401, std::move(reason));
 }
 
-Task<Result<Reply>> Backend::open_session(const Request& request,
-                                          const meta::pb::SessionToken& token) {
+Task<Result<Response>> Backend::open_session(const Request& request,
+                                             const meta::pb::SessionToken& token) {
   PREDA_CO_TRY(const std::string cookie, co_await sessions_.issue(token));
   PREDA_CO_TRY(const auto session,
                co_await sessions_.find(cookie, SessionStore::Staleness::reject));
@@ -188,7 +183,7 @@ Task<Result<Reply>> Backend::open_session(const Request& request,
                   .identity = session->identity.get(),
                   .is_allowed = true,
                   .status = 200});
-  Reply reply = json_reply(describe(request, &*session));
+  Response reply = json_reply(describe(request, &*session));
   const std::chrono::seconds lifetime{(session->expires_ms - now_ms()) / 1000};
   reply.headers.add("Set-Cookie",
                     session_cookie_.header(page_origin(request.head, options_), cookie, lifetime));

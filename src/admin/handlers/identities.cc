@@ -45,35 +45,33 @@ api::EntityDetails entity_details(const access::AccessState& state, const std::s
   return body;
 }
 
-Task<Result<api::EntityList>> show_entities(const Call& call, Entity::Kind kind) {
+template <Entity::Kind kKind>
+Task<Result<api::EntityList>> show_entities(const Call& call) {
   PREDA_CO_TRY(const auto state, co_await call.identities.latest(call.deadline()));
   PREDA_CO_TRY(const Record* owner, access::get_account(*state, call.parameters[0]));
   api::EntityList list;
-  for (const Record* record : access::list_entities(*state, kind, owner->account.id))
+  for (const Record* record : access::list_entities(*state, kKind, owner->account.id))
     list.entities.push_back(entity_body(*record));
-  if (kind == Entity::POLICY) {
+  if (kKind == Entity::POLICY) {
     for (const auto& record : access::aws_policies()) list.entities.push_back(entity_body(*record));
   }
   co_return list;
 }
 
-Task<Result<api::EntityDetails>> show_entity(const Call& call, Entity::Kind kind) {
+template <Entity::Kind kKind>
+Task<Result<api::EntityDetails>> show_entity(const Call& call) {
   PREDA_CO_TRY(const auto state, co_await call.identities.latest(call.deadline()));
   PREDA_CO_TRY(const Record* owner, access::get_account(*state, call.parameters[0]));
   PREDA_CO_TRY(const Record* record,
-               get_named_entity(*state, kind, owner->account.id, call.parameters[1]));
+               get_named_entity(*state, kKind, owner->account.id, call.parameters[1]));
   co_return entity_details(*state, owner->account.id, *record);
 }
 
-Task<Result<void>> remove_entity(const Call& call, Entity::Kind kind) {
-  return edit_account(call, call.parameters[0], [&call, kind](AccountEditor& editor) {
-    return editor.remove(kind, call.parameters[1]);
+template <Entity::Kind kKind>
+Task<Result<void>> remove_entity(const Call& call) {
+  return edit_account(call, call.parameters[0], [&call](AccountEditor& editor) {
+    return editor.remove(kKind, call.parameters[1]);
   });
-}
-
-template <auto kHandler, Entity::Kind kKind>
-auto of_kind(const Call& call) -> decltype(kHandler(call, kKind)) {
-  return kHandler(call, kKind);
 }
 
 Task<Result<void>> save_principal(const Call& call, Entity::Kind kind,
@@ -138,52 +136,49 @@ Task<Result<void>> revoke_role_sessions(const Call& call) {
 
 std::span<const Route> identity_routes() {
   static constexpr std::array kRoutes{
-      route<of_kind<show_entities, Entity::USER>>(api::kListUsers, Audience::operators,
-                                                  "predastore:ListUsers", "List the users.",
-                                                  kAccessRead),
-      route<of_kind<show_entity, Entity::USER>>(api::kGetUser, Audience::operators,
-                                                "predastore:GetUser", "Show a user.", kAccessRead),
+      route<show_entities<Entity::USER>>(api::kListUsers, Audience::operators,
+                                         "predastore:ListUsers", "List the users.", kAccessRead),
+      route<show_entity<Entity::USER>>(api::kGetUser, Audience::operators, "predastore:GetUser",
+                                       "Show a user.", kAccessRead),
       route<create_user>(api::kCreateUser, Audience::operators, "predastore:CreateUser",
                          "Create a user.", kAccessChange),
       route<set_user>(api::kSetUser, Audience::operators, "predastore:SetUser", "Change a user.",
                       kAccessChange),
-      route<of_kind<remove_entity, Entity::USER>>(
-          api::kRemoveUser, Audience::operators, "predastore:RemoveUser",
-          "Remove a user and its access keys.", kAccessChange),
-      route<of_kind<show_entities, Entity::GROUP>>(api::kListGroups, Audience::operators,
-                                                   "predastore:ListGroups", "List the groups.",
-                                                   kAccessRead),
-      route<of_kind<show_entity, Entity::GROUP>>(
-          api::kGetGroup, Audience::operators, "predastore:GetGroup", "Show a group.", kAccessRead),
+      route<remove_entity<Entity::USER>>(api::kRemoveUser, Audience::operators,
+                                         "predastore:RemoveUser",
+                                         "Remove a user and its access keys.", kAccessChange),
+      route<show_entities<Entity::GROUP>>(api::kListGroups, Audience::operators,
+                                          "predastore:ListGroups", "List the groups.", kAccessRead),
+      route<show_entity<Entity::GROUP>>(api::kGetGroup, Audience::operators, "predastore:GetGroup",
+                                        "Show a group.", kAccessRead),
       route<create_group>(api::kCreateGroup, Audience::operators, "predastore:CreateGroup",
                           "Create a group.", kAccessChange),
       route<set_group>(api::kSetGroup, Audience::operators, "predastore:SetGroup",
                        "Change a group.", kAccessChange),
-      route<of_kind<remove_entity, Entity::GROUP>>(
-          api::kRemoveGroup, Audience::operators, "predastore:RemoveGroup",
-          "Remove a group that has no members.", kAccessChange),
+      route<remove_entity<Entity::GROUP>>(api::kRemoveGroup, Audience::operators,
+                                          "predastore:RemoveGroup",
+                                          "Remove a group that has no members.", kAccessChange),
       route<change_group_members>(api::kChangeGroupMembers, Audience::operators,
                                   "predastore:ChangeGroupMembers", "Add or remove members.",
                                   kAccessChange),
-      route<of_kind<show_entities, Entity::POLICY>>(api::kListPolicies, Audience::operators,
-                                                    "predastore:ListPolicies",
-                                                    "List the managed policies.", kAccessRead),
-      route<of_kind<show_entity, Entity::POLICY>>(api::kGetPolicy, Audience::operators,
-                                                  "predastore:GetPolicy", "Show a managed policy.",
-                                                  kAccessRead),
+      route<show_entities<Entity::POLICY>>(api::kListPolicies, Audience::operators,
+                                           "predastore:ListPolicies", "List the managed policies.",
+                                           kAccessRead),
+      route<show_entity<Entity::POLICY>>(api::kGetPolicy, Audience::operators,
+                                         "predastore:GetPolicy", "Show a managed policy.",
+                                         kAccessRead),
       route<set_policy>(api::kSetPolicy, Audience::operators, "predastore:SetPolicy",
                         "Create a managed policy, or add a new default version.", kAccessChange),
-      route<of_kind<remove_entity, Entity::POLICY>>(
-          api::kRemovePolicy, Audience::operators, "predastore:RemovePolicy",
-          "Remove an unused managed policy.", kAccessChange),
+      route<remove_entity<Entity::POLICY>>(api::kRemovePolicy, Audience::operators,
+                                           "predastore:RemovePolicy",
+                                           "Remove an unused managed policy.", kAccessChange),
       route<change_policy_holders>(api::kChangePolicyHolders, Audience::operators,
                                    "predastore:ChangePolicyHolders",
                                    "Attach or detach a managed policy.", kAccessChange),
-      route<of_kind<show_entities, Entity::ROLE>>(api::kListRoles, Audience::operators,
-                                                  "predastore:ListRoles", "List the roles.",
-                                                  kAccessRead),
-      route<of_kind<show_entity, Entity::ROLE>>(api::kGetRole, Audience::operators,
-                                                "predastore:GetRole", "Show a role.", kAccessRead),
+      route<show_entities<Entity::ROLE>>(api::kListRoles, Audience::operators,
+                                         "predastore:ListRoles", "List the roles.", kAccessRead),
+      route<show_entity<Entity::ROLE>>(api::kGetRole, Audience::operators, "predastore:GetRole",
+                                       "Show a role.", kAccessRead),
       route<revoke_role_sessions>(api::kRevokeSessions, Audience::operators,
                                   "predastore:RevokeSessions",
                                   "Deny all requests of a role's current sessions.", kAccessChange),

@@ -8,6 +8,7 @@
 
 #include "admin/handlers/jobs.h"
 #include "admin/route.h"
+#include "base/parse.h"
 #include "env/utc.h"
 #include "jobs/job_pass.h"
 #include "meta/settings.h"
@@ -34,8 +35,7 @@ struct JobStarters {
   static std::optional<JobStarters> decode(std::string_view text) {
     JobStarters starters;
     while (!text.empty()) {
-      const std::string_view line = text.substr(0, text.find('\n'));
-      text.remove_prefix(std::min(line.size() + 1, text.size()));
+      const std::string_view line = take_until(text, '\n');
       std::uint64_t id = 0;
       const auto parsed = std::from_chars(line.data(), line.data() + line.size(), id);
       const auto digits = static_cast<std::size_t>(parsed.ptr - line.data());
@@ -99,15 +99,13 @@ Task<Result<api::Job>> create_job(const Call& call, api::StartJob request) {
 Task<Result<api::Job>> change_job(const Call& call) {
   const std::string& text = call.parameters[0];
   const std::string& verb = call.parameters[1];
-  std::uint64_t number = 0;
-  const auto parsed = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (parsed.ec != std::errc{} || parsed.ptr != text.data() + text.size())
-    co_return make_error(ErrorCode::InvalidArgument, "\"" + text + "\" is not a number");
+  const auto number = parse_integer<std::uint64_t>(text);
+  if (!number) co_return make_error(ErrorCode::InvalidArgument, "\"" + text + "\" is not a number");
   const JobState state = verb == "pause"    ? JobState::paused
                          : verb == "cancel" ? JobState::cancelled
                                             : JobState::running;
   PREDA_CO_TRY(const auto job,
-               co_await call.meta.set_job_state(JobId{number}, state, call.deadline()));
+               co_await call.meta.set_job_state(JobId{*number}, state, call.deadline()));
   co_return job_body(job);
 }
 
