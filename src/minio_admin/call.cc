@@ -14,6 +14,7 @@
 #include "base/utf8.h"
 #include "iam/action.h"
 #include "iam/actions/handlers.h"
+#include "iam/actions/responses.h"
 #include "minio_admin/requests.h"
 
 namespace predastore::minio_admin {
@@ -113,13 +114,7 @@ Result<const Record*> Call::get(Entity::Kind kind, std::string_view name) const 
                                                           access::records::kind_name(kind), name)));
 }
 
-Records Call::records_of(const access::Strings& ids) const {
-  Records found;
-  for (const std::string& id : ids) {
-    if (const Record* record = state.find_by_id(id)) found.push_back(record);
-  }
-  return found;
-}
+Records Call::records_of(const access::Strings& ids) const { return iam::records_of(state, ids); }
 
 Result<std::string> Call::parameter(std::string_view name) const {
   std::vector<std::string> values = parameter_values(name);

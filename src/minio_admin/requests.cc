@@ -194,8 +194,4 @@ Result<bool> parse_status(std::string_view text) {
   return invalid("the status must be enabled, disabled, on or off");
 }
 
-Error invalid(std::string message) {
-  return make_error(ErrorCode::InvalidArgument, std::move(message));
-}
-
 }  // namespace predastore::minio_admin

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "iam/parameters.h"
 
 // The JSON bodies of requests. All errors are InvalidArgument. An unknown field with a value is an
 // error, because ignoring it could drop a restriction.
@@ -53,6 +54,6 @@ Result<std::uint64_t> parse_quota_request(std::string_view text);
 // Whether a user, group or key is enabled.
 Result<bool> parse_status(std::string_view text);
 
-Error invalid(std::string message);
+using iam::invalid;
 
 }  // namespace predastore::minio_admin

@@ -31,7 +31,7 @@ Result<void> add_user_to_group(Call& call) { return set_membership(call, true); 
 Result<void> remove_user_from_group(Call& call) { return set_membership(call, false); }
 
 Result<void> list_groups_for_user(Call& call) {
-  return write_entities(call, "Groups", records_of(call, call.entity.groups()));
+  return write_entities(call, "Groups", records_of(call.state, call.entity.groups()));
 }
 
 }  // namespace predastore::iam

@@ -67,7 +67,7 @@ Result<void> list_policies(Call& call) {
     std::erase_if(found, [&](const Record* record) {
       return users_of_policy(call, record->entity().id()).empty();
     });
-  return write_entities(call, "Policies", std::move(found));
+  return write_entities(call, "Policies", found);
 }
 
 Result<void> list_entities_for_policy(Call& call) {
@@ -76,7 +76,7 @@ Result<void> list_entities_for_policy(Call& call) {
     std::erase_if(found, [&](const Record* record) {
       return element_name(record->entity().kind()) != *filter;
     });
-  PREDA_TRY(const auto page, paginate(call, std::move(found)));
+  PREDA_TRY(const auto page, paginate(call, found));
   for (const Entity::Kind kind : {Entity::GROUP, Entity::USER, Entity::ROLE}) {
     const std::string name = element_name(kind);
     s3::XmlWriter& xml = call.xml().open("Policy" + name + "s");
@@ -119,13 +119,12 @@ Result<void> set_default_version(Call& call) {
 }
 
 Result<void> list_versions(Call& call) {
-  std::vector<std::string> newest_first;
+  std::multimap<std::string, const pb::PolicyVersion*> newest_first;
   for (const pb::PolicyVersion& version : call.entity.versions())
-    newest_first.push_back(fmt::format("{:08x}", ~version.number()));
+    newest_first.emplace(fmt::format("{:08x}", ~version.number()), &version);
   PREDA_TRY(const auto page, paginate(call, newest_first));
   call.xml().open("Versions");
-  for (const std::size_t index : page)
-    open_version(call, "member", call.entity.versions(static_cast<int>(index))).close();
+  for (const pb::PolicyVersion* version : page) open_version(call, "member", *version).close();
   call.xml().close();
   return {};
 }

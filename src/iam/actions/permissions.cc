@@ -63,7 +63,8 @@ Result<void> detach_policy(Call& call) {
 }
 
 Result<void> list_attached_policies(Call& call) {
-  PREDA_TRY(const auto page, paginate(call, records_of(call, call.entity.attached_policies())));
+  PREDA_TRY(const auto page,
+            paginate(call, records_of(call.state, call.entity.attached_policies())));
   s3::XmlWriter& xml = call.xml().open("AttachedPolicies");
   for (const Record* managed : page)
     xml.open("member")

@@ -80,47 +80,24 @@ void write_tags(s3::XmlWriter& xml, const access::NamedTexts& tags) {
   xml.close();
 }
 
-Result<std::vector<std::size_t>> paginate(Call& call, const std::vector<std::string>& keys) {
-  PREDA_TRY(const std::size_t items_max, call.parameters.number("MaxItems", 100, {1, 1000}));
-  const std::string marker = call.parameters.get("Marker");
-  std::vector<std::size_t> page;
-  for (std::size_t i = 0; i < keys.size(); ++i) {
-    if (keys[i] > marker) page.push_back(i);
-  }
-  std::ranges::sort(page, [&](std::size_t a, std::size_t b) { return keys[a] < keys[b]; });
-  const bool is_truncated = page.size() > items_max;
-  call.xml().element("IsTruncated", is_truncated);
-  if (is_truncated) {
-    page.resize(items_max);
-    call.xml().element("Marker", keys[page.back()]);
-  }
-  return page;
-}
-
-Result<std::vector<const Record*>> paginate(Call& call, std::vector<const Record*> records) {
+Result<std::vector<const Record*>> paginate(Call& call, const std::vector<const Record*>& records) {
   const std::string prefix = call.parameters.get("PathPrefix");
-  std::erase_if(records,
-                [&](const Record* record) { return !record->entity().path().starts_with(prefix); });
-  std::vector<std::string> keys;
-  for (const Record* record : records) keys.push_back(record->name);
-  PREDA_TRY(const auto indexes, paginate(call, keys));
-  std::vector<const Record*> page;
-  for (const std::size_t index : indexes) page.push_back(records[index]);
-  return page;
+  std::multimap<std::string, const Record*> by_name;
+  for (const Record* record : records) {
+    if (record->entity().path().starts_with(prefix)) by_name.emplace(record->name, record);
+  }
+  return paginate(call, by_name);
 }
 
 Result<std::vector<const pb::NamedText*>> paginate(Call& call, const access::NamedTexts& texts) {
-  std::vector<std::string> keys;
-  for (const pb::NamedText& text : texts) keys.push_back(policy::fold_case(text.name()));
-  PREDA_TRY(const auto indexes, paginate(call, keys));
-  std::vector<const pb::NamedText*> page;
-  for (const std::size_t index : indexes) page.push_back(&texts[static_cast<int>(index)]);
-  return page;
+  std::multimap<std::string, const pb::NamedText*> by_name;
+  for (const pb::NamedText& text : texts) by_name.emplace(policy::fold_case(text.name()), &text);
+  return paginate(call, by_name);
 }
 
 Result<void> write_entities(Call& call, std::string_view element,
-                            std::vector<const Record*> records) {
-  PREDA_TRY(const auto page, paginate(call, std::move(records)));
+                            const std::vector<const Record*>& records) {
+  PREDA_TRY(const auto page, paginate(call, records));
   call.xml().open(element);
   for (const Record* record : page) {
     call.xml().open("member");
@@ -131,10 +108,11 @@ Result<void> write_entities(Call& call, std::string_view element,
   return {};
 }
 
-std::vector<const Record*> records_of(const Call& call, const access::Strings& ids) {
+std::vector<const Record*> records_of(const access::AccessState& state,
+                                      const access::Strings& ids) {
   std::vector<const Record*> records;
   for (const std::string& id : ids) {
-    if (const Record* record = call.state.find_by_id(id)) records.push_back(record);
+    if (const Record* record = state.find_by_id(id)) records.push_back(record);
   }
   return records;
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,16 +19,25 @@ void write_entity(Call& call, const Entity& entity);
 void write_tag(s3::XmlWriter& xml, const pb::NamedText& tag);
 void write_tags(s3::XmlWriter& xml, const access::NamedTexts& tags);
 
-// Applies Marker and MaxItems to items with these unique sort keys, and writes IsTruncated and the
-// next Marker. Returns the indexes of the page's items, in order.
-Result<std::vector<std::size_t>> paginate(Call& call, const std::vector<std::string>& keys);
+// Applies Marker and MaxItems to items with these sort keys, and writes IsTruncated and the next
+// Marker. Returns the page's items, in order.
+template <class Item>
+Result<std::vector<Item>> paginate(Call& call, const std::multimap<std::string, Item>& items) {
+  PREDA_TRY(const std::size_t items_max, call.parameters.number("MaxItems", 100, {1, 1000}));
+  std::vector<Item> page;
+  auto item = items.upper_bound(call.parameters.get("Marker"));
+  for (; item != items.end() && page.size() < items_max; ++item) page.push_back(item->second);
+  call.xml().element("IsTruncated", item != items.end());
+  if (item != items.end()) call.xml().element("Marker", std::prev(item)->first);
+  return page;
+}
 // The same for records, which are also filtered by PathPrefix.
-Result<std::vector<const Record*>> paginate(Call& call, std::vector<const Record*> records);
+Result<std::vector<const Record*>> paginate(Call& call, const std::vector<const Record*>& records);
 Result<std::vector<const pb::NamedText*>> paginate(Call& call, const access::NamedTexts& texts);
 // One page of entities as the members of `element`.
 Result<void> write_entities(Call& call, std::string_view element,
-                            std::vector<const Record*> records);
+                            const std::vector<const Record*>& records);
 
-std::vector<const Record*> records_of(const Call& call, const access::Strings& ids);
+std::vector<const Record*> records_of(const access::AccessState& state, const access::Strings& ids);
 
 }  // namespace predastore::iam

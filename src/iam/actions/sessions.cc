@@ -192,7 +192,7 @@ void keep_claims(const Call& call, const Record& role, pb::SessionToken& session
   std::vector<policy::PolicyPtr> policies = identity.identity_policies;
   if (identity.boundary != nullptr) policies.push_back(identity.boundary);
   if (auto compiled = access::compile_policy(session.policy())) policies.push_back(*compiled);
-  for (const Record* managed : records_of(call, session.managed_policies()))
+  for (const Record* managed : records_of(call.state, session.managed_policies()))
     policies.push_back(managed->document);
   std::vector<const oidc::Claim*> others;
   for (const oidc::Claim& claim : call.web_identity->claims) {

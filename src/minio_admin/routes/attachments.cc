@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "access/rules/entities.h"
+#include "base/parse.h"
 #include "minio_admin/policy_documents.h"
 #include "minio_admin/requests.h"
 #include "minio_admin/route.h"
@@ -72,16 +73,6 @@ Result<void> change_attachments(const Call& call) {
   return {};
 }
 
-std::set<std::string> split_policy_names(std::string_view list) {
-  std::set<std::string> names;
-  while (!list.empty()) {
-    const std::size_t end = std::min(list.find(','), list.size());
-    if (end > 0) names.emplace(list.substr(0, end));
-    list.remove_prefix(std::min(end + 1, list.size()));
-  }
-  return names;
-}
-
 // Replaces all attachments.
 Result<void> set_attachments(const Call& call) {
   PREDA_TRY(const std::string holder_name, call.parameter("userOrGroup"));
@@ -93,7 +84,9 @@ Result<void> set_attachments(const Call& call) {
   const Holder holder{is_group == "true" ? Entity::GROUP : Entity::USER, holder_name};
   PREDA_CHECK(call.authorize(holder.action("ListAttached", "Policies"), holder.arguments()));
   PREDA_TRY(const Record* record, call.get(holder.kind, holder.name));
-  const std::set<std::string> names = split_policy_names(*list);
+  std::set<std::string> names;
+  for (std::string_view rest = *list; !rest.empty();) names.emplace(take_until(rest, ','));
+  names.erase("");
   for (const Record* managed : call.records_of(record->entity().attached_policies())) {
     if (names.contains(managed->entity().name())) continue;
     PREDA_CHECK(detach_policy(call, holder, managed->entity().name()));
