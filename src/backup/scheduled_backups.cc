@@ -25,13 +25,6 @@ constexpr Duration kCallTimeout = 20s;
 constexpr std::uint64_t kHourMs = 3'600'000;
 constexpr std::uint64_t kRetryMs = 5 * 60'000;
 
-// What cannot be read is as none.
-BackupResult parse_result(std::string_view text) {
-  BackupResult result;
-  (void)decode_json(text, result);
-  return result;
-}
-
 bool is_due(const BackupSchedule& schedule, const BackupResult& last, RingEpoch ring,
             std::uint64_t now_ms) {
   // A clock that was put back must not end the backups.
@@ -49,8 +42,11 @@ bool is_due(const BackupSchedule& schedule, const BackupResult& last, RingEpoch 
 
 std::string BackupResult::encode() const { return encode_json(*this); }
 
+// What cannot be read is as none.
 std::optional<BackupResult> BackupResult::decode(std::string_view text) {
-  return parse_result(text);
+  BackupResult result;
+  (void)decode_json(text, result);
+  return result;
 }
 
 ScheduledBackups::ScheduledBackups(Environment env, Parts parts)
@@ -144,7 +140,8 @@ Task<Result<void>> ScheduledBackups::look() {
   if (!text) co_return Result<void>{};
   PREDA_CO_TRY(BackupSchedule schedule, parse_schedule(*text));
   PREDA_CO_TRY(const meta::Topology topology, co_await parts_.meta.topology(deadline));
-  const BackupResult last = parse_result(change.expected.value_or(""));
+  const BackupResult last =
+      BackupResult::decode(change.expected.value_or("")).value_or(BackupResult{});
   if (!is_due(schedule, last, topology.ring.epoch, now_ms())) co_return Result<void>{};
   BackupResult result = last;
   result.tried_ms = now_ms();

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "access/policy/date.h"
+#include "base/parse.h"
 #include "base/text.h"
 
 namespace predastore::importer {
@@ -135,9 +136,8 @@ Result<void> read_exported_mapping(IamExport& all, std::string name, const Expor
   PREDA_TRY(const std::string list, export_text(fields, "policy"));
   std::set<std::string>& policies = (all.*kMappings)[std::move(name)];
   for (std::string_view rest = list; !rest.empty();) {
-    const std::size_t end = std::min(rest.find(','), rest.size());
-    if (!trim_blanks(rest.substr(0, end)).empty()) policies.emplace(rest.substr(0, end));
-    rest.remove_prefix(std::min(end + 1, rest.size()));
+    const std::string_view policy = take_until(rest, ',');
+    if (!trim_blanks(policy).empty()) policies.emplace(policy);
   }
   return {};
 }

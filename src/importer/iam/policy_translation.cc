@@ -104,10 +104,6 @@ Result<PolicyTranslation> translate_minio_policy(std::string_view text,
 
 }  // namespace
 
-bool PolicyTranslation::is_restricted() const {
-  return std::ranges::any_of(changes, &PolicyChange::is_restriction);
-}
-
 Result<PolicyTranslation> translate_identity_policy(std::string_view text,
                                                     const IdentityPolicyOptions& options) {
   return translate_minio_policy(text, {.identity = options});

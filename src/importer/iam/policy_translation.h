@@ -25,8 +25,6 @@ struct PolicyTranslation {
   bool uses_user_name = false;
   bool allows_only_version_listing = false;  // a statement does, without s3:ListBucket
   std::string first_untranslated{};          // the statement and its problem
-
-  bool is_restricted() const;
 };
 
 struct IdentityPolicyOptions {

@@ -56,7 +56,7 @@ TEST(PolicyTranslation, a_wildcard_gains_no_action_that_minio_lacks) {
   for (const char* action : {"s3:PutObjectAcl", "s3:PutBucketPublicAccessBlock", "iam:CreateUser",
                              "s3:PutBucketWebsite", "sts:AssumeRole", "predastore:Apply"})
     EXPECT_FALSE(translation_allows(all, action, "b")) << action;
-  EXPECT_TRUE(all.is_restricted());
+  EXPECT_TRUE(std::ranges::any_of(all.changes, &PolicyChange::is_restriction));
   EXPECT_FALSE(all.has_untranslated_allow);
 }
 
@@ -77,7 +77,7 @@ TEST(PolicyTranslation, a_bucket_pattern_does_not_reach_objects_of_other_buckets
   EXPECT_TRUE(translation_allows(logs, "s3:ListBucket", "app-logs"));
   EXPECT_FALSE(translation_allows(logs, "s3:GetObject", "other/app-logs"));
   EXPECT_FALSE(translation_allows(logs, "s3:GetObjectAcl", "other/app-logs/k"));
-  EXPECT_TRUE(logs.is_restricted());
+  EXPECT_TRUE(std::ranges::any_of(logs.changes, &PolicyChange::is_restriction));
   EXPECT_FALSE(translation_allows(translated_rules({minio_rule("Allow", "s3:*", "*-logs")}),
                                   "s3:ListBucket", "app-logs"));
 }
@@ -130,7 +130,7 @@ TEST(PolicyTranslation, a_service_account_cannot_combine_the_two_list_actions) {
   EXPECT_TRUE(translation_allows(*translate_identity_policy(text), "s3:ListBucketVersions", "b"));
   const auto strict = translate_identity_policy(text, {.needs_both_list_actions = true});
   EXPECT_FALSE(translation_allows(*strict, "s3:ListBucketVersions", "b"));
-  EXPECT_TRUE(strict->is_restricted());
+  EXPECT_TRUE(std::ranges::any_of(strict->changes, &PolicyChange::is_restriction));
 }
 
 TEST(PolicyTranslation, many_statements_are_merged_to_fit) {
