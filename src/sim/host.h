@@ -20,7 +20,7 @@ struct SimHost {
         files(disk.mount(clock)) {}
 
   Environment environment() {
-    return Environment{process.executor(), clock, random, *files, blocking};
+    return Environment{process.executor(), clock, random, *files, blocking, external_network};
   }
 
   Process process;
@@ -28,6 +28,7 @@ struct SimHost {
   SimRandom random;
   SimBlocking blocking;
   std::unique_ptr<FileSystem> files;
+  outbound::Network* external_network = nullptr;
 };
 
 }  // namespace predastore::sim

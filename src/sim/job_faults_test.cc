@@ -8,6 +8,7 @@
 #include "meta/settings.h"
 #include "model/job_kinds.h"
 #include "repair/restore/restore_plan.h"
+#include "sim/testing/import_source.h"
 #include "sim/testing/object_cluster.h"
 
 namespace predastore::sim {
@@ -102,6 +103,20 @@ class JobFaults : public ObjectCluster, public ::testing::WithParamInterface<Job
     ASSERT_TRUE(run(meta().new_ring(ring.epoch, ring, soon())));
     start_job("");
   }
+  void start_import() {
+    source_.emplace(scheduler_, 52, external_network_);
+    for (int i = 0; i < 12; ++i) {
+      const std::string key = "k" + std::to_string(i % 8);
+      const std::string bytes = source_->random_bytes();
+      const auto put = source_->request("PUT", "/old/" + key, bytes);
+      stored_.push_back({{"new", key, std::string{put.headers.get("x-amz-version-id")}}, bytes});
+    }
+    const Door door{cluster_->life(gateway_)};
+    ASSERT_TRUE(call_admin(door, admin::api::kSetImportLimits, {.bytes_per_second = 300'000}));
+    const auto started = call_admin(door, admin::api::kStartImport, ImportSource::import_request());
+    ASSERT_TRUE(started) << started.error().to_string();
+    ASSERT_TRUE(call_admin(door, admin::api::kFinishImport, {}, "/v1/buckets/new/import/finish"));
+  }
   // Gives the job work. Returns whether it has to read all of "wide/victim".
   bool begin() {
     switch (kind()) {
@@ -117,8 +132,7 @@ class JobFaults : public ObjectCluster, public ::testing::WithParamInterface<Job
         EXPECT_TRUE(run(node(gateway_).features().keys->add_version({"default"}, soon())));
         start_job(features::rotation_argument({"default", 2}));
         return false;
-      // It writes as a client does, and its source needs HTTP: see tests/e2e/test_import_outage.py.
-      case JobKind::bucket_import: start_job(""); return false;
+      case JobKind::bucket_import: start_import(); return false;
     }
     return false;
   }
@@ -152,6 +166,7 @@ class JobFaults : public ObjectCluster, public ::testing::WithParamInterface<Job
     }
   }
 
+  std::optional<ImportSource> source_;
   int most_missing_ = 0;
 };
 

@@ -14,6 +14,7 @@
 #include "cluster/health/cluster_view.h"
 #include "kms/key_service.h"
 #include "object/testing/bodies.h"
+#include "outbound/testing/fake_network.h"
 #include "sim/door.h"
 #include "telemetry/log.h"
 
@@ -44,6 +45,7 @@ class ObjectCluster : public ::testing::Test {
 
   void start(std::size_t count) {
     const auto make = [this, count](std::size_t machine, Life& life) {
+      life.host.external_network = &external_network_;
       return std::make_unique<NodeProgram>(cluster_->disk(machine), life, machine, count,
                                            tunables_);
     };
@@ -165,6 +167,7 @@ class ObjectCluster : public ::testing::Test {
 
   Scheduler scheduler_{52};
   Tunables tunables_;
+  outbound::FakeNetwork external_network_;
   std::unique_ptr<Cluster> cluster_;
   std::size_t gateway_ = 0;
   std::vector<Stored> stored_;
