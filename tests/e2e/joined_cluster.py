@@ -25,7 +25,8 @@ class JoinedCluster(harness.Cluster):
     """`rs` is the scheme that the cluster must reach automatically. `threads` is the number of
     event loops per node; PREDASTORE_THREADS overrides it."""
 
-    def __init__(self, nodes=3, rs="2+1", drive_capacity=None, drives=1, settings="", threads=2):
+    def __init__(self, nodes=3, rs="2+1", drive_capacity=None, drives=1, settings="", threads=2,
+                 init_options=()):
         harness.enter_ethernet()
         self.nodes, self.tls = 0, False
         self.base = pathlib.Path(tempfile.mkdtemp(prefix="predastore-e2e-"))
@@ -38,7 +39,7 @@ class JoinedCluster(harness.Cluster):
             self._storage += f'drive_capacity_bytes = "{drive_capacity}"\n'
         harness.log(f"joining {nodes} nodes with {threads} event loops each in {self.dir}")
         try:
-            self._build(nodes, rs)
+            self._build(nodes, rs, init_options)
         except BaseException:
             self.close(failed=True)
             raise
@@ -67,8 +68,9 @@ class JoinedCluster(harness.Cluster):
             staged = self.query("ring", "assign", f"n{number}")["staged"]
         self.run("ring", "apply", "--sum", staged["sum"], "--dir", self.dir)
 
-    def _build(self, nodes, rs):
-        self.run("cluster", "init", *address_options(self.s3_port), "--dir", self.ca_dir)
+    def _build(self, nodes, rs, init_options):
+        self.run("cluster", "init", *address_options(self.s3_port), *init_options,
+                 "--dir", self.ca_dir)
         self._configure_next_node()
         self.start_all()
         self.env = self.read_env()

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Objects of 32 MiB between hosts that are 10 ms apart, with 1 % packet loss, on both lanes."""
+"""Objects of 32 MiB between hosts that are 10 ms apart, with 1 % packet loss, on all lanes."""
 import collections
 import fcntl
 import multiprocessing
@@ -98,6 +98,11 @@ class LossyLink(unittest.TestCase):
 
     def test_downloads_over_quic_complete(self) -> None:
         self.cluster.use_bulk_transport("quic")
+        self.put()
+        self.get_concurrently()
+
+    def test_downloads_without_encryption_complete(self) -> None:
+        self.cluster.use_bulk_transport("tcp-unencrypted")
         self.put()
         self.get_concurrently()
 

@@ -94,6 +94,8 @@ class TcpLane(JoinedClusterTest):
             self.switch("tcp")
             self.wait_for_tcp_traffic()
             self.assertIn("transferred over TCP\n", self.status_text())
+            self.switch("tcp-unencrypted")
+            self.wait_for_tcp_traffic()
             self.switch("quic")
             harness.wait_for("the TCP connections are closed", lambda: not self.tcp_bytes(), 60)
 
@@ -139,7 +141,7 @@ class TcpLane(JoinedClusterTest):
             self.wait_for_lanes("tcp", "tcp", "tcp")
 
     def test_e_a_revoked_node_loses_its_open_connections(self) -> None:
-        self.switch("tcp")
+        self.switch("tcp-unencrypted")  # it also has TLS connections, for other bulk requests
 
         def has_connections() -> bool:
             ports = " or ".join(f"dport = {self.port(node)}" for node in (1, 2))
