@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/reason.h"
+#include "object/testing/bodies.h"
 
 namespace predastore::sim {
 namespace {
@@ -50,14 +51,12 @@ class PieceSource final : public object::BodySource {
   std::optional<std::uint64_t> breaks_below_;
 };
 
-class TextSink final : public object::BodySink {
- public:
-  Task<Result<void>> write(Buffer bytes) override {
-    text += bytes.text();
-    co_return Result<void>{};
-  }
-  std::string text;
-};
+Task<bool> ensure_bucket(Door at, Instant deadline) {
+  BucketRecord bucket;
+  bucket.name = Clients::kBucket;
+  const auto made = co_await at.node().meta().create_bucket(std::move(bucket), deadline);
+  co_return made || made.error().code == ErrorCode::AlreadyExists;
+}
 
 // The promise of these codes is that nothing was or will be changed.
 bool did_nothing(ErrorCode code) {
@@ -89,13 +88,6 @@ void Clients::violate(std::string what) {
   if (!violation_) violation_ = std::move(what);
 }
 
-std::vector<Door> Clients::doors_of(std::shared_ptr<Life> life) {
-  std::vector<Door> doors;
-  for (std::size_t loop = 0; life != nullptr && loop <= life->loops.size(); ++loop)
-    doors.push_back({life, loop});
-  return doors;
-}
-
 std::string Clients::pick_key() {
   return "key-" + std::to_string(random_.below(options_.key_count));
 }
@@ -122,24 +114,11 @@ Task<Result<void>> Clients::make_bucket(Instant deadline) {
   for (;;) {
     const Door at = pick();
     if (at != nullptr) {
-      auto done = std::make_shared<std::optional<Result<void>>>();
-      auto make = [](Door at, std::shared_ptr<std::optional<Result<void>>> result,
-                     Instant until) -> Task<void> {
-        BucketRecord bucket;
-        bucket.name = kBucket;
-        const auto made = co_await at.node().meta().create_bucket(std::move(bucket), until);
-        const bool is_there = made || made.error().code == ErrorCode::AlreadyExists;
-        if (is_there) {
-          result->emplace();
-        } else {
-          result->emplace(made.error());
-        }
-      };
       const Instant until = std::min(deadline, scheduler_.now() + 5s);
-      at->calls.spawn(make(at, done, until));
+      const auto done = start_call(at->calls, ensure_bucket(at, until));
       while (!done->has_value() && scheduler_.now() < until + 1s)
         co_await sleep_for(host_.clock, 20ms);
-      if (done->has_value() && (*done)->has_value()) co_return Result<void>{};
+      if (done->value_or(false)) co_return Result<void>{};
     }
     if (scheduler_.now() >= deadline)
       co_return make_error(ErrorCode::TimedOut, "the bucket could not be made");
@@ -268,7 +247,7 @@ Task<Result<std::uint64_t>> Clients::read_version(Door at, std::string key) {
     range.last = random_.between(range.first, content.size() - 1);
   }
   if (content.empty()) co_return number;
-  TextSink sink;
+  object::testing::TextSink sink;
   PREDA_CO_CHECK(co_await (*reader)->send(range, sink));
   if (sink.text != content.substr(range.first, range.last - range.first + 1)) {
     violate("a read of " + key + " gave other bytes than were stored");
@@ -402,47 +381,38 @@ Task<Result<void>> Clients::prove_health(std::size_t machine, Instant deadline) 
   const auto life = cluster_.life(machine);
   if (life == nullptr || !life->is_ready)
     co_return make_error(ErrorCode::Unavailable, "the node is not up");
-  for (const Door& at : doors_of(life)) {
-    PREDA_CO_CHECK(co_await prove_health(at, deadline));
+  for (std::size_t loop = 0; loop <= life->loops.size(); ++loop) {
+    const Door at{life, loop};
+    PREDA_CO_CHECK(co_await repeat_until_served(at, "key-0", true, deadline));
+    for (std::size_t i = 0; i < options_.key_count; ++i) {
+      const std::string key = "key-" + std::to_string(i);
+      PREDA_CO_CHECK(co_await repeat_until_served(at, key, false, deadline));
+    }
   }
   co_return Result<void>{};
 }
 
-Task<Result<void>> Clients::prove_health(Door at, Instant deadline) {
+Task<Result<void>> Clients::repeat_until_served(Door at, std::string key, bool writes,
+                                                Instant deadline) {
+  const auto served = [&] { return writes ? counts_.puts : counts_.reads + counts_.not_found; };
+  const std::string request = writes ? "a put" : "a read";
   for (;;) {
-    const std::uint64_t puts = counts_.puts;
-    at.calls().spawn(put(at, "key-0", false));
+    const std::uint64_t before = served();
+    at.calls().spawn(writes ? put(at, key, false) : read(at, key));
     while (at->calls_running() > 0 && scheduler_.now() < deadline)
       co_await sleep_for(host_.clock, 20ms);
-    if (counts_.puts > puts) break;
+    if (served() > before) co_return Result<void>{};
     if (scheduler_.now() >= deadline)
-      co_return make_error(ErrorCode::TimedOut, "a put does not go through");
+      co_return make_error(ErrorCode::TimedOut, request + " does not go through");
     co_await sleep_for(host_.clock, 100ms);
   }
-  for (std::size_t i = 0; i < options_.key_count; ++i) {
-    for (;;) {
-      const std::uint64_t reads = counts_.reads + counts_.not_found;
-      at.calls().spawn(read(at, "key-" + std::to_string(i)));
-      while (at->calls_running() > 0 && scheduler_.now() < deadline)
-        co_await sleep_for(host_.clock, 20ms);
-      if (counts_.reads + counts_.not_found > reads) break;
-      if (scheduler_.now() >= deadline)
-        co_return make_error(ErrorCode::TimedOut, "a read does not go through");
-      co_await sleep_for(host_.clock, 100ms);
-    }
-  }
-  co_return Result<void>{};
 }
 
 Task<bool> Clients::succeeds(std::size_t machine, std::string key, bool writes) {
   const Door at{cluster_.life(machine)};
   if (at == nullptr || !at->is_ready) co_return false;
   const auto outcome = std::make_shared<std::optional<bool>>();
-  if (writes) {
-    at.calls().spawn(put(at, key, false, outcome));
-  } else {
-    at.calls().spawn(read(at, key, outcome));
-  }
+  at.calls().spawn(writes ? put(at, key, false, outcome) : read(at, key, outcome));
   const Instant until = scheduler_.now() + 2 * kPatience;
   while (!outcome->has_value() && !at->is_dead && scheduler_.now() < until)
     co_await sleep_for(host_.clock, 20ms);

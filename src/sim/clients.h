@@ -75,9 +75,7 @@ class Clients {
   std::string pick_key();
   std::vector<std::uint64_t> draw_sizes(bool is_multipart);
   std::int64_t moment() const { return scheduler_.now().time_since_epoch().count(); }
-  // Every door of a node that is up.
-  static std::vector<Door> doors_of(std::shared_ptr<Life> life);
-  Task<Result<void>> prove_health(Door at, Instant deadline);
+  Task<Result<void>> repeat_until_served(Door at, std::string key, bool writes, Instant deadline);
   // Writes down how a change ended.
   void conclude(const Door& at, const std::string& key, std::uint64_t begun,
                 const RegisterOperation& operation, const Error* error);

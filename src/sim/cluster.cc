@@ -71,16 +71,19 @@ Task<void> Cluster::live(std::shared_ptr<Life> life) {
     life->is_over = true;
     co_return;
   }
-  if (life->is_dead && !life->is_stopping) {
-    life->is_stopping = true;
-    boost::asio::co_spawn(life->host.process.executor(), end(life), scheduler_detail::rethrow);
-  }
+  if (life->is_dead && !life->is_stopping) begin_stop(life);
   life->is_ready = !life->is_dead;
   co_await life->program->run();
   const bool was_told = life->is_stopping;
   if (!was_told && !life->is_dead)
     problem_ = life->host.process.name() + " stopped running on its own";
   if (!was_told) life->is_over = true;
+}
+
+void Cluster::begin_stop(const std::shared_ptr<Life>& life) {
+  life->is_ready = false;
+  life->is_stopping = true;
+  boost::asio::co_spawn(life->host.process.executor(), end(life), scheduler_detail::rethrow);
 }
 
 Task<void> Cluster::end(std::shared_ptr<Life> life) {
@@ -105,12 +108,16 @@ void Cluster::kill(std::size_t index, Death death) {
   }
   network_.detach(machine.node);
   life->resume();
-  if (life->is_ready && !life->is_over) {
-    life->is_ready = false;
-    life->is_stopping = true;
-    boost::asio::co_spawn(life->host.process.executor(), end(life), scheduler_detail::rethrow);
-  }
+  if (life->is_ready && !life->is_over) begin_stop(life);
   dead_.push_back(std::move(life));
+}
+
+std::shared_ptr<Life> Cluster::next_up(std::size_t& cursor) const {
+  for (std::size_t i = 0; i < size(); ++i) {
+    const std::size_t machine = cursor++ % size();
+    if (is_up(machine)) return life(machine);
+  }
+  return nullptr;
 }
 
 void Cluster::retire(std::size_t index) {
@@ -155,9 +162,7 @@ bool Cluster::shut_down() {
     life->resume();
     life->died = scheduler_.now();
     if (life->is_ready && !life->is_over) {
-      life->is_ready = false;
-      life->is_stopping = true;
-      boost::asio::co_spawn(life->host.process.executor(), end(life), scheduler_detail::rethrow);
+      begin_stop(life);
     } else {
       life->is_dead = true;
     }

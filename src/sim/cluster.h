@@ -65,6 +65,14 @@ class Life {
   std::optional<Error> open_error;
 };
 
+// Starts `call` on the loop of `calls`. The caller, on another process, polls for the result.
+template <class T>
+std::shared_ptr<std::optional<T>> start_call(TaskGroup& calls, Task<T> call) {
+  auto result = std::make_shared<std::optional<T>>();
+  calls.spawn(scheduler_detail::keep(std::move(call), result));
+  return result;
+}
+
 class Cluster;
 using MakeProgram = std::function<std::unique_ptr<Program>(std::size_t machine, Life& life)>;
 
@@ -86,6 +94,8 @@ class Cluster {
   bool is_up(std::size_t machine) const {
     return machines_[machine].life != nullptr && machines_[machine].life->is_ready;
   }
+  // The next machine that is up, round robin; advances `cursor`. Null if all are down.
+  std::shared_ptr<Life> next_up(std::size_t& cursor) const;
   // A program that could not open, or of which something ran long after its end.
   const std::optional<std::string>& problem() const { return problem_; }
 
@@ -113,6 +123,7 @@ class Cluster {
     bool is_in_play = false;
   };
   Task<void> live(std::shared_ptr<Life> life);
+  void begin_stop(const std::shared_ptr<Life>& life);
   Task<void> end(std::shared_ptr<Life> life);
 
   Scheduler& scheduler_;

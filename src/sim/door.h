@@ -29,7 +29,7 @@ struct Door {
   object::ObjectStore& objects() const {
     return loop == 0 ? node().objects() : program().objects_on(loop - 1);
   }
-  NodeProgram& program() const { return *static_cast<NodeProgram*>(life->program.get()); }
+  NodeProgram& program() const { return program_of(life); }
 };
 
 }  // namespace predastore::sim

@@ -76,4 +76,9 @@ class NodeProgram final : public Program {
   std::unique_ptr<admin::Dispatcher> dispatcher_;
 };
 
+inline NodeProgram& program_of(const std::shared_ptr<Life>& life) {
+  return *static_cast<NodeProgram*>(life->program.get());
+}
+inline node::Node& node_at(const std::shared_ptr<Life>& life) { return program_of(life).node(); }
+
 }  // namespace predastore::sim

@@ -17,10 +17,6 @@ namespace {
 constexpr Duration kPause = 300ms;  // between two attempts
 constexpr Duration kCalm = 3s;      // without a chunk that waits, so that what was under way is in
 
-node::Node& node_at(const std::shared_ptr<Life>& life) {
-  return static_cast<NodeProgram*>(life->program.get())->node();
-}
-
 NodeRecord record_of(NodeId node) {
   NodeRecord record;
   record.node = node;
@@ -112,9 +108,9 @@ Task<Result<void>> Operator::perform(Step step, Instant deadline) {
 // Its replica of the metadata goes first, and is refused while that would cost the majority.
 Task<Result<void>> Operator::leave_group(std::size_t machine, Instant deadline) {
   const NodeId node = cluster_.node_of(machine);
-  Attempt attempt = [this, node](std::shared_ptr<Life> life) -> Task<Result<bool>> {
-    const auto left = co_await node_at(life).members().change_node(raft::MemberChange::Kind::remove,
-                                                                   node, soon());
+  Attempt attempt = [this, node](node::Node& at) -> Task<Result<bool>> {
+    const auto left =
+        co_await at.members().change_node(raft::MemberChange::Kind::remove, node, soon());
     if (!left && left.error().code != ErrorCode::NotFound) co_return left.error();
     co_return true;
   };
@@ -129,8 +125,8 @@ Task<Result<void>> Operator::add(std::size_t machine, Instant deadline) {
 
 Task<Result<void>> Operator::give_share(std::size_t machine, Instant deadline) {
   const NodeId node = cluster_.node_of(machine);
-  Attempt attempt = [this, node](std::shared_ptr<Life> life) -> Task<Result<bool>> {
-    meta::MetaService& service = node_at(life).meta();
+  Attempt attempt = [this, node](node::Node& at) -> Task<Result<bool>> {
+    meta::MetaService& service = at.meta();
     PREDA_CO_TRY(const meta::Topology topology, co_await service.topology(soon()));
     if (repair::names(topology.ring, node)) co_return true;
     repair::ShapeWish wish;
@@ -150,16 +146,15 @@ Task<Result<void>> Operator::renew(std::size_t machine, std::size_t added, Insta
   PREDA_CO_CHECK(co_await join(added, deadline));
   PREDA_CO_CHECK(co_await give_share(added, deadline));
   PREDA_CO_TRY(const JobId id, co_await start_job(JobKind::rebalance, {}, deadline));
-  Attempt is_claimed = [this, id](std::shared_ptr<Life> life) -> Task<Result<bool>> {
-    PREDA_CO_TRY(const std::vector<JobRecord> jobs, co_await node_at(life).meta().jobs(soon()));
+  Attempt is_claimed = [this, id](node::Node& at) -> Task<Result<bool>> {
+    PREDA_CO_TRY(const std::vector<JobRecord> jobs, co_await at.meta().jobs(soon()));
     const auto job = std::ranges::find(jobs, id, &JobRecord::id);
     co_return job != jobs.end() && job->claim > 0;
   };
   PREDA_CO_CHECK(co_await until("work on a job", std::move(is_claimed), deadline));
   co_await sleep_for(clock_, std::chrono::milliseconds(scheduler_.history_hash() % 1000));
-  Attempt is_whole = [this](std::shared_ptr<Life> life) -> Task<Result<bool>> {
-    PREDA_CO_TRY(const meta::ClusterState state,
-                 co_await node_at(life).meta().cluster_state(soon()));
+  Attempt is_whole = [this](node::Node& at) -> Task<Result<bool>> {
+    PREDA_CO_TRY(const meta::ClusterState state, co_await at.meta().cluster_state(soon()));
     co_return state.repair_pending == 0 && (faults_ == nullptr || faults_->wiped().empty());
   };
   PREDA_CO_CHECK(co_await until("a whole cluster", std::move(is_whole), deadline));
@@ -177,8 +172,8 @@ Task<Result<void>> Operator::outage(std::size_t machine, Instant deadline) {
   say("n" + std::to_string(machine + 1) + " is down until it is rebuilt elsewhere");
   cluster_.kill(machine, Cluster::Death::power);
   const NodeId node = cluster_.node_of(machine);
-  Attempt is_rebuilt = [this, node](std::shared_ptr<Life> life) -> Task<Result<bool>> {
-    meta::MetaService& service = node_at(life).meta();
+  Attempt is_rebuilt = [this, node](node::Node& at) -> Task<Result<bool>> {
+    meta::MetaService& service = at.meta();
     PREDA_CO_CHECK(co_await meta::settings::kRebuildAfter.put(service, 1, soon()));
     PREDA_CO_TRY(const auto settings, co_await repair::fetch_repair_settings(&service, soon()));
     const auto found = settings.outages.nodes.find(node);
@@ -227,24 +222,22 @@ Task<Result<void>> Operator::replace(std::size_t before, std::size_t after, Inst
 
 // What was under way with the old scheme when the job made its last pass is found by another one.
 Task<Result<void>> Operator::migrate(RsConfig rs, Instant deadline) {
-  Attempt set = [this, rs](std::shared_ptr<Life> life) -> Task<Result<bool>> {
+  Attempt set = [this, rs](node::Node& at) -> Task<Result<bool>> {
     meta::BucketOptions options;
     options.bucket = bucket_;
     options.rs = rs;
-    PREDA_CO_TRY([[maybe_unused]] const BucketRecord bucket,
-                 co_await node_at(life).meta().set_bucket_options(options, soon()));
+    PREDA_CO_CHECK(co_await at.meta().set_bucket_options(options, soon()));
     co_return true;
   };
   PREDA_CO_CHECK(co_await until("the scheme", std::move(set), deadline));
   for (;;) {
     PREDA_CO_CHECK(co_await run_job(JobKind::rs_migrate, bucket_, deadline));
     bool is_done = false;
-    Attempt look = [this, rs, &is_done](std::shared_ptr<Life> life) -> Task<Result<bool>> {
+    Attempt look = [this, rs, &is_done](node::Node& at) -> Task<Result<bool>> {
       std::string after;
       is_done = true;
       for (;;) {
-        PREDA_CO_TRY(const auto page,
-                     co_await node_at(life).meta().layouts_after(after, 500, soon()));
+        PREDA_CO_TRY(const auto page, co_await at.meta().layouts_after(after, 500, soon()));
         if (page.empty()) co_return true;
         for (const ChunkLayout& layout : page) is_done = is_done && layout.rs == rs;
         after = chunk_key(page.back().object_id, page.back().chunk_index);
@@ -257,20 +250,12 @@ Task<Result<void>> Operator::migrate(RsConfig rs, Instant deadline) {
 
 // ---- what they are made of
 
-std::shared_ptr<Life> Operator::pick() {
-  for (std::size_t i = 0; i < cluster_.size(); ++i) {
-    const std::size_t machine = next_++ % cluster_.size();
-    if (cluster_.is_up(machine)) return cluster_.life(machine);
-  }
-  return nullptr;
-}
-
 Task<Result<void>> Operator::until(std::string what, Attempt attempt, Instant deadline) {
   Error last = make_error(ErrorCode::TimedOut, "nobody was asked");
   while (scheduler_.now() < deadline) {
-    const std::shared_ptr<Life> life = pick();
+    const std::shared_ptr<Life> life = cluster_.next_up(next_);
     if (life != nullptr) {
-      const auto done = co_await attempt(life);
+      const auto done = co_await attempt(node_at(life));
       if (done && *done && !life->is_dead) co_return Result<void>{};
       if (!done) last = done.error();
     }
@@ -298,8 +283,8 @@ Task<Result<void>> Operator::reshape(repair::ShapeVerb verb, std::size_t machine
   wish.verb = verb;
   wish.node = cluster_.node_of(machine);
   if (with) wish.with = cluster_.node_of(*with);
-  Attempt attempt = [this, wish](std::shared_ptr<Life> life) -> Task<Result<bool>> {
-    meta::MetaService& service = node_at(life).meta();
+  Attempt attempt = [this, wish](node::Node& at) -> Task<Result<bool>> {
+    meta::MetaService& service = at.meta();
     PREDA_CO_TRY(const meta::Topology topology, co_await service.topology(soon()));
     const bool is_gone = !is_current(topology, wish.node);
     if (is_gone || (wish.verb == repair::ShapeVerb::drain && topology.draining.contains(wish.node)))
@@ -326,8 +311,8 @@ bool Operator::all_know(std::size_t machine) {
 Task<Result<void>> Operator::join(std::size_t machine, Instant deadline) {
   cluster_.start(machine);
   const NodeRecord record = record_of(cluster_.node_of(machine));
-  Attempt attempt = [this, machine, record](std::shared_ptr<Life> life) -> Task<Result<bool>> {
-    meta::TopologyService& service = node_at(life).meta();
+  Attempt attempt = [this, machine, record](node::Node& at) -> Task<Result<bool>> {
+    meta::TopologyService& service = at.meta();
     PREDA_CO_TRY(const meta::Topology topology, co_await service.topology(soon()));
     if (is_current(topology, record.node)) co_return all_know(machine);
     PREDA_CO_CHECK(co_await service.put_node(record, soon()));
@@ -343,8 +328,8 @@ Task<Result<void>> Operator::run_job(JobKind kind, std::string argument, Instant
 
 Task<Result<JobId>> Operator::start_job(JobKind kind, std::string argument, Instant deadline) {
   std::optional<JobId> id;
-  Attempt start = [this, kind, argument, &id](std::shared_ptr<Life> life) -> Task<Result<bool>> {
-    meta::TopologyService& service = node_at(life).meta();
+  Attempt start = [this, kind, argument, &id](node::Node& at) -> Task<Result<bool>> {
+    meta::TopologyService& service = at.meta();
     const auto started = co_await service.start_job(kind, argument, soon());
     if (started) id = started->id;
     if (!started && started.error().code != ErrorCode::AlreadyExists) co_return started.error();
@@ -362,8 +347,8 @@ Task<Result<JobId>> Operator::start_job(JobKind kind, std::string argument, Inst
 }
 
 Task<Result<void>> Operator::watch_job(JobId id, Instant deadline) {
-  Attempt watch = [this, id](std::shared_ptr<Life> life) -> Task<Result<bool>> {
-    PREDA_CO_TRY(const std::vector<JobRecord> jobs, co_await node_at(life).meta().jobs(soon()));
+  Attempt watch = [this, id](node::Node& at) -> Task<Result<bool>> {
+    PREDA_CO_TRY(const std::vector<JobRecord> jobs, co_await at.meta().jobs(soon()));
     for (const JobRecord& job : jobs) {
       if (job.id != id) continue;
       items_done_ = job.progress.items_done;
@@ -382,11 +367,10 @@ Task<Result<void>> Operator::watch_job(JobId id, Instant deadline) {
 
 Task<Result<void>> Operator::check_empty(std::size_t machine, Instant deadline) {
   const NodeId node = cluster_.node_of(machine);
-  Attempt look = [this, node](std::shared_ptr<Life> life) -> Task<Result<bool>> {
+  Attempt look = [this, node](node::Node& at) -> Task<Result<bool>> {
     std::string after;
     for (;;) {
-      PREDA_CO_TRY(const auto page,
-                   co_await node_at(life).meta().layouts_after(after, 500, soon()));
+      PREDA_CO_TRY(const auto page, co_await at.meta().layouts_after(after, 500, soon()));
       if (page.empty()) co_return true;
       for (const ChunkLayout& layout : page) {
         for (const ShardPlace& place : layout.places) {
@@ -402,9 +386,8 @@ Task<Result<void>> Operator::check_empty(std::size_t machine, Instant deadline) 
 
 Task<Result<void>> Operator::await_whole(Instant deadline) {
   Instant calm_since = scheduler_.now();
-  Attempt look = [this, &calm_since](std::shared_ptr<Life> life) -> Task<Result<bool>> {
-    PREDA_CO_TRY(const meta::ClusterState state,
-                 co_await node_at(life).meta().cluster_state(soon()));
+  Attempt look = [this, &calm_since](node::Node& at) -> Task<Result<bool>> {
+    PREDA_CO_TRY(const meta::ClusterState state, co_await at.meta().cluster_state(soon()));
     bool is_calm = state.repair_pending == 0;
     for (std::size_t i = 0; i < cluster_.size(); ++i)
       is_calm = is_calm && (!cluster_.is_in_play(i) || cluster_.is_up(i));

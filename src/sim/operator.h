@@ -52,10 +52,10 @@ class Operator {
   std::function<void(const std::string& line)> on_event;
 
  private:
-  using Attempt = std::function<Task<Result<bool>>(std::shared_ptr<Life> life)>;
+  using Attempt = std::function<Task<Result<bool>>(node::Node& at)>;
 
-  // Until an attempt at some node says that it is done. Keeps the attempt, which may be a lambda
-  // that is a coroutine, as long as it runs.
+  // Until an attempt at some node says that it is done. Keeps the node and the attempt, which may
+  // be a lambda that is a coroutine, as long as it runs.
   Task<Result<void>> until(std::string what, Attempt attempt, Instant deadline);
   repair::ShapeFacts facts_of(const meta::Topology& topology) const;
   Task<Result<void>> reshape(repair::ShapeVerb verb, std::size_t machine,
@@ -75,7 +75,6 @@ class Operator {
   Task<Result<void>> lose(std::vector<std::size_t> machines, Instant deadline);
   Task<Result<void>> replace(std::size_t before, std::size_t after, Instant deadline);
 
-  std::shared_ptr<Life> pick();
   bool all_know(std::size_t machine);
   Instant soon() const { return scheduler_.now() + 10s; }
   void say(const std::string& line) const {

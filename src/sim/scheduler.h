@@ -148,9 +148,9 @@ template <class T>
 Task<void> keep(Task<T> task, std::shared_ptr<std::optional<T>> result) {
   result->emplace(co_await std::move(task));
 }
-inline Task<void> keep_void(Task<void> task, std::shared_ptr<std::optional<bool>> result) {
+inline Task<bool> finish(Task<void> task) {
   co_await std::move(task);
-  result->emplace(true);
+  co_return true;
 }
 inline void rethrow(std::exception_ptr thrown) {
   if (thrown) std::rethrow_exception(thrown);
@@ -168,10 +168,7 @@ std::optional<T> try_run(Process& process, Task<T> task, Instant until = kNever)
   return std::move(*result);
 }
 inline bool try_run(Process& process, Task<void> task, Instant until = kNever) {
-  auto result = std::make_shared<std::optional<bool>>();
-  boost::asio::co_spawn(process.executor(), scheduler_detail::keep_void(std::move(task), result),
-                        scheduler_detail::rethrow);
-  return process.scheduler().run([&] { return result->has_value(); }, until);
+  return try_run(process, scheduler_detail::finish(std::move(task)), until).has_value();
 }
 
 }  // namespace predastore::sim

@@ -8,6 +8,7 @@
 
 #include "admin/dispatcher.h"
 #include "cluster/health/verdict.h"
+#include "repair/jobs/ring_change.h"
 #include "repair/maintenance/adopter.h"
 #include "shard/drives/drive_handover.h"
 #include "sim/node_program.h"
@@ -23,60 +24,44 @@ constexpr Duration kServesWithin = 60s;  // elections, and calls to nodes that h
 constexpr const char* kWeights[] = {"50", "100", "200"};
 constexpr const char* kZones[] = {"", "a", "b", "c"};
 
-template <class T>
-using Answer = std::shared_ptr<std::optional<Result<T>>>;
-
-NodeProgram& program_of(const std::shared_ptr<Life>& life) {
-  return *static_cast<NodeProgram*>(life->program.get());
-}
-
 // These run on the loop of the node that is asked, as its administration port does.
-Task<void> ask_topology(std::shared_ptr<Life> life, Answer<meta::Topology> answer) {
+Task<Result<meta::Topology>> ask_topology(std::shared_ptr<Life> life) {
   const Instant deadline = life->host.clock.now() + 10s;
-  answer->emplace(co_await program_of(life).node().meta().topology(deadline));
+  co_return co_await node_at(life).meta().topology(deadline);
 }
 
-Task<void> ask_jobs(std::shared_ptr<Life> life, Answer<std::vector<JobRecord>> answer) {
+Task<Result<std::vector<JobRecord>>> ask_jobs(std::shared_ptr<Life> life) {
   const Instant deadline = life->host.clock.now() + 10s;
-  answer->emplace(co_await program_of(life).node().meta().jobs(deadline));
+  co_return co_await node_at(life).meta().jobs(deadline);
 }
 
-Task<void> set_job(std::shared_ptr<Life> life, JobId id, JobState state, Answer<JobRecord> answer) {
+Task<Result<JobRecord>> set_job(std::shared_ptr<Life> life, JobId id, JobState state) {
   const Instant deadline = life->host.clock.now() + 10s;
-  answer->emplace(co_await program_of(life).node().meta().set_job_state(id, state, deadline));
+  co_return co_await node_at(life).meta().set_job_state(id, state, deadline);
 }
 
 // From feature level 4 on, which the cluster may still be waiting for.
-Task<void> announce_drives(std::shared_ptr<Life> life, NodeId from, NodeId to,
-                           Answer<bool> answer) {
+Task<Result<void>> announce_drives(std::shared_ptr<Life> life, NodeId from, NodeId to) {
   const Instant deadline = life->host.clock.now() + 10s;
-  meta::MetaService& meta = program_of(life).node().meta();
+  meta::MetaService& meta = node_at(life).meta();
   const auto state = co_await meta.cluster_state(deadline);
-  Result<void> done = make_error(ErrorCode::Unavailable, "the feature level is too low");
-  if (state && state->feature_level >= feature::kDriveReuse)
-    done = co_await meta.put_setting(repair::kReturnedNode.key(meta::settings::id_of(to)),
-                                     fmt::format("{:016x}", from.value()), deadline);
-  if (done) {
-    answer->emplace(true);
-  } else {
-    answer->emplace(done.error());
-  }
+  if (!state || state->feature_level < feature::kDriveReuse)
+    co_return make_error(ErrorCode::Unavailable, "the feature level is too low");
+  co_return co_await meta.put_setting(repair::kReturnedNode.key(meta::settings::id_of(to)),
+                                      fmt::format("{:016x}", from.value()), deadline);
 }
 
-Task<void> ask_status(std::shared_ptr<Life> life, Answer<cluster::Verdict> answer) {
+Task<Result<cluster::Verdict>> ask_status(std::shared_ptr<Life> life) {
   const Instant deadline = life->host.clock.now() + 1500ms;
   const cluster::ClusterReport report = co_await program_of(life).view().look(deadline);
-  answer->emplace(cluster::judge(report));
+  co_return cluster::judge(report);
 }
 
-Task<void> ask_administration(std::shared_ptr<Life> life, admin::RouteMatch match,
-                              admin::Caller caller, std::string body, Answer<std::string> answer) {
-  const auto response = co_await program_of(life).dispatcher().dispatch(
-      std::move(match), std::move(caller), std::move(body));
-  if (response)
-    answer->emplace(response->body);
-  else
-    answer->emplace(response.error());
+Task<Result<std::string>> ask_administration(std::shared_ptr<Life> life, admin::RouteMatch match,
+                                             admin::Caller caller, std::string body) {
+  PREDA_CO_TRY(const auto response, co_await program_of(life).dispatcher().dispatch(
+                                        std::move(match), std::move(caller), std::move(body)));
+  co_return response.body;
 }
 
 }  // namespace
@@ -257,7 +242,7 @@ Task<void> ShapeChanges::change_node(Look now) {
   if (kind == 3) {
     verb = "replace";
     auto with = std::ranges::find_if(now.current, [&](std::size_t other) {
-      return !now.is_in_ring(cluster_.node_of(other)) && cluster_.is_up(other);
+      return !repair::names(now.topology.ring, cluster_.node_of(other)) && cluster_.is_up(other);
     });
     std::size_t other = now.current.front();
     if (const auto next = spare(1 + away_.size()); with == now.current.end() && next) {
@@ -293,12 +278,10 @@ Task<void> ShapeChanges::change_job(Look now) {
 }
 
 Task<void> ShapeChanges::set_job_state(JobId id, JobState state) {
-  const std::shared_ptr<Life> life = pick();
+  const std::shared_ptr<Life> life = cluster_.next_up(next_);
   if (life == nullptr) co_return;
   say(fmt::format("job {} is {}", id.value(), state == JobState::paused ? "paused" : "resumed"));
-  auto answer = std::make_shared<std::optional<Result<JobRecord>>>();
-  life->calls.spawn(set_job(life, id, state, answer));
-  (void)co_await wait_for(life, std::move(answer));
+  (void)co_await call_on(life, set_job(life, id, state));
 }
 
 // ---- the end
@@ -337,7 +320,7 @@ Task<void> ShapeChanges::settle_nodes(Look now) {
     if (std::ranges::find(now.current, machine) == now.current.end()) co_await join(machine);
     if (now.topology.draining.contains(node))
       (void)co_await send("nodes/" + name_of(machine) + "/activate", "");
-    if (now.is_in_ring(node)) continue;
+    if (repair::names(now.topology.ring, node)) continue;
     (void)co_await send("ring/revert", "");
     co_await give_place(machine, "");
   }
@@ -349,14 +332,12 @@ Task<void> ShapeChanges::settle_nodes(Look now) {
 
 // As `predastore node join --drives-of` does it.
 Task<void> ShapeChanges::bring_back(std::size_t machine) {
-  const std::shared_ptr<Life> life = pick();
+  const std::shared_ptr<Life> life = cluster_.next_up(next_);
   const auto next = spare(0);
   if (life == nullptr || !next) co_return;
   const NodeId from = cluster_.node_of(machine);
   const NodeId to = cluster_.node_of(*next);
-  auto answer = std::make_shared<std::optional<Result<bool>>>();
-  life->calls.spawn(announce_drives(life, from, to, answer));
-  const auto announced = co_await wait_for(life, std::move(answer));
+  const auto announced = co_await call_on(life, announce_drives(life, from, to));
   if (!announced) co_return;
   say(fmt::format("{} comes back as {}", name_of(machine), name_of(*next)));
   std::erase(away_, machine);
@@ -380,20 +361,12 @@ Task<void> ShapeChanges::bring_back(std::size_t machine) {
 
 // ---- what they are made of
 
-bool ShapeChanges::Look::is_in_ring(NodeId node) const {
-  return std::ranges::find(topology.ring.slots, node, &RingSlot::node) != topology.ring.slots.end();
-}
-
 Task<Result<ShapeChanges::Look>> ShapeChanges::look() {
-  const std::shared_ptr<Life> life = pick();
+  const std::shared_ptr<Life> life = cluster_.next_up(next_);
   if (life == nullptr) co_return make_error(ErrorCode::Unavailable, "no machine is up");
   Look now;
-  auto topology = std::make_shared<std::optional<Result<meta::Topology>>>();
-  life->calls.spawn(ask_topology(life, topology));
-  PREDA_CO_TRY(now.topology, co_await wait_for(life, std::move(topology)));
-  auto jobs = std::make_shared<std::optional<Result<std::vector<JobRecord>>>>();
-  life->calls.spawn(ask_jobs(life, jobs));
-  PREDA_CO_TRY(now.jobs, co_await wait_for(life, std::move(jobs)));
+  PREDA_CO_TRY(now.topology, co_await call_on(life, ask_topology(life)));
+  PREDA_CO_TRY(now.jobs, co_await call_on(life, ask_jobs(life)));
   dismiss(now.topology);
   for (const NodeRecord& node : now.topology.nodes) {
     if (!node.is_departed) now.current.push_back(node.node.value() - 1);
@@ -420,11 +393,9 @@ void ShapeChanges::dismiss(const meta::Topology& topology) {
 }
 
 Task<Result<void>> ShapeChanges::ask_health() {
-  const std::shared_ptr<Life> life = pick();
+  const std::shared_ptr<Life> life = cluster_.next_up(next_);
   if (life == nullptr) co_return make_error(ErrorCode::Unavailable, "no machine is up");
-  auto answer = std::make_shared<std::optional<Result<cluster::Verdict>>>();
-  life->calls.spawn(ask_status(life, answer));
-  PREDA_CO_TRY(const cluster::Verdict verdict, co_await wait_for(life, std::move(answer)));
+  PREDA_CO_TRY(const cluster::Verdict verdict, co_await call_on(life, ask_status(life)));
   if (verdict.state == cluster::State::healthy && verdict.failures_left >= options_.tolerated)
     co_return Result<void>{};
   std::string why = fmt::format("{} failures left", verdict.failures_left);
@@ -433,17 +404,16 @@ Task<Result<void>> ShapeChanges::ask_health() {
 }
 
 Task<Result<std::string>> ShapeChanges::send(std::string path, std::string body) {
-  const std::shared_ptr<Life> life = pick();
+  const std::shared_ptr<Life> life = cluster_.next_up(next_);
   if (life == nullptr) co_return make_error(ErrorCode::Unavailable, "no machine is up");
   const std::string text = path + " " + body;
   admin::Caller caller;
   caller.holder.role = crypto::Role::operating;
   caller.holder.name = random_.below(2) == 0 ? "anna" : "ben";
-  auto answer = std::make_shared<std::optional<Result<std::string>>>();
-  life->calls.spawn(
+  auto request =
       ask_administration(life, program_of(life).dispatcher().find_route("POST", "/v1/" + path),
-                         std::move(caller), std::move(body), answer));
-  auto given = co_await wait_for(life, std::move(answer));
+                         std::move(caller), std::move(body));
+  auto given = co_await call_on(life, std::move(request));
   say(text + ": " + (given ? "done" : given.error().to_string()));
   const bool is_open = !given && given.error().code == ErrorCode::TimedOut;
   ++(given ? counts_.done : is_open ? counts_.unknown : counts_.refused);
@@ -452,21 +422,13 @@ Task<Result<std::string>> ShapeChanges::send(std::string path, std::string body)
 
 // A machine that fails leaves its callers without an answer.
 template <class T>
-Task<Result<T>> ShapeChanges::wait_for(std::shared_ptr<Life> life,
-                                       std::shared_ptr<std::optional<Result<T>>> answer) {
+Task<Result<T>> ShapeChanges::call_on(std::shared_ptr<Life> life, Task<Result<T>> call) {
+  const auto answer = start_call(life->calls, std::move(call));
   const Instant until = scheduler_.now() + kAnswersWithin;
   while (!answer->has_value() && !life->is_dead && scheduler_.now() < until)
     co_await sleep_for(clock_, 20ms);
   if (!answer->has_value() || life->is_dead) co_return make_error(ErrorCode::TimedOut, "no answer");
   co_return std::move(**answer);
-}
-
-std::shared_ptr<Life> ShapeChanges::pick() {
-  for (std::size_t i = 0; i < cluster_.size(); ++i) {
-    const std::size_t machine = next_++ % cluster_.size();
-    if (cluster_.is_up(machine)) return cluster_.life(machine);
-  }
-  return nullptr;
 }
 
 // A machine that has never run; so many are kept for the end.

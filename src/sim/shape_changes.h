@@ -48,7 +48,6 @@ class ShapeChanges {
     meta::Topology topology;
     std::vector<JobRecord> jobs;
     std::vector<std::size_t> current;  // machines whose nodes have not departed
-    bool is_in_ring(NodeId node) const;
     const JobRecord* last_job() const { return jobs.empty() ? nullptr : &jobs.back(); }
   };
 
@@ -75,9 +74,7 @@ class ShapeChanges {
   // POST; the path is COLLECTION/NAME/ACTION.
   Task<Result<std::string>> send(std::string path, std::string body);
   template <class T>
-  Task<Result<T>> wait_for(std::shared_ptr<Life> life,
-                           std::shared_ptr<std::optional<Result<T>>> answer);
-  std::shared_ptr<Life> pick();
+  Task<Result<T>> call_on(std::shared_ptr<Life> life, Task<Result<T>> call);
   std::optional<std::size_t> spare(std::size_t reserved) const;
   std::string name_of(std::size_t machine) const;
   bool restart_one();

@@ -107,9 +107,7 @@ class Simulation {
   Task<Result<void>> await_healed(Instant deadline);
   std::optional<std::size_t> leader() const;
   bool is_whole(std::size_t machine);
-  node::Node& node(std::size_t machine) {
-    return static_cast<NodeProgram*>(cluster_.life(machine)->program.get())->node();
-  }
+  node::Node& node(std::size_t machine) const { return node_at(cluster_.life(machine)); }
   void say(const std::string& line) const {
     if (!scenario_.verbose) return;
     const double seconds =
@@ -235,23 +233,13 @@ std::optional<std::size_t> Simulation::leader() const {
   std::uint64_t term = 0;
   for (std::size_t i = 0; i < cluster_.size(); ++i) {
     if (!cluster_.is_up(i)) continue;
-    const auto status =
-        static_cast<NodeProgram*>(cluster_.life(i)->program.get())->node().replica().status();
+    const auto status = node(i).replica().status();
     if (status.role != raft::ReplicaRole::leader || status.term < term) continue;
     found = i;
     term = status.term;
   }
   return found;
 }
-
-namespace {
-
-Task<bool> finish(Task<void> task) {
-  co_await std::move(task);
-  co_return true;
-}
-
-}  // namespace
 
 void Simulation::work() {
   for (std::size_t i = 0; i < scenario_.node_count; ++i) cluster_.start(i);
@@ -277,7 +265,8 @@ void Simulation::work() {
   } else if (!scenario_.steps.empty()) {
     operate(until, operator_.perform(scenario_.steps, limit), limit);
   } else {
-    (void)run_observed(clients_.process(), finish(clients_.work(until)), until + 300s);
+    (void)run_observed(clients_.process(), scheduler_detail::finish(clients_.work(until)),
+                       until + 300s);
   }
   drive_faults_.stop();
   faults_.stop();
@@ -400,7 +389,7 @@ Task<Result<void>> Simulation::check_chunks(Instant deadline) {
   const auto at = leader();
   if (!at) co_return make_error(ErrorCode::Unavailable, "no leader");
   const auto life = cluster_.life(*at);
-  meta::MetaService& meta = static_cast<NodeProgram*>(life->program.get())->node().meta();
+  meta::MetaService& meta = node_at(life).meta();
   PREDA_CO_TRY(const auto state, co_await meta.cluster_state(deadline));
   if (state.repair_pending > 0)
     co_return make_error(ErrorCode::Unavailable,
@@ -430,7 +419,7 @@ Task<Result<void>> Simulation::check_chunk(ChunkLayout layout, Instant deadline)
     if (place.is_missing) co_return make_error(ErrorCode::NotFound, name + " is missing");
     const auto life = cluster_.life(place.node.value() - 1);
     if (life == nullptr || !life->is_ready) co_return make_error(ErrorCode::Unavailable, "down");
-    shard::DriveSet& drive = static_cast<NodeProgram*>(life->program.get())->node().drives();
+    shard::DriveSet& drive = node_at(life).drives();
     const ShardKey key{layout.object_id, layout.chunk_index,
                        ShardRole{static_cast<std::uint8_t>(role)}};
     const auto info = co_await drive.stat(key, deadline);

@@ -22,13 +22,6 @@ constexpr auto kBackdatingMax = 5min;
 
 std::int64_t epoch_ms(WallTime time) { return time.time_since_epoch().count(); }
 
-using SharedOutcome = std::shared_ptr<std::optional<Result<void>>>;
-
-Task<void> run_operation(Task<Result<void>> operation, SharedOutcome outcome) {
-  Result<void> result = co_await std::move(operation);
-  if (outcome) outcome->emplace(std::move(result));
-}
-
 // The response of a killed node never reaches its client.
 Result<void> check_alive(const Door& at) {
   if (at->is_dead) return make_error(ErrorCode::TimedOut, "the node was killed");
@@ -70,24 +63,21 @@ Task<Result<void>> VersionClients::create_bucket(Instant deadline) {
 Task<void> VersionClients::work() {
   while (!is_stopping_) {
     const Door at = Door::draw(cluster_, random_);
-    if (at != nullptr) spawn(at);
+    if (at != nullptr) start_call(at.calls(), draw_operation(at));
     const Duration pause = random_.between(Duration{1ms}, Duration{200ms});
     co_await sleep_for(clock_, pause);
   }
 }
 
-void VersionClients::spawn(const Door& at) {
-  const auto start = [&at](Task<Result<void>> operation) {
-    at.calls().spawn(run_operation(std::move(operation), nullptr));
-  };
+Task<Result<void>> VersionClients::draw_operation(const Door& at) {
   const std::vector<std::string>& ids = ledger_.ids();
   const std::uint64_t choice = random_.below(20);
-  if (choice < 6 || ids.empty()) return start(put(at));
-  if (choice < 8) return start(add_marker(at));
-  if (choice < 9) return start(random_.below(3) == 0 ? set_rules(at) : list(at));
+  if (choice < 6 || ids.empty()) return put(at);
+  if (choice < 8) return add_marker(at);
+  if (choice < 9) return random_.below(3) == 0 ? set_rules(at) : list(at);
   const std::string& id = ids[random_.below(ids.size())];
-  if (choice < 13) return start(read(id, at));
-  start(remove(id, at));
+  if (choice < 13) return read(id, at);
+  return remove(id, at);
 }
 
 Task<Result<void>> VersionClients::verify_all(Instant deadline) {
@@ -108,8 +98,7 @@ Task<Result<void>> VersionClients::retry(Operation operation, Instant deadline) 
   while (clock_.now() < deadline) {
     const Door at{Door::draw(cluster_, random_).life};
     if (at != nullptr) {
-      const auto outcome = std::make_shared<std::optional<Result<void>>>();
-      at.calls().spawn(run_operation(operation(at), outcome));
+      const auto outcome = start_call(at.calls(), operation(at));
       while (!outcome->has_value() && clock_.now() < deadline) co_await sleep_for(clock_, 10ms);
       if (outcome->has_value()) last = **outcome;
       if (last) break;
@@ -128,15 +117,13 @@ Task<Result<void>> VersionClients::configure_bucket(Door at) {
   const auto created = co_await meta.create_bucket(std::move(bucket), deadline);
   if (!created && created.error().code != ErrorCode::AlreadyExists) co_return created.error();
   const DefaultRetention retention{RetentionMode::governance, kDefaultRetentionDays, 0};
-  const auto locked = co_await meta.set_bucket_lock(kVersionedBucket, retention, deadline);
-  if (!locked) co_return locked.error();
+  PREDA_CO_CHECK(co_await meta.set_bucket_lock(kVersionedBucket, retention, deadline));
   object::testing::TextBody body{"due"};
   object::PutRequest request;
   request.bucket = kVersionedBucket;
   request.key = kExpiringKey;
   request.body = &body;
-  const auto stored = co_await at.objects().put(std::move(request));
-  if (!stored) co_return stored.error();
+  PREDA_CO_CHECK(co_await at.objects().put(std::move(request)));
   co_return co_await set_rules(at);
 }
 

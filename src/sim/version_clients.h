@@ -37,7 +37,7 @@ class VersionClients {
  private:
   using Operation = std::function<Task<Result<void>>(Door)>;
 
-  void spawn(const Door& at);
+  Task<Result<void>> draw_operation(const Door& at);
   Task<Result<void>> retry(Operation operation, Instant deadline);
   Task<Result<void>> configure_bucket(Door at);
   Task<Result<void>> set_rules(Door at);
