@@ -51,13 +51,11 @@ namespace {
 struct Parsed {
   std::function<int()> command;
   DemoOptions demo;
-  std::string directory;
   std::uint32_t number = 0;
   bool is_spare = false;
   std::string config_file;
   ClusterInitOptions init;
-  StatusOptions status;
-  std::string output = "table";
+  ClusterChoice cluster;
   bool is_json = false;
   OptionsCommand options;
   CertOptions cert;
@@ -161,10 +159,7 @@ void add_demo(CLI::App& root, Parsed& parsed) {
 void add_status(CLI::App& root, Parsed& parsed) {
   CLI::App* app =
       root.add_subcommand("status", "Show cluster health, redundancy, nodes and pending repairs");
-  app->add_option("--output", parsed.output, "Select the output format")
-      ->check(CLI::IsMember({"table", "json"}))
-      ->capture_default_str();
-  add_lookup_options(*app, parsed.config_file, parsed.directory);
+  add_cluster_options(*app, parsed.cluster);
   app->footer(
       "Queries all nodes and combines their responses.\n"
       "Exit codes: 0 healthy, 10 degraded, 11 unavailable.\n\n"
@@ -174,34 +169,23 @@ void add_status(CLI::App& root, Parsed& parsed) {
       "    predastore status --config /etc/predastore/predastore.toml\n\n"
       "SEE ALSO\n"
       "  predastore health, predastore debug bundle");
-  choose(*app, parsed, [&parsed] {
-    parsed.status.config_file = parsed.config_file;
-    parsed.status.directory = parsed.directory;
-    parsed.status.is_json = parsed.output == "json";
-    return status(parsed.status);
-  });
+  choose(*app, parsed, [&parsed] { return status(parsed.cluster); });
 }
 
 CLI::App* add_options_command(CLI::App& parent, Parsed& parsed, const std::string& action,
-                              const std::string& help, int (*run)(const OptionsCommand&)) {
+                              const std::string& help,
+                              int (*run)(const ClusterChoice&, const OptionsCommand&)) {
   CLI::App* app = parent.add_subcommand(action, help);
-  app->add_option("--output", parsed.output, "Select the output format")
-      ->check(CLI::IsMember({"table", "json"}))
-      ->capture_default_str();
-  add_lookup_options(*app, parsed.config_file, parsed.directory);
+  add_cluster_options(*app, parsed.cluster);
   choose(*app, parsed, [&parsed, action, run] {
     parsed.options.action = action;
-    parsed.options.config_file = parsed.config_file;
-    parsed.options.directory = parsed.directory;
-    parsed.options.is_json = parsed.output == "json";
-    return run(parsed.options);
+    return run(parsed.cluster, parsed.options);
   });
   return app;
 }
 
 void add_bucket(CLI::App& root, Parsed& parsed) {
-  CLI::App* bucket = root.add_subcommand("bucket", "Create, list, configure and restore buckets");
-  bucket->require_subcommand(1);
+  CLI::App* bucket = add_family(root, "bucket", "Create, list, configure and restore buckets");
   add_options_command(*bucket, parsed, "create", "Create a bucket in the first account",
                       bucket_create)
       ->add_option("NAME", parsed.options.bucket, "Bucket name")
@@ -297,8 +281,7 @@ void add_client_options(CLI::App& set, Parsed& parsed) {
 }
 
 void add_cluster(CLI::App& root, Parsed& parsed) {
-  CLI::App* cluster = root.add_subcommand("cluster", "Create a cluster and manage its settings");
-  cluster->require_subcommand(1);
+  CLI::App* cluster = add_family(root, "cluster", "Create a cluster and manage its settings");
   add_cluster_init(*cluster, parsed);
   add_options_command(*cluster, parsed, "show", "Show cluster settings", cluster_options);
   CLI::App* set =
@@ -356,8 +339,7 @@ void add_cluster(CLI::App& root, Parsed& parsed) {
 }
 
 void add_config(CLI::App& root, Parsed& parsed) {
-  CLI::App* config = root.add_subcommand("config", "Validate configuration files");
-  config->require_subcommand(1);
+  CLI::App* config = add_family(root, "config", "Validate configuration files");
   CLI::App* check = config->add_subcommand("check", "List all errors in a configuration file");
   check->add_option("FILE", parsed.config_file, "Configuration file of a node")->required();
   check->footer(
@@ -369,9 +351,8 @@ void add_config(CLI::App& root, Parsed& parsed) {
 }
 
 void add_cert(CLI::App& root, Parsed& parsed) {
-  CLI::App* cert = root.add_subcommand(
-      "cert", "Manage the CA and the certificates of nodes, operators and monitors");
-  cert->require_subcommand(1);
+  CLI::App* cert = add_family(
+      root, "cert", "Manage the CA and the certificates of nodes, operators and monitors");
   CertOptions& options = parsed.cert;
   CLI::App* init = cert->add_subcommand("init", "Create the CA for a manual cluster setup");
   init->add_option("--dir", options.directory, "Write ca.pem and ca.key to this directory")

@@ -47,12 +47,8 @@ int serve(const std::string& config_file, const node::StartupOptions& startup,
 int serve(node::Config config, const std::string& log_file);
 int config_check(const std::string& config_file, bool is_json);
 
-struct StatusOptions {
-  std::string config_file;  // one of the two
-  std::string directory;
-  bool is_json = false;
-};
-int status(const StatusOptions& options);
+struct ClusterChoice;
+int status(const ClusterChoice& cluster);
 // The answer of the administration for people.
 std::string status_text(const std::string& json);
 
@@ -78,13 +74,10 @@ struct OptionsCommand {
   std::string encryption;       // "on", "off"; empty: unchanged
   bool is_public = false;
   bool is_private = false;
-  std::string config_file;  // one of the two
-  std::string directory;
-  bool is_json = false;
 };
-int bucket_create(const OptionsCommand& command);
-int bucket_options(const OptionsCommand& command);
-int cluster_options(const OptionsCommand& command);
+int bucket_create(const ClusterChoice& cluster, const OptionsCommand& command);
+int bucket_options(const ClusterChoice& cluster, const OptionsCommand& command);
+int cluster_options(const ClusterChoice& cluster, const OptionsCommand& command);
 
 struct CertOptions {
   std::string directory = ".";

@@ -95,18 +95,13 @@ int print_settings(const ClusterChoice& cluster, const RawReply& reply) {
   return kExitOk;
 }
 
-ClusterChoice chosen_cluster(const OptionsCommand& command) {
-  return {command.config_file, command.directory, command.is_json ? "json" : "table"};
-}
-
 }  // namespace
 
-int bucket_create(const OptionsCommand& command) {
+int bucket_create(const ClusterChoice& cluster, const OptionsCommand& command) {
   const std::string& name = command.bucket;
   if (const auto checked = s3::check_bucket_name(name); !checked)
     return fail(kExitUsage,
                 fmt::format("cannot create bucket \"{}\". {}", name, checked.error().message));
-  const ClusterChoice cluster = chosen_cluster(command);
   api::Manifest manifest;
   manifest.buckets.emplace_back(name, api::BucketSettings{});
   const auto reply = call_cluster(cluster, api::kApply, {api::kFirstAccount}, manifest);
@@ -118,12 +113,11 @@ int bucket_create(const OptionsCommand& command) {
   return kExitOk;
 }
 
-int bucket_options(const OptionsCommand& command) {
+int bucket_options(const ClusterChoice& cluster, const OptionsCommand& command) {
   const bool is_change = command.action == "set";
   const bool is_one = is_change || !command.bucket.empty();
   if (is_one && !is_bucket_name(command.bucket))
     return fail(kExitUsage, fmt::format("\"{}\" is not a valid bucket name", command.bucket));
-  const ClusterChoice cluster = chosen_cluster(command);
   if (!is_one) return call_cluster(cluster, api::kListBuckets).print(cluster, print_buckets);
   if (!is_change)
     return call_cluster(cluster, api::kGetBucket, {command.bucket}).print(cluster, print_bucket);
@@ -146,8 +140,7 @@ int bucket_options(const OptionsCommand& command) {
   return reply.print(cluster, print_bucket);
 }
 
-int cluster_options(const OptionsCommand& command) {
-  const ClusterChoice cluster = chosen_cluster(command);
+int cluster_options(const ClusterChoice& cluster, const OptionsCommand& command) {
   if (command.action == "show")
     return print_settings(cluster, call_cluster(cluster, api::kGetCluster));
   api::SetCluster request;

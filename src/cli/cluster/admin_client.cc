@@ -30,9 +30,15 @@ constexpr std::size_t kAnswerMaxBytes = 128 * 1024 * 1024;  // `import iam` retu
 constexpr std::size_t kPieceBytes = 1024 * 1024;
 
 // Only this node is to answer: one that was removed has a certificate of the authority too.
-http::ClientOptions options_for(http::ClientOptions options, const node::NodeEntry& node) {
+Task<Result<std::unique_ptr<http::Client>>> connect_to(Environment env, http::ClientOptions options,
+                                                       node::NodeEntry node) {
   options.tls->node = node.id;
-  return options;
+  PREDA_CO_TRY(const HostPort at, parse_host_port(node.admin_address));
+  co_return co_await http::Client::connect(env, at.host, at.port, std::move(options));
+}
+
+std::string problem_at(const node::NodeEntry& node, const Error& error) {
+  return fmt::format("{} ({}): {}", node.name, node.admin_address, error.detail);
 }
 
 class Questions {
@@ -79,17 +85,13 @@ class Questions {
       ask_more(nodes_in(*answer));  // some may have joined since the configuration was written
       views_.push_back({node.id, *std::move(answer)});
     } else {
-      problems_.push_back(
-          fmt::format("{} ({}): {}", node.name, node.admin_address, answer.error().detail));
+      problems_.push_back(problem_at(node, answer.error()));
     }
     answered_.notify_all();
   }
 
   Task<Result<std::string>> fetch(node::NodeEntry node) {
-    PREDA_CO_TRY(const HostPort at, parse_host_port(node.admin_address));
-    http::ClientOptions options = options_for(options_, node);
-    PREDA_CO_TRY(auto client,
-                 co_await http::Client::connect(env_, at.host, at.port, std::move(options)));
+    PREDA_CO_TRY(auto client, co_await connect_to(env_, options_, node));
     PREDA_CO_TRY(const crypto::Holder presented, crypto::holder_of(client->peer_certificate_pem()));
     clients_.push_back(client.get());
     const auto entry = std::prev(clients_.end());
@@ -125,11 +127,9 @@ struct Attempt {
   bool is_open = false;
 };
 
-Task<Attempt> try_node(Environment env, http::ClientOptions options, std::string address,
+Task<Attempt> try_node(Environment env, http::ClientOptions options, node::NodeEntry node,
                        http::RequestHead head, std::string body) {
-  const auto at = parse_host_port(address);
-  if (!at) co_return Attempt{at.error()};
-  auto client = co_await http::Client::connect(env, at->host, at->port, std::move(options));
+  auto client = co_await connect_to(env, options, node);
   if (!client) co_return Attempt{std::move(client).error()};
   Buffer bytes = Buffer::take(std::move(body));
   const bool is_read = head.method == "GET";
@@ -148,13 +148,9 @@ Task<Result<AdminAnswer>> try_nodes(Environment env, http::ClientOptions options
                                     std::string body) {
   std::string problems;
   for (const node::NodeEntry& node : nodes) {
-    http::ClientOptions own_options = options_for(options, node);
-    http::RequestHead own_head = head;
-    Attempt attempt = co_await try_node(env, std::move(own_options), node.admin_address,
-                                        std::move(own_head), body);
+    Attempt attempt = co_await try_node(env, options, node, head, body);
     if (attempt.answer) co_return std::move(attempt.answer);
-    const std::string problem =
-        fmt::format("{} ({}): {}", node.name, node.admin_address, attempt.answer.error().detail);
+    const std::string problem = problem_at(node, attempt.answer.error());
     if (attempt.is_open)
       co_return make_error(
           ErrorCode::Internal,
@@ -168,11 +164,9 @@ Task<Result<AdminAnswer>> try_nodes(Environment env, http::ClientOptions options
 }
 
 // A whole answer or none: the server ends it without its last chunk when something fails.
-Task<Result<void>> fetch_file(Environment env, http::ClientOptions options, std::string address,
+Task<Result<void>> fetch_file(Environment env, http::ClientOptions options, node::NodeEntry node,
                               std::string target, std::string path) {
-  PREDA_CO_TRY(const HostPort at, parse_host_port(address));
-  PREDA_CO_TRY(const auto client,
-               co_await http::Client::connect(env, at.host, at.port, std::move(options)));
+  PREDA_CO_TRY(const auto client, co_await connect_to(env, options, node));
   http::RequestHead head;
   head.target = std::move(target);
   PREDA_CO_CHECK(co_await client->begin(std::move(head), 0));
@@ -206,12 +200,9 @@ Task<Result<void>> fetch_from_any(Environment env, http::ClientOptions options,
                                   std::string path) {
   std::string problems;
   for (const node::NodeEntry& node : nodes) {
-    http::ClientOptions own_options = options_for(options, node);
-    const auto fetched =
-        co_await fetch_file(env, std::move(own_options), node.admin_address, target, path);
+    const auto fetched = co_await fetch_file(env, options, node, target, path);
     if (fetched) co_return fetched;
-    problems +=
-        fmt::format("\n  {} ({}): {}", node.name, node.admin_address, fetched.error().detail);
+    problems += "\n  " + problem_at(node, fetched.error());
   }
   co_return make_error(ErrorCode::Unavailable, "the download failed on every node:" + problems);
 }

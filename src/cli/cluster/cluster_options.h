@@ -17,6 +17,13 @@ inline void add_lookup_options(CLI::App& app, std::string& config_file, std::str
   app.add_option("--dir", directory, "Select the cluster by its server or demo directory");
 }
 
+inline void add_cluster_options(CLI::App& app, ClusterChoice& cluster) {
+  app.add_option("--output", cluster.output, "Select the output format")
+      ->check(CLI::IsMember({"table", "json"}))
+      ->capture_default_str();
+  add_lookup_options(app, cluster.config_file, cluster.directory);
+}
+
 // --host and the ports of a node.
 inline void add_address_options(CLI::App& app, NodeAddress& address) {
   app.add_option("--host", address.host, "Advertise this host name or IP address for the node")
@@ -62,10 +69,7 @@ CLI::App* add_asking_command(CLI::App& parent, const std::shared_ptr<Parsed>& pa
                              const std::string& name, const std::string& help,
                              std::type_identity_t<std::function<int(const Parsed&)>> run) {
   CLI::App* app = parent.add_subcommand(name, help);
-  app->add_option("--output", parsed->cluster.output, "Select the output format")
-      ->check(CLI::IsMember({"table", "json"}))
-      ->capture_default_str();
-  add_lookup_options(*app, parsed->cluster.config_file, parsed->cluster.directory);
+  add_cluster_options(*app, parsed->cluster);
   app->callback([parsed, run = std::move(run)] {
     *parsed->command = [parsed, run] { return run(*parsed); };
   });

@@ -207,23 +207,22 @@ std::string status_text(const std::string& text) {
   return out;
 }
 
-int status(const StatusOptions& options) {
+int status(const ClusterChoice& options) {
   const auto config = config_of_cluster(options.config_file, options.directory);
   if (!config) {
     const bool is_absent = config.error().code == ErrorCode::NotFound;
     return fail(is_absent ? kExitNotFound : kExitConfig, config.error().detail);
   }
   ProductionHost host{1};
-  auto answer = ask_status(host, *config);
-  if (!answer) return fail(kExitConfig, answer.error().detail);
-  answer->json = status_json(*config, *answer);
-  if (options.is_json) {
-    while (!answer->json.empty() && answer->json.back() == '\n') answer->json.pop_back();
-    fmt::print("{}\n", printable_json(answer->json));
+  PREDA_TRY_EXIT(kExitConfig, StatusAnswer answer, ask_status(host, *config));
+  answer.json = status_json(*config, answer);
+  if (options.is_json()) {
+    while (!answer.json.empty() && answer.json.back() == '\n') answer.json.pop_back();
+    fmt::print("{}\n", printable_json(answer.json));
   } else {
-    fmt::print("{}{}", status_text(answer->json), failing_task_lines(answer->views));
+    fmt::print("{}{}", status_text(answer.json), failing_task_lines(answer.views));
   }
-  return exit_code_of(answer->state);
+  return exit_code_of(answer.state);
 }
 
 }  // namespace predastore::cli

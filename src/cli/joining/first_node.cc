@@ -123,9 +123,7 @@ int cluster_init(const ClusterInitOptions& options) {
             "--host: invalid host \"{}\". Use a name or an IP address, without scheme or port",
             host));
   if (!options.rs.empty()) {
-    const auto rs = parse_rs(options.rs);
-    if (!rs) return fail(kExitUsage, rs.error().detail);
-    wanted.rs = *rs;
+    PREDA_TRY_EXIT(kExitUsage, wanted.rs, parse_rs(options.rs));
   }
   std::error_code error;
   wanted.directory = fs::absolute(wanted.directory, error).lexically_normal().string();
@@ -146,11 +144,9 @@ int cluster_init(const ClusterInitOptions& options) {
     const bool is_usage = key.error().code == ErrorCode::InvalidArgument;
     return fail(is_usage ? kExitUsage : kExitFailed, key.error().detail);
   }
-  const auto given = give_to_service(wanted.directory);
-  if (!given) return fail(kExitFailed, given.error().detail);
-  const auto text = node::load_text(config_file);
-  if (!text) return fail(kExitFailed, text.error().detail);
-  const node::ConfigCheck check = node::check_config(*text, config_file);
+  PREDA_CHECK_EXIT(kExitFailed, give_to_service(wanted.directory));
+  PREDA_TRY_EXIT(kExitFailed, const auto text, node::load_text(config_file));
+  const node::ConfigCheck check = node::check_config(text, config_file);
   if (!check.config) return fail(kExitConfig, check.report(config_file));
   fmt::print(
       "created a new cluster: node {0}, S3 at http://{1}, configuration in {2}\n"
@@ -161,9 +157,8 @@ int cluster_init(const ClusterInitOptions& options) {
   print_console_url(node::console_url_of(*check.config));
   if (wanted.bulk_transport == kBulkOverUnencryptedTcp)
     fmt::print(stderr, "warning: with tcp-unencrypted, {}\n", kUnencryptedLaneRisk);
-  const auto started = start_node(config_file, options.is_started);
-  if (!started) return fail(kExitFailed, started.error().detail);
-  if (*started && !wait_until_it_leads(*check.config))
+  PREDA_TRY_EXIT(kExitFailed, const auto started, start_node(config_file, options.is_started));
+  if (started && !wait_until_it_leads(*check.config))
     return fail(kExitFailed, "the node is not responding yet. See `journalctl -u predastore`");
   if (is_wildcard_host(host)) {
     fmt::print(stderr,
