@@ -139,6 +139,10 @@ Task<Result<api::Key>> change_user_key(const Call& call) {
 
 std::span<const Route> key_routes() {
   constexpr RouteOptions kRootOnly{.sessions = Sessions::root};
+  constexpr RouteOptions kNewKey{.feature = feature::kAccessControl,
+                                 .status = 201,
+                                 .body_bytes_max = kPolicyRequestMaxBytes,
+                                 .sessions = Sessions::root};
   static constexpr std::array kRoutes{
       route<list_keys>(api::kListKeys, Audience::operators, "predastore:ListKeys",
                        "List the S3 access keys, without their secrets."),
@@ -147,11 +151,7 @@ std::span<const Route> key_routes() {
           "Create an access key. All nodes accept it within 5 s.",
           {.status = 201, .body_bytes_max = kPolicyRequestMaxBytes, .sessions = Sessions::root}),
       route<import_key>(api::kImportKey, Audience::operators, "predastore:ImportKey",
-                        "Add an access key with an existing id and secret.",
-                        {.feature = feature::kAccessControl,
-                         .status = 201,
-                         .body_bytes_max = kPolicyRequestMaxBytes,
-                         .sessions = Sessions::root}),
+                        "Add an access key with an existing id and secret.", kNewKey),
       route<remove_key>(api::kRemoveKey, Audience::operators, "predastore:RemoveKey",
                         "Remove an access key. All nodes reject it within 5 s.",
                         {.status = 204, .sessions = Sessions::root}),
@@ -165,11 +165,7 @@ std::span<const Route> key_routes() {
       route<list_user_keys>(api::kListUserKeys, Audience::operators, "predastore:ListUserKeys",
                             "List a user's access keys.", kAccessRead),
       route<create_user_key>(api::kCreateUserKey, Audience::operators, "predastore:CreateUserKey",
-                             "Create an access key for a user.",
-                             {.feature = feature::kAccessControl,
-                              .status = 201,
-                              .body_bytes_max = kPolicyRequestMaxBytes,
-                              .sessions = Sessions::root}),
+                             "Create an access key for a user.", kNewKey),
       route<remove_user_key>(api::kRemoveUserKey, Audience::operators, "predastore:RemoveUserKey",
                              "Remove a user's access key.", kAccessChange),
       route<change_user_key>(api::kChangeUserKey, Audience::operators, "predastore:ChangeUserKey",

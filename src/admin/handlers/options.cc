@@ -33,6 +33,18 @@ Error invalid_option(std::string why) {
   return make_error(ErrorCode::InvalidArgument, std::move(why));
 }
 
+Error level_too_low(FeatureLevel level, std::string_view subject) {
+  return make_error(ErrorCode::Conflict, std::string{subject} + " requires feature level " +
+                                             std::to_string(static_cast<std::uint32_t>(level)) +
+                                             "; see `predastore cluster set --upgrade`");
+}
+
+Task<Result<void>> require_level(const Call& call, FeatureLevel level, std::string_view subject) {
+  PREDA_CO_TRY(const bool is_supported, co_await call.meta.has_reached(level, call.deadline()));
+  if (!is_supported) co_return level_too_low(level, subject);
+  co_return Result<void>{};
+}
+
 Result<std::optional<Compression>> compression_option(const std::optional<std::string>& text) {
   if (!text) return std::optional<Compression>{};
   if (const auto compression = parse_compression(*text)) return compression;
@@ -153,12 +165,7 @@ Task<Result<void>> check_no_leading_slashes(const Call& call, BucketRecord bucke
 Task<Result<void>> set_leading_slashes(const Call& call, std::string mode) {
   if (mode != "keep" && mode != "strip")
     co_return invalid_option("\"leading_slashes\" must be keep or strip");
-  PREDA_CO_TRY(const bool is_supported,
-               co_await call.meta.has_reached(feature::kMinioProfile, call.deadline()));
-  if (!is_supported)
-    co_return make_error(ErrorCode::Conflict,
-                         "this setting requires feature level 14; see `predastore cluster set "
-                         "--upgrade`");
+  PREDA_CO_CHECK(co_await require_level(call, feature::kMinioProfile, "this setting"));
   PREDA_CO_TRY(const auto bucket,
                co_await call.meta.get_bucket(call.parameters[0], call.deadline()));
   meta::BucketDocumentChange change;
@@ -280,12 +287,7 @@ Task<Result<void>> set_repair_options(const Call& call, const api::SetCluster& r
   if (!request.rebuild_after_seconds && !request.drive_bytes_per_second) co_return Result<void>{};
   if (request.drive_bytes_per_second.value_or(kDriveSpeedMin) < kDriveSpeedMin)
     co_return invalid_option("the drive speed must be at least 1 MiB per second");
-  PREDA_CO_TRY(const bool is_supported,
-               co_await call.meta.has_reached(feature::kNodeMaintenance, call.deadline()));
-  if (!is_supported)
-    co_return make_error(ErrorCode::Conflict,
-                         "this setting requires feature level 8; see `predastore cluster set "
-                         "--upgrade`");
+  PREDA_CO_CHECK(co_await require_level(call, feature::kNodeMaintenance, "this setting"));
   if (const auto seconds = request.rebuild_after_seconds) {
     PREDA_CO_CHECK(
         co_await meta::settings::kRebuildAfter.put(call.meta, *seconds, call.deadline()));
@@ -298,13 +300,8 @@ Task<Result<void>> set_repair_options(const Call& call, const api::SetCluster& r
 
 // `quic` is stored too, so that a node's initial value cannot replace it.
 Task<Result<void>> set_bulk_transport(const Call& call, std::string transport) {
-  const FeatureLevel level = level_of_bulk_transport(transport);
-  PREDA_CO_TRY(const bool is_supported, co_await call.meta.has_reached(level, call.deadline()));
-  if (!is_supported)
-    co_return make_error(ErrorCode::Conflict,
-                         "the transport " + transport + " requires feature level " +
-                             std::to_string(static_cast<std::uint32_t>(level)) +
-                             "; see `predastore cluster set --upgrade`");
+  const std::string subject = "the transport " + transport;
+  PREDA_CO_CHECK(co_await require_level(call, level_of_bulk_transport(transport), subject));
   co_return co_await kBulkTransport.put(call.meta, transport, call.deadline());
 }
 
@@ -313,10 +310,7 @@ Task<Result<void>> set_encryption(const Call& call, bool is_on) {
   PREDA_CO_TRY(const bool is_supported,
                co_await call.meta.has_reached(feature::kEncryption, call.deadline()));
   if (!is_supported && !is_on) co_return Result<void>{};
-  if (!is_supported)
-    co_return make_error(ErrorCode::Conflict,
-                         "encryption requires feature level 10; see `predastore cluster set "
-                         "--upgrade`");
+  if (!is_supported) co_return level_too_low(feature::kEncryption, "encryption");
   if (is_on) {
     const std::string name = kms::kDefaultKeyName;
     const auto key = co_await call.key_service.check_key(name, call.deadline());
@@ -355,12 +349,7 @@ Task<Result<api::Cluster>> change_cluster(const Call& call, api::SetCluster requ
     co_return invalid_option("\"degraded_writes\" must be protect, allow or reject");
   if (request.degraded_writes == name_of(DegradedWrites::reject)) {
     // The gateways of older releases would still acknowledge such writes.
-    PREDA_CO_TRY(const bool is_supported,
-                 co_await call.meta.has_reached(feature::kConversion, call.deadline()));
-    if (!is_supported)
-      co_return make_error(ErrorCode::Conflict,
-                           "rejecting degraded writes requires feature level 12; see `predastore "
-                           "cluster set --upgrade`");
+    PREDA_CO_CHECK(co_await require_level(call, feature::kConversion, "rejecting degraded writes"));
   }
   if (request.encryption.has_value()) {
     PREDA_CO_CHECK(co_await set_encryption(call, *request.encryption));
