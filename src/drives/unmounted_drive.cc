@@ -4,29 +4,13 @@
 
 #include <optional>
 #include <utility>
-#include <vector>
 
 #include "drives/mount_points.h"
 #include "drives/saved_files.h"
+#include "env/no_files.h"
 
 namespace predastore::drives {
 namespace {
-
-class UnmountedFiles final : public FileSystem {
- public:
-  explicit UnmountedFiles(Error error) : error_(std::move(error)) {}
-  Task<Result<std::shared_ptr<File>>> open(std::string, FileMode) override { co_return error_; }
-  Task<Result<void>> rename(std::string, std::string) override { co_return error_; }
-  Task<Result<void>> remove(std::string) override { co_return error_; }
-  Task<Result<void>> remove_tree(std::string) override { co_return error_; }
-  Task<Result<std::vector<std::string>>> list(std::string) override { co_return error_; }
-  Task<Result<void>> create_directories(std::string) override { co_return error_; }
-  Task<Result<void>> sync_directory(std::string) override { co_return error_; }
-  Task<Result<SpaceInfo>> space(std::string) override { co_return error_; }
-
- private:
-  Error error_;
-};
 
 class UnmountedDrive final : public DriveAccess {
  public:
@@ -42,7 +26,7 @@ class UnmountedDrive final : public DriveAccess {
 
  private:
   std::shared_ptr<DriveAccess> inner_;
-  UnmountedFiles files_;
+  NoFiles files_;
 };
 
 }  // namespace
