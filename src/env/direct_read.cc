@@ -32,6 +32,17 @@ bool DirectReadHistory::is_first_read(std::string_view path, std::uint64_t offse
   return is_first;
 }
 
+bool DirectReadHistory::is_first_read(std::string_view path, std::uint64_t offset_bytes,
+                                      std::size_t size_bytes) {
+  constexpr std::uint64_t kGridBytes = std::uint64_t{256} * 1024;
+  const std::uint64_t end = offset_bytes + size_bytes;
+  std::uint64_t point = (offset_bytes + kGridBytes - 1) / kGridBytes * kGridBytes;
+  if (point >= end) return is_first_read(path, offset_bytes);
+  int balance = 0;
+  for (; point < end; point += kGridBytes) balance += is_first_read(path, point) ? 1 : -1;
+  return balance > 0;
+}
+
 Result<Buffer> read_direct(const OpenPath& file, int fd, std::uint64_t offset_bytes,
                            std::size_t size_bytes) {
   const std::uint64_t begin = offset_bytes / kDirectBlockBytes * kDirectBlockBytes;

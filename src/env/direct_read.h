@@ -22,9 +22,12 @@ class DirectReadHistory {
  public:
   // Records the read and returns true, or forgets it and returns false if it was recorded.
   bool is_first_read(std::string_view path, std::uint64_t offset_bytes);
+  // The same for a range, which counts as recorded if half of it is. Downloads adapt their window
+  // sizes, so two reads of an object rarely have the same boundaries.
+  bool is_first_read(std::string_view path, std::uint64_t offset_bytes, std::size_t size_bytes);
 
  private:
-  // Fingerprints; 0 is unused. With reads of 512 KiB they cover 32 GiB.
+  // Fingerprints; 0 is unused. They cover 16 GiB.
   std::array<std::atomic<std::uint32_t>, 64 * 1024> slots_{};
 };
 

@@ -89,6 +89,15 @@ TEST(DirectRead, a_file_system_without_direct_io_falls_back) {
   EXPECT_FALSE(try_read_direct(file, 0, kDirectReadMinBytes).has_value());
 }
 
+TEST(DirectReadHistory, recognizes_a_second_read_with_other_boundaries) {
+  const auto history = std::make_unique<DirectReadHistory>();
+  constexpr std::size_t kRecordBytes = 65'656;
+  for (std::size_t record = 0; record < 120; record += 15)
+    EXPECT_TRUE(history->is_first_read("file", record * kRecordBytes, 15 * kRecordBytes));
+  for (std::size_t record = 0; record < 120; record += 8)
+    EXPECT_FALSE(history->is_first_read("file", record * kRecordBytes, 8 * kRecordBytes));
+}
+
 TEST(DirectReadHistory, remembers_most_reads_of_a_working_set_of_eight_gibibytes) {
   const auto history = std::make_unique<DirectReadHistory>();
   const auto count_first_reads = [&history] {
