@@ -9,11 +9,12 @@
 namespace predastore::shard {
 namespace {
 
-constexpr std::uint64_t kBatchBytes = std::uint64_t{1024} * 1024;
+// One run of the drive writer, so that every batch starts a write.
+constexpr std::uint64_t kBatchBytes = std::uint64_t{2} * 1024 * 1024;
 // Held segments are not in a drive's write budget yet. So a loop stops collecting at this size, and
 // passes on the segments of a slow upload after this delay.
-constexpr std::uint64_t kHeldMaxBytes = 12 * kBatchBytes;
-constexpr Duration kBatchDelayMax = 200ms;
+constexpr std::uint64_t kHeldMaxBytes = 6 * kBatchBytes;
+constexpr Duration kBatchDelayMax = 500ms;
 
 }  // namespace
 

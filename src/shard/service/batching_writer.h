@@ -25,7 +25,7 @@ struct WriteBatches {
   std::uint64_t held_bytes = 0;
 };
 
-// Writes a local shard from another loop. It passes segments to the home loop 1 MiB at a time and
+// Writes a local shard from another loop. It passes segments to the home loop 2 MiB at a time and
 // without copying them, because each call costs both loops a wake-up. A small shard takes one call.
 // As with a remote writer, a later call may report the error of an append.
 class BatchingWriter final : public ShardWriter {

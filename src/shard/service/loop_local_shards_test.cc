@@ -103,7 +103,7 @@ TEST_F(LoopLocalShardsTest, the_segments_of_a_slow_upload_enter_the_write_budget
   auto writer = begin(2);
   ASSERT_TRUE(machine_.run(writer->append(segments_of(2, kSegmentSizeBytes), machine_.soon())));
   EXPECT_EQ(status().queued_bytes, 0U);
-  machine_.clock.advance(200ms);
+  machine_.clock.advance(500ms);
   machine_.settle();
   EXPECT_GT(status().queued_bytes, kSegmentSizeBytes);
   writer.reset();

@@ -38,6 +38,7 @@ bool DriveWriter::fits(std::uint64_t group_bytes, std::uint64_t group_records) c
 
 DriveWriter::Group DriveWriter::take_group() {
   Group group;
+  group.reserve(std::min<std::size_t>(queue_.size(), kGroupMaxBytes / kSegmentSizeBytes));
   std::uint64_t size_bytes = 0;
   while (!queue_.empty()) {
     const std::uint64_t record_bytes = queue_.front().header.record_size_bytes();
