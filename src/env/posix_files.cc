@@ -285,9 +285,9 @@ class PosixFile final : public File {
       auto cached = read_if_cached(*state_, offset_bytes, size_bytes, pool);
       if (cached) co_return *std::move(cached);
     }
-    const bool prefers_direct = direct_reads_ != nullptr && size_bytes >= kDirectReadMinBytes &&
-                                !is_tampered &&
-                                direct_reads_->is_first_read(state_->path, offset_bytes);
+    const bool prefers_direct =
+        direct_reads_ != nullptr && size_bytes >= kDirectReadMinBytes && !is_tampered &&
+        direct_reads_->is_first_read(state_->path, offset_bytes, size_bytes);
     if (ring != nullptr && !state_->is_past_cache && !prefers_direct) {
       auto result = co_await read_by_ring(*ring, state_, offset_bytes, size_bytes);
       if (!is_for_threads(result)) co_return result;
