@@ -22,6 +22,15 @@ constexpr std::size_t kStagedMaxBytes = 2048;
 constexpr std::size_t kClientPaddingBytes = 3072;
 constexpr std::size_t kServerPaddingBytes = 2048;
 
+// SSL_set_block_padding is no alternative: OpenSSL 3.5 ignores its reset after the handshake.
+std::size_t handshake_padding(SSL* ssl, int type, std::size_t size_bytes, void* /*argument*/) {
+  const OSSL_HANDSHAKE_STATE state = SSL_get_state(ssl);
+  const bool is_key_update = state == TLS_ST_CW_KEY_UPDATE || state == TLS_ST_SW_KEY_UPDATE;
+  if (type != SSL3_RT_HANDSHAKE || is_key_update) return 0;
+  const std::size_t block = SSL_is_server(ssl) == 1 ? kServerPaddingBytes : kClientPaddingBytes;
+  return (block - size_bytes % block) % block;
+}
+
 }  // namespace
 
 TlsChannel::TlsChannel(Clock& clock, TcpSocket connected, SslSession session,
@@ -65,18 +74,14 @@ BIO* TlsChannel::make_bio(TlsChannel* channel) {
 }
 
 Task<Result<TcpPeer>> TlsChannel::handshake(Instant deadline) {
-  const bool is_server = SSL_is_server(ssl_.get()) == 1;
-  SSL_set_block_padding(ssl_.get(), is_server ? kServerPaddingBytes : kClientPaddingBytes);
+  SSL_set_record_padding_callback(ssl_.get(), handshake_padding);
   while (is_open()) {
     is_starved_ = false;
     const bool is_done = SSL_do_handshake(ssl_.get()) == 1;
     if (!is_done && !is_starved_) co_return fail_tls();
     flush();
     if (write_error()) co_return *write_error();
-    if (is_done && !has_unsent()) {
-      SSL_set_block_padding(ssl_.get(), 0);
-      co_return authenticated_node(ssl_.get());
-    }
+    if (is_done && !has_unsent()) co_return authenticated_node(ssl_.get());
     Task<bool> progress = is_done ? wait_sent(deadline) : wait_readable(deadline);
     const bool is_in_time = co_await std::move(progress);
     if (!is_in_time) co_return make_tcp_failure("timed out connecting");
