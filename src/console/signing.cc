@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "access/identity/session_token.h"
-#include "env/utc.h"
 #include "s3/parsed_request.h"
 #include "s3wire/sigv4.h"
 
@@ -16,29 +15,12 @@ namespace {
 // A single label cannot be the virtual host of a bucket. Access logs show it.
 constexpr const char* kGatewayHost = "predastore-console";
 
-s3::SigV4Claim claim_for(std::string key_id, SigningScope scope) {
-  s3::SigV4Claim claim;
-  claim.access_key_id = std::move(key_id);
-  claim.timestamp = amz_date(scope.time);
-  claim.date = claim.timestamp.substr(0, 8);
-  claim.region = scope.region;
-  claim.service = scope.service;
-  claim.terminator = "aws4_request";
-  return claim;
-}
-
-std::string signature_for(const s3::SigV4Claim& claim, const http::RequestHead& head,
-                          const crypto::Secret& secret, std::string_view payload_hash) {
-  return s3::signature_of(
-      s3::signing_key(secret.reveal(), claim),
-      s3::string_to_sign(claim, s3::canonical_request(claim, head, payload_hash)));
-}
-
 }  // namespace
 
 Result<void> sign_request(http::RequestHead& head, const Session& session, SigningScope scope,
                           std::string_view payload_hash) {
-  s3::SigV4Claim claim = claim_for(session.identity->access_key_id, scope);
+  s3::SigV4Claim claim =
+      s3::client_claim(session.identity->access_key_id, scope.region, scope.service, scope.time);
   http::Headers& headers = head.headers;
   headers.set("host", kGatewayHost);
   headers.set("x-amz-date", claim.timestamp);
@@ -55,11 +37,8 @@ Result<void> sign_request(http::RequestHead& head, const Session& session, Signi
       names.insert(http::to_lower(header.name));
   }
   claim.signed_headers.assign(names.begin(), names.end());
-  const std::string signature =
-      signature_for(claim, parsed->head(), session.identity->secret, payload_hash);
-  headers.set("authorization",
-              fmt::format("AWS4-HMAC-SHA256 Credential={}/{}, SignedHeaders={}, Signature={}",
-                          claim.access_key_id, claim.scope(), fmt::join(names, ";"), signature));
+  headers.set("authorization", s3::sign_claim(claim, parsed->head(),
+                                              session.identity->secret.reveal(), payload_hash));
   return {};
 }
 
@@ -70,7 +49,7 @@ Result<std::string> presign(const PresignedGet& request, const Session& session,
   if (identity.session != nullptr) {
     PREDA_TRY(signer, access::issue_token(*session.state, *identity.session));
   }
-  s3::SigV4Claim claim = claim_for(signer.key_id, scope);
+  s3::SigV4Claim claim = s3::client_claim(signer.key_id, scope.region, scope.service, scope.time);
   claim.is_presigned = true;
   claim.signed_headers = {"host"};
   // Browsers would remove dot segments from the path, unless the slashes are escaped.
@@ -90,7 +69,7 @@ Result<std::string> presign(const PresignedGet& request, const Session& session,
   if (!request.version_id.empty())
     head.target += "&versionId=" + s3::encode_uri(request.version_id, false);
   return fmt::format("{}{}&X-Amz-Signature={}", request.endpoint.to_string(), head.target,
-                     signature_for(claim, head, signer.secret, "UNSIGNED-PAYLOAD"));
+                     s3::sign_claim(claim, head, signer.secret.reveal(), "UNSIGNED-PAYLOAD"));
 }
 
 }  // namespace predastore::console

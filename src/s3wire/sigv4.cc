@@ -175,28 +175,40 @@ std::string signature_of(std::string_view signing_key, std::string_view string_t
   return to_hex(as_bytes(digest::hmac_sha256(signing_key, string_to_sign)));
 }
 
-void sign_request(http::RequestHead& head, const SigningCredentials& credentials,
-                  const std::string& region, WallTime now) {
+SigV4Claim client_claim(std::string access_key_id, std::string_view region,
+                        std::string_view service, WallTime now) {
   SigV4Claim claim;
+  claim.access_key_id = std::move(access_key_id);
   claim.timestamp = amz_date(now);
   claim.date = claim.timestamp.substr(0, 8);
   claim.region = region;
-  claim.service = std::string{"s3"};
+  claim.service = service;
   claim.terminator = "aws4_request";
+  return claim;
+}
+
+std::string sign_claim(const SigV4Claim& claim, const http::RequestHead& head,
+                       std::string_view secret, std::string_view payload_hash) {
+  std::string signature =
+      signature_of(signing_key(secret, claim),
+                   string_to_sign(claim, canonical_request(claim, head, payload_hash)));
+  if (claim.is_presigned) return signature;
+  return fmt::format("{} Credential={}/{}, SignedHeaders={}, Signature={}", kAlgorithm,
+                     claim.access_key_id, claim.scope(), fmt::join(claim.signed_headers, ";"),
+                     signature);
+}
+
+void sign_request(http::RequestHead& head, const SigningCredentials& credentials,
+                  const std::string& region, WallTime now) {
+  SigV4Claim claim = client_claim(credentials.access_key_id, region, "s3", now);
   head.headers.add("x-amz-date", claim.timestamp);
   if (!credentials.session_token.empty())
     head.headers.add("x-amz-security-token", credentials.session_token);
   for (const http::Header& header : head.headers.entries())
     claim.signed_headers.push_back(http::to_lower(header.name));
   std::ranges::sort(claim.signed_headers);
-  const std::string canonical =
-      canonical_request(claim, head, head.headers.get("x-amz-content-sha256"));
-  const std::string signature = signature_of(signing_key(credentials.secret_access_key, claim),
-                                             string_to_sign(claim, canonical));
-  head.headers.add("authorization",
-                   fmt::format("{} Credential={}/{}, SignedHeaders={}, Signature={}", kAlgorithm,
-                               credentials.access_key_id, claim.scope(),
-                               fmt::join(claim.signed_headers, ";"), signature));
+  head.headers.add("authorization", sign_claim(claim, head, credentials.secret_access_key,
+                                               head.headers.get("x-amz-content-sha256")));
 }
 
 ChunkSigner::ChunkSigner(std::string signing_key, const SigV4Claim& claim)

@@ -77,6 +77,13 @@ struct SigningCredentials {
   std::string secret_access_key{};
   std::string session_token{};
 };
+// The claim of a request that a client signs at `now`, still without its signed headers.
+SigV4Claim client_claim(std::string access_key_id, std::string_view region,
+                        std::string_view service, WallTime now);
+// Signs the headers that `claim` names. Returns the value of Authorization, or of X-Amz-Signature
+// if the claim is presigned.
+std::string sign_claim(const SigV4Claim& claim, const http::RequestHead& head,
+                       std::string_view secret, std::string_view payload_hash);
 // For clients: signs all headers of a request, and adds x-amz-date and Authorization. The request
 // has an encoded target, host and x-amz-content-sha256, and no header twice.
 void sign_request(http::RequestHead& head, const SigningCredentials& credentials,

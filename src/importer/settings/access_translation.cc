@@ -10,7 +10,6 @@
 #include "importer/settings/foreign_policy.h"
 #include "importer/settings/translation.h"
 #include "s3/authorization/acl_syntax.h"
-#include "s3/listing.h"
 #include "s3wire/settings/settings.h"
 
 namespace predastore::importer {
@@ -226,7 +225,8 @@ class AccessSettingsTranslator {
                           permission->text, grantee->text_of("ID")));
           continue;
         }
-        name = {"ID", s3::Owner::of_account(identities_, account).id, {}};
+        const access::Account* local = identities_.find_account(account);
+        name = {"ID", local != nullptr ? local->canonical_id : account, {}};
       }
       grants.children.push_back({"Grant", {}, {s3::Element{"Grantee", {}, {name}}, *permission}});
     }
