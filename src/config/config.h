@@ -126,7 +126,7 @@ struct StartupOptions {
   std::vector<access::policy::IpRange> s3_trusted_proxies{};
   ConsoleOptions console{};  // the address "off" disables the console
   std::optional<bool> encrypts_by_default{};
-  std::string bulk_transport{};  // unless empty, it replaces the cluster's setting
+  std::string bulk_transport{};  // of this node, unless the cluster has the setting
   kms::VaultOptions vault{};     // with an address, it replaces the section of the file
   MinioStartup minio{};
 };

@@ -26,51 +26,31 @@ BulkTransportSetting::BulkTransportSetting(Clock& clock, meta::SettingsService& 
       meta_(meta),
       loss_(loss),
       apply_(std::move(apply)),
-      replaces_setting_(!config.startup.bulk_transport.empty()),
-      declared_(replaces_setting_ ? config.startup.bulk_transport : config.initial_bulk_transport) {
-}
+      own_default_(config.startup.bulk_transport),
+      declared_(config.initial_bulk_transport) {}
 
 Task<Result<void>> BulkTransportSetting::run_once() {
   loss_.update();
-  Result<void> stored;
-  if (!declared_.empty()) stored = co_await store_declared();
-  if (is_stopping()) co_return stored;
-  PREDA_CO_CHECK(co_await follow());
-  co_return stored;
-}
-
-Task<Result<void>> BulkTransportSetting::store_declared() {
   const Instant deadline = timeouts_.now() + kSettingTimeout;
-  const FeatureLevel level = level_of_bulk_transport(declared_);
-  PREDA_CO_TRY(const bool is_supported, co_await meta_.has_reached(level, deadline));
-  if (!is_supported) {
-    if (!std::exchange(has_logged_level_, true))
-      telemetry::log_warn("postponed the transport of shard data until the upgrade is complete",
-                          {{"transport", declared_}});
-    co_return Result<void>{};
+  PREDA_CO_TRY(const auto stored, co_await meta::settings::kBulkTransport.get(meta_, deadline));
+  if (!stored && !declared_.empty()) {
+    PREDA_CO_TRY(const bool is_supported,
+                 co_await meta_.has_reached(level_of_bulk_transport(declared_), deadline));
+    const meta::SettingChange change{meta::settings::kBulkTransport.key(), {}, declared_};
+    if (is_supported) co_return co_await meta_.change_setting(change, deadline);
   }
-  meta::SettingChange change{meta::settings::kBulkTransport.key(), {}, declared_};
-  PREDA_CO_TRY(change.expected, co_await meta_.get_setting(change.name, deadline));
-  const bool is_replacement = change.expected && replaces_setting_ && change.expected != declared_;
-  // The restart of one node with an outdated variable must not disable encryption for all nodes.
-  if (is_replacement && declared_ == kBulkOverUnencryptedTcp) {
+  if (stored && !own_default_.empty() && stored != own_default_) {
     telemetry::log_warn(
-        "ignored PREDASTORE_BULK_TRANSPORT, because it would disable encryption",
-        {{"advice", "run `predastore cluster set --bulk-transport tcp-unencrypted`"}});
-  } else if (is_replacement || !change.expected) {
-    PREDA_CO_CHECK(co_await meta_.change_setting(change, deadline));
+        "ignored PREDASTORE_BULK_TRANSPORT, because the cluster has its own setting",
+        {{"transport", *stored},
+         {"advice", "change it with `predastore cluster set --bulk-transport`"}});
+    own_default_.clear();
   }
-  declared_.clear();
-  co_return Result<void>{};
-}
-
-Task<Result<void>> BulkTransportSetting::follow() {
-  const Instant deadline = timeouts_.now() + kSettingTimeout;
-  PREDA_CO_TRY(const auto value, co_await meta::settings::kBulkTransport.get(meta_, deadline));
+  const std::string value = stored.value_or(own_default_);
   net::LaneSettings wanted;
   PREDA_CO_TRY(wanted.has_shard_lane, co_await meta_.has_reached(feature::kShardLane, deadline));
-  wanted.is_unencrypted = value == kBulkOverUnencryptedTcp;
-  wanted.is_tcp_enabled = wanted.is_unencrypted || value == kBulkOverTcp;
+  wanted.is_tcp_enabled = value == kBulkOverTcp || value == kBulkOverUnencryptedTcp;
+  wanted.is_unencrypted = value == kBulkOverUnencryptedTcp && wanted.has_shard_lane;
   if (is_stopping() || wanted == settings_) co_return Result<void>{};
   const net::LaneSettings before = std::exchange(settings_, wanted);
   apply_(wanted);

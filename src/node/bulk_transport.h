@@ -12,8 +12,8 @@
 
 namespace predastore::node {
 
-// Applies `cluster set --bulk-transport` to this node, after storing the value that the node was
-// started with. The last value stays in force while the metadata is unavailable.
+// Applies the cluster's transport to this node, or without one PREDASTORE_BULK_TRANSPORT. The last
+// value stays in force while the metadata is unavailable.
 class BulkTransportSetting final : public PeriodicTask {
  public:
   using Apply = std::function<void(const net::LaneSettings&)>;
@@ -24,16 +24,13 @@ class BulkTransportSetting final : public PeriodicTask {
 
  private:
   Task<Result<void>> run_once() override;
-  Task<Result<void>> store_declared();
-  Task<Result<void>> follow();
 
   const Clock& timeouts_;
   meta::SettingsService& meta_;
   net::LossMeter& loss_;
   Apply apply_;
-  const bool replaces_setting_;
-  std::string declared_;  // empty once the cluster has the setting
-  bool has_logged_level_ = false;
+  std::string own_default_;     // never stored, so that no node can downgrade another
+  const std::string declared_;  // by `cluster init`
   net::LaneSettings settings_;
 };
 

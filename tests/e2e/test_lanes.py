@@ -83,8 +83,7 @@ class Lanes(JoinedClusterTest):
     def test_a_init_selects_the_lane_and_no_restart_downgrades_it(self) -> None:
         self.wait_for_lane(UNENCRYPTED)
         self.assertRegex(self.status_text(), f"NOT ENCRYPTED: .*{RISK}")
-        self.restart(2, PREDASTORE_BULK_TRANSPORT="tcp")
-        self.wait_for_lane("tcp")
+        self.switch("tcp")
         self.restart(1)
         self.restart(3, PREDASTORE_BULK_TRANSPORT=UNENCRYPTED)
         self.wait_for_lane("tcp")
@@ -169,6 +168,28 @@ class Lanes(JoinedClusterTest):
         remotes = [self.cluster.boto3(node) for node in NODES if node != holder]
         harness.wait_for(f"the shard is rebuilt over {key}", is_healed, 120)
         self.cluster.wait_healthy()
+
+
+class LaneVariable(JoinedClusterTest):
+    def test_the_variable_affects_only_its_own_node(self) -> None:
+        def unencrypted_nodes() -> list[int]:
+            return sorted(int(node["name"][1:]) for node in self.cluster.status()[1]["nodes"]
+                          if node.get("bulk_unencrypted"))
+
+        name, ledger, enabled = self.bucket(), harness.Ledger(), []
+        for node in (3, 2, 1):
+            self.assertEqual(self.cluster.query("cluster", "show")["bulk_transport"], "quic")
+            self.cluster.kill(node)
+            with mock.patch.dict(os.environ, PREDASTORE_BULK_TRANSPORT=UNENCRYPTED):
+                self.cluster.start(node)
+            enabled.insert(0, node)
+            harness.wait_for(f"only {enabled} are unencrypted",
+                             lambda: unencrypted_nodes() == enabled, 60)
+            self.cluster.wait_healthy()
+            ledger.put(self.cluster.boto3(node), name, str(node), Pattern(node, MIB))
+        self.assertEqual(self.cluster.query("cluster", "show")["bulk_transport"], UNENCRYPTED)
+        self.cluster.run("cluster", "set", "--bulk-transport", "tcp", "--dir", self.cluster.dir)
+        harness.wait_for("the setting overrides the variable", lambda: not unencrypted_nodes(), 60)
 
 
 if __name__ == "__main__":

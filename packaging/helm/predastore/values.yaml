@@ -29,8 +29,8 @@ domains: []  # BUCKET.DOMAIN addresses a bucket
 # The text of a TOML file that each node applies when it starts (PREDASTORE_APPLY).
 apply: ""
 # The transport of shard data between pods: quic, tcp (faster) or tcp-unencrypted (fastest, but
-# anyone on the network path can read, forge and overwrite object data). Empty keeps the cluster's
-# setting, which is quic at first. tcp-unencrypted does not replace an earlier choice.
+# anyone on the network path can read, forge and overwrite object data). Empty means quic.
+# `predastore cluster set --bulk-transport` overrides this value.
 # See docs/guides/capacity.md.
 bulkTransport: ""
 

@@ -246,7 +246,10 @@ Task<Result<api::Cluster>> show_cluster(const Call& call) {
   if (state.feature_level >= feature::kNodeMaintenance)
     body.rebuild_after_seconds = repairs.rebuild_after_seconds;
   PREDA_CO_TRY(const auto transport, co_await kBulkTransport.get(call.meta, call.deadline()));
-  body.bulk_transport = transport.value_or(std::string{kBulkOverQuic});
+  const cluster::LaneStatus own = call.local_numbers().node.lane;
+  const std::string_view over_tcp = own.is_unencrypted ? kBulkOverUnencryptedTcp : kBulkOverTcp;
+  body.bulk_transport =
+      transport.value_or(std::string{own.is_tcp_enabled ? over_tcp : kBulkOverQuic});
   PREDA_CO_TRY(const auto encrypts, co_await kEncryptsByDefault.get(call.meta, call.deadline()));
   body.encryption = encrypts == 1;
   PREDA_CO_TRY(const auto policy, co_await kDegradedWrites.get(call.meta, call.deadline()));

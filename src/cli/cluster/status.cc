@@ -89,7 +89,8 @@ std::string packet_loss_hint(const api::Status& all) {
   const api::NodeStatus& worst = *std::ranges::max_element(all.nodes, {}, loss);
   if (loss(worst) == 0) return {};
   return fmt::format(
-      "  hint   node {} retransmits {:.1f}% of its packets. TCP is usually faster on lossy links:\n"
+      "  hint   node {} retransmits {:.1f}% of its packets; the fault may be at a peer.\n"
+      "         TCP is usually faster on lossy links. Open the cluster port for it, then run:\n"
       "         predastore cluster set --bulk-transport tcp\n",
       worst.name, loss(worst) / 10.0);
 }
@@ -103,14 +104,14 @@ std::string transport_line(const api::Status& all) {
   };
   const auto over_tcp = count("tcp") + count("tcp-unencrypted");
   const auto reporting = count("quic") + over_tcp + count("mixed");
-  if (reporting == 0 || all.nodes.size() < 2) return {};
+  const bool is_unencrypted = std::ranges::any_of(
+      all.nodes, [](const auto& node) { return node.bulk_unencrypted == true; });
+  if (reporting == 0 || (all.nodes.size() < 2 && !is_unencrypted)) return {};
   if (count("quic") == reporting) return "shards   transferred over QUIC\n" + packet_loss_hint(all);
   std::string lines = "shards   transferred over TCP";
   if (over_tcp < reporting)
     lines += fmt::format("; {} of {} nodes fall back to QUIC", reporting - over_tcp, reporting);
-  if (std::ranges::any_of(all.nodes,
-                          [](const auto& node) { return node.bulk_unencrypted == true; }))
-    lines += fmt::format("\n  risk   NOT ENCRYPTED: {}", kUnencryptedLaneRisk);
+  if (is_unencrypted) lines += fmt::format("\n  risk   NOT ENCRYPTED: {}", kUnencryptedLaneRisk);
   return lines + "\n";
 }
 
