@@ -41,9 +41,15 @@ std::string describe_proxy(const Options& options, const Url& url) {
                            url.is_https ? "HTTPS_PROXY" : "http_proxy", "all_proxy", "ALL_PROXY"}) {
     const char* const value = std::getenv(name);
     if (value == nullptr || *value == '\0') continue;
+    const std::unique_ptr<CURLU, void (*)(CURLU*)> parsed{curl_url(), curl_url_cleanup};
     const std::string_view proxy = value;
-    return fmt::format(" (the node uses the proxy {} from {}, unless no_proxy lists {})",
-                       proxy.substr(proxy.rfind('@') + 1), name, url.server.host);
+    const unsigned flags =
+        CURLU_GUESS_SCHEME | (proxy.starts_with("socks") ? CURLU_NON_SUPPORT_SCHEME : 0U);
+    const bool is_valid = curl_url_set(parsed.get(), CURLUPART_URL, value, flags) == CURLUE_OK;
+    return fmt::format(
+        " (the node uses the proxy {} from {}, unless no_proxy lists {}{})",
+        proxy.substr(proxy.rfind('@') + 1), name, url.server.host,
+        is_valid ? "" : "; its URL is invalid: check the scheme, and percent-encode the password");
   }
   return {};
 }
@@ -253,9 +259,10 @@ class CurlTransfer final : public Body, private CurlMulti::Transfer {
   Error error_of(CURLcode code) const {
     const std::string text = error_text_[0] != '\0' ? error_text_.data() : curl_easy_strerror(code);
     const auto unreachable = [this](const std::string& cause) {
-      return make_error(ErrorCode::Unavailable,
-                        fmt::format("cannot connect to {} port {}: {}", url_.server.host,
-                                    url_.server.port, cause));
+      return make_error(
+          ErrorCode::Unavailable,
+          fmt::format("cannot connect to {} port {}{}: {}", url_.server.host, url_.server.port,
+                      describe_proxy(options_, url_).empty() ? "" : " or the proxy", cause));
     };
     long tunnel_status = 0;
     long os_error = 0;

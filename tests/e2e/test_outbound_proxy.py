@@ -129,6 +129,17 @@ class ThroughProxy(DeclaredServerTest):
         self.assertIn(f"HTTP 500 (the node uses the proxy {PROXY} from http_proxy", closed_port)
         self.assertIn("use http://", self.command("import", "plan", f"https://{REMOTE}", code=1))
 
+    def test_errors_explain_a_wrong_proxy_url(self) -> None:
+        for start, advice in (
+            ("http://", "password in the URL of the proxy"),
+            ("http://node:wrong@", "password in the URL of the proxy"),
+            (f"htp://node:{PASSWORD}@", "its URL is invalid"),
+            (f"http://node:{PASSWORD}#@", "its URL is invalid"),
+        ):
+            server = self.serve(self.variables | {"http_proxy": start + PROXY})
+            self.assertIn(advice, self.command("import", "plan", f"http://{REMOTE}", code=1))
+            kill(server)
+
     @needs_micromamba
     def test_vault_needs_the_proxy_unless_no_proxy_lists_it(self) -> None:
         vault = VaultServer(conda_prefix("vault") / "bin/vault", HOST)

@@ -87,6 +87,8 @@ Error remedy_for(const Request& request, const Response& response) {
   if (status / 100 == 3) return unavailable(redirect_remedy(response));
   if (status == 400 && !is_from_s3(response) && has_text(response.body.text(), "HTTPS"))
     return unavailable("The source expects TLS. Use https:// in the URL");
+  if (!response.proxy_hint.empty() && (status == 401 || status == 407))
+    return unavailable("Check the user and the password in the URL of the proxy");
   if (status == 401 || status == 403) {
     if (request.permission.empty() || !is_from_s3(response))
       return make_error(ErrorCode::Unauthorized, "Check the URL and the access key's permissions");
