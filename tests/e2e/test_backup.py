@@ -140,6 +140,8 @@ class Schedule(BackupTest):
         backup.write_bytes(self.s3.get_object(Bucket="backups", Key=keys()[-1])["Body"].read())
         config = self.cluster.dir / "n1" / "predastore.toml"
         self.assertIn("objects", self.cluster.run("meta", "restore", backup, "--config", config, check=False).stdout)
+        partial = self.cluster.run("meta", "schedule", "--keep", "3", "--dir", self.cluster.dir, check=False)
+        self.assertEqual(partial.returncode, 2)
         self.ask("meta", "schedule", "--off")
 
 

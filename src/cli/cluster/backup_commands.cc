@@ -227,6 +227,9 @@ void add_schedule(CLI::App& meta, const Shared& parsed) {
   app->add_option("--keep", parsed->schedule.keep, "Retain this many backups")
       ->check(CLI::Range(1, 500))
       ->capture_default_str();
+  for (const char* name :
+       {"--bucket", "--prefix", "--region", "--key-file", "--ca", "--every-hours", "--keep"})
+    app->get_option(name)->needs(app->get_option("--endpoint"));
   app->add_flag("--off", parsed->is_off, "Disable scheduled backups");
 }
 
@@ -236,7 +239,7 @@ void add_backup_commands(CLI::App& meta, std::function<int()>* command) {
   auto parsed = make_arguments<Parsed>(command);
   add_asking_command(meta, parsed, "backup", "Write a consistent backup of the metadata to a file",
                      backup)
-      ->add_option("FILE", parsed->file, "File to create; it contains secret keys")
+      ->add_option("FILE", parsed->file, "File to create or replace; it contains secret keys")
       ->required();
   add_restore(meta, parsed);
   add_schedule(meta, parsed);
