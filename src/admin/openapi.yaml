@@ -1866,7 +1866,7 @@ components:
         minio_clients: { type: boolean, description: "Whether AssumeRole and ListBuckets follow MinIO's rules." }
         rebuild_after_seconds: { type: integer, minimum: 0, description: "How long a node is down before its shards are rebuilt on other nodes; 0 is never." }
         drive_bytes_per_second: { type: integer, minimum: 0, description: "The speed that repair and rebalance assume." }
-        bulk_transport: { type: string, enum: ["quic", "tcp"], description: "For shard data between nodes." }
+        bulk_transport: { type: string, enum: ["quic", "tcp", "tcp-unencrypted"], description: "For shard data between nodes." }
         encryption: { type: boolean, description: "Whether new objects are encrypted in all buckets." }
         degraded_writes: { type: string, enum: ["protect", "allow", "reject"], description: "What a write does if only K nodes can store it." }
         minio_profile: { type: boolean, description: "Whether S3 requests follow MinIO's rules. Includes minio_clients." }
@@ -2636,9 +2636,11 @@ components:
         maintenance: { type: boolean, description: "True in maintenance mode." }
         rebuild_state: { type: string, enum: ["waiting", "disabled", "maintenance", "too_many_down", "too_few_nodes", "no_space", "rebuilding", "incomplete", "rebuilt"], description: "Whether the shards of a node that is down are rebuilt on other nodes." }
         rebuild_in_seconds: { type: integer, minimum: 0, description: "While `rebuild_state` is `waiting`." }
-        bulk_transport: { type: string, enum: ["quic", "tcp", "mixed"], description: "How the node transfers shard data; `mixed`: TCP is enabled, but some traffic falls back to QUIC. Absent while the node is down." }
+        bulk_transport: { type: string, enum: ["quic", "tcp", "tcp-unencrypted", "mixed"], description: "How the node transfers shard data; `mixed`: TCP is enabled, but some traffic falls back to QUIC. Absent while the node is down." }
         zone: { type: string, description: "Absent if the node has none." }
         membership: { type: string, enum: ["active", "draining", "spare"], description: "`spare`: the node is not in the ring, such as before it joins." }
+        bulk_unencrypted: { type: boolean, description: "Present if the node transfers shard data without encryption, also while it is `mixed`." }
+        quic_loss_permille: { type: integer, minimum: 0, description: "The share of recent QUIC packets that the node retransmitted. Absent below 5." }
     Objection:
       type: object
       required: [reason, consent]
@@ -2920,7 +2922,7 @@ components:
         minio_clients: { type: boolean }
         rebuild_after_seconds: { type: integer, minimum: 0, description: "0 is never. From feature level 8." }
         drive_bytes_per_second: { type: integer, minimum: 0, description: "At least 1 MiB. From feature level 8." }
-        bulk_transport: { type: string, enum: ["quic", "tcp"], description: "From feature level 9." }
+        bulk_transport: { type: string, enum: ["quic", "tcp", "tcp-unencrypted"], description: "`tcp` requires feature level 9. `tcp-unencrypted` requires level 15, and lets anyone on the network path read, forge and overwrite object data." }
         encryption: { type: boolean, description: "Requires a master key. From feature level 10." }
         degraded_writes: { type: string, enum: ["protect", "allow", "reject"] }
         minio_profile: { type: boolean, description: "From feature level 14." }
