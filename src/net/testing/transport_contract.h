@@ -55,9 +55,12 @@ PREDA_CONTRACT(many_streams_at_once_keep_their_bytes) {
 }
 
 PREDA_CONTRACT(a_large_transfer_arrives_whole) {
+  constexpr std::size_t kPieces = 400;
+  // Before connecting: on a busy machine, this blocks the loop for longer than the idle timeout.
+  digest::Sha256 sent;
+  for (std::uint32_t i = 0; i < kPieces; ++i) sent.update(pattern(256 * 1024, i));
   auto pair = co_await ContractCase::connect(self);
   PREDA_HAS(pair);
-  constexpr std::size_t kPieces = 400;
   auto send = [](std::unique_ptr<Stream> stream, Instant deadline) -> Task<void> {
     for (std::uint32_t i = 0; i < kPieces; ++i) {
       BufferChain chain{pattern(256 * 1024, i)};
@@ -69,8 +72,6 @@ PREDA_CONTRACT(a_large_transfer_arrives_whole) {
     PREDA_HAS(answer);
     EXPECT_EQ(answer->text(), "thanks");
   };
-  digest::Sha256 sent;
-  for (std::uint32_t i = 0; i < kPieces; ++i) sent.update(pattern(256 * 1024, i));
   TaskGroup sender{self.world->env().executor, self.clock()};
   sender.spawn(send(std::move(pair->opened), self.soon()));
   digest::Sha256 received;
