@@ -60,8 +60,8 @@ class SharedCount {
 // not starved.
 //
 // Loops that take from the same count have a semaphore each, made with one SharedCount. There,
-// try_acquire() and release() work on any thread; all else, and a count of its own, is for one
-// loop.
+// try_acquire() and release() are thread-safe. Other calls, and a semaphore without a SharedCount,
+// are restricted to one loop.
 class Semaphore {
  public:
   Semaphore(Clock& clock, std::uint64_t available);

@@ -184,8 +184,8 @@ Task<Result<void>> ChunkedObjectReader::send_decrypted(ByteRange range, BodySink
   co_return make_error(ErrorCode::Corruption, "the encrypted data is truncated");
 }
 
-// They came with the record. They are held against the object's checksum, whatever range of them
-// is asked for.
+// Inline data is stored in the record. All of it is verified against the object's checksum, even
+// for a range request.
 Task<Result<void>> ChunkedObjectReader::send_inline(ByteRange range, BodySink& sink) {
   if (inline_bytes_.size() != record().size_bytes)
     co_return make_error(ErrorCode::Corruption, "the inline data does not match the object size");

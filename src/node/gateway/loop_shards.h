@@ -17,7 +17,7 @@
 namespace predastore::node {
 
 // The shards of all nodes for one of the other loops of a node. It talks to other nodes over
-// connections of its own, so that their bytes never change loop. Shards of this node go through
+// per-loop connections, so that shard data stays on this loop. Shards of this node go through
 // LoopLocalShards. The home loop calls the nodes that this may not or cannot call itself.
 // Made, used and destroyed on the loop of `env`.
 //
