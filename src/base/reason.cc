@@ -43,6 +43,8 @@ constexpr auto kReasons = std::to_array<ReasonRow>({
     {Reason::if_unmodified_since, Conflict, "If-Unmodified-Since"},
     {Reason::below_write_quorum, InvalidArgument, "fewer durable shards than the write quorum"},
     {Reason::encryption_required, Conflict, "encryption required"},
+    {Reason::feed_full, NoSpace, "change feed full", Match::exact,
+     "the bucket's notification backlog is full; see `predastore target ls`"},
     {Reason::overloaded, Unavailable, "overloaded: ", Match::prefix},
     {Reason::tcp_failure, Unavailable, "TCP: ", Match::prefix},
     {Reason::proposal_expired, Unavailable, "the proposal came too late", Match::exact,

@@ -35,6 +35,7 @@ enum class Reason : std::uint8_t {
   if_unmodified_since,
   below_write_quorum,  // nodes of a new layout were closed during the write
   encryption_required,
+  feed_full,
   // Transient failures.
   overloaded,  // nothing is broken, and the client should slow down
   tcp_failure,

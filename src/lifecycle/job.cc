@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/reason.h"
 #include "env/sync.h"
 #include "lifecycle/key_walk.h"
 #include "repair/jobs/class_transition.h"
@@ -231,7 +232,10 @@ Task<Result<void>> LifecycleJob::run(jobs::JobControl* control) {
       // The other buckets continue. The runner retries the job afterwards.
       failed_buckets.insert(bucket);
       ++progress.errors;
-      outcome = make_error(turn.error().code, "bucket " + bucket + ": " + turn.error().detail);
+      // A failed job would back off, so one full feed would delay the rules of all buckets.
+      const bool is_feed_full = reason_of(turn) == Reason::feed_full;
+      outcome = make_error(is_feed_full ? ErrorCode::Unavailable : turn.error().code,
+                           "bucket " + bucket + ": " + turn.error().detail);
     }
   }
 }

@@ -6,6 +6,7 @@
 #include "lifecycle/testing/lifecycle_fixture.h"
 #include "lifecycle/warnings.h"
 #include "meta/client/requests.h"
+#include "meta/feed.h"
 
 namespace predastore::lifecycle {
 namespace {
@@ -27,6 +28,31 @@ TEST_F(LifecycleTest, a_day_examines_only_the_keys_that_are_due) {
   EXPECT_EQ(cluster().object_count, 51U);
   EXPECT_EQ(status().totals.bytes_removed, 307U);
   EXPECT_EQ(meta_->stored_count(meta::kCompleted), 2U) << "only the schedule and the totals";
+}
+
+TEST_F(LifecycleTest, a_full_feed_postpones_expirations_without_failing_the_job) {
+  meta::pb::SetFeedRules rules;
+  rules.set_bucket("b");
+  rules.add_rules()->set_kinds(~meta::ChangeKinds{0});
+  ASSERT_TRUE(run(service().submit(rules, soon())));
+  meta::pb::SetFeedOptions limit;
+  limit.set_bucket("b");
+  limit.mutable_options()->set_bytes_max(meta::kFeedMinBytes);
+  limit.mutable_options()->set_refuses_when_full(true);
+  limit.set_sets_bytes_max(true);
+  limit.set_sets_when_full(true);
+  ASSERT_TRUE(run(service().submit(limit, soon())));
+  const std::string key(1000, 'k');
+  for (int i = 0; put(key, 1); ++i) ASSERT_LT(i, 100);
+  set_rules({expiration_rule(1, "k")});
+  advance_days(3);
+  EXPECT_EQ(try_job().error().code, ErrorCode::Unavailable);
+  EXPECT_EQ(cluster().object_count, 1U);
+
+  limit.mutable_options()->clear_bytes_max();
+  ASSERT_TRUE(run(service().submit(limit, soon())));
+  run_job();
+  EXPECT_EQ(cluster().object_count, 0U);
 }
 
 TEST_F(LifecycleTest, removing_its_successors_does_not_restart_the_age_of_a_version) {

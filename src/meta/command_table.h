@@ -65,6 +65,12 @@
   ROW(ApplyLifecycle, apply_lifecycle, apply_lifecycle, pb::LifecycleCounts, kLifecycle, internal) \
   ROW(PurgeLifecycle, purge_lifecycle, apply_purge_lifecycle, void, kLifecycle, internal)          \
   ROW(StartLifecycle, start_lifecycle, apply_start_lifecycle, void, kLifecycle, internal)          \
+  /* Change feeds */                                                                               \
+  ROW(SetFeedRules, set_feed_rules, apply_set_feed_rules, void, kChangeFeed, client)               \
+  ROW(SetFeedOptions, set_feed_options, apply_set_feed_options, void, kChangeFeed, client)         \
+  ROW(WatchFeed, watch_feed, apply_watch_feed, void, kChangeFeed, internal)                        \
+  ROW(AdvanceFeed, advance_feed, apply_advance_feed, void, kChangeFeed, internal)                  \
+  ROW(TrimFeed, trim_feed, apply_trim_feed, void, kChangeFeed, internal)                           \
   /* Repair and garbage */                                                                         \
   ROW(ReportDamage, report_damage, apply_report_damage, void, kBase, internal)                     \
   ROW(SwapLayout, swap_layout, apply_swap_layout, void, kBase, internal)                           \

@@ -173,7 +173,8 @@ TEST_F(MetaLocks, no_kind_of_command_destroys_a_locked_version) {
       "ChangeShape",       "StartJob",          "ClaimJob",          "ReportJob",
       "SetJobState",       "SetStorageClass",   "SetLifecycleRules", "SetLifecycleOptions",
       "PurgeLifecycle",    "StartLifecycle",    "BeginImport",       "UpdateImport",
-      "EndImport",         "FinishConversion",  "CheckPlacement"};
+      "EndImport",         "FinishConversion",  "CheckPlacement",    "SetFeedRules",
+      "SetFeedOptions",    "WatchFeed",         "AdvanceFeed",       "TrimFeed"};
 
   const auto& kinds = *pb::Command::descriptor()->FindOneofByName("body");
   for (int i = 0; i < kinds.field_count(); ++i) {

@@ -35,6 +35,9 @@
       lifecycle_status, kLifecycle, scan)                                                          \
   ROW(GetLifecyclePage, lifecycle_page, answer_lifecycle_page, LifecyclePage, lifecycle_page,      \
       kLifecycle, scan)                                                                            \
+  /* queries/feed_queries.cc */                                                                    \
+  ROW(ReadFeed, read_feed, answer_feed_page, FeedPage, feed_page, kChangeFeed, scan)               \
+  ROW(ListFeeds, list_feeds, answer_feeds, FeedList, feeds, kChangeFeed, scan)                     \
   /* queries/upkeep_queries.cc */                                                                  \
   ROW(GetLayout, get_layout, answer_layout, LayoutList, layouts, kBase, scan)                      \
   ROW(LayoutsAfter, layouts_after, answer_layouts_after, LayoutList, layouts, kBase, scan)         \

@@ -62,6 +62,7 @@ inline constexpr std::string_view kJoinRecordName = "node.join.";           // b
 inline constexpr std::string_view kReturnedNodeName = "node/returned/";     // by node
 inline constexpr std::string_view kAdoptionResultName = "restore/node/";    // by node
 inline constexpr std::string_view kStagedRingName = "ring.staged";
+inline constexpr std::string_view kTargetName = "target/";           // by name
 inline constexpr std::string_view kNodeBuildName = "upgrade/node/";  // by node
 inline constexpr std::string_view kUpgradeReadyName = "upgrade/ready";
 inline constexpr std::string_view kUpgradeRequestName = "upgrade/wish";

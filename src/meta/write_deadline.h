@@ -1,12 +1,25 @@
 #pragma once
 
+#include <cstdint>
 #include <functional>
+#include <memory>
+#include <string>
 #include <utility>
 
 #include "env/clock.h"
 #include "model/ids.h"
 
 namespace predastore::meta {
+
+// The request behind a change, for the bucket's change feed.
+struct Cause {
+  // Distinguishes the requests that share the command PutObject. The numbers are stored.
+  enum class Operation : std::uint8_t { other = 0, post = 1, copy = 2 };
+  Operation operation = Operation::other;
+  std::string principal{};
+  std::string address{};
+  std::string request_id{};
+};
 
 // The time until which a write may be executed. Apply refuses a write that comes later, even when
 // the node that proposed it is gone.
@@ -21,6 +34,7 @@ struct WriteDeadline {
   Incarnation incarnation{};
   // Set only by the import of that bucket; see meta/imports.h.
   ImportEpoch import_epoch{};
+  std::shared_ptr<const Cause> cause{};
 };
 
 }  // namespace predastore::meta

@@ -25,9 +25,10 @@ enum class FeatureLevel : std::uint32_t {
   thirteenth = 13,
   fourteenth = 14,
   fifteenth = 15,
+  sixteenth = 16,
 };
 
-inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::fifteenth;  // the highest known
+inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::sixteenth;  // the highest known
 
 // The level that each feature requires. Code compares with these names, not with numbers.
 namespace feature {
@@ -82,6 +83,7 @@ inline constexpr FeatureLevel kImportMarks = FeatureLevel::fourteenth;
 inline constexpr FeatureLevel kMinioProfile = FeatureLevel::fourteenth;
 inline constexpr FeatureLevel kMinioAdmin = FeatureLevel::fourteenth;
 inline constexpr FeatureLevel kShardLane = FeatureLevel::fifteenth;
+inline constexpr FeatureLevel kChangeFeed = FeatureLevel::sixteenth;
 }  // namespace feature
 
 }  // namespace predastore

@@ -160,6 +160,7 @@ struct BucketRecord {
   LifecycleSummary lifecycle{};
   BucketEncryption encryption{};
   ImportEpoch import_epoch{};  // not 0: only the import may write, and only with this epoch
+  bool has_feed = false;       // apply must record its changes
 
   bool is_importing() const { return import_epoch != ImportEpoch{}; }
   bool was_versioned() const { return versioning != Versioning::never_enabled; }

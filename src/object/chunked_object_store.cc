@@ -28,7 +28,8 @@ bool is_refusal(const Error& error) {
   return code == ErrorCode::Conflict || code == ErrorCode::NotFound ||
          code == ErrorCode::Unauthorized || code == ErrorCode::StaleEpoch ||
          code == ErrorCode::Unavailable || code == ErrorCode::AlreadyExists ||
-         reason_of(error) == Reason::no_object_lock || reason_of(error) == Reason::quota_exceeded;
+         reason_of(error) == Reason::no_object_lock || reason_of(error) == Reason::quota_exceeded ||
+         reason_of(error) == Reason::feed_full;
 }
 
 // What is larger than all that the bucket may hold is refused before it is read. Apply knows what
@@ -227,6 +228,7 @@ Task<Result<ObjectRecord>> ChunkedObjectStore::commit(const PutRequest& request,
   }
   meta::WriteDeadline deadline{meta_deadline(), request.is_wanted};
   deadline.import_epoch = request.import_epoch;
+  deadline.cause = request.cause;
   auto storing = request.import_epoch == ImportEpoch{}
                      ? meta_.put_object(std::move(command), std::move(deadline))
                      : meta_.import_version(std::move(command), std::move(deadline));

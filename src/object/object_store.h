@@ -60,6 +60,7 @@ struct PutRequest {
   NewEncryption encryption{};
   // Set by the bucket's import. Then `approve` also sets the version's id, position, time and ETag.
   ImportEpoch import_epoch{};
+  std::shared_ptr<const meta::Cause> cause{};
 };
 struct PutPartRequest {
   std::string bucket;

@@ -73,6 +73,10 @@ S3Error translate_reason(const Error& error, ErrorContext context) {
     case Reason::if_modified_since:
     case Reason::if_unmodified_since:
       return S3Error{PreconditionFailed}.with("Condition", error.detail);
+    case Reason::feed_full:
+      return {ServiceUnavailable,
+              "The bucket's notification backlog is full. Writes resume when its target accepts "
+              "events again."};
     case Reason::overloaded: return SlowDown;
     // S3 has no specific code for these.
     case Reason::below_write_quorum:

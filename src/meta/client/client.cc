@@ -30,4 +30,12 @@ Task<Result<void>> Client::require_level(FeatureLevel level, const char* operati
                                    operation, static_cast<std::uint32_t>(level)));
 }
 
+void request_detail::set_cause(pb::Command& command, const Cause& cause) {
+  pb::Cause& message = *command.mutable_cause();
+  message.set_operation(static_cast<std::uint32_t>(cause.operation));
+  message.set_principal(cause.principal);
+  message.set_address(cause.address);
+  message.set_request_id(cause.request_id);
+}
+
 }  // namespace predastore::meta

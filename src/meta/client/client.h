@@ -39,6 +39,8 @@ class Client {
   // Unsupported below the level. `operation` is a literal for the error message.
   Task<Result<void>> require_level(FeatureLevel level, const char* operation, Instant deadline);
 
+  WallTime wall_now() const { return env_.clock.wall_now(); }
+
   virtual Task<Result<pb::Answer>> execute(pb::Command command, WriteDeadline deadline) = 0;
   // `answer` outlives the task, and may be in an arena.
   virtual Task<Result<void>> query(pb::Query request, Instant deadline,

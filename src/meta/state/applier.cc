@@ -138,7 +138,12 @@ pb::Answer Applier::apply_command(pb::Command& command) {
   txn_.incarnation.reset();
   if (command.bucket_incarnation() != 0) txn_.incarnation.emplace(command.bucket_incarnation());
   txn_.import_epoch = ImportEpoch{command.import_epoch()};
+  txn_.changes.clear();
   Result<pb::Answer> result = run_handler(txn_, command);
+  if (result) {
+    if (auto appended = append_changes(txn_, command); !appended)
+      result = std::move(appended).error();
+  }
   if (result) return *std::move(result);
   view.roll_back();
   txn_.system.Swap(&system_before_);

@@ -21,6 +21,7 @@ class Applier {
   // a failure of the view. Refusals are answers.
   Result<std::string> apply(std::string_view entry, std::uint64_t term);
   pb::System& system() { return txn_.system; }
+  const std::set<Incarnation>& woken_feeds() const { return txn_.woken_feeds; }
 
  private:
   pb::Answer apply_proposal(pb::Proposal& proposal);

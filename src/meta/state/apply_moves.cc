@@ -77,7 +77,9 @@ Result<void> apply_move_parts(Transaction& txn, pb::MoveParts& command) {
   PREDA_TRY(const auto layouts, new_layouts(txn, after, command.layouts(), command.write_epoch(),
                                             required_for(txn, command)));
   if (object) {
-    versions.update(command.key(), *object);
+    versions.update(
+        command.key(), *object,
+        command.has_class_change() ? std::optional{ChangeKind::transition} : std::nullopt);
   } else {
     for (const PartRecord& record : stored) {
       if (changed.contains(&record.part))

@@ -224,9 +224,8 @@ Result<void> apply_rename_object(Transaction& txn, pb::RenameObject& command) {
       if (txn.has_reached(feature::kLaterOverwriteTime) &&
           moved.record.last_modified_ms / 1000 <= replaced_ms / 1000)
         moved.record.last_modified_ms = overwrite_time_ms(txn, replaced_ms);
-      PREDA_CHECK(versions.remove(command.key(), *target));
     }
-    versions.rename(command.source(), command.key(), moved);
+    PREDA_CHECK(versions.rename(command.source(), command.key(), moved, target));
     rename_conversion(txn, bucket, command.source(), command.key());
   }
   if (!command.client_token().empty()) {
@@ -256,7 +255,9 @@ Result<void> apply_set_tagging(Transaction& txn, pb::SetTagging& command) {
   Versions versions{txn, bucket};
   PREDA_TRY(StoredVersion version, versions.find_object(command.key(), command.version_id()));
   set_header(version.record, kTaggingHeader, command.tagging());
-  versions.update(command.key(), version);
+  versions.update(
+      command.key(), version,
+      command.tagging().empty() ? ChangeKind::tagging_removal : ChangeKind::tagging_put);
   return {};
 }
 
@@ -269,7 +270,7 @@ Result<void> apply_set_object_acl(Transaction& txn, pb::SetObjectAcl& command) {
       version.record.last_modified_ms != command.expected_modified_ms())
     return make_error(ErrorCode::Conflict, "the object was replaced");
   set_header(version.record, kAclHeader, command.acl());
-  versions.update(command.key(), version);
+  versions.update(command.key(), version, ChangeKind::acl);
   return {};
 }
 

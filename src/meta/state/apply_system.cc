@@ -135,6 +135,7 @@ Result<void> apply_recover(Transaction& txn, pb::Recover& /*command*/) {
     if (pause_import_after_recovery(job)) txn.state.put_job(job);
   }
   reset_access_after_recovery(txn);
+  begin_feed_eras(txn);
   if (txn.has_reached(feature::kRecoveryMark))
     txn.state.view().put(kTopology, keys::setting(settings::kIsRecovered.name), "1");
   return {};
@@ -171,6 +172,7 @@ Result<void> apply_delete_bucket(Transaction& txn, pb::DeleteBucket& command) {
     txn.state.view().put(kTopology, keys::deleted_bucket(bucket.incarnation), {});
   erase_documents(txn, bucket.incarnation);
   end_lifecycle(txn, bucket);
+  end_feed(txn, bucket);
   erase_import_results(txn, bucket.name);
   txn.state.view().erase(kTopology, keys::bucket_use(bucket.incarnation));
   txn.state.erase_bucket(bucket.name);

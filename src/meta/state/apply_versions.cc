@@ -89,7 +89,8 @@ Result<void> apply_set_object_lock(Transaction& txn, pb::SetObjectLock& command)
                                                command.bypasses_governance()));
   }
   if (command.sets_legal_hold()) lock.legal_hold = wanted.legal_hold;
-  versions.update(command.key(), version);
+  versions.update(command.key(), version,
+                  command.sets_retention() ? ChangeKind::retention : ChangeKind::legal_hold);
   return {};
 }
 

@@ -253,6 +253,7 @@ pb::Bucket to_message(const BucketRecord& record) {
   if (record.encryption != BucketEncryption{})
     *message.mutable_encryption() = to_message(record.encryption);
   message.set_import_epoch(record.import_epoch.value());
+  message.set_has_feed(record.has_feed);
   return message;
 }
 Result<BucketRecord> from_message(const pb::Bucket& message) {
@@ -275,6 +276,7 @@ Result<BucketRecord> from_message(const pb::Bucket& message) {
   record.lifecycle = {message.lifecycle_generation(), message.lifecycle_first_action_days()};
   PREDA_TRY(record.encryption, from_message(message.encryption()));
   record.import_epoch = ImportEpoch{message.import_epoch()};
+  record.has_feed = message.has_feed();
   return record;
 }
 

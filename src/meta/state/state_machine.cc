@@ -202,6 +202,9 @@ Task<Result<std::vector<std::string>>> StateMachine::apply(
   auto work = [this, held = std::move(entries)] { return apply_all(held); };
   auto answers = co_await use(std::move(work));
   note_log_time();
+  for (const Incarnation feed : std::exchange(woken_feeds_, {})) {
+    if (feed_listener_) feed_listener_(feed);
+  }
   co_return std::move(answers);
 }
 
@@ -264,6 +267,7 @@ Result<std::string> StateMachine::apply_one(BatchedStore& store, const raft::Com
   put_hashed(state, system, answer);
   if (view.failure()) return *view.failure();
   PREDA_CHECK(store.take(view.take_changes()));
+  woken_feeds_.insert(applier.woken_feeds().begin(), applier.woken_feeds().end());
   applied.hashes.push_back(hash_in(system));
   applied.index = entry.index;
   applied.term = entry.term;

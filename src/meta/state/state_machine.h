@@ -5,6 +5,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -88,6 +89,12 @@ class StateMachine final : public raft::StateMachine {
   // Makes what was applied durable.
   Task<Result<void>> flush();
 
+  // Called on the loop, once the new events or rules of a bucket's change feed can be read. The
+  // installation of a snapshot is not reported. An empty function removes the listener.
+  void on_feed_change(std::function<void(Incarnation)> listener) {
+    feed_listener_ = std::move(listener);
+  }
+
   RepairFeed& repair_feed() { return cache_.repair_feed; }
   kv::KeyValueStore& store() { return *store_; }
   // The applied index and content_hash() of its state; none while that is being replaced.
@@ -153,6 +160,8 @@ class StateMachine final : public raft::StateMachine {
   std::atomic<bool> is_time_agreed_ = false;
   std::atomic<std::uint64_t> bytes_since_flush_ = 0;
   LogClock log_clock_;  // on the loop
+  std::function<void(Incarnation)> feed_listener_;
+  std::set<Incarnation> woken_feeds_;  // by the running apply()
 };
 
 // SHA-256 over every key and value of every family: equal states have equal hashes. Reads

@@ -2,10 +2,12 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "meta/command_table.h"
+#include "meta/feed.h"
 #include "meta/state/sessions.h"
 #include "meta/state/state.h"
 
@@ -31,6 +33,9 @@ struct Transaction {
   std::optional<Incarnation> incarnation;  // of the bucket, if the current command requires one
   ImportEpoch import_epoch{};              // of the current command
   std::uint64_t position_count = 0;        // version positions assigned in this entry
+  std::vector<pb::Change> changes;  // by the current command, for the feed of `changed_bucket`
+  Incarnation changed_bucket{};
+  std::set<Incarnation> woken_feeds;  // this entry has changed their events or rules
 };
 
 // How a change to the versions of one key affects the usage of its bucket.
@@ -73,6 +78,19 @@ Result<void> check_default_encryption(Transaction& txn, const BucketRecord& buck
 void schedule_lifecycle(Transaction& txn, const BucketRecord& bucket, const std::string& key,
                         std::optional<std::int64_t> created_ms = {});
 void end_lifecycle(Transaction& txn, const BucketRecord& bucket);
+
+// ---- feed_changes.cc
+// After a change to `record`. Does nothing unless the bucket has a feed.
+void note_change(Transaction& txn, const BucketRecord& bucket, ChangeKind kind,
+                 const std::string& key, const ObjectRecord& record, bool is_history_only = false);
+// After a command has succeeded. An error rejects that command.
+Result<void> append_changes(Transaction& txn, const pb::Command& command);
+
+// ---- apply_feed.cc
+// The pending events of the deleted bucket stay.
+void end_feed(Transaction& txn, const BucketRecord& bucket);
+// After a recovery, which may have lost changes that readers have seen.
+void begin_feed_eras(Transaction& txn);
 
 // ---- apply_use.cc
 void begin_use(Transaction& txn, Incarnation incarnation);

@@ -12,13 +12,16 @@
 namespace predastore::meta {
 namespace {
 
+bool is_listed(const std::optional<VersionRow>& current) {
+  return current && !current->object.is_delete_marker();
+}
+
 // A delete marker counts as absent.
 Result<void> check_current(const std::optional<VersionRow>& current,
                            const Precondition& precondition) {
   if (!precondition.if_match && !precondition.if_none_match_any) return {};
   std::optional<ObjectRecord> object;
-  if (current && !current->object.is_delete_marker())
-    object.emplace().etag = current->object.etag();
+  if (is_listed(current)) object.emplace().etag = current->object.etag();
   return check_precondition(object, precondition);
 }
 
@@ -64,6 +67,7 @@ Result<ObjectRecord> Versions::add(const std::string& key, ObjectRecord record,
   PREDA_CHECK(check_new_lock(bucket_, record.lock));
   std::optional<VersionRow> current = rows_.find_current(key);
   PREDA_CHECK(check_current(current, precondition));
+  const bool is_history_only = record.is_delete_marker && !is_listed(current);
   record.last_modified_ms =
       current ? overwrite_time_ms(txn_, current->object.last_modified_ms()) : txn_.time_ms;
   record.position = bucket_.was_versioned() ? next_position(key, current) : std::string{};
@@ -81,6 +85,9 @@ Result<ObjectRecord> Versions::add(const std::string& key, ObjectRecord record,
   StoredVersion added{std::move(record), true};
   store(key, added);
   finish(key);
+  note_change(txn_, bucket_,
+              added.record.is_delete_marker ? ChangeKind::delete_marker : ChangeKind::put, key,
+              added.record, is_history_only);
   if (added.record.is_delete_marker)
     schedule_lifecycle(txn_, bucket_, key);
   else
@@ -106,6 +113,7 @@ Result<ObjectRecord> Versions::insert(const std::string& key, ObjectRecord recor
     return make_error(ErrorCode::InvalidArgument, "another version has this position");
 
   const bool is_newest = !current || current->object.position() < record.position;
+  const bool is_history_only = !is_newest || (record.is_delete_marker && !is_listed(current));
   if (same_id) {
     PREDA_CHECK(replace_null_version(key, current));
   }
@@ -113,6 +121,7 @@ Result<ObjectRecord> Versions::insert(const std::string& key, ObjectRecord recor
   StoredVersion added{std::move(record), is_newest};
   store(key, added);
   finish(key);
+  note_change(txn_, bucket_, ChangeKind::imported, key, added.record, is_history_only);
   schedule_lifecycle(txn_, bucket_, key);
   return std::move(added.record);
 }
@@ -136,6 +145,7 @@ Result<ObjectRecord> Versions::replace(const std::string& key, ObjectRecord reco
   StoredVersion added{std::move(record), true};
   store(key, added);
   finish(key);
+  note_change(txn_, bucket_, ChangeKind::imported, key, added.record);
   schedule_lifecycle(txn_, bucket_, key);
   return std::move(added.record);
 }
@@ -162,25 +172,40 @@ Result<void> Versions::remove(const std::string& key, const StoredVersion& versi
   PREDA_CHECK(destroy(key, version, bypasses_governance));
   if (version.is_current && bucket_.was_versioned()) promote(key, version.record.position);
   finish(key);
+  if (bucket_.has_feed) {
+    const bool is_history_only = !version.is_current || (version.record.is_delete_marker &&
+                                                         !is_listed(rows_.find_current(key)));
+    note_change(txn_, bucket_, ChangeKind::removal, key, version.record, is_history_only);
+  }
   if (bucket_.was_versioned()) schedule_lifecycle(txn_, bucket_, key);
   return {};
 }
 
-void Versions::update(const std::string& key, const StoredVersion& version) {
+void Versions::update(const std::string& key, const StoredVersion& version,
+                      std::optional<ChangeKind> kind) {
   rows_.put(key, version);
   finish(key);
+  if (kind) note_change(txn_, bucket_, *kind, key, version.record, !version.is_current);
   schedule_lifecycle(txn_, bucket_, key);
 }
 
-void Versions::rename(const std::string& source, const std::string& target,
-                      const StoredVersion& version) {
+Result<void> Versions::rename(const std::string& source, const std::string& target,
+                              const StoredVersion& version,
+                              const std::optional<StoredVersion>& replaced) {
   PREDA_ASSERT(!bucket_.was_versioned());
+  if (replaced) {
+    PREDA_CHECK(destroy(target, *replaced, false));
+    finish(target);
+  }
   rows_.erase(source, version);
   count(false, true, version.record.size_bytes, -1);
   finish(source);
   store(target, version);
   finish(target);
+  note_change(txn_, bucket_, ChangeKind::put, target, version.record);
+  note_change(txn_, bucket_, ChangeKind::removal, source, version.record);
   schedule_lifecycle(txn_, bucket_, target);
+  return {};
 }
 
 // The only function that destroys a version, so the only one that must check locks.

@@ -11,7 +11,8 @@
 namespace predastore::meta {
 
 // The rules by which apply changes the objects of one bucket, with or without versioning. It keeps
-// rows, usage and garbage consistent. A method that returns an error has changed nothing.
+// rows, usage, garbage and the change feed consistent. A method that returns an error has changed
+// nothing.
 class Versions {
  public:
   // `bucket` outlives this object.
@@ -40,9 +41,11 @@ class Versions {
   Result<void> remove(const std::string& key, const StoredVersion& version,
                       bool bypasses_governance = false);
   // Stores changed headers, parts or lock of a version. Its id and size must be unchanged.
-  void update(const std::string& key, const StoredVersion& version);
-  // Only in a bucket that was never versioned. `target` must not exist.
-  void rename(const std::string& source, const std::string& target, const StoredVersion& version);
+  // `kind` is empty only if clients cannot see the change.
+  void update(const std::string& key, const StoredVersion& version, std::optional<ChangeKind> kind);
+  // Only in a bucket that was never versioned. `replaced` is the object at `target`.
+  Result<void> rename(const std::string& source, const std::string& target,
+                      const StoredVersion& version, const std::optional<StoredVersion>& replaced);
 
   std::size_t released_part_count() const { return released_part_count_; }
 

@@ -37,7 +37,8 @@ void discard_if_rejected(chunk::ChunkService& chunks, const Error& error,
                          const std::vector<ChunkLayout>& layouts) {
   const bool is_rejected = error.code == ErrorCode::Conflict || error.code == ErrorCode::NotFound ||
                            error.code == ErrorCode::StaleEpoch ||
-                           reason_of(error) == Reason::quota_exceeded;
+                           reason_of(error) == Reason::quota_exceeded ||
+                           reason_of(error) == Reason::feed_full;
   if (!is_rejected) return;
   for (const ChunkLayout& layout : layouts) chunks.discard(layout);
 }

@@ -1,0 +1,50 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "meta/settings.h"
+
+namespace predastore::events {
+
+enum class TargetType : std::uint8_t { webhook, kafka, nats, amqp };
+enum class MessageFormat : std::uint8_t { aws, minio };
+
+// A destination of notifications. Only operators define it; buckets refer to it by name.
+struct Target {
+  std::string name{};
+  TargetType type = TargetType::webhook;
+  // Without credentials. A final "s" in the scheme selects TLS.
+  //   http[s]://HOST[:PORT]/PATH
+  //   kafka[s]://HOST:PORT/TOPIC[?broker=HOST:PORT&...][&sasl=MECHANISM]
+  //   nats[s]://HOST[:PORT]/SUBJECT[?broker=HOST:PORT&...]
+  //   amqp[s]://HOST[:PORT][/VHOST]?exchange=NAME&routing_key=KEY
+  std::string url{};
+  MessageFormat format = MessageFormat::aws;
+  std::vector<std::string> accounts{};  // ids of the accounts whose buckets may use it, or "*"
+
+  std::string user{};
+  std::string password{};
+  std::string token{};           // a webhook's Authorization header, or a NATS token
+  std::string signing_secret{};  // of a webhook
+  std::string ca_pem{};          // empty: the system's CAs
+  std::string client_cert_pem{};
+  std::string client_key_pem{};
+
+  std::uint32_t batch = 1;                     // records in one request to a webhook
+  std::vector<std::uint32_t> skip_statuses{};  // besides 413, these reject an event permanently
+
+  std::string encode() const;
+  static std::optional<Target> decode(std::string_view text);
+  friend bool operator==(const Target&, const Target&) = default;
+};
+
+inline constexpr meta::Setting<Target> kTarget{meta::settings::kTargetName};
+
+std::string_view name_of(TargetType type);
+bool allows_account(const Target& target, std::string_view account_id);
+
+}  // namespace predastore::events

@@ -1,0 +1,38 @@
+#include "meta/feed.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "meta/client/requests.h"
+
+namespace predastore::meta {
+
+std::uint64_t bytes_max_of(const pb::Feed& feed) {
+  return feed.options().bytes_max() != 0 ? feed.options().bytes_max() : kFeedDefaultBytes;
+}
+
+bool has_default_limits(const pb::Feed& feed) {
+  return feed.options().bytes_max() == 0 && !feed.options().refuses_when_full();
+}
+
+bool can_resume(const pb::Feed& feed, std::uint64_t era, std::uint64_t sequence) {
+  return feed.complete_from() != 0 && era == feed.era() && sequence <= feed.next() &&
+         sequence >= std::max(feed.first(), feed.complete_from());
+}
+
+Task<Result<pb::FeedList>> fetch_feeds(Client& meta, Instant deadline) {
+  pb::FeedList all;
+  PREDA_CO_TRY(bool has_more, co_await meta.has_reached(feature::kChangeFeed, deadline));
+  while (has_more) {
+    pb::ListFeeds query;
+    query.set_now_ms(meta.wall_now().time_since_epoch().count());
+    if (!all.feeds().empty()) query.set_after(all.feeds().rbegin()->incarnation());
+    PREDA_CO_TRY(pb::FeedList page, co_await meta.fetch(std::move(query), deadline));
+    for (pb::Feed& feed : *page.mutable_feeds()) *all.add_feeds() = std::move(feed);
+    *all.mutable_totals() = page.totals();
+    has_more = page.is_truncated();
+  }
+  co_return all;
+}
+
+}  // namespace predastore::meta

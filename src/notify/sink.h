@@ -1,0 +1,43 @@
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <string>
+
+#include "env/environment.h"
+#include "env/task.h"
+#include "events/target.h"
+
+namespace predastore::notify {
+
+inline constexpr Duration kSendTimeout = 15s;
+
+struct Message {
+  std::string id{};   // ASCII; equal for repeats of a message, and unique otherwise
+  std::string key{};  // "BUCKET/KEY", which selects a partition
+  std::string body{};
+};
+
+struct Receipt {
+  // Not empty: the target can never accept this message, although it accepts others.
+  std::string rejection{};
+};
+
+// The connection to one target. It connects on demand, and again after a failure. Used on one loop.
+// It blocks neither that loop nor a thread that requests or other targets need.
+class Sink {
+ public:
+  virtual ~Sink() = default;
+  // Succeeds only when the target has acknowledged or rejected the message, and ends within
+  // kSendTimeout. The caller retries after any error. Errors contain no secret.
+  virtual Task<Result<Receipt>> send(Message message) = 0;
+  // The number of concurrent calls of send(). They never share a key.
+  virtual std::size_t window() const = 0;
+  // Running and later calls fail promptly. Destroy the sink after they have returned.
+  virtual void stop() = 0;
+};
+
+// Opens no connection, so it also validates a target: InvalidArgument says what to correct.
+Result<std::unique_ptr<Sink>> make_sink(Environment env, const events::Target& target);
+
+}  // namespace predastore::notify
