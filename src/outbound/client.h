@@ -22,6 +22,8 @@ struct Options {
   // Decides about an IP address in a URL, and about each one that the client connects to, including
   // a proxy's. Behind a proxy it cannot check host names, because the proxy resolves them.
   std::function<bool(std::string_view address)> allows_address{};
+  std::string client_cert_pem{};  // with its chain, for mutual TLS
+  std::string client_key_pem{};
 };
 
 struct Request {
@@ -78,7 +80,7 @@ class Network {
   virtual std::unique_ptr<Client> make_client(Environment env, Options options) = 0;
 };
 
-// InvalidArgument for an invalid CA. Opens no connection.
+// InvalidArgument for an invalid CA or client certificate. Opens no connection.
 Result<std::unique_ptr<Client>> make_client(Environment env, Options options);
 
 }  // namespace predastore::outbound

@@ -142,11 +142,15 @@ class CurlTransfer final : public Body, private CurlMulti::Transfer {
     set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
     set(CURLOPT_SSL_CTX_FUNCTION, &on_handshake);
     set(CURLOPT_SSL_CTX_DATA, this);
-    if (!options_.ca_pem.empty()) {
-      std::string pem = options_.ca_pem;
-      curl_blob blob{pem.data(), pem.size(), CURL_BLOB_COPY};
-      set(CURLOPT_CAINFO_BLOB, &blob);
-    }
+    set_pem(CURLOPT_CAINFO_BLOB, options_.ca_pem);
+    set_pem(CURLOPT_SSLCERT_BLOB, options_.client_cert_pem);
+    set_pem(CURLOPT_SSLKEY_BLOB, options_.client_key_pem);
+  }
+
+  void set_pem(CURLoption option, std::string pem) {
+    if (pem.empty()) return;
+    curl_blob blob{pem.data(), pem.size(), CURL_BLOB_COPY};
+    set(option, &blob);
   }
 
   void set_request(const Request& request) {
@@ -378,9 +382,11 @@ Result<std::unique_ptr<Client>> make_client(Environment env, Options options) {
   static const CURLcode kInitialized = curl_global_init(CURL_GLOBAL_DEFAULT);
   if (kInitialized != CURLE_OK)
     return make_error(ErrorCode::Internal, "failed to initialize libcurl");
-  if (!options.ca_pem.empty()) {
+  if (!options.ca_pem.empty() || !options.client_cert_pem.empty()) {
     http::TlsClientOptions tls;
-    tls.ca_pem = options.ca_pem;
+    // Only validates. Any certificate as the CA avoids parsing the system's bundle on the loop.
+    tls.ca_pem = options.ca_pem.empty() ? options.client_cert_pem : options.ca_pem;
+    tls.identity = {options.client_cert_pem, options.client_key_pem};
     PREDA_CHECK(http::make_client_context(tls));
   }
   return std::unique_ptr<Client>{std::make_unique<CurlClient>(env, std::move(options))};

@@ -91,8 +91,7 @@ class FakeNetwork final : public Network {
   void remove(const std::string& host) { servers_.erase(host); }
 
   std::unique_ptr<Client> make_client(Environment env, Options options) override {
-    return std::make_unique<FakeClient>(*this, env.clock,
-                                        options.request_timeout.value_or(options.idle_timeout));
+    return std::make_unique<FakeClient>(*this, env.clock, std::move(options));
   }
 
  private:
@@ -110,14 +109,15 @@ class FakeNetwork final : public Network {
 
   class FakeClient final : public Client {
    public:
-    FakeClient(FakeNetwork& network, Clock& clock, Duration timeout)
-        : network_(network), clock_(clock), timeout_(timeout) {}
+    FakeClient(FakeNetwork& network, Clock& clock, Options options)
+        : network_(network), clock_(clock), options_(std::move(options)) {}
 
     Task<Result<Response>> send(Request request) override {
       if (is_stopped_) co_return ErrorCode::Cancelled;
-      PREDA_CO_TRY(const auto exchange, network_.start(std::move(request)));
+      PREDA_CO_TRY(const auto exchange, network_.start(std::move(request), options_));
       // Polling lets either side crash without leaving the other a dangling reference.
-      const Instant deadline = clock_.now() + timeout_;
+      const Instant deadline =
+          clock_.now() + options_.request_timeout.value_or(options_.idle_timeout);
       for (Duration pause = 1ms; !exchange->has_ended; pause += 1ms) {
         if (clock_.now() >= deadline) co_return make_error(ErrorCode::TimedOut, "timed out");
         co_await sleep_for(clock_, pause);
@@ -135,7 +135,7 @@ class FakeNetwork final : public Network {
    private:
     FakeNetwork& network_;
     Clock& clock_;
-    Duration timeout_;
+    Options options_;
     bool is_stopped_ = false;
   };
 
@@ -146,8 +146,12 @@ class FakeNetwork final : public Network {
     exchange->has_ended = true;
   }
 
-  Result<std::shared_ptr<FakeExchange>> start(Request request) {
+  Result<std::shared_ptr<FakeExchange>> start(Request request, const Options& options) {
     PREDA_TRY(const Url url, parse_url(request.url));
+    if (!url.ip_address.empty() && options.allows_address &&
+        !options.allows_address(url.ip_address))
+      return make_error(ErrorCode::Unavailable,
+                        "the address " + url.ip_address + " is not allowed");
     const auto found = servers_.find(url.server.host);
     if (found == servers_.end())
       return make_error(ErrorCode::Unavailable, "cannot connect to " + url.server.host);
