@@ -108,6 +108,7 @@ struct MinioStartup {
   std::vector<std::string> directory_buckets{};
   std::string master_key_name{};
   std::optional<std::vector<std::string>> cors_origins{};  // overrides the file
+  std::shared_ptr<const admin::api::Manifest> webhooks{};  // only targets; null: none
 };
 
 // Settings from the environment of `predastore server`: docs/reference/environment.md.

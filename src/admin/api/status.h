@@ -1,6 +1,7 @@
 #pragma once
 
 #include "admin/api/endpoint.h"
+#include "admin/api/targets.h"
 
 namespace predastore::admin::api {
 
@@ -189,7 +190,8 @@ struct Status {
   // How many file systems may fail. Present only if that is less than `drive_failures_left`,
   // because drives share a file system.
   std::optional<std::uint32_t> file_system_failures_left{};
-  std::optional<JournalStatus> journal{};  // Absent if the leader has not reported one.
+  std::optional<JournalStatus> journal{};             // Absent if the leader has not reported one.
+  std::optional<NotificationStatus> notifications{};  // Absent if unknown, or never used.
 };
 BOOST_DESCRIBE_STRUCT(Status, (),
                       (cluster_id, state, reasons, warnings, readable, failures_left,
@@ -197,7 +199,8 @@ BOOST_DESCRIBE_STRUCT(Status, (),
                        ring_epoch, write_epoch, feature_level, upgrade, lifecycle, rs, leader, term,
                        nodes_up, nodes, tasks, certificate_renewal_problem, s3_certificate_ends_ms,
                        drive_rebuild_seconds, problems, capacity, node, zone_failures_left,
-                       conversion_pending, misplaced_chunks, file_system_failures_left, journal))
+                       conversion_pending, misplaced_chunks, file_system_failures_left, journal,
+                       notifications))
 
 struct Health {
   bool serving = false;
