@@ -17,10 +17,10 @@ enum class MessageFormat : std::uint8_t { aws, minio };
 struct Target {
   std::string name{};
   TargetType type = TargetType::webhook;
-  // Without credentials. A final "s" in the scheme selects TLS.
+  // Without credentials.
   //   http[s]://HOST[:PORT]/PATH
-  //   kafka[s]://HOST:PORT/TOPIC[?broker=HOST:PORT&...][&sasl=MECHANISM]
-  //   nats[s]://HOST[:PORT]/SUBJECT[?broker=HOST:PORT&...]
+  //   kafka[+tls]://HOST[:PORT]/TOPIC[?broker=HOST:PORT&...][&sasl=MECHANISM]
+  //   nats[+tls]://HOST[:PORT]/SUBJECT[?broker=HOST:PORT&...]
   //   amqp[s]://HOST[:PORT][/VHOST]?exchange=NAME&routing_key=KEY
   std::string url{};
   MessageFormat format = MessageFormat::aws;
