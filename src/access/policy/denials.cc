@@ -25,10 +25,11 @@ constexpr Requests kIam = 1U << 5;
 constexpr Requests kSts = 1U << 6;
 constexpr Requests kAdminBucket = 1U << 7;
 constexpr Requests kAdminCluster = 1U << 8;
+constexpr Requests kTargetUse = 1U << 9;
 constexpr Requests kS3Bucket = kS3Listing | kS3OtherBucket;
 constexpr Requests kS3Object = kS3Replacement | kS3OtherObject;
 constexpr Requests kS3 = kS3Account | kS3Bucket | kS3Object;
-constexpr Requests kAllRequests = kS3 | kIam | kSts | kAdminBucket | kAdminCluster;
+constexpr Requests kAllRequests = kS3 | kIam | kSts | kAdminBucket | kAdminCluster | kTargetUse;
 
 // The condition keys that requests can have, in lower case. "*" stands for any suffix.
 struct KnownKeys {
@@ -99,6 +100,7 @@ std::vector<KnownAction> list_known_actions() {
     actions.push_back({std::string{kAdminService} + fold_case(name), kAdminBucket});
   for (const std::string_view name : admin_actions_on_cluster())
     actions.push_back({std::string{kAdminService} + fold_case(name), kAdminCluster});
+  actions.push_back({fold_case(kUseTargetAction), kTargetUse});
   return actions;
 }
 
@@ -140,6 +142,7 @@ Requests requests_of_resource(const Pattern& resource) {
   constexpr std::string_view kS3Prefix = "arn:aws:s3:::";
   Requests requests = 0;
   if (can_start_with("arn:aws:iam::")) requests |= kIam | kSts;
+  if (can_start_with("arn:aws:sqs:")) requests |= kTargetUse;
   if (!can_start_with(kS3Prefix)) return requests;
   const std::string_view path = start.substr(std::min(start.size(), kS3Prefix.size()));
   const auto is_invalid = [](char c) { return c == ' ' || c == ':' || (c >= 'A' && c <= 'Z'); };

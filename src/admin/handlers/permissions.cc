@@ -4,6 +4,7 @@
 #include <set>
 
 #include "access/identity/credentials.h"
+#include "access/policy/admin_actions.h"
 #include "admin/access/bucket_plan.h"
 #include "admin/access/permissions.h"
 #include "admin/access/policy_lint.h"
@@ -119,7 +120,7 @@ Task<Result<api::Permissions>> get_permissions(const Call& call, api::Permission
 
 // Every user can call this, and a large draft takes tens of milliseconds.
 Task<Result<api::PolicyValidation>> validate_policy(const Call& call, api::PolicyDraft draft) {
-  std::vector<std::string> admin_actions;
+  std::vector<std::string> admin_actions{access::policy::kUseTargetAction};
   for (const Route& row : call.routes) admin_actions.emplace_back(row.action);
   auto lint = [&] { return lint_policy(draft, admin_actions); };
   co_return co_await run_blocking(call.env.blocking, std::move(lint));

@@ -1,0 +1,42 @@
+#include <utility>
+
+#include "events/message.h"
+#include "events/rules.h"
+#include "meta/bucket_service.h"
+#include "meta/client/requests.h"
+
+namespace predastore::events {
+
+static_assert(kRulesXmlMaxBytes <= meta::kBucketDocumentMaxBytes);
+
+bool matches_type(const Rule& rule, const Target& target) {
+  return !rule.has_minio_arn() || rule.target_type == name_of(target.type);
+}
+
+Task<Result<std::optional<Target>>> fetch_rule_target(meta::Client& meta, std::string name,
+                                                      Instant deadline) {
+  meta::pb::GetSetting request;
+  request.set_name(kTarget.key(name));
+  PREDA_CO_TRY(const auto found, co_await meta.fetch(std::move(request), deadline));
+  co_return kTarget.decode(found.value(), name);
+}
+
+Task<Result<void>> store_rules(meta::Client& meta, RulesChange change,
+                               meta::WriteDeadline deadline) {
+  meta::pb::SetFeedRules command;
+  command.set_bucket(change.bucket);
+  if (!change.rules.empty()) command.set_document(rules_xml(change.rules));
+  for (const Rule& rule : change.rules) {
+    meta::pb::FeedRule& compiled = *command.add_rules();
+    compiled.set_id(rule.id.empty() ? kMinioRuleId : rule.id);
+    compiled.set_target(rule.target);
+    compiled.set_kinds(rule.kinds);
+    compiled.set_prefix(rule.decoded_filter.prefix);
+    compiled.set_suffix(rule.decoded_filter.suffix);
+  }
+  for (const std::string& name : change.tested_targets) command.add_tested_targets(name);
+  PREDA_CO_CHECK(co_await meta.submit(std::move(command), std::move(deadline)));
+  co_return Result<void>{};
+}
+
+}  // namespace predastore::events
