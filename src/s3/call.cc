@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/overload.h"
+#include "events/message.h"
 #include "s3/authorization/authorizer.h"
 #include "s3/error_translation.h"
 
@@ -50,6 +51,28 @@ S3Error from_auth_error(const AuthError& error) {
                       error.message};
   translation.details = error.fields;
   return translation;
+}
+
+meta::WriteDeadline Call::event_deadline() const {
+  meta::WriteDeadline write = write_deadline();
+  write.cause = cause();
+  return write;
+}
+
+// Only apply knows whether the bucket has a feed: one can start while a request is in flight.
+std::shared_ptr<const meta::Cause> Call::cause() const {
+  meta::Cause made;
+  if (operation.name == "PostObject") made.operation = meta::Cause::Operation::post;
+  if (operation.name == "CopyObject") made.operation = meta::Cause::Operation::copy;
+  // Below this level, a cause costs a query. The cached level must not decide an event's name.
+  if (permit.state().feature_level() < feature::kChangeFeed &&
+      made.operation == meta::Cause::Operation::other)
+    return nullptr;
+  made.principal =
+      request.signer().is_anonymous() ? events::kAnonymousPrincipal : permit.identity().arn;
+  made.address = permit.client().ip;
+  made.request_id = request_id;
+  return std::make_shared<const meta::Cause>(std::move(made));
 }
 
 Task<S3Result<void>> Call::reserve(std::uint64_t bytes) {

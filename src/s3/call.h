@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -107,6 +108,9 @@ struct Call {
     write.incarnation = permit.bucket().incarnation;
     return write;
   }
+  // write_deadline() with the cause, for a command that can add an event to the change feed.
+  meta::WriteDeadline event_deadline() const;
+  std::shared_ptr<const meta::Cause> cause() const;
   std::function<bool()> still_wanted() const {
     return [&exchange = exchange] { return !exchange.is_given_up(); };
   }

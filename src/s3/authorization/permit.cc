@@ -6,6 +6,8 @@
 #include <array>
 #include <utility>
 
+#include "access/policy/admin_actions.h"
+#include "events/rules_access.h"
 #include "s3/authorization/acl_syntax.h"
 #include "s3/conditions.h"
 #include "s3/logging/redaction.h"
@@ -250,6 +252,28 @@ S3Result<void> Permit::require_delete(std::string_view key, std::string_view ver
   PREDA_CHECK(require({"s3:DeleteObject", *bucket_, key}, scope));
   if (!compares_etag(etag)) return {};
   return require({"s3:GetObject", *bucket_, key}, scope);
+}
+
+S3Result<void> Permit::require_target(std::string_view name) {
+  const char* const action = access::policy::kUseTargetAction;
+  const std::string arn = events::target_arn(endpoint_.region, bucket_account(), name);
+  const ActionScope scope;
+  const ConditionKeys keys{endpoint_, request_, facts_, scope, bucket_->versioning};
+  const Decision decision = events::decide_target_use(*state_, *identity_, *bucket_, arn, keys);
+  const std::string reason = is_in_bucket_account()
+                                 ? decision.explain()
+                                 : "only the account that owns the bucket can use its targets";
+  if (request_.checks != nullptr)
+    request_.checks->push_back({action, arn, decision.is_allowed(), reason});
+  if (decision.is_allowed()) return {};
+  S3Error denied{S3Code::AccessDenied};
+  denied.log_detail = fmt::format("{}: {}", action, reason);
+  if (is_in_bucket_account()) {
+    denied.message =
+        fmt::format("User: {} is not authorized to perform: {} on resource: \"{}\": {}",
+                    identity_->arn, action, arn, reason);
+  }
+  return denied;
 }
 
 bool Permit::may_list(const access::BucketAccess& listed, std::string_view prefix) {

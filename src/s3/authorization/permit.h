@@ -34,6 +34,8 @@ class Permit {
   S3Result<void> require(const access::BucketAction& action, const ActionScope& scope = {});
   S3Result<void> require_delete(std::string_view key, std::string_view version,
                                 std::string_view etag);
+  // Whether the caller may send the bucket's events to a target, which need not exist.
+  S3Result<void> require_target(std::string_view name);
   bool may_list(const access::BucketAccess& listed, std::string_view prefix);
   // Whether a response may reveal what `action` would return about the confirmed object.
   bool may_read(std::string_view action);

@@ -76,7 +76,7 @@ Task<S3Result<Reply>> put_object_acl(Call& call) {
                              acl.value_or(""),        record.etag,
                              record.last_modified_ms, record.version_id};
   const Result<void> stored =
-      co_await call.objects().metadata().set_acl(std::move(command), call.write_deadline());
+      co_await call.objects().metadata().set_acl(std::move(command), call.event_deadline());
   if (!stored && stored.error().code == ErrorCode::Conflict &&
       reason_of(stored) != Reason::bucket_importing)
     co_return S3Code::OperationAborted;

@@ -118,7 +118,7 @@ Task<S3Result<Reply>> complete_multipart_upload(Call& call) {
   command.precondition = condition.precondition();
   SlowAnswer answer{call};
   Result<ObjectRecord> record = co_await answer.wait_for(
-      call.objects().complete_upload(std::move(command), call.write_deadline()));
+      call.objects().complete_upload(std::move(command), call.event_deadline()));
   S3Result<Reply> outcome = S3Code::InternalError;
   if (record) {
     outcome = co_await completion_reply(call, *std::move(record), entries.size());

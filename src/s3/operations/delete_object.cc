@@ -18,7 +18,7 @@ Task<S3Result<Reply>> delete_object(Call& call) {
        !version_id.empty() && call.permit.bypasses_governance(call.key(), version_id)}};
   PREDA_CO_TRY(const auto results,
                as_s3(co_await call.objects().metadata().delete_versions(
-                         call.bucket(), std::move(entries), call.write_deadline()),
+                         call.bucket(), std::move(entries), call.event_deadline()),
                      ErrorContext::write));
   const meta::DeleteResult& result = results.front();
   if (result.error) co_return to_s3_error(*result.error, ErrorContext::write);

@@ -71,7 +71,7 @@ Task<S3Result<Outcomes>> delete_entries(Call& call, const DeleteDocument& docume
   }
   if (permitted.empty()) co_return outcomes;
   PREDA_CO_TRY(auto results, as_s3(co_await call.objects().metadata().delete_versions(
-                                 call.bucket(), std::move(permitted), call.write_deadline())));
+                                 call.bucket(), std::move(permitted), call.event_deadline())));
   auto next = results.begin();
   for (S3Result<meta::DeleteResult>& outcome : outcomes) {
     if (!outcome) continue;

@@ -32,7 +32,7 @@ Task<S3Result<Reply>> change_lock(Call& call, meta::ObjectLockChange change) {
   change.bypasses_governance =
       change.retention && call.permit.bypasses_governance(call.key(), call.targets.version_id);
   PREDA_CO_CHECK(as_s3(co_await call.objects().metadata().set_object_lock(std::move(change),
-                                                                          call.write_deadline())));
+                                                                          call.event_deadline())));
   Reply reply;
   add_version_header(reply.headers, record);
   co_return reply;

@@ -19,7 +19,7 @@ Task<S3Result<Reply>> store_object_tags(Call& call, std::string tagging, unsigne
     version_id = record.version_id;
   }
   PREDA_CO_CHECK(as_s3(co_await call.objects().metadata().set_tagging(
-      call.bucket(), call.key(), std::move(tagging), call.write_deadline(),
+      call.bucket(), call.key(), std::move(tagging), call.event_deadline(),
       std::move(version_id))));
   co_return reply;
 }

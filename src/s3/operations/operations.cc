@@ -113,6 +113,7 @@ object::PutRequest put_request(Call& call, Permit& permit, object::NewEncryption
   put.bucket = call.bucket();
   put.key = permit.request().targets.address.key;
   put.is_wanted = call.still_wanted();
+  put.cause = call.cause();
   if (encryption.incarnation == Incarnation{}) {
     put.approve = [&call, &permit](ObjectRecord& record) {
       return call.authorizer.approve_commit(permit, record, call.deadline());

@@ -60,7 +60,7 @@ Task<S3Result<Reply>> rename_object(Call& call) {
   command.condition = condition_of(call.headers(), "");
   command.source_condition = condition_of(call.headers(), "x-amz-rename-source-");
   S3Result<void> renamed =
-      as_s3(co_await call.objects().rename(std::move(command), call.write_deadline()),
+      as_s3(co_await call.objects().rename(std::move(command), call.event_deadline()),
             ErrorContext::write);
   if (!renamed && renamed.error().code == S3Code::InvalidBucketState) {
     renamed.error().message =
