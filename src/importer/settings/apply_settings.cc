@@ -7,6 +7,7 @@
 #include "base/reason.h"
 #include "base/text.h"
 #include "digest/hash.h"
+#include "events/rules.h"
 #include "importer/settings/bucket_settings.h"
 #include "importer/settings/translation.h"
 #include "lifecycle/rules.h"
@@ -26,7 +27,7 @@ using SettingValue = std::optional<std::string>;
 constexpr auto kImportedDocuments = std::to_array<const char*>(
     {access::kPolicyDocument, access::kAclDocument, access::kOwnershipDocument,
      access::kPublicAccessDocument, "cors", "tagging", "website", "accelerate", kPaymentSetting,
-     meta::kLifecycleDocument, access::kStripSlashesDocument});
+     meta::kLifecycleDocument, access::kStripSlashesDocument, kNotificationSetting});
 
 std::string setting_digest(const SettingValue& value) {
   return value ? to_hex(as_bytes(digest::sha256(*value))).substr(0, 32) : "none";
@@ -84,8 +85,9 @@ class SettingsWriter {
     PREDA_CO_CHECK(co_await load());
     PREDA_CO_CHECK(co_await apply_versioning());
     PREDA_CO_CHECK(co_await apply_access());
-    for (const char* name : {kEncryptionSetting, "cors", "tagging", "website", "accelerate",
-                             kPaymentSetting, access::kStripSlashesDocument}) {
+    for (const char* name :
+         {kEncryptionSetting, "cors", "tagging", "website", "accelerate", kPaymentSetting,
+          access::kStripSlashesDocument, kNotificationSetting}) {
       PREDA_CO_CHECK(co_await follow(name));
     }
     for (const char* name : {kRetentionSetting, kQuotaSetting, meta::kLifecycleDocument}) {
@@ -236,6 +238,10 @@ class SettingsWriter {
       }
       meta::LifecycleClient client{metadata};
       PREDA_CO_CHECK(co_await client.set_rules(std::move(rules), deadline));
+    } else if (name == kNotificationSetting) {
+      events::RulesChange rules{bucket_.name};
+      if (value) rules.rules = events::parse_rules(*value, events::Overlaps::allowed).value();
+      PREDA_CO_CHECK(co_await events::store_rules(metadata, std::move(rules), deadline));
     } else {
       co_return co_await write_document(std::move(name), std::move(value));
     }

@@ -28,7 +28,7 @@ constexpr auto kSettingRequests = std::to_array<SettingRequest>({
     {"cors", "s3:GetBucketCORS"},
     {"tagging", "s3:GetBucketTagging"},
     {"lifecycle", "s3:GetLifecycleConfiguration"},
-    {"notification", "s3:GetBucketNotification"},
+    {kNotificationSetting, "s3:GetBucketNotification"},
     {"replication", "s3:GetReplicationConfiguration"},
     {kQuotaSetting, "admin:GetBucketQuota", SettingSources::minio},
     {access::kPublicAccessDocument, "s3:GetBucketPublicAccessBlock", SettingSources::others},
@@ -157,6 +157,7 @@ Task<Result<SourceSettings>> fetch_settings(Source* source, std::string source_b
   translation.owner = local ? local->owner : access::kFirstAccountOwner;
 
   translate_settings(translation);
+  PREDA_CO_CHECK(co_await translate_notification_rules(&target.meta, &translation, deadline));
   PREDA_CO_TRY(const bool may_strip_slashes,
                co_await target.meta.has_reached(feature::kMinioProfile, deadline));
   if (translation.is_minio && may_strip_slashes)

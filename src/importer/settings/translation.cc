@@ -31,7 +31,6 @@ struct UnsupportedSetting {
   const char* detail;
 };
 constexpr auto kUnsupportedSettings = std::to_array<UnsupportedSetting>({
-    {"notification", "Configuration", "event notifications are not supported"},
     {"replication", "Rule", "replication is not supported"},
     {"logging", "LoggingEnabled",
      "access logging is not imported. Enable it with PutBucketLogging once its target bucket "

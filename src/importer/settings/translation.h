@@ -9,7 +9,7 @@
 #include "importer/settings/bucket_settings.h"
 #include "s3wire/settings/schema.h"
 
-// The translation of a source's documents into SourceSettings. It does no I/O.
+// The translation of a source's documents into SourceSettings. It changes nothing.
 namespace predastore::importer {
 
 // Names of settings. Those that are stored as documents have the name of the document.
@@ -19,6 +19,7 @@ inline constexpr const char* kRetentionSetting = "default-retention";
 inline constexpr const char* kEncryptionSetting = "encryption";
 inline constexpr const char* kQuotaSetting = "quota";
 inline constexpr const char* kPaymentSetting = "requestPayment";
+inline constexpr const char* kNotificationSetting = "notification";
 
 struct SettingsTranslation {
   bool is_minio = false;
@@ -45,6 +46,9 @@ std::optional<s3::Element> parse_xml_tree(std::string_view document);
 
 // Versioning and Object Lock. Unavailable if their state is unclear: the copy depends on it.
 Result<void> translate_versioning(SettingsTranslation& translation);
+// Keeps the notification rules whose targets the bucket may use, and reports the others.
+Task<Result<void>> translate_notification_rules(meta::Client* metadata,
+                                                SettingsTranslation* translation, Instant deadline);
 // Everything else. The master key of the default encryption is not checked.
 void translate_settings(SettingsTranslation& translation);
 
