@@ -31,7 +31,8 @@ class MinioServer:
     """One process with one drive. `store` has the root key, and mc knows the server as `minio`.
     It compresses objects whose keys end in .csv."""
 
-    def __init__(self, has_tls: bool = False) -> None:
+    def __init__(self, has_tls: bool = False, variables: dict[str, str] | None = None) -> None:
+        self._variables = variables or {}
         self._programs = install()
         harness.enter_ethernet()
         self.dir = pathlib.Path(tempfile.mkdtemp(prefix="predastore-minio-"))
@@ -65,6 +66,7 @@ class MinioServer:
                     "MINIO_BROWSER": "off",
                     "MINIO_UPDATE": "off",
                     "MINIO_CI_CD": "1",  # accepts a drive on the root file system
+                    **self._variables,
                 },
             )
         with outcomes.setup("start MinIO"):

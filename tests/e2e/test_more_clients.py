@@ -11,6 +11,7 @@ import unittest
 
 import harness
 from harness import MIB, Pattern
+from notification_lab import Receiver
 
 MINIO_GO = pathlib.Path("/usr/share/gocode/src/github.com/minio/minio-go/v7/functional_tests.go")
 GO = shutil.which("go") or "/usr/lib/go/bin/go"
@@ -31,6 +32,7 @@ testUserMetadataCopyingWrapper testPresignedPostPolicy testFunctional testFuncti
 testPutObjectWithVersioning testRemoveMultipleObjectsWithResult testListObjectVersions testStatObjectWithVersioning
 testGetObjectWithVersioning testCopyObjectWithVersioning testConcurrentCopyObjectWithVersioning testComposeObjectWithVersioning
 testRemoveObjectWithVersioning testRemoveObjectsWithVersioning testObjectTaggingWithVersioning testRemoveObjects
+testBucketNotification
 """.split()
 FAILS = {
     "buckets in eu-central-1, and the cluster is one region": """
@@ -38,7 +40,6 @@ FAILS = {
     "expects MinIO's behaviour, which reports every ACL as private": "testGetObjectACLContext",
 }
 NOT_BUILT = {
-    "bucket notifications are not implemented": "testBucketNotification",
     "an extension of another server": "testGetObjectS3Zip",
 }
 
@@ -78,6 +79,9 @@ class MinioGo(harness.ClusterTest):
         env = {**os.environ, "SERVER_ENDPOINT": f"127.0.0.1:{self.cluster.s3_port}", "ACCESS_KEY": self.cluster.env["AWS_ACCESS_KEY_ID"],
                "SECRET_KEY": self.cluster.env["AWS_SECRET_ACCESS_KEY"], "ENABLE_HTTPS": "0", "ENABLE_KMS": "0", "MINT_MODE": "full",
                "RUN_ON_FAIL": "1", "TMPDIR": str(work)}
+        self.cluster.query("target", "add", "hook", self.enterContext(Receiver()).url)
+        env.update(NOTIFY_BUCKET=self.bucket("notified"), NOTIFY_SERVICE="sns", NOTIFY_REGION="us-east-1",
+                   NOTIFY_ACCOUNTID="000000000000", NOTIFY_RESOURCE="hook")
         done = subprocess.run([work / "functional_tests"], cwd=work, env=env, capture_output=True, text=True, timeout=600)
         found, texts = collections.Counter(), {}
         for line in done.stdout.splitlines():

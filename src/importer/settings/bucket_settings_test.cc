@@ -5,6 +5,7 @@
 #include "access/bucket/bucket_access.h"
 #include "access/bucket/decide.h"
 #include "access/testing/test_access.h"
+#include "events/rules.h"
 #include "kms/testing/fake_key_service.h"
 #include "lifecycle/rules.h"
 #include "meta/testing/meta_fixture.h"
@@ -204,8 +205,32 @@ TEST_F(ImportedSettings, report_what_is_configured_but_not_defaults) {
       {"notification", "<N><QueueConfiguration/></N>"},
       {"replication", "<R><Rule/></R>"},
       {"cors", "<CORSConfiguration><Unknown/></CORSConfiguration>"}};
-  EXPECT_EQ(import(), (Names{"versioning", "cors", "notification", "replication"}));
+  EXPECT_EQ(import(), (Names{"versioning", "cors", "replication", "notification"}));
   EXPECT_EQ(record().versioning, Versioning::suspended);
+}
+
+TEST_F(ImportedSettings, keep_notification_rules_whose_target_allows_the_account) {
+  source_.documents["notification"] =
+      "<NotificationConfiguration><EventBridgeConfiguration/><TopicConfiguration>"
+      "<Topic>arn:aws:sns:eu-west-1:111122223333:hook</Topic><Event>s3:ObjectCreated:*</Event>"
+      "<Event>s3:ObjectAccessed:*</Event></TopicConfiguration></NotificationConfiguration>";
+  const auto expect_note = [this](const char* text, bool is_kept) {
+    ASSERT_EQ(import(), Names(2, "notification"));
+    EXPECT_NE(notes_[0].detail.find("EventBridge"), std::string::npos);
+    EXPECT_NE(notes_[1].detail.find(text), std::string::npos) << notes_[1].detail;
+    EXPECT_EQ(document("notification").value.has_value(), is_kept);
+  };
+  expect_note("`predastore target add hook URL`", false);
+  events::Target hook{.name = "hook", .url = "http://hook.test/", .accounts = {"111122223333"}};
+  ASSERT_TRUE(run(events::kTarget.put(service(), hook, soon(), hook.name)));
+  expect_note("may not use", false);
+  hook.accounts = {"*"};
+  ASSERT_TRUE(run(events::kTarget.put(service(), hook, soon(), hook.name)));
+  expect_note("reads cause no", true);
+
+  source_.documents.clear();
+  EXPECT_EQ(import(), Names{});
+  EXPECT_FALSE(document("notification").value);
 }
 
 TEST_F(ImportedSettings, use_a_master_key_that_exists) {

@@ -31,7 +31,7 @@ void translate_as_every_setting(std::string_view document, bool is_minio) {
     PREDA_ASSERT(state || state.error().code == ErrorCode::Unavailable);
   }
   for (const char* name : {kEncryptionSetting, kQuotaSetting, kPaymentSetting, "policy", "acl",
-                           "tagging", "lifecycle", "notification", "publicAccessBlock"})
+                           "tagging", "lifecycle", "replication", "publicAccessBlock"})
     translation.responses[name] = document;
   translate_settings(translation);
 

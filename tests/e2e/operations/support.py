@@ -30,6 +30,7 @@ TOGETHER = {"test_bucket_settings": re.compile("(Get|Put|Delete)Bucket(Accelerat
             "test_lock_settings": re.compile(".*Object(LockConfiguration|Retention|LegalHold)"),
             "test_bucket_lifecycle": re.compile(".*BucketLifecycle"),
             "test_bucket_encryption": re.compile(".*BucketEncryption"),
+            "test_bucket_notification": re.compile(".*BucketNotificationConfiguration"),
             "test_preflight": re.compile("Preflight")}
 
 
