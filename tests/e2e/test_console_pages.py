@@ -38,6 +38,7 @@ PAGES = {
     "Cluster": "1 of 1 node up",
     "Jobs": "No active jobs",
     "Imports": "No imports",
+    "Notifications": "No targets",
     "Live requests": "Waiting for requests",
     "Encryption": "Master key default",
     "Users": "user/reader",

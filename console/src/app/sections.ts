@@ -11,6 +11,7 @@ import { ConnectPage } from "../pages/connect";
 import { EncryptionPage } from "../pages/encryption";
 import { ImportsPage } from "../pages/imports";
 import { JobsPage } from "../pages/jobs";
+import { NotificationsPage } from "../pages/notifications";
 import { OverviewPage } from "../pages/overview";
 import { RequestsPage } from "../pages/requests";
 
@@ -45,6 +46,13 @@ export const SECTIONS: Section[] = [
       icon: "download",
       Page: ImportsPage,
       isOffered: needs("predastore:ListImports"),
+    },
+    {
+      id: "notifications",
+      label: "Notifications",
+      icon: "bell",
+      Page: NotificationsPage,
+      isOffered: needs("predastore:ListTargets"),
     },
     { id: "connect", label: "Connect", icon: "plug", Page: ConnectPage },
   ),

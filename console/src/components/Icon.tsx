@@ -5,6 +5,7 @@ const SHEET = "M14 3H7a2 2 0 0 0-2 2v14a2 2 0 0 0 2 2h10a2 2 0 0 0 2-2V8zM14 3v5
 /** Stroked paths on a 24 by 24 grid. */
 const PATHS = {
   activity: "M3 12h4l3-8 4 16 3-8h4",
+  bell: "M4 17h16l-2-3V9a6 6 0 0 0-12 0v5zM10 20.5h4",
   bucket: "M4 6c0-4 16-4 16 0s-16 4-16 0l2 13c.4 2.7 11.6 2.7 12 0l2-13",
   check: "M5 12.5l4.5 4.5L19 7",
   chevronDown: "M6 9l6 6 6-6",

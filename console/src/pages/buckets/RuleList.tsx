@@ -1,4 +1,4 @@
-// A setting that is a list of rules: lifecycle and CORS. Every change stores the complete list.
+// A setting that is a list of rules: lifecycle, CORS and notifications. Every change stores the complete list.
 import type { FunctionComponent } from "preact";
 import { useState } from "preact/hooks";
 import {
@@ -38,8 +38,8 @@ export interface ConfirmationProps<Rule> {
 
 /** How one kind of rule is stored, listed and edited. `Stored` is the setting, and `Fields` the state of the form. */
 export interface RuleKind<Rule, Fields, Stored extends { rules: Rule[] }> {
-  /** The S3 sub-resource. */
-  setting: "lifecycle" | "cors";
+  /** The S3 sub-resource that is deleted with the last rule. Without it, an empty list is stored. */
+  setting?: "lifecycle" | "cors";
   /** In the middle of a sentence: "lifecycle". */
   name: string;
   title: string;
@@ -55,7 +55,6 @@ export interface RuleKind<Rule, Fields, Stored extends { rules: Rule[] }> {
   /** A rule that `isNeeded` selects is saved only from this dialog. */
   confirmation?: { isNeeded: (rule: Rule) => boolean; Dialog: FunctionComponent<ConfirmationProps<Rule>> };
   load: (bucket: string) => Promise<Stored>;
-  /** `store` and `command` get at least one rule. A setting without rules is deleted. */
   store: (bucket: string, setting: Stored) => Promise<void>;
   command: (bucket: string, setting: Stored) => Words;
 }
@@ -64,17 +63,18 @@ interface Props<Rule, Fields, Stored extends { rules: Rule[] }> {
   kind: RuleKind<Rule, Fields, Stored>;
   bucket: string;
   canEdit: boolean;
+  canAdd?: boolean;
 }
 
 export function RuleList<Rule, Fields, Stored extends { rules: Rule[] }>(props: Props<Rule, Fields, Stored>) {
-  const { kind, bucket, canEdit } = props;
+  const { kind, bucket, canEdit, canAdd = true } = props;
   const setting = useLoad(() => kind.load(bucket), [bucket]);
   // The dialog keeps the setting that its index refers to.
   const [dialog, setDialog] = useState<{ stored: Stored; index: number; isDeleting: boolean }>();
   const stored = setting.data;
   const rules = stored?.rules ?? [];
   const open = (index: number, isDeleting = false) => setDialog(stored && { stored, index, isDeleting });
-  const add = canEdit && stored && (
+  const add = canEdit && canAdd && stored && (
     <Button icon="plus" onClick={() => open(rules.length)}>
       Add rule
     </Button>
@@ -134,10 +134,10 @@ function RuleDialog<Rule, Fields, Stored extends { rules: Rule[] }>(
     ...stored,
     rules: [...stored.rules.slice(0, index), ...(isDeleting ? [] : [rule]), ...stored.rules.slice(index + 1)],
   };
-  const hasRules = changed.rules.length > 0;
+  const deleted = changed.rules.length === 0 && kind.setting;
   const save = async (): Promise<void> => {
     await rejectIfChanged(() => kind.load(bucket), stored);
-    await (hasRules ? kind.store(bucket, changed) : deleteSetting(bucket, kind.setting));
+    await (deleted ? deleteSetting(bucket, deleted) : kind.store(bucket, changed));
     toast(isDeleting ? "Rule deleted" : "Rule saved");
     props.onSaved();
     props.onClose();
@@ -176,7 +176,7 @@ function RuleDialog<Rule, Fields, Stored extends { rules: Rule[] }>(
       ) : (
         <kind.Form rule={rule} fields={fields} onChange={setFields} />
       )}
-      <Command words={hasRules ? kind.command(bucket, changed) : s3api(`delete-bucket-${kind.setting}`, bucket)} />
+      <Command words={deleted ? s3api(`delete-bucket-${deleted}`, bucket) : kind.command(bucket, changed)} />
       <ErrorNotice error={submit.error} />
     </Dialog>
   );

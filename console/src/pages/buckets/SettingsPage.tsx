@@ -10,6 +10,7 @@ import { DeleteBucketDialog } from "./DeleteBucketDialog";
 import { EmptyBucketDialog, canEmpty } from "./EmptyBucketDialog";
 import { Encryption } from "./Encryption";
 import { Lifecycle } from "./Lifecycle";
+import { Notifications } from "./Notifications";
 import { Protection } from "./Protection";
 import { PublicBadge } from "./PublicBadge";
 import type { SettingProps } from "./SettingForm";
@@ -30,6 +31,7 @@ const TABS = [
   },
   { id: "policy", label: "Policy", actions: ["s3:GetBucketPolicy"], Content: BucketPolicy },
   { id: "cors", label: "CORS", actions: ["s3:GetBucketCORS"], Content: Cors },
+  { id: "notifications", label: "Notifications", actions: ["s3:GetBucketNotification"], Content: Notifications },
 ];
 
 export function hasSettings(can: Can): boolean {
