@@ -203,7 +203,8 @@ predastore_folder(jobs USES meta rpc model env telemetry TEST_USES chunk)
 predastore_folder(repair USES jobs chunk meta shard ring segment model env telemetry digest)
 predastore_folder(lifecycle USES s3wire repair chunk meta model env LINKS Boost::json)
 predastore_folder(events USES s3wire outbound access meta model env digest LINKS Boost::json ${PUGIXML_LIBRARY})
-predastore_folder(notify USES events outbound meta http model env telemetry digest crypto LINKS Boost::json TEST_USES kv)
+predastore_folder(notify USES events outbound meta http model env telemetry digest crypto LINKS Boost::json
+                  ${RDKAFKA_LIBRARY} ${NATS_LIBRARY} ${RABBITMQ_LIBRARY} TEST_USES kv)
 predastore_folder(activity USES rpc model env)
 # control plane
 set_source_files_properties(cluster/members/golden_replica_test.cc cluster/message_golden_test.cc PROPERTIES COMPILE_DEFINITIONS
