@@ -31,6 +31,7 @@ class RulesCache;
 namespace predastore::s3 {
 
 class Authorizer;
+class FeedReaders;
 struct PageRead;
 
 // What every operation works on; all of it outlives the gateway.
@@ -88,8 +89,9 @@ struct Call {
   std::string log_detail{};                     // why a streamed answer broke off
   std::optional<std::uint64_t> object_bytes{};  // the whole size of the object
   std::vector<AlsoDone> also_done{};
-  std::string created_version_id{};  // for the logs
-  const PageRead* page = nullptr;    // set if a website reads the object
+  std::string created_version_id{};           // for the logs
+  const PageRead* page = nullptr;             // set if a website reads the object
+  const FeedReaders* feed_readers = nullptr;  // of the node
 
   meta::BucketService& buckets() const { return services.buckets; }
   object::ObjectStore& objects() const { return services.objects; }

@@ -83,7 +83,9 @@ struct KnownAction {
 
 Requests s3_request_of(const std::string& action) {
   if (action == "s3:ListAllMyBuckets") return kS3Account;
-  if (action.starts_with("s3:ListBucket")) return kS3Listing;
+  if (action.starts_with("s3:ListBucket") || action == "s3:ListenBucketNotification" ||
+      action == "predastore:ListChanges")
+    return kS3Listing;
   if (!applies_to_objects(action)) return kS3OtherBucket;
   const bool is_replacement = action == "s3:PutObject" || action == "s3:DeleteObject" ||
                               action == "s3:DeleteObjectVersion" ||
