@@ -35,6 +35,7 @@ class Site:
         self.cleanup = contextlib.ExitStack()
         self.host_count = 0
         self.predastore_variables: dict[str, str] = {}  # of the servers
+        self.minio_variables: dict[str, str] = {}
 
     def new_host(self) -> str:
         """Not in 127.0.0.0/8, where QUIC uses another congestion control than on a network."""
@@ -278,13 +279,16 @@ class Minio(Store):
                   for node, endpoint in enumerate(self.endpoints) for number in (1, 2)]
         if nodes == 1:
             drives = [f"{self.directory}/drive{number}" for number in (1, 2, 3)]
-        for address in addresses:
+        for node, address in enumerate(addresses):
+            (self.directory / f"node{node}").mkdir()
             # Without MINIO_CI_CD, MinIO rejects directories on the root file system.
-            self.start(site.peer_programs / "minio", "server", "--quiet", f"--address={address}",
+            self.start("env", f"--chdir=node{node}",
+                       site.peer_programs / "minio", "server", "--quiet", f"--address={address}",
                        f"--certs-dir={self.certificates}", *drives,
                        MINIO_ROOT_USER=ACCESS_KEY, MINIO_ROOT_PASSWORD=SECRET_KEY,
                        MINIO_STORAGE_CLASS_STANDARD=f"EC:{len(drives) // 3}",
-                       MINIO_CI_CD="1", MINIO_BROWSER="off", MINIO_UPDATE="off")
+                       MINIO_CI_CD="1", MINIO_BROWSER="off", MINIO_UPDATE="off",
+                       **site.minio_variables)
 
 
 class SeaweedFs(Store):
