@@ -72,6 +72,9 @@ struct OptionsCommand {
   std::string drive_speed;      // a size; empty: unchanged
   std::string bulk_transport;   // "quic", "tcp"; empty: unchanged
   std::string encryption;       // "on", "off"; empty: unchanged
+  std::string keep_changes;     // a duration, or "off"; empty: unchanged
+  std::string backlog_limit;    // a size, or "default"; empty: unchanged
+  std::string when_full;        // "drop", "refuse"; empty: unchanged
   bool is_public = false;
   bool is_private = false;
 };

@@ -71,9 +71,20 @@ void print_versioning(const api::Bucket& bucket) {
   }
 }
 
+void print_feed_options(const api::Bucket& bucket) {
+  const std::uint64_t seconds = bucket.keep_changes_seconds.value_or(0);
+  const std::uint64_t limit_bytes = bucket.backlog_limit_bytes.value_or(0);
+  if (seconds == 0 && limit_bytes == 0 && bucket.when_full != "refuse") return;
+  fmt::print("\nkeep changes         {}\n",
+             seconds > 0 ? duration_text(static_cast<double>(seconds)) : "off");
+  fmt::print("backlog limit        {}\n", limit_bytes > 0 ? size_text(limit_bytes) : "default");
+  fmt::print("when full            {}\n", bucket.when_full.value_or("drop"));
+}
+
 void print_bucket(const api::Bucket& bucket) {
   print_buckets({.buckets = {bucket}});
   if (was_versioned(bucket)) print_versioning(bucket);
+  print_feed_options(bucket);
   if (bucket.part_bytes.value_or(0) > 0)
     fmt::print("\nThe size includes {} of incomplete uploads.\n", size_text(*bucket.part_bytes));
   if (bucket.is_public == true) fmt::print("\nThe bucket is public.\n");
@@ -126,6 +137,9 @@ int bucket_options(const ClusterChoice& cluster, const OptionsCommand& command) 
   if (!command.rs.empty()) request.rs = command.rs;
   if (!command.quota.empty()) request.quota = command.quota;
   if (!command.leading_slashes.empty()) request.leading_slashes = command.leading_slashes;
+  if (!command.keep_changes.empty()) request.keep_changes = command.keep_changes;
+  if (!command.backlog_limit.empty()) request.backlog_limit = command.backlog_limit;
+  if (!command.when_full.empty()) request.when_full = command.when_full;
   if (command.is_public || command.is_private) request.is_public = command.is_public;
   if (api::has_no_fields(request))
     return fail(kExitUsage, "specify a setting to change, such as --compression zstd");

@@ -37,12 +37,18 @@ struct Bucket {
   std::optional<std::string> account_id{};
   // One of: keep, strip. With `strip`, a request for /key addresses key. Absent in lists.
   std::optional<std::string> leading_slashes{};
+  // How long the change feed keeps all changes; 0 is off. Absent in lists.
+  std::optional<std::uint64_t> keep_changes_seconds{};
+  // For kept changes and undelivered events; 0 is the default. Absent in lists.
+  std::optional<std::uint64_t> backlog_limit_bytes{};
+  std::optional<std::string> when_full{};  // One of: drop, refuse. Absent in lists.
 };
 BOOST_DESCRIBE_STRUCT(Bucket, (),
                       (name, created_ms, region, rs, compression, quota_bytes, objects,
                        object_bytes, part_bytes, is_public, versioning, object_lock,
                        default_retention, noncurrent_versions, noncurrent_bytes, delete_markers,
-                       encryption, kms_key, account, account_id, leading_slashes))
+                       encryption, kms_key, account, account_id, leading_slashes,
+                       keep_changes_seconds, backlog_limit_bytes, when_full))
 
 struct BucketList {
   std::vector<Bucket> buckets{};  // Sorted by name.
@@ -58,8 +64,14 @@ struct SetBucket {
   std::optional<bool> is_public{};
   // One of: keep, strip. `strip` is rejected while a key starts with a slash.
   std::optional<std::string> leading_slashes{};
+  std::optional<std::string> keep_changes{};   // Such as 7d, at least 10m, or `off`.
+  std::optional<std::string> backlog_limit{};  // Such as 1GiB, at least 64KiB, or `default`.
+  // One of: drop, refuse. At the backlog limit, drop the oldest events or refuse writes.
+  std::optional<std::string> when_full{};
 };
-BOOST_DESCRIBE_STRUCT(SetBucket, (), (compression, rs, quota, is_public, leading_slashes))
+BOOST_DESCRIBE_STRUCT(SetBucket, (),
+                      (compression, rs, quota, is_public, leading_slashes, keep_changes,
+                       backlog_limit, when_full))
 
 struct Cluster {
   // One of: operators, nodes. Whose certificates may administer; `nodes` includes operators.

@@ -6,6 +6,7 @@
 #include "admin/access/apply.h"
 #include "admin/access/bucket_plan.h"
 #include "admin/access/requests.h"
+#include "admin/handlers/feed_options.h"
 #include "admin/handlers/options.h"
 #include "base/text.h"
 #include "kms/key_service.h"
@@ -94,6 +95,12 @@ Task<Result<api::Bucket>> bucket_details(const Call& call, BucketRecord bucket) 
   if (mode == EncryptionMode::sse_s3 || (encrypts && *encrypts == 1)) body.encryption = "SSE-S3";
   if (mode == EncryptionMode::sse_kms) body.encryption = "SSE-KMS";
   if (!bucket.encryption.kms_key_id.empty()) body.kms_key = bucket.encryption.kms_key_id;
+  const auto feed = co_await fetch_feed_settings(call.meta, bucket.incarnation, call.deadline());
+  if (feed) {
+    body.keep_changes_seconds = feed->keep_ms.value_or(0) / 1000;
+    body.backlog_limit_bytes = feed->bytes_max;
+    body.when_full = feed->refuses_when_full.value_or(false) ? "refuse" : "drop";
+  }
   const auto state = co_await call.identities.state(call.deadline());
   if (!state || !(*state)->is_enabled()) co_return body;
   add_owner(body, bucket, **state);
@@ -210,9 +217,11 @@ Task<Result<api::Bucket>> change_bucket(const Call& call, api::SetBucket request
     if (*options.quota_bytes == 0 && *request.quota != "none")
       co_return invalid_option("\"quota\" must be a size such as 10GiB, or none");
   }
+  PREDA_CO_TRY(const FeedSettings feed, parse_feed_settings(request));
   if (request.leading_slashes) {
     PREDA_CO_CHECK(co_await set_leading_slashes(call, *request.leading_slashes));
   }
+  PREDA_CO_CHECK(co_await store_feed_settings(call.meta, options.bucket, feed, call.deadline()));
   PREDA_CO_TRY(auto bucket, co_await store_bucket_options(call, std::move(options)));
   if (request.is_public.has_value()) {
     const ApplyTarget target{call.env, call.meta, call.identities};

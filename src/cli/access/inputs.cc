@@ -9,6 +9,7 @@
 #include <system_error>
 
 #include "access/policy/date.h"
+#include "base/lifetime.h"
 #include "base/parse.h"
 #include "config/config.h"
 
@@ -26,16 +27,6 @@ std::string normalized_text(std::string_view raw) {
     if (!raw.starts_with("\r\n")) text += raw.front() == '\r' ? '\n' : raw.front();
   }
   return text;
-}
-
-std::optional<std::chrono::milliseconds> parse_lifetime(std::string_view text) {
-  const auto count = parse_integer<std::uint16_t>(text.substr(0, text.size() - 1));
-  if (!count) return std::nullopt;
-  if (text.ends_with('s')) return std::chrono::seconds{*count};
-  if (text.ends_with('m')) return std::chrono::minutes{*count};
-  if (text.ends_with('h')) return std::chrono::hours{*count};
-  if (text.ends_with('d')) return std::chrono::days{*count};
-  return std::nullopt;
 }
 
 }  // namespace
