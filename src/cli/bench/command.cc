@@ -8,9 +8,8 @@
 #include <memory>
 
 #include "cli/bench/runner.h"
-#include "cli/cluster/cluster_lookup.h"
+#include "cli/cluster/s3_access.h"
 #include "cli/commands.h"
-#include "cli/demo/demo_layout.h"
 #include "cli/exit_codes.h"
 #include "env/host.h"
 #include "env/run_task.h"
@@ -37,28 +36,17 @@ struct Words {
 
 Result<void> use_cluster(Words& words) {
   PREDA_TRY(const ClusterLocation location, locate_cluster(words.config_file, words.directory));
-  PREDA_TRY(const node::Config config, config_of_cluster(location.config_file, {}));
+  PREDA_TRY(const S3Access local, load_s3_access(location));
   Options& options = words.options;
-  if (!config.root_key_file.empty()) {
-    PREDA_TRY(const node::RootKey key, node::load_root_key(config.root_key_file));
+  if (!local.root_key_file.empty()) {
+    PREDA_TRY(const node::RootKey key, node::load_root_key(local.root_key_file));
     options.access_key_id = key.access_key_id;
     options.secret_access_key = key.secret_access_key;
   }
-  options.region = config.region;
+  options.region = local.region;
   if (!options.endpoints.empty()) return {};
-  if (location.demo_directory.empty()) {
-    const char* const scheme = config.s3_tls_certificate_file.empty() ? "http://" : "https://";
-    for (const node::NodeEntry& entry : config.nodes) {
-      if (entry.id == config.node_id) options.endpoints.push_back(scheme + entry.s3_address);
-    }
-    return {};
-  }
-  PREDA_TRY(const DemoLayout demo, load_demo(location.demo_directory));
-  for (std::uint32_t number = 1; number <= demo.nodes.size(); ++number) {
-    PREDA_TRY(const S3Endpoint endpoint, demo.s3_endpoint(number));
-    options.endpoints.push_back(endpoint.url());
-  }
-  if (demo.has_tls() && options.ca_file.empty()) options.ca_file = demo.s3_ca_file();
+  options.endpoints = local.endpoints;
+  if (options.ca_file.empty()) options.ca_file = local.ca_file;
   return {};
 }
 

@@ -1,0 +1,26 @@
+#include "cli/cluster/s3_access.h"
+
+#include "cli/demo/demo_layout.h"
+
+namespace predastore::cli {
+
+Result<S3Access> load_s3_access(const ClusterLocation& location) {
+  PREDA_TRY(const node::Config config, config_of_cluster(location.config_file, {}));
+  S3Access found{.region = config.region, .root_key_file = config.root_key_file};
+  if (location.demo_directory.empty()) {
+    const char* const scheme = config.s3_tls_certificate_file.empty() ? "http://" : "https://";
+    for (const node::NodeEntry& entry : config.nodes) {
+      if (entry.id == config.node_id) found.endpoints.push_back(scheme + entry.s3_address);
+    }
+    return found;
+  }
+  PREDA_TRY(const DemoLayout demo, load_demo(location.demo_directory));
+  for (std::uint32_t number = 1; number <= demo.nodes.size(); ++number) {
+    PREDA_TRY(const S3Endpoint endpoint, demo.s3_endpoint(number));
+    found.endpoints.push_back(endpoint.url());
+  }
+  if (demo.has_tls()) found.ca_file = demo.s3_ca_file();
+  return found;
+}
+
+}  // namespace predastore::cli
