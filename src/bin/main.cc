@@ -1,3 +1,5 @@
+#include <openssl/crypto.h>
+
 #include <csignal>
 
 #include "cli/server/minio_command.h"
@@ -13,5 +15,7 @@ const char* malloc_conf = "dirty_decay_ms:5000,muzzy_decay_ms:0,narenas:4,backgr
 int main(int argc, char** argv) {
   // A peer or client that is gone is an error of the write, not the end of the process.
   std::signal(SIGPIPE, SIG_IGN);
+  // The threads of broker connections are not joined, and may still use OpenSSL during exit.
+  OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
   return predastore::cli::run_by_name(argc, argv);
 }

@@ -1,0 +1,25 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/host_port.h"
+#include "events/target.h"
+
+namespace predastore::notify {
+
+// A validated target of type kafka, nats or amqp, with the parts of its URL.
+struct BrokerConfig {
+  events::Target target{};
+  bool uses_tls = false;
+  std::vector<HostPort> brokers{};  // at least one
+  std::string path{};               // the topic, subject or virtual host
+  std::string sasl_mechanism{};     // Kafka; empty without a user
+  std::string exchange{};           // AMQP
+  std::string routing_key{};        // AMQP
+};
+
+// Errors do not quote the URL, in which a secret may have been misplaced.
+Result<BrokerConfig> parse_broker_config(const events::Target& target);
+
+}  // namespace predastore::notify
