@@ -8,6 +8,7 @@
 #include "access/rules/accounts.h"
 #include "admin/access/account_editor.h"
 #include "admin/access/bucket_plan.h"
+#include "admin/targets/declared_notifications.h"
 #include "model/bucket_name.h"
 
 namespace predastore::admin {
@@ -180,6 +181,8 @@ Task<Result<api::AppliedChanges>> apply_manifest(const ApplyTarget& target,
     buckets.emplace_back(target, owner->account.id, entry.first, entry.second);
     PREDA_CO_CHECK(co_await buckets.back().load(*before));
   }
+  DeclaredNotifications notifications{target, before, owner->account.id};
+  PREDA_CO_CHECK(co_await notifications.plan(manifest));
 
   api::AppliedChanges applied;
   access::Edit edit = [&](access::Transaction& transaction) -> Result<void> {
@@ -191,6 +194,7 @@ Task<Result<api::AppliedChanges>> apply_manifest(const ApplyTarget& target,
     return {};
   };
   PREDA_CO_CHECK(co_await target.identities.change(std::move(edit), target.deadline()));
+  notifications.add_changes(applied);
   if (manifest.dry_run || applied.changes.empty()) co_return applied;
 
   PREDA_CO_TRY(const auto after, co_await target.identities.latest(target.deadline()));
@@ -203,6 +207,7 @@ Task<Result<api::AppliedChanges>> apply_manifest(const ApplyTarget& target,
               "failed to update bucket {}: {}. Earlier changes are stored; apply the file again",
               bucket.name(), updated.error().to_string()));
   }
+  PREDA_CO_CHECK(co_await notifications.store());
   co_return applied;
 }
 

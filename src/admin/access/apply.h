@@ -4,13 +4,13 @@
 
 #include "access/identity/access_cache.h"
 #include "admin/api/access.h"
-#include "meta/bucket_service.h"
+#include "meta/meta_service.h"
 
 namespace predastore::admin {
 
 struct ApplyTarget {
   Environment env;
-  meta::BucketService& buckets;
+  meta::MetaService& buckets;
   access::AccessCache& identities;
   RsConfig rs{};  // of new buckets
   std::string region{};
@@ -22,7 +22,8 @@ struct ApplyTarget {
 // Validates the whole manifest, commits its identities atomically, and then updates each bucket.
 // It writes only differences, so it can be repeated after an error and run on several nodes at the
 // same time. InvalidArgument: the manifest does not fit the cluster's state, and a retry cannot
-// help. Unsupported: it needs feature::kAccessControl, as everything but plain buckets does.
+// help. Unsupported: it needs feature::kAccessControl, as everything but plain buckets does,
+// or feature::kChangeFeed.
 Task<Result<api::AppliedChanges>> apply_manifest(const ApplyTarget& target,
                                                  const api::Manifest& manifest);
 

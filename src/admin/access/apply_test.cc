@@ -70,6 +70,9 @@ TEST_F(ApplyManifest, two_nodes_apply_the_same_manifest_concurrently) {
   };
   for (const bool is_public : {false, true, false}) {
     manifest_.buckets[0].second.is_public = is_public;
+    const api::TargetSettings webhook{
+        .url = "http://127.0.0.1/", .signing_secret = "", .batch = is_public ? 1U : 2U};
+    manifest_.targets.emplace().emplace_back("app", webhook);
     TaskGroup nodes{env_.executor, env_.clock};
     nodes.spawn(apply_on(&target_, &manifest_));
     nodes.spawn(apply_on(&other, &manifest_));

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "admin/api/keys.h"
+#include "admin/api/targets.h"
 
 namespace predastore::admin::api {
 
@@ -91,12 +92,25 @@ struct PolicyHolders {
 };
 BOOST_DESCRIBE_STRUCT(PolicyHolders, (), (users, groups, roles))
 
+struct NotificationRule {
+  std::string target{};               // Required. Its name.
+  std::vector<std::string> events{};  // Required. Such as `s3:ObjectCreated:*`.
+  std::string prefix{};               // Not URL-encoded.
+  std::string suffix{};               // Not URL-encoded.
+};
+BOOST_DESCRIBE_STRUCT(NotificationRule, (), (target, events, prefix, suffix))
+
 // A field that is present replaces the stored value.
 struct BucketSettings {
   std::optional<bool> is_public{};      // Whether everyone may read the objects.
   std::optional<std::string> policy{};  // The bucket policy; empty removes it.
+  std::optional<JsonMap<NotificationRule>> notifications{};  // All rules, by id.
+  std::optional<std::string> keep_changes{};                 // Such as 7d, or `off`.
+  std::optional<std::string> backlog_limit{};                // Such as 1GiB, or `default`.
+  std::optional<std::string> when_full{};                    // One of: drop, refuse.
 };
-BOOST_DESCRIBE_STRUCT(BucketSettings, (), (is_public, policy))
+BOOST_DESCRIBE_STRUCT(BucketSettings, (),
+                      (is_public, policy, notifications, keep_changes, backlog_limit, when_full))
 
 // Resources to create or update, by name.
 struct Manifest {
@@ -106,12 +120,14 @@ struct Manifest {
   JsonMap<ImportKey> keys{};
   JsonMap<BucketSettings> buckets{};
   bool dry_run = false;  // Validates and reports the changes without applying them.
+  // A new webhook needs `signing_secret`, which is empty for unsigned requests.
+  std::optional<JsonMap<TargetSettings>> targets{};
 };
-BOOST_DESCRIBE_STRUCT(Manifest, (), (policies, groups, users, keys, buckets, dry_run))
+BOOST_DESCRIBE_STRUCT(Manifest, (), (policies, groups, users, keys, buckets, dry_run, targets))
 
 struct AppliedChange {
   std::string action{};  // One of: create, update.
-  std::string kind{};    // One of: bucket, group, key, policy, user.
+  std::string kind{};    // One of: bucket, group, key, policy, target, user.
   std::string name{};
 };
 BOOST_DESCRIBE_STRUCT(AppliedChange, (), (action, kind, name))

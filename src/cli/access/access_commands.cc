@@ -73,15 +73,17 @@ void add_access_commands(CLI::App& root, std::function<int()>* command) {
       .named("The account's name or id");
 
   AccessCommand{root, arguments, "apply",
-                "Create or update buckets, users, keys and policies from a file", apply_file}
+                "Create or update buckets, users, keys, policies and targets from a file",
+                apply_file}
       .option("FILE", arguments->file, "The TOML file; - is standard input")
       .flag("--dry-run", arguments->is_dry_run,
             "Validate the file and print the changes without applying them")
       .in_account()
       .app()
       .footer(
-          "The file has the tables [buckets.NAME], [users.NAME], [groups.NAME], [policies.NAME]\n"
-          "and [keys.ID]. Nothing is deleted, and an invalid file changes nothing.\n\n"
+          "The file has the tables [buckets.NAME], [users.NAME], [groups.NAME], [policies.NAME],\n"
+          "[keys.ID] and [targets.NAME]. Nothing is deleted, and an invalid file changes "
+          "nothing.\n\n"
           "EXAMPLES\n"
           "    predastore apply access.toml --dry-run\n"
           "    predastore apply access.toml");

@@ -10,6 +10,8 @@
 #include "access/access_keys.h"
 #include "access/policy/parse.h"
 #include "access/rules/validation.h"
+#include "admin/targets/declared_notifications.h"
+#include "base/parse.h"
 #include "base/text.h"
 #include "cli/access/grants.h"
 #include "cli/access/inputs.h"
@@ -79,6 +81,28 @@ class ManifestTable {
     return items;
   }
 
+  std::optional<std::uint32_t> number(const char* key) {
+    const toml::node* value = find(key);
+    if (value == nullptr) return std::nullopt;
+    const auto parsed = value->is_integer() ? value->value<std::uint32_t>() : std::nullopt;
+    if (!parsed) report(key, fmt::format("{} must be a positive whole number", key));
+    return parsed;
+  }
+
+  std::optional<std::vector<std::uint32_t>> numbers(const char* key) {
+    const toml::node* value = find(key);
+    if (value == nullptr) return std::nullopt;
+    if (const toml::array* array = value->as_array()) {
+      std::vector<std::uint32_t> items;
+      for (const toml::node& item : *array) {
+        if (item.is_integer()) items.push_back(item.value_or(0U));
+      }
+      if (items.size() == array->size()) return items;
+    }
+    report(key, fmt::format("{} must be a list of whole numbers", key));
+    return std::nullopt;
+  }
+
   // The value that the file or variable named by `key` contains.
   std::optional<std::string> loaded(const char* key, const ManifestSources::Load& load) {
     const auto name = text(key);
@@ -130,13 +154,14 @@ class ManifestTable {
     const toml::table* entries = value->as_table();
     if (entries == nullptr ||
         !(entries->empty() || entries->is_homogeneous(toml::node_type::table)))
-      return report(key, fmt::format("write each entry as a table [{}.NAME]", key));
+      return report(key, fmt::format("write each entry as a table [{}{}.NAME]", path_, key));
     if (entries->size() > kEntriesMax)
       return report(key,
                     fmt::format("a file can declare at most {} {}. Split it", kEntriesMax, key));
     std::set<std::string> names;
     for (const auto& [name, settings] : *entries) {
       ManifestTable entry{*settings.as_table(), sources_, check_};
+      entry.path_ = fmt::format("{}{}.{}.", path_, key, name.str());
       if (!names.insert(access::policy::fold_case(name.str())).second)
         entry.report("", fmt::format("\"{}\" differs from another name only in case", name.str()));
       visit(entry, std::string{name.str()});
@@ -148,6 +173,7 @@ class ManifestTable {
   const ManifestSources& sources_;
   node::ConfigCheck& check_;
   std::vector<std::string> known_;
+  std::string path_;  // empty, or with a final dot
 };
 
 // Only `policy = ""` removes a policy. An empty file is more likely a mistake.
@@ -232,6 +258,56 @@ wire::ImportKey read_key(ManifestTable& table, const std::string& id) {
   return key;
 }
 
+// From NAME_file or NAME_env, or else `literal`.
+std::optional<std::string> read_target_value(ManifestTable& table, const std::string& file_key,
+                                             std::optional<std::string> literal = {}) {
+  const auto read = [&](const std::string& key, const ManifestSources::Load& load) {
+    const auto content = table.loaded(key.c_str(), load);
+    if (!content) return;
+    if (literal) table.report(key, fmt::format("{} conflicts with another setting", key));
+    if (content->empty()) table.report(key, key + ": the file is empty");
+    literal = strip(*content);
+  };
+  read(file_key, table.sources().load_file);
+  read(file_key.substr(0, file_key.rfind('_')) + "_env", table.sources().load_variable);
+  return literal;
+}
+
+wire::TargetSettings read_target(ManifestTable& table, const std::string& name) {
+  const std::optional<bool> is_signed = table.flag("signed");
+  wire::TargetSettings target;
+  if (is_signed == false) target.signing_secret.emplace();
+  target.url = read_target_value(table, "url_file", table.text("url"));
+  target.format = table.text("format");
+  target.accounts = table.list("accounts");
+  target.user = read_target_value(table, "user_file", table.text("user"));
+  target.password = read_target_value(table, "password_file");
+  target.token = read_target_value(table, "token_file");
+  target.signing_secret = read_target_value(table, "signing_secret_file", target.signing_secret);
+  target.ca = read_target_value(table, "ca_file");
+  target.client_cert = read_target_value(table, "client_cert_file");
+  target.client_key = read_target_value(table, "client_key_file");
+  target.batch = table.number("batch");
+  target.skip_statuses = table.numbers("skip_statuses");
+  if (is_signed == true && !target.signing_secret)
+    table.report("signed", "specify signing_secret_file or signing_secret_env");
+  table.accept("", admin::with_settings({.name = name}, target));
+  return target;
+}
+
+wire::NotificationRule read_notification(ManifestTable& table, const std::string& /*id*/) {
+  return {table.text("target").value_or(""),
+          table.list("events").value_or(std::vector<std::string>{}),
+          table.text("prefix").value_or(""), table.text("suffix").value_or("")};
+}
+
+std::optional<JsonMap<wire::NotificationRule>> read_notifications(ManifestTable& table) {
+  auto rules = table.section("notifications", read_notification);
+  if (!table.has("notifications")) return std::nullopt;
+  table.accept("notifications", admin::declared_rules(rules, "", ""));
+  return rules;
+}
+
 wire::BucketSettings read_bucket(ManifestTable& table, const std::string& name) {
   if (!is_bucket_name(name))
     table.report(
@@ -239,8 +315,15 @@ wire::BucketSettings read_bucket(ManifestTable& table, const std::string& name) 
         fmt::format(
             "invalid bucket name \"{}\". Use 3 to 63 lowercase letters, digits, dots and hyphens",
             name));
-  return {table.flag("public"),
-          read_document(table, {.kind = access::policy::PolicyKind::bucket, .bucket = name})};
+  wire::BucketSettings bucket{
+      table.flag("public"),
+      read_document(table, {.kind = access::policy::PolicyKind::bucket, .bucket = name}),
+      read_notifications(table),
+      table.text("keep_changes"),
+      table.text("backlog_limit"),
+      table.text("when_full")};
+  table.accept("", admin::declared_feed_settings(bucket));
+  return bucket;
 }
 
 toml::table parse_manifest_syntax(std::string_view text, node::ConfigCheck& check) {
@@ -248,7 +331,9 @@ toml::table parse_manifest_syntax(std::string_view text, node::ConfigCheck& chec
   std::istringstream lines{std::string{text}};
   std::size_t number = 1;
   for (std::string line; std::getline(lines, line); ++number) {
-    if (line.find("secret") != std::string::npos) secret_lines.insert(number);
+    for (const char* word : {"secret", "password", "token", "url"}) {
+      if (line.find(word) != std::string::npos) secret_lines.insert(number);
+    }
     if (std::ranges::count(line, '.') <= kDotsPerLineMax) continue;
     check.problems.push_back({number, 1, "the line is too long. Split it"});
     return {};
@@ -281,6 +366,9 @@ Result<wire::Manifest> parse_manifest(std::string_view text, const std::string& 
                           .users = root.section("users", read_user),
                           .keys = root.section("keys", read_key),
                           .buckets = root.section("buckets", read_bucket)};
+  // Older servers reject the field, even if it is empty.
+  if (auto targets = root.section("targets", read_target); !targets.empty())
+    manifest.targets = std::move(targets);
   root.reject_unknown_keys(false);
   if (check.problems.empty() && encode_json(manifest).size() > wire::kManifestMaxBytes)
     root.report("", "the file and its policies exceed 2 MiB. Split it");

@@ -35,10 +35,21 @@ TEST(ManifestFile, omitted_settings_stay_absent_and_empty_ones_clear) {
             R"({"a":{},"b":{"policy":"","groups":[],"bytes_per_second":1024}})");
 }
 
+TEST(ManifestFile, a_file_without_notifications_has_no_field_that_older_servers_reject) {
+  EXPECT_EQ(encode_json(parse_test_manifest("[buckets.abc]").value()),
+            R"({"policies":{},"groups":{},"users":{},"keys":{},"buckets":{"abc":{}},)"
+            R"("dry_run":false})");
+}
+
 TEST(ManifestFile, errors_name_the_problem_and_never_the_secret) {
   const std::string key = "[keys.abc]\nsecret = '1234567890'\n";
   const std::vector<std::pair<std::string, std::string>> cases{
       {"[users.a]\nraed = []", R"(a.toml:2:8: error: unknown key "raed")"},
+      {"[targets.a]\nurl = 'http://h'\nbatch = -1", "whole number"},
+      {"[targets.a]\nurl = 'http://h'\ntoken_file = ''", "is empty"},
+      {"[targets.a]\nurl = 'http://h'\nsigned = false\nsigning_secret_env = 'x'", "conflicts"},
+      {"[[buckets.abc.notifications]]", "[buckets.abc.notifications.NAME]"},
+      {"[buckets.abc]\nkeep_changes = '7'", "must be a duration"},
       {"[[users]]\nname = 'a'", "[users.NAME]"},
       {"[users.a]\n[users.A]", "only in case"},
       {"[users.a]\nread = [1]", "list of"},

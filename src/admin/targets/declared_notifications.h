@@ -1,0 +1,52 @@
+#pragma once
+
+#include "admin/access/apply.h"
+#include "admin/handlers/feed_options.h"
+#include "admin/targets/target_plan.h"
+#include "events/rules.h"
+
+namespace predastore::admin {
+
+// Validates everything but the targets' existence. Pure.
+Result<std::vector<events::Rule>> declared_rules(const JsonMap<api::NotificationRule>& declared,
+                                                 std::string_view region, std::string_view account);
+Result<FeedSettings> declared_feed_settings(const api::BucketSettings& settings);
+
+// The targets, notification rules and feed options of a manifest. Errors as of apply_manifest().
+class DeclaredNotifications {
+ public:
+  DeclaredNotifications(const ApplyTarget& cluster, access::AccessStatePtr state,
+                        std::string account_id)
+      : cluster_(cluster),
+        state_(std::move(state)),
+        account_id_(std::move(account_id)),
+        targets_(cluster.env, cluster.buckets) {}
+
+  // Sends no request if the manifest has none of these settings.
+  Task<Result<void>> plan(const api::Manifest& manifest);
+  void add_changes(api::AppliedChanges& applied) const;
+  // The buckets must exist.
+  Task<Result<void>> store();
+
+ private:
+  // Only what differs from the stored state.
+  struct BucketChange {
+    std::string name{};
+    std::optional<std::vector<events::Rule>> rules{};
+    FeedSettings options{};
+  };
+
+  Result<void> plan_targets(const JsonMap<api::TargetSettings>& targets);
+  Result<std::vector<events::Rule>> plan_rules(const JsonMap<api::NotificationRule>& rules) const;
+  Task<Result<void>> plan_bucket(const std::string& name, const api::BucketSettings& settings);
+  Task<Result<void>> store_bucket(const BucketChange& change);
+
+  const ApplyTarget& cluster_;
+  access::AccessStatePtr state_;
+  std::string account_id_;
+  TargetPlan targets_;
+  std::vector<api::AppliedChange> target_changes_;
+  std::vector<BucketChange> bucket_changes_;
+};
+
+}  // namespace predastore::admin
