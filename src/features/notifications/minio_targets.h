@@ -1,0 +1,17 @@
+#pragma once
+
+#include "admin/api/access.h"
+#include "features/features.h"
+
+namespace predastore::features {
+
+// Stores the targets of MinIO's variables without contacting them. It returns only errors that a
+// retry can resolve, and logs the others, so that they cannot prevent a start.
+Task<Result<void>> store_minio_targets(Environment env, meta::SettingsService* meta,
+                                       access::AccessStatePtr state,
+                                       const admin::api::Manifest* declared);
+
+// A node that starts during an upgrade stores these targets when the feature level has risen.
+void attach_minio_targets(Registry& registry, const Host& host);
+
+}  // namespace predastore::features
