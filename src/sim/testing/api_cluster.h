@@ -119,6 +119,7 @@ class ApiCluster {
   Reply request(std::string method, const std::string& target, std::string body = {},
                 http::Headers headers = {}) {
     const Door gateway = door();
+    if (before_request) before_request(gateway);
     http::RequestHead head{std::move(method), target, 1, std::move(headers)};
     head.headers.add("host", "localhost");
     s3::testing::sign(head, body, {kKeyId, kSecret}, gateway->host.clock.wall_now());
@@ -162,6 +163,8 @@ class ApiCluster {
     }
     return found;
   }
+
+  std::function<void(const Door& gateway)> before_request;
 
  private:
   static Tunables tunables(std::size_t size) {
