@@ -206,7 +206,7 @@ class Setups(unittest.TestCase):
         self.start(*ROOT, f"--env=MINIO_KMS_SECRET_KEY=app-key:{secret}",
                    "--env=MINIO_API_CORS_ALLOW_ORIGIN=https://app.test,https://admin.test",
                    "--env=MINIO_KMS_AUTO_ENCRYPTION=on",
-                   "--env=MINIO_NOTIFY_WEBHOOK_ENABLE_APP=on", self.image, "server", "/data",
+                   "--env=MINIO_SCANNER_SPEED=slow", self.image, "server", "/data",
                    health=CURL)
         self.run_mc("mc mb store/files store/other; mc encrypt set sse-kms app-key store/files")
         self.assert_stores(sdk(), "other")
@@ -219,7 +219,7 @@ class Setups(unittest.TestCase):
                 "Origin": origin, "Access-Control-Request-Method": "PUT"})
             self.assertEqual(response.headers.get("Access-Control-Allow-Origin"), allowed)
         log = self.log()
-        self.assertIn('"ignored MinIO variables","names":"MINIO_NOTIFY_WEBHOOK_ENABLE_APP"', log)
+        self.assertIn('"ignored MinIO variables","names":"MINIO_SCANNER_SPEED"', log)
         self.assertNotIn(secret, log)
 
     def test_volumes_that_cannot_be_served_are_left_unchanged(self):

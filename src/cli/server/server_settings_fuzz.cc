@@ -14,11 +14,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   predastore::telemetry::set_log_level(predastore::telemetry::LogLevel::error);
   const std::vector<std::string> words = cli::NamedValue{.text = text}.items();
   PREDA_ASSERT(words.size() - cli::translate_minio_command(words).size() <= 1);
-  for (const char* name :
-       {"PREDASTORE_PEERS", "PREDASTORE_LISTEN", "PREDASTORE_REGION", "PREDASTORE_DOMAINS",
-        "PREDASTORE_BUCKETS", "MINIO_KMS_SECRET_KEY", "MINIO_API_CORS_ALLOW_ORIGIN"}) {
+  for (const char* name : {"PREDASTORE_PEERS", "PREDASTORE_LISTEN", "PREDASTORE_REGION",
+                           "PREDASTORE_DOMAINS", "PREDASTORE_BUCKETS", "MINIO_KMS_SECRET_KEY",
+                           "MINIO_API_CORS_ALLOW_ORIGIN", "MINIO_NOTIFY_WEBHOOK_ENDPOINT"}) {
     std::map<std::string, std::string> values{{"PREDASTORE_PEERS", "n1"},
                                               {"PREDASTORE_CLUSTER_SECRET", std::string(32, 'x')},
+                                              {"MINIO_NOTIFY_WEBHOOK_ENABLE", "on"},
                                               {"MINIO_ROOT_USER", "abc"},
                                               {"MINIO_ROOT_PASSWORD", "password"}};
     values[name] = text;

@@ -81,6 +81,14 @@ Result<NamedValue> Variables::load(std::initializer_list<const char*> names) {
   return NamedValue{*names.begin(), {}};
 }
 
+std::vector<std::string> Variables::suffixes_of(std::string_view prefix) const {
+  std::vector<std::string> suffixes;
+  for (const auto& [name, text] : values_) {
+    if (name.starts_with(prefix)) suffixes.push_back(name.substr(prefix.size()));
+  }
+  return suffixes;
+}
+
 std::vector<std::string> Variables::discard(std::string_view prefix) {
   std::vector<std::string> unused;
   auto at = values_.lower_bound(std::string{prefix});

@@ -32,6 +32,8 @@ class Variables {
   Result<NamedValue> load(std::initializer_list<const char*> names);
   // The variable itself, for a path that has no _FILE form.
   std::string get(const std::string& name);
+  // The rest of each name that has this prefix.
+  std::vector<std::string> suffixes_of(std::string_view prefix) const;
   // Removes the variables with this prefix, and returns the names of those that were never loaded.
   std::vector<std::string> discard(std::string_view prefix);
   // Maps each PREDASTORE_ variable that was never loaded to a loaded name that it resembles. Other

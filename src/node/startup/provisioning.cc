@@ -10,6 +10,7 @@
 #include "cluster/growth/automatic_growth_plan.h"
 #include "cluster/members/founders.h"
 #include "features/features.h"
+#include "features/notifications/minio_targets.h"
 #include "meta/settings.h"
 #include "node/gateway/health.h"
 #include "node/node.h"
@@ -38,6 +39,10 @@ class Provisioner {
     }
     if (wanted_.encrypts_by_default.has_value()) {
       PREDA_CO_CHECK(co_await set_encryption(*wanted_.encrypts_by_default));
+    }
+    if (const auto* webhooks = wanted_.minio.webhooks.get()) {
+      PREDA_CO_TRY(const auto state, co_await node_.access().latest(deadline()));
+      PREDA_CO_CHECK(co_await features::store_minio_targets(env_, &node_.meta(), state, webhooks));
     }
     if (wanted_.manifest != nullptr) {
       PREDA_CO_CHECK(co_await apply_manifest());
