@@ -33,6 +33,7 @@
 #include "cli/drives/drive_commands.h"
 #include "cli/examples.h"
 #include "cli/exit_codes.h"
+#include "cli/feed/feed_commands.h"
 #include "cli/import/import_commands.h"
 #include "cli/installed.h"
 #include "cli/joining/first_node.h"
@@ -40,6 +41,7 @@
 #include "cli/json_output.h"
 #include "cli/kms/kms_commands.h"
 #include "cli/server/server_commands.h"
+#include "cli/targets/target_commands.h"
 #include "cli/terminal.h"
 #include "model/bulk_transport.h"
 
@@ -214,6 +216,7 @@ void add_bucket(CLI::App& root, Parsed& parsed) {
                   "Treat /KEY and KEY as different objects (keep), or as the same one, like MinIO "
                   "(strip). Stop clients that write such keys first")
       ->check(CLI::IsMember({"keep", "strip"}));
+  add_feed_options(*set, parsed.options);
   add_bucket_restore_command(*bucket, &parsed.command);
   add_placement_command(*bucket, &parsed.command);
   bucket->footer(
@@ -224,6 +227,7 @@ void add_bucket(CLI::App& root, Parsed& parsed) {
       "    predastore bucket show photos\n"
       "    predastore bucket set logs --compression zstd\n"
       "    predastore bucket set logs --quota 10GiB\n"
+      "    predastore bucket set photos --keep-changes 7d\n"
       "    predastore bucket set assets --public\n"
       "    predastore bucket restore photos --at 2026-01-31T12:00:00Z --dry-run\n"
       "    predastore bucket set photos --rs 3+2 && predastore rs migrate photos");
@@ -494,6 +498,7 @@ void add_commands(CLI::App& root, Parsed& parsed) {
   add_demo(root, parsed);
   add_status(root, parsed);
   add_trace_command(root, &parsed.command);
+  add_watch_command(root, &parsed.command);
   add_access_commands(root, &parsed.command);
   add_bucket(root, parsed);
   add_class_commands(root, &parsed.command);
@@ -506,6 +511,7 @@ void add_commands(CLI::App& root, Parsed& parsed) {
   add_growth_commands(root, &parsed.command);
   add_heal_commands(root, &parsed.command);
   add_lifecycle_commands(root, &parsed.command);
+  add_target_commands(root, &parsed.command);
   add_kms_commands(root, &parsed.command);
   add_import_commands(root, &parsed.command);
   add_topology_commands(root, &parsed.command);

@@ -12,6 +12,7 @@
 #include "cli/cluster/status_view.h"
 #include "cli/commands.h"
 #include "cli/exit_codes.h"
+#include "cli/targets/target_output.h"
 #include "cli/terminal.h"
 #include "env/host.h"
 #include "model/bulk_transport.h"
@@ -187,6 +188,7 @@ std::string status_text(const std::string& text) {
   if (all.lifecycle)
     out += fmt::format("rules    lifecycle {}, {} of {} buckets have work due\n",
                        all.lifecycle->state, all.lifecycle->buckets_due, all.lifecycle->buckets);
+  if (all.notifications) out += notification_line(*all.notifications);
   if (all.drive_rebuild_seconds)
     out += fmt::format("rebuild  about {} for a failed drive, under client load\n",
                        duration_text(static_cast<double>(*all.drive_rebuild_seconds)));

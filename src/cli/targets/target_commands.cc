@@ -1,0 +1,198 @@
+#include "cli/targets/target_commands.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+
+#include "base/parse.h"
+#include "cli/access/inputs.h"
+#include "cli/cluster/cluster_options.h"
+#include "cli/commands.h"
+#include "cli/targets/target_output.h"
+#include "events/target_checks.h"
+
+namespace predastore::cli {
+namespace {
+
+// A setting with the flag --NAME-file.
+struct TargetFile {
+  const char* name;
+  std::optional<std::string> api::TargetSettings::* member;
+  const char* help;
+};
+constexpr auto kTargetFiles = std::to_array<TargetFile>({
+    {"url", &api::TargetSettings::url, "Read a URL that contains a secret from this file"},
+    {"password", &api::TargetSettings::password, "Read the user's password from this file"},
+    {"token", &api::TargetSettings::token,
+     "Read a webhook's Authorization header, or a NATS token, from this file"},
+    {"signing-secret", &api::TargetSettings::signing_secret,
+     "Sign a webhook's requests with the whsec_ secret in this file (default: generate one)"},
+    {"ca", &api::TargetSettings::ca, "Trust the CAs in this PEM file instead of the system's"},
+    {"client-cert", &api::TargetSettings::client_cert, "Present the certificate in this PEM file"},
+    {"client-key", &api::TargetSettings::client_key, "Read its private key from this PEM file"},
+});
+
+struct TargetArguments : AskingArguments {
+  std::string name;
+  api::SetTarget settings;
+  std::array<std::optional<std::string>, kTargetFiles.size()> files;
+  std::vector<std::string> accounts;
+  std::vector<std::uint32_t> skip_statuses;
+  std::vector<std::string> unset;
+  bool is_unsigned = false;
+  api::RemoveTarget removal;
+  api::DiscardEvents discard;
+};
+
+Result<api::SetTarget> load_target_request(const TargetArguments& given) {
+  const auto invalid = [](std::string reason) {
+    return make_error(ErrorCode::InvalidArgument, std::move(reason));
+  };
+  if (std::ranges::count_if(given.files, [](const auto& path) { return path == "-"; }) > 1)
+    return invalid("only one file can be standard input");
+  api::SetTarget request = given.settings;
+  if (!given.accounts.empty()) request.accounts = given.accounts;
+  if (!given.skip_statuses.empty()) request.skip_statuses = given.skip_statuses;
+  if (given.is_unsigned) request.signing_secret.emplace();
+  const auto unset = [&](const std::string& name, auto& value) -> Result<void> {
+    if (std::ranges::count(given.unset, name) == 0) return {};
+    if (value) return invalid("either set or unset " + name);
+    value.emplace();
+    return {};
+  };
+  for (std::size_t i = 0; i < kTargetFiles.size(); ++i) {
+    std::optional<std::string>& value = request.*kTargetFiles[i].member;
+    if (const auto& path = given.files[i]) {
+      PREDA_TRY(const std::string text, load_input(*path));
+      if (text.empty()) return invalid(fmt::format("--{}-file is empty", kTargetFiles[i].name));
+      value = strip(text);
+    }
+    PREDA_CHECK(unset(kTargetFiles[i].name, value));
+  }
+  PREDA_CHECK(unset("user", request.user));
+  PREDA_CHECK(unset("skip-status", request.skip_statuses));
+  if (!request.url && !request.replace) return invalid("specify the target's URL");
+  return request;
+}
+
+int target_add(const TargetArguments& given) {
+  PREDA_TRY_EXIT(kExitUsage, const auto request, load_target_request(given));
+  return call_cluster(given.cluster, api::kSetTarget, {given.name}, request)
+      .print(given.cluster, print_stored_target);
+}
+
+// The other nodes return 503, so the request moves on until it reaches the leader.
+std::optional<RawReply> test_at_leader(const TargetArguments& given) {
+  auto config = config_of_cluster(given.cluster.config_file, given.cluster.directory);
+  if (!config) return std::nullopt;
+  ProductionHost host{1};
+  config->nodes = load_known_nodes(host, *config);
+  const auto response =
+      call_admin(host, *config, api::kTestTarget, {given.name}, {.leader_only = true});
+  if (!response || response->status != 200) return std::nullopt;
+  return RawReply{kExitOk, printable_json(response->body)};
+}
+
+int target_test(const TargetArguments& given) {
+  Reply<api::TargetTest> reply;
+  if (const auto raw = test_at_leader(given))
+    reply = {*raw, decode_response<api::TargetTest>(raw->json)};
+  else
+    reply = call_cluster(given.cluster, api::kTestTarget, {given.name});
+  const int code = reply.print(given.cluster, print_target_test);
+  return code == kExitOk && !reply.body.delivered ? kExitFailed : code;
+}
+
+int target_remove(const TargetArguments& given) {
+  return call_cluster(given.cluster, api::kRemoveTarget, {given.name}, given.removal)
+      .print(given.cluster, [&](const api::DiscardedEvents& discarded) {
+        print_losses(discarded);
+        fmt::print("removed target {}\n", given.name);
+      });
+}
+
+int target_discard(const TargetArguments& given) {
+  return call_cluster(given.cluster, api::kDiscardEvents, {given.name}, given.discard)
+      .print(given.cluster, [](const api::DiscardedEvents& discarded) {
+        print_losses(discarded);
+        if (discarded.buckets.empty()) fmt::print("no events are pending\n");
+      });
+}
+
+// The name becomes part of a logged path, so a URL in its place must not be sent.
+std::string target_name_error(const std::string& name) {
+  const Result<void> valid = events::check_target_name(name);
+  return valid ? std::string{} : valid.error().detail;
+}
+
+void add_target_settings(CLI::App& add, TargetArguments& given) {
+  add.add_option("URL", given.settings.url, "The address; its scheme selects the type");
+  add.add_flag("--replace", given.settings.replace,
+               "Change an existing target. It keeps its backlog and all unspecified settings");
+  add.add_option("--format", given.settings.format, "Select the message format (default: aws)")
+      ->check(CLI::IsMember({"aws", "minio"}));
+  add.add_option(
+         "--account", given.accounts,
+         "Allow the buckets of this account, or of all with '*'; repeatable (default: root)")
+      ->allow_extra_args(false)
+      ->delimiter(',');
+  add.add_option("--user", given.settings.user, "Authenticate as this user");
+  for (std::size_t i = 0; i < kTargetFiles.size(); ++i)
+    add.add_option(fmt::format("--{}-file", kTargetFiles[i].name), given.files[i],
+                   kTargetFiles[i].help);
+  add.get_option("--url-file")->excludes("URL");
+  add.add_flag("--unsigned", given.is_unsigned, "Do not sign a webhook's requests")
+      ->excludes("--signing-secret-file");
+  add.add_option("--batch", given.settings.batch,
+                 "Send up to this many records in one request to a webhook (default: 1)");
+  add.add_option("--skip-status", given.skip_statuses,
+                 "Skip an event if the webhook returns this status, as for 413; repeatable")
+      ->allow_extra_args(false)
+      ->delimiter(',');
+  add.add_option("--unset", given.unset, "Remove this setting; repeatable")
+      ->check(CLI::IsMember(
+          {"user", "password", "token", "ca", "client-cert", "client-key", "skip-status"}))
+      ->allow_extra_args(false)
+      ->delimiter(',')
+      ->needs("--replace");
+}
+
+}  // namespace
+
+void add_target_commands(CLI::App& root, std::function<int()>* command) {
+  const auto given = make_arguments<TargetArguments>(command);
+  CLI::App& group = *add_family(
+      root, "target", "Manage the targets of bucket notifications",
+      "A target is a webhook or a broker. A bucket's notification rules name it by its ARN.\n"
+      "Secrets are read from files; - is standard input.\n\n"
+      "EXAMPLES\n"
+      "    predastore target add app https://app.example.com/events\n"
+      "    predastore target add stream kafka://kafka.example.com:9092/uploads\n"
+      "    predastore target add app --replace --token-file token.txt\n"
+      "    predastore target test app\n"
+      "    predastore target ls\n"
+      "    predastore target discard app --bucket photos --oldest --force\n"
+      "    predastore target rm app");
+  const auto add_named = [&](const char* name, const char* help, auto run) {
+    CLI::App* app = add_asking_command(group, given, name, help, run);
+    app->add_option("NAME", given->name, "The target's name")->required()->check(target_name_error);
+    return app;
+  };
+  add_target_settings(*add_named("add", "Add or change a target", target_add), *given);
+  add_named("test", "Send a test message to a target", target_test);
+  add_asking_command(group, given, "ls", "List the targets and their backlogs",
+                     print_action(api::kListTargets, print_targets));
+  add_named("rm", "Remove a target", target_remove)
+      ->add_flag("--force", given->removal.force,
+                 "Also remove its rules from all buckets, and discard its pending events");
+  CLI::App& discard = *add_named("discard", "Discard a target's pending events", target_discard);
+  discard.add_option("--bucket", given->discard.bucket, "Discard only the events of this bucket");
+  discard.add_flag("--oldest", given->discard.oldest, "Discard only the oldest event");
+  discard.add_flag("--rules", given->discard.rules, "Also remove the rules that name the target")
+      ->excludes("--oldest");
+  discard.add_flag("--force", given->discard.force,
+                   "Confirm the loss. Without it, the command only describes the loss");
+}
+
+}  // namespace predastore::cli

@@ -1,0 +1,104 @@
+#include "cli/targets/target_output.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/parse.h"
+#include "cli/cluster/answer_fields.h"
+
+namespace predastore::cli {
+namespace {
+
+using TargetRows = std::vector<std::vector<std::string>>;
+
+void print_target_rows(const TargetRows& rows) {
+  std::vector<std::size_t> widths(rows.front().size());
+  for (const auto& row : rows) {
+    for (std::size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
+  }
+  for (const auto& row : rows) {
+    std::string line;
+    for (std::size_t i = 0; i < row.size(); ++i) line += fmt::format("{:<{}}  ", row[i], widths[i]);
+    fmt::print("{}\n", strip(line));
+  }
+}
+
+std::string oldest_event_text(const admin::api::DeliveryState& state) {
+  return state.pending == 0 ? "-" : duration_text(static_cast<double>(state.oldest_age_ms) / 1000);
+}
+
+std::string subscription_state_text(const admin::api::Subscription& subscription) {
+  std::vector<std::string> parts;
+  if (subscription.full) parts.emplace_back("FULL");
+  if (!subscription.has_rules)
+    parts.emplace_back(subscription.bucket_deleted ? "bucket deleted" : "rules removed");
+  if (subscription.last_error)
+    parts.push_back(fmt::format("failing since {} UTC: {}",
+                                time_text(subscription.failing_since_ms.value_or(0)),
+                                *subscription.last_error));
+  if (parts.empty()) return subscription.pending == 0 ? "ok" : "sending";
+  return fmt::format("{}", fmt::join(parts, ", "));
+}
+
+}  // namespace
+
+void print_stored_target(const admin::api::StoredTarget& target) {
+  fmt::print("{} target {}\n", target.created ? "added" : "updated", target.name);
+  TargetRows rows{{"address", target.address},
+                  {"accounts", fmt::format("{}", fmt::join(target.accounts, ", "))},
+                  {"credentials", fmt::format("{}", fmt::join(target.credentials, ", "))},
+                  {"arn", target.arn},
+                  {"minio_arn", target.minio_arn}};
+  if (target.credentials.empty()) rows[2][1] = "none";
+  if (target.signing_secret) rows.push_back({"signing_secret", *target.signing_secret});
+  print_target_rows(rows);
+  std::fflush(stdout);
+  if (target.signing_secret)
+    fmt::print(stderr, "Give the signing secret to the receiver. It is shown only once.\n");
+  fmt::print(stderr, "Check the connection with `predastore target test {}`.\n", target.name);
+}
+
+void print_targets(const admin::api::TargetList& list) {
+  TargetRows rows{{"NAME", "TYPE", "FORMAT", "ACCOUNTS", "ADDRESS", "ARN"}};
+  for (const admin::api::TargetDetails& each : list.targets)
+    rows.push_back({each.name, each.type, each.format,
+                    fmt::format("{}", fmt::join(each.accounts, ",")), each.address,
+                    each.format == "minio" ? each.minio_arn : each.arn});
+  print_target_rows(rows);
+  if (list.subscriptions.empty()) return;
+  rows = {{"TARGET", "BUCKET", "PENDING", "OLDEST", "DELIVERED", "REJECTED", "LOST", "STATE"}};
+  for (const admin::api::Subscription& each : list.subscriptions)
+    rows.push_back({each.target, each.bucket, std::to_string(each.pending), oldest_event_text(each),
+                    std::to_string(each.delivered), std::to_string(each.rejected),
+                    std::to_string(each.lost), subscription_state_text(each)});
+  fmt::print("\n");
+  print_target_rows(rows);
+  if (list.truncated) fmt::print("Further buckets with a more recent backlog are not shown.\n");
+}
+
+void print_target_test(const admin::api::TargetTest& test) {
+  if (test.delivered)
+    fmt::print("the target acknowledged a test message from node {} in {} ms\n", test.node,
+               test.duration_ms);
+  else
+    fmt::print(stderr, "error: failed to deliver a test message from node {}: {}\n", test.node,
+               test.error.value_or(""));
+  if (!test.leader)
+    fmt::print(stderr, "warning: events are sent by the metadata leader, which was unreachable\n");
+}
+
+void print_losses(const admin::api::DiscardedEvents& discarded) {
+  for (const admin::api::BucketLoss& loss : discarded.buckets)
+    fmt::print("bucket {}: discarded {} event{}{}{}\n", loss.bucket, loss.events,
+               loss.events == 1 ? "" : "s", loss.key ? " of key " + *loss.key : "",
+               loss.rules_removed ? ", and removed the rules for this target" : "");
+}
+
+std::string notification_line(const admin::api::NotificationStatus& status) {
+  return fmt::format("events   {} pending{}; {} delivered, {} rejected, {} lost\n", status.pending,
+                     status.pending == 0 ? "" : ", the oldest for " + oldest_event_text(status),
+                     status.delivered, status.rejected, status.lost);
+}
+
+}  // namespace predastore::cli
