@@ -3,6 +3,7 @@
 import base64
 import json
 import shutil
+import tomllib
 import unittest
 
 import yaml
@@ -74,6 +75,24 @@ class Chart(unittest.TestCase):
         self.assertIn({"name": "PREDASTORE_APPLY", "value": "/run/predastore/apply.toml"},
                       pod_of(objects)["spec"]["containers"][0]["env"])
         self.assertNotEqual(pod_of(objects), pod_of(render(apply="# two")))
+
+    def test_targets_extend_the_apply_file_and_mount_their_secrets(self):
+        target = {"url": "https://app.test/?a=1&b=2", "batch": 10, "skipStatuses": [422],
+                  "secrets": {"signingSecret": {"name": "hook", "key": "secret"}}}
+        for apply in ("", "[buckets.data]"):
+            objects = render(apply=apply, targets={"my.App": target})
+            text = base64.b64decode(objects["Secret-apply"]["data"]["apply.toml"]).decode()
+            file = tomllib.loads(text)
+            self.assertEqual("buckets" in file, bool(apply))
+            declared = file["targets"]["my.App"]
+            path = "/run/predastore/" + declared.pop("signing_secret_file")
+            self.assertEqual(declared, {"url": target["url"], "batch": 10, "skip_statuses": [422]})
+            self.assertEqual(secret_files(objects), {path: ("hook", "secret")})
+            self.assertIn("PREDASTORE_APPLY", variables(objects))
+        with self.assertRaisesRegex(AssertionError, "needs secrets.signingSecret"):
+            render(targets={"app": {"url": "https://app.test"}})
+        unsigned = render(targets={"app": {"url": "https://app.test", "signed": False}})
+        self.assertEqual(secret_files(unsigned), {})
 
     def test_the_service_monitor_selects_the_metrics_port(self):
         objects = render(serviceMonitor={"enabled": True, "labels": {"release": "prometheus"}})

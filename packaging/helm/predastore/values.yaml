@@ -28,6 +28,12 @@ region: us-east-1
 domains: []  # BUCKET.DOMAIN addresses a bucket
 # The text of a TOML file that each node applies when it starts (PREDASTORE_APPLY).
 apply: ""
+# Notification targets, by name. See docs/reference/targets.md. For example:
+#   app:
+#     url: https://app.example.com/events
+#     secrets:
+#       signingSecret: {name: app-webhook, key: signing-secret}
+targets: {}
 # The transport of shard data between pods: quic, tcp (faster) or tcp-unencrypted (fastest, but
 # anyone on the network path can read, forge and overwrite object data). Empty means quic.
 # `predastore cluster set --bulk-transport` overrides this value.

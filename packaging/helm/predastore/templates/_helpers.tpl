@@ -56,3 +56,24 @@ Without ingress.tlsSecret, the scheme is unknown, because a load balancer may te
 {{- end -}}
 {{- $url -}}
 {{- end }}
+
+{{- /* The value `apply`, followed by the targets. Empty without both. */}}
+{{- define "predastore.applyFile" -}}
+{{- .Values.apply | default "" }}
+{{- range $name, $target := .Values.targets }}
+{{- $secrets := $target.secrets | default dict }}
+{{- if eq (hasKey $target "url") (hasKey $secrets "url") }}
+{{- fail (printf "targets.%s needs either url or secrets.url" $name) }}
+{{- end }}
+{{- if and (hasPrefix "http" ($target.url | default "")) (dig "signed" true $target) (not $secrets.signingSecret) }}
+{{- fail (printf "targets.%s needs secrets.signingSecret, or signed: false" $name) }}
+{{- end }}
+[targets.{{ quote $name }}]
+{{- range $key, $value := omit $target "secrets" }}
+{{ snakecase $key }} = {{ toJson $value }}
+{{- end }}
+{{- range $key, $_ := $secrets }}
+{{ snakecase $key }}_file = "targets/{{ $name }}/{{ $key }}"
+{{- end }}
+{{- end }}
+{{- end }}

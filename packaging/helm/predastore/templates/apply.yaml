@@ -1,4 +1,4 @@
-{{- if .Values.apply }}
+{{- if or .Values.apply .Values.targets }}
 # A Secret, because the file may contain credentials.
 apiVersion: v1
 kind: Secret
@@ -6,5 +6,5 @@ metadata:
   name: {{ include "predastore.name" . }}-apply
   {{- include "predastore.metadata" . | nindent 2 }}
 data:
-  apply.toml: {{ b64enc .Values.apply | quote }}
+  apply.toml: {{ include "predastore.applyFile" . | b64enc | quote }}
 {{- end }}

@@ -4,6 +4,7 @@
 {{- $console := .Values.console | default dict }}
 {{- $encryption := .Values.encryption | default dict }}
 {{- $vault := $encryption.vault | default dict }}
+{{- $apply := include "predastore.applyFile" . }}
 {{- $scheme := ternary "" ", scheme: HTTPS" (empty .Values.tlsSecret) }}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -27,7 +28,7 @@ spec:
         {{- end }}
       annotations:
         # Nodes read these values at startup only.
-        checksum/settings: {{ list .Values.auth .Values.apply | toJson | sha256sum | quote }}
+        checksum/settings: {{ list .Values.auth $apply | toJson | sha256sum | quote }}
         {{- with .Values.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -73,7 +74,7 @@ spec:
             {{- with .Values.domains }}
             - {name: PREDASTORE_DOMAINS, value: {{ join "," . | quote }}}
             {{- end }}
-            {{- if .Values.apply }}
+            {{- if $apply }}
             - {name: PREDASTORE_APPLY, value: /run/predastore/apply.toml}
             {{- end }}
             {{- if $hasMetrics }}
@@ -162,8 +163,13 @@ spec:
             sources:
               - configMap: {name: {{ $name }}-peers}
               - secret: {name: {{ include "predastore.secretName" . | quote }}}
-              {{- if .Values.apply }}
+              {{- if $apply }}
               - secret: {name: {{ $name }}-apply}
+              {{- end }}
+              {{- range $target, $settings := .Values.targets }}
+              {{- range $key, $from := $settings.secrets }}
+              - secret: {name: {{ quote $from.name }}, items: [{key: {{ quote $from.key }}, path: "targets/{{ $target }}/{{ $key }}"}]}
+              {{- end }}
               {{- end }}
               {{- with .Values.tlsSecret }}
               - secret: {name: {{ quote . }}, items: [{key: tls.crt, path: tls.crt}, {key: tls.key, path: tls.key}]}
